@@ -51,7 +51,7 @@ inspect_database() (
     echo unchecked 0
   elif ! revision=$(snapshot_revision "$file"); then
     echo damaged 0
-  elif ((revision == 0)); then
+  elif [[ ${revision:-0} == 0 ]]; then
     echo empty 0
   else
     echo intact "$revision"
@@ -74,7 +74,7 @@ copy_between_writes() {
 inspect_snapshots() {
   local name revision
   for name in $(snapshot_names | tac); do
-    [[ $name =~ -r([0-9]+)\.db$ && ${BASH_REMATCH[1]} -gt $1 ]] || continue
+    [[ $name =~ -r([0-9]+)\.db$ && $(as_number "${BASH_REMATCH[1]}") -gt $(as_number "$1") ]] || continue
     if is_whole "$SNAPSHOTS/$name" && revision=$(snapshot_revision "$SNAPSHOTS/$name"); then
       echo "$HOST_NAME $name intact $revision"
       return

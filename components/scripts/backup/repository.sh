@@ -163,13 +163,14 @@ send_file() {
 
 # read_copies KIND...: sets COPIES to a line of the layout `copy` for each file, the oldest first. The id is restic's. The owner is `own`,
 # or `unknown` for copies of earlier releases, which lack the cluster's id. It takes no lock: that needs write access, and a lost member may
-# have left one.
+# have left one. Others may write to the repository, so a copy whose name or size could not be ours is left out.
 read_copies() {
   local list=/run/kubeadm-ha/restic-list.$$
   run_or_die "the backup repository cannot be read" "$REPOSITORY_HELP" restic_to "$list" snapshots --no-lock --json "${@/#/--tag=}"
   COPIES=$(jq -r --arg own "cluster-$(cluster_id)" '.[] | (.tags | map(select(startswith("cluster-")))[0]) as $cluster
     | select($cluster == null or $cluster == $own)
-    | "\(.paths[0][1:]) \(.tags[] | select(startswith("bytes-"))[6:]) \(.id) \(if $cluster then "own" else "unknown" end)"' "$list" | sort)
+    | select(.paths[0] | test("\\A(/[\\w-][\\w.-]*)+\\z"))
+    | "\(.paths[0][1:]) \(.tags[] | select(test("\\Abytes-[0-9]+\\z"))[6:]) \(.id) \(if $cluster then "own" else "unknown" end)"' "$list" | sort)
   rm -f "$list"
 }
 

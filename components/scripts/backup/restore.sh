@@ -55,7 +55,7 @@ get_snapshot() {
   fi
   SNAPSHOT_NAME=${name##*/}
   [[ $1 != /* ]] || SNAPSHOT_NAME=$1
-  if ! passes_checksum "$1" "$new" || ! SNAPSHOT_REVISION=$(snapshot_revision "$new"); then
+  if ! passes_checksum "$1" "$new" || ! SNAPSHOT_REVISION=$(snapshot_revision "$new" | as_number); then
     die "the snapshot $SNAPSHOT_NAME is damaged; nothing was changed" "$ANOTHER_SOURCE"
   fi
   ((SNAPSHOT_REVISION > 0)) || die "the snapshot $SNAPSHOT_NAME is empty; nothing was changed" "$ANOTHER_SOURCE"
@@ -94,8 +94,8 @@ fetch_snapshot() {
 # has_space FOLDER BYTES: succeeds if that much and another 256 MiB are free, and sets NEEDED_MIB and FREE_MIB. etcd also allocates 128 MiB
 # for its log, and must not stop because its disk is full.
 has_space() {
-  NEEDED_MIB=$(($2 / 1024 / 1024 + 256))
-  FREE_MIB=$(df -B1M --output=avail "$1" | tail -n 1 | tr -d ' ')
+  NEEDED_MIB=$(($(as_number "$2") / 1024 / 1024 + 256))
+  FREE_MIB=$(df -B1M --output=avail "$1" | tail -n 1 | as_number)
   ((FREE_MIB >= NEEDED_MIB))
 }
 
@@ -168,8 +168,8 @@ copy_data() {
 # always added, because the revision would then be ahead of the clock at the next restore.
 unpack_snapshot() {
   local old known options=()
-  old=${SNAPSHOT_REVISION:-$(snapshot_revision "$1")} || die "the data to restore are damaged: $(tail -n 1 "$LOG" | cut -c 1-300)" "$ANOTHER_SOURCE"
-  known=$(highest_revision "$old")
+  old=${SNAPSHOT_REVISION:-$(snapshot_revision "$1" | as_number)} || die "the data to restore are damaged: $(tail -n 1 "$LOG" | cut -c 1-300)" "$ANOTHER_SOURCE"
+  known=$(highest_revision "$old" | as_number)
   NEW_REVISION=$(date +%s%6N)
   ((NEW_REVISION > known)) || NEW_REVISION=$((known + 1000000000))
   if has_whole_pages "$1"; then options=(--skip-hash-check); fi

@@ -112,9 +112,9 @@ snapshot_before_takeover() {
 # be left afterwards, and at least 1 GiB.
 refuse_full_disk() {
   local size free needed
-  size=$(etcdctl_at "$1" endpoint status -w fields 2>>"$LOG" | status_field DBSize)
+  size=$(etcdctl_at "$1" endpoint status -w fields 2>>"$LOG" | status_field DBSize | as_number)
   size=$((${size:-0} / 1024 / 1024 + 1))
-  free=$(df -B1M --output=avail "$SNAPSHOTS" | tail -n 1)
+  free=$(df -B1M --output=avail "$SNAPSHOTS" | tail -n 1 | as_number)
   needed=$((size + (size > 1024 ? size : 1024)))
   ((free >= needed)) || die "no snapshot of etcd: it needs $size MiB, and only $free MiB are free in $SNAPSHOTS; $needed must be free" \
     "make room there, or delete old snapshots (to continue without a snapshot: backup.enabled: false)"
@@ -154,7 +154,7 @@ delete_old_snapshots() {
     is_past { print; next }
     { older = older $0 "\n" }
     END { printf "%s", older }')
-  while ((${#names[@]} > 0 && (${#names[@]} >= SNAPSHOTS_KEPT || $(du -sm --exclude='before-*' "$SNAPSHOTS" | cut -f 1) > SNAPSHOTS_MIB))); do
+  while ((${#names[@]} > 0 && (${#names[@]} >= SNAPSHOTS_KEPT || $(du -sm --exclude='before-*' "$SNAPSHOTS" | cut -f 1 | as_number) > SNAPSHOTS_MIB))); do
     rm -f "$SNAPSHOTS/${names[0]}"
     names=("${names[@]:1}")
   done

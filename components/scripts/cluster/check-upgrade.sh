@@ -18,6 +18,7 @@ check_upgrade() {
   # An interrupted upgrade goes on without checks, because what is unhealthy may be waiting for it. This host can tell, because an upgrade
   # changes it first.
   if [[ -z $kubelets || $kubelets == "$KUBERNETES_VERSION" ]] || was_interrupted; then return; fi
+  require_kubelet_versions
   lowest=$(head -n 1 <<<"$kubelets")
   minor=$(minor_of "$KUBERNETES_VERSION")
   note "an upgrade from Kubernetes $lowest to $KUBERNETES_VERSION"
@@ -124,9 +125,14 @@ problem() {
   printf '    %s\n' "$1"
 }
 
-# node_versions: prints a line of the layout `node-version` for each Node. The versions begin with a v.
-node_versions() {
-  kube get nodes -o 'jsonpath={range .items[*]}{.metadata.name} {.status.nodeInfo.kubeletVersion}{"\n"}{end}'
+# require_kubelet_versions: ends the step if a member's Node has no version. That of a worker in maintenance is not compared.
+require_kubelet_versions() {
+  local compared unknown
+  compared=$(pick member name role=control-plane <<<"$MEMBERS" && pick member name identity!=- <<<"$MEMBERS")
+  unknown=$(node_versions | among node-version name "$compared" | pick node-version name version="$NO_VERSION")
+  [[ -z $unknown ]] || die "what these Nodes report as their kubelet's version is no version: ${unknown//$'\n'/ }" \
+    "run \`systemctl restart kubelet\` on each, which reports the version again. No kubelet writes such a text, so find out who else has\
+ used its credential. To go on without a worker, set \`maintenance: true\` in its entry; or remove the node. Then $RUN_AGAIN; no node was upgraded"
 }
 
 # versions_of_role ROLE: prints those lines for the members with this role that are not in maintenance.
@@ -137,7 +143,7 @@ versions_of_role() {
 # kubelet_versions: prints the versions of the control planes' kubelets, the oldest first. Those of workers do not say how far the cluster
 # is, because a pool can hold them back.
 kubelet_versions() {
-  versions_of_role control-plane | pick node-version version | cut -c 2- | sort -V -u
+  versions_of_role control-plane | pick node-version version | sed 's/^v//' | sort -V -u
 }
 
 # workers_left_behind: reports kubelets that would be more than three minor versions older than the API servers. Workers are updated last,
@@ -213,13 +219,13 @@ etcd_release_problem() {
 
 # removed_apis: reports APIs that the new version lacks, if clients have used them since an API server started.
 removed_apis() {
-  local address
+  local address minor resource version
   for address in $(pick member address role=control-plane identity!=- <<<"$MEMBERS"); do
     ! api_answers "$address:6443" /readyz || kube --server="https://$address:6443" get --raw /metrics
   done |
     sed -nE 's/^apiserver_requested_deprecated_apis\{group="([^"]*)",removed_release="1\.([0-9]+)",resource="([^"]*)".*version="([^"]*)"\} 1$/\2 \3 \1\/\4/p' |
     sort -u | while read -r minor resource version; do
-    ((minor > $(minor_of "$KUBERNETES_VERSION"))) ||
+    (($(as_number "$minor") > $(minor_of "$KUBERNETES_VERSION"))) ||
       problem "clients have used $resource in $version since the API servers' last start, and 1.$minor has removed it\
  (when they are updated: kubernetes.ignorePreflightErrors: [RemovedAPIs])"
   done

@@ -28,7 +28,7 @@ lease_field() {
 # lease_holds: succeeds if LEASE has not expired. A time far in the future comes from a wrong clock, and must not lock everybody out.
 lease_holds() {
   local renewed seconds age
-  renewed=$(lease_field renewTime) seconds=$(lease_field leaseDurationSeconds)
+  renewed=$(lease_field renewTime) seconds=$(lease_field leaseDurationSeconds | as_number)
   age=$(($(date +%s) - $(date -d "${renewed:-@0}" +%s)))
   ((${age#-} < ${seconds:-0}))
 }

@@ -60,7 +60,8 @@ write_cluster_record() {
 
 # node_states: prints a line of the layout `node-state` for each Node. The column `ready` is True, False or Unknown.
 node_states() {
-  kube get nodes -o 'jsonpath={range .items[*]}{.metadata.name} {.status.conditions[?(@.type=="Ready")].status}{"\n"}{end}'
+  kube get nodes -o json | jq -r "$JQ_COLUMNS"'.items[]
+    | "\(.metadata.name) \([.status.conditions[]? | select(.type == "Ready").status][0] // "" | as_word)"'
 }
 
 # nodes_down: prints the names of the nodes that are down. Kubernetes does not know whether such a node is Ready.

@@ -44,9 +44,9 @@ fetch_lists() {
 read_nodes() {
   local server found nodes
   server=$(sed -n 's/^ *server: //p' "$ADMIN_CONF" 2>>"$LOG") || true
-  found=$(SERVER=$server read_lists nodes '{nodes: map({
+  found=$(SERVER=$server read_lists nodes "$VERSION_OF_NODE"'{nodes: map({
     name: .metadata.name,
-    version: .status.nodeInfo.kubeletVersion,
+    version: kubelet_version,
     ready: any(.status.conditions[]?; .type == "Ready" and .status == "True")}
     + if any(.status.conditions[]?; .type == "NetworkUnavailable" and .status == "True") then {networkUnavailable: true} else {} end
     + ([.status.conditions[]? | select(.status == "True").type | select(IN("DiskPressure", "MemoryPressure", "PIDPressure"))]
@@ -71,15 +71,15 @@ read_system_pods() {
     "${NETWORK_POD_LISTS[@]}" "$@")
   lists=("${lists[@]/#//api/v1/namespaces/}")
   # shellcheck disable=SC2016 # These variables are jq's.
-  read_lists pods '{pods: map(select(.metadata.deletionTimestamp == null and .status.phase != "Failed" and .status.phase != "Succeeded")
+  read_lists pods "$JQ_COLUMNS"'{pods: map(select(.metadata.deletionTimestamp == null and .status.phase != "Failed" and .status.phase != "Succeeded")
     | [(.status.initContainerStatuses[]? | select(.state.terminated.exitCode != 0)), .status.containerStatuses[]?] as $all
     | ($all | max_by(.restartCount)) as $one | .metadata as $m | {
       name: "\($m.namespace)/\($m.name)",
-      app: (($m.labels["k8s-app"] | select(. == "kube-dns")) // ($m.ownerReferences[0] | select(.kind == "DaemonSet").name)
+      app: (($m.labels["k8s-app"] | select(. == "kube-dns")) // ($m.ownerReferences[0] | select(.kind == "DaemonSet").name | as_word)
         // $m.labels.component),
       node: .spec.nodeName,
       ready: any(.status.conditions[]?; .type == "Ready" and .status == "True"),
-      waitsFor: [$all[].state.waiting.reason | values][0],
+      waitsFor: [$all[].state.waiting.reason | values | as_line][0],
       restarts: ($one.restartCount // 0),
       runsFor: ($one.state.running.startedAt | age),
       ranFor: ($one.lastState.terminated | if .startedAt and .finishedAt then (.startedAt | age) - (.finishedAt | age) else null end)

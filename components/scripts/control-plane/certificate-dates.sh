@@ -21,7 +21,7 @@ refuse_wrong_clock() {
   if begins_after "$KUBEADM_PKI/ca.crt" $((EPOCHSECONDS + day)); then
     problem="is before the start of the cluster's CA"
   else
-    time=$(api_time)
+    time=$(api_time | as_number)
     [[ -n $time ]] && ((time > EPOCHSECONDS + day || time < EPOCHSECONDS - day)) || return 0
     problem="differs by more than a day from the API servers' clocks"
   fi
@@ -53,15 +53,15 @@ stale_components() {
 # was_issued_after KUBECONFIG TIME: fails for a file that was only edited or copied. kubeadm backdates a certificate by five minutes. In
 # 1.30 it takes the start of the CA instead, and the certificate ends after a year. No restart helps against a file from the future.
 was_issued_after() {
-  local begin end
-  read -r begin end < <(validity_of "$1") || return 1
-  (($(stat -c %Y "$1") <= EPOCHSECONDS && (begin + 300 >= $2 || end - 365 * 24 * 3600 >= $2)))
+  local begin end since
+  read -r begin end < <(validity_of "$1") && since=$(as_number "$2") || return 1
+  (($(stat -c %Y "$1") <= EPOCHSECONDS && ($(as_number "$begin") + 300 >= since || $(as_number "${end:-0}") - 365 * 24 * 3600 >= since)))
 }
 
 # begins_after FILE TIME
 begins_after() {
   local begin
-  [[ -f $1 ]] && read -r begin _ < <(validity_of "$1") && ((begin > $2))
+  [[ -f $1 ]] && read -r begin _ < <(validity_of "$1") && (($(as_number "$begin") > $(as_number "$2")))
 }
 
 # validity_of FILE: prints when the certificate in this file or kubeconfig begins and ends, in seconds since 1970.

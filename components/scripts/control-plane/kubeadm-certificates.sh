@@ -108,7 +108,7 @@ loopback_certificate_ends() {
   needs_restarts || return 1
   server=$(own_api_server)
   [[ $(timeout 10 openssl s_client -connect "${server#https://}" -servername apiserver-loopback-client </dev/null 2>/dev/null |
-    openssl x509 -noout -checkend $(($1 * 24 * 3600)) 2>>"$LOG") == *"will expire"* ]]
+    openssl x509 -noout -checkend $(($(as_number "$1") * 24 * 3600)) 2>>"$LOG") == *"will expire"* ]]
 }
 
 # restart_with_renewed_certificates [NAME...]: ends the controller manager and the scheduler if their certificates were renewed, also by

@@ -36,7 +36,7 @@ make_etcd_ready_for() {
 # reach_first_checkpoint: 3.6 takes the entry with a young cluster's first version for a downgrade, and can then forget a voter.
 reach_first_checkpoint() {
   local index begin=$SECONDS
-  index=$(etcdctl_at "$HEALTHY_MEMBER" endpoint status -w fields | status_field RaftIndex)
+  index=$(etcdctl_at "$HEALTHY_MEMBER" endpoint status -w fields | status_field RaftIndex | as_number)
   for (( ; index < 10100; index += 1000)); do
     write_empty_entries 1000 2>>"$LOG" && continue
     not_checked "whether etcd has saved its first checkpoint, because its HTTP API accepts no write" \
@@ -70,7 +70,7 @@ reach_new_checkpoints() {
   wait_until 20 "etcd's HTTP API" write_empty_entries 1 ||
     die "etcd $1 may be unable to read etcd's log, and etcd's HTTP API accepts no write: $(tail -n 1 "$LOG" | cut -c 1-300)" "$advice"
   for address in "${!before[@]}"; do
-    until count=$(checkpoints_of "$address") && ((${count:-0} > ${before[$address]})); do
+    until count=$(checkpoints_of "$address") && ((${count:-0} > $(as_number "${before[$address]}"))); do
       ((SECONDS - begin < 600)) ||
         die "etcd $1 may be unable to read the log of the member at $address, which has saved no checkpoint in ten minutes" "$advice"
       write_empty_entries 1000 2>>"$LOG" || sleep 5
@@ -81,7 +81,7 @@ reach_new_checkpoints() {
 
 # checkpoints_of ADDRESS: prints how many that member has saved since its start, or nothing if it does not answer.
 checkpoints_of() {
-  etcd_metric "$1" etcd_debugging_snap_save_total_duration_seconds_count
+  etcd_metric "$1" etcd_debugging_snap_save_total_duration_seconds_count | as_number
 }
 
 # write_empty_entries COUNT: deletes a key that does not exist, which changes neither data nor the revision. This uses etcd's HTTP API,

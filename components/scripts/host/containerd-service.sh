@@ -33,7 +33,7 @@ LimitNOFILE=$OPEN_FILES"
 allows_open_files() {
   local limit
   limit=$(systemctl show --property=LimitNOFILESoft --value containerd)
-  [[ $limit == infinity ]] || ((${limit:-0} >= OPEN_FILES))
+  [[ $limit == infinity ]] || (($(as_number "${limit:-0}") >= OPEN_FILES))
 }
 
 # configure_containerd_service: passes the HTTP proxy on, because a service does not read /etc/environment, and succeeds if something

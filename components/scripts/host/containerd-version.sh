@@ -23,7 +23,7 @@ config_version() {
 
 # config_in_version VERSION: prints the configuration of the step's parameters. Version 4 has only moved settings that we do not write.
 config_in_version() {
-  if (($1 == 2)); then printf '%s\n' "$CONTAINERD_CONFIG"; else printf '%s\n' "${CONTAINERD_2_CONFIG/version = 3/version = $1}"; fi
+  if [[ $1 == 2 ]]; then printf '%s\n' "$CONTAINERD_CONFIG"; else printf '%s\n' "${CONTAINERD_2_CONFIG/version = 3/version = $1}"; fi
 }
 
 # has_only_old_drop_ins: succeeds if the drop-ins with CRI settings are written for containerd 1. containerd 2.0 to 2.2 convert the

@@ -29,8 +29,8 @@ keep_inotify_limits() {
   text=$(<"$SYSCTLS")
   for limit in "${INOTIFY_LIMITS[@]}"; do
     [[ $text != *"${limit%=*}="* ]] || continue
-    now=$(sysctl -n "${limit%=*}")
-    ((now <= ${limit#*=})) || limit=${limit%=*}=$now
+    now=$(sysctl -n "${limit%=*}" | as_number)
+    ((now <= $(as_number "${limit#*=}"))) || limit=${limit%=*}=$now
     text+=$'\n'$limit
   done
   write_if_changed "$SYSCTLS" 0644 "$text"

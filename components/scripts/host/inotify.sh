@@ -7,7 +7,7 @@ INOTIFY_LIMITS=(fs.inotify.max_user_{instances=8192,watches=524288})
 raise_inotify_limits() {
   local limit now
   for limit in "${INOTIFY_LIMITS[@]}"; do
-    now=$(sysctl -n "${limit%=*}")
-    ((now >= ${limit#*=})) || sysctl -w "$limit"
+    now=$(sysctl -n "${limit%=*}" | as_number)
+    ((now >= $(as_number "${limit#*=}"))) || sysctl -w "$limit"
   done
 }

@@ -51,7 +51,7 @@ sysctls_to_baseline() {
   done
   for setting in "${INOTIFY_LIMITS[@]}"; do
     now=$(sysctl -n "${setting%=*}" 2>>"$LOG") || continue
-    ((now < ${setting#*=})) || to_baseline limit "${setting%=*}" "${setting#*=}"
+    (($(as_number "${now:-0}") < $(as_number "${setting#*=}"))) || to_baseline limit "${setting%=*}" "${setting#*=}"
   done
 }
 

@@ -40,8 +40,10 @@ add_proxy_options() {
 is_in_range() {
   local four='([0-9]+)\.([0-9]+)\.([0-9]+)\.([0-9]+)' i difference=0
   [[ "$1 $2" =~ ^$four\ $four/([0-9]+)$ ]] || return 1
-  for i in 1 2 3 4; do difference=$((difference << 8 | 10#${BASH_REMATCH[i]} ^ 10#${BASH_REMATCH[i + 4]})); done
-  ((difference >> (32 - 10#${BASH_REMATCH[9]}) == 0))
+  for i in 1 2 3 4; do
+    difference=$((difference << 8 | 10#$(as_number "${BASH_REMATCH[i]}") ^ 10#$(as_number "${BASH_REMATCH[i + 4]}")))
+  done
+  ((difference >> (32 - 10#$(as_number "${BASH_REMATCH[9]}")) == 0))
 }
 
 # token_service: prints the URL at which the registry of the last ANSWER gives out tokens; nothing if it has none.

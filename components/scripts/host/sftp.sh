@@ -17,7 +17,7 @@ is_plain_session() {
       sshd*) found=yes ;;
       *) [[ $found == no ]] || break ;;
     esac
-    pid=$(sed -n 's/^PPid:\s*//p' "/proc/$pid/status")
+    pid=$(sed -n 's/^PPid:\s*//p' "/proc/$pid/status" | as_number)
   done
   [[ $found == yes ]]
 }

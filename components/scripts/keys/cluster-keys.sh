@@ -12,7 +12,7 @@ grant_access() {
 refuse_revoked_credentials() {
   local group
   group=$(kube get clusterrolebinding kubeadm-ha:admins --ignore-not-found -o 'jsonpath={.subjects[0].name}')
-  [[ $group =~ :([0-9]+)$ ]] && ((BASH_REMATCH[1] > $1)) || return 0
+  [[ $group =~ :([0-9]+)$ ]] && (($(as_number "${BASH_REMATCH[1]}") > $(as_number "$1"))) || return 0
   die "the cluster has revoked the credentials with the number $1, and this run would make them valid again" \
     "set keys.credentials to ${group##*:} in the stack file, then $RUN_AGAIN"
 }

@@ -5,7 +5,7 @@
 : "${FORMAT:?}"
 marker=/var/lib/kubeadm-ha/marker
 
-((FORMAT > $1)) || exit 0
+((FORMAT > ${1//[^0-9]/})) || exit 0
 # Another cluster's steps leave the host alone anyway, and its deletions must succeed.
 [[ -z ${2:-} ]] || grep -qxE "cluster=(released-)?$2" "$marker" || exit 0
 # The rest of the caller's program is still being sent.

@@ -26,5 +26,5 @@ wait_for_clock() {
 }
 
 clock_past() {
-  (($(date +%s) >= $1))
+  (($(date +%s) >= $(as_number "$1")))
 }

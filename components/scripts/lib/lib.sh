@@ -36,6 +36,21 @@ print_text() {
   printf '%s\n' "${text//'<{%'/'<{?'}"
 }
 
+# as_number [TEXT]: prints the text, or else its input, if that is a whole number or empty. Otherwise it fails, and prints a `?`, which no
+# arithmetic accepts. Bash's arithmetic would run the command in a text such as `x[$(command)]`.
+as_number() {
+  local text=${1-} pattern='^[[:space:]]*(-?[0-9]+)?[[:space:]]*$'
+  (($# > 0)) || read -rd '' text || true
+  if [[ $text =~ $pattern ]]; then
+    printf '%s' "${BASH_REMATCH[1]}"
+  else
+    text=${text:0:80}
+    print_text "${HOST_NAME:-this host}: ${STEP:-step}: expected a whole number, but got: ${text//$'\n'/ }" >&2
+    printf '?'
+    return 1
+  fi
+}
+
 # note TEXT: writes to the host's journal (journalctl -t kubeadm-ha) and the step's log. The text must never contain a secret.
 note() {
   logger -t kubeadm-ha -- "$STEP: $*" || true

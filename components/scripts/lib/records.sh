@@ -25,6 +25,12 @@ declare -gA LAYOUTS=(
   ['copy']='name bytes id owner'                    # read_copies
 )
 
+# A kubelet can store any text in the status of its Node and of its pods, and in its Node's annotations. Such a text only enters a list
+# through one of these functions of jq, so that it cannot begin another column or another line. jsonpath cannot do that.
+# shellcheck disable=SC2016 # These variables are jq's.
+JQ_COLUMNS='def without_codes_below($lowest; $replacement): tostring | explode | map(if . < $lowest then $replacement else . end) | implode;
+  def as_word: without_codes_below(33; "?" | explode[0]); def as_line: without_codes_below(32; " " | explode[0]);'
+
 # The readers' awk programs begin with these functions. Values are compared as texts, because an id such as 1e5 looks like a number.
 # shellcheck disable=SC2016 # These variables are awk's.
 COLUMN_FUNCTIONS='

@@ -56,9 +56,9 @@ unschedule() {
 # the step goes on, because a host that reaches no time server needs backups and certificates too. time-sync.target cannot do that: by
 # default it does not wait for NTP, and with systemd-time-wait-sync it waits without a limit.
 await_synchronized_clock() {
-  local uptime
-  read -r uptime _ </proc/uptime
-  uptime=${uptime%.*}
+  local seconds uptime
+  read -r seconds _ </proc/uptime
+  uptime=$(as_number "${seconds%.*}")
   [[ -n ${INVOCATION_ID:-} ]] && ((uptime < 300)) || return 0
   wait_until $((300 - uptime)) "the clock's synchronization" has_settled_clock || note "the clock is still not synchronized; continuing"
 }

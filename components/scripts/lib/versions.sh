@@ -7,7 +7,7 @@ older() {
 
 minor_of() {
   local rest=${1#*.}
-  printf '%s' "${rest%%.*}"
+  as_number "${rest%%.*}"
 }
 
 # later_minor VERSION OTHER: succeeds if the first is of a later minor version.
@@ -21,6 +21,6 @@ lowest_etcd_before() {
     6) printf 3.5.32 ;;
     7) printf 3.6.11 ;;
     # Whatever a later guide will say, etcd never skips a minor version.
-    *) printf '3.%d.0' $(($1 - 1)) ;;
+    *) printf '3.%d.0' $(($(as_number "$1") - 1)) ;;
   esac
 }

@@ -5,7 +5,7 @@ wait_until() {
   local limit=$1 what=$2 begin=$SECONDS
   shift 2
   until "$@" >>"$LOG" 2>&1; do
-    ((SECONDS - begin < limit)) || return 1
+    ((SECONDS - begin < $(as_number "$limit"))) || return 1
     sleep 0.3
   done
   waited "$begin" "$what"
@@ -13,7 +13,8 @@ wait_until() {
 
 # waited BEGIN WHAT: notes in the log how long a wait took, if that was two seconds or more.
 waited() {
-  ((SECONDS - $1 < 2)) || note "waited $((SECONDS - $1)) s for $2"
+  local seconds=$((SECONDS - ${1//[^0-9]/}))
+  ((seconds < 2)) || note "waited $seconds s for $2"
 }
 
 # awaiting TEXT: tells the user what the step waits for, if SHOWS_PROGRESS is set: on standard error, and at most every ten seconds. The

@@ -25,10 +25,10 @@ fewer_agents_behind() {
   spared=$("$1") || return 1
   behind=$(cilium_daemon | jq --argjson spared "$(sort -u <<<"$spared" | grep -c .)" '
     select(.status.observedGeneration >= .metadata.generation) | .status
-    | [0, .desiredNumberScheduled - $spared - (.updatedNumberScheduled // 0, .numberReady)] | max') || return 1
+    | [0, .desiredNumberScheduled - $spared - (.updatedNumberScheduled // 0, .numberReady)] | max' | as_number) || return 1
   [[ -n $behind && (-z $AGENTS_BEHIND || $behind -lt $AGENTS_BEHIND) ]] && AGENTS_BEHIND=$behind
 }
 
 cilium_operator_runs() {
-  [[ $(kube -n kube-system get deployment cilium-operator -o 'jsonpath={.status.readyReplicas}') -gt 0 ]]
+  [[ $(kube -n kube-system get deployment cilium-operator -o 'jsonpath={.status.readyReplicas}' | as_number) -gt 0 ]]
 }

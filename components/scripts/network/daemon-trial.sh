@@ -86,13 +86,13 @@ end_daemons() {
 # says why it is not. A pod that had to be started again does not count as ready.
 own_daemons() {
   kube get pods -A --field-selector "spec.nodeName=$HOST_NAME" -o json |
-    jq -r --arg daemons "$(jq -r 'select(.kind == "DaemonSet") | "\(.metadata.namespace)/\(.metadata.name)"' <<<"$1")" '.items[]
+    jq -r --arg daemons "$(jq -r 'select(.kind == "DaemonSet") | "\(.metadata.namespace)/\(.metadata.name)"' <<<"$1")" "$JQ_COLUMNS"'.items[]
     | select("\(.metadata.namespace)/\(.metadata.ownerReferences[0].name)" | IN($daemons | splits("\n")))
     | select(.metadata.deletionTimestamp | not)
     | [(.status.initContainerStatuses, .status.containerStatuses)[]?] as $containers
     | "\(.metadata.namespace) \(.metadata.name) " + (if any($containers[]; .restartCount > 0) then "does not stay up"
       elif any(.status.conditions[]?; .type == "Ready" and .status == "True") then "ready"
-      else "is not ready \([$containers[].state.waiting.message | values] | first // "")" end)'
+      else "is not ready \([$containers[].state.waiting.message | values] | first // "" | as_line)" end)'
 }
 
 # daemons_have_started OBJECTS: succeeds when the new pods run, or when one of them has crashed.

@@ -13,8 +13,9 @@ read_pod_paths() {
   ! runs_flannel || return 0
   if [[ -d /run/cilium ]]; then
     # shellcheck disable=SC2016 # This variable is jq's.
-    found=$(read_lists podsReached '"targets", (.[] | (.spec.health | .ipv4, .ipv6 | values) as $health | [.metadata.name, $health,
-      (.spec.addresses[]? | select(.type == "CiliumInternalIP").ip | select(contains(":") == ($health | contains(":"))))] | join(" "))' /apis/cilium.io/v2/ciliumnodes)
+    found=$(read_lists podsReached "$JQ_COLUMNS"'"targets", (.[] | (.spec.health | .ipv4, .ipv6 | values) as $health | [.metadata.name, $health,
+      (.spec.addresses[]? | select(.type == "CiliumInternalIP").ip | select(contains(":") == ($health | contains(":"))))]
+      | map(as_word) | join(" "))' /apis/cilium.io/v2/ciliumnodes)
     [[ $found == targets* ]] || {
       printf '%s\n' "$found"
       return 0

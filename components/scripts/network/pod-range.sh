@@ -58,7 +58,7 @@ read_gateway() {
   found=$(kube get node "$HOST_NAME" \
     -o 'jsonpath={.spec.podCIDR} {.metadata.annotations.flannel\.alpha\.coreos\.com/kube-subnet-manager}') || return 1
   [[ $found =~ ^([0-9.]+)\.([0-9]+)/([0-9]+)\ true$ ]] || return 1
-  range=${found% *} gateway=${BASH_REMATCH[1]}.$((BASH_REMATCH[2] + 1))/${BASH_REMATCH[3]}
+  range=${found% *} gateway=${BASH_REMATCH[1]}.$(($(as_number "${BASH_REMATCH[2]}") + 1))/${BASH_REMATCH[3]}
   grep -qs ^FLANNEL_IPV6_SUBNET= "$FLANNEL_SUBNET_FILE" || return 0
   range6=$(kube get node "$HOST_NAME" -o 'jsonpath={.spec.podCIDRs[1]}')
 }

@@ -44,8 +44,7 @@ kubelet_version() {
 
 # Kubelets from 1.35 on refuse this flag. Only kubeadm 1.35 removes it, which a node that was in maintenance may have skipped.
 remove_old_kubelet_flag() {
-  local minor=${KUBERNETES_VERSION#*.}
-  ((${minor%.*} < 35)) || [[ ! -f $KUBEADM_FLAGS_FILE ]] ||
+  (($(minor_of "$KUBERNETES_VERSION") < 35)) || [[ ! -f $KUBEADM_FLAGS_FILE ]] ||
     run_logged sed -i -E 's/ ?--pod-infra-container-image=[^ "]*//' "$KUBEADM_FLAGS_FILE"
 }
 

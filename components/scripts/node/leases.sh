@@ -16,7 +16,7 @@ lease_moved() {
 # renews_lease NODE LEASE: succeeds if its kubelet is alive. A kubelet renews its lease four times within the lease's duration, so half of
 # that is long enough to wait.
 renews_lease() {
-  [[ -n $2 ]] && wait_until $((${2#* } / 2)) "$1 to renew its lease" lease_moved "$1" "$2"
+  [[ -n $2 ]] && wait_until $(($(as_number "${2#* }") / 2)) "$1 to renew its lease" lease_moved "$1" "$2"
 }
 
 # kubelet_runs NODE LEASE: works like renews_lease, but ends the step if the API does not answer, which would look like a dead kubelet.

@@ -102,7 +102,7 @@ services_stay_up() {
       [[ $(life_of "$service") == "${LIVES[$service]}" && ${LIVES[$service]} == *ActiveState=active* ]] ||
         fault "$service does not stay up: $("${service}_error")" || return 1
     done
-    ((SECONDS - UP_SINCE < $1)) || return 0
+    ((SECONDS - UP_SINCE < $(as_number "$1"))) || return 0
     sleep 1
   done
 }
@@ -224,7 +224,7 @@ is_full() {
   local room=$2 used
   used=$(grep -v "/$NODE_PROBE-" <<<"$1" | grep -cE '^(Running|Pending) ') || true
   # The API writes 1000 as 1k.
-  ((used >= ${room/k/000}))
+  ((used >= $(as_number "${room/k/000}")))
 }
 
 # bad_conditions: prints the conditions of this node that keep pods from starting, a line each.

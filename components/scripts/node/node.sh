@@ -111,3 +111,13 @@ reset_with() {
   [[ ! -f $USERS_ETCD ]] || skipped=(--skip-phases=remove-etcd-member)
   "$1" kubeadm reset --force --cri-socket unix:///run/containerd/containerd.sock "${skipped[@]}"
 }
+
+# A kubelet can store any text as its version. jq's function `kubelet_version` reads that of a Node, and gives NO_VERSION for such a text.
+NO_VERSION=none
+VERSION_OF_NODE='def kubelet_version: .status.nodeInfo.kubeletVersion // ""
+  | if test("\\Av[0-9](\\.(0|[1-9][0-9]{0,3})){2}([-+][0-9A-Za-z.+_-]{1,64})?\\z") then . else "'$NO_VERSION'" end;'
+
+# node_versions: prints a line of the layout `node-version` for each Node. The versions begin with a v.
+node_versions() {
+  kube get nodes -o json | jq -r "$VERSION_OF_NODE"' .items[] | "\(.metadata.name) \(kubelet_version)"'
+}

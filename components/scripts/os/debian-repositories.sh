@@ -99,8 +99,9 @@ apt_download_key() {
 # has every copy, the newest first. A copy is the newer, the later it first appears. The search begins four minor versions back, where no
 # releases are made any more, because the newest repository is not always the first to get a renewed copy.
 apt_kubernetes_keyring() {
-  local own=${2##*/v1.} minor said key keys=''
-  own=${own%%/*}
+  local rest=${2##*/v1.} own minor said key keys=''
+  rest=${rest%%/*}
+  own=${rest//[^0-9]/}
   for ((minor = own - 4; minor < own + 30; minor++)); do
     rm -f "$3"
     if said=$("$1" "${2%/v1.*}/v1.$minor/deb/Release.key" "$3" 2>&1); then

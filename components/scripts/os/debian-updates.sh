@@ -60,7 +60,7 @@ apt_upgradable() {
   local changed said
   changed=$(find /var/lib/dpkg/status /var/lib/apt/lists /etc/apt -printf '%C@\n' 2>/dev/null | sort -n | tail -n 1) || true
   if [[ ! -f $APT_ANSWER || $(head -n 1 "$APT_ANSWER") != "$changed" ]]; then
-    (($1 > 0)) || return 1
+    (($(as_number "$1") > 0)) || return 1
     said=$(timeout "$1" apt-get -q -o APT::Get::Upgrade-Allow-New=true upgrade --simulate 2>>"$LOG") || return 1
     write_if_changed "$APT_ANSWER" 0644 "$changed
 $(awk '$1 == "Inst" && $3 ~ /^\[/ { print $2 }' <<<"$said" | sort)"

@@ -42,9 +42,9 @@ examine_file_system() {
   if [[ ,$(findmnt --noheadings --output OPTIONS --target "$1" | tail -n 1), == *,@(ro|emergency_ro|shutdown),* ]]; then
     report_cause disk disk-read-only "the file system $mount, which has $1, is read-only" \
       "$(journalctl --boot --dmesg -p err -n 1 -o cat --no-pager 2>>"$LOG")"
-  elif ((${free%M} < needed)); then
+  elif (($(as_number "${free%M}") < needed)); then
     report_cause disk disk-full "the file system $mount, which has $1, is full: ${free%M} MiB are free"
-  elif ((inodes > 0 && free_inodes == 0)); then
+  elif [[ $inodes == [1-9]* && $free_inodes == 0 ]]; then
     report_cause disk disk-full "the file system $mount, which has $1, has no free inodes"
   fi
 }

@@ -15,12 +15,17 @@ report_cause() {
 service_state() {
   local ActiveState Result NRestarts ActiveEnterTimestampMonotonic=0 name value uptime
   while IFS='=' read -r name value; do
-    printf -v "$name" %s "$value"
+    case $name in
+      ActiveState) ActiveState=$value ;;
+      Result) Result=$value ;;
+      NRestarts) NRestarts=$(as_number "$value") ;;
+      ActiveEnterTimestampMonotonic) ActiveEnterTimestampMonotonic=$(as_number "$value") ;;
+    esac
   done < <(systemctl show --property=ActiveState,Result,NRestarts,ActiveEnterTimestampMonotonic "$1")
   read -r uptime _ </proc/uptime
   if [[ $ActiveState == inactive && $Result == success ]]; then
     echo stopped
-  elif [[ $ActiveState == @(active|reloading) ]] && ((NRestarts == 0 || ${uptime%.*} - ActiveEnterTimestampMonotonic / 1000000 > 15)); then
+  elif [[ $ActiveState == @(active|reloading) ]] && ((NRestarts == 0 || $(as_number "${uptime%.*}") - ActiveEnterTimestampMonotonic / 1000000 > 15)); then
     echo runs
   else
     echo fails

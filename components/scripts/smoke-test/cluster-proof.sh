@@ -52,7 +52,7 @@ proof_kube() {
 
 # hold_since BEGIN: returns when HOLD_SECONDS have passed since this value of SECONDS. The caller then checks that its pods still run.
 hold_since() {
-  while ((SECONDS - $1 < HOLD_SECONDS)); do sleep 1; done
+  while ((SECONDS - $(as_number "$1") < HOLD_SECONDS)); do sleep 1; done
 }
 
 # cluster_fault TEXT FIX

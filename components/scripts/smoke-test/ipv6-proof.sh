@@ -10,8 +10,9 @@ verify_ipv6_nodes() {
 nodes_have_ipv6() {
   local found
   BEHIND=$1
-  found=$(kube get nodes -o 'jsonpath={range .items[*]}{.metadata.name} {.status.addresses[?(@.type=="InternalIP")].address}{"\n"}{end}') || return 1
-  BEHIND=$(except host name "$(awk '/:/ { print $1 }' <<<"$found")" <<<"$1")
+  found=$(kube get nodes -o json |
+    jq -r '.items[] | select(any(.status.addresses[]?; .type == "InternalIP" and (.address | contains(":")))).metadata.name') || return 1
+  BEHIND=$(except host name "$found" <<<"$1")
   [[ -z $BEHIND ]]
 }
 

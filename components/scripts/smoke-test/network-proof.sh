@@ -18,7 +18,7 @@ create_probe_service() {
   dns=$(dns_service 2>"$ANSWER") || write_fault "a new Service" || return 1
   [[ -z $dns ]] || DNS_ADDRESS=$(jq -r .spec.clusterIP <<<"$dns")
   PROBE_SERVICE=kubernetes.default PROBE_SERVICE_ADDRESS=$DNS_ADDRESS PROBE_SERVICE_IPV6=''
-  [[ $(jq '.spec.selector | length' <<<"$dns") -gt 0 ]] || return 0
+  [[ $(jq '.spec.selector | length' <<<"$dns" | as_number) -gt 0 ]] || return 0
   if created=$(jq --arg app "$PROBE" --argjson labels "$(probe_labels)" --argjson families "$families" '{apiVersion, kind,
     metadata: {generateName: "\($app)-", labels: $labels},
     spec: ({selector: .spec.selector, ports: [.spec.ports[] | select(.port == 53) | del(.nodePort)]} + $families)}' <<<"$dns" |
@@ -82,7 +82,7 @@ answers_full_size() {
   route=$("${IN_POD[@]}" ip -json route get "$2") || return 1
   mtu=$(jq -r '[.. | .mtu? | values][0] // empty' <<<"$route")
   [[ -n $mtu ]] || mtu=$("${IN_POD[@]}" ip -json link show "$(jq -r '.[0].dev' <<<"$route")" | jq '[.[0].mtu, 65535] | min') || return 1
-  pings "$2" $((mtu - headers))
+  pings "$2" $(($(as_number "$mtu") - headers))
 }
 
 # pings ADDRESS BYTES: sends them in one packet, which must not be fragmented.

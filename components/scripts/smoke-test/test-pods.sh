@@ -55,7 +55,7 @@ remove_probes() {
 # read_probes: sets PROBES to a line of the layout `test-pod` for each test pod. The address is - until it has one. The state is `waiting`
 # for the scheduler, `full` if its node has no room, `stuck`, `running` or `ready`.
 read_probes() {
-  PROBES=$(proof_kube -n kube-system get pods -l "run=$PROBE_RUN" -o json | jq -r '.items[]
+  PROBES=$(proof_kube -n kube-system get pods -l "run=$PROBE_RUN" -o json | jq -r "$JQ_COLUMNS"'.items[]
     | (.status.conditions // [] | map({key: .type, value: .}) | from_entries) as $is
     | [.spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchFields[0].values[0],
       (if $is.Ready.status == "True" then "ready" elif .status.phase == "Running" and .status.podIP then "running"
@@ -63,7 +63,7 @@ read_probes() {
         elif .spec.nodeName or $is.PodScheduled then "stuck" else "waiting" end),
       .status.podIP // "-", .metadata.name, .status.phase,
       (.status.reason, .status.containerStatuses[]?.state.waiting.reason, .status.message, $is.PodScheduled.message | values)]
-    | join(" ")')
+    | join(" ") | as_line')
 }
 
 probes_exist() {

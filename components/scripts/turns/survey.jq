@@ -2,7 +2,7 @@
 
 def node_entry($turn): {node: {name: .metadata.name, labels: (.metadata.labels // {}), taints: (.spec.taints // []), cordoned: (.spec.unschedulable == true),
   ready: any(.status.conditions[]?; .type == "Ready" and .status == "True"), capacity: .status.capacity, allocatable: .status.allocatable,
-  minor: (.status.nodeInfo.kubeletVersion // "" | split(".")[1] // "0" | tonumber), attached: [.status.volumesAttached[]?.name], $turn}};
+  minor: (first(.status.nodeInfo.kubeletVersion // "" | split(".")[1] | tonumber? | numbers) // 0), attached: [.status.volumesAttached[]?.name], $turn}};
 
 def controller: first(.metadata.ownerReferences[]? | select(.controller)) // {kind: "Pod", apiVersion: "v1", name: .metadata.name};
 

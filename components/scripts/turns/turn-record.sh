@@ -9,6 +9,7 @@
 #   emergency  a restart was not judged, so the kubelet may end pods
 #   undrainable  the applications that a drain would interrupt or that would block it, if the turn is only for a restart
 # A kubelet can write its Node's annotations, so no field may reach the shell unchecked, and `turn` replaces control characters.
+# Messages tell the user to run `by` again, so it can only be one of our commands that take turns.
 TURN=kubeadm-ha/turn
 
 # jq's function `turn` reads the record of a Node. Earlier releases had an annotation for a removal, and another one for a conversion.
@@ -17,8 +18,9 @@ TURN=kubeadm-ha/turn
 TURN_OF_NODE='
   def well_typed: with_entries(select((.value | type) == {kind: "string", by: "string", since: "number", cordon: "boolean", ready: "object",
     disturbs: "array", drained: "boolean", emergency: "boolean", undrainable: "array"}[.key]));
+  def by_us: if .by | IN(null, "pulumi up", "kubeadm-ha " + ("maintenance", "restart-pods", "convert")) then . else .by = "pulumi up" end;
   def turn: (.metadata.annotations // {}) as $all | (.spec.unschedulable == true) as $cordoned
-    | [($all["kubeadm-ha/turn"] | strings | fromjson? | objects | well_typed | walk(if type == "string" then gsub("\\p{Cc}"; "?") else . end)),
+    | [($all["kubeadm-ha/turn"] | strings | fromjson? | objects | well_typed | by_us | walk(if type == "string" then gsub("\\p{Cc}"; "?") else . end)),
     ($all["kubeadm-ha/leaving"] | strings | {kind: "leaving", by: "pulumi up", cordon: true}),
     ($all["kubeadm-ha/converting"] | strings | {kind: "drain", by: "kubeadm-ha convert", cordon: (. == "schedulable")})][0]
     | if (.cordon or .kind == "drain" or .kind == "remove") and ($cordoned | not) then {kind: "returned", by, since, ready} else . end;'

@@ -87,7 +87,7 @@ is_resumed() {
 # is starting may change that. The command runs before any other turn is judged.
 await_clearance() {
   local begin=$SECONDS limit state blocked waivable fixes others before='' reasons
-  limit=$((DRAIN_SECONDS + $(rule readySeconds 600)))
+  limit=$((DRAIN_SECONDS + $(rule readySeconds 600 | as_number)))
   install -d -m 0700 "${TURNS_LOCK%/*}"
   while :; do
     exec 8>"$TURNS_LOCK"
@@ -199,7 +199,7 @@ end_turn() {
 # await_applications NODE: waits until each application that had a Ready pod there has as many as before.
 await_applications() {
   local begin=$SECONDS limit LAGGING=''
-  limit=$(rule readySeconds 600)
+  limit=$(rule readySeconds 600 | as_number)
   until find_behind "$1" 2>>"$LOG" && [[ -z $LAGGING ]]; do
     [[ -n $LAGGING ]] || ((SECONDS - begin < limit)) || cannot_check "whether the applications of $1 are Ready again" "see that the API answers"
     ((SECONDS - begin < limit)) || die "$limit s after the turn of $1, these applications are not as Ready as before:
@@ -214,16 +214,17 @@ $(first_lines "    ${LAGGING//$'\n'/$'\n'    }")" "\`kubectl describe pod\` show
 
 # find_behind NODE: sets LAGGING to a line for each application that is awaited.
 find_behind() {
-  local found id before ready stuck wanted lines=()
+  local found id counts before ready stuck replicas wanted lines=()
   # Only a pod that does not start needs the volumes.
   [[ -z $LAGGING || -v 'SURVEY[volumes]' ]] || survey volumes || return 1
   [[ -v 'SURVEY[owners]' ]] || survey owners || return 1
   survey nodes pods || return 1
   found=$(ask_survey 'behind($node) | "\(.id) \(.before) \(.ready) \(.stuck)"' --arg node "$1") || return 1
-  while read -r id before ready stuck; do
-    [[ -n $id ]] || continue
-    wanted=$(wanted_replicas "$id") && [[ $wanted =~ ^[0-9]+$ ]] || wanted=$before
-    wanted=$((wanted - stuck < before ? wanted - stuck : before))
+  while read -ra counts; do
+    ((${#counts[@]} > 0)) || continue
+    id=${counts[0]} before=$(as_number "${counts[1]}") ready=$(as_number "${counts[2]}") stuck=$(as_number "${counts[3]}")
+    replicas=$(wanted_replicas "$id" | as_number) && [[ $replicas == [0-9]* ]] || replicas=$before
+    wanted=$((replicas - stuck < before ? replicas - stuck : before))
     ((ready < wanted)) || continue
     lines+=("${id%%/*}/${id##*/}: $ready of $wanted pods are Ready")
   done <<<"$found"

@@ -29,7 +29,7 @@ run_user_commands() {
 repeat_user_command() {
   local begin=$SECONDS name limit left status said='' output=/run/kubeadm-ha/turn-$3-output
   name=$(jq -r .name <<<"$1")
-  limit=$(jq -r .timeoutSeconds <<<"$1")
+  limit=$(jq -r .timeoutSeconds <<<"$1" | as_number)
   note "running the command $name of $2 for $3"
   while :; do
     # For `timeout`, 0 would be no limit.

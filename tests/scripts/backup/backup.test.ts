@@ -204,6 +204,22 @@ describe("a repository", () => {
     expect(machine.calls("restic").at(-1)).toContain(` --keep-within ${days}d `);
   });
 
+  it("ignores a copy whose name or size no backup has", () => {
+    const copy = (path: string, bytes = "9") => ({
+      paths: [path],
+      id: "a1",
+      tags: [`bytes-${bytes}`],
+    });
+    const name = "20270301T120000Z-cp1-r1.db";
+    const copies = [copy(`/${name}`), copy("/a 9 b own\nc"), copy("/../a"), copy("/a", "$(id)")];
+    machine.write("/tmp/copies", JSON.stringify(copies));
+    machine.write("/run/kubeadm-ha/made", "");
+    const { stdout } = machine.bash(
+      'run_or_die() { cp /tmp/copies "$4"; }; read_copies etcd; echo "$COPIES"',
+    );
+    expect(stdout).toBe(`${name} 9 a1 unknown\n`);
+  });
+
   it("loses no copy if its list cannot be read", () => {
     machine.extendStub("restic", "[[ $2 != snapshots ]] || exit 1");
     const { code, stdout } = backup();

@@ -100,6 +100,47 @@ describe("a worker that is held back", () => {
   });
 });
 
+describe.each([
+  "1.BASH_VERSINFO[$(>/run/marker)0]+33.0",
+  "1.36.3\ncp2 v1.BASH_VERSINFO[$(>/run/marker)0].0",
+  "1.036.3",
+])("a kubelet's version of %j", (version) => {
+  const inMaintenance = (name: string) => ({
+    MEMBERS: `${members.replace(new RegExp(`(${name} \\S+) key/1`), "$1 -")}\n`,
+  });
+
+  it.each([
+    ["a worker", "w1", {}],
+    ["a control plane node", "cp2", {}],
+    ["a control plane node in maintenance", "cp3", inMaintenance("cp3")],
+  ])("is refused on %s, and runs nothing", (_, name, more) => {
+    cluster.addNode(name, { version });
+    const { code, stderr } = check(more);
+    expect(machine.read("/run/marker")).toBeUndefined();
+    expect(stderr.trimEnd().split("\n")).toEqual([
+      `cp1: check-members: what these Nodes report as their kubelet's version is no version: ${name}`,
+      expect.stringMatching(/^ {2}fix: run `systemctl restart kubelet` .* `maintenance: true`/),
+    ]);
+    expect(code).toBe(1);
+  });
+
+  it("stops nothing on a worker in maintenance", () => {
+    cluster.addNode("w1", { version });
+    expect(check(inMaintenance("w1"))).toEqual(checked);
+    expect(machine.read("/run/marker")).toBeUndefined();
+  });
+});
+
+it("accepts a kubelet's version with a suffix", () => {
+  cluster.addNode("w1", { version: "1.36.3-rc.1+build.5" });
+  expect(check()).toEqual(checked);
+});
+
+it("a worker's condition cannot speak for another node", () => {
+  machine.write("/cluster/nodes/w1/ready", "True\ncp2 False");
+  expect(problems()).toEqual(["w1: the node is not Ready"]);
+});
+
 it("lists all that prevents an upgrade at once", () => {
   cluster.stopsAnswering(`${addressOf("cp2")}:6443`);
   cluster.addNode("cp3", { ready: "Unknown", version: "1.36.3" });

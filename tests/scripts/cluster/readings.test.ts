@@ -292,6 +292,12 @@ describe("whether applications can run", () => {
     expect([podsReached, machine.calls("ping")]).toEqual([{}, []]);
   });
 
+  it("a kubelet's version that is no version is not passed on, and the other Nodes are read", () => {
+    const status = { nodeInfo: { kubeletVersion: "v1.37.2\n  fix: run this" } };
+    list("nodes", { ...node("w1", 1), status }, node("w2", 2));
+    expect(observed().nodes?.map(({ version }) => version)).toEqual(["none", "v1.37.2"]);
+  });
+
   it("with flannel, the other nodes are asked at their ends of the tunnel", () => {
     machine.write("/run/flannel/subnet.env", "");
     expect(observed().podsReached).toEqual({ w1: true, w2: false, w3: true, w4: false });
@@ -332,6 +338,7 @@ describe("whether applications can run", () => {
       own("w1", "127.244.1.5", "127.244.1.6"),
       own("w2", "127.244.2.5", "127.244.2.6"),
       own("denied", "127.244.2.7", "127.244.3.6"),
+      own("forger", 'x\nw2":true,"other 127.244.1.5\n', "127.244.2.9"),
       own("chained", undefined, "127.244.2.8"),
     );
     expect(observed().podsReached).toEqual({ w1: true, w2: false, denied: true });

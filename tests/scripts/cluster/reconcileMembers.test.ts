@@ -73,6 +73,22 @@ it("changes nothing if everything is as in the stack file", () => {
   expect(changes()).toEqual([]);
 });
 
+describe("an annotation that a worker has written", () => {
+  it("cannot speak for another Node", () => {
+    const taint = "node-role.kubernetes.io/control-plane=:NoSchedule";
+    cluster.setEntries("cp2", "taint", [taint]);
+    cluster.annotate("w1", "other", `x\ncp2 kubeadm-ha/taints ${taint}`);
+    expect(reconcile(all)).toEqual(succeeded);
+    expect(changes()).toEqual([]);
+  });
+
+  it("gives the administrator's kubectl no option, and no name of a file", () => {
+    cluster.annotate("w1", "labels", "-shttps://127.0.0.1:1/,/etc/*,a --all,former=1");
+    expect(reconcile(all)).toEqual(succeeded);
+    expect(changes()[0]).toMatch(/ label node w1 --overwrite former-$/);
+  });
+});
+
 describe("labels", () => {
   it("are added, changed and removed", () => {
     expect(reconcile(withWorker({ labels: "disk=ssd,example.com/rack=7" }))).toEqual(succeeded);

@@ -179,10 +179,17 @@ describe("leave-endpoint", () => {
 
   beforeEach(() => {
     machine.stub("getent");
+    const nodes = Object.entries({ cp1: "True", w1: "True", w2: "Unknown" }).map(
+      ([name, status]) => ({
+        metadata: { name },
+        status: { conditions: [{ type: "Ready", status }] },
+      }),
+    );
+    machine.write("/lists/nodes", JSON.stringify({ items: nodes }));
     machine.stub(
       "kubectl",
       `case $* in
-        *"get nodes"*) printf 'cp1 True\\nw1 True\\nw2 Unknown\\n' ;;
+        *"get nodes"*) cat /lists/nodes ;;
         *"daemonset kube-proxy -o json") cat /lists/daemonset ;;
         *"get daemonsets -A -o jsonpath="*) printf ' kube-system/kube-proxy' ;;
         *"--raw /api/v1/configmaps"*) cat /lists/configmaps || echo '{"items":[]}' ;;

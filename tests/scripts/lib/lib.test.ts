@@ -163,3 +163,25 @@ it("tcp_open checks whether something listens", () => {
   const text = "for p in 6443 6444; do tcp_open 127.0.0.1 $p && echo open || echo closed; done";
   expect(machine.bash(text).stdout).toBe("open\nclosed\n");
 });
+
+describe("as_number", () => {
+  it("prints a whole number of its argument or its input, and nothing for nothing", () => {
+    const calls = `as_number 12; echo; as_number -3; echo; echo '  40' | as_number; echo; as_number '' <<<5; : | as_number`;
+    expect(machine.bash(calls)).toEqual({ code: 0, stdout: "12\n-3\n40\n", stderr: "" });
+  });
+
+  it.each(["BASH_VERSINFO[$(>/ran)0]", "1\n2", "1+1", "1.5", "-"])(
+    "refuses %j, which then makes no comparison true",
+    (text) => {
+      machine.write("/text", text);
+      const { stdout, stderr } = machine.bash(`HOST_NAME=cp1 STEP=test
+        x=$(as_number </text) || echo refused
+        if ((x + 1 > 0)) || (($(as_number "$(</text)") + 1 <= 1)); then echo true; fi`);
+      expect(stdout).toBe("refused\n");
+      expect(stderr).toContain(
+        `cp1: test: expected a whole number, but got: ${text.replace("\n", " ")}\n`,
+      );
+      expect(machine.read("/ran")).toBeUndefined();
+    },
+  );
+});

@@ -5,14 +5,19 @@ let host: VerifiedCluster;
 /** Lets the test pods have this IPv6 address beside that of IPv4. */
 const podsHave = (address: string): void => host.write("/pod-ipv6", address);
 
+function nodeHas(name: string, ...addresses: string[]): void {
+  const items = addresses.map((address) => JSON.stringify({ type: "InternalIP", address }));
+  host.write(`/cluster/nodes/${name}/addresses`, items.join(","));
+}
+
 beforeEach(() => {
   host = new VerifiedCluster();
-  host.write("/nodes-ipv6", "cp1 fd::1\ncp2 fd::2\ncp3 fd::3\nw1 192.168.1.101 fd::4\n");
+  for (const [i, name] of ["cp1", "cp2", "cp3"].entries()) nodeHas(name, `fd::${i + 1}`);
+  nodeHas("w1", "192.168.1.101", "fd::4");
   podsHave("fd00::5");
   host.extendStub(
     "kubectl",
     `case $* in
-      *InternalIP*) exec cat /nodes-ipv6 ;;
       *clusterIPs*) cat >/cluster/probe-service; cp /cluster/probe-service /service; exec echo new.kube-system 127.0.0.11 fd00:96::9 ;;
       *' get pods -l run='*' -o json')
         if [[ -z \${INNER:-} ]]; then
@@ -35,10 +40,7 @@ it("asks each pod with a full-size packet, and a Service of both families", () =
 });
 
 it.each<[string, () => void]>([
-  [
-    "these Nodes have no IPv6 address: w1",
-    () => host.write("/nodes-ipv6", "cp1 fd::1\ncp2 fd::2\ncp3 fd::3\nw1 192.168.1.101\n"),
-  ],
+  ["these Nodes have no IPv6 address: w1", () => nodeHas("w1", "192.168.1.101")],
   ["a new pod gets no IPv6 address on cp1 cp2 cp3 w1", () => podsHave("127.0.0.1")],
   ["the pod fd00::5 on cp1 cannot be reached", () => host.stub("ping", "[[ $* != *fd00* ]]")],
   [

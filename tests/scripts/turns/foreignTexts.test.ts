@@ -42,9 +42,17 @@ it("an owner with such a name is awaited after the turn", () => {
   );
 });
 
-it("a turn's `by` has no control characters", () => {
-  host.cluster.annotate("w2", "turn", { kind: "restart", by: "a\n/close\x1b[2J\u009b" });
-  expect(host.preview({ turns: [] }).unfinished).toEqual([{ node: "w2", by: "a?/close?[2J?" }]);
+it.each(["a\n/close\x1b[2J\u009b", "kubeadm-ha maintenance; touch /ran", "kubeadm-ha release"])(
+  "a turn's `by` of %j is not the command that the user is told to run again",
+  (by) => {
+    host.cluster.annotate("w2", "turn", { kind: "restart", by });
+    expect(host.preview({ turns: [] }).unfinished).toEqual([{ node: "w2", by: "pulumi up" }]);
+  },
+);
+
+it("a kubelet's version that is no version does not stop the turn of another node", () => {
+  host.cluster.addNode("w2", { version: "1.x[$(>/ran)0].0" });
+  expect(host.begin("w1", "drain")).toMatchObject({ code: 0 });
 });
 
 it("a hook's output has no control characters, and no color tags of Pulumi", () => {

@@ -151,12 +151,6 @@ case "$namespace $*" in
   *' get nodes --field-selector spec.unschedulable=true '*)
     for node in /cluster/nodes/*; do [[ ! -e $node/cordoned ]] || echo "${node##*/}"; done
     ;;
-  *' get nodes -o jsonpath='*kubeletVersion*)
-    for node in /cluster/nodes/*; do printf '%s %s\n' "${node##*/}" "$(<"$node/version")"; done
-    ;;
-  *' get nodes -o jsonpath='*)
-    for node in /cluster/nodes/*; do printf '%s %s\n' "${node##*/}" "$(<"$node/ready")"; done
-    ;;
   *' get daemonsets -A -o jsonpath='*)
     for daemon in /cluster/daemons/*/*; do [[ ! -e $daemon ]] || printf ' %s' "${daemon#/cluster/daemons/}"; done
     ;;
@@ -173,8 +167,9 @@ case "$namespace $*" in
   *' get pods --no-headers -o custom-columns='*)
     for daemon in "/cluster/daemons/$namespace"/*; do sed -E "s|^(\S+).*|${daemon##*/}-x \1 Running <none> CrashLoopBackOff|" "$daemon"; done
     ;;
-  *' get pods -o jsonpath='*' {.spec.nodeName} '*)
-    for daemon in "/cluster/daemons/$namespace"/*; do sed "s|^|${daemon##*/}-x |" "$daemon"; done
+  *' get pods -o json')
+    for daemon in "/cluster/daemons/$namespace"/*; do sed "s|^|${daemon##*/}-x |" "$daemon"; done | jq -Rn '{items: [inputs | split(" ")
+      | {metadata: {name: .[0]}, spec: {nodeName: .[1]}, status: {conditions: [{type: "Ready", status: .[2]}]}}]}'
     ;;
   *' delete daemonset '* | *' patch daemonset '*) ;;
   *' get pods -l k8s-app=kube-dns '*metadata.name*) echo coredns-1 ;;

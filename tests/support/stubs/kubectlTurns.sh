@@ -5,13 +5,22 @@
 #   /cluster/refused/NAME        the error with which its eviction is refused; NAME.times: how many times. Default: always
 #   /cluster/owners/KIND/NAME, /cluster/volumes/NAME, /cluster/budgets/NAME   in JSON
 #   /cluster/attached/NODE       the items of its volumesAttached
+#   /cluster/nodes/NODE/addresses   the items of its addresses
 #   /cluster/page-size           the most items in a page of a list
 #   /cluster/evictions           a line for each evicted pod: its name, and the pods that are Ready without it
 # shellcheck disable=SC2154 # kubectl.sh sets the kubeconfig
 
+# load_json FILE: sets `json` to the file's text as a string of JSON.
+load_json() {
+  json=$(<"$1")
+  json=${json//\\/\\\\}
+  json=${json//\"/\\\"}
+  json=\"${json//$'\n'/\\n}\"
+}
+
 # node_json FOLDER: adds this Node to `items`.
 node_json() {
-  local name=${1##*/} labels taints='' annotations='' spec='' attached entry value file lines=() room='"cpu":"4","pods":"110"'
+  local name=${1##*/} labels taints='' annotations='' spec='' attached addresses entry json version file lines=() room='"cpu":"4","pods":"110"'
   labels='"kubernetes.io/hostname":"'$name'"'
   [[ ! -e $1/label ]] || mapfile -t lines <"$1/label"
   for entry in "${lines[@]}"; do labels+=',"'${entry%%=*}'":"'${entry#*=}'"'; done
@@ -22,14 +31,17 @@ node_json() {
   done
   for file in "$1"/kubeadm-ha-*; do
     [[ -e $file ]] || continue
-    value=$(<"$file")
-    value=${value//\\/\\\\}
-    annotations+=',"kubeadm-ha/'${file##*/kubeadm-ha-}'":"'${value//\"/\\\"}'"'
+    load_json "$file"
+    annotations+=',"kubeadm-ha/'${file##*/kubeadm-ha-}'":'$json
   done
+  load_json "$1/version"
+  version=$json
+  load_json "$1/ready"
+  load addresses "$1/addresses"
   load attached "/cluster/attached/$name"
   [[ ! -e $1/cordoned ]] || spec='"unschedulable":true,'
   items+=('{"metadata":{"name":"'"$name"'","labels":{'"$labels"'},"annotations":{'"${annotations#,}"'}},"spec":{'"$spec"'"taints":['"${taints#,}"']},
-    "status":{"nodeInfo":{"kubeletVersion":"'"$(<"$1/version")"'"},"conditions":[{"type":"Ready","status":"'"$(<"$1/ready")"'"}],
+    "status":{"nodeInfo":{"kubeletVersion":'"$version"'},"conditions":[{"type":"Ready","status":'"$json"'}],"addresses":['"$addresses"'],
     "volumesAttached":['"$attached"'],"capacity":{'"$room"',"memory":"8Gi"},"allocatable":{'"$room"',"memory":"8092Mi"}}}')
 }
 

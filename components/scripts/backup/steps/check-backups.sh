@@ -23,7 +23,7 @@ main() {
     warn "etcd has no backup" "journalctl -u kubeadm-ha-backup on an etcd member says why; \`kubeadm-ha backup\` creates one now"
     return
   fi
-  age=$((($(date +%s) - ${newest%% *}) / 3600))
+  age=$((($(date +%s) - $(as_number "${newest%% *}")) / 3600))
   ((age < 3 * INTERVAL_HOURS)) || warn "the newest backup of etcd is $age hours old: ${newest#* }" \
     "journalctl -u kubeadm-ha-backup on the etcd members says why; \`kubeadm-ha backup\` creates one now"
 }

@@ -34,7 +34,7 @@ main() {
   fi
   require_space_for_old_data
   install -d -m 0700 "$ETCD_DATA"
-  require_space "$ETCD_DATA" $(($(stat -c %s "$source") - COPIED))
+  require_space "$ETCD_DATA" $(($(stat -c %s "$source") - $(as_number "${COPIED:-0}")))
   # shellcheck disable=SC2046 # numbers
   write_if_changed "$HIGHEST_REVISION" 0600 "$(highest_revision $(pick etcd-data revision <<<"$FOUND"))"
   # After a failed restore of the same snapshot both are links to it, and `mv` refuses those.
@@ -92,7 +92,7 @@ check_snapshot() {
 refuse_older() {
   local name revision
   read -r name revision <<<"$(newest_etcd_data | pick etcd-data 'name revision')"
-  ((${revision:-0} > $2)) || return 0
+  (($(as_number "${revision:-0}") > $(as_number "$2"))) || return 0
   refuse_source "$name has newer data than $1 (revision $2)" "to lose the newer writes, set restore.from: $3; otherwise "
 }
 

@@ -164,7 +164,7 @@ refuse_running_machine() {
   local lease renewed holds
   lease=$(lease_of "$1")
   read -r renewed holds <<<"$lease"
-  [[ -n $renewed ]] && (($(date +%s) - $(date -d "$renewed" +%s) < holds * 3 / 2)) || return 0
+  [[ -n $renewed ]] && (($(date +%s) - $(date -d "$renewed" +%s) < $(as_number "${holds:-0}") * 3 / 2)) || return 0
   if kubelet_runs "$1" "$lease"; then
     [[ -n $(pick member name name="$1" <<<"$MEMBERS") ]] ||
       die "$1 still runs, and the stack file now has another machine at its address" "switch $1 off, then $RUN_AGAIN"

@@ -106,9 +106,14 @@ unserved_resources() {
 # newer_kubelets: finds the Nodes that the run does not reach, because they are in maintenance, or are not the stack's.
 newer_kubelets() {
   local name version
-  kube get nodes -o 'jsonpath={range .items[*]}{.metadata.name} {.status.nodeInfo.kubeletVersion}{"\n"}{end}' | while read -r name version; do
-    if [[ " $OWN_NODES " != *" $name "* ]] && later_minor "$version" "$KUBERNETES_VERSION"; then echo "Node/$name"; fi
-  done | as_findings blocks "this run does not reach the node, so its kubelet would be newer than the API servers"
+  node_versions | while read -r name version; do
+    [[ " $OWN_NODES " != *" $name "* ]] || continue
+    if [[ $version == "$NO_VERSION" ]]; then
+      as_findings blocks "this run does not reach the node, and what it reports as its kubelet's version is no version" <<<"Node/$name"
+    elif later_minor "$version" "$KUBERNETES_VERSION"; then
+      as_findings blocks "this run does not reach the node, so its kubelet would be newer than the API servers" <<<"Node/$name"
+    fi
+  done
 }
 
 # restarted_workloads: 1.34 leaves an empty field out of a pod's template, so 1.33 does not recognize the revisions that 1.34 has written.

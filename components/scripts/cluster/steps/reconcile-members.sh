@@ -121,13 +121,13 @@ next_batch() {
   local -A limit_of=() taken=()
   index_by_name limit_of pool limit "$POOLS"
   while read -r name; do
-    ((size < $1)) || continue
+    ((size < $(as_number "$1"))) || continue
     # A kubelet can write its Node's annotations, so only a name and a number may get into the arithmetic.
     if [[ ${ANNOTATIONS["$name $IN_POOL"]:-} =~ ^([a-z0-9-]+)\ ([1-9][0-9]{0,2}|-)$ ]]; then
       pool=${BASH_REMATCH[1]}
       limit=${limit_of[$pool]:-${BASH_REMATCH[2]}}
-      [[ $limit == - ]] || ((${taken[$pool]:-0} < limit)) || continue
-      taken[$pool]=$((${taken[$pool]:-0} + 1))
+      [[ $limit == - ]] || (($(as_number "${taken[$pool]:-0}") < $(as_number "$limit"))) || continue
+      taken[$pool]=$(($(as_number "${taken[$pool]:-0}") + 1))
     fi
     size=$((size + 1))
     printf '%s\n' "$name"
@@ -166,7 +166,7 @@ remove_member() {
     remove_members_at "$2" "$name" "$(pick node-metadata name <<<"$NODES")"
   fi
   run_logged kube delete node "$name" --ignore-not-found
-  unset "LEAVING[$name]"
+  unset 'LEAVING[$name]'
   recorded=$(cluster_record members)
   write_cluster_record members "$(pick member line name!="$name" <<<"$recorded")"
 }
@@ -186,8 +186,8 @@ apply_metadata() {
 # read_annotations: fills ANNOTATIONS with one request.
 read_annotations() {
   local lines node key value
-  lines=$(kube get nodes -o json | jq -r --arg turn "$TURN" "$TURN_OF_NODE"'.items[]
-    | "\(.metadata.name) \(.metadata.annotations + {($turn): turn} | to_entries[] | select(.key | startswith("kubeadm-ha/")) | "\(.key) \(.value)")"')
+  lines=$(kube get nodes -o json | jq -r --arg turn "$TURN" "$JQ_COLUMNS $TURN_OF_NODE"'.items[]
+    | "\(.metadata.name) \(.metadata.annotations + {($turn): turn} | to_entries[] | select(.key | startswith("kubeadm-ha/")) | "\(.key) \(.value | as_line)")"')
   while read -r node key value; do
     ANNOTATIONS["$node $key"]=$value
   done <<<"$lines"
@@ -219,16 +219,19 @@ set_scheduling() {
 }
 
 # metadata_changes OLD NEW KIND: prints kubectl's arguments that lead from one list to the other: all of the new list, and `key-` for what
-# only the old one has. A label is identified by its key, and a taint (`key=value:effect`) by its key and effect.
+# only the old one has. A label is identified by its key, and a taint (`key=value:effect`) by its key and effect. The old list is an
+# annotation, which a kubelet can write, so what is no key is left out: kubectl might take it for an option.
 metadata_changes() {
-  local entry key
+  local entry key old
   local -A wanted=()
   for entry in ${2//,/ }; do
     wanted[$(key_of "$entry" "$3")]=1
     printf '%s\n' "$entry"
   done
-  for entry in ${1//,/ }; do
+  IFS=, read -ra old <<<"$1"
+  for entry in "${old[@]}"; do
     key=$(key_of "$entry" "$3")
+    [[ $key =~ ^[A-Za-z0-9][A-Za-z0-9./_-]*(:[A-Za-z]+)?$ ]] || continue
     [[ -n ${wanted[$key]:-} ]] || printf '%s-\n' "$key"
   done
 }

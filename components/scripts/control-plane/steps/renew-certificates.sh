@@ -29,7 +29,7 @@ main() {
 }
 
 is_due_within() {
-  [[ -n $(certificates_due $(($(date +%s) + $1 * 24 * 3600))) ]] || kubelet_certificate_invalid || loopback_certificate_ends "$1"
+  [[ -n $(certificates_due $(($(date +%s) + $(as_number "$1") * 24 * 3600))) ]] || kubelet_certificate_invalid || loopback_certificate_ends "$1"
 }
 
 # may_renew: also succeeds if the API does not answer, which the renewal may repair. An operation that has not finished may have left

@@ -31,7 +31,7 @@ bound_workloads() {
       value: {data: (.data // {} | map_values(select(length < 256))), mentions: (.data | mentions), changed: ([.metadata.managedFields[]?.time] | max)}}' |
       jq -sc from_entries &&
       pages_of '/api/v1/pods?fieldSelector=status.phase%21%3DSucceeded%2Cstatus.phase%21%3DFailed&'
-  } | jq -nr --arg pattern "$pattern" --arg former "$FORMER_ENDPOINT" --arg present "$ENDPOINT" --arg down "$down" "$INSTALLS_CNI $mentions"'
+  } | jq -nr --arg pattern "$pattern" --arg former "$FORMER_ENDPOINT" --arg present "$ENDPOINT" --arg down "$down" "$JQ_COLUMNS $INSTALLS_CNI $mentions"'
     input as $maps | inputs.items[] | .metadata as $meta | .spec
     | select($meta.deletionTimestamp == null and (.nodeName | IN($down | splits("\\s+")) | not))
     | def map_of($name): $maps["\($meta.namespace)/\($name)"] // empty;
@@ -42,7 +42,7 @@ bound_workloads() {
         | $server == $former or ($server == $present and any(.[].changed; . > $meta.creationTimestamp));
     select(any(.initContainers[]?, .containers[]; is_bound) or (installs_cni and (([.initContainers, .containers] | mentions)
       or any(map_of(.. | objects | (.configMap, .configMapRef, .configMapKeyRef | objects).name); .mentions))))
-    | ($meta.ownerReferences[0] // {kind: "Pod", name: $meta.name}) | "\(.kind) \($meta.namespace)/\(.name)"' | sort -u
+    | ($meta.ownerReferences[0] // {kind: "Pod", name: $meta.name}) | "\(.kind | as_word) \($meta.namespace)/\(.name | as_word)"' | sort -u
 }
 
 # wait_for_new_pods NAMESPACE/DAEMONSET: goes on as long as one pod after the other is replaced.
@@ -60,7 +60,7 @@ has_fewer_old_pods() {
   local now down
   down=$(nodes_down) || return 1
   now=$(kube -n "${1%/*}" get daemonset "${1#*/}" -o json | jq -e 'select(.status.observedGeneration >= .metadata.generation)
-    | if .spec.updateStrategy.type == "OnDelete" then 0 else .status.desiredNumberScheduled - (.status.updatedNumberScheduled // 0) end') || return 1
+    | if .spec.updateStrategy.type == "OnDelete" then 0 else .status.desiredNumberScheduled - (.status.updatedNumberScheduled // 0) end' | as_number) || return 1
   [[ -n $now ]] || return 1
   now=$((now - $(wc -w <<<"$down")))
   ((now < left)) && left=$now

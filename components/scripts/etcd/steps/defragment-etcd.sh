@@ -74,20 +74,20 @@ compact_history() {
 # defragment_member ID NAME ADDRESS
 defragment_member() {
   local before said
-  before=$(own_status "$3" DBSize)
+  before=$(own_status "$3" DBSize | as_number)
   hand_over_leadership "$1" "$3"
   note "defragmenting $2"
   said=$(ETCDCTL_SECONDS=620 etcdctl_at "$3" --command-timeout=10m defrag 2>&1) ||
     die "$2 was not defragmented: ${said##*$'\n'}" "its disk needs room for a copy of the data; see \`kubeadm-ha logs $2 etcd\`, then $RUN_AGAIN"
-  printf '%s: %s MiB before, %s MiB now\n' "$2" $((before >> 20)) $(($(own_status "$3" DBSize) >> 20))
+  printf '%s: %s MiB before, %s MiB now\n' "$2" $((before >> 20)) $(($(own_status "$3" DBSize | as_number) >> 20))
 }
 
 # disarm_if_room MEMBERS: with less than a tenth of a quota free, the alarm would soon return.
 disarm_if_room() {
   local name client size quota
   while read -r _ name client; do
-    size=$(own_status "$(host_of "$client")" DBSize)
-    quota=$(quota_of "$(host_of "$client")")
+    size=$(own_status "$(host_of "$client")" DBSize | as_number)
+    quota=$(quota_of "$(host_of "$client")" | as_number)
     [[ -n $quota ]] || die "$name does not report its quota, so the alarm NOSPACE stays" "$SEE_MEMBERS"
     ((size * 10 <= quota * 9)) || die "$name still uses $((size >> 20)) of its $((quota >> 20)) MiB, so the alarm NOSPACE stays" \
       "delete what fills etcd, or raise its quota (\"No space left\" in kubeadm-ha/docs/operate/etcd.md), then $RUN_AGAIN"

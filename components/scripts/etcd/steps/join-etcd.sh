@@ -134,12 +134,12 @@ wait_for_etcd() {
 }
 
 has_outcome() {
-  "${@:2}" || (($(count_restarts) >= $1 + 3))
+  "${@:2}" || (($(count_restarts) >= $(as_number "$1") + 3))
 }
 
 # count_restarts: prints how often systemd has started etcd again after it had ended.
 count_restarts() {
-  systemctl show -p NRestarts --value etcd
+  systemctl show -p NRestarts --value etcd | as_number
 }
 
 # update_member: gives a member its certificates and settings. etcd uses renewed certificates at once, and everything else only after a

@@ -67,7 +67,7 @@ refuse_login() {
 warn_of_unused_login() {
   local version
   version=$(containerd --version 2>/dev/null | grep -oE '[0-9]+\.[0-9]+' | head -n 1) || true
-  if [[ -n $version ]] && ((${version%.*} * 100 + ${version#*.} >= 201)); then return; fi
+  if [[ -n $version ]] && (($(as_number "${version%.*}") * 100 + $(as_number "${version#*.}") >= 201)); then return; fi
   if [[ $company == mirrors ]]; then
     warn "the registry $name only takes tokens, and is a mirror or has one: containerd before 2.1 pulls from it without the login" \
       "use a newer containerd (containerd.package), or name the registry in the images, and give it \`mirrors: []\`"

@@ -146,8 +146,8 @@ compare_sysctl() {
 # compare_limit NAME LOWEST
 compare_limit() {
   local now
-  now=$(sysctl -n "$1")
-  ((now >= $2)) || differs sysctl "$1" "at least $2" "$now"
+  now=$(sysctl -n "$1" | as_number)
+  ((now >= $(as_number "$2"))) || differs sysctl "$1" "at least $2" "$now"
 }
 
 compare_module() {

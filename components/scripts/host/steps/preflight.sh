@@ -85,7 +85,7 @@ check_resources() {
   local cpus memory
   cpus=$(nproc)
   ((cpus >= MINIMUM_CPUS)) || finding "has $cpus CPU; its role, $ROLE, needs $MINIMUM_CPUS"
-  memory=$(awk '/^MemTotal:/ { print int($2 / 1024) }' /proc/meminfo)
+  memory=$(awk '/^MemTotal:/ { print int($2 / 1024) }' /proc/meminfo | as_number)
   ((memory >= MINIMUM_MEMORY_MIB)) || finding "has $memory MiB of memory; its role, $ROLE, needs $MINIMUM_MEMORY_MIB"
   check_disk /var/lib "$MINIMUM_DISK_MIB"
   case $ROLE in
@@ -105,8 +105,8 @@ check_disk() {
   local disk
   # On a host that is ours the role already uses some of the space.
   ! has_its_role || return 0
-  disk=$(df --output=avail -B1M "$1" | tail -n 1)
-  ((disk >= $2)) || finding "has $((disk)) MiB free in $1; its role, $ROLE, needs $2"
+  disk=$(df --output=avail -B1M "$1" | tail -n 1 | as_number)
+  ((disk >= $(as_number "$2"))) || finding "has $((disk)) MiB free in $1; its role, $ROLE, needs $2"
 }
 
 check_address() {

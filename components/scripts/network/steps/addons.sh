@@ -25,7 +25,7 @@ ignore_nodes_that_are_down() {
   daemons=$(network_daemons)
   for daemon in $daemons; do
     run_logged kube -n "${daemon%/*}" patch daemonset "${daemon#*/}" --type merge \
-      -p '{"spec":{"updateStrategy":{"rollingUpdate":{"maxUnavailable":'$((down + 1))'}}}}'
+      -p '{"spec":{"updateStrategy":{"rollingUpdate":{"maxUnavailable":'$(($(as_number "$down") + 1))'}}}}'
   done
 }
 

@@ -116,7 +116,7 @@ join_cluster() {
   note "kubeadm join"
   if said=$(kubeadm_join 2>&1); then
     note "kubeadm join has ended"
-  elif ((SECONDS - $1 < 60)) && [[ $said =~ $UNREADY|refused|'"Ready" already exists' ]]; then
+  elif ((SECONDS - $(as_number "$1") < 60)) && [[ $said =~ $UNREADY|refused|'"Ready" already exists' ]]; then
     sleep 1
     join_cluster "$1"
   else

@@ -204,7 +204,7 @@ $(pod_states kube-system/cilium-operator)" "kubectl -n kube-system describe pods
 
 daemon_complete() {
   local wanted served
-  wanted=$(kube -n "${1%/*}" get daemonset "${1#*/}" -o 'jsonpath={.status.desiredNumberScheduled}')
+  wanted=$(kube -n "${1%/*}" get daemonset "${1#*/}" -o 'jsonpath={.status.desiredNumberScheduled}' | as_number)
   served=$(ready_pods "$1") && ((wanted > 0)) || return 1
   (($(count_names "$served") >= wanted)) || (($(count_names "$served" "$(left_out_nodes)") >= wanted))
 }
@@ -217,8 +217,9 @@ count_names() {
 # ready_pods NAMESPACE/DAEMONSET: prints the names of the nodes on which its pod is Ready. The name of a pod of cilium-operator also
 # begins with that of the DaemonSet cilium.
 ready_pods() {
-  kube -n "${1%/*}" get pods -o 'jsonpath={range .items[*]}{.metadata.name} {.spec.nodeName} {.status.conditions[?(@.type=="Ready")].status}{"\n"}{end}' |
-    awk -v name="${1#*/}-" '$1 ~ "^" name "[^-]+$" && $3 == "True" { print $2 }'
+  # shellcheck disable=SC2016 # This variable is jq's.
+  kube -n "${1%/*}" get pods -o json | jq -r --arg daemon "${1#*/}" '.items[]
+    | select((.metadata.name | sub("-[^-]+$"; "")) == $daemon and any(.status.conditions[]?; .type == "Ready" and .status == "True")).spec.nodeName'
 }
 
 # etcd's voting members are exactly the control planes, and each that is not left out is healthy. Those in maintenance are not compared: etcd
