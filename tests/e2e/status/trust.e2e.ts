@@ -3,6 +3,7 @@ import { spawn } from "node:child_process";
 import type { Status } from "../../../cli/commands/status/status";
 import { clusterStatus } from "../../../lab/pulumi";
 import { eventually } from "../support/eventually";
+import { expectForgedVersionRefused } from "../support/faults/forgedVersion";
 import { stackedCluster } from "../support/suite/stackedCluster";
 import { suite } from "../support/suite/suites";
 
@@ -51,6 +52,16 @@ describe("kubeadm-ha status", () => {
     expect(runs.map(({ code, problems, unchecked }) => [code, problems, unchecked])).toEqual(
       runs.map(() => [0, [], []]),
     );
+  });
+
+  it("shows no version for a worker that has stored a command as one, which the check before an upgrade refuses", async () => {
+    const meanwhile = async (): Promise<void> => {
+      const { nodes } = await status();
+      const unknown = nodes.filter(({ version }) => !/^1\.\d+\.\d+/.test(version ?? ""));
+      expect(unknown).toMatchObject([{ name: "w1", version: "none" }]);
+    };
+    await expectForgedVersionRefused(stacked, { meanwhile });
+    await expectHealthy();
   });
 
   it("sees a worker that lacks disk space, and the pod that waits therefore", async () => {
