@@ -49,7 +49,7 @@ const sharedScripts: readonly (readonly [roles: readonly Role[], ...names: strin
   [[...loadBalancers, ...controlPlanes], "teardown-load-balancer"],
 
   // etcd/
-  [etcdMembers, "etcdctl", "etcd-upgrade"],
+  [etcdMembers, "etcdctl", "etcd-upgrade", "checkpoint.jq", "voters"],
   [etcdHosts, "etcd-release"],
   [nodesAndEtcd, "etcd-user"],
   [etcdHosts, "etcd-member", "former-etcd"],

@@ -57,7 +57,7 @@ export const subjects: readonly Subject[] = [
   },
   {
     subject: "[Rollbacks](../operate/rollback.md)",
-    groups: ["rollback", "rollbackExternal"],
+    groups: ["rollback", "lostVoter", "rollbackExternal"],
     tested:
       "from 1.34.3 to 1.33.4 with stacked etcd, and from 1.37.2 to 1.36.7 with external etcd; both hardened, with flannel, and also without a working API server; half an upgrade; from 1.37.2 to 1.36.7 with stacked etcd and Cilium",
     untested:

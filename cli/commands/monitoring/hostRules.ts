@@ -75,6 +75,12 @@ export function hostRules(spec: NamedSpec): Rules {
         },
       }),
     ...(spec.etcd.topology !== "existing" && {
+      EtcdVoterLost: {
+        expr: `${series(problemMetric, 'problem="EtcdVoterLost"')} == 1`,
+        for: "15m",
+        severity: "warning",
+        summary: "an etcd member does not count one of the voters",
+      },
       EtcdAlarm: {
         expr: `${series(problemMetric, 'problem="EtcdAlarm"')} == 1`,
         for: "1m",

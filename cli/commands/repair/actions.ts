@@ -23,6 +23,7 @@ export const actions = {
   "restart:kubelet": "restart the kubelet; containers keep running",
   certificates: "put the unusable certificates aside, and let kubeadm issue them again",
   "step:configure": "configure the load balancer again",
+  leadership: "let another etcd member lead",
   etcd: "put the etcd member's data aside, and let the member join again with the data of the others",
   "step:join": "repeat the etcd member's join",
   registration: "let the kubelet register its Node, if the cluster has none",

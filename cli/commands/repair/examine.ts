@@ -1,15 +1,19 @@
 // Asks the host what fails there and what differs from the stack, and shows the answers. It changes nothing.
 import { setTimeout as pause } from "node:timers/promises";
 
+import { etcdMembersOf } from "../../../config/facts/topology";
 import { asFailure, Failure } from "../../../config/failure";
+import { inPool } from "../../shared/hosts/pool";
 import { withProgress } from "../../shared/terminal/progress";
 import { answerIn, type HostAnswer } from "../drift/hostAnswer";
 import { differenceText } from "../drift/report";
 import { diagnose, findingLines, type Diagnosis } from "../status/diagnosis";
+import { lostVotersOf, withLostVoters, type LostVoter } from "../status/lostVoters";
+import { observePart } from "../status/observe";
 import type { Context } from "./context";
 
-/** How long the parts of a host may take to start after a repair, and how long another step may keep the host, in seconds. */
-const limits = { start: 180, busy: 600 };
+/** In seconds: how long a host's parts may take to start after a repair, another step may keep the host, and an etcd member may take to answer. */
+const limits = { start: 180, busy: 600, member: 20 };
 
 /** The first look. It waits for a step that is changing the host, such as that of a repair whose caller was killed. */
 export async function examine(context: Context): Promise<Diagnosis> {
@@ -52,9 +56,26 @@ export async function findDifferences(context: Context): Promise<HostAnswer | un
   return answer;
 }
 
-function look({ hosts, patient }: Context, WAIT_SECONDS: string): Promise<Diagnosis> {
+async function look(context: Context, waitSeconds: string): Promise<Diagnosis> {
+  const { hosts, patient } = context;
+  const lostVoters = await askForLostVoters(context);
+  // A lost voter does not recover by waiting.
+  const WAIT_SECONDS = lostVoters.some(({ host }) => host === patient.name) ? "" : waitSeconds;
   const values = { ...patient.values, CLUSTER_ID: patient.clusterId, WAIT_SECONDS };
-  return diagnose(hosts, patient.name, values);
+  const diagnosis = await diagnose(hosts, patient.name, values);
+  return { ...diagnosis, findings: withLostVoters(patient.name, diagnosis.findings, lostVoters) };
+}
+
+/** Asks all members of etcd, if the host has a member. */
+async function askForLostVoters({ spec, hosts, patient }: Context): Promise<readonly LostVoter[]> {
+  if (patient.values.MEMBERS === "") return [];
+  const inService = etcdMembersOf(spec).filter(({ maintenance }) => !maintenance);
+  const asked = patient.members.filter(({ name }) => inService.some((host) => host.name === name));
+  const answers = await inPool(asked, async (member) => {
+    const facts = await observePart(hosts, member, "etcd", limits.member * 1000);
+    return [member.name, facts] as const;
+  });
+  return lostVotersOf(patient.members, new Map(answers));
 }
 
 function show({ patient, report, say }: Context, diagnosis: Diagnosis): Diagnosis {

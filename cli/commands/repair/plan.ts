@@ -43,6 +43,9 @@ const forCause: Readonly<Record<CurableCode, (part: string) => readonly string[]
   damaged: (part) => forDamage[part] ?? [],
   credential: () => ["credential", "metadata"],
   certificate: () => ["certificates", "restart:etcd", ...staticPodRestarts],
+  "lost-voter": () => ["etcd", "step:join"],
+  // The other members only show their quorum under a leader that they count. Then the next diagnosis finds a lost voter.
+  "lost-leader": () => ["leadership"],
   "node-missing": () => ["registration", "metadata"],
   "pod-network": () => ["pod-network"],
 };

@@ -11,6 +11,7 @@ import { isUp, type Part } from "./cluster";
 import { cutOffFromEtcd, diagnose, isCurable, manualFixes, type Finding } from "./diagnosis";
 import { etcdAlarmsOf } from "./etcdAlarms";
 import { failingNodes } from "./kubernetesProblems";
+import { lostVotersOf, withLostVoters, type LostVoter } from "./lostVoters";
 import type { Cause, Seen } from "./seen";
 
 export type { Cause };
@@ -33,15 +34,18 @@ export async function causesIn(
   hosts: Pick<StackHosts, "run">,
   options: CauseOptions,
 ): Promise<readonly Cause[]> {
-  const suspects = suspectsIn(seen);
+  const lostVoters = lostVotersOf(etcdMembersOf(seen.spec), seen.answers);
+  const suspects = suspectsIn(seen, lostVoters);
   const workers = suspects.filter(({ role }) => role === "worker");
   const asked = [
     ...suspects.filter(({ role }) => role !== "worker"),
     ...(options.allWorkers ? workers : workers.slice(0, loginsAtOnce)),
   ];
   const causes = await inPool(asked, async (host): Promise<Cause[]> => {
-    const finding = await deepestFinding(seen.spec, hosts, host);
-    if (finding === undefined) return [];
+    const findings = await findingsOn(seen.spec, hosts, host);
+    const [finding] = withLostVoters(host.name, findings, lostVoters);
+    // The host of the lost voter has the cause.
+    if (finding === undefined || finding.code === "other-voter-lost") return [];
     const { code } = finding;
     if (code === "no-quorum" && seen.cluster.etcd.some(isUp))
       return [{ host: host.name, ...finding, code: "cut-off", ...cutOffFromEtcd, command: null }];
@@ -59,7 +63,7 @@ export async function causesIn(
 }
 
 /** The hosts to ask, in the order in which they should be repaired. HostUnreachable already has the reason of a host that does not answer. */
-function suspectsIn(seen: Seen): readonly MaintainedHost[] {
+function suspectsIn(seen: Seen, lostVoters: readonly LostVoter[]): readonly MaintainedHost[] {
   const { spec, answers, cluster } = seen;
   const down = (parts: readonly Part[]): string[] =>
     parts.flatMap(({ name, state, unread }) => (state === "down" || unread ? [name] : []));
@@ -70,6 +74,7 @@ function suspectsIn(seen: Seen): readonly MaintainedHost[] {
     ...down([...cluster.loadBalancers, ...cluster.etcd, ...cluster.apiServers, ...cluster.nodes]),
     ...failed,
     ...failingNodes(seen),
+    ...lostVoters.map(({ host }) => host),
     ...etcdAlarmsOf(answers).flatMap(({ alarm, host }) => (alarm === "CORRUPT" && host) || []),
   ]);
   const isAway = (name: string): boolean => {
@@ -82,17 +87,17 @@ function suspectsIn(seen: Seen): readonly MaintainedHost[] {
     .toSorted((one, other) => order.indexOf(one.role) - order.indexOf(other.role));
 }
 
-async function deepestFinding(
+async function findingsOn(
   spec: Spec,
   hosts: Pick<StackHosts, "run">,
   { name, role, address }: MaintainedHost,
-): Promise<Finding | undefined> {
+): Promise<readonly Finding[]> {
   const members = etcdMembersOf(spec);
   const MEMBERS = members.some((member) => member.name === name) ? hostLines(members) : "";
   const values = { ROLE: role, ADDRESS: address, MEMBERS };
   const answer = await diagnose(hosts, name, values, AbortSignal.timeout(limit)).catch(asFailure);
-  if (!(answer instanceof Failure)) return answer.findings[0];
+  if (!(answer instanceof Failure)) return answer.findings;
   const [text = ""] = answer.problem.split("\n");
   const isAway = answer.isUnreachable && answer.code !== "slow";
-  return { part: "host", code: isAway ? "unreachable" : "not-examined", text, error: null };
+  return [{ part: "host", code: isAway ? "unreachable" : "not-examined", text, error: null }];
 }

@@ -17,6 +17,7 @@ export const clusterProblems = {
   ApiServerDown: "The API server on a control plane is not ready.",
   EtcdNoMajority: "etcd has no leader, because it has lost quorum.",
   EtcdMemberDown: "An etcd member does not work. The others still have quorum.",
+  EtcdVoterLost: "An etcd member does not count one of the voters, so a restart can cost quorum.",
   EtcdSpaceLow: "etcd's database has almost reached its quota, or has reached it.",
   EtcdAlarm: "etcd has raised an alarm other than NOSPACE, such as CORRUPT.",
   ControllerManagerMissing: "No controller manager is the leader.",

@@ -18,6 +18,10 @@ export type CurableCode =
   | "credential"
   /** The same for a certificate of a control plane's component. */
   | "certificate"
+  /** Some etcd members do not count this host's member as a voter. */
+  | "lost-voter"
+  /** The same, while this host's member is the leader. */
+  | "lost-leader"
   | "node-missing"
   | "pod-network";
 
@@ -39,6 +43,7 @@ export const manualFixes = {
   expired: "run `pulumi up`, which gives all etcd members new certificates",
   "lacks-etcd": "bring etcd back, or open its port 2379 for this host",
   "no-quorum": "bring back the other etcd members, or restore etcd",
+  "other-voter-lost": "run `kubeadm-ha repair` for the host of that voter",
   "cut-off": "check the load balancers, and the routes and firewalls on the way to that address",
   pressure: "free memory or disk space there; the condition ends five minutes after its cause",
 } as const;

@@ -68,6 +68,8 @@ export interface HostFacts {
     /** Alarms, for example. */
     readonly errors: readonly string[];
   };
+  /** The addresses of the members that must join etcd again, so that this host's member has the right voters. Only there if there are any. */
+  readonly lostVoters?: readonly string[];
   /** The time of etcd's newest backup that is not in this host's future, in seconds since 1970; `null` if there is none. */
   readonly newestBackup?: number | null;
   /** By host: the time of its last backup, in seconds since 1970. */

@@ -87,7 +87,7 @@ export async function observeAgain(
 export async function observePart(
   hosts: Pick<StackHosts, "run">,
   { name, address }: HostAddress,
-  part: "waiting" | "kubelet",
+  part: "waiting" | "kubelet" | "etcd",
   milliseconds: number,
 ): Promise<HostFacts> {
   const unused = { BACKEND: "", VIRTUAL_IP: "", NODE_NAMES: "", NETWORK_PODS: "" };

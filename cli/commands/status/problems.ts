@@ -1,4 +1,9 @@
-import { endpointText, majorityOf, managedLoadBalancerOf } from "../../../config/facts/topology";
+import {
+  endpointText,
+  etcdMembersOf,
+  majorityOf,
+  managedLoadBalancerOf,
+} from "../../../config/facts/topology";
 import { Failure, failureText } from "../../../config/failure";
 import { duration } from "../../shared/terminal/duration";
 import { oldBackups } from "./backupProblems";
@@ -10,6 +15,7 @@ import { diskProblems } from "./diskProblems";
 import { etcdAlarmProblems, etcdAlarmsOf } from "./etcdAlarms";
 import { kubernetesRules, restartingKubelets } from "./kubernetesProblems";
 import { fullness } from "./limits";
+import { lostVotersOf, lostVoterText } from "./lostVoters";
 import { podRules } from "./podProblems";
 import { portProblems } from "./ports";
 import type { Seen } from "./seen";
@@ -122,6 +128,8 @@ const rules: Readonly<Record<ClusterProblem, (seen: Seen) => readonly string[]>>
       return `the etcd member on ${name} ${withoutVote[role] ?? ""}${margin(cluster)}`;
     });
   },
+  EtcdVoterLost: ({ spec, answers }) =>
+    lostVotersOf(etcdMembersOf(spec), answers).map(lostVoterText),
   EtcdSpaceLow({ answers, cluster: { etcd } }) {
     if (etcdAlarmsOf(answers).some(({ alarm }) => alarm === "NOSPACE"))
       return ["etcd refuses all writes, because it has reached its quota (alarm NOSPACE)"];

@@ -44,10 +44,11 @@ etcd_record() {
   etcdctl_at "$HEALTHY_MEMBER" get "kubeadm-ha/$1" --print-value-only
 }
 
-# etcd_members: prints a line of the layout `etcd` for each member. `peer` and `client` are URLs, and `learner` is true or false. A member
-# that has never started has - for its name and its client URL.
+# etcd_members [OPTION]: prints a line of the layout `etcd` for each member. `peer` and `client` are URLs, and `learner` is true or false.
+# A member that has never started has - for its name and its client URL.
+# shellcheck disable=SC2120 # voters.sh passes an option
 etcd_members() {
-  etcdctl_at "$HEALTHY_MEMBER" member list |
+  etcdctl_at "$HEALTHY_MEMBER" member list "$@" |
     awk -F', ' '{ print $1, $2, ($3 == "" ? "-" : $3), $4, ($5 == "" ? "-" : $5), $6 }'
 }
 
@@ -180,15 +181,27 @@ remove_members_at() {
   done
 }
 
-# release_member [CONDITION]: prepares a short stop of the member on this host: it waits until the others are a majority, and lets one of
-# them lead. An update accepts less than that, and passes its own condition, which gets the member's id.
+# release_member [CONDITION [despite-lost-voters]]: every planned stop of the member on this host begins here. It waits until the others are
+# a majority, sees that the member will start with the right voters, and lets another member lead. An update accepts less than a majority,
+# and passes its own condition, which gets the member's id.
 release_member() {
-  local id
+  local id peer peers condition=${1:-majority_without}
   id=$(member_ids "$ADDRESS")
-  wait_until 120 "etcd's other members" "${1:-majority_without}" "$id" ||
+  wait_until 120 "etcd's other members" "$condition" "$id" ||
     die "etcd has $VOTERS voting members and needs $NEEDED; while $HOST_NAME restarts only $LEFT would be healthy" \
-      "bring the others back, then $RUN_AGAIN; nothing was restarted"
+      "bring the others back, as \`kubeadm-ha status\` says, then $RUN_AGAIN; nothing was restarted"
+  secure_checkpoint
+  [[ -n ${2:-} ]] || refuse_lost_voters
+  leads "$ADDRESS" || return 0
+  peers=$(etcd_members | pick etcd peer id!="$id")
   hand_over_leadership "$id" "$ADDRESS"
+  # A member only serves if it and the leader count each other as voters, so the answers under the former leader prove nothing.
+  if wait_until 30 "etcd's members to follow the new leader" "$condition" "$id"; then return; fi
+  for peer in $peers; do
+    if leads "$(host_of "$peer")"; then attempt etcdctl_at "$(host_of "$peer")" move-leader "$id"; fi
+  done
+  die "too few etcd members serve under another leader than $HOST_NAME, so etcd may have lost a voter; nothing was restarted" \
+    "run the repair that \`kubeadm-ha status\` names, then $RUN_AGAIN"
 }
 
 # can_restart ID: succeeds if a majority serves without this member. It also accepts a single member, or two with the other one healthy, as
@@ -199,13 +212,19 @@ can_restart() {
 
 # hand_over_leadership ID ADDRESS: lets another member lead if this one does, so that clients need not wait for an election when it stops.
 hand_over_leadership() {
-  local status successor
-  status=$(etcdctl_at "$2" endpoint status -w fields 2>>"$LOG") || return 0
-  [[ $(status_field MemberID <<<"$status") == "$(status_field Leader <<<"$status")" ]] || return 0
+  local successor
+  leads "$2" || return 0
   successor=$(healthy_successor "$1")
   [[ -n $successor ]] || return 0
   note "handing the leadership to $successor"
   etcdctl_at "$2" move-leader "$successor" >>"$LOG" 2>&1 || note "not handed over; there will be an election"
+}
+
+# leads ADDRESS: succeeds if this member is the leader.
+leads() {
+  local status
+  status=$(etcdctl_at "$1" endpoint status -w fields 2>>"$LOG") &&
+    [[ $(status_field MemberID <<<"$status") == "$(status_field Leader <<<"$status")" ]]
 }
 
 healthy_successor() {

@@ -25,7 +25,9 @@ warn_of_space() {
 repair_containerd() {
   local root
   root=$(containerd_root)
-  if [[ -n $MEMBERS ]] && serves "$ADDRESS"; then hand_over_leadership "$(member_ids "$ADDRESS")" "$ADDRESS"; fi
+  HEALTHY_MEMBER=$ADDRESS
+  # A lost voter on this host can only join again once containers start.
+  if [[ -n $MEMBERS ]] && serves "$ADDRESS"; then release_member can_restart despite-lost-voters; fi
   run_logged systemctl stop kubelet containerd
   end_all_containers
   unmount_below /run/containerd/

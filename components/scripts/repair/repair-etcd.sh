@@ -49,3 +49,20 @@ repair_etcd() {
   return_to_etcd
   : >"$COMPLETE_DATA"
 }
+
+# repair_leadership: while a lost voter leads, the members that do not count it answer no read, so any of them may succeed it. etcdctl may
+# report a failure although that has worked, because such a successor sends nothing to this member.
+repair_leadership() {
+  local id
+  HEALTHY_MEMBER=$ADDRESS
+  for id in $(etcd_members | pick etcd id learner=false peer!="https://$ADDRESS:2380"); do
+    if leads "$ADDRESS"; then attempt etcdctl_at "$ADDRESS" move-leader "$id"; fi
+  done
+  ! leads "$ADDRESS" || die "no other etcd member takes the leadership" "bring the others back, as \`kubeadm-ha status\` says, then $RUN_AGAIN"
+  ETCD_HOSTS=$MEMBERS
+  wait_until 30 "etcd's new leader" majority_serves_without_this_member || true
+}
+
+majority_serves_without_this_member() {
+  find_healthy_member "$ADDRESS" && majority_without "$(member_ids "$ADDRESS")"
+}

@@ -34,13 +34,17 @@ let diagnoses: string[];
 let answers: Record<string, string | Failure>;
 /** Such as `lock`, `w1 drift`, `w1 repair containerd`, `w1 check containerd` and `w1 repeat prepare`, with what the host has got. */
 let calls: [name: string, given: any][];
+/** The answers that hold from a call on. */
+let afterCall: Record<string, typeof answers>;
 beforeEach(() => {
+  afterCall = {};
   [file, state, diagnoses, answers, calls] = [stacked, installed, [], {}, []];
 });
 afterEach(() => jest.restoreAllMocks());
 
 async function call(name: string, given: unknown): Promise<string> {
   calls.push([name, given]);
+  if (name in afterCall) answers = afterCall[name]!;
   const answer = answers[name] ?? (name.endsWith(" diagnose") ? diagnoses.shift() : "") ?? "";
   if (answer instanceof Failure) throw answer;
   return answer;
@@ -83,10 +87,44 @@ async function repair(line: string, typed?: string) {
   return { report: JSON.parse(printed) as RepairReport, text: said(), error };
 }
 
-const names = (): string[] => calls.map(([name]) => name);
+/** The calls, without the questions to etcd's members. */
+const names = (): string[] =>
+  calls.map(([name]) => name).filter((name) => !name.endsWith(" observe"));
 const changes = (): string[] => names().filter((name) => / (repair|repeat|reconcile)/.test(name));
 const given = (name: string): any => calls.find(([called]) => called === name)?.[1];
 const silent = new Failure("cannot connect by SSH", { code: "unreachable" });
+
+describe("a voter that the member on cp1 has lost", () => {
+  const lacksCp3 = (): string =>
+    JSON.stringify({ lostVoters: [specOf(file).controlPlanes[2]!.address] });
+  const leader = JSON.stringify({ etcd: { role: "leader" } });
+
+  it("gives up its leadership, and then joins again, although its host finds nothing", async () => {
+    answers = { "cp1 observe": lacksCp3(), "cp3 observe": leader };
+    afterCall = {
+      "cp3 repair leadership": { "cp1 observe": lacksCp3(), "cp2 observe": leader },
+      "cp3 repair etcd": {},
+    };
+    const { report } = await repair("cp3 --yes");
+    expect(report).toMatchObject({
+      state: "repaired",
+      findings: [{ code: "lost-leader" }, { code: "lost-voter" }],
+      actions: [{ name: "leadership" }, { name: "etcd" }],
+    });
+    expect(names().indexOf("cp3 check etcd")).toBeGreaterThan(
+      names().indexOf("cp3 repair leadership"),
+    );
+  });
+
+  it("is named by the repair of cp1, which restarts nothing", async () => {
+    answers = { "cp1 observe": lacksCp3(), "cp3 observe": leader };
+    diagnoses = [findings("etcd down")];
+    const { text, error } = await repair("cp1 --yes");
+    expect(text).toContain("etcd has lost the voter on cp3");
+    expect(error).toContain("run `kubeadm-ha repair` for the host of that voter");
+    expect(changes()).toEqual([]);
+  });
+});
 
 describe("the course", () => {
   it("of a healthy host changes nothing, asks nothing, and has the smoke test on another host", async () => {

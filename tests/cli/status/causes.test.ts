@@ -188,6 +188,23 @@ it("says that a member is cut off, and not that quorum is lost, while other memb
   expect((await look()).causes).toMatchObject([{ host: "cp3", code: "cut-off", command: null }]);
 });
 
+it("names a lost voter, and advises its repair instead of that of the members that lack it", async () => {
+  const lostVoters = [specOf(file).controlPlanes[2]!.address];
+  cluster.change("cp1", { lostVoters });
+  cluster.change("cp2", { lostVoters, apiServerReady: false });
+  answers = { cp2: "etcd\tdown\tetcd is not ready\t\n" };
+  const status = await look();
+  expect(status.problems).toContainEqual(
+    expect.objectContaining({
+      name: "EtcdVoterLost",
+      text: "etcd has lost the voter on cp3: the list of voters is wrong on cp1, cp2",
+    }),
+  );
+  expect(status.causes).toMatchObject([
+    { host: "cp3", code: "lost-voter", command: expect.stringContaining("kubeadm-ha repair cp3") },
+  ]);
+});
+
 it("quotes an error without secrets and control characters, and shortens it", async () => {
   cluster.notReady("w1");
   const error = `\x1b[2J\r\u202e https://me:hunter2@registry token=abcdef.0123456789abcdef ${"x ".repeat(400)}`;

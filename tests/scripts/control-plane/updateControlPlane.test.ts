@@ -167,7 +167,7 @@ describe("etcd", () => {
     expectRefused(
       host.update(etcd),
       "etcd has 3 voting members and needs 2; while cp1 restarts only 1 would be healthy",
-      "fix: bring the others back, then run `pulumi up` again; nothing was restarted",
+      "fix: bring the others back, as `kubeadm-ha status` says, then run `pulumi up` again; nothing was restarted",
     );
   });
 

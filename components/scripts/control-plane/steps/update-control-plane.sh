@@ -121,6 +121,7 @@ restore_api() {
 # The kubelet reads its settings from the cluster's record. If it does not work with them, the record is set back, so that no other node
 # gets them.
 update_node_and_record() {
+  release_for_new_kubelet
   FORMER_RECORD=$(kube -n kube-system get configmap kubelet-config -o json | jq '{ data }')
   # This is a trap because bash would ignore errors inside `if ! (update_node)`.
   trap 'run_logged kube -n kube-system patch configmap kubelet-config --type merge -p "$FORMER_RECORD"' EXIT
@@ -129,9 +130,27 @@ update_node_and_record() {
   trap - EXIT
 }
 
+# release_for_new_kubelet: the change between the kubelets 1.30 and 1.31 restarts all containers, and with them the etcd member.
+release_for_new_kubelet() {
+  local version others
+  [[ $ETCD_TOPOLOGY == stacked && $KUBERNETES_VERSION == 1.3[01].* ]] || return 0
+  version=$(kubelet_version)
+  [[ ${version%.*} != "${KUBERNETES_VERSION%.*}" && $version == 1.3[01].* ]] || return 0
+  others=$(other_control_planes)
+  [[ -n $others ]] || return 0
+  find_stacked_etcd "$ADDRESS"
+  release_member can_restart
+}
+
 # roll_back_kubelet: also writes kubeadm's two records in the form that the previous kubeadm can read, which the workers need next.
 roll_back_kubelet() {
   local recorded version
+  # etcd restarts much later, but a lost voter is best repaired before any node has gone back.
+  if [[ $ETCD_TOPOLOGY == stacked ]] && can_lose_voters; then
+    find_stacked_etcd
+    secure_checkpoint
+    refuse_lost_voters
+  fi
   recorded=$(recorded_version)
   record_settings "$recorded"
   reissue_kubelet_client

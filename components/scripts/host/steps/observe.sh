@@ -27,7 +27,7 @@ main() {
     <(for_part control-plane api_server) <(for_part control-plane read_nodes) <(for_part control-plane kubernetes) \
     <(for_part control-plane duplicate_manifests) <(for_part control-plane stale_certificates) <(for_part existing-etcd apart_from_etcd) \
     <(for_part key-replacement read_key_replacement) <(for_part waiting waiting 0) <(for_part waiting wrong_drop_ins) \
-    <(for_part forwarded-ports read_ports)
+    <(for_part forwarded-ports read_ports) <(for_part etcd etcd_voters)
 }
 
 own_readings() {
@@ -154,6 +154,12 @@ member_status() {
     bytes: .dbSize,
     quotaBytes: .dbSizeQuota,
     errors: (.errors // [])}}'
+}
+
+etcd_voters() {
+  local lost
+  lost=$(lost_voters) || return 0
+  [[ -z $lost ]] || printf '{"lostVoters":%s}\n' "$(json_list "$lost")"
 }
 
 backups() {

@@ -1,0 +1,53 @@
+// The voters that etcd's members have lost (docs/develop/design.md#lost-voters). A member only knows which voters it lacks itself, and the
+// cure is on the host of the voter, so the answers of all members are needed.
+import type { HostAddress } from "../../../config/schema/spec";
+import { factsOf } from "./cluster";
+import type { Finding } from "./diagnosis";
+import type { Answers } from "./facts";
+
+/** A member that must join etcd again, so that all members count the same voters. */
+export interface LostVoter {
+  readonly host: string;
+  /** The hosts whose members have a wrong list of voters. */
+  readonly reportedBy: readonly string[];
+  readonly isLeader: boolean;
+}
+
+/** The lost voters that the members report. Without a leader there are none, because then quorum must come back first. */
+export function lostVotersOf(
+  members: readonly HostAddress[],
+  answers: Answers,
+): readonly LostVoter[] {
+  const leads = (name: string): boolean => factsOf(answers, name).etcd?.role === "leader";
+  const names = members.map(({ name }) => name);
+  if (!names.some(leads)) return [];
+  return members.flatMap(({ name: host, address }) => {
+    const reportedBy = names.filter((name) => factsOf(answers, name).lostVoters?.includes(address));
+    return reportedBy.length === 0 ? [] : [{ host, reportedBy, isLeader: leads(host) }];
+  });
+}
+
+/** What is wrong, in a sentence that names the hosts. */
+export function lostVoterText({ host, reportedBy }: LostVoter): string {
+  return `etcd has lost the voter on ${host}: the list of voters is wrong on ${reportedBy.join(", ")}`;
+}
+
+/** Corrects a host's findings. A member that takes part in such a loss may answer no read, which its host takes for another fault. */
+export function withLostVoters(
+  host: string,
+  findings: readonly Finding[],
+  lostVoters: readonly LostVoter[],
+): readonly Finding[] {
+  const lost =
+    lostVoters.find((voter) => voter.host === host) ??
+    lostVoters.find(({ reportedBy }) => reportedBy.includes(host));
+  if (lost === undefined) return findings;
+  const ownCode = lost.isLeader ? "lost-leader" : "lost-voter";
+  const code = lost.host === host ? ownCode : "other-voter-lost";
+  const isSymptom = (finding: Finding): boolean =>
+    finding.part === "etcd" && (finding.code === "down" || finding.code === "no-quorum");
+  return [
+    ...findings.filter((finding) => !isSymptom(finding)),
+    { part: "etcd", code, text: lostVoterText(lost), error: null },
+  ];
+}

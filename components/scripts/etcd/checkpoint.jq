@@ -1,0 +1,27 @@
+# Reads a checkpoint of etcd, a file member/snap/*.snap, from an array of its bytes. The file is a protocol buffer with two lists of voters:
+# raft's own, and that of etcd's store of members. No program of etcd's releases prints them.
+
+# The bytes of the number at the beginning. Each has seven bits, the lowest first, and the last one is below 128.
+def varint: .[:(.[:10] | map(. < 128) | index(true)) + 1];
+
+def decimal($base): reduce reverse[] as $digit (0; . * $base + $digit % $base);
+
+# A member's id, as etcdctl prints it. It is too large for jq's numbers.
+def hexadecimal:
+  [.[] | (1, 2, 4, 8, 16, 32, 64) as $bit | (. / $bit | floor) % 2]
+  | [range(0; length; 4) as $at | .[$at:$at + 4] | decimal(2) | "0123456789abcdef"[.:. + 1]]
+  | reverse | join("") | sub("^0+"; "");
+
+# The bytes of each value of a message's field. These messages only have numbers, and values with a length.
+def field($number):
+  select(length > 0) | .[0] as $key | .[1:] | varint as $head | .[$head | length:]
+  | (if $key % 8 == 0 then 0 else $head | decimal(128) end) as $size
+  | (select(($key / 8 | floor) == $number) | if $key % 8 == 0 then $head else .[:$size] end), (.[$size:] | field($number));
+
+# Prints `lost ID` for each voter that only the store has, and `removed ID` for each that only raft has.
+def differences:
+  field(2)
+  | [field(2) | field(1) | field(1) | hexadecimal] as $of_raft
+  | [field(1) | implode | fromjson | .Root.Children["0"].Children.members.Children | to_entries[]
+    | select(.value.Children.raftAttributes.Value // "{}" | fromjson | .isLearner | not).key] as $of_store
+  | "lost \(($of_store - $of_raft)[])", "removed \(($of_raft - $of_store)[])";

@@ -1,0 +1,55 @@
+# Whether the member on this host counts the voters that `member list` shows. etcd 3.6 can save a checkpoint in which raft lacks a voter,
+# and then starts without that voter for good (docs/develop/design.md#lost-voters).
+
+# secure_checkpoint: lets the member save a checkpoint from which it starts with the voters that it counts now. The caller has set
+# HEALTHY_MEMBER. If that takes too long, lost_voters still names them.
+secure_checkpoint() {
+  local former begin=$SECONDS
+  can_lose_voters || return 0
+  reach_first_checkpoint
+  [[ -n $(lost_voters) ]] || return 0
+  note "writing empty entries, because etcd's last checkpoint has wrong voters"
+  former=$(newest_checkpoint)
+  while [[ $(newest_checkpoint) == "$former" ]] && ((SECONDS - begin < 600)); do
+    wait_until 20 "etcd's HTTP API" write_empty_entries 1000 || break
+  done
+  waited "$begin" "etcd's checkpoint"
+}
+
+# refuse_lost_voters: ends the step if the member would start with wrong voters.
+refuse_lost_voters() {
+  local lost name
+  lost=$(lost_voters) || cannot_check "the voters in etcd's checkpoint $(newest_checkpoint); etcd was not restarted" \
+    "if that file is damaged, run \`kubeadm-ha repair $HOST_NAME --put-aside etcd\`"
+  [[ -n $lost ]] || return 0
+  name=$(pick host name address="${lost%%$'\n'*}" <<<"${ETCD_HOSTS:-}")
+  die "etcd has lost the voter on ${name:-$lost}, so a restart of the member on $HOST_NAME could cost its quorum; etcd was not restarted" \
+    "run \`kubeadm-ha repair ${name:-HOST}\`, then $RUN_AGAIN"
+}
+
+# lost_voters: prints the addresses of the members that must join again, so that the member on this host has the right voters. If it
+# counts a voter that was removed, that is its own address. This needs no quorum.
+lost_voters() {
+  local checkpoint differences members kind id peer
+  checkpoint=$(newest_checkpoint)
+  [[ -n $checkpoint ]] && can_lose_voters || return 0
+  differences=$(od -An -v -tu1 "$checkpoint" | jq -rs "$JQ_CHECKPOINT differences" 2>>"$LOG") || return 1
+  [[ -n $differences ]] || return 0
+  members=$(HEALTHY_MEMBER=$ADDRESS etcd_members --consistency=s 2>>"$LOG") || return 1
+  while read -r kind id; do
+    # A voter that has joined again has a new id, which the log after the checkpoint adds.
+    peer=$(pick etcd peer id="$id" <<<"$members")
+    if [[ $kind == removed ]]; then echo "$ADDRESS"; elif [[ -n $peer ]]; then printf '%s\n' "$(host_of "$peer")"; fi
+  done <<<"$differences" | sort -u
+}
+
+# can_lose_voters: succeeds if the member runs etcd 3.6. etcd 3.5 saves no such checkpoint, and 3.7 takes the voters from its database.
+can_lose_voters() {
+  [[ $(etcdctl_at "$ADDRESS" endpoint status -w fields 2>>"$LOG" | status_field Version) == 3.6.* ]]
+}
+
+# newest_checkpoint: prints its path, or nothing. The names have raft's term and index, with leading zeros.
+newest_checkpoint() {
+  local files=("$ETCD_DATA"/member/snap/*.snap)
+  [[ ! -f ${files[-1]} ]] || printf '%s' "${files[-1]}"
+}

@@ -1,0 +1,116 @@
+// etcd 3.6 loses a voter of a young cluster that 3.5 has created (docs/develop/design.md#lost-voters).
+import { join } from "node:path";
+
+import { etcdRelease } from "../../lab/build/recipes/etcdRelease";
+import { buildFirst } from "../support/builtPrograms";
+import { Sandbox } from "../support/sandbox";
+
+const releases = ["3.5.35", "3.6.8"];
+const folderOf = buildFirst(releases.map(etcdRelease));
+
+/** Three hosts share one sandbox. `on` gives it the directories of a host. Members end with the text that has started them. */
+const functions = `STEP=test LOG=/tmp/log RELEASE=3.6.8 HEALTHY_MEMBER=127.0.0.1; declare -A pids
+  MEMBERS=$'cp1 127.0.0.1\\ncp2 127.0.0.2\\ncp3 127.0.0.3'; ETCD_HOSTS=$MEMBERS
+  trap 'kill -KILL \${pids[@]} 2>/dev/null || true; wait 2>/dev/null' EXIT
+  on() { HOST_NAME=cp$1 ADDRESS=127.0.0.$1 ETCD_DATA=/data/cp$1; }
+  await() { until "$@" >>$LOG 2>&1; do command sleep 0.1; done; }
+  start() {
+    local url=https://127.0.0.$1
+    setpriv --pdeathsig KILL /v$RELEASE/etcd --name cp$1 --data-dir /data/cp$1 --{listen,advertise}-client-urls=$url:2379 --{listen,initial-advertise}-peer-urls=$url:2380 \\
+      --{,peer-}cert-file=$PKI/etcd/client.crt --{,peer-}key-file=$PKI/etcd/client.key --peer-trusted-ca-file=$PKI/etcd/ca.crt \\
+      --snapshot-count=1000 --strict-reconfig-check=false "\${@:2}" &>/tmp/cp$1.log &
+    pids[$1]=$!
+  }
+  stop() { kill -KILL \${pids[$1]}; wait \${pids[$1]} 2>/dev/null || true; }
+  start_all() { start 1; start 2; start 3; await find_healthy_member; for i in 1 2 3; do await etcdctl_at 127.0.0.$i endpoint status; done; }
+  join() {
+    on $1
+    await etcdctl_at $HEALTHY_MEMBER member add cp$1 --learner --peer-urls=https://$ADDRESS:2380
+    start $1 --initial-cluster-state=existing --initial-cluster="$(initial_cluster)"
+    await promote "$(member_ids $ADDRESS)"
+    await serves $ADDRESS
+  }
+  lead() { for i in 1 2 3; do if leads 127.0.0.$i; then etcdctl_at 127.0.0.$i move-leader "$(member_ids 127.0.0.$1)" || true; fi; done; leads 127.0.0.$1; }
+  report() { for i in 1 2; do on $i; echo "cp$i lacks [$(lost_voters)]"; done; }
+  # These members need no 10,000 entries for a checkpoint.
+  reach_first_checkpoint() { :; }
+  # What raft says of itself.
+  count_voters() { grep -o 'newRaft [^]]*\\|switched to configuration voters=([^)]*' /tmp/cp$1.log | tail -n 1 | sed 's/.*[[(]//' | tr , ' ' | wc -w; }
+  `;
+
+const machine = new Sandbox();
+afterAll(() => machine.remove());
+
+function run(text: string): string {
+  const { stdout, stderr } = machine.bash(functions + text);
+  return stdout + stderr;
+}
+
+const lacking = (address: string): string =>
+  ["cp1", "cp2"].map((name) => `${name} lacks [${address}]\n`).join("");
+
+beforeAll(() => {
+  for (const release of releases) machine.mount(folderOf(etcdRelease(release)), `/v${release}`);
+  machine.mount(join(__dirname, "../../components/scripts/repair"), "/repair");
+  // etcd replays a megabyte at a time, so the large values put the end of the first part between the two joins.
+  const created = run(`ln -s /v3.6.8/etcdctl $LIBRARY/; mkdir -p $PKI/etcd /data; cd $PKI/etcd
+    openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -keyout client.key -out client.crt -subj /CN=etcd \\
+      -addext subjectAltName=IP:127.0.0.1,IP:127.0.0.2,IP:127.0.0.3 2>>$LOG
+    cp client.crt ca.crt
+    RELEASE=3.5.35; start 1 --initial-cluster=cp1=https://127.0.0.1:2380; await serves 127.0.0.1
+    join 2
+    for i in {1..12}; do etcdctl_at 127.0.0.1 put large "$(printf %0100000d 0)" >>$LOG; done
+    join 3`);
+  const upgraded = run(`start_all
+    is_upgraded() { [[ $(etcdctl_at 127.0.0.$1 endpoint status -w fields | status_field StorageVersion) == 3.6.* ]]; }
+    for i in 1 2 3; do await is_upgraded $i; etcdctl_at 127.0.0.$i snapshot save /tmp/discarded &>>$LOG; done
+    report`);
+  expect({ created, upgraded }).toEqual({ created: "", upgraded: lacking("") });
+  expect(run("cp -a /data /upgraded")).toBe("");
+}, 180_000);
+beforeEach(() => expect(run("rm -r /data; cp -a /upgraded /data")).toBe(""));
+
+/** The first start after the upgrade saves the wrong checkpoint. */
+const saveWrongCheckpoints = `start_all
+  has_checkpoint() { [[ -n $(newest_checkpoint) ]]; }
+  for i in 1 2 3; do on $i; await has_checkpoint; await serves $ADDRESS; done`;
+
+it("a member that would lose a voter at its next start first saves a correct checkpoint", () => {
+  expect(
+    run(`${saveWrongCheckpoints}; report
+      on 1; release_member can_restart; stop 1; start 1; await serves $ADDRESS
+      echo "$(count_voters 1) voters"; report`),
+  ).toBe(`${lacking("127.0.0.3")}3 voters\n${lacking("")}`);
+}, 120_000);
+
+it("a member that has lost a voter is not restarted", () => {
+  expect(
+    run(`${saveWrongCheckpoints}; await lead 1
+      stop 2; start 2; on 2; await serves $ADDRESS; echo "$(count_voters 2) voters"
+      release_member can_restart`),
+  ).toMatch(/^2 voters\n.*etcd has lost the voter on cp3.*\n.*run `kubeadm-ha repair cp3`, then/);
+}, 120_000);
+
+it("a leader is not restarted if the others have no quorum without it, and leads again", () => {
+  expect(
+    run(`${saveWrongCheckpoints}; await lead 1
+      stop 2; start 2; await serves 127.0.0.2
+      # A read that gets no answer must not take its five seconds each time.
+      serves() { etcdctl_at "$1" --command-timeout=1s get kubeadm-ha/cluster &>>$LOG; }
+      on 1; (release_member can_restart) || await leads $ADDRESS`),
+  ).toMatch(/too few etcd members serve under another leader than cp1/);
+}, 120_000);
+
+it("all members count three voters once the lost one has joined again, also if it has led", () => {
+  expect(
+    run(`${saveWrongCheckpoints}; await lead 3
+      stop 1; start 1; await etcdctl_at 127.0.0.1 endpoint status
+      stop 2; start 2; await etcdctl_at 127.0.0.2 endpoint status
+      echo "$(count_voters 1) voters"; report
+      source /repair/aside.sh; source /repair/repair-etcd.sh
+      on 3; repair_leadership; guard_etcd
+      stop 3; rm -r /data/cp3; etcdctl_at $HEALTHY_MEMBER member remove "$(member_ids $ADDRESS)" >>$LOG; join 3
+      stop 1; start 1; await serves 127.0.0.1
+      echo "$(count_voters 1) and $(count_voters 2) voters"; report`),
+  ).toBe(`2 voters\n${lacking("127.0.0.3")}3 and 3 voters\n${lacking("")}`);
+}, 120_000);
