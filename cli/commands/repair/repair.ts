@@ -24,13 +24,16 @@ export async function repair(context: Context): Promise<void> {
   const isNeeded = plan.actions.length + plan.leftToPulumi.length > 0;
   if (options.dryRun) {
     report.state = isNeeded ? "planned" : "healthy";
-    say(isNeeded ? "nothing was changed" : `${patient.name} needs no repair`);
+    const noFinding = `nothing to repair was found on ${patient.name}; only without --dry-run is a test pod started there`;
+    say(isNeeded ? "nothing was changed" : noFinding);
     return;
   }
   if (isNeeded) await carryOutPlans(context, plan).finally(() => showPutAside(context));
   else if (diagnosis.unfinished !== undefined) await mark(context, "end");
-  say(`${patient.name} ${isNeeded ? "works again" : "needs no repair"}`);
+  if (isNeeded) say(`${patient.name} works again`);
   await runSmokeTest(context);
+  // Only the smoke test shows that containers start.
+  if (!isNeeded) say(`${patient.name} needs no repair`);
   report.state = isNeeded ? "repaired" : "healthy";
 }
 

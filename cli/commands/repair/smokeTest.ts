@@ -8,7 +8,7 @@ import { controlPlanesOf, type Context } from "./context";
 
 /** Runs the smoke test of the last run, for the nodes that have joined. @throws Failure if the cluster does not work. */
 export async function runSmokeTest(context: Context): Promise<void> {
-  const { spec, hosts, patient, options, say } = context;
+  const { spec, hosts, patient, options, report, say } = context;
   const planned = smokeTestParameters(spec);
   const inService = planned.NODE_NAMES.split("\n");
   const nodes = patient.applied.hosts.filter(
@@ -23,6 +23,12 @@ export async function runSmokeTest(context: Context): Promise<void> {
   } catch (error) {
     const { problem, fix } = asFailure(error);
     const status = `see with \`${commandFor(options, "status")}\` whether another host is down too`;
-    throw new Failure(problem, fix === undefined ? status : `${status}; otherwise ${fix}`);
+    const advice = [status];
+    if (fix !== undefined) advice.push(`otherwise ${fix}`);
+    if (patient.isNode && !report.actions.some(({ name }) => name === "containerd")) {
+      const forced = commandFor(options, "repair", patient.name, "--put-aside", "containerd");
+      advice.push(`if no container starts on ${patient.name}, run \`${forced}\``);
+    }
+    throw new Failure(problem, advice.join("; "));
   }
 }

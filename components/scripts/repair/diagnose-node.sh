@@ -7,6 +7,8 @@ DAMAGED_IMAGE='exec format error|blob not found|content digest sha256:[0-9a-f]+:
 
 examine_containerd() {
   local log error
+  error=$(database_error)
+  [[ -z $error ]] || report_cause containerd damaged "containerd's data are damaged" "$error" || return
   if containerd_works; then return; fi
   if [[ $(service_state containerd) == fails ]]; then
     log=$(service_log containerd)
@@ -17,6 +19,20 @@ examine_containerd() {
     fi
   fi
   service_finding containerd "does not serve the kubelet"
+}
+
+# database_error: prints what a running containerd says of a database that it cannot open, or nothing. It goes on without the plugins that
+# need its main database. It opens that of a snapshotter only on demand, so the Node stays Ready although no container can start.
+database_error() {
+  local database snapshotter
+  {
+    timeout 5 ctr --connect-timeout 2s plugins ls --detailed type==io.containerd.metadata.v1 || true
+    for database in "$(containerd_root)"/io.containerd.snapshotter.v1.*/metadata.db; do
+      [[ -f $database ]] || continue
+      snapshotter=${database%/*}
+      { timeout 5 ctr --connect-timeout 2s -n k8s.io snapshots --snapshotter "${snapshotter##*.}" ls >/dev/null; } 2>&1 || true
+    done
+  } 2>>"$LOG" | grep -aE "$DAMAGED_DATABASE" | sed -nE '1s/^\s*(Message:\s*|ctr: )?//p' || true
 }
 
 # containerd_works: listing the containers reads the database.

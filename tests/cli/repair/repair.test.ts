@@ -251,8 +251,10 @@ describe("the course", () => {
 
   it("fails if the smoke test fails", async () => {
     answers = { "cp1 probe": new Failure("DNS does not answer") };
-    const { report, error } = await repair("w1");
+    const { report, text, error } = await repair("w1");
     expect(report.state).toBe("failed");
+    expect(text).not.toContain("needs no repair");
+    expect(error).toContain("`kubeadm-ha repair w1 --put-aside containerd");
     expect(error).toMatch(/DNS does not answer\n.*`kubeadm-ha status --stack live`/);
   });
 });

@@ -8,6 +8,7 @@ import { stackedMembers } from "../support/cluster/stackedEtcd";
 import { eventually } from "../support/eventually";
 import { damages, whileEtcdIsDown, type Damage } from "../support/faults/damage";
 import { causeOn, hostIn, repair, statusOf, type Repaired } from "../support/faults/repair";
+import { expectZeroedDatabasesRepaired } from "../support/faults/zeroedDatabases";
 import { lookScript } from "../support/operator/look";
 import { restoring } from "../support/restore/backup";
 import { kubernetes, type Edit } from "../support/suite/stackFile";
@@ -157,6 +158,15 @@ describe("while a client writes, and the stack file has an edit that no run has 
     await special.outputOf("w1", `test -s ${store}/io.containerd.metadata.v1.bolt/meta.db`);
     await special.kubectl("delete pod stays");
   });
+
+  it(
+    "a containerd that runs without one of its databases gets a new store",
+    async () => {
+      await expectZeroedDatabasesRepaired(special, "w1");
+      await expectWhole();
+    },
+    15 * 60_000,
+  );
 
   it.each([
     ["kubeletCheckpoint", "w1"],

@@ -150,6 +150,15 @@ describe("on a worker", () => {
     expect(host.diagnose()).toEqual([`containerd | down | containerd does not stay up | ${typo}`]);
   });
 
+  it("containerd is damaged if it runs, and cannot open the database of its snapshotter", () => {
+    host.write("/var/lib/containerd/io.containerd.snapshotter.v1.overlayfs/metadata.db", "");
+    const error = "failed to open database file: invalid database";
+    host.extendStub("ctr", `[[ $* != *' overlayfs ls' ]] || { echo 'ctr: ${error}' >&2; exit 1; }`);
+    expect(host.diagnose()).toEqual([
+      `containerd | damaged | containerd's data are damaged | ${error}`,
+    ]);
+  });
+
   it("containerd is not damaged if it hangs, and a container's error has bbolt's words", () => {
     host.extendStub("ctr", "exit 124");
     const gpu =

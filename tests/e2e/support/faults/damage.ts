@@ -14,7 +14,7 @@ export interface Damage {
   readonly needs?: "control plane" | "load balancer";
 }
 
-/** Writes 1 MB of random bytes into a database, from its third page on. */
+/** Writes 1 MB of random bytes into a database, from its third page on, so that its program crashes. zeroedDatabases.ts damages the first two. */
 const scramble = (file: string): string =>
   `dd if=/dev/urandom of=${file} bs=4096 seek=2 count=256 conv=notrunc status=none`;
 
