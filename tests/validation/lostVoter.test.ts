@@ -1,24 +1,24 @@
-// etcd 3.6 loses a voter of a young cluster that 3.5 has created (docs/develop/design.md#lost-voters).
+// etcd 3.6 loses a voter if it saves a checkpoint while it replays its log (docs/develop/design.md#lost-voters).
 import { join } from "node:path";
 
 import { etcdRelease } from "../../lab/build/recipes/etcdRelease";
 import { buildFirst } from "../support/builtPrograms";
 import { Sandbox } from "../support/sandbox";
 
-const releases = ["3.5.35", "3.6.8"];
-const folderOf = buildFirst(releases.map(etcdRelease));
+const release = etcdRelease("3.6.8");
+const folderOf = buildFirst([release]);
 
 /** Three hosts share one sandbox. `on` gives it the directories of a host. Members end with the text that has started them. */
-const functions = `STEP=test LOG=/tmp/log RELEASE=3.6.8 HEALTHY_MEMBER=127.0.0.1; declare -A pids
+const functions = `STEP=test LOG=/tmp/log HEALTHY_MEMBER=127.0.0.1; declare -A pids
   MEMBERS=$'cp1 127.0.0.1\\ncp2 127.0.0.2\\ncp3 127.0.0.3'; ETCD_HOSTS=$MEMBERS
   trap 'kill -KILL \${pids[@]} 2>/dev/null || true; wait 2>/dev/null' EXIT
   on() { HOST_NAME=cp$1 ADDRESS=127.0.0.$1 ETCD_DATA=/data/cp$1; }
   await() { until "$@" >>$LOG 2>&1; do command sleep 0.1; done; }
   start() {
     local url=https://127.0.0.$1
-    setpriv --pdeathsig KILL /v$RELEASE/etcd --name cp$1 --data-dir /data/cp$1 --{listen,advertise}-client-urls=$url:2379 --{listen,initial-advertise}-peer-urls=$url:2380 \\
+    setpriv --pdeathsig KILL /opt/etcd/etcd --name cp$1 --data-dir /data/cp$1 --{listen,advertise}-client-urls=$url:2379 --{listen,initial-advertise}-peer-urls=$url:2380 \\
       --{,peer-}cert-file=$PKI/etcd/client.crt --{,peer-}key-file=$PKI/etcd/client.key --peer-trusted-ca-file=$PKI/etcd/ca.crt \\
-      --snapshot-count=1000 --strict-reconfig-check=false "\${@:2}" &>/tmp/cp$1.log &
+      --snapshot-count=\${COUNT:-1000} --strict-reconfig-check=false "\${@:2}" &>/tmp/cp$1.log &
     pids[$1]=$!
   }
   stop() { kill -KILL \${pids[$1]}; wait \${pids[$1]} 2>/dev/null || true; }
@@ -50,28 +50,27 @@ const lacking = (address: string): string =>
   ["cp1", "cp2"].map((name) => `${name} lacks [${address}]\n`).join("");
 
 beforeAll(() => {
-  for (const release of releases) machine.mount(folderOf(etcdRelease(release)), `/v${release}`);
+  machine.mount(folderOf(release), "/opt/etcd");
   machine.mount(join(__dirname, "../../components/scripts/repair"), "/repair");
   // etcd replays a megabyte at a time, so the large values put the end of the first part between the two joins.
-  const created = run(`ln -s /v3.6.8/etcdctl $LIBRARY/; mkdir -p $PKI/etcd /data; cd $PKI/etcd
+  const created = run(`ln -s /opt/etcd/etcdctl $LIBRARY/; mkdir -p $PKI/etcd /data; cd $PKI/etcd
     openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -keyout client.key -out client.crt -subj /CN=etcd \\
       -addext subjectAltName=IP:127.0.0.1,IP:127.0.0.2,IP:127.0.0.3 2>>$LOG
     cp client.crt ca.crt
-    RELEASE=3.5.35; start 1 --initial-cluster=cp1=https://127.0.0.1:2380; await serves 127.0.0.1
-    join 2
+    start 1 --initial-cluster=cp1=https://127.0.0.1:2380; await serves 127.0.0.1
+    join 2; write_empty_entries 300
     for i in {1..12}; do etcdctl_at 127.0.0.1 put large "$(printf %0100000d 0)" >>$LOG; done
-    join 3`);
-  const upgraded = run(`start_all
-    is_upgraded() { [[ $(etcdctl_at 127.0.0.$1 endpoint status -w fields | status_field StorageVersion) == 3.6.* ]]; }
-    for i in 1 2 3; do await is_upgraded $i; etcdctl_at 127.0.0.$i snapshot save /tmp/discarded &>>$LOG; done
+    join 3
+    # A snapshot makes a member commit its database.
+    for i in 1 2 3; do await serves 127.0.0.$i; etcdctl_at 127.0.0.$i snapshot save /tmp/discarded &>>$LOG; done
     report`);
-  expect({ created, upgraded }).toEqual({ created: "", upgraded: lacking("") });
-  expect(run("cp -a /data /upgraded")).toBe("");
+  expect(created).toBe(lacking(""));
+  expect(run("cp -a /data /created")).toBe("");
 }, 180_000);
-beforeEach(() => expect(run("rm -r /data; cp -a /upgraded /data")).toBe(""));
+beforeEach(() => expect(run("rm -r /data; cp -a /created /data")).toBe(""));
 
-/** The first start after the upgrade saves the wrong checkpoint. */
-const saveWrongCheckpoints = `start_all
+/** A lower snapshot-count makes the members save a checkpoint in the middle of their logs, as the entry with the version 3.5 does. */
+const saveWrongCheckpoints = `COUNT=200 start_all
   has_checkpoint() { [[ -n $(newest_checkpoint) ]]; }
   for i in 1 2 3; do on $i; await has_checkpoint; await serves $ADDRESS; done`;
 
