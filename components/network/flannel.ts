@@ -1,3 +1,4 @@
+import { admissionPolicy } from "../../config/addons/admission";
 import type { CniSpec } from "../../config/schema/spec";
 import { yamlDocuments } from "../text/yaml";
 import { configurationAnnotation } from "./configurationAnnotation";
@@ -64,6 +65,7 @@ export function flannelManifest(
     },
     { apiVersion: "v1", kind: "ServiceAccount", metadata: { name: "flannel", namespace } },
     ...accessRules(),
+    ...nodePolicy(),
     {
       apiVersion: "v1",
       kind: "ConfigMap",
@@ -75,26 +77,57 @@ export function flannelManifest(
 }
 
 function accessRules(): object[] {
-  const group = "rbac.authorization.k8s.io";
+  const apiGroup = "rbac.authorization.k8s.io";
+  const apiVersion = `${apiGroup}/v1`;
+  const subjects = [{ kind: "ServiceAccount", name: "flannel", namespace }];
+  const grant = (kind: "Role" | "ClusterRole", rules: readonly object[]): object[] => {
+    const metadata = { name: "flannel", ...(kind === "Role" && { namespace }) };
+    const roleRef = { apiGroup, kind, name: metadata.name };
+    return [
+      { apiVersion, kind, metadata, rules },
+      { apiVersion, kind: `${kind}Binding`, metadata, roleRef, subjects },
+    ];
+  };
   return [
+    // flannel reads the name of its node from its own pod.
+    ...grant("Role", [{ apiGroups: [""], resources: ["pods"], verbs: ["get"] }]),
+    ...grant("ClusterRole", [
+      { apiGroups: [""], resources: ["nodes"], verbs: ["get", "list", "watch"] },
+      { apiGroups: [""], resources: ["nodes/status"], verbs: ["patch"] },
+    ]),
+  ];
+}
+
+/**
+ * A patch of `nodes/status` can change the labels, annotations and addresses of any Node. With flannel's token, a worker could then pose as
+ * a control plane node, and attract its pods. Tokens name their node unless the feature gate ServiceAccountTokenPodNodeInfo is off.
+ */
+function nodePolicy(): object[] {
+  const nodeOfToken = 'request.userInfo.?extra[?"authentication.kubernetes.io/node-name"]';
+  const isSame = (field: string): string =>
+    `object.metadata.?${field} == oldObject.metadata.?${field}`;
+  return admissionPolicy(
+    "flannel",
+    { apiGroups: [""], resources: ["nodes/status"] },
     {
-      apiVersion: `${group}/v1`,
-      kind: "ClusterRole",
-      metadata: { name: "flannel" },
-      rules: [
-        { apiGroups: [""], resources: ["pods"], verbs: ["get"] },
-        { apiGroups: [""], resources: ["nodes"], verbs: ["get", "list", "watch"] },
-        { apiGroups: [""], resources: ["nodes/status"], verbs: ["patch"] },
+      matchConditions: [
+        {
+          name: "is-flannel",
+          expression: `request.userInfo.username == "system:serviceaccount:${namespace}:flannel"`,
+        },
+      ],
+      validations: [
+        {
+          expression: `${nodeOfToken}.orValue([]).all(node, node == object.metadata.name)`,
+          message: "flannel may only change the Node on which it runs",
+        },
+        {
+          expression: `${isSame("labels")} && ${isSame("ownerReferences")}`,
+          message: "flannel may not change the labels or the owners of a Node",
+        },
       ],
     },
-    {
-      apiVersion: `${group}/v1`,
-      kind: "ClusterRoleBinding",
-      metadata: { name: "flannel" },
-      roleRef: { apiGroup: group, kind: "ClusterRole", name: "flannel" },
-      subjects: [{ kind: "ServiceAccount", name: "flannel", namespace }],
-    },
-  ];
+  );
 }
 
 function daemonSet(

@@ -111,7 +111,7 @@ const manifestOf = (plugin: "flannel" | "cilium"): string =>
   podNetworkOf(specOf(stackFile({}, { network: { cni: { plugin } } }))).manifest(undefined) ?? "";
 
 it.each([
-  ["flannel", "kube-flannel", "kube-flannel-ds", 6],
+  ["flannel", "kube-flannel", "kube-flannel-ds", 10],
   ["cilium", "kube-system", "cilium", 18],
 ] as const)("%s is clean after all that runs do to it", async (plugin, namespace, name, count) => {
   const CNI_MANIFEST = manifestOf(plugin);

@@ -56,8 +56,12 @@ it("has flannel's objects in the order in which they can be created", () => {
   expect((loadAll(vxlan) as Item[]).map(({ kind }) => kind)).toEqual([
     "Namespace",
     "ServiceAccount",
+    "Role",
+    "RoleBinding",
     "ClusterRole",
     "ClusterRoleBinding",
+    "ValidatingAdmissionPolicy",
+    "ValidatingAdmissionPolicyBinding",
     "ConfigMap",
     "DaemonSet",
   ]);

@@ -294,7 +294,7 @@ describe("`kubeadm-ha drift`", () => {
     expect({ code, objects }).toMatchObject({
       code: 0,
       objects: {
-        ...{ state: "clean", compared: 10, differences: [] },
+        ...{ state: "clean", compared: 14, differences: [] },
         ignored: [{ fields: ["spec.replicas"], managers: ["kube-controller-manager"] }],
       },
     });
@@ -325,7 +325,7 @@ describe("`kubeadm-ha drift`", () => {
     expect((await pair.onHost("cp1", search)).stdout).toBe("");
 
     await runRepair(pair, stdout.trimEnd().split("\n").at(-1) ?? "false");
-    expect(await driftOf(pair)).toMatchObject({ code: 0, objects: { compared: 10 }, repair: null });
+    expect(await driftOf(pair)).toMatchObject({ code: 0, objects: { compared: 14 }, repair: null });
   });
 
   it("ends with 2 if the API does not answer", async () => {

@@ -12,9 +12,10 @@ metadata:
   namespace: kube-flannel
 ---
 apiVersion: rbac.authorization.k8s.io/v1
-kind: ClusterRole
+kind: Role
 metadata:
   name: flannel
+  namespace: kube-flannel
 rules:
   - apiGroups:
       - ''
@@ -22,6 +23,26 @@ rules:
       - pods
     verbs:
       - get
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: flannel
+  namespace: kube-flannel
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: flannel
+subjects:
+  - kind: ServiceAccount
+    name: flannel
+    namespace: kube-flannel
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: flannel
+rules:
   - apiGroups:
       - ''
     resources:
@@ -49,6 +70,41 @@ subjects:
   - kind: ServiceAccount
     name: flannel
     namespace: kube-flannel
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: kubeadm-ha-flannel
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups:
+          - ''
+        apiVersions:
+          - '*'
+        operations:
+          - CREATE
+          - UPDATE
+        resources:
+          - nodes/status
+  matchConditions:
+    - name: is-flannel
+      expression: request.userInfo.username == "system:serviceaccount:kube-flannel:flannel"
+  validations:
+    - expression: request.userInfo.?extra[?"authentication.kubernetes.io/node-name"].orValue([]).all(node, node == object.metadata.name)
+      message: flannel may only change the Node on which it runs
+    - expression: object.metadata.?labels == oldObject.metadata.?labels && object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences
+      message: flannel may not change the labels or the owners of a Node
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: kubeadm-ha-flannel
+spec:
+  policyName: kubeadm-ha-flannel
+  validationActions:
+    - Deny
 ---
 apiVersion: v1
 kind: ConfigMap
