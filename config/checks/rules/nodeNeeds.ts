@@ -18,7 +18,8 @@ export function managedPackageProblems(settings: Settings<"nodes" | "pools">): P
   return sectionsOf(settings).flatMap(({ path, needs: { packages = [] } }) =>
     packages.flatMap((name, index) =>
       Object.entries(managedPackages)
-        .filter(([, names]) => names.includes(name))
+        // apt takes a plus at the end for the order to install the package.
+        .filter(([, names]) => names.includes(name.replace(/\++$/, "")))
         .map(([setting]) => ({
           path: `${path}.packages[${index}]`,
           message: `kubeadm-ha manages ${name} itself, according to \`${setting}\`; remove it here`,
