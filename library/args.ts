@@ -1290,13 +1290,25 @@ export interface IngressArgs {
    * self-signed certificate.
    */
   readonly defaultCertificate?: string;
+  /**
+   * Make `traefik` the default IngressClass, and serve the Ingresses without a class. Set it to `false` beside another
+   * default class. Default: true.
+   */
+  readonly defaultClass?: boolean;
   /** Also serve the Gateway API, whose CRDs you must add. Default: true if an add-on has these CRDs. */
   readonly gatewayApi?: boolean;
+  /** Traefik's image, for example of a newer patch release. Default: `docker.io/library/traefik:v3.7.20`. */
+  readonly image?: string;
   /**
    * Only the workers of this pool get the connections. Traefik runs on the nodes with the pool's labels, and tolerates
    * its taints. Default: all nodes that take ordinary pods.
    */
   readonly pool?: string;
+  /**
+   * The namespaces whose Ingresses may use Traefik's annotations `router.priority`, `router.pathmatcher` and
+   * `router.rulesyntax`. With these, they can take the requests of any other namespace.
+   */
+  readonly trustedNamespaces?: readonly string[];
   /**
    * The most connections to a port at a time, on each load balancer. With HAProxy further ones wait, and nginx closes
    * them. The Kubernetes API has its own 8192. Default: `8192`.

@@ -1,3 +1,4 @@
+import { controlPlaneAffinity, ownTaintTolerations } from "../../config/addons/onControlPlanes";
 import { endpointOf } from "../../config/facts/topology";
 import type { CniSpec, Spec } from "../../config/schema/spec";
 import type { Tree } from "../../config/tree";
@@ -112,23 +113,17 @@ function containersOf(object: ChartObject, image: string, spec: Spec): Tree {
 }
 
 /**
- * Where the operator runs. No agent starts without it, so it tolerates the user's taints of control planes. Its two replicas need two
- * nodes.
+ * The operator may create DaemonSets and read all Secrets, so it runs only on control plane nodes. No agent starts without it, so it
+ * tolerates their taints. Its two replicas need two nodes.
  */
-function placementOf(operator: ChartObject, { controlPlanes, workers }: Spec): Tree {
-  const keys = new Set(controlPlanes.flatMap(({ taints }) => taints.map(({ key }) => key)));
-  const tolerations = [
-    ...(operator.spec?.template.spec.tolerations ?? []),
-    ...[...keys].sort().map((key) => ({ key, operator: "Exists" })),
-  ];
-  const open = workers.filter(({ taints }) =>
-    taints.every(({ key, effect }) => keys.has(key) || effect === "PreferNoSchedule"),
-  );
+function placementOf(operator: ChartObject, spec: Spec): Tree {
+  const ofChart = operator.spec?.template.spec.tolerations ?? [];
+  const tolerations = [...ofChart, ...ownTaintTolerations(spec)];
   const alone = { replicas: 1, strategy: { rollingUpdate: { maxUnavailable: "100%" } } };
   return {
     spec: {
-      ...(controlPlanes.length + open.length === 1 && alone),
-      template: { spec: { tolerations } },
+      ...(spec.controlPlanes.length === 1 && alone),
+      template: { spec: { affinity: controlPlaneAffinity, tolerations } },
     },
   };
 }

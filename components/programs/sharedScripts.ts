@@ -40,7 +40,7 @@ const sharedScripts: readonly (readonly [roles: readonly Role[], ...names: strin
   [nodes, "containerd-service", "containerd-package", "containerd", "kernel", "ipv6"],
   [nodes, "shutdown-delay", "adopted-node", "node-network", "node-packages", "images"],
   [controlPlanes, "image-files"],
-  [nodes, "node-needs", "hardened-files"],
+  [nodes, "node-needs", "local-volumes", "hardened-files"],
 
   // load-balancer/
   [loadBalancers, "backends", "virtual-ip"],
@@ -73,7 +73,7 @@ const sharedScripts: readonly (readonly [roles: readonly Role[], ...names: strin
   [controlPlanes, "policy-proof", "user-policies", "cilium", "control-plane-proof", "daemon-trial"],
   [controlPlanes, "manifests", "fields", "prune", "pod-security", "workloads", "charts"],
   [controlPlanes, "applied-addons", "uninstall", "helm-release", "metrics-server", "readings"],
-  [controlPlanes, "built-in-addons", "pod-paths"],
+  [controlPlanes, "built-in-addons", "ingress", "pod-paths"],
   [nodes, "teardown-node"],
   [controlPlanes, "teardown-control-plane"],
 

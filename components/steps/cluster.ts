@@ -180,6 +180,8 @@ export const clusterSteps = defineSteps({
       ADDONS: readByPlan(required()),
       /** The setting `addonsMayDelete`, an entry a line. */
       MAY_DELETE: readByPlan(required()),
+      /** `IngressRules` in JSON. Only given with the setting `ingress`, whose add-on changes with it. */
+      INGRESS_RULES: harmless(optional()),
     } satisfies WithEffects,
     runsAgainFor: { ...afterRestore, KUBERNETES_VERSION: harmless(required()) },
   },

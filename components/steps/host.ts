@@ -188,6 +188,8 @@ export const hostSteps = defineSteps({
       NODE_MODULES: harmless(optional()),
       /** The user's sysctls, a line `name=value` each. */
       NODE_SYSCTLS: harmless(optional()),
+      /** Only given with the setting `localStorage`. */
+      VOLUMES_DIRECTORY: harmless(optional()),
     } satisfies WithEffects<"containerd">,
   },
   teardown: {

@@ -33,6 +33,8 @@ export const operationSteps = defineSteps({
       NETWORK_PODS: required(),
       /** The time limit of each reading. Default: 2. */
       READ_SECONDS: optional(),
+      /** `IngressRules` in JSON. Only given with the setting `ingress`. */
+      INGRESS_RULES: optional(),
     },
   },
   drift: { roles: everyHost, parameters: { CLUSTER_ID: required() } },

@@ -34,6 +34,6 @@ export function allAddonsOf(
     addons.push(addon(ingressAddon, ingressObjects(spec, { ...ingress, gatewayApi })));
   }
   if (localStorage?.enabled)
-    addons.unshift(addon(storageAddon, localStorageObjects(localStorage.directory)));
+    addons.unshift(addon(storageAddon, localStorageObjects(spec, localStorage.directory)));
   return addons;
 }

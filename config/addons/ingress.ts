@@ -1,9 +1,16 @@
-import { traefikController, traefikImage } from "../facts/builtInAddons";
+import {
+  healthIngress,
+  traefikClass,
+  traefikController,
+  traefikImage,
+} from "../facts/builtInAddons";
 import { ingressPorts } from "../facts/ports";
 import type { Spec } from "../schema/spec";
+import { ingressPolicies } from "./ingressPolicies";
 import { classLabels, grant, namespace, read, unprivileged } from "./parts";
 import {
   entryPoints,
+  gatewayGroup,
   stopSeconds,
   traefikArguments,
   traefikDirectory,
@@ -14,19 +21,23 @@ import {
 const name = "traefik";
 const labels = { "k8s-app": name };
 const metadata = { name, namespace, labels };
-const gatewayGroup = "gateway.networking.k8s.io";
 
 /** The objects of the setting `ingress`: Traefik on the host ports of each node that the load balancers forward to. */
 export function ingressObjects(spec: Spec, settings: IngressSpec): object[] {
   const gatewayClass = {
     apiVersion: `${gatewayGroup}/v1`,
     kind: "GatewayClass",
-    metadata: { name },
+    metadata: { name: traefikClass },
     spec: { controllerName: "traefik.io/gateway-controller" },
   };
   return [
+    // Pruning takes the last object first, so the policies outlast Traefik.
+    ...ingressPolicies(settings),
     { apiVersion: "v1", kind: "ServiceAccount", metadata },
-    ...grant("ClusterRole", name, accessRules),
+    ...grant("ClusterRole", name, [
+      ...ingressAccess,
+      ...(settings.gatewayApi ? gatewayAccess : []),
+    ]),
     {
       apiVersion: "v1",
       kind: "ConfigMap",
@@ -37,9 +48,11 @@ export function ingressObjects(spec: Spec, settings: IngressSpec): object[] {
       apiVersion: "networking.k8s.io/v1",
       kind: "IngressClass",
       metadata: {
-        name,
+        name: traefikClass,
         labels: classLabels,
-        annotations: { "ingressclass.kubernetes.io/is-default-class": "true" },
+        annotations: {
+          "ingressclass.kubernetes.io/is-default-class": String(settings.defaultClass ?? true),
+        },
       },
       spec: { controller: traefikController },
     },
@@ -49,15 +62,16 @@ export function ingressObjects(spec: Spec, settings: IngressSpec): object[] {
   ];
 }
 
-const accessRules = [
-  {
-    apiGroups: [""],
-    resources: ["configmaps", "namespaces", "nodes", "secrets", "services"],
-    verbs: read,
-  },
+/** Traefik watches all Secrets, and has no option to watch only those with certificates. */
+const ingressAccess = [
+  { apiGroups: [""], resources: ["nodes", "secrets", "services"], verbs: read },
   { apiGroups: ["discovery.k8s.io"], resources: ["endpointslices"], verbs: read },
   { apiGroups: ["networking.k8s.io"], resources: ["ingresses", "ingressclasses"], verbs: read },
   { apiGroups: ["networking.k8s.io"], resources: ["ingresses/status"], verbs: ["update"] },
+];
+
+const gatewayAccess = [
+  { apiGroups: [""], resources: ["configmaps", "namespaces"], verbs: read },
   { apiGroups: [gatewayGroup], resources: ["*"], verbs: read },
   { apiGroups: [gatewayGroup], resources: ["*/status"], verbs: ["update"] },
 ];
@@ -67,10 +81,12 @@ const accessRules = [
  * Ingress. Its middlewares answer by themselves, and the Service only exists because an Ingress needs a backend.
  */
 function healthRoute(): object[] {
-  const own = { ...metadata, name: `${name}-health` };
+  const own = { ...metadata, name: healthIngress };
   const annotations = {
     "traefik.ingress.kubernetes.io/router.entrypoints": "health",
     "traefik.ingress.kubernetes.io/router.middlewares": "not-stopping@file,to-ping@file",
+    // This outranks the routes of a Gateway that had a listener on this port before the admission policy.
+    "traefik.ingress.kubernetes.io/router.priority": "2000000000",
   };
   const backend = { service: { name: own.name, port: { number: entryPoints.health } } };
   return [
@@ -85,7 +101,7 @@ function healthRoute(): object[] {
       kind: "Ingress",
       metadata: { ...own, annotations },
       spec: {
-        ingressClassName: name,
+        ingressClassName: traefikClass,
         rules: [{ http: { paths: [{ path: "/", pathType: "Exact", backend }] } }],
       },
     },
@@ -118,7 +134,7 @@ function daemonSet(spec: Spec, settings: IngressSpec): object {
           securityContext: {
             sysctls: [{ name: "net.ipv4.ip_unprivileged_port_start", value: "0" }],
           },
-          containers: [container(traefikArguments(spec, settings))],
+          containers: [container(settings.image ?? traefikImage, traefikArguments(spec, settings))],
           volumes: [{ name: "config", projected: { sources: configSources(settings) } }],
         },
       },
@@ -137,18 +153,20 @@ function configSources({ defaultCertificate }: IngressSpec): object[] {
   ];
 }
 
-function container(args: readonly string[]): object {
+function container(image: string, args: readonly string[]): object {
   const get = (path: string): object => ({ httpGet: { port: "health", path }, timeoutSeconds: 5 });
   return {
     name,
-    image: traefikImage,
+    image,
     args,
+    // Go then collects its garbage before the pod reaches its limit.
+    env: [{ name: "GOMEMLIMIT", value: "1800MiB" }],
     ports: [
       { name: "web", containerPort: entryPoints.web, hostPort: ingressPorts.http },
       { name: "websecure", containerPort: entryPoints.websecure, hostPort: ingressPorts.https },
       { name: "health", containerPort: entryPoints.health, hostPort: ingressPorts.health },
     ],
-    resources: { requests: { cpu: "100m", memory: "100Mi" } },
+    resources: { requests: { cpu: "100m", memory: "100Mi" }, limits: { memory: "2Gi" } },
     readinessProbe: { ...get("/"), periodSeconds: 2 },
     livenessProbe: { ...get("/ping"), failureThreshold: 6 },
     securityContext: unprivileged,

@@ -1,13 +1,17 @@
 import { localPathHelperImage, localPathImage, localPathProvisioner } from "../facts/builtInAddons";
+import type { Spec } from "../schema/spec";
+import { controlPlaneAffinity, ownTaintTolerations } from "./onControlPlanes";
 import { classLabels, grant, namespace, read, unprivileged } from "./parts";
 
 const name = "local-path-provisioner";
 const labels = { "k8s-app": name };
 const metadata = { name, namespace, labels };
+/** The account of the helper pods has no rights, because a kubelet can get a token for any of its pods, whether the pod mounts one or not. */
+const helperAccount = "local-path-helper";
 const write = ["create", "update", "patch", "delete"];
 
 /** The objects of the setting `localStorage`. No volume is among them, so pruning them deletes no data. */
-export function localStorageObjects(directory: string): object[] {
+export function localStorageObjects(spec: Spec, directory: string): object[] {
   const annotations = {
     "storageclass.kubernetes.io/is-default-class": "true",
     // Unlike a hostPath volume, a local one honors fsGroup, and backup tools read it.
@@ -15,6 +19,12 @@ export function localStorageObjects(directory: string): object[] {
   };
   return [
     { apiVersion: "v1", kind: "ServiceAccount", metadata },
+    {
+      apiVersion: "v1",
+      kind: "ServiceAccount",
+      metadata: { ...metadata, name: helperAccount },
+      automountServiceAccountToken: false,
+    },
     ...grant("Role", name, [
       { apiGroups: [""], resources: ["pods"], verbs: [...read, ...write] },
       { apiGroups: [""], resources: ["configmaps", "pods/log"], verbs: read },
@@ -27,7 +37,7 @@ export function localStorageObjects(directory: string): object[] {
       { apiGroups: ["storage.k8s.io"], resources: ["storageclasses"], verbs: read },
     ]),
     { apiVersion: "v1", kind: "ConfigMap", metadata, data: configFiles(directory) },
-    deployment(directory),
+    deployment(spec, directory),
     {
       apiVersion: "storage.k8s.io/v1",
       kind: "StorageClass",
@@ -38,6 +48,19 @@ export function localStorageObjects(directory: string): object[] {
     },
   ];
 }
+
+/**
+ * A pod may run as any user, so only the directory above a volume can keep the host's other accounts out. That directory stays open if it
+ * has other contents, which those accounts may need. `close_volumes` of components/scripts/host/local-volumes.sh then warns.
+ */
+const setupScript = `set -e
+mkdir -p -m 0777 "\${VOL_DIR:?}"
+cd "$VOL_DIR/.."
+for entry in *; do
+  case $entry in pvc-* | lost+found) ;; *) exit 0 ;; esac
+done
+chmod o-rwx .
+`;
 
 function configFiles(directory: string): Record<string, string> {
   const helperPod = {
@@ -56,8 +79,7 @@ function configFiles(directory: string): Record<string, string> {
       nodePathMap: [{ node: "DEFAULT_PATH_FOR_NON_LISTED_NODES", paths: [directory] }],
     }),
     "helperPod.yaml": JSON.stringify(helperPod),
-    // A pod may run as any user.
-    setup: 'mkdir -p -m 0777 "${VOL_DIR:?}"\n',
+    setup: setupScript,
     teardown: 'rm -rf "${VOL_DIR:?}"\n',
   };
 }
@@ -71,7 +93,7 @@ const tolerations = [
   { key: "node.kubernetes.io/not-ready", effect: "NoExecute", tolerationSeconds: 30 },
 ].map((toleration) => ({ ...toleration, operator: "Exists" }));
 
-function deployment(directory: string): object {
+function deployment(spec: Spec, directory: string): object {
   const container = {
     name,
     image: localPathImage,
@@ -79,12 +101,13 @@ function deployment(directory: string): object {
       name,
       "start",
       "--config=/config/config.json",
-      `--service-account-name=${name}`,
+      // The program uses this name only for its helper pods.
+      `--service-account-name=${helperAccount}`,
       `--configmap-name=${name}`,
       `--helper-image=${localPathHelperImage}`,
     ],
     env: [{ name: "POD_NAMESPACE", value: namespace }],
-    resources: { requests: { cpu: "10m", memory: "32Mi" } },
+    resources: { requests: { cpu: "10m", memory: "32Mi" }, limits: { memory: "512Mi" } },
     readinessProbe: {
       httpGet: { port: 8080, path: "/ready" },
       periodSeconds: 5,
@@ -108,7 +131,8 @@ function deployment(directory: string): object {
           serviceAccountName: name,
           priorityClassName: "system-cluster-critical",
           nodeSelector: { "kubernetes.io/os": "linux" },
-          tolerations,
+          affinity: controlPlaneAffinity,
+          tolerations: [...tolerations, ...ownTaintTolerations(spec)],
           containers: [container],
           volumes: [{ name: "config", configMap: { name } }],
         },

@@ -1,6 +1,7 @@
 // Traefik's own configuration (docs/develop/design.md#forwarded-ports).
 import { isIP } from "node:net";
 
+import { traefikClass } from "../facts/builtInAddons";
 import { specOfSeparateFormer } from "../facts/formerLoadBalancer";
 import {
   endpointOf,
@@ -9,9 +10,13 @@ import {
   managedLoadBalancerOf,
 } from "../facts/topology";
 import type { Spec } from "../schema/spec";
+import { namespace } from "./parts";
 
 /** The settings of the ingress controller. */
 export type IngressSpec = NonNullable<Spec["ingress"]>;
+
+/** The API group of the Gateway API. */
+export const gatewayGroup = "gateway.networking.k8s.io";
 
 /** The ports in the pod. A Gateway's listeners must name them, so the first two are the usual ones. */
 export const entryPoints = { web: 80, websecure: 443, health: 8081 } as const;
@@ -23,11 +28,11 @@ export const traefikDirectory = "/config";
 export const stopSeconds = { accepting: 5, finishing: 30 } as const;
 
 /** Traefik's command line. */
-export function traefikArguments(spec: Spec, { gatewayApi }: IngressSpec): string[] {
+export function traefikArguments(spec: Spec, settings: IngressSpec): string[] {
   const trusted = balancerSources(spec).join(",");
   const host = managedLoadBalancerOf(spec)?.virtualIp ?? endpointOf(spec).host;
   const published = `${isIP(host) === 0 ? "hostname" : "ip"}=${host}`;
-  return [
+  const args = [
     "--global.checknewversion=false",
     "--log.level=WARN",
     ...Object.entries(entryPoints).flatMap(([name, port]) => [
@@ -48,8 +53,17 @@ export function traefikArguments(spec: Spec, { gatewayApi }: IngressSpec): strin
     `--providers.file.directory=${traefikDirectory}`,
     "--providers.kubernetesingress.allowemptyservices=true",
     `--providers.kubernetesingress.ingressendpoint.${published}`,
-    ...(gatewayApi ? [`--providers.kubernetesgateway.statusaddress.${published}`] : []),
   ];
+  // Without this argument, Traefik also serves the Ingresses that have no class.
+  if (settings.defaultClass === false)
+    args.push(`--providers.kubernetesingress.ingressclass=${traefikClass}`);
+  if (settings.gatewayApi)
+    args.push(
+      `--providers.kubernetesgateway.statusaddress.${published}`,
+      // Otherwise an HTTPRoute's backend could be Traefik's own API, or the backend of any Ingress.
+      `--providers.kubernetesgateway.crossprovidernamespaces=${namespace}`,
+    );
+  return args;
 }
 
 /** The addresses from which the load balancers' connections arrive. */

@@ -26,18 +26,18 @@ export function builtInAddonProblems(
 
 function conflictOf(object: unknown, { ingress, localStorage }: Switches): string | undefined {
   const [kind, name] = [valueAt(object, "kind"), String(valueAt(object, "metadata.name"))];
-  if (
-    kind === "IngressClass" &&
-    ingress?.enabled &&
-    valueAt(object, "spec.controller") === traefikController
-  )
-    return `its IngressClass ${name} belongs to a second Traefik; remove the add-on, or replace \`ingress\` with loadBalancer.ports`;
-  if (kind !== "StorageClass" || !localStorage?.enabled) return undefined;
-  if (name === "local-path" || valueAt(object, "provisioner") === localPathProvisioner)
-    return `its StorageClass ${name} belongs to a second local-path-provisioner; remove the add-on, or remove \`localStorage\``;
   const isDefault = Object.entries(asTree(valueAt(object, "metadata.annotations"))).some(
     ([key, value]) => key.endsWith("/is-default-class") && value === "true",
   );
+  if (kind === "IngressClass" && ingress?.enabled) {
+    if (valueAt(object, "spec.controller") === traefikController)
+      return `its IngressClass ${name} belongs to a second Traefik; remove the add-on, or replace \`ingress\` with loadBalancer.ports`;
+    if (isDefault && ingress.defaultClass !== false)
+      return `its IngressClass ${name} would be a second default, whose Ingresses Traefik would take; set \`ingress.defaultClass: false\`, or remove its annotation ingressclass.kubernetes.io/is-default-class`;
+  }
+  if (kind !== "StorageClass" || !localStorage?.enabled) return undefined;
+  if (name === "local-path" || valueAt(object, "provisioner") === localPathProvisioner)
+    return `its StorageClass ${name} belongs to a second local-path-provisioner; remove the add-on, or remove \`localStorage\``;
   return isDefault
     ? `its StorageClass ${name} would be a second default; remove its annotation storageclass.kubernetes.io/is-default-class, or remove \`localStorage\``
     : undefined;

@@ -7,11 +7,17 @@ export const storageAddon = "kubeadm-ha.local-storage";
 /** The `controller` of Traefik's IngressClasses. */
 export const traefikController = "traefik.io/ingress-controller";
 
+/** The name of Traefik's IngressClass, and of its GatewayClass. */
+export const traefikClass = "traefik";
+
+/** The name of the Ingress that the load balancers' health checks ask. */
+export const healthIngress = "traefik-health";
+
 /** The `provisioner` of local-path-provisioner's StorageClasses. */
 export const localPathProvisioner = "rancher.io/local-path";
 
-/** The image of Traefik, the ingress controller of `ingress`. */
-export const traefikImage = "docker.io/library/traefik:v3.7.13";
+/** The default image of Traefik, the ingress controller of `ingress`. */
+export const traefikImage = "docker.io/library/traefik:v3.7.20";
 
 /** The image of local-path-provisioner, which makes the volumes of `localStorage`. */
 export const localPathImage = "docker.io/rancher/local-path-provisioner:v0.0.37";

@@ -3,14 +3,7 @@ import { z } from "zod";
 import { ciliumVersion } from "../facts/cilium";
 import { chart } from "./chart";
 import { ipv6Cidr } from "./ipv6";
-import { cidr, dnsLabel, dnsName, localPath } from "./values";
-
-const imageReference = z
-  .string()
-  .regex(
-    /^[a-z0-9][a-z0-9._:/-]*:[A-Za-z0-9._-]+(@sha256:[0-9a-f]{64})?$/,
-    "must be an image with a tag, such as ghcr.io/flannel-io/flannel:v0.28.10",
-  );
+import { cidr, dnsLabel, dnsName, imageReference, localPath } from "./values";
 
 /** The key that selects the kind. */
 function plugin<P extends string>(name: P): z.ZodLiteral<P> {

@@ -155,3 +155,11 @@ export const sshHostKey = z
     /^ssh-ed25519 [A-Za-z0-9+/=]+$/,
     "must be one line such as `ssh-ed25519 AAAA…`, without a comment at its end",
   );
+
+/** The name of an image, with its tag. */
+export const imageReference = z
+  .string()
+  .regex(
+    /^[a-z0-9][a-z0-9._:/-]*:[A-Za-z0-9._-]+(@sha256:[0-9a-f]{64})?$/,
+    "must be an image with a tag, such as ghcr.io/flannel-io/flannel:v0.28.10",
+  );

@@ -11,6 +11,8 @@ export interface Sending {
   readonly mayDelete?: readonly string[];
   /** The manifest of metrics-server. */
   readonly metrics?: string;
+  /** The parameter `INGRESS_RULES`. */
+  readonly ingressRules?: string | undefined;
   /** Bash text that runs before the step. */
   readonly before?: string;
 }
@@ -22,7 +24,7 @@ export const summarized = (addons: readonly Addon[]): string =>
 export function applyAddons(
   api: ApiServer,
   addons: readonly Addon[],
-  { former: earlier, mayDelete = [], metrics = "", before = "" }: Sending = {},
+  { former: earlier, mayDelete = [], metrics = "", before = "", ingressRules = "" }: Sending = {},
 ): Promise<Outcome> {
   const [wanted, former] = [summariesOf({ addons }), summariesOf({ addons: earlier ?? [] })];
   const due = wanted.filter(({ digest }) => !former.some((one) => one.digest === digest));
@@ -39,5 +41,6 @@ export function applyAddons(
     ADDONS: JSON.stringify(wanted),
     METRICS_SERVER: metrics,
     MAY_DELETE: mayDelete.join("\n"),
+    INGRESS_RULES: ingressRules,
   });
 }

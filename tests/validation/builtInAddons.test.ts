@@ -1,17 +1,27 @@
-// The add-ons of `ingress` and `localStorage`, with a real API server. No pod runs here.
+// The add-ons of `ingress` and `localStorage`, and the rights of all our pods on workers, with a real API server. No pod runs here.
 import { join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 
+import { loadAll } from "js-yaml";
+
+import { podNetworkOf } from "../../components/network/podNetwork";
+import { metricsServerWithoutKeys } from "../../components/render/addons/parameters";
 import { allAddonsOf } from "../../config/addons/allAddons";
+import { ingressRulesParameter } from "../../config/addons/ingressRules";
+import { controlPlaneAffinity } from "../../config/addons/onControlPlanes";
 import type { SpecInput } from "../../config/schema/spec";
 import { etcd } from "../../lab/build/recipes/programs";
 import { currentReleases } from "../../lab/build/versions";
+import { eventually } from "../e2e/support/eventually";
 import { tasks } from "../e2e/support/manual/tasks";
 import { ApiServer } from "../support/apiServer";
 import { buildFirst, buildReleasesFirst } from "../support/builtPrograms";
+import { gatewayCrds } from "../support/ingresses";
 import { succeeded, type Outcome } from "../support/sandbox";
 import { applyAddons } from "../support/sentAddons";
 import { specOf } from "../support/spec";
 import { stackFile } from "../support/stackFile";
+import { documentedRights, rightsOf } from "../support/workerTokens";
 
 jest.setTimeout(600_000);
 const releases = currentReleases.slice(0, 1);
@@ -22,11 +32,14 @@ const api = new ApiServer();
 beforeAll(() => api.start(programsOf(releases[0]!.version), join(folderOf(etcd), "etcd")));
 afterAll(() => api.stop());
 
-const apply = (
+function apply(
   settings: Partial<SpecInput>,
   before = "wait_for_workloads() { :; }",
-): Promise<Outcome> =>
-  applyAddons(api, allAddonsOf(specOf(stackFile({}, settings)), undefined, "applied"), { before });
+): Promise<Outcome> {
+  const spec = specOf(stackFile({}, settings));
+  const ingressRules = ingressRulesParameter(spec.ingress);
+  return applyAddons(api, allAddonsOf(spec, undefined, "applied"), { before, ingressRules });
+}
 
 const storageClass = (name: string, provisioner: string): string => `
 apiVersion: storage.k8s.io/v1
@@ -40,18 +53,6 @@ apiVersion: networking.k8s.io/v1
 kind: IngressClass
 metadata: { name: other }
 spec: { controller: traefik.io/ingress-controller }`;
-
-const gatewayCrd = (kind: string, plural: string): string => `
----
-apiVersion: apiextensions.k8s.io/v1
-kind: CustomResourceDefinition
-metadata: { name: ${plural}.gateway.networking.k8s.io, annotations: { api-approved.kubernetes.io: unapproved } }
-spec:
-  group: gateway.networking.k8s.io
-  scope: Cluster
-  names: { kind: ${kind}, plural: ${plural} }
-  versions:
-    - { name: v1, served: true, storage: true, schema: { openAPIV3Schema: { type: object, x-kubernetes-preserve-unknown-fields: true } } }`;
 
 it.each([
   ["local-path-provisioner", storageClass("other", "rancher.io/local-path")],
@@ -88,8 +89,7 @@ it("a pod on a node that is down only goes if it would hold up Traefik's rollout
 it("they replace the user's provisioner in one run, find the Gateway API, and leave no class behind", async () => {
   const classes = (): Promise<string> =>
     api.kubectl("get storageclasses,ingressclasses,gatewayclasses -o 'jsonpath={.items[*].kind}'");
-  const manifest = gatewayCrd("Gateway", "gateways") + gatewayCrd("GatewayClass", "gatewayclasses");
-  const addons = [{ name: "gateway-api", manifest }];
+  const addons = [{ name: "gateway-api", manifest: gatewayCrds() }];
   const own = ["local", "local-path"].map((name) => ({
     name,
     manifest: storageClass(name, "rancher.io/local-path"),
@@ -118,4 +118,84 @@ it("the manual's first application meets the restricted Pod Security Standard", 
     tasks.publish().manifest,
   );
   expect(await created).toContain("job.batch/hello created");
+});
+
+it("flannel's token annotates its own Node, but changes no label and no other Node", async () => {
+  await api.kubectl("create -f -", podNetworkOf(specOf(stackFile())).manifest(undefined));
+  for (const name of ["cp1", "w1"])
+    await api.kubectl(
+      "create -f -",
+      JSON.stringify({ apiVersion: "v1", kind: "Node", metadata: { name } }),
+    );
+  const overrides = JSON.stringify({ spec: { nodeName: "w1", serviceAccountName: "flannel" } });
+  await api.kubectl(`-n kube-flannel run own --image a --overrides '${overrides}'`);
+  const token = await api.kubectl(
+    "-n kube-flannel create token flannel --bound-object-kind Pod --bound-object-name own",
+  );
+  const SERVER = await api.kubectl("config view -o 'jsonpath={.clusters[0].cluster.server}'");
+  // kubectl would first read nodes/status, which flannel may not do.
+  const ask = async (PATH_IN_API: string, change?: object): Promise<string> => {
+    const curl = `curl -s --noproxy '*' --cacert "$STATE/apiserver.crt" -H "Authorization: Bearer $TOKEN" \
+      \${CHANGE:+-X PATCH -H "Content-Type: application/strategic-merge-patch+json" -d "$CHANGE"} "$SERVER/api/v1/$PATH_IN_API"`;
+    const CHANGE = change === undefined ? "" : JSON.stringify(change);
+    const { stdout } = await api.bash(curl, "", { SERVER, TOKEN: token, PATH_IN_API, CHANGE });
+    const { kind, message } = JSON.parse(stdout);
+    return message ?? kind;
+  };
+  const patch = (node: string, change: object): Promise<string> =>
+    ask(`nodes/${node}/status`, change);
+  const annotations = { "flannel.alpha.coreos.com/public-ip": "192.168.1.101" };
+  const labels = { "node-role.kubernetes.io/control-plane": "" };
+  const conditions = [{ type: "NetworkUnavailable", status: "False" }];
+
+  await eventually(30, async () =>
+    expect(await patch("cp1", { metadata: { annotations } })).toContain("on which it runs"),
+  );
+  expect(await patch("w1", { metadata: { labels } })).toContain("may not change the labels");
+  expect(await patch("w1", { metadata: { annotations } })).toBe("Node");
+  expect(await patch("w1", { status: { conditions } })).toBe("Node");
+  expect(await ask("namespaces/kube-flannel/pods/own")).toBe("Pod");
+  expect(await ask("namespaces/kube-system/pods/other")).toContain("is forbidden");
+});
+
+it("SECURITY.md lists the rights of each account of ours whose pods can run on a worker", async () => {
+  const settings = { ingress: { gatewayApi: true }, localStorage: {} };
+  const specs = (["flannel", "cilium"] as const).map((plugin) =>
+    specOf(stackFile({}, { ...settings, network: { cni: { plugin } } })),
+  );
+  const manifests = [
+    ...specs.map((spec) => podNetworkOf(spec).manifest(undefined) ?? ""),
+    ...allAddonsOf(specs[0]!, undefined, "applied").map(({ manifest }) => manifest),
+    metricsServerWithoutKeys(3),
+  ];
+  const objects = manifests.flatMap((manifest) => loadAll(manifest) as any[]);
+  const accountsOf = (workloads: any[]): string[] =>
+    workloads.map(
+      ({ metadata, spec }) => `${metadata.namespace}/${spec.template.spec.serviceAccountName}`,
+    );
+  const confined = accountsOf(
+    objects.filter(({ spec }) =>
+      isDeepStrictEqual(
+        spec?.template?.spec.affinity?.nodeAffinity,
+        controlPlaneAffinity.nodeAffinity,
+      ),
+    ),
+  );
+  const accounts = objects
+    .filter(({ kind }) => kind === "ServiceAccount")
+    .map(({ metadata }) => `${metadata.namespace}/${metadata.name}`)
+    .filter((account) => !confined.includes(account));
+  const rbac = objects.filter(({ kind }) => /^Namespace$|Role/.test(kind));
+  await api.kubectl(
+    "apply --server-side --force-conflicts -f -",
+    rbac.map((object) => JSON.stringify(object)).join("\n"),
+  );
+
+  const found: Record<string, unknown> = {};
+  for (const account of accounts) found[account] = await rightsOf(api.kubectl.bind(api), account);
+  // The scenario trust/addons checks those of kubeadm.
+  const ours = Object.entries(documentedRights()).filter(
+    ([name]) => !/coredns|kube-proxy/.test(name),
+  );
+  expect(found).toEqual(Object.fromEntries(ours));
 });

@@ -2,6 +2,8 @@ import { loadAll } from "js-yaml";
 
 import rendered from "../../components/network/ciliumChart.json";
 import { podNetworkOf } from "../../components/network/podNetwork";
+import { merge } from "../../components/text/merge";
+import { controlPlaneAffinity } from "../../config/addons/onControlPlanes";
 import type { Tree } from "../../config/tree";
 import type { SpecInput } from "../../config/schema/spec";
 import { Chart } from "../../tools/cilium/chart";
@@ -24,7 +26,12 @@ function ours(cni: object, more: Partial<SpecInput> = {}): unknown {
 }
 
 const helms = (values: Tree): unknown =>
-  chart.objects({ k8sServiceHost: "api.example.com", ...values });
+  chart.objects(
+    merge(
+      { k8sServiceHost: "api.example.com", operator: { affinity: controlPlaneAffinity } },
+      values,
+    ),
+  );
 
 const settings = {
   mtu: [{ mtu: 1400 }, { MTU: 1400 }],
@@ -80,8 +87,8 @@ it("the endpoint's port reaches all containers", () => {
   expect(ours({}, { loadBalancer })).toEqual(helms({ k8sServicePort: 8443 }));
 });
 
-it("a single node has one operator", () => {
-  expect(ours({}, { controlPlanes: hosts("cp", 1, 20), workers: [] })).toEqual(
+it("a single control plane node has one operator", () => {
+  expect(ours({}, { controlPlanes: hosts("cp", 1, 20) })).toEqual(
     helms({ operator: { replicas: 1 } }),
   );
 });

@@ -88,6 +88,12 @@ export function hostRules(spec: NamedSpec): Rules {
         summary: "etcd has raised an alarm, such as CORRUPT",
       },
     }),
+    IngressUnsafe: {
+      expr: `${series(problemMetric, 'problem="IngressUnsafe"')} == 1`,
+      for: "15m",
+      severity: "warning",
+      summary: "an Ingress is served without its protection, or can take the requests of others",
+    },
     ContainerdDropInConflict: {
       expr: `${series(problemMetric, 'problem="ContainerdDropInConflict"')} == 1`,
       for: "15m",

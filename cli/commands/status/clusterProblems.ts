@@ -34,6 +34,8 @@ export const clusterProblems = {
   PodsNotScheduled: "Pods wait for a scheduler that does not look at them.",
   NoNodeForPods: "Pods wait, and no node accepts ordinary pods.",
   ApiServiceUnavailable: "An aggregated API does not answer, so no namespace can be deleted.",
+  IngressUnsafe:
+    "An Ingress is served without the protection that it asks for, or can take the requests of others.",
   ContainerdDropInConflict:
     "A drop-in of containerd cannot be read, or undoes a setting of the stack.",
   StaticPodDuplicate:

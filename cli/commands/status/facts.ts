@@ -55,6 +55,8 @@ export interface HostFacts {
     readonly age: number;
     readonly why: string;
   }[];
+  /** A sentence for each Ingress that Traefik cannot serve as the Ingress asks. Only there with the setting `ingress`. */
+  readonly unsafeIngresses?: readonly string[];
   /** Only there if the host was asked for it. */
   readonly keyReplacement?: KeyReplacementFacts;
   readonly etcd?: {

@@ -2,6 +2,7 @@ import { gt, minor } from "semver";
 
 import { haproxyBackend } from "../../../components/render/loadBalancer/haproxy";
 import type { Values } from "../../../components/steps/steps";
+import { ingressRulesParameter } from "../../../config/addons/ingressRules";
 import { portEntriesOf } from "../../../config/facts/forwardedPorts";
 import {
   etcdMembersOf,
@@ -137,6 +138,7 @@ function valuesByHost(
     VIRTUAL_IP: balancer?.virtualIp ?? "",
     NODE_NAMES: nodes.join("\n"),
     NETWORK_PODS: lists.join("\n"),
+    INGRESS_RULES: ingressRulesParameter(spec.ingress),
   };
   return [...parts]
     .filter(([{ maintenance }]) => !maintenance)

@@ -158,6 +158,7 @@ const rules: Readonly<Record<ClusterProblem, (seen: Seen) => readonly string[]>>
     return down.length === 0 ? [] : [`not Ready: ${namesOf(down)}`];
   },
   ApiServiceUnavailable: unavailableApiServices,
+  IngressUnsafe: ({ readings }) => readings.unsafeIngresses ?? [],
   ContainerdDropInConflict: ({ waiting }) =>
     (waiting?.hosts ?? []).flatMap(({ name, dropInProblem }) =>
       dropInProblem === undefined ? [] : [`${name}: ${dropInProblem}`],

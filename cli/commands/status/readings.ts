@@ -13,6 +13,7 @@ export interface Readings extends Pick<
   | "kubeletStarts"
   | "unapprovedKubelets"
   | "unavailableApis"
+  | "unsafeIngresses"
   | "keyReplacement"
 > {
   readonly leases: ReadonlyMap<Leader, LeaseFacts>;
@@ -74,6 +75,7 @@ export function readingsOf(spec: Spec, answers: Answers, cluster: Cluster): Read
     kubeletStarts: first("kubeletStarts"),
     unapprovedKubelets: first("unapprovedKubelets"),
     unavailableApis: first("unavailableApis"),
+    unsafeIngresses: first("unsafeIngresses"),
     keyReplacement: first("keyReplacement"),
   };
   const wasAsked = ({ name }: { readonly name: string }): boolean =>
@@ -90,6 +92,9 @@ export function readingsOf(spec: Spec, answers: Answers, cluster: Cluster): Read
     APIServices:
       readings.unavailableApis !== undefined ||
       !witnesses.some(({ slow }) => slow?.includes("unavailableApis")),
+    Ingresses:
+      readings.unsafeIngresses !== undefined ||
+      !witnesses.some(({ slow }) => slow?.includes("unsafeIngresses")),
     "the replacement of keys":
       spec.keys?.replace === undefined || readings.keyReplacement !== undefined,
     "HAProxy's servers": hosts.every(({ loadBalancer }) => loadBalancer?.down !== null),

@@ -1,3 +1,4 @@
+import { ingressRulesParameter } from "../../../config/addons/ingressRules";
 import { nodesOf } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";
 import type { AddonContents } from "../../../config/sources/addonContents";
@@ -20,6 +21,7 @@ export function manifestParameters<T>(
     METRICS_SERVER: spec.metricsServer ? metricsServer(nodesOf(spec).length) : "",
     ADDONS: JSON.stringify(addons),
     MAY_DELETE: spec.addonsMayDelete.join("\n"),
+    INGRESS_RULES: ingressRulesParameter(spec.ingress),
   };
 }
 

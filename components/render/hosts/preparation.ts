@@ -141,6 +141,7 @@ function nodeParameters(role: "control-plane" | "worker", host: HostSpec, spec: 
     EXISTING_ETCD: yesIf(spec.etcd.topology === "existing"),
     HAS_LOAD_BALANCER: loadBalancerOfRole(role, spec) === undefined ? "no" : "yes",
     APPROVES_KUBELETS: yesIf(role === "control-plane" && requestsServingCertificates(spec)),
+    VOLUMES_DIRECTORY: spec.localStorage?.enabled ? spec.localStorage.directory : undefined,
   } as const;
 }
 

@@ -20,17 +20,3 @@ refuse_foreign() {
     [.items[] | select((is_ours | not) and ('"$2"')) | "\(.kind) \(.metadata.name)"] | join(", ")')
   [[ -z $found ]] || die "the cluster has another $3 ($found); no add-on was changed" "$4, then $RUN_AGAIN"
 }
-
-# unblock_traefik_rollout: a DaemonSet replaces one pod at a time, and the pod of a node that is down counts as that one for ever. A higher
-# limit could stop all pods that serve. Such a node gets a new pod when it returns.
-unblock_traefik_rollout() {
-  local down node generation outdated
-  down=$(nodes_down)
-  [[ -n $down ]] || return 0
-  generation=$(kube -n kube-system get daemonset traefik -o json | jq -r '.metadata.annotations["deprecated.daemonset.template.generation"]')
-  outdated=$(kube -n kube-system get pods -l "k8s-app=traefik,pod-template-generation!=$generation" -o name)
-  [[ -n $outdated ]] || return 0
-  for node in $down; do
-    run_logged kube -n kube-system delete pods -l k8s-app=traefik --field-selector "spec.nodeName=$node" --force --wait=false
-  done
-}

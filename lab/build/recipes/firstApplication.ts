@@ -12,6 +12,9 @@ import { localPathProvisioner } from "./localPath";
 /** The image of the manual's first application. In the lab it has a stand-in, programs/whoami. */
 export const whoamiImage = "docker.io/traefik/whoami:v1.12.0";
 
+/** The image that release 1.1.0 names, whose clusters the scenarios update. */
+const formerTraefikImage = "docker.io/library/traefik:v3.7.13";
+
 /** The program `traefik`. */
 export const traefik: Recipe = condaProgram("traefik", "3.7.1");
 
@@ -39,7 +42,8 @@ export const firstApplicationImages = imageRecipe(
     // conda-forge's Traefik needs glibc's loader.
     const debian = await base();
     const proxy = await layer({ "usr/local/bin/traefik": of(traefik, "traefik") });
-    add({ layers: [debian, proxy], entrypoint: ["traefik"] }, withoutHost(traefikImage));
+    for (const image of [traefikImage, formerTraefikImage])
+      add({ layers: [debian, proxy], entrypoint: ["traefik"] }, withoutHost(image));
 
     const { name } = localPathProvisioner;
     const provisioner = await layer({ [`usr/bin/${name}`]: of(localPathProvisioner, name) });

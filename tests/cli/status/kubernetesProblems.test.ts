@@ -87,6 +87,11 @@ describe("a cluster whose Nodes are Ready is degraded", () => {
       "StaticPodDuplicate: cp2: /m/old is a second manifest of kube-system/etcd",
     ],
     [
+      "an Ingress without its protection",
+      stacked().read(() => ({ unsafeIngresses: ["the Ingress shop/admin asks for a login"] })),
+      "IngressUnsafe: the Ingress shop/admin asks for a login",
+    ],
+    [
       "no controller manager",
       stacked().read(lease("kube-controller-manager", 600)),
       "ControllerManagerMissing: no kube-controller-manager has renewed the leader's lease for 10 min",

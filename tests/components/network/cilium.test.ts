@@ -5,6 +5,7 @@ import { preflightParameters } from "../../../components/render/hosts/requiremen
 import { initConfiguration } from "../../../components/render/kubernetes/kubeadm";
 import { kubeadmCluster } from "../../../components/render/kubernetes/kubeadmCluster";
 import { podNetworkOf } from "../../../components/network/podNetwork";
+import { controlPlaneAffinity } from "../../../config/addons/onControlPlanes";
 import { ciliumVersion } from "../../../config/facts/cilium";
 import type { Spec, SpecInput } from "../../../config/schema/spec";
 import { specOf } from "../../support/spec";
@@ -44,15 +45,14 @@ it("does not change with another worker, or another Kubernetes", () => {
   expect(manifestOf(withCilium({}, more))).toBe(manifestOf(withCilium()));
 });
 
-it("the operator tolerates the taints of control planes, and does not count on other tainted nodes", () => {
-  const tainted = (prefix: string, base: number) =>
-    hosts(prefix, 1, base).map((host) => ({
-      ...host,
-      taints: [{ key: `only-${prefix}`, effect: "NoSchedule" as const }],
-    }));
-  const nodes = { controlPlanes: tainted("cp", 20), workers: tainted("w", 100) };
-  const { spec } = objectOf(withCilium({}, nodes), "Deployment");
+it("the operator runs only on control planes, and tolerates their taints", () => {
+  const taints = [{ key: "only-cp", effect: "NoSchedule" as const }];
+  const controlPlanes = hosts("cp", 1, 20).map((host) => ({ ...host, taints }));
+  const { spec } = objectOf(withCilium({}, { controlPlanes }), "Deployment");
   expect(spec.replicas).toBe(1);
+  expect(spec.template.spec).toMatchObject({
+    affinity: { ...controlPlaneAffinity, podAntiAffinity: expect.anything() },
+  });
   expect(spec.template.spec.tolerations.at(-1)).toEqual({ key: "only-cp", operator: "Exists" });
 });
 

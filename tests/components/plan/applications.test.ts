@@ -66,6 +66,9 @@ it("lists the images for mirrors and bundles", () => {
   expect(new Set(imagesOf(withBoth).filter((image) => !usual.includes(image)))).toEqual(
     new Set([traefikImage, localPathImage, localPathHelperImage]),
   );
+  const image = "registry.example.com/traefik:v3.7.99";
+  const withOwn = imagesOf({ ...plain, ingress: { image } });
+  expect(withOwn.filter((source) => !usual.includes(source))).toEqual([image]);
 });
 
 describe("Traefik", () => {

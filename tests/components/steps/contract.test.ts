@@ -68,7 +68,7 @@ const partsOf: Readonly<Record<string, readonly string[]>> = {
     "served-ports",
   ],
   addons: clusterProof,
-  "apply-manifests": ["prune"],
+  "apply-manifests": ["prune", "ingress"],
   verify: clusterProof,
   probe: clusterProof,
   "reconcile-members": ["drain", "turn"],

@@ -39,6 +39,11 @@ it.each([
     { loadBalancer: { kind: "existing", endpoint: "a.example" } },
   ],
   ["could delete your volumes", { localStorage: { directory: "/var/lib/kubelet/volumes" } }],
+  ["could delete your volumes", { localStorage: { directory: "/lib64" } }],
+  ["a directory only for volumes", { localStorage: { directory: "/var" } }],
+  ["a directory only for volumes", { localStorage: { directory: "/root" } }],
+  ["kubeadm-ha manages kubelet+ itself", { nodes: { packages: ["g++", "kubelet+"] } }],
+  ["ingress.image: must be an image with a tag", { ingress: { image: "traefik" } }],
   ["must be an absolute path", { localStorage: { directory: "/srv/../etc" } }],
 ])("refuses with: %s", (message, settings) => {
   expect(problemsOf(settings)).toEqual([expect.stringContaining(message)]);
@@ -87,4 +92,16 @@ it("refuses the add-ons that take the place of a switch that is on", () => {
     { path: "addons[2]", message: expect.stringContaining("a second Traefik") },
   ]);
   expect(problems(false)).toEqual([]);
+});
+
+it("refuses an add-on with a default IngressClass, unless Traefik's class is no default", () => {
+  const annotations = { "ingressclass.kubernetes.io/is-default-class": "true" };
+  const object = { ...ingressClass("k8s.io/ingress-nginx"), metadata: { name: "a", annotations } };
+  const addons = [{ name: "nginx", manifest: JSON.stringify(object) }];
+  const problems = (ingress: object) =>
+    builtInAddonProblems(specOf(stackFile({}, { addons, ingress })));
+  expect(problems({})).toEqual([
+    { path: "addons[0]", message: expect.stringContaining("ingress.defaultClass: false") },
+  ]);
+  expect(problems({ defaultClass: false })).toEqual([]);
 });

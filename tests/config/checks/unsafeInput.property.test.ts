@@ -144,8 +144,11 @@ const complete: SpecInput = {
   ingress: {
     enabled: true,
     defaultCertificate: "wildcard",
+    defaultClass: true,
     gatewayApi: true,
+    image: "registry.example.com/traefik:v3.7.20",
     pool: "database",
+    trustedNamespaces: ["shop"],
     maxConnections: 100,
   },
   localStorage: { enabled: true, directory: "/srv/volumes" },

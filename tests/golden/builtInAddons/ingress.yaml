@@ -1,3 +1,93 @@
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: kubeadm-ha-ingresses
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups:
+          - networking.k8s.io
+        apiVersions:
+          - '*'
+        operations:
+          - CREATE
+          - UPDATE
+        resources:
+          - ingresses
+          - ingresses/status
+  matchConditions:
+    - name: served-by-traefik
+      expression: object.spec.?ingressClassName.orValue(object.metadata.?annotations.orValue({})[?"kubernetes.io/ingress.class"].orValue("")) in ["traefik",""]
+    - name: not-the-health-check
+      expression: request.namespace + "/" + object.metadata.name != "kube-system/traefik-health"
+  variables:
+    - name: all
+      expression: object.metadata.?annotations.orValue({})
+    - name: kept
+      expression: 'oldObject != null && oldObject.spec == object.spec && oldObject.spec.?ingressClassName.orValue(oldObject.metadata.?annotations.orValue({})[?"kubernetes.io/ingress.class"].orValue("")) == object.spec.?ingressClassName.orValue(object.metadata.?annotations.orValue({})[?"kubernetes.io/ingress.class"].orValue("")) ? oldObject.metadata.?annotations.orValue({}) : {}'
+    - name: changed
+      expression: variables.all.filter(key, !(key in variables.kept) || variables.kept[key] != variables.all[key])
+  validations:
+    - expression: size(variables.changed.filter(key, key.matches("(?i)\\A(([a-z]+\\.)?ingress\\.kubernetes\\.io|haproxy\\.org|haproxy-ingress\\.github\\.io|nginx\\.(org|com))/(auth-(type|url|secret|tls-[a-z-]+)|basic-auth-secret|jwt-key|oauth)\\z") && variables.all[key].matches("\\S") && !variables.all[key].matches("\\A(none|off|false)\\z"))) == 0
+      messageExpression: '"the annotation " + variables.changed.filter(key, key.matches("(?i)\\A(([a-z]+\\.)?ingress\\.kubernetes\\.io|haproxy\\.org|haproxy-ingress\\.github\\.io|nginx\\.(org|com))/(auth-(type|url|secret|tls-[a-z-]+)|basic-auth-secret|jwt-key|oauth)\\z") && variables.all[key].matches("\\S") && !variables.all[key].matches("\\A(none|off|false)\\z"))[0] + " asks for a login or a client certificate, which Traefik ignores, so it serves the Ingress to everybody; let the application or a proxy such as oauth2-proxy check its clients and remove the annotation, or set spec.ingressClassName to another controller"'
+    - expression: size(variables.changed.filter(key, key.matches("(?i)\\A(([a-z]+\\.)?ingress\\.kubernetes\\.io|haproxy\\.org|haproxy-ingress\\.github\\.io|nginx\\.(org|com))/((white|allow)list-source-range|whitelist|allow-list)\\z") && variables.all[key].matches("\\S") && !variables.all[key].matches("(\\A|,)\\s*0\\.0\\.0\\.0/0\\s*(,|\\z)"))) == 0
+      messageExpression: '"the annotation " + variables.changed.filter(key, key.matches("(?i)\\A(([a-z]+\\.)?ingress\\.kubernetes\\.io|haproxy\\.org|haproxy-ingress\\.github\\.io|nginx\\.(org|com))/((white|allow)list-source-range|whitelist|allow-list)\\z") && variables.all[key].matches("\\S") && !variables.all[key].matches("(\\A|,)\\s*0\\.0\\.0\\.0/0\\s*(,|\\z)"))[0] + " asks for an allow list, which Traefik ignores, so it serves the Ingress to everybody; let the application check the header X-Real-Ip and remove the annotation, or set spec.ingressClassName to another controller"'
+    - expression: size(variables.changed.filter(key, key.matches("(?i)\\A(([a-z]+\\.)?ingress\\.kubernetes\\.io|haproxy\\.org|haproxy-ingress\\.github\\.io|nginx\\.(org|com))/((black|deny)list-source-range|blacklist|deny-list)\\z") && variables.all[key].matches("\\S") && !variables.all[key].matches("\\A\\z"))) == 0
+      messageExpression: '"the annotation " + variables.changed.filter(key, key.matches("(?i)\\A(([a-z]+\\.)?ingress\\.kubernetes\\.io|haproxy\\.org|haproxy-ingress\\.github\\.io|nginx\\.(org|com))/((black|deny)list-source-range|blacklist|deny-list)\\z") && variables.all[key].matches("\\S") && !variables.all[key].matches("\\A\\z"))[0] + " asks for a deny list, which Traefik ignores, so it serves the Ingress to everybody; let the application check the header X-Real-Ip and remove the annotation, or set spec.ingressClassName to another controller"'
+    - expression: size(variables.changed.filter(key, key.matches("(?i)\\A(([a-z]+\\.)?ingress\\.kubernetes\\.io|haproxy\\.org|haproxy-ingress\\.github\\.io|nginx\\.(org|com))/([a-z-]+-snippets?)\\z") && variables.all[key].matches("\\b(deny\\s|auth_(basic|request|jwt)\\s|ssl_verify_client\\s|return\\s+40[13]\\b)") && !variables.all[key].matches("\\A\\z"))) == 0
+      messageExpression: '"the annotation " + variables.changed.filter(key, key.matches("(?i)\\A(([a-z]+\\.)?ingress\\.kubernetes\\.io|haproxy\\.org|haproxy-ingress\\.github\\.io|nginx\\.(org|com))/([a-z-]+-snippets?)\\z") && variables.all[key].matches("\\b(deny\\s|auth_(basic|request|jwt)\\s|ssl_verify_client\\s|return\\s+40[13]\\b)") && !variables.all[key].matches("\\A\\z"))[0] + " restricts access with a snippet, which Traefik ignores, so it serves the Ingress to everybody; let the application check its clients and remove the annotation, or set spec.ingressClassName to another controller"'
+    - expression: size(variables.changed.filter(key, key.matches("(?i)\\Atraefik\\.ingress\\.kubernetes\\.io/router\\.entrypoints") && variables.all[key].matches("health") && !variables.all[key].matches("\\A\\z"))) == 0
+      messageExpression: '"the annotation " + variables.changed.filter(key, key.matches("(?i)\\Atraefik\\.ingress\\.kubernetes\\.io/router\\.entrypoints") && variables.all[key].matches("health") && !variables.all[key].matches("\\A\\z"))[0] + " would replace the health check of the load balancers; name only web and websecure"'
+    - expression: size(variables.changed.filter(key, key.matches("(?i)\\Atraefik\\.ingress\\.kubernetes\\.io/router\\.priority") && variables.all[key].matches("\\S") && !variables.all[key].matches("\\A(-[0-9]+|[0-9])\\z"))) == 0
+      messageExpression: '"the annotation " + variables.changed.filter(key, key.matches("(?i)\\Atraefik\\.ingress\\.kubernetes\\.io/router\\.priority") && variables.all[key].matches("\\S") && !variables.all[key].matches("\\A(-[0-9]+|[0-9])\\z"))[0] + " can outrank the routes of other namespaces; remove it, since the longer path wins anyway, or add the namespace to ingress.trustedNamespaces"'
+    - expression: size(variables.changed.filter(key, key.matches("(?i)\\Atraefik\\.ingress\\.kubernetes\\.io/router\\.pathmatcher") && variables.all[key].matches("\\S") && !variables.all[key].matches("\\A(Path|PathPrefix)\\z"))) == 0
+      messageExpression: '"the annotation " + variables.changed.filter(key, key.matches("(?i)\\Atraefik\\.ingress\\.kubernetes\\.io/router\\.pathmatcher") && variables.all[key].matches("\\S") && !variables.all[key].matches("\\A(Path|PathPrefix)\\z"))[0] + " can outrank the routes of other namespaces; remove it, since the longer path wins anyway, or add the namespace to ingress.trustedNamespaces"'
+    - expression: size(variables.changed.filter(key, key.matches("(?i)\\Atraefik\\.ingress\\.kubernetes\\.io/router\\.rulesyntax") && variables.all[key].matches("\\S") && !variables.all[key].matches("\\A(v3|default)\\z"))) == 0
+      messageExpression: '"the annotation " + variables.changed.filter(key, key.matches("(?i)\\Atraefik\\.ingress\\.kubernetes\\.io/router\\.rulesyntax") && variables.all[key].matches("\\S") && !variables.all[key].matches("\\A(v3|default)\\z"))[0] + " can outrank the routes of other namespaces; remove it, since the longer path wins anyway, or add the namespace to ingress.trustedNamespaces"'
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: kubeadm-ha-ingresses
+spec:
+  policyName: kubeadm-ha-ingresses
+  validationActions:
+    - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: kubeadm-ha-tls-secrets
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups:
+          - ''
+        apiVersions:
+          - '*'
+        operations:
+          - CREATE
+          - UPDATE
+        resources:
+          - secrets
+  matchConditions:
+    - name: has-data
+      expression: has(object.data)
+  validations:
+    - expression: size(["tls.crt","tls.key","ca.crt"].filter(key, key in object.data && (oldObject == null || oldObject.?data[?key] != object.?data[?key]) && object.data[key].matches("^(L[g-z0-9+/]|[YZa-e])") && object.data[key].matches("^(....)*(L[w-z0-9+/]|.[CSiy][89+/]|..[AEIMQUYcgkosw048]v)") && !object.data[key].matches("LS0tLS1C|0tLS0tQk|tLS0tLUJ"))) == 0
+      messageExpression: '["tls.crt","tls.key","ca.crt"].filter(key, key in object.data && (oldObject == null || oldObject.?data[?key] != object.?data[?key]) && object.data[key].matches("^(L[g-z0-9+/]|[YZa-e])") && object.data[key].matches("^(....)*(L[w-z0-9+/]|.[CSiy][89+/]|..[AEIMQUYcgkosw048]v)") && !object.data[key].matches("LS0tLS1C|0tLS0tQk|tLS0tLUJ"))[0] + " is a path, which Traefik would open in its own pod; give the contents of the file, in PEM"'
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: kubeadm-ha-tls-secrets
+spec:
+  policyName: kubeadm-ha-tls-secrets
+  validationActions:
+    - Deny
+---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -14,8 +104,6 @@ rules:
   - apiGroups:
       - ''
     resources:
-      - configmaps
-      - namespaces
       - nodes
       - secrets
       - services
@@ -44,20 +132,6 @@ rules:
       - networking.k8s.io
     resources:
       - ingresses/status
-    verbs:
-      - update
-  - apiGroups:
-      - gateway.networking.k8s.io
-    resources:
-      - '*'
-    verbs:
-      - get
-      - list
-      - watch
-  - apiGroups:
-      - gateway.networking.k8s.io
-    resources:
-      - '*/status'
     verbs:
       - update
 ---
@@ -162,6 +236,7 @@ metadata:
   annotations:
     traefik.ingress.kubernetes.io/router.entrypoints: health
     traefik.ingress.kubernetes.io/router.middlewares: not-stopping@file,to-ping@file
+    traefik.ingress.kubernetes.io/router.priority: '2000000000'
 spec:
   ingressClassName: traefik
   rules:
@@ -203,7 +278,7 @@ spec:
             value: '0'
       containers:
         - name: traefik
-          image: docker.io/library/traefik:v3.7.13
+          image: docker.io/library/traefik:v3.7.20
           args:
             - '--global.checknewversion=false'
             - '--log.level=WARN'
@@ -229,6 +304,9 @@ spec:
             - '--providers.file.directory=/config'
             - '--providers.kubernetesingress.allowemptyservices=true'
             - '--providers.kubernetesingress.ingressendpoint.ip=192.168.1.11'
+          env:
+            - name: GOMEMLIMIT
+              value: 1800MiB
           ports:
             - name: web
               containerPort: 80
@@ -243,6 +321,8 @@ spec:
             requests:
               cpu: 100m
               memory: 100Mi
+            limits:
+              memory: 2Gi
           readinessProbe:
             httpGet:
               port: health

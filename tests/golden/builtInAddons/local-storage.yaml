@@ -6,6 +6,15 @@ metadata:
   labels:
     k8s-app: local-path-provisioner
 ---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: local-path-helper
+  namespace: kube-system
+  labels:
+    k8s-app: local-path-provisioner
+automountServiceAccountToken: false
+---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -123,7 +132,13 @@ data:
   config.json: '{"nodePathMap":[{"node":"DEFAULT_PATH_FOR_NON_LISTED_NODES","paths":["/var/lib/local-storage"]}]}'
   helperPod.yaml: '{"apiVersion":"v1","kind":"Pod","metadata":{"name":"helper-pod"},"spec":{"priorityClassName":"system-node-critical","tolerations":[{"operator":"Exists"}],"containers":[{"name":"helper-pod","image":"docker.io/library/busybox:1.37.0"}]}}'
   setup: |
+    set -e
     mkdir -p -m 0777 "${VOL_DIR:?}"
+    cd "$VOL_DIR/.."
+    for entry in *; do
+      case $entry in pvc-* | lost+found) ;; *) exit 0 ;; esac
+    done
+    chmod o-rwx .
   teardown: |
     rm -rf "${VOL_DIR:?}"
 ---
@@ -150,6 +165,13 @@ spec:
       priorityClassName: system-cluster-critical
       nodeSelector:
         kubernetes.io/os: linux
+      affinity:
+        nodeAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            nodeSelectorTerms:
+              - matchExpressions:
+                  - key: node-role.kubernetes.io/control-plane
+                    operator: Exists
       tolerations:
         - key: node-role.kubernetes.io/control-plane
           effect: NoSchedule
@@ -172,7 +194,7 @@ spec:
             - local-path-provisioner
             - start
             - '--config=/config/config.json'
-            - '--service-account-name=local-path-provisioner'
+            - '--service-account-name=local-path-helper'
             - '--configmap-name=local-path-provisioner'
             - '--helper-image=docker.io/library/busybox:1.37.0'
           env:
@@ -182,6 +204,8 @@ spec:
             requests:
               cpu: 10m
               memory: 32Mi
+            limits:
+              memory: 512Mi
           readinessProbe:
             httpGet:
               port: 8080

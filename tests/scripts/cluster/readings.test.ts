@@ -1,4 +1,6 @@
 import { factsIn, type HostFacts } from "../../../cli/commands/status/facts";
+import { ingressRulesParameter } from "../../../config/addons/ingressRules";
+import { ingressOf } from "../../support/ingresses";
 import { succeeded } from "../../support/sandbox";
 import { VerifiedCluster } from "../../support/verifiedCluster";
 
@@ -35,13 +37,14 @@ afterEach(() => machine.remove());
 const host = { HOST_NAME: "cp1", ADDRESS: "192.168.1.21" };
 const list = (name: string, ...items: readonly object[]): void =>
   machine.write(`/lists/${name}`, JSON.stringify({ items }));
-function observed(NETWORK_PODS = ""): HostFacts {
+function observed(NETWORK_PODS = "", INGRESS_RULES = ""): HostFacts {
   const parameters = {
     PARTS: "control-plane",
     BACKEND: "",
     VIRTUAL_IP: "",
     NODE_NAMES: "cp1\nw1",
     NETWORK_PODS,
+    INGRESS_RULES,
   };
   const { code, stdout, stderr } = machine.step(
     "observe",
@@ -145,6 +148,20 @@ it("the APIServices that are not available are read, with a reason that is safe 
   const fresh = { metadata: { name: "v1.new" }, status: {} };
   list("apiservices", service("v1.apps", "True"), service("v1.shop", "False"), fresh);
   expect(observed().unavailableApis).toEqual([{ name: "v1.shop", age: hours(2), why: "no pods" }]);
+});
+
+it("with the ingress, the Ingresses that lack their protection are read", () => {
+  const ingress = (name: string, annotations = {}): object => {
+    const object = JSON.parse(ingressOf(name, annotations));
+    return { metadata: { ...object.metadata, namespace: "shop" }, spec: object.spec };
+  };
+  const login = { "nginx.ingress.kubernetes.io/auth-type": "basic" };
+  list("ingresses", ingress("public"), ingress("admin", login));
+  expect(observed()).not.toHaveProperty("unsafeIngresses");
+  const rules = ingressRulesParameter({ enabled: true, maxConnections: 1 });
+  expect(observed("", rules).unsafeIngresses).toEqual([
+    expect.stringContaining("auth-type of the Ingress shop/admin asks for a login"),
+  ]);
 });
 
 it("only pods that the scheduler should have looked at wait for it", () => {

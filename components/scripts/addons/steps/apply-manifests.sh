@@ -1,7 +1,7 @@
 # Applies and prunes metrics-server and the user's add-ons. It is the last step of a run, so that a broken add-on holds up no other. ADDONS
 # is a list in JSON, of `AddonSummary` in components/state/addonSummaries.ts; DELIVERY_FILE has their manifests (`deliveryOf`).
 # MAY_DELETE has a line for each object with data that may be pruned.
-: "${HOST_NAME:?}" "${METRICS_SERVER?}" "${ADDONS:?}" "${MAY_DELETE?}"
+: "${HOST_NAME:?}" "${METRICS_SERVER?}" "${ADDONS:?}" "${MAY_DELETE?}" "${INGRESS_RULES:=}"
 
 # No add-on can have this name.
 METRICS_MARK=metrics.server
@@ -105,8 +105,7 @@ sort_addon() {
 }
 
 apply_addon() {
-  apply_manifest addons "the add-on $1" "${objects[$1]}"
-  [[ $1 != kubeadm-ha.ingress ]] || unblock_traefik_rollout
+  if [[ $1 == kubeadm-ha.ingress ]]; then apply_ingress "${objects[$1]}"; else apply_manifest addons "the add-on $1" "${objects[$1]}"; fi
 }
 
 is_bootstrap() {

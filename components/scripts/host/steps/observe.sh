@@ -8,7 +8,7 @@
 # BACKEND is the section of HAProxy's statistics; empty without one.
 # NODE_NAMES are the nodes whose kubelets are asked, and NETWORK_PODS further lists for read_system_pods, a line each.
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${PARTS:?}" "${BACKEND?}" "${VIRTUAL_IP?}" "${NODE_NAMES?}" "${NETWORK_PODS?}"
-: "${READ_SECONDS:=}"
+: "${READ_SECONDS:=}" "${INGRESS_RULES:=}"
 READ_SECONDS=${READ_SECONDS:-2}
 
 # The last two are the time limits of the shared functions.
@@ -27,7 +27,8 @@ main() {
     <(for_part control-plane api_server) <(for_part control-plane read_nodes) <(for_part control-plane kubernetes) \
     <(for_part control-plane duplicate_manifests) <(for_part control-plane stale_certificates) <(for_part existing-etcd apart_from_etcd) \
     <(for_part key-replacement read_key_replacement) <(for_part waiting waiting 0) <(for_part waiting wrong_drop_ins) \
-    <(for_part forwarded-ports read_ports) <(for_part etcd etcd_voters)
+    <(for_part forwarded-ports read_ports) <(for_part etcd etcd_voters) \
+    <([[ -z $INGRESS_RULES ]] || for_part control-plane read_unsafe_ingresses)
 }
 
 own_readings() {

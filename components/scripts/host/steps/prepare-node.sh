@@ -4,7 +4,7 @@
 : "${REGISTRY_MIRROR?}" "${IMAGES?}" "${KUBEADM_IMAGES:?}" "${KUBEADM_CONFIG:?}" "${KUBELET_ARGUMENTS?}"
 : "${HAS_ETCD:?}" "${HAS_LOAD_BALANCER:?}" "${APPROVES_KUBELETS:=}" "${EXISTING_ETCD:=}" "${ADDRESS:=}" "${IPV6_ADDRESS:=}"
 : "${CLUSTER_VERSION:=}" "${KUBELET_REPOSITORY:=}" "${SANDBOX_IMAGE:=}" "${SHUTDOWN_SECONDS:=}"
-: "${NODE_PACKAGES:=}" "${NODE_MODULES:=}" "${NODE_SYSCTLS:=}"
+: "${NODE_PACKAGES:=}" "${NODE_MODULES:=}" "${NODE_SYSCTLS:=}" "${VOLUMES_DIRECTORY:=}"
 
 main() {
   prepare_base
@@ -21,6 +21,7 @@ main() {
   wait_for_disks
   # kubeadm only sets the mode of a folder that it creates, not that of a data disk.
   if [[ $HAS_ETCD == yes && -d /var/lib/etcd ]]; then chmod 0700 /var/lib/etcd; fi
+  close_volumes "$VOLUMES_DIRECTORY"
   install_kubernetes
   provide_node_needs
   remember_images

@@ -1,0 +1,136 @@
+// The admission policies of the setting `ingress`. They refuse what no option of Traefik can switch off.
+import { traefikClass } from "../facts/builtInAddons";
+import { admissionPolicy } from "./admission";
+import { ingressRulesOf, type AnnotationRule, type IngressRules } from "./ingressRules";
+import { entryPoints, gatewayGroup, type IngressSpec } from "./traefik";
+
+/** The policies and their bindings. */
+export function ingressPolicies(settings: IngressSpec): object[] {
+  const policies = [...annotationPolicy(ingressRulesOf(settings)), ...secretPolicy()];
+  if (settings.gatewayApi) policies.push(...listenerPolicy(), ...configMapPolicy());
+  return policies;
+}
+
+/** CEL writes texts and lists as JSON does. */
+const literal = (value: string | readonly string[]): string => JSON.stringify(value);
+
+/** An Ingress that was there before the policy keeps its annotations while its routes stay the same, so that it can lose its finalizers. */
+function annotationPolicy({ className, isDefault, own, annotations }: IngressRules): object[] {
+  const annotationsOf = (ingress: string): string => `${ingress}.metadata.?annotations.orValue({})`;
+  const classOf = (ingress: string): string =>
+    `${ingress}.spec.?ingressClassName.orValue(${annotationsOf(ingress)}[?"kubernetes.io/ingress.class"].orValue(""))`;
+  const hasSameRoutes = `oldObject != null && oldObject.spec == object.spec && ${classOf("oldObject")} == ${classOf("object")}`;
+  return admissionPolicy(
+    "ingresses",
+    // An update of the status can change annotations, too.
+    { apiGroups: ["networking.k8s.io"], resources: ["ingresses", "ingresses/status"] },
+    {
+      matchConditions: [
+        {
+          name: "served-by-traefik",
+          expression: `${classOf("object")} in ${literal(isDefault ? [className, ""] : [className])}`,
+        },
+        {
+          name: "not-the-health-check",
+          expression: `request.namespace + "/" + object.metadata.name != ${literal(own)}`,
+        },
+      ],
+      variables: [
+        { name: "all", expression: annotationsOf("object") },
+        { name: "kept", expression: `${hasSameRoutes} ? ${annotationsOf("oldObject")} : {}` },
+        {
+          name: "changed",
+          expression:
+            "variables.all.filter(key, !(key in variables.kept) || variables.kept[key] != variables.all[key])",
+        },
+      ],
+      validations: annotations.map(validationOf),
+    },
+  );
+}
+
+function validationOf({ key, value, unless, exempt, problem, fix }: AnnotationRule) {
+  const matches = (pattern: string): string => `variables.all[key].matches(${literal(pattern)})`;
+  const refused = `variables.changed.filter(key, key.matches(${literal(key)}) && ${matches(value)} && !${matches(unless)})`;
+  const exemption = exempt.length > 0 ? `request.namespace in ${literal(exempt)} || ` : "";
+  return {
+    expression: `${exemption}size(${refused}) == 0`,
+    messageExpression: `"the annotation " + ${refused}[0] + ${literal(` ${problem}; ${fix}`)}`,
+  };
+}
+
+/** Traefik gives a listener the entry point with its port, and so would serve the Gateway's routes in place of the health check. */
+function listenerPolicy(): object[] {
+  const { health, web, websecure } = entryPoints;
+  return admissionPolicy(
+    "gateways",
+    { apiGroups: [gatewayGroup], resources: ["gateways"] },
+    {
+      matchConditions: [
+        {
+          name: "served-by-traefik",
+          expression: `object.spec.gatewayClassName == ${literal(traefikClass)}`,
+        },
+        { name: "changed", expression: "oldObject == null || oldObject.spec != object.spec" },
+      ],
+      validations: [
+        {
+          expression: `object.spec.listeners.all(listener, listener.port != ${health})`,
+          message: `the port ${health} belongs to the health check of the load balancers; use the port ${web} or ${websecure}`,
+        },
+      ],
+    },
+  );
+}
+
+/**
+ * If a certificate or a key is the path of a file in Traefik's pod, Traefik reads that file. An endless file would end all its pods.
+ *
+ * @param isPath builds the condition that a value is such a path.
+ */
+function pathPolicy(
+  resource: string,
+  keys: readonly string[],
+  isPath: (value: string) => string,
+): object[] {
+  const isNew = "oldObject == null || oldObject.?data[?key] != object.?data[?key]";
+  const paths = `${literal(keys)}.filter(key, key in object.data && (${isNew}) && ${isPath("object.data[key]")})`;
+  return admissionPolicy(
+    `tls-${resource}`,
+    { apiGroups: [""], resources: [resource] },
+    {
+      matchConditions: [{ name: "has-data", expression: "has(object.data)" }],
+      validations: [
+        {
+          expression: `size(${paths}) == 0`,
+          messageExpression: `${paths}[0] + " is a path, which Traefik would open in its own pod; give the contents of the file, in PEM"`,
+        },
+      ],
+    },
+  );
+}
+
+/**
+ * A path begins with a slash, a dot or a small letter, and has a slash. CEL cannot decode base64, so these patterns describe the encoded
+ * text, in which a byte has three possible places. PEM may have a comment with a slash before its dashes.
+ */
+function secretPolicy(): object[] {
+  const beginsLikePath = "L[g-z0-9+/]|[YZa-e]";
+  const hasSlash = "(....)*(L[w-z0-9+/]|.[CSiy][89+/]|..[AEIMQUYcgkosw048]v)";
+  const hasDashes = "LS0tLS1C|0tLS0tQk|tLS0tLUJ";
+  return pathPolicy(
+    "secrets",
+    ["tls.crt", "tls.key", "ca.crt"],
+    (value) =>
+      `${value}.matches("^(${beginsLikePath})") && ${value}.matches("^${hasSlash}") && !${value}.matches("${hasDashes}")`,
+  );
+}
+
+/** A BackendTLSPolicy names a ConfigMap with a CA. */
+function configMapPolicy(): object[] {
+  return pathPolicy(
+    "configmaps",
+    ["ca.crt"],
+    (value) => `${value}.matches("^[.a-z0-9]*/") && !${value}.contains("-----BEGIN")`,
+  );
+}

@@ -1,0 +1,302 @@
+// The setting `ingress` with a real API server and a real Traefik, both on the loopback address. No pod runs here.
+import { spawn, type ChildProcess } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { get } from "node:http";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+
+import { allAddonsOf } from "../../config/addons/allAddons";
+import { ingressRulesParameter } from "../../config/addons/ingressRules";
+import { entryPoints, traefikArguments, traefikFiles } from "../../config/addons/traefik";
+import type { Spec, SpecInput } from "../../config/schema/spec";
+import { traefik } from "../../lab/build/recipes/firstApplication";
+import { etcd } from "../../lab/build/recipes/programs";
+import { currentReleases } from "../../lab/build/versions";
+import { eventually } from "../e2e/support/eventually";
+import { ApiServer, freePort } from "../support/apiServer";
+import { buildFirst, buildReleasesFirst } from "../support/builtPrograms";
+import { issue } from "../support/companyPki";
+import { gatewayCrds, ingressOf, unsafeManifest } from "../support/ingresses";
+import { succeeded, type Outcome } from "../support/sandbox";
+import { applyAddons } from "../support/sentAddons";
+import { specOf } from "../support/spec";
+import { stackFile } from "../support/stackFile";
+
+jest.setTimeout(600_000);
+const releases = currentReleases.slice(0, 1);
+const programsOf = buildReleasesFirst(releases);
+const folderOf = buildFirst([etcd, traefik]);
+const api = new ApiServer();
+const folder = mkdtempSync(join(tmpdir(), "kubeadm-ha-traefik-"));
+let running: ChildProcess | undefined;
+
+beforeAll(() => api.start(programsOf(releases[0]!.version), join(folderOf(etcd), "etcd")));
+afterAll(async () => {
+  await stopTraefik();
+  await api.stop();
+  rmSync(folder, { recursive: true });
+});
+
+type Settings = NonNullable<SpecInput["ingress"]>;
+const specWith = (ingress: Settings, addons: SpecInput["addons"] = []): Spec =>
+  specOf(stackFile({}, { ingress, addons }));
+
+function apply(ingress: Settings, addons?: SpecInput["addons"]): Promise<Outcome> {
+  const spec = specWith(ingress, addons);
+  return applyAddons(api, allAddonsOf(spec, undefined, "applied"), {
+    before: "wait_for_workloads() { :; }",
+    ingressRules: ingressRulesParameter(spec.ingress),
+  });
+}
+
+/** What the API server says about the creation of these objects: nothing if it accepts them. */
+async function refusalOf(MANIFEST: string, options = ""): Promise<string> {
+  const create = `FINAL_ERRORS=denied kube create --dry-run=server ${options} -f - <<<"$MANIFEST"`;
+  return (await api.bash(create, "", { MANIFEST })).stderr;
+}
+
+/** The sentences of the check of existing Ingresses. */
+async function faultsFor(ingress: Settings): Promise<string[]> {
+  const { stdout } = await api.bash(
+    `kube get ingressclasses,ingresses -A -o json | INGRESS_RULES=$INGRESS_RULES jq ".items | $INGRESS_FAULTS"`,
+    "",
+    { INGRESS_RULES: ingressRulesParameter(specWith(ingress).ingress) ?? "" },
+  );
+  return JSON.parse(stdout) as string[];
+}
+
+async function stopTraefik(): Promise<void> {
+  if (running?.exitCode === null && running.kill("SIGKILL")) await once(running, "exit");
+  running = undefined;
+}
+
+/** Starts Traefik with its own account, on free ports. @returns a function that gives the HTTP status of a host, or of the health check. */
+async function startTraefik(settings: Settings): Promise<(host?: string) => Promise<unknown>> {
+  await stopTraefik();
+  const ports = { web: await freePort(), websecure: await freePort(), health: await freePort() };
+  const kubeconfig = JSON.parse(await api.kubectl("config view --flatten -o json"));
+  kubeconfig.users[0].user = { token: await api.kubectl("-n kube-system create token traefik") };
+  writeFileSync(join(folder, "kubeconfig"), JSON.stringify(kubeconfig));
+  writeFileSync(
+    join(folder, "middlewares.yaml"),
+    traefikFiles()["middlewares.yaml"].replace(`:${entryPoints.health}`, `:${ports.health}`),
+  );
+  const spec = specWith(settings);
+  const args = traefikArguments(spec, spec.ingress!).map((argument) =>
+    argument
+      .replace(/(\w+)\.address=.*/, (_, name: keyof typeof ports) => {
+        return `${name}.address=127.0.0.1:${ports[name]}`;
+      })
+      .replace(/(file\.directory)=.*/, `$1=${folder}`),
+  );
+  const env = { KUBECONFIG: join(folder, "kubeconfig") };
+  running = spawn(join(folderOf(traefik), "traefik"), args, { env, stdio: "ignore" });
+  const statusOf = (host?: string): Promise<unknown> =>
+    new Promise((resolve) => {
+      const port = host === undefined ? ports.health : ports.web;
+      const headers = { host: `${host ?? "node"}.example.com` };
+      get({ host: "127.0.0.1", port, headers, agent: false }, (answer) => {
+        resolve(answer.resume().statusCode);
+      }).on("error", resolve);
+    });
+  await eventually(60, async () => expect(await statusOf()).toBe(302));
+  return statusOf;
+}
+
+const nginx = (name: string, value: string) => ({ [`nginx.ingress.kubernetes.io/${name}`]: value });
+const router = (name: string, value: string) => ({
+  [`traefik.ingress.kubernetes.io/router.${name}`]: value,
+});
+const login = nginx("auth-url", "https://login.example.com");
+
+/** By name: an Ingress's annotations, what is said about them, and its class. */
+const cases: Record<string, [Record<string, string>, string, string?]> = {
+  plain: [{}, ""],
+  login: [login, "asks for a login"],
+  "our-class": [login, "asks for a login", "traefik"],
+  "our-annotation": [{ ...login, "kubernetes.io/ingress.class": "traefik" }, "asks for a login"],
+  "other-class": [{ ...login, ...router("priority", "99") }, "", "nginx"],
+  "other-annotation": [{ ...login, "kubernetes.io/ingress.class": "nginx" }, ""],
+  certificate: [nginx("auth-tls-secret", "default/ca"), "a client certificate"],
+  "common-name": [nginx("auth-tls-match-cn", "CN=a"), "a client certificate"],
+  "no-certificate": [nginx("auth-tls-verify-client", "off"), ""],
+  allowed: [nginx("allowlist-source-range", "10.0.0.0/8"), "an allow list"],
+  "almost-all": [nginx("whitelist-source-range", "10.0.0.0/0x,::/0"), "an allow list"],
+  solver: [nginx("whitelist-source-range", "0.0.0.0/0,::/0"), ""],
+  empty: [nginx("whitelist-source-range", ""), ""],
+  denied: [nginx("denylist-source-range", "0.0.0.0/0"), "a deny list"],
+  haproxy: [{ "haproxy.org/allow-list": "10.0.0.0/8" }, "an allow list"],
+  snippet: [nginx("server-snippet", "location /a {\n  deny all;\n}"), "with a snippet"],
+  header: [nginx("configuration-snippet", "add_header X-Frame-Options DENY;"), ""],
+  "body-size": [nginx("proxy-body-size", "1g"), ""],
+  health: [router("entryPoints", "web,health"), "the health check"],
+  secure: [{ ...router("entrypoints", "websecure"), ...router("tls", "true") }, ""],
+  priority: [router("Priority", "1000"), "can outrank"],
+  fallback: [router("priority", "1"), ""],
+  pattern: [router("pathmatcher", "PathRegexp"), "can outrank"],
+  syntax: [router("rulesyntax", "v2"), "can outrank"],
+  redirect: [router("middlewares", "https-only@file"), ""],
+};
+const manifestOfCase = (name: string): string => ingressOf(name, cases[name]![0], cases[name]![2]);
+const saidOf = (name: string): unknown =>
+  cases[name]![1] === "" ? "" : expect.stringContaining(cases[name]![1]);
+const names = Object.keys(cases);
+const refused = names.filter((name) => cases[name]![1] !== "");
+
+describe("before the first run", () => {
+  beforeAll(() => api.kubectl("create -f -", names.map(manifestOfCase).join("\n")));
+
+  it("the check of existing Ingresses judges each case", async () => {
+    const faults = await faultsFor({});
+    const about = (name: string): string =>
+      faults.filter((fault) => fault.includes(`default/${name} `)).join();
+    expect(names.map((name) => [name, about(name)])).toEqual(
+      names.map((name) => [name, saidOf(name)]),
+    );
+    expect((await faultsFor({ trustedNamespaces: ["default"] })).join()).not.toContain("outrank");
+  });
+
+  it("the run stops, names them, and installs no Traefik", async () => {
+    const { code, stderr } = await apply({});
+    expect(code).toBe(1);
+    expect(stderr).toMatch(/auth-url of the Ingress default\/login asks[^]*correct or delete them/);
+    expect(await api.kubectl("-n kube-system get daemonsets -o name")).toBe("");
+    await api.kubectl(`delete ingress ${refused.join(" ")}`);
+  });
+
+  it("the run stops for another default class, and for CRDs that Traefik would wait for", async () => {
+    const otherDefault = `{apiVersion: networking.k8s.io/v1, kind: IngressClass, spec: {controller: k8s.io/ingress-nginx},
+      metadata: {name: nginx, annotations: {ingressclass.kubernetes.io/is-default-class: "true"}}}`;
+    await api.kubectl("create -f -", `---\n${otherDefault}`);
+    expect((await apply({})).stderr).toContain("nginx is a default too");
+    await api.kubectl("delete ingressclass nginx");
+    expect((await apply({ gatewayApi: true })).stderr).toContain("v1 of backendtlspolicies, gate");
+    const manifest = gatewayCrds({ TLSRoute: "v1alpha2" });
+    const { stderr } = await apply({}, [{ name: "gateway-api", manifest }]);
+    expect(stderr).toMatch(/lacks the version v1 of tlsroutes;[^]*ingress.gatewayApi: false/);
+    await api.kubectl("delete -f -", manifest);
+  });
+});
+
+describe("the policies", () => {
+  beforeAll(async () => {
+    await api.kubectl("create -f -", gatewayCrds());
+    await api.kubectl("delete ingresses --all");
+    // The step rightly warns that it keeps the CRDs of the test before.
+    expect(await apply({ gatewayApi: true })).toMatchObject({ code: 0, stderr: "" });
+    await eventually(30, async () => expect(await refusalOf(manifestOfCase("login"))).not.toBe(""));
+  });
+
+  it.each(names)("judge the case %s as that check does", async (name) => {
+    expect(await refusalOf(manifestOfCase(name))).toEqual(saidOf(name));
+  });
+
+  it.each([
+    ["health", 1],
+    ["protected", 4],
+  ] as const)("refuse each Ingress of the manifest %s", async (name, count) => {
+    const said = await refusalOf(unsafeManifest(name));
+    expect(said.match(/denied request: the annotation/g)).toHaveLength(count);
+  });
+
+  it("let an older Ingress lose its finalizers and go, but give it no new route", async () => {
+    const binding = "validatingadmissionpolicybinding kubeadm-ha-ingresses";
+    const setAction = (action: string): Promise<string> =>
+      api.kubectl(
+        `patch ${binding} --type merge -p '{"spec":{"validationActions":["${action}"]}}'`,
+      );
+    const patch = (change: object): Promise<string> =>
+      api.kubectl(`patch ingress old --type merge -p '${JSON.stringify(change)}'`);
+    await setAction("Audit");
+    await eventually(30, () => api.kubectl("create -f -", ingressOf("old", login)));
+    await setAction("Deny");
+    await eventually(30, async () => expect(await refusalOf(manifestOfCase("login"))).not.toBe(""));
+
+    await expect(patch({ spec: { rules: [{ host: "a.example.com" }] } })).rejects.toThrow("login");
+    await patch({ metadata: { finalizers: ["example.com/mine"] } });
+    await api.kubectl("delete ingress old --wait=false");
+    await patch({ metadata: { finalizers: null } });
+    expect(await api.kubectl("get ingresses -o name")).toBe("");
+  });
+
+  it("refuse an Ingress that changes over from another class", async () => {
+    await api.kubectl("create -f -", ingressOf("moving", login, "nginx"));
+    for (const name of ['"traefik"', "null"]) {
+      const change = `{"spec":{"ingressClassName":${name}}}`;
+      await expect(api.kubectl(`patch ingress moving -p '${change}'`)).rejects.toThrow("login");
+    }
+    await api.kubectl("delete ingress moving");
+  });
+
+  it.each([
+    ["traefik", 8081, expect.stringContaining("belongs to the health check")],
+    ["traefik", 80, ""],
+    ["other", 8081, ""],
+  ])("judge a Gateway of the class %s with the port %i", async (gatewayClassName, port, said) => {
+    const spec = { gatewayClassName, listeners: [{ name: "http", protocol: "HTTP", port }] };
+    const apiVersion = "gateway.networking.k8s.io/v1";
+    const gateway = { apiVersion, kind: "Gateway", metadata: { name: "web" }, spec };
+    expect(await refusalOf(JSON.stringify(gateway))).toEqual(said);
+  });
+
+  it("refuse a path in place of a certificate, and nothing else", async () => {
+    const { certificate } = issue("/CN=example.com");
+    const paths = ["/srv/a.crt", "./a.crt", "../a.crt", "s/a", "sr/a", "srv/a"];
+    const withComments = ["", "a", "ab"].map((text) => `subject=/CN=${text}\n${certificate}`);
+    const objects = [...paths, ...withComments, certificate, "placeholder", ""].flatMap(
+      (value, index) => {
+        const object = { apiVersion: "v1", metadata: { name: `value-${index}` } };
+        return [
+          JSON.stringify({ ...object, kind: "Secret", stringData: { "tls.key": value } }),
+          JSON.stringify({ ...object, kind: "ConfigMap", data: { "ca.crt": value } }),
+        ];
+      },
+    );
+    const said = await refusalOf(objects.join("\n"));
+    expect(said.match(/\w+ "value-\d+"/g)).toEqual(
+      paths.flatMap((_, index) => [`secrets "value-${index}"`, `configmaps "value-${index}"`]),
+    );
+    expect(said.match(/is a path/g)).toHaveLength(2 * paths.length);
+  });
+
+  it("let a trusted namespace set a priority, and nothing else", async () => {
+    expect(await apply({ trustedNamespaces: ["default"] })).toEqual(succeeded);
+    await eventually(30, async () => expect(await refusalOf(manifestOfCase("priority"))).toBe(""));
+    expect(await refusalOf(manifestOfCase("priority"), "-n kube-public")).toContain("outrank");
+    expect(await refusalOf(manifestOfCase("health"))).toContain("the health check");
+  });
+});
+
+describe("Traefik", () => {
+  /** The Service has no pods, so this is the status of an Ingress that is served. */
+  const served = 503;
+
+  beforeAll(async () => {
+    api.startControllers(["endpointslice-controller"]);
+    await api.kubectl("create service clusterip hello --tcp 8080");
+    await api.kubectl("create -f -", ingressOf("ours") + ingressOf("theirs", {}, "nginx"));
+    await api.kubectl("create -f -", ingressOf("classless"));
+    await api.kubectl(`patch ingress classless -p '{"spec":{"ingressClassName":null}}'`);
+  });
+
+  it("serves its class and Ingresses without a class, with the rights that it has", async () => {
+    const statusOf = await startTraefik({});
+    await eventually(30, async () => expect(await statusOf("ours")).toBe(served));
+    expect(await statusOf("classless")).toBe(served);
+    expect(await statusOf("theirs")).toBe(404);
+  });
+
+  it("serves only its class beside another default, but no run drops an Ingress unasked", async () => {
+    const settings = { defaultClass: false };
+    expect((await apply(settings)).stderr).toContain("default/classless has no class");
+    const statusOf = await startTraefik(settings);
+    await eventually(30, async () => expect(await statusOf("ours")).toBe(served));
+    expect(await statusOf("classless")).toBe(404);
+
+    await api.kubectl("delete ingress classless");
+    expect(await apply(settings)).toEqual(succeeded);
+    await eventually(30, async () => expect(await refusalOf(manifestOfCase("login"))).toBe(""));
+    expect(await refusalOf(manifestOfCase("our-class"))).toContain("asks for a login");
+  });
+});
