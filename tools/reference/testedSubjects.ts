@@ -70,7 +70,14 @@ export const subjects: readonly Subject[] = [
     tested:
       "hardened, with flannel, and HAProxy on the nodes; Traefik 3.7.1; an HTTPRoute; reboots, an upgrade and a power loss; a pool's package and sysctl; a kernel module through a reboot; with Cilium, a request and a volume after each change",
     untested:
-      "the published images, with Traefik's newer patch release; requests during a change with Cilium; nginx on hosts; `ingress.pool`; a package that brings a service or a module",
+      "the published images, with Traefik's newer patch release; requests during a change of nodes with Cilium; nginx on hosts; `ingress.pool`; a package that brings a service or a module",
+  },
+  {
+    subject: "[The rights of the add-ons](../../SECURITY.md#tokens-on-a-worker)",
+    groups: ["trustedAddons"],
+    tested:
+      "the tokens on workers, unsafe Ingresses and closed volumes, after an update from the last release under a client; flannel's rights and a second default IngressClass only with an API server",
+    untested: "a real ingress-nginx or cert-manager beside Traefik",
   },
   {
     subject: "Stacked etcd",
