@@ -2,6 +2,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 
 import { Failure } from "../../../config/failure";
+import { valueAt } from "../../../config/tree";
 import { Connections } from "../../shared/setup/connections";
 import { createStack, fileOf, hasSettings, planStack } from "../../shared/setup/newStack";
 import { overridesOf, proposedStack } from "../../shared/setup/options";
@@ -68,7 +69,9 @@ export async function adopt(address: string | undefined, options: AdoptOptions):
   showResult(project, stack, "take the cluster over");
   say(
     `Before that, read ${stack.fileName}, which has the cluster's keys encrypted, and run \`pulumi preview\`.`,
-    "Afterwards, run `kubeadm-ha status` and `kubeadm-ha backup`.",
+    valueAt(description.settings, "etcd.topology") === "existing"
+      ? "Afterwards, run `kubeadm-ha status`, and export Pulumi's state (kubeadm-ha/docs/operate/backups.md#pulumis-state). You still back up etcd yourself."
+      : "Afterwards, run `kubeadm-ha status` and `kubeadm-ha backup`.",
   );
 }
 

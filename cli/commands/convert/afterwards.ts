@@ -127,9 +127,11 @@ function nodeAfter(printed: string, parts: readonly string[], plan: Plan): strin
       ? `/usr/bin/${basename(path)}`
       : path;
   const edits: Readonly<Record<string, (text: string) => string>> = {
-    facts: (text) =>
-      packages.map((name) => `package ${name}\n`).join("") +
-      text.replace(/(?<=^program ).+/gm, packaged),
+    facts: (text) => {
+      const kept = parts.includes("kubernetes") ? text.replace(/^timer .*\n?/m, "") : text;
+      const installed = packages.map((name) => `package ${name}\n`).join("");
+      return installed + kept.replace(/(?<=^program ).+/gm, packaged);
+    },
     "containerd-command": (text) => text.replace(/.+/, packaged),
     "kubelet-command": (text) => {
       const command = withUsualKeys(text.replace(/.+/, packaged), plan);

@@ -49,10 +49,12 @@ export async function convert(
   say(...lines);
   await confirm("Convert this cluster?");
 
-  // No node is drained unless all have their packages.
+  // No node is drained unless all have their packages. A node without a turn may still run the steps of other nodes' turns.
+  const lacking = plan.nodes.filter(({ missingPrograms }) => missingPrograms.length > 0);
+  const toStage = [...new Set([...plan.turns, ...lacking])];
   await withProgress(
     "downloading the packages",
-    forAll(plan.turns, (node) => stage(plan, node)),
+    forAll(toStage, (node) => stage(plan, node)),
   );
   for (const node of plan.turns) {
     await turns.take(node, "drain", "converting", () => node.run("convert-node", {}));

@@ -19,6 +19,10 @@ export interface Layout {
   readonly parts: readonly string[];
   /** The installed packages of containerd. */
   readonly packages: readonly string[];
+  /** The programs that the conversion needs, and installs before any node is drained. */
+  readonly missingPrograms: readonly string[];
+  /** kubespray's timer for certificates, if the conversion disables it. */
+  readonly timer: string | undefined;
   /** The Node's name, if its conversion has begun and not ended. */
   readonly begun: string | undefined;
   /** Why the distribution's package cannot replace the node's containerd, if it is too old. */
@@ -29,7 +33,7 @@ export interface Layout {
 
 /** What a conversion will do. */
 export interface Plan {
-  readonly nodes: readonly ReachedNode[];
+  readonly nodes: readonly (ReachedNode & Layout)[];
   readonly controlPlanes: readonly [ReachedNode, ...ReachedNode[]];
   /** The nodes that are drained, in their order. */
   readonly turns: readonly (ReachedNode & Layout)[];
@@ -54,6 +58,8 @@ export async function layoutOf(run: RunStep, keysFolder: string): Promise<Layout
   return {
     parts: values("part"),
     packages: values("package"),
+    missingPrograms: values("missing"),
+    timer: values("timer")[0],
     begun: values("begun")[0],
     outdated: values("outdated")[0],
     obstacles: values("obstacle"),

@@ -9,14 +9,15 @@ export const nothingToConvert = `There is nothing to convert: all nodes have pac
 /** What a conversion will do, as lines. */
 export function planLines(plan: Plan): string[] {
   const { turns, keysFolder, endpoint, movesCalico } = plan;
-  return [
+  const changes = [
     ...(turns.length > 0 ? turnLines(plan) : []),
+    ...timerLines(plan),
     ...(keysFolder
       ? [`kubeadm's ConfigMaps get ${usualKeysFolder} in place of ${keysFolder}.`]
       : []),
     ...(endpoint
       ? [
-          `The API servers' certificates, the nodes and kube-proxy get the endpoint ${endpoint}. Each component whose kubeconfig changes restarts.`,
+          `The API servers' certificates, the nodes and kube-proxy get the endpoint ${endpoint}. Each component whose kubeconfig changes restarts. No node is drained for that, but a kubelet's restart may evict pods, for example if all replicas of an application are on its node.`,
         ]
       : []),
     ...(movesCalico
@@ -25,6 +26,28 @@ export function planLines(plan: Plan): string[] {
         ]
       : []),
   ];
+  return changes.length > 0 ? [...programLines(plan), ...changes] : [];
+}
+
+function programLines({ nodes }: Plan): string[] {
+  const programs = new Set(nodes.flatMap(({ missingPrograms }) => missingPrograms));
+  return [...programs].map((program) => {
+    const lacking = nodes.filter(({ missingPrograms }) => missingPrograms.includes(program));
+    return `The package ${program} is first installed on ${namesOf(lacking)}.`;
+  });
+}
+
+function timerLines({ turns }: Plan): string[] {
+  const withTimer = turns.filter(({ timer }) => timer !== undefined);
+  const timer = withTimer[0]?.timer;
+  if (timer === undefined) return [];
+  return [
+    `kubespray's ${timer} is disabled on ${namesOf(withTimer)}, because it calls a kubeadm that the conversion removes. Nothing renews the certificates until kubeadm-ha has taken the cluster over.`,
+  ];
+}
+
+function namesOf(nodes: Plan["nodes"]): string {
+  return nodes.map(({ name }) => name).join(", ");
 }
 
 /** What will still stop `kubeadm-ha adopt` after the conversion, as lines. */

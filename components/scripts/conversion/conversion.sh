@@ -17,17 +17,12 @@ ADMIN_CONF=/etc/kubernetes/kubelet.conf
 STAGED=$STATE/conversion
 # This file exists from the first change of a node until the node works. It has the Node's name, and then the pods that were ready.
 BEGUN=$STAGED/begun
+# This file exists if the conversion disables kubespray's timer, and a rollback enables the timer again.
+HAD_RENEWAL_TIMER=$STAGED/renewal-timer
 
 # with_usual_keys < TEXT: replaces KEYS_FOLDER by kubeadm's folder in all paths.
 with_usual_keys() {
   sed -E "s#(^|[ =\"'])${KEYS_FOLDER//./\\.}([/ \"']|\$)#\1/etc/kubernetes/pki\2#g"
-}
-
-# require_jq: a stack's preparation installs it, and these hosts have had none.
-require_jq() {
-  command -v jq >/dev/null && return
-  install -d -m 0700 "$STATE"
-  (use_proxy && install_packages jq) || exit
 }
 
 # await_api_servers ADDRESSES: an API server is only ready if its etcd serves.

@@ -7,6 +7,15 @@ parts_to_convert() {
   [[ -z $KEYS_FOLDER || (! -L /etc/kubernetes/pki && -z $(files_with_keys_folder)) ]] || echo keys
 }
 
+# missing_programs: prints the programs that the conversion needs and that the node lacks. Each is in the package of the same name.
+# kubespray installs jq nowhere, and kubectl only on control plane nodes.
+missing_programs() {
+  local name
+  for name in curl jq kubectl openssl; do
+    command -v "$name" >/dev/null || echo "$name"
+  done
+}
+
 # programs_named SERVICE [NAME...]: prints the programs with these names that are in PATH, or beside the service's own program.
 programs_named() {
   local own

@@ -7,6 +7,7 @@ import { describeEtcd } from "../../../cli/commands/adopt/etcd/describe";
 import { describeNodes } from "../../../cli/commands/adopt/nodes/describe";
 import { adoptOwnCluster } from "../../../cli/commands/adopt/own/adoptOwnCluster";
 import { Failure } from "../../../config/failure";
+import { etcdAccessFiles } from "../../../config/facts/topology";
 import { unknownMinor } from "../../../config/facts/versions";
 import { ecdsaKey, entriesOf, issue, openssl, rsaKey } from "../../support/companyPki";
 import { hostKey, World } from "../init/world";
@@ -467,6 +468,29 @@ describe("an endpoint whose name leads to localhost", () => {
 });
 
 describe("the report", () => {
+  it("ends with the advice to make a backup", async () => {
+    expect(await cluster.adopt()).toContain("`kubeadm-ha status` and `kubeadm-ha backup`.");
+  });
+
+  it("advises an export instead if etcd stays the user's, for which `backup` is refused", async () => {
+    cluster.configuration.etcd = { external: { endpoints: ["https://192.168.1.31:2379"] } };
+    const ca = issue("/CN=etcd-ca");
+    const client = issue("/CN=client", { by: ca, extensions: "extendedKeyUsage=clientAuth" });
+    describes({
+      settings: { etcd: { topology: "existing", endpoints: ["https://192.168.1.31:2379"] } },
+      secrets: {
+        pki: {
+          [etcdAccessFiles.authorities]: ca.certificate,
+          [etcdAccessFiles.certificate]: client.certificate,
+          [etcdAccessFiles.key]: client.key,
+        },
+      },
+    });
+    const printed = await cluster.adopt();
+    expect(printed).toContain("export Pulumi's state");
+    expect(printed).not.toContain("`kubeadm-ha backup`");
+  });
+
   it("names what stays, and takes a key that only some control planes have, in any form", async () => {
     delete cluster.host("cp2").files[keyFile("ca.key")];
     cluster.host("cp3").files[keyFile("ca.key")] = openssl("pkey", pki["ca.key"]);

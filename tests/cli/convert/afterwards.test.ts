@@ -28,7 +28,7 @@ const objects: Record<string, object> = {
   [kubeProxy]: { data: { "kubeconfig.conf": "server: https://127.0.0.1:6443\nname: default\n" } },
 };
 const node = Object.entries({
-  facts: "program /opt/bin/kubeadm\nprogram /opt/bin/containerd",
+  facts: "program /opt/bin/kubeadm\ntimer k8s-certs-renew.timer\nprogram /opt/bin/containerd",
   "kubelet-command": "/opt/bin/kubelet\n--config\n/etc/kubernetes/own.yaml\n--v=2",
   "containerd-command": "/opt/bin/containerd",
 });
@@ -89,4 +89,12 @@ it("the ConfigMaps have the endpoint only if the conversion sets one", async () 
   expect(await readRecord(unmoved)).toMatchObject({ controlPlaneEndpoint: "10.0.0.1:6443" });
   for (const path of [calicoEndpoint, kubeProxy])
     expect(await unmoved(path)).toEqual(objects[path]);
+});
+
+it.each([
+  [["kubernetes"], []],
+  [["containerd"], ["k8s-certs-renew.timer"]],
+])("the conversion of %j leaves the timers %j", async (parts, timers) => {
+  const inventory = await inventoryOf({ ...after(parts), node: {} });
+  expect(inventory.facts("timer")).toEqual(timers);
 });

@@ -81,6 +81,33 @@ it("converts the nodes that need it, workers first, and drains each from another
   expect(said).not.toContain("API to be down");
 });
 
+it("names the missing programs, and installs them before any drain, also on a node without a turn", async () => {
+  layouts = { cp1: "missing jq\n", w1: "part kubernetes\nmissing jq\nmissing kubectl\n" };
+  await run();
+  expect(said).toContain(
+    "The package jq is first installed on cp1, w1.\nThe package kubectl is first installed on w1.",
+  );
+  expect(order().slice(2, 5)).toEqual([
+    "w1 stage-conversion",
+    "cp1 stage-conversion",
+    "cp1 begin-conversion-turn w1",
+  ]);
+});
+
+it("installs no program if there is nothing to convert", async () => {
+  layouts = { w1: "missing kubectl\n" };
+  await run();
+  expect(order()).toEqual(["read"]);
+  expect(said).toMatch(/^There is nothing to convert/);
+});
+
+it("says that kubespray's timer ends, and that the move to an endpoint may evict pods", async () => {
+  layouts = { cp2: "timer k8s-certs-renew.timer\npart kubernetes\n" };
+  await run({ dryRun: true, endpoint: "api.test:443" });
+  expect(said).toContain("k8s-certs-renew.timer is disabled on cp2,");
+  expect(said).toContain("a kubelet's restart may evict pods");
+});
+
 it("does nothing beside another operation, except in a dry run", async () => {
   failing = "lock";
   await expect(run()).rejects.toThrow("locked");

@@ -1,5 +1,5 @@
 import { Adoption } from "../support/adoption/adoption";
-import { asArchives, expectPackagedPrograms } from "../support/adoption/archives";
+import { asArchives, expectPackagedPrograms, withoutKubectl } from "../support/adoption/archives";
 import { buildByHand, runOn } from "../support/adoption/byHand";
 import { conversions, flagsOf } from "../support/manual/conversions";
 import { suite } from "../support/suite/suites";
@@ -19,6 +19,7 @@ beforeAll(async () => {
   await cluster.freshHosts();
   const beforeInit = async () => {
     await Promise.all(hosts.map((host) => runOn(cluster, host, asArchives)));
+    await runOn(cluster, "w1", withoutKubectl);
   };
   await Promise.all([buildByHand(cluster, { beforeInit }), adoption.project.install()]);
   await cluster.kubectl("taint nodes cp1 cp2 node-role.kubernetes.io/control-plane-");
@@ -33,6 +34,7 @@ it("a dry run names the nodes in their order, and writes nothing on them", async
   const { code, stdout } = await adoption.convert(...flagsOf(conversions.archives().plan));
   expect(code).toBe(0);
   expect(stdout.match(/\w+(?= gets the package containerd, the packages of)/g)).toEqual(hosts);
+  expect(stdout).toContain("The package kubectl is first installed on w1.");
   for (const host of hosts)
     expect(
       await cluster.outputOf(host, "find /var/{lib,log} /run -maxdepth 1 -name kubeadm-ha"),

@@ -7,6 +7,8 @@ import {
   localName,
   nodeName,
   openFiles,
+  renewalTimer,
+  reservedPorts,
 } from "../support/adoption/kubesprayLayout";
 import { expectPodNetwork } from "../support/cluster/podNetwork";
 import { eventually } from "../support/eventually";
@@ -88,10 +90,14 @@ describe("a cluster with kubespray's defaults, with the commands of adopting.md,
       expect.stringContaining("w1.example.test: the kubelet reaches the API at localhost"),
       expect.stringContaining("kube-system/calico-node asks the API at localhost"),
     ]);
-    expect(await adoption.convert(...flags("plan"))).toMatchObject({
+    const planned = await adoption.convert(...flags("plan"));
+    expect(planned).toMatchObject({
       code: 0,
       stdout: expect.stringContaining("nothing stands in the way of `kubeadm-ha adopt`"),
     });
+    expect(planned.stdout).toContain(`kubectl is first installed on ${nodeName("w1")}.`);
+    expect(planned.stdout).toContain(`${renewalTimer} is disabled on`);
+    expect(await cluster.onHost("w1", "type kubectl")).toMatchObject({ code: 1 });
   });
 
   it("gets packages, kubeadm's files and the endpoint, although a control plane loses power meanwhile", async () => {
@@ -107,6 +113,12 @@ describe("a cluster with kubespray's defaults, with the commands of adopting.md,
       stdout: expect.stringContaining(`${nodeName("cp1")} was interrupted`),
     });
     await expectPackagedPrograms(cluster, hosts);
+    for (const host of controlPlanes) {
+      const state = `systemctl show --property ActiveState,UnitFileState ${renewalTimer} | sort`;
+      expect(await cluster.outputOf(host, state)).toBe(
+        "ActiveState=inactive\nUnitFileState=disabled",
+      );
+    }
     const maps = await cluster.kubectl("get configmaps -A -o yaml");
     expect(maps).not.toMatch(/\/etc\/kubernetes\/ssl|127\.0\.0\.1:6443/);
     await expectAnswers(cluster, hosts, endpoint());
@@ -119,6 +131,7 @@ describe("a cluster with kubespray's defaults, with the commands of adopting.md,
     console.log(`${stdout}${stderr}`);
     expect(code).toBe(0);
     expect(stdout).toMatch(/Notes:[^]*overlaps with network.podSubnet[^]*is too small/);
+    expect(stdout).not.toMatch(/apt has no source|and `kubeadm-ha backup`/);
     const text = adoption.stackFile();
     console.log(text.replace(/(secure: ).*/g, "$1…"));
     for (const part of [
@@ -175,6 +188,8 @@ describe("the adopted cluster", () => {
     await expectAnswers(cluster, all, endpoint());
     await expectPodNetwork(cluster, all.length);
     for (const host of ["w1", "w2"]) {
+      const ports = await cluster.outputOf(host, "cat /proc/sys/net/ipv4/ip_local_reserved_ports");
+      expect(ports).toBe(reservedPorts);
       const limits = await cluster.outputOf(host, "grep files /proc/$(pgrep -n -x coredns)/limits");
       expect(limits).toMatch(new RegExp(`open files +${openFiles} +${openFiles} `));
     }

@@ -23,6 +23,10 @@ const files = {
     "- --ca=/etc/kubernetes/ssl/ca.crt\npath: /etc/kubernetes/ssl\npath: /etc/kubernetes/ssl2\n",
 };
 
+/** The real machine may have a kubectl. */
+const onlyStubbedKubectl =
+  'command() { [[ $* != "-v kubectl" || -e /stubs/kubectl ]] && builtin command "$@"; }';
+
 let host: Sandbox;
 beforeEach(() => {
   host = new Sandbox();
@@ -68,7 +72,7 @@ function step(name: ConversionStep) {
   // The sandbox has no processes of services.
   const program = programOf(name).replace(
     /^run_step [\w-]+$/m,
-    (run) => `command_of() { cat "/command/$1"; }\n${run}`,
+    (run) => `command_of() { cat "/command/$1"; }\n${onlyStubbedKubectl}\n${run}`,
   );
   return host.run(["bash", "-s"], parameters + program);
 }
@@ -206,4 +210,63 @@ it.each([
   const { code, stderr } = step("stage-conversion");
   expect([code, stderr]).toEqual([1, expect.stringContaining(advice)]);
   expect(stderr).not.toMatch(/mirror\.apt|delete its entry/);
+});
+
+describe("a worker without kubectl, as kubespray leaves it,", () => {
+  beforeEach(() => {
+    host.write("/package/kubectl", host.read("/stubs/kubectl") ?? "", 0o755);
+    host.delete("/stubs/kubectl");
+    host.stub(
+      "apt-cache",
+      "[[ $* != *kube* ]] || echo 'kubelet | 1.34.3-1.1 | http://mirror.test'",
+    );
+  });
+  const offerKubectl = () =>
+    host.extendStub(
+      "apt-get",
+      "[[ $* != *' kubectl=1.34.3-'* || $* == *@(--download-only|--simulate)* ]] || cp /package/kubectl /stubs",
+    );
+
+  it("says so, gets the package before its drain, and is converted", () => {
+    offerKubectl();
+    expect(step("read-layout").stdout).toContain("missing kubectl\n");
+    expect(step("stage-conversion")).toEqual(succeeded);
+    expect(step("read-layout").stdout).not.toContain("missing");
+    expect(step("convert-node")).toEqual(succeeded);
+  });
+
+  it("can be rolled back", () => {
+    offerKubectl();
+    expect(step("stage-conversion")).toEqual(succeeded);
+    host.extendStub("systemctl", "[[ $1 != restart || -e /opt/bin/kubelet ]] || exit 1");
+    expect(step("convert-node").stderr).toContain("cp1 works with its previous binaries");
+  });
+
+  it("stops the conversion before any drain if it still has none afterwards", () => {
+    expect(step("stage-conversion")).toMatchObject({
+      code: 1,
+      stderr: expect.stringMatching(/not in root's PATH.*: kubectl\n.*no node was drained/),
+    });
+  });
+});
+
+describe("kubespray's timer for certificates", () => {
+  const changes = () => host.calls("systemctl").filter((call) => / --now /.test(call));
+  beforeEach(() => {
+    host.extendStub("systemctl", "[[ $* != *'UnitFileState k8s-certs'* ]] || exec echo enabled");
+    expect(step("stage-conversion")).toEqual(succeeded);
+  });
+
+  it("is named, and runs until the node loses its kubeadm", () => {
+    expect(step("read-layout").stdout).toContain("timer k8s-certs-renew.timer\n");
+    expect(changes()).toEqual([]);
+    expect(step("convert-node")).toEqual(succeeded);
+    expect(changes()).toEqual(["systemctl disable --now k8s-certs-renew.timer"]);
+  });
+
+  it("runs again after a rollback", () => {
+    host.extendStub("apt-get", "exit 100");
+    expect(step("convert-node").code).toBe(1);
+    expect(changes().at(-1)).toBe("systemctl enable --now k8s-certs-renew.timer");
+  });
 });

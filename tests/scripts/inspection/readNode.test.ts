@@ -60,6 +60,17 @@ it("read-node says what a node has, and not the address of its proxy", () => {
   });
 });
 
+it.each(["ActiveState active", "UnitFileState enabled"])(
+  "read-node names kubespray's timer only with %s",
+  (state) => {
+    const [property, value] = state.split(" ");
+    const timer = "timer k8s-certs-renew.timer";
+    expect(facts()).not.toContain(timer);
+    machine.extendStub("systemctl", `[[ "$4 $5" != "${property} k8s-"* ]] || echo ${value}`);
+    expect(facts()).toContain(timer);
+  },
+);
+
 it("read-node goes on without containerd's file, and without containers", () => {
   expect(facts()?.filter((line) => /^(resolver|driver|edited) /.test(line))).toEqual([]);
   expect(sectionsIn(run("read-node").stdout).has("containerd-now")).toBe(false);

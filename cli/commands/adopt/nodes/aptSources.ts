@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import { mirror } from "../../../../config/schema/mirror";
 import type { Description } from "../description";
 import { about, note } from "../findings";
-import { filesIn, linesOf, type Inventory } from "./inventory";
+import { filesIn, linesOf, ownSourcesFile, type Inventory } from "./inventory";
 
 const keyFile = "apt-mirror.asc";
 
@@ -18,9 +18,7 @@ interface Source {
 
 /** `mirror.apt` takes the place of all sources, so it only means the same if all nodes have a single one, which has Kubernetes. */
 export function describeAptSources(nodes: readonly Inventory[]): Description {
-  const elsewhere = nodes.filter(
-    (node) => !sourcesOf(node).some(({ url }) => url.includes("//pkgs.k8s.io/")),
-  );
+  const elsewhere = nodes.filter((node) => !usesUpstream(node));
   const [first, ...others] = nodes.map(onlySourceOf);
   if (first !== undefined && others.every((one) => isDeepStrictEqual(one, first))) {
     const { key, ...apt } = first;
@@ -32,6 +30,11 @@ export function describeAptSources(nodes: readonly Inventory[]): Description {
   );
   const findings = elsewhere.flatMap(({ host }) => about([host.name], [remark]));
   return { settings: {}, findings };
+}
+
+function usesUpstream(node: Inventory): boolean {
+  const sources = [...sourcesOf(node), ...entriesIn(node.files.get(ownSourcesFile) ?? "")];
+  return sources.some(({ url }) => url.includes("//pkgs.k8s.io/"));
 }
 
 function onlySourceOf(node: Inventory): { readonly key: string } | undefined {

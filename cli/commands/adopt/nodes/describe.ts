@@ -19,6 +19,7 @@ import { readMetadata } from "./metadata";
 import { describePackages } from "./packages";
 import { accepted, type Accepted } from "./refused";
 import { describeRegistries } from "./registries";
+import { describeReservedPorts } from "./reservedPorts";
 import { withoutRuntimeSpec } from "./runtimeSpec";
 import { preparationRemarks, systemRemarks } from "./system";
 
@@ -75,6 +76,7 @@ export const describeNodes: Describer = async (cluster) => {
     },
     describePackages(inventories),
     describeAptSources(inventories),
+    describeReservedPorts(inventories),
     await describeRegistries(nodes.map(({ inventory, containerd }) => [inventory, containerd])),
     ...addons,
   ]);
@@ -117,9 +119,12 @@ async function readNode(
 
 /** About settings that are not enough for a machine that replaces this one. */
 function machineRemarks(leaves: readonly Leaf[]): Finding[] {
-  const paths = leaves.flatMap(({ value }) =>
-    typeof value === "string" && /^\/./.test(value) && value !== "/etc/resolv.conf" ? [value] : [],
-  );
+  // These cgroups come with the services, or the kubelet creates them. Others, such as kubeReservedCgroup, must exist before it starts.
+  const isProvided = (leaf: Leaf): boolean =>
+    /^(kubelet|runtime|system)-?cgroups$/i.test(pathOf(leaf)) || leaf.value === "/etc/resolv.conf";
+  const paths = leaves
+    .filter((leaf) => !isProvided(leaf))
+    .flatMap(({ value }) => (typeof value === "string" && /^\/./.test(value) ? [value] : []));
   return [
     ...naming(paths, (list) =>
       note(`settings of the kubelet or containerd name ${list}, which a new machine needs too`),

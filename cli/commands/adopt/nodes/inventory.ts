@@ -4,7 +4,7 @@ import type { FoundNode } from "../foundCluster";
 /** The kinds of facts that components/scripts/inspection/steps/read-node.sh prints. */
 type Fact =
   | ("package" | "program" | "unit" | "kill-mode" | "swap" | "cgroup")
-  | ("logins" | "resolver" | "proxy" | "driver" | "edited");
+  | ("logins" | "resolver" | "proxy" | "driver" | "edited" | "timer");
 
 /** What a node has said about itself. */
 export interface Inventory {
@@ -22,8 +22,20 @@ export const filesOfNeeds = {
   sysctls: "/etc/sysctl.d/99-zzz-kubeadm-ha.conf",
 } as const;
 
+/** The sources from which kubeadm-ha has last installed packages on a node, as `kubeadm-ha convert` does. apt itself does not read them. */
+export const ownSourcesFile = "/var/lib/kubeadm-ha/sources.list.d/kubeadm-ha.list";
+
+/** The files with the host's name servers. The second has those of systemd-resolved. */
+export const resolverFiles = ["/etc/resolv.conf", "/run/systemd/resolve/resolv.conf"] as const;
+
+/** The present value of the sysctl net.ipv4.ip_local_reserved_ports. */
+export const reservedPortsFile = "/proc/sys/net/ipv4/ip_local_reserved_ports";
+
 const files = [
   ...Object.values(filesOfNeeds),
+  ownSourcesFile,
+  ...resolverFiles,
+  reservedPortsFile,
   ...["/var/lib/kubelet/config.yaml", "/var/lib/kubelet/kubeadm-flags.env", "/etc/default/kubelet"],
   ...["/etc/containerd/config.toml", "/etc/containerd/conf.d/*.toml"],
   // These folders may also have a client's key, which is not needed.

@@ -1,6 +1,6 @@
 import { kubeletConfiguration } from "../../../../components/render/kubernetes/kubeadm";
 import { addressIn, cidr } from "../../../../config/schema/values";
-import { isTree, valueAt, type Tree } from "../../../../config/tree";
+import { isTree, listAt, valueAt, type Tree } from "../../../../config/tree";
 import { shellLine } from "../../../shared/terminal/commandFor";
 import type { Finding } from "../description";
 import { ipv4SubnetIn } from "../dualStack";
@@ -8,7 +8,7 @@ import { loss, naming, note, obstacle } from "../findings";
 import { whileDrained } from "../fixes";
 import type { FoundCluster } from "../foundCluster";
 import { textAt } from "../record";
-import type { Inventory } from "./inventory";
+import { resolverFiles, type Inventory } from "./inventory";
 import { argumentsOf, thresholdArguments } from "./kubeletArguments";
 import { isAmong, isAt, isZero, leavesOf, pathOf, type Leaf, type Reading } from "./leaves";
 import { yamlTree } from "./yamlTree";
@@ -53,7 +53,26 @@ export function readKubelet(inventory: Inventory, cluster: FoundCluster): Readin
     "to keep that, set kubelet.address in each node's entry",
   );
   const ofAddress = found["address"] === bound.value ? [unbound] : [];
-  return { leaves, remarks: [...obstacles(found, args), ...remarks(found, args), ...ofAddress] };
+  const ofResolver = resolverRemarks(inventory, found);
+  return {
+    leaves,
+    remarks: [...obstacles(found, args), ...remarks(found, args), ...ofAddress, ...ofResolver],
+  };
+}
+
+/** kubespray lets the host itself ask the cluster's DNS. */
+function resolverRemarks({ files }: Inventory, configuration: Tree): Finding[] {
+  const text = resolverFiles.map((path) => files.get(path) ?? "").join("\n");
+  const nameServers: readonly string[] = text.match(/(?<=^nameserver[ \t]+)\S+/gm) ?? [];
+  const clusterDns = listAt(configuration, "clusterDNS");
+  return naming(
+    nameServers.filter((address) => clusterDns.includes(address)),
+    (list) =>
+      note(
+        `the host itself asks the cluster's DNS at ${list}, which a new node does not; pods are not affected`,
+        "if the host needs the names of Services, as for a registry or an NFS server in the cluster, give each new machine that name server",
+      ),
+  );
 }
 
 function kubeadmDefaults({ configuration }: FoundCluster): Tree {

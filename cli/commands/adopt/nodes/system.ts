@@ -1,5 +1,5 @@
 import type { Finding } from "../description";
-import { loss, naming, note } from "../findings";
+import { loss, naming, note, obstacle } from "../findings";
 import { filesOfNeeds, linesOf, type Inventory } from "./inventory";
 
 /** What the preparation changes on every node (components/scripts/host/steps/prepare-node.sh). */
@@ -25,6 +25,12 @@ export function systemRemarks(inventory: Inventory): Finding[] {
       loss(
         `the swap on ${list} is turned off for good`,
         "see first that the node's memory is enough without it: swapoff -a",
+      ),
+    ),
+    ...naming(inventory.facts("timer"), (timer) =>
+      obstacle(
+        `kubespray's ${timer} is active: it removes the control plane's pods, even if it cannot renew their certificates`,
+        `on the node, run \`systemctl disable --now ${timer}\`; kubeadm-ha renews the certificates after the takeover`,
       ),
     ),
     ...naming(inventory.facts("unit"), (list) =>

@@ -4,7 +4,6 @@
 ADMIN_CONF=/etc/kubernetes/admin.conf SHOWS_PROGRESS=yes
 
 main() {
-  require_jq
   await_api_servers "$API_SERVERS"
   begin_turn "$NODE" "$KIND"
 }

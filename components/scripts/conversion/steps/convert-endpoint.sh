@@ -4,19 +4,47 @@
 
 main() {
   case $STAGE in
-    # The certificates may still lack the endpoint, but they all have this name.
-    check) try_endpoint --tls-server-name kubernetes ;;
+    check) check_endpoint ;;
     certify) add_endpoint_to_certificate ;;
     use) switch_to_endpoint ;;
   esac
 }
 
-# try_endpoint [OPTION...]: asks several times, because a load balancer may lead each connection to another API server.
+# check_endpoint: the certificates may still lack the endpoint, but they all have the name `kubernetes`. A dry run installs nothing, so a
+# worker may have no kubectl yet.
+check_endpoint() {
+  if command -v kubectl >/dev/null; then
+    try_endpoint ask_endpoint_with_kubectl --tls-server-name kubernetes
+  elif command -v curl >/dev/null; then
+    try_endpoint retry_api ask_endpoint_with_curl
+  else
+    cannot_check "whether this host reaches $ENDPOINT, because it has neither kubectl nor curl" "install the package curl there"
+  fi
+}
+
+# ask_endpoint_with_kubectl [OPTION...]
+ask_endpoint_with_kubectl() {
+  kube --server "https://$ENDPOINT" "$@" get --raw "/api/v1/nodes/$HOST_NAME"
+}
+
+ask_endpoint_with_curl() {
+  curl -q -gfsS -m 20 -o /dev/null --connect-to "kubernetes:443:$ENDPOINT" --cacert <(kubelet_credential certificate-authority) \
+    --cert <(kubelet_credential client-certificate) --key <(kubelet_credential client-key) "https://kubernetes/api/v1/nodes/$HOST_NAME"
+}
+
+# kubelet_credential FIELD: prints a certificate or a key that the kubelet's kubeconfig names or embeds.
+kubelet_credential() {
+  local file
+  file=$(sed -n "s/^ *$1: *//p" "$KUBELET_CONF")
+  if [[ -n $file ]]; then cat "$file"; else sed -n "s/^ *$1-data: *//p" "$KUBELET_CONF" | base64 -d; fi
+}
+
+# try_endpoint COMMAND...: asks several times, because a load balancer may lead each connection to another API server.
 try_endpoint() {
   local i said
   for ((i = 0; i < 7; i++)); do
-    said=$(kube --server "https://$ENDPOINT" "$@" get --raw "/api/v1/nodes/$HOST_NAME" 2>&1) ||
-      die "the cluster does not answer this host at $ENDPOINT: ${said##*$'\n'}" \
+    said=$("$@" 2>&1) ||
+      die "the cluster does not answer this host at $ENDPOINT: $(grep -m 1 '^curl: ' <<<"$said" || tail -n 1 <<<"$said")" \
         "check the load balancer, its DNS record, and the routes and firewalls to it, then $RUN_AGAIN"
   done
 }
@@ -40,8 +68,7 @@ add_endpoint_to_certificate() {
 }
 
 switch_to_endpoint() {
-  try_endpoint
-  require_jq
+  try_endpoint ask_endpoint_with_kubectl
   install -d -m 0700 "$STATE"
   move_node move_control_plane
 }

@@ -17,12 +17,16 @@ main() {
 }
 
 switch_node() {
+  local name
+  [[ ! -f $HAD_RENEWAL_TIMER ]] || run_logged systemctl disable --now "$RENEWAL_TIMER"
   run_logged systemctl stop kubelet
   copy_keys
   # A package may start its service, so the service's files come first.
   install_tree new
   if has_downloads "$STAGED/packages"; then (use_proxy && install_downloads "$STAGED/packages") || exit; fi
-  hold_packages "${KUBERNETES_PACKAGES[@]}"
+  for name in "${KUBERNETES_PACKAGES[@]}"; do
+    if is_installed "$name"; then hold_packages "$name"; fi
+  done
   stop_services
   remove_only_in former new
   start_services || die "$FAULT" "see journalctl -u containerd -u kubelet on this host, correct the cause, and $RUN_AGAIN"
@@ -111,6 +115,7 @@ set_node_back() {
   remove_only_in new former
   install_tree former
   start_services || die "the node does not work with its previous binaries and files either: $FAULT" "repair that, then $RUN_AGAIN"
+  [[ ! -f $HAD_RENEWAL_TIMER ]] || run_logged systemctl enable --now "$RENEWAL_TIMER"
   end_conversion
   echo "  $HOST_NAME works with its previous binaries and files again, and stays cordoned. The next nodes were not changed." >&2
   exit 1

@@ -5,7 +5,6 @@ ADMIN_CONF=/etc/kubernetes/admin.conf
 
 main() {
   install -d -m 0700 "$STATE"
-  require_jq
   if [[ -n $KEYS_FOLDER ]]; then
     edit_config_map kubelet-config kubelet with_usual_keys
     # This one is last, because the next run takes KEYS_FOLDER from it.

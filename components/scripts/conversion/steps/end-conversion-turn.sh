@@ -4,7 +4,6 @@
 ADMIN_CONF=/etc/kubernetes/admin.conf SHOWS_PROGRESS=yes
 
 main() {
-  require_jq
   await_api_servers "$API_SERVERS"
   wait_until 120 "$NODE to be Ready" node_ready "$NODE" || die "$NODE is not Ready" "see \`kubectl describe node $NODE\`, then $RUN_AGAIN"
   end_turn "$NODE" "$KIND"

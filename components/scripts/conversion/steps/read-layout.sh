@@ -19,8 +19,10 @@ main() {
   for name in $(parts_to_convert); do
     [[ $name != containerd ]] || { check_containerd_arguments && compare_containerd; }
     [[ $name != kubernetes ]] || check_kubelet_arguments
+    if [[ $name == kubernetes ]] && has_renewal_timer; then echo "timer $RENEWAL_TIMER"; fi
     echo "part $name"
   done
+  missing_programs | sed 's/^/missing /'
   for name in containerd containerd.io; do
     if is_installed "$name"; then echo "package $name"; fi
   done

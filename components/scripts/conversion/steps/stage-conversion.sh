@@ -1,19 +1,35 @@
-# Downloads the packages and writes the files that convert-node installs, and copies the files that it replaces. The node's services stay
-# as they are.
+# Installs the programs that the later steps need. Then it downloads the packages and writes the files that convert-node installs, and
+# copies the files that convert-node replaces. The node's services stay as they are.
 : "${HOST_NAME:?}" "${KEYS_FOLDER?}" "${CONTAINERD_PACKAGE:?}" "${KUBERNETES_VERSION:?}" "${KUBERNETES_REPOSITORY:?}"
 
 main() {
   local parts
   [[ ! -f $BEGUN ]] || return 0
-  require_jq
+  install -d -m 0700 "$STATE"
+  use_proxy
+  install_missing_programs
   rm -rf "$STAGED"
   parts=$(parts_to_convert)
   [[ -n $parts ]] || return 0
-  install -d -m 0700 "$STATE" "$STAGED"{,/new,/former,/packages}
-  use_proxy
+  install -d -m 0700 "$STAGED"{,/new,/former,/packages}
   if [[ $parts == *containerd* ]]; then stage_containerd; fi
   if [[ $parts == *kubernetes* ]]; then stage_kubernetes; fi
   if [[ $parts == *keys* ]]; then stage_keys; fi
+}
+
+# install_missing_programs: they stay after a rollback, which needs them too.
+install_missing_programs() {
+  local missing REPOSITORIES=''
+  mapfile -t missing < <(missing_programs)
+  ((${#missing[@]} > 0)) || return 0
+  if [[ " ${missing[*]} " == *" kubectl "* ]]; then
+    is_mirrored kubectl || add_repositories
+    unhold_packages kubectl
+  fi
+  install_packages "${missing[@]/#kubectl/kubectl=$KUBERNETES_VERSION}"
+  [[ -z $(missing_programs) ]] ||
+    die "these programs are not in root's PATH, although their packages are installed: $(missing_programs | xargs)" \
+      "reinstall these packages, then $RUN_AGAIN; no node was drained"
 }
 
 # stage_removal FILE...: convert-node removes what is in former/ and not in new/.
@@ -68,6 +84,7 @@ stage_kubernetes() {
   [[ -n $REPOSITORIES ]] || is_mirrored kubelet || add_repositories
   download_packages "$STAGED/packages" "${KUBERNETES_PACKAGES[@]/%/=$KUBERNETES_VERSION}" "$CNI_PACKAGE"
   stage_service kubelet kubeadm kubectl
+  if has_renewal_timer; then touch "$HAD_RENEWAL_TIMER"; fi
   # kubespray's file with the arguments.
   stage_removal /etc/kubernetes/kubelet.env
   own=$(grep -sv '^\s*#' "$KUBELET_ARGUMENTS_FILE" | sed -E "s/^\w+=//; s/[\"' ]/\n/g") || true

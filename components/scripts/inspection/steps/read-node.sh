@@ -35,6 +35,7 @@ facts() {
   for file in /var/lib/kubelet/config.json /.docker/config.json; do
     [[ ! -f $file ]] || grep -q 'Written by kubeadm-ha' "$file" || echo "logins $file"
   done
+  if has_renewal_timer; then echo "timer $RENEWAL_TIMER"; fi
   echo "kill-mode $(property containerd KillMode)"
   awk 'NR > 1 { print "swap", $1 }' /proc/swaps
   [[ -e /sys/fs/cgroup/cgroup.controllers ]] || echo "cgroup v1"

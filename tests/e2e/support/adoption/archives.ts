@@ -18,6 +18,9 @@ systemctl daemon-reload
 systemctl enable containerd kubelet
 systemctl restart containerd`;
 
+/** Follows {@link asArchives} on a worker. Installers such as kubespray give kubectl only to control plane nodes. */
+export const withoutKubectl = "rm /usr/local/bin/kubectl";
+
 /** Expects that no service and no container of these hosts runs with a program of {@link asArchives}. */
 export async function expectPackagedPrograms(
   suite: Suite,

@@ -6,7 +6,7 @@ import { versions } from "../../../../lab/build/versions";
 import { readStack } from "../../../../lab/stack";
 import { issue, type Issued } from "../../../support/companyPki";
 import type { Suite } from "../suite/suite";
-import { asArchives } from "./archives";
+import { asArchives, withoutKubectl } from "./archives";
 import { awaitApiServers, configuration, haproxy, ignored, node, runOn } from "./byHand";
 import { downloadEtcd, file, unit } from "./etcdByHand";
 import { addons, nginxProxy, nodeLocalAddress, podSubnet } from "./kubesprayAddons";
@@ -19,6 +19,12 @@ export const localName = "api.example.test";
 
 /** The limit in `cri-base.json`. kubespray's is 65535, which a host of the lab may not allow. */
 export const openFiles = 16_384;
+
+/** The node ports, which kubespray keeps outgoing connections away from. */
+export const reservedPorts = "30000-32767";
+
+/** The timer that kubespray installs with `auto_renew_certificates`. */
+export const renewalTimer = "k8s-certs-renew.timer";
 
 const serviceSubnet = "10.233.0.0/18";
 const etcdFolder = "/etc/ssl/etcd/ssl";
@@ -38,12 +44,18 @@ export async function buildInKubespraysLayout(
   const version = readStack(suite.lab).kubernetes ?? "";
   const hosts = [...controlPlanes, "w1"];
   const prepare = (host: string, own: string): Promise<string> =>
-    runOn(suite, host, [node(version), asArchives, containerd, foldersAndName, own].join("\n"));
+    runOn(
+      suite,
+      host,
+      [node(version), asArchives, containerd, foldersAndName, sysctls, own].join("\n"),
+    );
   const by = issue("/CN=etcd-ca");
   await Promise.all([
     runOn(suite, "lb", haproxy(suite, controlPlanes)),
-    ...controlPlanes.map((host) => prepare(host, etcdService(suite, host, by) + schedulerFile)),
-    prepare("w1", localProxy(suite, version)),
+    ...controlPlanes.map((host) =>
+      prepare(host, [etcdService(suite, host, by), schedulerFile, renewal].join("\n")),
+    ),
+    prepare("w1", `${withoutKubectl}\n${localProxy(suite, version)}`),
   ]);
   const named = (host: string): string => `--node-name=${nodeName(host)} ${ignored}`;
   const printed = await runOn(
@@ -79,6 +91,24 @@ kubectl -n kube-system rollout status deployment/coredns --timeout=90s`,
 const foldersAndName = `mkdir /etc/kubernetes/ssl
 ln -s /etc/kubernetes/ssl /etc/kubernetes/pki
 echo '127.0.0.1 ${localName}' >>/etc/hosts`;
+
+const sysctls = `echo 'net.ipv4.ip_local_reserved_ports=${reservedPorts}' >/etc/sysctl.d/99-kubespray.conf
+sysctl -q -p /etc/sysctl.d/99-kubespray.conf`;
+
+/** The timer does not fire during a scenario. */
+const renewal = `${file(
+  "/usr/local/bin/k8s-certs-renew.sh",
+  "/usr/local/bin/kubeadm certs renew all",
+)}
+${file(
+  "/etc/systemd/system/k8s-certs-renew.service",
+  "[Service]\nType=oneshot\nExecStart=/bin/bash /usr/local/bin/k8s-certs-renew.sh",
+)}
+${file(
+  `/etc/systemd/system/${renewalTimer}`,
+  "[Timer]\nOnActiveSec=30d\n[Install]\nWantedBy=multi-user.target",
+)}
+systemctl enable --now ${renewalTimer}`;
 
 const containerd = `ctr oci spec | sed -E 's/"(hard|soft)": 1024/"\\1": ${openFiles}/' >/etc/containerd/cri-base.json
 sed -i -e 's|^  level = ""|  level = "info"|' -e 's|config_path = ""|config_path = "/etc/containerd/certs.d"|' \\
