@@ -1,9 +1,8 @@
 // Chooses the versions through which a cluster goes. It reads nothing but its arguments.
-import { compare, gt, lt, minor } from "semver";
+import { compare, gt, lt, lte, minor } from "semver";
 
 import type { StackState } from "../../../components/state/state";
 import { knownMinorOf } from "../../../config/facts/knownMinors";
-import { areImagesKnown } from "../../../config/facts/kubeadmImages";
 import { nodesOf } from "../../../config/facts/topology";
 import { Failure } from "../../../config/failure";
 import type { Spec } from "../../../config/schema/spec";
@@ -95,9 +94,11 @@ export function versionsOnRoute(position: Position, target: string, choices: Cho
   return [...first, ...between, target];
 }
 
-/** The newest offered release. One whose images are known comes first, so that the list of missing images is right. */
+/** The newest offered release. A release that is later than the newest known one is only chosen if no other is offered. */
 function releaseOf(minorVersion: number, { offered }: Choices): string {
   const own = offered.filter((version) => minor(version) === minorVersion).sort(compare);
   const first = `1.${minorVersion}.0`;
-  return own.findLast(areImagesKnown) ?? own.at(-1) ?? knownMinorOf(first)?.newest ?? first;
+  const newestKnown = knownMinorOf(first)?.newest;
+  if (newestKnown === undefined) return own.at(-1) ?? first;
+  return own.findLast((version) => lte(version, newestKnown)) ?? own.at(-1) ?? newestKnown;
 }
