@@ -38,17 +38,22 @@ export function k0sctlHosts(manifest: unknown, file: string): HostList {
   return { hosts, left: [...left, ...lineAbout("settings", top.unread)] };
 }
 
-/** k0s taints a controller that is also a worker, unless it has `noTaints`. */
+/** k0s taints a controller that is also a worker, unless it has `noTaints`, or the flag for which that key stands. */
 function roleOf(entry: Section): Pick<WantedHost, "role" | "schedulable"> {
   const role = entry.text("role");
   if (role === "worker") return { role };
   if (role === "single") return { role: "control-plane", schedulable: true };
-  if (role === "controller") return { role: "control-plane" };
-  if (role === "controller+worker") {
-    return {
-      role: "control-plane",
-      schedulable: /^(true|yes)$/i.test(entry.text("noTaints") ?? ""),
-    };
+  if (role === "controller" && !hasFlag(entry, "enable-worker")) return { role: "control-plane" };
+  if (role === "controller" || role === "controller+worker") {
+    const hasNoTaints = /^(true|yes)$/i.test(entry.text("noTaints") ?? "");
+    return { role: "control-plane", schedulable: hasNoTaints || hasFlag(entry, "no-taints") };
   }
   throw new Failure(`${entry.place}: role must be controller, controller+worker, single or worker`);
+}
+
+/** Whether `installFlags` turns a switch of k0s on. The key still counts as not taken over, because it may have other flags. */
+function hasFlag(entry: Section, name: string): boolean {
+  const flags = entry.peek("installFlags");
+  const isOn = new RegExp(`(^|\\s)--${name}(=["']?(1|t|true)["']?)?(\\s|$)`, "i");
+  return Array.isArray(flags) && flags.some((flag) => isOn.test(String(flag)));
 }

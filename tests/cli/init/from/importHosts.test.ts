@@ -111,6 +111,19 @@ describe("kubespray", () => {
   });
 });
 
+it.each([
+  ["controller+worker", "[--debug, --no-taints]", "control-plane+"],
+  ["controller+worker", "[--no-taints=true]", "control-plane+"],
+  ["controller+worker", "[--no-taints=false]", "control-plane"],
+  ["controller+worker", "[--debug]", "control-plane"],
+  ["controller", "[--enable-worker, --no-taints]", "control-plane+"],
+  ["controller", "[--no-taints]", "control-plane"],
+])("k0sctl's %s with the installFlags %s is a %s", (role, flags, expected) => {
+  const host = `{ role: ${role}, installFlags: ${flags}, ssh: { address: a } }`;
+  const worker = "{ role: worker, ssh: { address: b } }";
+  expect(read(`${k0s}\n  - ${host}\n  - ${worker}`).hosts[0]).toBe(`${expected} root@a`);
+});
+
 it("a k0sctl.yaml", () => {
   expect(read(`kind: Other\n---\n${sample("k0sctl.yaml")}`)).toEqual({
     hosts: [
