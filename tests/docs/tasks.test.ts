@@ -18,6 +18,10 @@ it("getting-started.md creates a cluster with the README's commands, which a sce
   );
 });
 
+it("the regular maintenance also installs kernels and libraries, which nothing else may update", () => {
+  expect(tasks.maintain().maintain).toContain("--packages");
+});
+
 describe("the parts of a section", () => {
   const page = [
     ...["# Task", "1. It prints `all", "   done`:"],
