@@ -4,7 +4,6 @@ import path from "node:path";
 import { versions } from "./build/versions";
 import { Failure } from "./failure";
 import { checkout, type Lab } from "./lab";
-import type { Progress } from "./output";
 import { run } from "./process";
 import { installedPulumi } from "./toolchain/installed";
 
@@ -59,14 +58,4 @@ export async function prepareUpstream(): Promise<void> {
   const sums = path.join(checkout, ".lab/mirror/etcd-SHA256SUMS");
   const url = `https://github.com/etcd-io/etcd/releases/download/v${versions.etcd}/SHA256SUMS`;
   await run("curl", ["-fsSL", "--max-time", "60", "--create-dirs", "-o", sums, url]);
-}
-
-/** Suggests `--upstream` if this machine can reach the Kubernetes project's packages. Runs in the background. */
-export async function mentionUpstream(report: Progress): Promise<void> {
-  try {
-    await fetch("https://pkgs.k8s.io/", { method: "HEAD", signal: AbortSignal.timeout(2000) });
-    report.line("pkgs.k8s.io can be reached: `npm run lab -- up --upstream` would build nothing");
-  } catch {
-    // Without internet access there is no suggestion.
-  }
 }

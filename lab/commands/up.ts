@@ -5,7 +5,6 @@ import { openLab, type Lab } from "../lab";
 import { duration, lines, table, type Progress } from "../output";
 import { startLab, type UpOptions } from "../up";
 import { alone } from "../stackLock";
-import { mentionUpstream } from "../upstream";
 import { takeDown } from "./down";
 
 /** Adds `up`, which is also the default command, and `reset`. */
@@ -18,7 +17,6 @@ export function addUpCommands(program: Command): void {
     .action(async (stack = "dev", options: UpOptions) => {
       const lab = openLab(stack as string);
       const report = lines();
-      if (options.upstream !== true) void mentionUpstream(report);
       await startLab(lab, options, report);
       await conclude(lab, report);
     });

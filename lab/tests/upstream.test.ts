@@ -2,14 +2,10 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 
-import { jest } from "@jest/globals";
-
 import { openLab, type Lab } from "../lab";
-import { lines } from "../output";
 import {
   chosenInternet,
   egressAllowed,
-  mentionUpstream,
   prepareUpstream,
   setUpstream,
   upstreamOf,
@@ -22,7 +18,6 @@ beforeEach(() => {
 });
 afterEach(() => {
   rmSync(lab.directory, { recursive: true });
-  jest.restoreAllMocks();
 });
 
 describe("up --upstream", () => {
@@ -53,30 +48,5 @@ describe("up --upstream", () => {
     } finally {
       process.env["PATH"] = searchPath;
     }
-  });
-});
-
-describe("up without --upstream", () => {
-  const said: string[] = [];
-  const report = lines((text) => said.push(text));
-  beforeEach(() => (said.length = 0));
-
-  test("suggests --upstream if the packages can be reached", async () => {
-    const asked = jest.spyOn(globalThis, "fetch").mockResolvedValue(new Response());
-    await mentionUpstream(report);
-    expect(asked.mock.calls[0]?.[0]).toBe("https://pkgs.k8s.io/");
-    expect(said).toEqual([expect.stringMatching(/npm run lab -- up --upstream/)]);
-  });
-
-  test("suggests nothing if they cannot be reached within two seconds", async () => {
-    const never = (_: unknown, init?: RequestInit): Promise<Response> =>
-      new Promise((_resolve, reject) => {
-        init?.signal?.addEventListener("abort", () => reject(new Error("aborted")));
-      });
-    jest.spyOn(globalThis, "fetch").mockImplementation(never);
-    const began = performance.now();
-    await mentionUpstream(report);
-    expect(performance.now() - began).toBeLessThan(4000);
-    expect(said).toEqual([]);
   });
 });
