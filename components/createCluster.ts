@@ -7,6 +7,7 @@ import { createExternalEtcd } from "./etcdCluster";
 import { createLoadBalancers } from "./loadBalancer";
 import { applyManifests } from "./resources/addons/manifests";
 import { scheduleBackups } from "./resources/etcd/etcdBackups";
+import { dismissFormerHosts } from "./resources/hosts/firewall";
 import { firstAvailable } from "./resources/hosts/host";
 import type { Cluster } from "./resources/kubernetes/cluster";
 import { installClusterNetwork } from "./resources/kubernetes/clusterNetwork";
@@ -82,7 +83,9 @@ export async function createCluster(
   const applied = applyManifests(cluster, working);
   const left = leaveEndpoint(cluster, members, [...working, applied]);
   checkRestoredPods(cluster, members, [...working, applied]);
-  return endRun(run, pki, verified, [...working, applied, left]);
+  const done = [...working, applied, left];
+  const dismissed = await dismissFormerHosts(members.hosts.machines, done);
+  return endRun(run, pki, verified, [...done, ...dismissed]);
 }
 
 /** How far a run has come when all nodes are updated and have joined. */

@@ -56,6 +56,11 @@ export interface HighlyAvailableClusterArgs {
    */
   readonly keys?: KeysArgs;
   /**
+   * Close etcd, the kubelets, the pod network's tunnel and the cluster's other inner ports to all but its hosts and
+   * pods. SSH and your own rules stay as they are. See kubeadm-ha/docs/configure/firewall.md.
+   */
+  readonly firewall?: FirewallArgs;
+  /**
    * Make all components readable for Prometheus: for the servers that you list and the cluster's pods, and for nobody
    * else. See kubeadm-ha/docs/configure/monitoring.md. Without this section, metrics are only readable on the hosts
    * themselves.
@@ -859,6 +864,33 @@ export interface KeysReplaceArgs {
    * for Secrets. Default: all that the stack manages.
    */
   readonly only?: readonly ("ca" | "front-proxy-ca" | "etcd/ca" | "sa" | "encryption")[];
+}
+
+/**
+ * Close etcd, the kubelets, the pod network's tunnel and the cluster's other inner ports to all but its hosts and pods.
+ * SSH and your own rules stay as they are. See kubeadm-ha/docs/configure/firewall.md.
+ */
+export interface FirewallArgs {
+  /**
+   * `false` removes the rules. It also says that you protect the hosts in another way, so a host with a public address
+   * gets no warning. Default: `true`.
+   */
+  readonly enabled?: boolean;
+  /**
+   * Addresses or networks that reach all of the cluster's ports, as its hosts do. A new host in such a network changes
+   * nothing on the other hosts.
+   */
+  readonly trustedNetworks?: readonly string[];
+  /**
+   * Only these addresses or networks reach the Kubernetes API, besides the hosts, the pods and `trustedNetworks`.
+   * Include the addresses of a load balancer that you manage yourself. Default: everybody.
+   */
+  readonly apiFrom?: readonly string[];
+  /**
+   * Only these addresses or networks reach the node ports of Services, besides the hosts, the pods and
+   * `trustedNetworks`. Default: everybody.
+   */
+  readonly nodePortsFrom?: readonly string[];
 }
 
 /**

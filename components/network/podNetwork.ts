@@ -22,8 +22,12 @@ export interface PodNetwork {
   readonly ports: readonly number[];
   /** What a node's kernel must have: the oldest version, `btf`, or the name of a module. */
   readonly kernelNeeds: readonly string[];
-  /** What other nodes must reach a node at, such as `8472/udp`. */
-  readonly openPorts: readonly string[];
+  /** The TCP ports at which other nodes must reach a node. */
+  readonly innerPorts: readonly number[];
+  /** The UDP ports of its tunnels. */
+  readonly overlayPorts: readonly number[];
+  /** The interfaces by which the packets of all pods reach a node, as nftables' patterns. Empty if they may come by a network card. */
+  readonly podInterfaces: readonly string[];
   /** Whether the preflight refuses a node whose address is on the loopback interface. */
   readonly needsNetworkCard: boolean;
   /** Whether status and the alerts expect kube-proxy even where they find none of its pods. */
@@ -42,6 +46,8 @@ interface PluginRecord<P extends Plugin> {
   readonly network: (cni: Settings[P], spec: Spec) => PodNetwork;
 }
 
+const vxlanPort = 8472;
+
 const flannelNeeds =
   "vxlan by UDP 8472; host-gw in one layer-2 network that forwards pods' addresses; on VMware: ethtool -K INTERFACE tx-checksum-ip-generic off";
 
@@ -54,7 +60,9 @@ const usersOwn = {
   images: [],
   ports: [],
   kernelNeeds: [],
-  openPorts: [],
+  innerPorts: [],
+  overlayPorts: [],
+  podInterfaces: [],
   needsNetworkCard: false,
   needsKubeProxy: false,
   daemonSets: [],
@@ -75,7 +83,9 @@ const plugins: { readonly [P in Plugin]: PluginRecord<P> } = {
       images: [cni.image, cni.cniPluginImage],
       ports: [],
       kernelNeeds: [],
-      openPorts: cni.backend === "vxlan" ? ["8472/udp"] : [],
+      innerPorts: [],
+      overlayPorts: cni.backend === "vxlan" ? [vxlanPort] : [],
+      podInterfaces: cni.backend === "vxlan" ? ["cni0", "flannel.1", "flannel-v6.1"] : [],
       needsNetworkCard: true,
       needsKubeProxy: true,
       daemonSets: [flannelDaemonSet.name],
@@ -90,11 +100,12 @@ const plugins: { readonly [P in Plugin]: PluginRecord<P> } = {
       images: [cni.image, cni.operatorImage],
       ports: Object.values(ciliumPorts),
       kernelNeeds: [ciliumKernel, "btf", ...(cni.encryption === "wireguard" ? ["wireguard"] : [])],
-      openPorts: [
-        `${ciliumPorts.nodeHealth}/tcp`,
-        ...(cni.routing === "tunnel" ? ["8472/udp"] : []),
-        ...(cni.encryption === "wireguard" ? ["51871/udp"] : []),
+      innerPorts: [ciliumPorts.nodeHealth],
+      overlayPorts: [
+        ...(cni.routing === "tunnel" ? [vxlanPort] : []),
+        ...(cni.encryption === "wireguard" ? [51871] : []),
       ],
+      podInterfaces: cni.routing === "tunnel" ? ["lxc*", "cilium_*"] : [],
       needsNetworkCard: false,
       needsKubeProxy: !cni.replaceKubeProxy,
       daemonSets: [ciliumDaemonSet.name],

@@ -5,6 +5,7 @@ import { addonsPart, clusterPart } from "../steps/repeats";
 import { addonActions } from "./actions/addons";
 import { applicationActions, portWarnings } from "./actions/applications";
 import { chartWarnings, hookActions } from "./actions/charts";
+import { firewallActions, firewallWarnings } from "./actions/firewall";
 import {
   foundationActions,
   intermediateEtcdActions,
@@ -65,6 +66,7 @@ const warningSources = [
   emergencyWarnings,
   chartWarnings,
   portWarnings,
+  firewallWarnings,
   agingWarnings,
   untestedNetwork,
 ];
@@ -129,6 +131,7 @@ function actionsOf(
     ...disturbing["static-pods"],
     ...preparationActions(situation),
     ...nodeNeedActions(situation),
+    ...firewallActions(situation),
     ...foundationActions(situation),
     ...applicationActions(situation),
     ...clusterChanges,

@@ -35,7 +35,7 @@ const sharedScripts: readonly (readonly [roles: readonly Role[], ...names: strin
   // host/
   [everyHost, "adoptee", "adoption", "first-format", "install-scripts", "hosts-file"],
   [everyHost, "prepare-base", "teardown-folders", "maintenance", "unfinished-work", "networkd"],
-  [everyHost, "service-updates", "monitoring", "host-readings"],
+  [everyHost, "service-updates", "nftables", "firewall", "monitoring", "host-readings"],
   [nodes, "inotify", "containerd-version", "drop-ins", "registry-files", "registry-client"],
   [nodes, "containerd-service", "containerd-package", "containerd", "kernel", "ipv6"],
   [nodes, "shutdown-delay", "adopted-node", "node-network", "node-packages", "images"],

@@ -37,6 +37,8 @@ const preparation = {
   PROXY_EXCEPTIONS: restarts("containerd", "the addresses that bypass it change", required()),
   /** Lines for /etc/hosts; may be empty. */
   HOSTS_ENTRIES: harmless(required()),
+  /** Without it, the preparation removes the firewall that the host may have. */
+  HAS_FIREWALL: harmless(optional<"yes">()),
 };
 
 const prepare = {
@@ -57,8 +59,6 @@ export const hostSteps = defineSteps({
       CLUSTER_ID: required(),
       /** TCP ports that must be free, separated by spaces. */
       PORTS: required(),
-      /** What other hosts must reach this one at, such as `6443/tcp`, separated by spaces. */
-      OPEN_PORTS: required(),
       MINIMUM_CPUS: required(),
       MINIMUM_MEMORY_MIB: required(),
       MINIMUM_DISK_MIB: required(),
@@ -98,6 +98,12 @@ export const hostSteps = defineSteps({
       /** Given if steps move the cluster to that endpoint, so a control plane may still have another one. */
       ENDPOINT_MOVES: optional<"yes">(),
       ...rollbackFrom,
+      /** Only given if the stack file has the section `firewall`. */
+      FIREWALL: optional<"enabled" | "declined">(),
+      /** The hosts whose firewalls must admit the address from which this host sends to them; separated by spaces. */
+      FIREWALL_PEERS: optional(),
+      /** The IPv4 networks that all firewalls admit, separated by spaces. */
+      TRUSTED_NETWORKS: optional(),
     },
     runsAgainFor: { PROGRAM_DIGEST: required() },
   },
@@ -199,6 +205,20 @@ export const hostSteps = defineSteps({
   },
   /** Its program is `claimProgram`. It is the only step that gets no `HOST_NAME`. */
   claim: { parameters: { CLUSTER_ID: required() } },
+  "configure-firewall": {
+    roles: everyHost,
+    resources: ["firewall", "dismiss-hosts"],
+    hasBaseline: true,
+    parameters: {
+      /** See `firewallRules`. */
+      RULES: required(),
+      /** The addresses to admit, separated by spaces. It is empty if all hosts are in trusted networks. */
+      HOSTS: required(),
+      /** Given at the end of a run, when the hosts that were admitted before have left the cluster. */
+      DISMISS: optional<"yes">(),
+    },
+    runsAgainFor: { ADDRESS: optional(), CLUSTER_REPEATED: optional() },
+  },
   "configure-monitoring": {
     roles: everyHost,
     resources: ["monitoring"],

@@ -39,3 +39,12 @@ export function specOfSeparateFormer<S extends Both>(
 export function isOfFormerLoadBalancer({ path }: { readonly path: string }): boolean {
   return path.startsWith("formerLoadBalancer.");
 }
+
+/** The settings that a host gets. The hosts of a former load balancer keep theirs, so the move to another one does not even contact them. */
+export function configOfHost<C extends { readonly spec: Spec }>(
+  config: C,
+  entry: { readonly path: string },
+): C {
+  if (!isOfFormerLoadBalancer(entry)) return config;
+  return { ...config, spec: specOfSeparateFormer(config.spec) ?? config.spec };
+}

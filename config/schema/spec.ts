@@ -5,6 +5,7 @@ import { adopt } from "./adopt";
 import { backup, restore } from "./backup";
 import { ingress, localStorage } from "./builtInAddons";
 import { etcd } from "./etcd";
+import { firewall } from "./firewall";
 import { controlPlane, type host, type node, worker } from "./hosts";
 import { keys } from "./keys";
 import { containerd, kubernetes } from "./kubernetes";
@@ -83,6 +84,12 @@ export const specSchema = z.strictObject({
       "Revoke the stack's kubeconfig, extend the CAs, or rotate keys in a running cluster: see kubeadm-ha/docs/operate/replacing-keys.md.",
     )
     .meta({ examples: [{ credentials: 2 }] }),
+  firewall: firewall
+    .optional()
+    .describe(
+      "Close etcd, the kubelets, the pod network's tunnel and the cluster's other inner ports to all but its hosts and pods. SSH and your own rules stay as they are. See kubeadm-ha/docs/configure/firewall.md.",
+    )
+    .meta({ examples: [{ enabled: true }] }),
   monitoring: monitoring
     .optional()
     .describe(

@@ -61,6 +61,7 @@ const edits: Record<string, Record<string, Edit | [Edit, State]>> = {
       file.controlPlanes[1].cluster = { scheduler: { extraArgs: { v: "2" } } };
       file.controlPlanes[1].kubelet = { maxPods: 50 };
     },
+    firewall: set({ firewall: { enabled: true } }),
     hardened: set({ profile: "hardened" }),
     monitoring: set({ monitoring: { scrapers: ["192.168.1.5"] }, metricsServer: true }),
     "static-pod": set({

@@ -9,7 +9,6 @@ const parameters: Parameters = {
   ROLE: "control-plane",
   CLUSTER_ID: "c1",
   PORTS: "6443 2379 10250",
-  OPEN_PORTS: "6443/tcp 8472/udp",
   MINIMUM_CPUS: "2",
   MINIMUM_MEMORY_MIB: "1700",
   MINIMUM_DISK_MIB: "4096",

@@ -229,6 +229,7 @@ const faults: Readonly<Record<string, Series>> = {
   IngressUnsafe: { [found("IngressUnsafe")]: constant(1) },
   ContainerdDropInConflict: { [found("ContainerdDropInConflict")]: constant(1) },
   StaticPodDuplicate: { [found("StaticPodDuplicate")]: constant(1) },
+  FirewallDown: { [onHost("kubeadm_ha_firewall_loaded")]: constant(0) },
   DiskSpaceLow: { [onHost("node_filesystem_avail_bytes")]: constant(9) },
   ClockWrong: { [onHost("node_timex_sync_status")]: constant(0) },
   CertificateExpiresSoon: {

@@ -151,7 +151,15 @@ export const subjects: readonly Subject[] = [
     tested:
       "flannel and Cilium, with reboots and announced routes; with flannel also an upgrade, a restore and [Kubernetes' own network tests](../develop/lab.md#kubernetes-own-tests)",
     untested:
-      "several control plane nodes; external etcd; an upgrade or a restore with Cilium; `init --dual-stack`; flannel's `host-gw`; a firewall; ifupdown, NetworkManager and dhcpcd; global addresses; two nodes with Cilium that join in one run",
+      "several control plane nodes; external etcd; an upgrade or a restore with Cilium; `init --dual-stack`; flannel's `host-gw`; ifupdown, NetworkManager and dhcpcd; global addresses; two nodes with Cilium that join in one run",
+  },
+  {
+    subject: "[The firewall](../configure/firewall.md)",
+    groups: ["firewall"],
+    tested:
+      "flannel with dual stack and kube-proxy's mode `nftables`, while hosts join, leave and reboot; Cilium's tunnel; the README's cluster",
+    untested:
+      "a cluster with WireGuard, without a tunnel, or with a pod network of your own; the commands for firewalld",
   },
   {
     subject: "Settings and [pools](../operate/nodes.md#pools-of-workers)",

@@ -12,6 +12,7 @@ const files = {
   balancers: ["/etc/haproxy/haproxy.cfg", "/etc/nginx/nginx.conf"],
   backup: "/var/lib/kubeadm-ha/backup.env",
   firstFormat: "/usr/local/lib/kubeadm-ha/run",
+  firewall: "/etc/kubeadm-ha-firewall.nft",
   monitoring: "/etc/kubeadm-ha-metrics.nft",
 } as const;
 
@@ -29,7 +30,12 @@ export async function describeFormerStack(
   const record = await cluster.get("/api/v1/namespaces/kube-system/configmaps/kubeadm-ha");
   const data = (record?.["data"] ?? {}) as Readonly<Record<string, string | undefined>>;
   const has = (owner: string): boolean => (data[`objects.${owner}`] ?? "").trim() !== "";
-  const own = await first.readFiles([files.backup, files.monitoring, files.firstFormat]);
+  const own = await first.readFiles([
+    files.backup,
+    files.firewall,
+    files.monitoring,
+    files.firstFormat,
+  ]);
   if (own.has(files.firstFormat)) {
     const what =
       "the first version of kubeadm-ha has created this cluster, which is only converted with its stack file";
@@ -73,6 +79,11 @@ export async function describeFormerStack(
       "backup.repository",
       /^(export )?RESTIC_REPOSITORY=/m.test(own.get(files.backup) ?? ""),
       "backups are no longer copied to their repository",
+    ),
+    ...lost(
+      "firewall",
+      own.has(files.firewall),
+      "the settings of the firewall are unknown, so the first run removes it, and opens the inner ports to everybody",
     ),
     ...lost(
       "monitoring",

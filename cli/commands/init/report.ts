@@ -1,3 +1,4 @@
+import { hasFirewall } from "../../../components/render/hosts/firewall";
 import { adviceOf } from "../../../config/checks/advice";
 import { podNetworkWarnings, versionWarnings } from "../../../config/checks/versionWarnings";
 import { ciliumKernel } from "../../../config/facts/cilium";
@@ -45,6 +46,7 @@ export function showPlan(settings: StackSettings, { hosts, access }: Survey): vo
         `pods ${podSubnet}, Services ${serviceSubnet}`,
       ]),
       ["pod network", network.cni.plugin],
+      ["firewall", hasFirewall(spec) ? "closes the inner ports to strangers" : "none"],
       ["containerd", `the package ${spec.containerd.package}`],
       ["login", `${keyText(access.keyFile)}${through}`],
     ]),

@@ -70,6 +70,7 @@ export function settingsOf(
       ...(isDualStack && { ipv6: randomIpv6Subnets() }),
       cni: { plugin: podNetworkFor(hosts, overrides) },
     },
+    firewall: { enabled: true },
   };
   return withAccess(overrides.applyTo(proposed), access);
 }

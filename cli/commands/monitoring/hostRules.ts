@@ -124,6 +124,12 @@ export function hostRules(spec: NamedSpec): Rules {
       severity: "warning",
       summary: "`kubeadm-ha status` cannot read a part of the cluster",
     },
+    FirewallDown: {
+      expr: `${series("kubeadm_ha_firewall_loaded")} == 0`,
+      for: "5m",
+      severity: "warning",
+      summary: `the rules of the firewall on ${host} are not loaded`,
+    },
     DiskSpaceLow: {
       expr: `(${isLow("avail_bytes", "size_bytes")} or ${isLow("files_free", "files")}) and ${series("node_filesystem_readonly")} == 0`,
       for: "15m",

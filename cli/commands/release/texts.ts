@@ -1,4 +1,5 @@
 // What `kubeadm-ha release` says before and after its work.
+import { hasFirewall } from "../../../components/render/hosts/firewall";
 import { hasEntries } from "../../../config/facts/ownSettings";
 import { requestsServingCertificates } from "../../../config/facts/servingCertificates";
 import { endpointText, hostsOf, managedLoadBalancerOf } from "../../../config/facts/topology";
@@ -39,6 +40,7 @@ export function releasePlan(spec: NamedSpec): string {
       isExternal && "etcd's service, programs and certificates",
       spec.monitoring !== undefined &&
         "the hosts' exporter, and the firewall rules that protect metrics",
+      hasFirewall(spec) && "the firewall, and its service kubeadm-ha-firewall",
       "the snapshots in /var/lib/kubeadm-ha/snapshots, and the backup repository",
       "two small files on each host that keep Pulumi away",
     ]),
@@ -51,6 +53,8 @@ export function releasePlan(spec: NamedSpec): string {
       managedLoadBalancerOf(spec) !== undefined && "the load balancer's list of control planes",
       hasStaticPods &&
         "copying your static pods to new control planes, and their lists of control planes",
+      hasFirewall(spec) &&
+        "admitting each new host in /etc/kubeadm-ha-firewall.nft on all hosts, before it joins",
       spec.monitoring !== undefined && "alerts for certificates and backups, whose metrics end",
       hasUnrecordedSettings(spec) &&
         "the patches, and the nodes' own kubelet and cluster: `kubeadm upgrade` drops them, unless you give it --patches",

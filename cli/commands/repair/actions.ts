@@ -16,6 +16,7 @@ export const actions = {
   checkpoints: "put the kubelet's damaged checkpoints aside; containers keep running",
   "step:registries": "write the registries' files again",
   "step:prepare": "repeat the host's preparation: its packages, settings and images",
+  "step:firewall": "load the rules of the host's firewall again",
   "step:monitoring": "set the host's monitoring up again",
   "step:certificates": "install the cluster's keys and certificates again",
   credential:

@@ -40,6 +40,7 @@ export const clusterProblems = {
     "A drop-in of containerd cannot be read, or undoes a setting of the stack.",
   StaticPodDuplicate:
     "A static pod has a second manifest, which the kubelet may run in place of the stack's.",
+  FirewallDown: "The rules of a host's firewall are not loaded, so its inner ports are open.",
   DiskSpaceLow: "A file system has less than 10 % of its space or of its inodes left.",
   ClockWrong:
     "A host's clock is wrong or not synchronized, or a certificate or a backup has a date in the future.",

@@ -86,6 +86,8 @@ export interface HostFacts {
   readonly staleComponents?: readonly string[];
   /** The file systems that etcd, containerd and the kubelet use. */
   readonly disks?: readonly DiskFacts[];
+  /** Only there if the host has the firewall's file, and its rules are not loaded. */
+  readonly firewallMissing?: true;
   /** The host's clock, in seconds since 1970. */
   readonly time?: number;
   /** The host does not print this. It follows from `time`, and from when the host was asked. */

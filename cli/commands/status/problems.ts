@@ -13,6 +13,7 @@ import { factsOf, isApiDown, isSlowHost, isUp, namesOf, type Cluster, type Part 
 import { clusterProblems, runbookOf, type ClusterProblem } from "./clusterProblems";
 import { diskProblems } from "./diskProblems";
 import { etcdAlarmProblems, etcdAlarmsOf } from "./etcdAlarms";
+import { hostFactsOf } from "./hostFacts";
 import { kubernetesRules, restartingKubelets } from "./kubernetesProblems";
 import { fullness } from "./limits";
 import { lostVotersOf, lostVoterText } from "./lostVoters";
@@ -169,6 +170,16 @@ const rules: Readonly<Record<ClusterProblem, (seen: Seen) => readonly string[]>>
         ({ pod, file }) => `${name}: ${file} is a second manifest of ${pod}`,
       ),
     ),
+  FirewallDown: (seen) =>
+    hostFactsOf(seen)
+      .filter(([, { firewallMissing }]) => firewallMissing)
+      .map(([name]) =>
+        failureText(
+          "the firewall's rules are not loaded, so everybody reaches the inner ports",
+          `run \`kubeadm-ha repair ${name}\``,
+          name,
+        ),
+      ),
   DiskSpaceLow: diskProblems,
   ClockWrong: clockProblems,
   CertificateExpiresSoon: certificateProblems,

@@ -18,7 +18,14 @@ const stepsOf: Readonly<Record<Role, readonly string[]>> = {
   "control-plane": ["certificates", "update", "join"],
   worker: ["certificates", "join", "update"],
 };
-const optionalSteps = ["registries", "monitoring", "configure", "static-pods", "schedule-backups"];
+const optionalSteps = [
+  "registries",
+  "firewall",
+  "monitoring",
+  "configure",
+  "static-pods",
+  "schedule-backups",
+];
 
 /** The hosts that a run has prepared, by name. Changes of the settings that no run has applied do not count. */
 export function appliedHosts({ component, resources }: ClusterState): Map<string, AppliedHost> {

@@ -1,6 +1,7 @@
 import { preflightProgram } from "../../../components/programs/bundle";
 import { stepInput, withSudo } from "../../../components/programs/stepCommand";
 import { warningsIn } from "../../../components/programs/warnings";
+import { firewallAdvice } from "../../../components/render/hosts/firewallAdvice";
 import { preflightParameters } from "../../../components/render/hosts/requirements";
 import {
   suspectedConflicts,
@@ -65,7 +66,9 @@ export async function preflight(
   });
   return {
     problems: all.flatMap(({ problem }) => problem ?? []),
-    warnings: all.flatMap(({ printed }) => warningsIn(printed)),
+    warnings: all.flatMap((host) =>
+      warningsIn(host.printed).concat(firewallAdvice(host, settings.spec) ?? []),
+    ),
   };
 }
 

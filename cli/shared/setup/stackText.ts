@@ -30,6 +30,8 @@ const usualComments: Comments = {
     "These networks cannot change later. They must not hide any that the hosts or pods have to reach.",
   "network.ipv6": "Dual stack: docs/configure/pod-networks.md#dual-stack.",
   "network.cni": "The pod network: docs/configure/pod-networks.md.",
+  firewall:
+    "Only the hosts and pods reach etcd, the kubelets and the pod network: docs/configure/firewall.md.",
   ingress: "Traefik, behind the ports 80 and 443: docs/start/first-application.md.",
   localStorage: "The default StorageClass. Its volumes are lost with their nodes.",
 };

@@ -9,7 +9,7 @@ export const metricsRulesFile = "/etc/kubeadm-ha-metrics.nft";
 export const ownMetricsFolder = "/run/kubeadm-ha-metrics";
 
 /**
- * nftables rules that keep everybody but the readers from metrics without a password.
+ * nftables rules that keep everybody but the readers from metrics without a password. See `firewallRules` for why the set has `typeof`.
  *
  * @param ports where the host serves such metrics.
  * @param readers addresses and networks. They may overlap.
@@ -21,7 +21,7 @@ table ${metricsTable}
 delete table ${metricsTable}
 table ${metricsTable} {
   set readers {
-    type ipv4_addr
+    typeof ip saddr
     flags interval
     auto-merge
     elements = { ${readers.join(", ")} }

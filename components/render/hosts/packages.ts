@@ -1,6 +1,7 @@
 import { portEntriesOf } from "../../../config/facts/forwardedPorts";
 import { hasEtcd, loadBalancerOfRole, type Role } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";
+import { hasFirewall } from "./firewall";
 import { loadBalancerServices } from "./monitoring";
 
 /** The packages that a node has in the version of Kubernetes. */
@@ -38,6 +39,7 @@ const optionalPackages = {
   virtualIp: ["nftables"],
   // Its rules take a node out of the forwarded ports.
   forwardedPorts: ["nftables"],
+  firewall: ["nftables"],
   // Its rules protect the metrics. The exporter asks systemd for the state of services over D-Bus.
   monitoring: ["nftables", "dbus"],
 };
@@ -71,6 +73,7 @@ export function packagesOf(role: Role, spec: Spec): { PACKAGES: string; SERVICES
     ...(balancer?.virtualIp === undefined ? [] : optionalPackages.virtualIp),
     ...(role === "worker" && portEntriesOf(spec).length > 0 ? optionalPackages.forwardedPorts : []),
     ...(monitoring === undefined ? [] : optionalPackages.monitoring),
+    ...(hasFirewall(spec) ? optionalPackages.firewall : []),
     ...services,
   ]);
   return { PACKAGES: [...packages].join(" "), SERVICES: services.join(" ") };

@@ -37,6 +37,7 @@ import { imagesConfiguration, kubeletArguments } from "../kubernetes/kubeadm";
 import { nodeServiceParameters } from "../kubernetes/updateParameters";
 import { versionParameters } from "../kubernetes/versions";
 import { kubernetesRepository, mirrorSource } from "./apt";
+import { hasFirewall } from "./firewall";
 import { etcdReleases, packagesOf } from "./packages";
 import { coversDefaultMirror } from "./registries";
 
@@ -182,6 +183,7 @@ function baseParameters<T>({ host, role, config, clusterId }: HostToPrepare<T>) 
     ...packagesOf(role, spec),
     SERVICE_UPDATES: spec.serviceUpdates === "system" ? "system" : undefined,
     PROXY_EXCEPTIONS: proxyExceptions(spec).join(","),
+    HAS_FIREWALL: yesIf(hasFirewall(spec)),
     HOSTS_ENTRIES: spec.network.hostsEntries ? hostsEntries(entriesOf(spec)) : "",
   } as const;
 }

@@ -1,13 +1,5 @@
 import { minor as minorOf } from "semver";
 
-import { portEntriesOf } from "../../../config/facts/forwardedPorts";
-import {
-  apiServerPort,
-  etcdPorts,
-  metricsPorts,
-  nginxHealthPort,
-  nodeHealthPorts,
-} from "../../../config/facts/ports";
 import { allPodsOf, portsOf } from "../../../config/facts/staticPods";
 import {
   endpointOf,
@@ -23,115 +15,38 @@ import { podNetworkOf } from "../../network/podNetwork";
 import type { StepParameters } from "../../steps/steps";
 import { lowestVersionParameter } from "../kubernetes/containerd";
 import { kubeletConfiguration } from "../kubernetes/kubeadm";
-import { plainMetricsPorts } from "./monitoring";
+import { firewallCheckParameters } from "./firewall";
+import { rolePortsOf } from "./ports";
 
 /** What a host must have for a role. */
-interface Requirements {
-  /** TCP ports that must be free. */
-  readonly ports: readonly number[];
-  /** What other hosts must reach it at, in the words of firewalls: `6443/tcp`; `vrrp` is an IP protocol. */
-  readonly openPorts: readonly string[];
+interface Minimum {
   readonly cpus: number;
   readonly memoryMib: number;
   /** Free space in /var/lib. */
   readonly diskMib: number;
 }
 
-type Ports = Pick<Requirements, "ports" | "openPorts">;
-
-const tcp = (port: number): string => `${port}/tcp`;
-
-const memberPorts: Ports = {
-  ports: Object.values(etcdPorts),
-  openPorts: [tcp(etcdPorts.clients), tcp(etcdPorts.peers)],
+/** CPU and memory of a control plane are kubeadm's own preflight limits. */
+const minimums: Readonly<Record<Role, Minimum>> = {
+  "load-balancer": { cpus: 1, memoryMib: 128, diskMib: 512 },
+  etcd: { cpus: 1, memoryMib: 512, diskMib: 2048 },
+  "control-plane": { cpus: 2, memoryMib: 1700, diskMib: 4096 },
+  worker: { cpus: 1, memoryMib: 700, diskMib: 4096 },
 };
-
-/** The balancer's own, and where it answers for itself. */
-function balancerPorts(role: Role, spec: Spec): Ports {
-  const balancer = loadBalancerOfRole(role, spec);
-  if (balancer === undefined) return { ports: [], openPorts: [] };
-  const { kind, port, virtualIp } = balancer;
-  const forwarded = portEntriesOf({ ...spec, loadBalancer: balancer }).map(
-    ({ entry }) => entry.port,
-  );
-  return {
-    ports: [port, kind === "haproxy" ? balancer.metrics.port : nginxHealthPort, ...forwarded],
-    openPorts: [tcp(port), ...forwarded.map(tcp), ...(virtualIp === undefined ? [] : ["vrrp"])],
-  };
-}
-
-/** The exporter's own, and where Prometheus reads the others. */
-function monitoringPorts(role: Role, spec: Spec): Ports {
-  if (spec.monitoring === undefined) return { ports: [], openPorts: [] };
-  const { host, controllerManager, scheduler } = metricsPorts;
-  const secured = role === "control-plane" ? [controllerManager, scheduler] : [];
-  return { ports: [host], openPorts: [...plainMetricsPorts(role, spec), ...secured].map(tcp) };
-}
-
-/** The kubelet's, for its health, which kubeadm waits for, and for the API server; kube-proxy's; and the pod network's. */
-function nodePorts(spec: Spec): Ports {
-  const { ports, openPorts } = podNetworkOf(spec);
-  return {
-    ports: [...nodeHealthPorts, metricsPorts.kubelet, ...ports],
-    openPorts: [tcp(metricsPorts.kubelet), ...openPorts],
-  };
-}
-
-/**
- * The minimum for a role. CPU and memory of a control plane are kubeadm's own preflight limits; ports are those of
- * kubernetes.io, "Ports and Protocols".
- */
-function requirements(role: Role, spec: Spec): Requirements {
-  switch (role) {
-    case "load-balancer":
-      return { ...balancerPorts(role, spec), cpus: 1, memoryMib: 128, diskMib: 512 };
-    case "etcd":
-      return { ...memberPorts, cpus: 1, memoryMib: 512, diskMib: 2048 };
-    case "control-plane": {
-      const node = nodePorts(spec);
-      const none: Ports = { ports: [], openPorts: [] };
-      const etcd = spec.etcd.topology === "stacked" ? memberPorts : none;
-      const balancer = balancerPorts(role, spec);
-      return {
-        ports: [
-          apiServerPort,
-          ...balancer.ports,
-          ...etcd.ports,
-          ...node.ports,
-          metricsPorts.controllerManager,
-          metricsPorts.scheduler,
-        ],
-        openPorts: [
-          tcp(apiServerPort),
-          ...balancer.openPorts,
-          ...etcd.openPorts,
-          ...node.openPorts,
-        ],
-        cpus: 2,
-        memoryMib: 1700,
-        diskMib: 4096,
-      };
-    }
-    case "worker":
-      return { ...nodePorts(spec), cpus: 1, memoryMib: 700, diskMib: 4096 };
-  }
-}
 
 /** What a preflight checks on every host of a role. */
 export function preflightParameters(
   role: Role,
   spec: Spec,
 ): Omit<StepParameters["preflight"], "HOST_NAME" | "ADDRESS" | "ROLE" | "CLUSTER_ID"> {
-  const { ports, openPorts, cpus, memoryMib, diskMib } = requirements(role, spec);
+  const { cpus, memoryMib, diskMib } = minimums[role];
   const isNode = isKubernetesNode(role);
-  const monitoring = monitoringPorts(role, spec);
   const pods = role === "control-plane" ? allPodsOf(spec) : [];
   const podFiles = pods
     .flatMap(({ manifest, files }) => [manifest, ...files])
     .map((one) => one.path);
   return {
-    PORTS: [...ports, ...monitoring.ports, ...portsOf(pods)].join(" "),
-    OPEN_PORTS: [...openPorts, ...monitoring.openPorts].join(" "),
+    PORTS: [...rolePortsOf(role, spec).listening, ...portsOf(pods)].join(" "),
     MINIMUM_CPUS: String(cpus),
     MINIMUM_MEMORY_MIB: String(memoryMib),
     MINIMUM_DISK_MIB: String(diskMib),
@@ -152,6 +67,7 @@ export function preflightParameters(
     VIRTUAL_IP: loadBalancerOfRole(role, spec)?.virtualIp ?? "",
     ENDPOINT: role === "control-plane" ? endpointText(spec) : "",
     ...(isNode && lowestVersionParameter(spec)),
+    ...firewallCheckParameters(spec),
     ...(pods.length > 0 && { POD_FILES: [...new Set(podFiles)].join(" ") }),
   };
 }

@@ -12,6 +12,7 @@ import {
 import { runPreparation } from "../../engine/preparation";
 import type { CertificatesStep, PrepareStep } from "../../steps/steps";
 import { machineId } from "./conflicts";
+import { configureFirewall } from "./firewall";
 import type { Machine } from "./machine";
 import { configureRegistries } from "./registries";
 import { monitoringOf, type Claimed } from "./removable";
@@ -27,7 +28,7 @@ export class Host {
   readonly role: Role;
   /** Where steps for this host run. */
   readonly target: StepTarget;
-  /** The host is ready for its role, and its metrics are protected. */
+  /** The host is ready for its role, and its ports and metrics are protected. */
   readonly prepared: remote.Command;
 
   /**
@@ -35,7 +36,7 @@ export class Host {
    * @param after what else must have succeeded before the preparation.
    */
   constructor(
-    private readonly machine: Machine,
+    readonly machine: Machine,
     { teardown, claim }: Claimed,
     protection: readonly pulumi.Resource[],
     after: readonly pulumi.Resource[] = [],
@@ -57,7 +58,8 @@ export class Host {
       { step, parameters, program, acceptsUpload, wasUploaded, claim },
       { parent, dependsOn: [...after, ...(registries === undefined ? protection : [registries])] },
     );
-    this.prepared = monitoringOf(machine, teardown, { dependsOn: [prepared] }) ?? prepared;
+    const guarded = configureFirewall(machine, [prepared]) ?? prepared;
+    this.prepared = monitoringOf(machine, teardown, { dependsOn: [guarded] }) ?? guarded;
   }
 
   /**

@@ -2,10 +2,7 @@ import * as pulumi from "@pulumi/pulumi";
 import * as random from "@pulumi/random";
 
 import type { ClusterConfig } from "../../../config/clusterConfig";
-import {
-  isOfFormerLoadBalancer,
-  specOfSeparateFormer,
-} from "../../../config/facts/formerLoadBalancer";
+import { configOfHost } from "../../../config/facts/formerLoadBalancer";
 import {
   firstControlPlaneOf,
   hostEntriesOf,
@@ -14,9 +11,11 @@ import {
 } from "../../../config/facts/topology";
 import type { HostSpec } from "../../../config/schema/spec";
 import { inBatches } from "../../engine/batches";
+import { firewallAdvice } from "../../render/hosts/firewallAdvice";
 import type { StackState } from "../../state/state";
 import { supersededHosts } from "../../state/supersededHosts";
 import { suspectedConflicts } from "./conflicts";
+import { awaitingAdmission } from "./firewall";
 import { Host } from "./host";
 import type { HostArgs } from "./hostArgs";
 import { Machine } from "./machine";
@@ -78,11 +77,9 @@ export class Hosts {
   static async create(name: string, args: HostsArgs): Promise<Hosts> {
     const { config, state, clusterId, isAdopted, workersWait, parent } = args;
     const { spec, lostHosts } = config;
-    // The hosts of a former load balancer keep their settings, so the move to another one does not even contact them.
-    const former = { ...config, spec: specOfSeparateFormer(spec) ?? spec };
     const argsOf = (entry: HostEntry): HostArgs => ({
       ...entry,
-      config: isOfFormerLoadBalancer(entry) ? former : config,
+      config: configOfHost(config, entry),
       state,
       clusterId,
     });
@@ -103,12 +100,20 @@ export class Hosts {
 
     // In a cluster that exists, one node shows first whether the new packages and images can be had, and whether containerd works with a new proxy.
     const { name: firstName } = firstControlPlaneOf(spec);
-    const first = machines.filter((one) => one.name === firstName && one.wasPrepared);
+    const awaiting = awaitingAdmission(machines, state);
+    const admitted = machines.filter((machine) => !awaiting.has(machine));
+    const first = admitted.filter((one) => one.name === firstName && one.wasPrepared);
     const tried = first.map((machine) => hostOn(machine));
     const prepared = tried.map((host) => host.prepared);
     const others = await inBatches(
-      machines.filter((machine) => !first.includes(machine)),
+      admitted.filter((machine) => !first.includes(machine)),
       (machine) => hostOn(machine, isKubernetesNode(machine.role) ? prepared : []),
+      (host) => host.prepared,
+    );
+    const admissions = [...tried, ...others].map((host) => host.prepared);
+    const newcomers = await inBatches(
+      [...awaiting],
+      (machine) => hostOn(machine, admissions),
       (host) => host.prepared,
     );
     for (const args of lostHosts.map(argsOf)) {
@@ -120,7 +125,7 @@ export class Hosts {
       new LostHost(`${name}-${old.name}`, args, ready, { parent });
     }
     warnOfMaintenance(all);
-    return new Hosts(name, parent, checked, [...tried, ...others], waiting);
+    return new Hosts(name, parent, checked, [...tried, ...others, ...newcomers], waiting);
   }
 
   /** Whether {@link withWorkers} has anything to register. */
@@ -154,6 +159,11 @@ export class Hosts {
   /** The preparation of each host. */
   get prepared(): readonly pulumi.Resource[] {
     return [...this.byName.values()].map((host) => host.prepared);
+  }
+
+  /** The machine of each host. */
+  get machines(): readonly Machine[] {
+    return [...this.byName.values()].map((host) => host.machine);
   }
 
   /** The host of an entry of the stack file. */
@@ -223,6 +233,7 @@ function checkTogether(all: readonly Machine[], earlier?: Checked): Results {
       const isUnknown = target.isOutOfReach && wasRechecked;
       return { name, role, address, printed: isUnknown ? "" : (printed[i] ?? "") };
     });
+    for (const [i, host] of hosts.entries()) warnOfOwnFirewall(host, printed[i] ?? "");
     const conflicts = suspectedConflicts([...passed, ...checked]);
     const results = hosts.map((host, i): [string, pulumi.Input<string>] => {
       const suspected = conflicts.get(host.name) ?? (host.wasRechecked ? "" : undefined);
@@ -233,6 +244,14 @@ function checkTogether(all: readonly Machine[], earlier?: Checked): Results {
     });
     return pulumi.output({ ...before, ...Object.fromEntries(results) });
   });
+}
+
+/** The state keeps what a preflight has printed, so a host that is prepared gets the warning no more. */
+function warnOfOwnFirewall({ name, role, args, wasPrepared }: Machine, printed: string): void {
+  const advice = wasPrepared
+    ? undefined
+    : firewallAdvice({ name, role, printed }, args.config.spec);
+  if (advice !== undefined) void pulumi.log.warn(advice);
 }
 
 /** Pulumi shows the warning at the end of previews, too. */

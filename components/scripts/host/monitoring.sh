@@ -3,7 +3,6 @@
 EXPORTER=kubeadm-ha-exporter
 EXPORTER_UNIT_FILE=/etc/systemd/system/$EXPORTER.service
 METRICS_RULES_FILE=/etc/kubeadm-ha-metrics.nft
-NFTABLES_SETTINGS=/etc/systemd/system/nftables.service.d/kubeadm-ha-metrics.conf
 # This folder is in memory, and the exporter's user can read it.
 OWN_METRICS=/run/kubeadm-ha-metrics
 
@@ -15,11 +14,6 @@ remove_monitoring() {
     rm -f "$EXPORTER_UNIT_FILE"
     attempt systemctl daemon-reload
   fi
-  if [[ -f $METRICS_RULES_FILE ]]; then
-    attempt nft delete table inet kubeadm-ha-metrics
-    rm -f "$METRICS_RULES_FILE" "$NFTABLES_SETTINGS"
-    rmdir "${NFTABLES_SETTINGS%/*}" 2>>"$LOG" || true
-    attempt systemctl daemon-reload
-  fi
+  if [[ -f $METRICS_RULES_FILE ]]; then unload_table "$METRICS_RULES_FILE"; fi
   rm -rf "$OWN_METRICS"
 }

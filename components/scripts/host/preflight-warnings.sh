@@ -1,55 +1,5 @@
 # What a preflight warns of: it may be intended, so it is no reason to refuse a host.
 
-# A firewall is only a warning, because it may already allow the ports. A host that has been prepared was warned before.
-warn_of_firewall() {
-  local firewall fix subnet
-  [[ ! -f $MARKER ]] || return 0
-  if [[ $(ufw status 2>/dev/null) == "Status: active"* ]]; then
-    firewall="the firewall ufw is active"
-    # shellcheck disable=SC2086 # a list of words
-    printf -v fix 'ufw allow %s; ' ${OPEN_PORTS/ vrrp/}
-    for subnet in $POD_SUBNET $IPV6_POD_SUBNET; do fix+="ufw allow from $subnet; ufw route allow from $subnet; ufw route allow to $subnet; "; done
-    # Before 0.36.2, ufw's commands cannot name VRRP. The rule follows a line that ufw requires in this file, and is never there twice.
-    [[ $OPEN_PORTS != *vrrp* ]] ||
-      fix+="sed -i -e '/^-A ufw-before-input -p 112 -j ACCEPT/d' -e '/^:ufw-not-local /a -A ufw-before-input -p 112 -j ACCEPT' /etc/ufw/before.rules; ufw reload"
-  elif [[ $(firewall-cmd --state 2>&1) == running ]]; then
-    firewall="the firewall firewalld is active"
-    # shellcheck disable=SC2086 # a list of words
-    printf -v fix ' --add-port=%s' ${OPEN_PORTS/ vrrp/}
-    # One call adds either ports or protocols.
-    if [[ $OPEN_PORTS == *vrrp* ]]; then fix+="; firewall-cmd --permanent --add-protocol=vrrp"; fi
-    fix="firewall-cmd --permanent$fix; "
-    for subnet in $POD_SUBNET $IPV6_POD_SUBNET; do fix+="firewall-cmd --permanent --zone=trusted --add-source=$subnet; "; done
-    fix+="firewall-cmd --reload"
-  elif refuses_the_rest; then
-    firewall="there are firewall rules that refuse whatever no other rule accepts (nft list ruleset)"
-    fix="accept these ports${POD_SUBNET:+, and forward what comes from and goes to the pods, $POD_SUBNET}${IPV6_POD_SUBNET:+ and $IPV6_POD_SUBNET}"
-  else
-    return 0
-  fi
-  warn "$firewall; other hosts must reach this one at $OPEN_PORTS" \
-    "where that is not so yet: ${fix%; } (kubeadm-ha/docs/reference/support.md#ports says from which hosts)"
-}
-
-# refuses_the_rest: succeeds if a policy, or a rule without a condition, refuses incoming or forwarded packets. The forward chain of
-# iptables, which nft lists too, does not count, because flannel and kube-proxy add rules there that accept their packets.
-refuses_the_rest() {
-  local rules
-  if ! rules=$(nft list ruleset 2>/dev/null); then
-    # A host without either program has nothing that loads rules.
-    [[ -n $(type -P nft iptables) ]] || return 1
-    rules=$(iptables -S INPUT 2>/dev/null) || not_checked "the firewall's rules" "see why \`nft list ruleset\` fails"
-    grep -qE '^-(P INPUT|A INPUT -j) (DROP|REJECT)' <<<"$rules"
-    return
-  fi
-  awk -v pods="$POD_SUBNET" '
-    /^table / { table = $2 " " $3 }
-    / hook input / || (pods != "" && / hook forward / && table !~ /^ip6? filter$/) { checked = 1; if (/policy drop/) found = 1 }
-    /^\t}/ { checked = 0 }
-    checked && /^\t\t(counter [a-z0-9 ]+ )?(reject|drop)/ { found = 1 }
-    END { exit !found }' <<<"$rules"
-}
-
 # The cluster's networks would hide another one that this host reaches. This is only a warning, because an existing cluster cannot
 # change its networks.
 warn_of_networks() {

@@ -2,7 +2,7 @@
 
 prepare_base() {
   : "${HOST_NAME:?}" "${ROLE:?}" "${CLUSTER_ID:?}" "${HOSTS_ENTRIES?}" "${PROXY_EXCEPTIONS:?}"
-  : "${APT_SOURCE?}" "${APT_KEY?}" "${ADOPT:=}" "${SERVICE_UPDATES:=}"
+  : "${APT_SOURCE?}" "${APT_KEY?}" "${ADOPT:=}" "${SERVICE_UPDATES:=}" "${HAS_FIREWALL:=}"
   refuse_another_owner
   wait_for_cloud_init
   # The scripts come before the marker, because the teardown of a host with a marker needs them.
@@ -19,6 +19,7 @@ role=$ROLE"
   [[ -f $STATE/claim ]] || : >"$STATE/claim"
   write_hosts_entries "$HOSTS_ENTRIES"
   reserve_service_updates "$SERVICE_UPDATES"
+  [[ -n $HAS_FIREWALL ]] || remove_firewall
   use_proxy
   trust_mirror
 }

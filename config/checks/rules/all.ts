@@ -26,6 +26,7 @@ import {
   restoreHostProblems,
   stackedEtcdCountProblems,
 } from "./etcd";
+import { firewallProblems } from "./firewall";
 import { formerLoadBalancerProblems } from "./formerLoadBalancer";
 import { portConflictProblems, portSettingProblems } from "./forwardedPorts";
 import { containerdProblems, kubernetesFragmentProblems } from "./fragments";
@@ -79,6 +80,7 @@ const rules: readonly Rule[] = [
   rule(["kubernetes", "metricsServer", "profile", "hosts"], workerNameProblems),
   rule(["kubernetes", "network"], podAddressProblems),
   rule(["kubernetes", "network"], kubeProxyProblems),
+  rule(["firewall", "network"], firewallProblems),
   rule(["containerd"], containerdProblems),
   rule(["etcd", "kubernetes"], localEtcdProblems),
   rule(["etcd", "kubernetes"], sharedPatchProblems),

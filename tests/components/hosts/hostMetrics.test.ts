@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 
 import {
   exporterUnit,
@@ -27,5 +27,6 @@ it("the scripts on hosts use the same table, file and folder", () => {
   const script = readFileSync(file, "utf8");
   expect(script).toContain(`METRICS_RULES_FILE=${metricsRulesFile}\n`);
   expect(script).toContain(`OWN_METRICS=${ownMetricsFolder}\n`);
-  expect(script).toContain(`nft delete table ${metricsTable}\n`);
+  // unload_table takes the name of the table from that of the file.
+  expect(metricsTable).toBe(`inet ${basename(metricsRulesFile, ".nft")}`);
 });

@@ -8,24 +8,6 @@ const parameters = (role: Role, shape: Partial<Shape> = {}, more: Partial<SpecIn
   return preflightParameters(role, specOf(stackFile(shape, more)));
 };
 
-describe("a preflight knows the ports at which other hosts must reach its host", () => {
-  it("with stacked etcd and one load balancer", () => {
-    expect(parameters("load-balancer").OPEN_PORTS).toBe("6443/tcp");
-    expect(parameters("control-plane").OPEN_PORTS).toBe(
-      "6443/tcp 2379/tcp 2380/tcp 10250/tcp 8472/udp",
-    );
-    expect(parameters("worker").OPEN_PORTS).toBe("10250/tcp 8472/udp");
-  });
-
-  it("with external etcd, a virtual IP, and a pod network without VXLAN", () => {
-    const shape = { etcd: 3, balancers: 2, virtualIp: true };
-    const network = { cni: { plugin: "flannel", backend: "host-gw" } } as const;
-    expect(parameters("load-balancer", shape).OPEN_PORTS).toBe("6443/tcp vrrp");
-    expect(parameters("control-plane", shape, { network }).OPEN_PORTS).toBe("6443/tcp 10250/tcp");
-    expect(parameters("etcd", shape).OPEN_PORTS).toBe("2379/tcp 2380/tcp");
-  });
-});
-
 it("only the preflights of nodes have the settings for nodes, so that a change does not check other hosts again", () => {
   const version = { kubernetes: { version: "1.36.3" } };
   for (const role of ["load-balancer", "etcd"] as const) {

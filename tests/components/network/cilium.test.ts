@@ -59,7 +59,6 @@ it("the operator runs only on control planes, and tolerates their taints", () =>
 it("a node needs its ports and its kernel", () => {
   expect(preflightParameters("worker", withCilium({ encryption: "wireguard" }))).toMatchObject({
     PORTS: expect.stringContaining(" 4240 "),
-    OPEN_PORTS: "10250/tcp 4240/tcp 8472/udp 51871/udp",
     KERNEL_NEEDS: "5.10 btf wireguard",
   });
   expect(preflightParameters("load-balancer", withCilium()).KERNEL_NEEDS).toBe("");

@@ -118,6 +118,7 @@ it.each([
       "adopt_host",
       "write_hosts_entries",
       "reserve_service_updates",
+      "remove_firewall",
       "use_proxy",
       "trust_mirror",
       "waited",

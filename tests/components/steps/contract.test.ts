@@ -77,7 +77,13 @@ const partsOf: Readonly<Record<string, readonly string[]>> = {
   "preview-turns": ["survey"],
   "read-route": ["debian-trial"],
   teardown: ["teardown-load-balancer", "teardown-etcd", "teardown-node", "teardown-control-plane"],
-  preflight: ["peers", "preflight-warnings", "preflight-servers", "preflight-ipv6"],
+  preflight: [
+    "peers",
+    "preflight-firewall",
+    "preflight-warnings",
+    "preflight-servers",
+    "preflight-ipv6",
+  ],
   "configure-load-balancer": ["virtual-ip"],
   "verify-load-balancer": ["virtual-ip"],
   "begin-maintenance": ["existing-etcd", "drain", "served-ports"],
@@ -139,6 +145,7 @@ it("every step has a script, and every script is installed on the hosts of some 
     ...[
       "former-network",
       "peers",
+      "preflight-firewall",
       "preflight-ipv6",
       "preflight-servers",
       "preflight-warnings",

@@ -14,6 +14,7 @@ const shapes = [{}, { etcd: 3, kind: "nginx" }, { balancers: 2, virtualIp: true 
 const more = {
   restore: { from: "latest", reason: "all lost" },
   monitoring: { scrapers: ["192.168.1.40"] },
+  firewall: {},
   metricsServer: true,
   profile: "hardened" as const,
 };

@@ -173,7 +173,10 @@ it("a load balancer with a virtual IP shows its files, services and rules, and i
   machine = new Sandbox();
   drift = new DriftCheck(machine, "lb1", "load-balancer");
   for (const program of ["haproxy", "keepalived", "systemctl"]) machine.stub(program);
-  machine.stub("nft", "if [[ $1 == -f ]]; then touch /tmp/table; else [[ -e /tmp/table ]]; fi");
+  machine.stub(
+    "nft",
+    "if [[ $1 == -f ]]; then touch /tmp/table; else [[ -e /tmp/table ]] && echo ' drop'; fi",
+  );
   machine.stub("ip", '[[ $* != *address* ]] || echo "2: eth0 inet 192.0.2.11/24"');
   machine.listen("127.0.0.1", 6443);
   machine.listen("192.0.2.9", 6443);

@@ -95,19 +95,17 @@ describe("the preflight", () => {
     );
   });
 
-  it("warns of a hidden network, a missing route, ifupdown's accept_ra, and a firewall", () => {
+  it("warns of a hidden network, a missing route, and ifupdown's accept_ra", () => {
     hostWith("1: lo inet6 2001:db8::1/64 scope global");
     host.write(
       "/etc/network/interfaces",
       "iface eth0 inet6 dhcp\niface eth1 inet6 dhcp\n  accept_ra 2\niface eth2 inet6 auto\n",
     );
-    host.stub("ufw", "echo 'Status: active'");
     expect(warningsIn(host.preflight(dual).stdout)).toEqual(
       [
         "fd00:244::/56 hides one that this host has a route to: fd00:244:0:9::/64",
         "has no IPv6 route to the Services",
         "ifupdown sets accept_ra to 1 on eth0, so",
-        "ufw route allow from fd00:244::/56; ufw route allow to fd00:244::/56",
       ].map((text) => expect.stringContaining(text)),
     );
   });

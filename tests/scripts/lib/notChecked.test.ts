@@ -157,7 +157,7 @@ describe("a preflight", () => {
     host.stub("iptables", "echo '-P INPUT ACCEPT'");
     expect(warningsIn(machine.preflight().stdout)).toEqual([]);
     host.stub("iptables", "echo '-P INPUT DROP'");
-    expect(machine.preflight().stdout).toContain("there are firewall rules that refuse");
+    expect(machine.preflight().stdout).toContain("firewall rules\n");
     host.stub("iptables", "exit 1");
     expectWarned(machine.preflight(), "the firewall's rules");
   });

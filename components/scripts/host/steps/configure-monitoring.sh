@@ -6,7 +6,7 @@ main() {
   write_if_changed "$METRICS_RULES_FILE" 0644 "$METRICS_RULES"
   run_or_die "nftables rejects the rules for metrics" "" nft -f "$METRICS_RULES_FILE"
   to_baseline nftables "inet kubeadm-ha-metrics"
-  write_unit "$NFTABLES_SETTINGS" < <(nftables_settings)
+  keep_loaded "$METRICS_RULES_FILE"
   schedule write-metrics '*:0/2' "HOST_NAME=$HOST_NAME
 ADDRESS=$ADDRESS"
   run_logged systemctl start --no-block kubeadm-ha-write-metrics
@@ -18,13 +18,6 @@ ADDRESS=$ADDRESS"
   wait_until 20 "the exporter" exporter_answers ||
     die "the exporter of this host's metrics does not answer at $ADDRESS:$EXPORTER_PORT" \
       "journalctl -u $EXPORTER; if another program has the port, move that one"
-}
-
-# Debian's nftables service drops all rules when it starts, reloads or stops, so this drop-in loads ours again.
-nftables_settings() {
-  local when
-  printf '# Written by kubeadm-ha.\n[Service]\n'
-  for when in StartPost Reload StopPost; do printf 'Exec%s=-/usr/sbin/nft -f %s\n' "$when" "$METRICS_RULES_FILE"; done
 }
 
 # Debian starts the package's own service at each boot, at another port and with all collectors. So it is disabled,

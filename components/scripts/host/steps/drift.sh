@@ -176,5 +176,5 @@ compare_active() {
 
 # compare_nftables 'FAMILY TABLE'
 compare_nftables() {
-  nft list table "${1% *}" "${1#* }" &>/dev/null || differs nftables "$1" loaded "not loaded"
+  drops_packets "$1" || differs nftables "$1" loaded "not loaded"
 }

@@ -33,6 +33,7 @@ main() {
 
 own_readings() {
   read_time
+  if firewall_is_missing; then printf '{"firewallMissing":true}\n'; fi
   cat <(read_disks) <(read_certificate_dates)
 }
 

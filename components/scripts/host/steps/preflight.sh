@@ -2,11 +2,12 @@
 # line: what identifies this machine, and its routes (peers.sh), to be compared with the other hosts'; and warnings.
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${ROLE:?}" "${CLUSTER_ID:?}" "${PORTS:?}"
 : "${MINIMUM_CPUS:?}" "${MINIMUM_MEMORY_MIB:?}" "${MINIMUM_DISK_MIB:?}"
-: "${OPEN_PORTS:?}" "${CGROUP_V1:?}" "${REACH?}" "${SUSPECTED?}" "${VIRTUAL_IP?}" "${ENDPOINT?}"
+: "${CGROUP_V1:?}" "${REACH?}" "${SUSPECTED?}" "${VIRTUAL_IP?}" "${ENDPOINT?}"
 # These are empty if the host is not a node.
 : "${KUBERNETES_VERSION?}" "${CONTAINERD_PACKAGE?}" "${POD_SUBNET?}" "${SERVICE_SUBNET?}" "${NETWORK_CARD_FOR?}" "${POD_RESOLV_CONF?}"
 : "${KERNEL_NEEDS?}" "${LOWEST_CONTAINERD:=}" "${ADOPT:=}" "${ENDPOINT_MOVES:=}" "${POD_FILES:=}"
 : "${IPV6_ADDRESS:=}" "${IPV6_POD_SUBNET:=}" "${IPV6_SERVICE_SUBNET:=}" "${ROLLBACK_FROM:=}"
+: "${FIREWALL:=}" "${FIREWALL_PEERS:=}" "${TRUSTED_NETWORKS:=}"
 
 # A preflight changes nothing, so run_step writes neither a lock nor a log.
 export WITHOUT_LOCK=yes
@@ -32,6 +33,7 @@ main() {
   check_containerd
   [[ -z $LOWEST_CONTAINERD ]] || check_containerd_version
   [[ -z $REACH ]] || check_reach
+  [[ -z $FIREWALL_PEERS ]] || check_source_addresses
   [[ -z $SUSPECTED ]] || check_suspected <<<"$SUSPECTED"
   if ((${#FINDINGS[@]} > 0)); then
     {
@@ -48,7 +50,7 @@ main() {
   warn_of_networks
   [[ -z $IPV6_ADDRESS ]] || warn_of_ipv6
   warn_of_name_servers
-  warn_of_firewall
+  report_firewall
   warn_of_clock
   [[ $ROLE == worker ]] || warn_of_dhcp
   warn_of_containerd

@@ -20,8 +20,9 @@ main() {
   unschedule renew-certificates
   unschedule approve-kubelets
   clean_role
-  # The rules of the monitoring protect the ports with metrics, so they stay until the services have ended.
+  # The rules of the monitoring and of the firewall protect ports, so they stay until the services have ended.
   remove_monitoring
+  remove_firewall
   remove_networkd_files
   allow_automatic_updates
   [[ ! -e /etc/hosts ]] || write_hosts_entries ""

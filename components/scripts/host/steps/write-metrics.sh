@@ -16,6 +16,7 @@ main() {
 metrics() {
   local expiry newest
   waiting_metrics
+  if [[ -f $FIREWALL_RULES ]]; then firewall_metrics; fi
   if [[ -x $LIBRARY/check-load-balancer ]]; then port_metrics; fi
   [[ $(owner) != *" "@(worker|load-balancer) ]] || return 0
   expiry=$(first_expiry)
@@ -39,6 +40,12 @@ waiting_metrics() {
   if found=$(outdated_services); then printf '%s{what="restarts"} %d\n' $name "$(wc -w <<<"$found")"; fi
   if reboot_needed; then reboot=1; fi
   printf '%s{what="reboot"} %d\n' $name $reboot
+}
+
+firewall_metrics() {
+  local name=kubeadm_ha_firewall_loaded loaded=1
+  if firewall_is_missing; then loaded=0; fi
+  printf '# HELP %s Whether the rules of the firewall are loaded.\n# TYPE %s gauge\n%s %d\n' $name $name $name $loaded
 }
 
 pod_metrics() {

@@ -1,0 +1,58 @@
+// The lines and the warning of a plan about the setting `firewall`.
+import { configOfHost } from "../../../config/facts/formerLoadBalancer";
+import { hostsOf, type HostEntry } from "../../../config/facts/topology";
+import type { Objection } from "../../../config/failure";
+import { firewallParameters, hasFirewall } from "../../render/hosts/firewall";
+import { groupBy } from "../groupBy";
+import { action, type Action } from "../plan";
+import type { Situation } from "../situation";
+import { formatList } from "../words";
+
+/** A line for each group of existing hosts whose firewall changes in the same way. Nothing restarts. */
+export function firewallActions(situation: Situation): Action[] {
+  return groupBy(situation.kept, (entry) => changeOf(entry, situation)).map(([change, entries]) => {
+    const hosts = entries.map(({ host }) => host.name);
+    const text = `change the firewall of ${formatList(hosts)}: ${change}`;
+    // New rules may lock out a client that only the user knows of.
+    return action("change", text, hosts, { interrupts: /^(close|load)/.test(change) });
+  });
+}
+
+function changeOf(entry: HostEntry, { state, wanted }: Situation): string {
+  const before = state.applied(`${entry.host.name}-firewall`);
+  if (!hasFirewall(wanted.spec))
+    return before === undefined ? "" : "remove it, which opens the inner ports to everybody";
+  if (before === undefined) return "close the inner ports to all but the cluster's hosts and pods";
+  const after = firewallParameters(entry, configOfHost(wanted, entry));
+  if (before.RULES !== after.RULES) return "load its new rules";
+  const changes: string[] = [];
+  const admitted = onlyIn(after.HOSTS, before.HOSTS);
+  const dismissed = onlyIn(before.HOSTS, after.HOSTS);
+  if (admitted.length > 0) changes.push(`admit ${formatList(admitted)}`);
+  if (dismissed.length > 0) changes.push(`stop admitting ${formatList(dismissed)}`);
+  return changes.join(", and ");
+}
+
+/** Warns of hosts in maintenance whose firewall does not learn of a new host. */
+export function firewallWarnings({ state, wanted, added, replaced }: Situation): Objection[] {
+  const [newcomer] = [...added, ...replaced];
+  if (newcomer === undefined || !hasFirewall(wanted.spec)) return [];
+  const { HOSTS } = firewallParameters(newcomer, wanted);
+  const behind = hostsOf(wanted.spec).filter(({ name, maintenance }) => {
+    const before = maintenance ? state.applied(`${name}-firewall`) : undefined;
+    return before !== undefined && onlyIn(HOSTS, before.HOSTS).length > 0;
+  });
+  if (behind.length === 0) return [];
+  return [
+    {
+      problem: `the firewall of ${formatList(behind.map(({ name }) => name))} drops the packets of the new hosts until the maintenance ends`,
+      fix: "end the maintenance as soon as the machines run again; with the hosts' network in firewall.trustedNetworks, no host has to learn of a new one",
+    },
+  ];
+}
+
+/** The addresses of a parameter `HOSTS` that another one lacks. */
+function onlyIn(addresses = "", others = ""): string[] {
+  const known = new Set(["", ...others.split(" ")]);
+  return addresses.split(" ").filter((address) => !known.has(address));
+}

@@ -1,0 +1,69 @@
+// Whom the setting `firewall` admits, and the parameters of its steps (docs/develop/design.md#the-firewall).
+import { Netmask } from "netmask";
+
+import { ipv6AddressOf } from "../../../config/facts/dualStack";
+import { loginOf } from "../../../config/facts/logins";
+import { hostsOf, type HostEntry } from "../../../config/facts/topology";
+import type { HostAddress, Spec } from "../../../config/schema/spec";
+import type { StackSettings } from "../../../config/sources/stackSettings";
+import type { Values } from "../../steps/steps";
+import { firewallRules } from "./firewallRules";
+
+/** Whether the stack file asks for the firewall. */
+export function hasFirewall({ firewall }: Pick<Spec, "firewall">): boolean {
+  return firewall?.enabled === true;
+}
+
+/** The parameters of a host's firewall, for the run and for the plan alike. */
+export function firewallParameters(
+  { host, role }: Pick<HostEntry, "host" | "role">,
+  settings: Pick<StackSettings, "spec" | "logins">,
+): Values<"configure-firewall"> {
+  const { spec } = settings;
+  const trustedNetworkOf = trustedNetworkFinder(spec);
+  // Hosts in a trusted network are left out, so that such a host can come and go without a change of the others.
+  const addresses = hostsOf(spec)
+    .flatMap(addressesOf)
+    .filter((address) => trustedNetworkOf(address) === undefined);
+  return {
+    RULES: firewallRules(role, spec, loginOf(settings, host.name).port),
+    HOSTS: addresses.toSorted().join(" "),
+  };
+}
+
+/** What a preflight needs to know of the firewall. */
+export function firewallCheckParameters(
+  spec: Spec,
+): Pick<Values<"preflight">, "FIREWALL" | "FIREWALL_PEERS" | "TRUSTED_NETWORKS"> {
+  if (spec.firewall === undefined) return {};
+  if (!spec.firewall.enabled) return { FIREWALL: "declined" };
+  const trustedNetworkOf = trustedNetworkFinder(spec);
+  const groups = new Map<Netmask | string, string[]>();
+  for (const { address } of hostsOf(spec)) {
+    const key = trustedNetworkOf(address) ?? address;
+    // Two hosts stand for a trusted network, because one of them may be the host that checks.
+    groups.set(key, [...(groups.get(key) ?? []), address].slice(0, 2));
+  }
+  const networks = spec.firewall.trustedNetworks?.filter((network) => !network.includes(":"));
+  return {
+    FIREWALL: "enabled",
+    FIREWALL_PEERS: [...groups.values()].flat().toSorted().join(" "),
+    TRUSTED_NETWORKS: networks?.join(" "),
+  };
+}
+
+/** A host's cluster address, and with dual stack its IPv6 address. */
+export function addressesOf(host: HostAddress): string[] {
+  const ipv6Address = ipv6AddressOf(host);
+  return ipv6Address === undefined ? [host.address] : [host.address, ipv6Address];
+}
+
+/** Makes a function that returns the first of the `trustedNetworks` that contains an address. */
+function trustedNetworkFinder({ firewall }: Spec): (address: string) => Netmask | undefined {
+  const networks = (firewall?.trustedNetworks ?? []).map((network) => new Netmask(network));
+  return (address) =>
+    networks.find(
+      (network) =>
+        network.base.includes(":") === address.includes(":") && network.contains(address),
+    );
+}

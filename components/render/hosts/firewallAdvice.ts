@@ -1,0 +1,133 @@
+// What to allow in a firewall that a host already has. Only the program knows all hosts' addresses, so the preflight only names the firewall.
+import { familiesOf } from "../../../config/facts/dualStack";
+import {
+  hostsOf,
+  isKubernetesNode,
+  loadBalancerOfRole,
+  type Role,
+} from "../../../config/facts/topology";
+import { failureText } from "../../../config/failure";
+import type { Spec } from "../../../config/schema/spec";
+import { addressesOf, hasFirewall } from "./firewall";
+import { rolePortsOf } from "./ports";
+
+/** What a host's own firewall must allow. Ports are written as `6443/tcp`. */
+interface Needs {
+  /** The ports that everybody may reach. */
+  readonly open: readonly string[];
+  /** The ports that only some addresses may reach. */
+  readonly limited: readonly {
+    readonly ports: readonly string[];
+    readonly from: readonly string[];
+  }[];
+  readonly podSubnets: readonly string[];
+  readonly hasVrrp: boolean;
+}
+
+/** The firewalls that a preflight reports, each with the commands or the words that say what to allow. */
+const firewalls: Readonly<Record<string, readonly [string, (needs: Needs) => string[]]>> = {
+  ufw: ["the firewall ufw is active", ufwCommands],
+  firewalld: ["the firewall firewalld is active", firewalldCommands],
+  rules: [
+    "there are firewall rules that refuse whatever no other rule accepts (nft list ruleset)",
+    inWords,
+  ],
+};
+
+/**
+ * The warning for a new host that has a firewall of its own; `undefined` if its preflight has found none.
+ *
+ * @param host `printed` is the output of its preflight.
+ */
+export function firewallAdvice(
+  { name, role, printed }: { readonly name: string; readonly role: Role; readonly printed: string },
+  spec: Spec,
+): string | undefined {
+  const firewall = firewalls[/^firewall (ufw|firewalld|rules)$/m.exec(printed)?.[1] ?? ""];
+  if (firewall === undefined) return undefined;
+  const [finding, stepsFor] = firewall;
+  const needs = needsOf(name, role, spec);
+  const ports = new Set([...needs.open, ...needs.limited.flatMap((rule) => rule.ports)]);
+  if (needs.hasVrrp) ports.add("vrrp");
+  const others = hasFirewall(spec) ? "" : ", and their firewalls must admit this host";
+  return failureText(
+    `${name}: preflight: ${finding}; other hosts must reach this one at ${[...ports].join(" ")}${others}`,
+    `where that is not so yet: ${stepsFor(needs).join("; ")} (kubeadm-ha/docs/configure/firewall.md#a-firewall-of-your-own)`,
+  );
+}
+
+function needsOf(name: string, role: Role, spec: Spec): Needs {
+  const { api, forwarded, inner, overlay, metrics } = rolePortsOf(role, spec);
+  const tcp = (ports: readonly number[]): string[] => ports.map((port) => `${port}/tcp`);
+  const open = tcp([...api, ...forwarded]);
+  const limited = [
+    {
+      ports: [...tcp(inner), ...overlay.map((port) => `${port}/udp`)],
+      from: hostsOf(spec).flatMap((host) => (host.name === name ? [] : addressesOf(host))),
+    },
+    { ports: tcp(metrics), from: spec.monitoring?.scrapers ?? [] },
+  ];
+  const podSubnets = familiesOf(spec.network).map(({ podSubnet }) => podSubnet);
+  return {
+    // Our own firewall limits these ports, and it also admits the hosts that join later.
+    ...(hasFirewall(spec)
+      ? { open: [...new Set([...open, ...limited.flatMap(({ ports }) => ports)])], limited: [] }
+      : { open, limited: limited.filter(({ ports, from }) => ports.length * from.length > 0) }),
+    podSubnets: isKubernetesNode(role) ? podSubnets : [],
+    hasVrrp: loadBalancerOfRole(role, spec)?.virtualIp !== undefined,
+  };
+}
+
+function ufwCommands({ open, limited, podSubnets, hasVrrp }: Needs): string[] {
+  const commands = [
+    ...open.map((port) => `ufw allow ${port}`),
+    ...forEachPair(limited, "ufw allow from $from to any port ${port%/*} proto ${port#*/}"),
+    ...podSubnets.flatMap((subnet) => [
+      `ufw allow from ${subnet}`,
+      `ufw route allow from ${subnet}`,
+      `ufw route allow to ${subnet}`,
+    ]),
+  ];
+  if (!hasVrrp) return commands;
+  // Before 0.36.2, ufw's commands cannot name VRRP. The rule follows a line that ufw requires in this file, and is never there twice.
+  const rule = "-A ufw-before-input -p 112 -j ACCEPT";
+  const edit = `sed -i -e '/^${rule}/d' -e '/^:ufw-not-local /a ${rule}' /etc/ufw/before.rules`;
+  return [...commands, edit, "ufw reload"];
+}
+
+function firewalldCommands({ open, limited, podSubnets, hasVrrp }: Needs): string[] {
+  const command = "firewall-cmd --permanent";
+  const richRule = (family: string): string =>
+    `${command} --add-rich-rule="rule family=${family} source address=$from port port=\${port%/*} protocol=\${port#*/} accept"`;
+  const ofFamily = (isIpv6: boolean): Needs["limited"] =>
+    limited
+      .map((rule) => ({ ...rule, from: rule.from.filter((from) => from.includes(":") === isIpv6) }))
+      .filter(({ from }) => from.length > 0);
+  const commands = [
+    ...open.map((port) => `${command} --add-port=${port}`),
+    ...forEachPair(ofFamily(false), richRule("ipv4")),
+    ...forEachPair(ofFamily(true), richRule("ipv6")),
+    ...podSubnets.map((subnet) => `${command} --zone=trusted --add-source=${subnet}`),
+  ];
+  if (hasVrrp) commands.push(`${command} --add-protocol=vrrp`);
+  return [...commands, "firewall-cmd --reload"];
+}
+
+function inWords({ open, limited, podSubnets, hasVrrp }: Needs): string[] {
+  const steps = limited.map(
+    ({ ports, from }) => `accept ${ports.join(" ")} from ${from.join(" ")}`,
+  );
+  if (open.length > 0) steps.unshift(`accept ${open.join(" ")}`);
+  if (hasVrrp) steps.push("accept vrrp");
+  if (podSubnets.length > 0)
+    steps.push(`forward what comes from and goes to the pods, ${podSubnets.join(" and ")}`);
+  return steps;
+}
+
+/** Loops of the shell that run a command with each `$from` and each `$port` of a rule. */
+function forEachPair(limited: Needs["limited"], command: string): string[] {
+  return limited.map(
+    ({ ports, from }) =>
+      `for from in ${from.join(" ")}; do for port in ${ports.join(" ")}; do ${command}; done; done`,
+  );
+}

@@ -1,0 +1,96 @@
+import { argumentValues } from "../../../config/checks/rules/extraArgs";
+import { familiesOf } from "../../../config/facts/dualStack";
+import { metricsPorts } from "../../../config/facts/ports";
+import { isKubernetesNode, type Role } from "../../../config/facts/topology";
+import type { Spec } from "../../../config/schema/spec";
+import { podNetworkOf } from "../../network/podNetwork";
+import { rolePortsOf } from "./ports";
+
+const table = "inet kubeadm-ha-firewall";
+
+/**
+ * The nftables table of a host. Its policy accepts, and its rules only drop packets for the cluster's own ports. The step adds the hosts'
+ * addresses to the sets `hosts_ip` and `hosts_ip6`.
+ *
+ * The sets have `typeof`, because the nft of older kube-proxy images crashes at a set with `type` that a newer nft has written
+ * (kubernetes/kubernetes#136786).
+ *
+ * @param sshPort the port of the host's login, which stays open even if it is among the node ports.
+ */
+export function firewallRules(role: Role, spec: Spec, sshPort: number): string {
+  const { trustedNetworks = [], apiFrom, nodePortsFrom } = spec.firewall ?? {};
+  const { listening, api, forwarded, inner, overlay, metrics } = rolePortsOf(role, spec);
+  const isNode = isKubernetesNode(role);
+  const { podInterfaces } = podNetworkOf(spec);
+  const sets = ["ip", "ip6"].map(
+    (family) => `set hosts_${family} { typeof ${family} saddr; flags timeout; }`,
+  );
+  const rules = [
+    // Other hosts do not track connections, and a full table of connections would drop packets of SSH too.
+    isNode ? "ct state established,related accept" : "tcp flags & (syn | ack) != syn accept",
+    "iif lo accept",
+    "fib daddr type != local accept",
+    "ip saddr @hosts_ip accept",
+    "ip6 saddr @hosts_ip6 accept",
+  ];
+  const admit = (name: string, sources: readonly string[], condition = ""): void => {
+    for (const family of ["ip", "ip6"]) {
+      const own = sources.filter((source) => source.includes(":") === (family === "ip6"));
+      if (own.length === 0) continue;
+      const contents = `flags interval; auto-merge; elements = ${listOf(own)};`;
+      sets.push(`set ${name}_${family} { typeof ${family} saddr; ${contents} }`);
+      rules.push(`${family} saddr @${name}_${family} ${condition}accept`);
+    }
+  };
+
+  admit("trusted", trustedNetworks);
+  if (isNode) rules.push(...podInterfaces.map((name) => `iifname "${name}" accept`));
+  if (podInterfaces.length === 0) {
+    const podSubnets = familiesOf(spec.network).map(({ podSubnet }) => podSubnet);
+    admit("pods", podSubnets);
+  }
+  if (spec.monitoring !== undefined)
+    admit("scrapers", spec.monitoring.scrapers, `tcp dport ${listOf([...metrics, ...api])} `);
+
+  if (api.length > 0 && apiFrom !== undefined) admit("api", apiFrom, `tcp dport ${listOf(api)} `);
+  const open = apiFrom === undefined ? [...api, ...forwarded] : forwarded;
+  if (open.length > 0) rules.push(`tcp dport ${listOf(open)} accept`);
+  const closed = [...listening, ...api, ...inner, ...metrics];
+  // The user's own settings can open kube-proxy's metrics without `monitoring`.
+  if (isNode) closed.push(metricsPorts.kubeProxy);
+  rules.push(`tcp dport ${listOf(closed.filter((port) => !open.includes(port)))} drop`);
+  if (overlay.length > 0) rules.push(`udp dport ${listOf(overlay)} drop`);
+
+  if (isNode && nodePortsFrom !== undefined) {
+    // nft only knows TCP, UDP and SCTP by their names if the host has /etc/protocols.
+    const toNodePorts = `meta l4proto { 6, 17, 132 } th dport ${nodePortRangeOf(spec)} `;
+    rules.push(`tcp dport ${listOf([22, sshPort])} accept`);
+    admit("node_ports", nodePortsFrom, toNodePorts);
+    rules.push(`${toNodePorts}drop`);
+  }
+  return `# Written by kubeadm-ha.
+table ${table}
+delete table ${table}
+table ${table} {
+  ${sets.join("\n  ")}
+  chain prerouting {
+    # This priority comes after connection tracking, and before the translation of node ports and host ports.
+    type filter hook prerouting priority -110; policy accept;
+    ${rules.join("\n    ")}
+  }
+}
+`;
+}
+
+function listOf(items: readonly (string | number)[]): string {
+  return `{ ${[...new Set(items)].join(", ")} }`;
+}
+
+/** The API server takes its range as `FIRST-LAST`, as `FIRST+FURTHER`, or as a single port. Any other value keeps it from starting. */
+function nodePortRangeOf({ kubernetes }: Spec): string {
+  const given = argumentValues(kubernetes.cluster["apiServer"], "service-node-port-range").at(-1);
+  const [, first, sign, second] = /^\s*(\d+)(?:([-+])(\d+))?\s*$/.exec(String(given)) ?? [];
+  if (first === undefined) return "30000-32767";
+  const last = sign === "+" ? Number(first) + Number(second) : Number(second ?? first);
+  return last === Number(first) ? String(last) : `${Number(first)}-${last}`;
+}

@@ -1,0 +1,103 @@
+// The ports of each role, by who needs them. They follow kubernetes.io, "Ports and Protocols".
+import { sharedFormerOf } from "../../../config/facts/formerLoadBalancer";
+import { portEntriesOf } from "../../../config/facts/forwardedPorts";
+import {
+  apiServerPort,
+  etcdPorts,
+  ingressPorts,
+  metricsPorts,
+  nginxHealthPort,
+  nodeHealthPorts,
+} from "../../../config/facts/ports";
+import {
+  hasEtcd,
+  isKubernetesNode,
+  loadBalancerOfRole,
+  type Role,
+} from "../../../config/facts/topology";
+import type { Spec } from "../../../config/schema/spec";
+import { podNetworkOf } from "../../network/podNetwork";
+import { plainMetricsPorts } from "./monitoring";
+
+/** The ports of a host. All but {@link RolePorts.overlay} are TCP ports. */
+export interface RolePorts {
+  /** The ports at which the role's programs listen, and which must therefore be free. */
+  readonly listening: readonly number[];
+  /** The ports that lead to the Kubernetes API. */
+  readonly api: readonly number[];
+  /** The ports that a load balancer forwards to applications. */
+  readonly forwarded: readonly number[];
+  /** The ports at which only the cluster's other hosts must reach this host. */
+  readonly inner: readonly number[];
+  /** The UDP ports at which other nodes deliver the packets of pods. */
+  readonly overlay: readonly number[];
+  /** The ports at which Prometheus reads metrics, besides those of the API. Empty without the setting `monitoring`. */
+  readonly metrics: readonly number[];
+}
+
+type Ports = Partial<RolePorts>;
+
+/** The ports of all programs that a host of this role runs. */
+export function rolePortsOf(role: Role, spec: Spec): RolePorts {
+  const isControlPlane = role === "control-plane";
+  const parts: readonly Ports[] = [
+    isControlPlane ? { listening: [apiServerPort], api: [apiServerPort] } : {},
+    balancerPorts(role, spec),
+    hasEtcd(role, spec) ? memberPorts : {},
+    isKubernetesNode(role) ? nodePorts(spec) : {},
+    isControlPlane ? { listening: controllerPorts } : {},
+    monitoringPorts(role, spec),
+  ];
+  const all = (kind: keyof RolePorts): number[] => [
+    ...new Set(parts.flatMap((part) => part[kind] ?? [])),
+  ];
+  return {
+    listening: all("listening"),
+    api: all("api"),
+    forwarded: all("forwarded"),
+    inner: all("inner"),
+    overlay: all("overlay"),
+    metrics: all("metrics"),
+  };
+}
+
+const controllerPorts = [metricsPorts.controllerManager, metricsPorts.scheduler];
+
+const memberPorts: Ports = {
+  listening: Object.values(etcdPorts),
+  inner: [etcdPorts.clients, etcdPorts.peers],
+};
+
+function balancerPorts(role: Role, spec: Spec): Ports {
+  const balancer = loadBalancerOfRole(role, spec);
+  if (balancer === undefined) return {};
+  const { kind, port } = balancer;
+  const healthPort = kind === "haproxy" ? balancer.metrics.port : nginxHealthPort;
+  const forwarded = portEntriesOf({ ...spec, loadBalancer: balancer }).map(
+    ({ entry }) => entry.port,
+  );
+  return {
+    listening: [port, healthPort, ...forwarded],
+    api: [port, sharedFormerOf(spec)?.port ?? port],
+    forwarded,
+  };
+}
+
+/** The ingress has host ports, at which no program of the host listens. */
+function nodePorts(spec: Spec): Ports {
+  const network = podNetworkOf(spec);
+  const ingress = spec.ingress?.enabled === true ? Object.values(ingressPorts) : [];
+  return {
+    listening: [...nodeHealthPorts, metricsPorts.kubelet, ...network.ports],
+    inner: [metricsPorts.kubelet, ...network.innerPorts, ...ingress],
+    overlay: network.overlayPorts,
+  };
+}
+
+function monitoringPorts(role: Role, spec: Spec): Ports {
+  if (spec.monitoring === undefined) return {};
+  const metrics = [...plainMetricsPorts(role, spec)];
+  if (isKubernetesNode(role)) metrics.push(metricsPorts.kubelet);
+  if (role === "control-plane") metrics.push(...controllerPorts);
+  return { listening: [metricsPorts.host], metrics };
+}

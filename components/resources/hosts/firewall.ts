@@ -1,0 +1,52 @@
+// The steps of the setting `firewall` (docs/develop/design.md#the-firewall). When the setting goes, the preparation removes the rules.
+import type { remote } from "@pulumi/command";
+
+import { inBatches } from "../../engine/batches";
+import { runStep, type After } from "../../engine/command";
+import { firewallParameters, hasFirewall } from "../../render/hosts/firewall";
+import type { StackState } from "../../state/state";
+import { clusterPart } from "../../steps/repeats";
+import type { Machine } from "./machine";
+
+/** Gives a host the rules, and admits the hosts that are new; `undefined` without the setting. Hosts that leave stay admitted. */
+export function configureFirewall(machine: Machine, dependsOn: After): remote.Command | undefined {
+  const { args } = machine;
+  if (!hasFirewall(args.config.spec)) return undefined;
+  return runStep(machine, "configure-firewall", {
+    parameters: firewallParameters(args, args.config),
+    runsAgainFor: { ADDRESS: machine.address },
+    parent: machine,
+    dependsOn,
+  });
+}
+
+/**
+ * Makes each host drop the packets of the hosts that have left the stack file.
+ *
+ * @param after the last Commands of the run: a node needs its connections until it is drained and has left etcd.
+ */
+export function dismissFormerHosts(
+  machines: readonly Machine[],
+  after: After,
+): Promise<remote.Command[]> {
+  const dismiss = (machine: Machine): remote.Command => {
+    const { args } = machine;
+    return runStep(machine, "configure-firewall", {
+      resource: "dismiss-hosts",
+      parameters: { ...firewallParameters(args, args.config), DISMISS: "yes" },
+      // A run that has failed may have admitted a host that the stack file has lost again since.
+      runsAgainFor: { CLUSTER_REPEATED: args.config.repeats?.[clusterPart]?.toString() },
+      parent: machine,
+      dependsOn: after,
+    });
+  };
+  const guarded = machines.filter(({ args }) => hasFirewall(args.config.spec));
+  return inBatches(guarded, dismiss, (dismissed) => dismissed);
+}
+
+/** The machines that are new or have another address, if the other hosts have a firewall that must admit them first. */
+export function awaitingAdmission(machines: readonly Machine[], state: StackState): Set<Machine> {
+  const admitted = (name: string): string | undefined => state.applied(`${name}-firewall`)?.ADDRESS;
+  if (state.hosts.every(({ name }) => admitted(name) === undefined)) return new Set();
+  return new Set(machines.filter(({ name, address }) => admitted(name) !== address));
+}

@@ -1,0 +1,22 @@
+# The files of the setting `firewall`, and what the preparation, the teardown and `kubeadm-ha status` do with them.
+
+FIREWALL_TABLE='inet kubeadm-ha-firewall'
+FIREWALL_RULES=/etc/kubeadm-ha-firewall.nft
+# This file admits the hosts that a run is removing, until the end of that run.
+FIREWALL_LEAVING=/etc/kubeadm-ha-firewall.leaving.nft
+FIREWALL_SERVICE=kubeadm-ha-firewall
+FIREWALL_UNIT=/etc/systemd/system/$FIREWALL_SERVICE.service
+
+# remove_firewall: the rules' file goes last, so that an interrupted removal runs again.
+remove_firewall() {
+  [[ -f $FIREWALL_RULES ]] || return 0
+  note "removing the firewall"
+  attempt systemctl disable --now "$FIREWALL_SERVICE"
+  rm -rf "$FIREWALL_UNIT" "$FIREWALL_LEAVING" "$BASELINES/firewall"
+  unload_table "$FIREWALL_RULES"
+}
+
+# firewall_is_missing: succeeds if this host should have the firewall, and the kernel has none of its rules.
+firewall_is_missing() {
+  [[ -f $FIREWALL_RULES ]] && ! drops_packets "$FIREWALL_TABLE"
+}

@@ -1,0 +1,31 @@
+# Keeps a table of ours loaded beside the host's own rules.
+
+NFTABLES_DROP_INS=/etc/systemd/system/nftables.service.d
+
+# keep_loaded RULES-FILE: Debian's nftables service drops all rules when it starts, reloads or stops, so a drop-in loads the file again.
+keep_loaded() {
+  local when text=$'# Written by kubeadm-ha.\n[Service]'
+  for when in StartPost Reload StopPost; do text+=$'\n'"Exec$when=-/usr/sbin/nft -f $1"; done
+  write_unit "$(drop_in_for "$1")" <<<"$text"
+}
+
+# unload_table RULES-FILE: undoes keep_loaded, and removes the file and the table that has the file's name.
+unload_table() {
+  local name=${1##*/}
+  rm -f "$(drop_in_for "$1")"
+  rmdir "$NFTABLES_DROP_INS" 2>>"$LOG" || true
+  attempt systemctl daemon-reload
+  attempt nft delete table inet "${name%.nft}"
+  rm -f "$1"
+}
+
+# drop_in_for RULES-FILE
+drop_in_for() {
+  local name=${1##*/}
+  printf %s "$NFTABLES_DROP_INS/${name%.nft}.conf"
+}
+
+# drops_packets 'FAMILY TABLE': fails if the table is missing, and also after `nft flush table`, which leaves its empty chains.
+drops_packets() {
+  [[ $(nft list table "${1% *}" "${1#* }" 2>>"$LOG") == *" drop"* ]]
+}

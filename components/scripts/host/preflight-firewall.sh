@@ -1,0 +1,66 @@
+# What a preflight checks of firewalls: the host's own, that of the setting `firewall`, and the lack of both.
+
+# report_firewall: prints `firewall KIND` if a new host has a firewall of its own, which may already allow the ports. The program then says
+# what to allow (components/render/hosts/firewallAdvice.ts).
+report_firewall() {
+  local kind
+  if [[ $(ufw status 2>/dev/null) == "Status: active"* ]]; then
+    kind=ufw
+  elif [[ $(firewall-cmd --state 2>&1) == running ]]; then
+    kind=firewalld
+  elif refuses_the_rest; then
+    kind=rules
+  else
+    [[ -n $FIREWALL ]] || warn_of_public_address
+    return 0
+  fi
+  [[ -f $MARKER ]] || printf 'firewall %s\n' "$kind"
+}
+
+# refuses_the_rest: succeeds if a policy, or a rule without a condition, refuses incoming or forwarded packets. The forward chain of
+# iptables, which nft lists too, does not count, because flannel and kube-proxy add rules there that accept their packets.
+refuses_the_rest() {
+  local rules
+  if ! rules=$(nft list ruleset 2>/dev/null); then
+    # A host without either program has nothing that loads rules.
+    [[ -n $(type -P nft iptables) ]] || return 1
+    rules=$(iptables -S INPUT 2>/dev/null) || not_checked "the firewall's rules" "see why \`nft list ruleset\` fails"
+    grep -qE '^-(P INPUT|A INPUT -j) (DROP|REJECT)' <<<"$rules"
+    return
+  fi
+  awk -v pods="$POD_SUBNET" '
+    /^table / { table = $2 " " $3 }
+    / hook input / || (pods != "" && / hook forward / && table !~ /^ip6? filter$/) { checked = 1; if (/policy drop/) found = 1 }
+    /^\t}/ { checked = 0 }
+    checked && /^\t\t(counter [a-z0-9 ]+ )?(reject|drop)/ { found = 1 }
+    END { exit !found }' <<<"$rules"
+}
+
+# warn_of_public_address: IPv4 addresses are public unless they are private, shared, link-local or reserved for tests (RFC 6890).
+warn_of_public_address() {
+  local address
+  address=$(ip -oneline address show scope global | awk '
+    { sub("/.*", "", $4) }
+    $3 == "inet6" && $4 !~ /^[23]...:/ { next }
+    $4 ~ /^(10|127|169\.254|192\.168|198\.1[89]|172\.(1[6-9]|2[0-9]|3[01])|100\.(6[4-9]|[7-9][0-9]|1[01][0-9]|12[0-7]))\./ { next }
+    !found++ { print $4 }')
+  [[ -z $address ]] || warn "has the public address $address and no firewall, so strangers may reach etcd, the kubelet or the pod network" \
+    "set firewall: { enabled: true }, or { enabled: false } if another firewall protects this host (kubeadm-ha/docs/configure/firewall.md)"
+}
+
+# check_source_addresses: the other hosts' firewalls only admit this host's cluster address and the trusted networks. A host with several
+# addresses may send from another one, and the firewalls would then cut it off.
+check_source_addresses() {
+  local network peer source admitted=" $ADDRESS "
+  for network in $TRUSTED_NETWORKS; do
+    admitted+=$(ip -4 -oneline address show to "$network" | awk '{ sub("/.*", "", $4); printf "%s ", $4 }')
+  done
+  for peer in $FIREWALL_PEERS; do
+    # A missing route is reported by check_suspected.
+    [[ $(ip -4 route get "$peer" 2>/dev/null) =~ \ src\ ([0-9.]+) ]] || continue
+    source=${BASH_REMATCH[1]}
+    [[ $admitted != *" $source "* ]] || continue
+    finding "sends to the host $peer from $source, which the firewall would not admit; add that address or its network to firewall.trustedNetworks, or add a route with \`src $ADDRESS\`"
+    return
+  done
+}

@@ -1,0 +1,58 @@
+# Loads the rules of the setting `firewall` in one transaction, now and at each boot. A host that was admitted and is not among HOSTS any
+# more stays admitted, because it has yet to be drained. At its end the run repeats this step with DISMISS, which ends that.
+: "${HOST_NAME:?}" "${RULES:?}" "${HOSTS?}" "${DISMISS:=}"
+
+# Pulumi erases a removed host after all steps. Until then a removed load balancer may still forward connections.
+GRACE=2m
+
+main() {
+  local wanted leaving
+  wanted=$(admissions)
+  leaving=$(grep -hs '^add element ' "$FIREWALL_RULES" "$FIREWALL_LEAVING" | grep -vxFf <(echo "$wanted") | sort -u) || true
+  run_or_die "nftables rejects the firewall's rules; nothing was changed" "use a kernel with nftables' modules nft_ct and nft_fib_inet" \
+    nft --check -f - <<<"$RULES$wanted"
+  [[ -z $leaving ]] || DRAFT='' write_if_changed "$FIREWALL_LEAVING" 0644 "$leaving"
+  # Unlike a file's name, a pattern may match nothing.
+  write_if_changed "$FIREWALL_RULES" 0644 "$RULES$wanted
+include \"${FIREWALL_LEAVING%.nft}*.nft\""
+  if [[ -z $leaving || -n $DISMISS ]]; then rm -f "$FIREWALL_LEAVING"; fi
+  [[ -z $DISMISS ]] || leaving=${leaving// \}/ timeout $GRACE \}}
+
+  write_unit "$FIREWALL_UNIT" < <(firewall_unit)
+  keep_loaded "$FIREWALL_RULES"
+  systemctl is-enabled -q "$FIREWALL_SERVICE" || run_logged systemctl enable --now "$FIREWALL_SERVICE"
+  to_baseline enabled "$FIREWALL_SERVICE"
+  run_or_die "nftables does not load the firewall's rules" "" nft -f - <<<"include \"$FIREWALL_RULES\"
+$leaving"
+  to_baseline nftables "$FIREWALL_TABLE"
+}
+
+# admissions: prints a statement of nftables for each of the HOSTS.
+admissions() {
+  local address family
+  for address in $HOSTS; do
+    family=ip
+    [[ $address != *:* ]] || family=ip6
+    printf 'add element %s hosts_%s { %s }\n' "$FIREWALL_TABLE" "$family" "$address"
+  done
+}
+
+# firewall_unit: the rules are there before the network is, and so before the kubelet and etcd.
+firewall_unit() {
+  cat <<UNIT
+# Written by kubeadm-ha.
+[Unit]
+Description=Firewall for the ports of the Kubernetes cluster
+DefaultDependencies=no
+Wants=network-pre.target
+Before=network-pre.target sysinit.target
+
+[Service]
+Type=oneshot
+RemainAfterExit=yes
+ExecStart=/usr/sbin/nft -f $FIREWALL_RULES
+
+[Install]
+WantedBy=sysinit.target
+UNIT
+}

@@ -1,0 +1,14 @@
+import type { Problem } from "../problem";
+import type { Settings } from "./rule";
+
+/** Refuses a limit that nftables could not enforce. */
+export function firewallProblems({
+  firewall,
+  network: { cni },
+}: Settings<"firewall" | "network">): Problem[] {
+  const limitsNodePorts = firewall?.enabled === true && firewall.nodePortsFrom !== undefined;
+  if (!limitsNodePorts || cni.plugin !== "cilium" || !cni.replaceKubeProxy) return [];
+  const message =
+    "has no effect with network.cni.replaceKubeProxy, because Cilium then serves node ports before the firewall sees a packet; remove this setting, and limit the node ports in your network";
+  return [{ path: "firewall.nodePortsFrom", message }];
+}

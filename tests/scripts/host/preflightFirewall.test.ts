@@ -1,0 +1,127 @@
+import { warningsIn } from "../../../components/programs/warnings";
+import { PreflightHost } from "../../support/preflightHost";
+
+let host: PreflightHost;
+beforeEach(() => (host = new PreflightHost()));
+afterEach(() => host.remove());
+
+function printed(more) {
+  const { code, stdout, stderr } = host.preflight(more);
+  expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
+  return stdout;
+}
+
+/** Gives the preflight's network a card with these addresses, and runs these further commands there. */
+function withAddresses(addresses, commands = "") {
+  const added = addresses.map((address) => `/usr/sbin/ip address add ${address} dev eth0`);
+  host.stub(
+    "ip",
+    `if ! /usr/sbin/ip link show eth0 &>/dev/null; then
+      /usr/sbin/ip link add eth0 up type veth peer name other
+      /usr/sbin/ip link set other up
+      ${added.join("\n")}
+      ${commands}
+    fi
+    exec /usr/sbin/ip "$@"`,
+  );
+}
+
+describe("the host's own firewall", () => {
+  const reported = () => /^firewall (.*)$/m.exec(printed({}))?.[1];
+
+  /** Lets `nft list ruleset` print a table whose chains have these lines. */
+  function rules(chains, table = "ip filter") {
+    const text = chains.map(
+      (lines) => `\tchain x {\n${lines.map((line) => `\t\t${line}\n`).join("")}\t}\n`,
+    );
+    host.write("/ruleset", `table ${table} {\n${text.join("\n")}}\n`);
+    host.stub("nft", "cat /ruleset");
+  }
+  const input = (policy) => `type filter hook input priority filter; policy ${policy};`;
+  const forward = "type filter hook forward priority filter; policy drop;";
+
+  it.each([
+    ["ufw", "ufw", "echo 'Status: active'", "echo 'Status: inactive'"],
+    ["firewalld", "firewall-cmd", "echo running", "echo 'not running' >&2; exit 252"],
+  ])("is reported while %s is active", (kind, program, active, inactive) => {
+    host.stub(program, active);
+    expect(reported()).toBe(kind);
+    host.stub(program, inactive);
+    expect(reported()).toBeUndefined();
+  });
+
+  it.each([
+    // As iptables writes it, in Oracle's images.
+    [[input("accept"), "counter packets 0 bytes 0 reject with icmp type host-prohibited"]],
+    [[input("accept"), "tcp dport 22 accept", "drop"]],
+    [[input("drop"), "tcp dport 22 accept"]],
+  ])("is reported on a new host if rules refuse all other packets: %j", (chain) => {
+    rules([chain, [forward]]);
+    expect(reported()).toBe("rules");
+    host.mark("c1", "cp1", "control-plane");
+    expect(reported()).toBeUndefined();
+  });
+
+  it("is not reported for rules about particular or forwarded packets", () => {
+    rules([
+      [input("accept"), "ip saddr 10.9.9.9 drop", "tcp dport 23 counter packets 0 bytes 0 reject"],
+      [forward, "counter packets 0 bytes 0 reject"],
+    ]);
+    expect(reported()).toBeUndefined();
+  });
+
+  it("is reported for forwarded packets in a table where flannel adds no exceptions", () => {
+    rules([[input("accept")], [forward]], "inet filter");
+    expect(reported()).toBe("rules");
+  });
+});
+
+describe("a public address", () => {
+  it.each(["203.0.113.7", "172.32.0.1", "100.128.0.1", "2001:db8::7"])(
+    "such as %s gets a warning, also on a host of the cluster",
+    (address) => {
+      withAddresses(["10.0.0.1/24", address]);
+      host.mark("c1", "cp1", "control-plane");
+      expect(warningsIn(printed({}))).toEqual([
+        expect.stringContaining(`has the public address ${address} and no firewall`),
+      ]);
+    },
+  );
+
+  it("is none of the private ones", () => {
+    withAddresses("10.0.0.1 172.31.0.1 192.168.1.1 100.127.0.1 198.18.0.1 fd00::1".split(" "));
+    expect(warningsIn(printed({}))).toEqual([]);
+  });
+
+  it("gets no warning behind a firewall, or if the stack file declines ours", () => {
+    withAddresses(["203.0.113.7"]);
+    expect(warningsIn(printed({ FIREWALL: "enabled" }))).toEqual([]);
+    expect(warningsIn(printed({ FIREWALL: "declined" }))).toEqual([]);
+    host.stub("ufw", "echo 'Status: active'");
+    expect(warningsIn(printed({}))).toEqual([]);
+  });
+});
+
+describe("a host with two networks", () => {
+  const firewall = {
+    ADDRESS: "10.0.0.1",
+    FIREWALL: "enabled",
+    FIREWALL_PEERS: "10.0.0.1 10.0.0.2 10.0.5.2",
+  } as const;
+  beforeEach(() =>
+    withAddresses(["10.0.0.1/24", "10.9.0.1/24"], "/usr/sbin/ip route add default via 10.9.0.254"),
+  );
+
+  it("is refused if the other hosts' firewalls would drop its packets", () => {
+    expect(host.findings(firewall)).toEqual([
+      expect.stringMatching(/^sends to the host 10.0.5.2 from 10.9.0.1, .*trustedNetworks/),
+    ]);
+  });
+
+  it.each(["10.9.0.0/16", "192.168.0.0/16 10.9.0.1"])(
+    "passes with the trusted networks %s",
+    (TRUSTED_NETWORKS) => {
+      expect(warningsIn(printed({ ...firewall, TRUSTED_NETWORKS }))).toEqual([]);
+    },
+  );
+});
