@@ -27,6 +27,7 @@ const lineSchema = z
     kubeletCrashes: number,
     waiting: z.object({ updates: z.array(word), restarts: z.array(word), reboot: z.boolean() }),
     dropInProblem: line,
+    firewallMissing: z.literal(true),
   })
   .partial();
 

@@ -1,3 +1,4 @@
+# shellcheck disable=SC2153 # ADDRESS is a parameter
 # What a preflight checks of firewalls: the host's own, that of the setting `firewall`, and the lack of both.
 
 # report_firewall: prints `firewall KIND` if a new host has a firewall of its own, which may already allow the ports. The program then says

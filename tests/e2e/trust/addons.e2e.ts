@@ -14,14 +14,16 @@ import { ingressOf, unsafeManifest } from "../../support/ingresses";
 import { lastRelease, lastReleaseFolder } from "../../support/lastRelease";
 import { documentedRights } from "../../support/workerTokens";
 import { visitsDuring } from "../support/applications/visitor";
+import { addStranger, answeringPorts, expectOnlyOpen, stranger } from "../support/cluster/firewall";
 import { eventually } from "../support/eventually";
+import { rebooted } from "../support/faults/reboots";
 import { expectNoDrift } from "../support/hosts/drift";
 import { say, Stages } from "../support/life/stages";
 import { tasks } from "../support/manual/tasks";
 import { unpackForLab } from "../support/suite/earlierCommit";
 import { succeed } from "../support/suite/pulumiRun";
 import { small, smallHosts } from "../support/suite/smallCluster";
-import { committed, save } from "../support/suite/stackFile";
+import { committed, read, save } from "../support/suite/stackFile";
 import {
   expectVisit,
   publishApplication,
@@ -168,6 +170,25 @@ stages.add(
     );
   },
 );
+
+stages.add("the firewall keeps a stranger from Cilium's ports, also after a reboot", async () => {
+  await addStranger(small);
+  const worker = small.addressOf("w1");
+  expect(await answeringPorts(small, stranger, worker, [4240, 10080])).toEqual([4240, 10080]);
+  const file = read(small.lab.stackFile);
+  file.config["kubeadm-ha:firewall"] = { enabled: true };
+  save(small.lab.stackFile, file);
+  await undisturbed("the firewall", () => small.pulumiUp());
+  const open = [22, 80, 443, 6443];
+  expect(await answeringPorts(small, stranger, small.addressOf("lb"), open)).toEqual(open);
+  await expectOnlyOpen(small, "cp1", small.addressOf("cp1"), [22, 6443]);
+  await rebooted(small, ["w1"]);
+  await eventually(300, async () => {
+    const { code, stdout } = await clusterStatus(small.lab, ["--probe"]);
+    expect({ code, stdout }).toMatchObject({ code: 0 });
+  });
+  await expectOnlyOpen(small, "w1", worker, [22]);
+});
 
 stages.add("the cluster is healthy, and nothing has drifted", async () => {
   const { code, stdout } = await clusterStatus(small.lab, ["--wait", "3m"]);
