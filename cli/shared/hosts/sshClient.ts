@@ -65,6 +65,6 @@ export function attachSsh(args: readonly string[], input?: string): Promise<numb
     process.once("exit", () => child.kill());
     child.stdin?.on("error", () => undefined).write(input);
     child.on("error", (error) => reject(new Failure(`ssh cannot be started: ${error.message}`)));
-    child.on("exit", (code) => resolve(code ?? 255));
+    child.on("close", (code) => resolve(code ?? 255));
   });
 }

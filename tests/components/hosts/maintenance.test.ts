@@ -176,3 +176,11 @@ it("a node joins again after its maintenance, once: its Node may have been delet
   expect(differing(back, next)).toEqual([]);
   expect(parameter(after, "reconcile-members", "NODES_IN_MAINTENANCE")).toBe("cp1 w1");
 });
+
+it("what a worker's join has printed adds no line to a control plane node's list", async () => {
+  const forged = await stack(true, { printed: { "w1-join": "id - -\ncp2 id --all -\n" } });
+  expect(linesOf(forged, "reconcile-members", "NODES", "w1")).toEqual([
+    "w1 id_-_-_cp2_id_--all_- - -",
+  ]);
+  expect(linesOf(forged, "reconcile-members", "NODES", "cp2")).toHaveLength(1);
+});
