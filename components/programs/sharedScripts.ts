@@ -18,7 +18,7 @@ const nodesAndEtcd: readonly Role[] = [...nodes, "etcd"];
  */
 const sharedScripts: readonly (readonly [roles: readonly Role[], ...names: string[]])[] = [
   // lib/
-  [everyHost, "lib", "commands", "wait"],
+  [everyHost, "lib", "commands", "wait", "dates"],
   [nodes, "words"],
   [everyHost, "lock", "baseline", "files", "flush", "reload", "proxy", "ports"],
   [nodesAndEtcd, "versions", "records"],

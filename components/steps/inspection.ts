@@ -64,7 +64,7 @@ export const inspectionSteps = defineSteps({
     },
   },
   "describe-cluster": { program, parameters: { ADDRESS: required() } },
-  "read-node": { program, needs: ["debian"], parameters: {} },
+  "read-node": { program, needs: ["dates", "debian"], parameters: {} },
   "try-drop-ins": {
     program,
     parameters: { CONTAINERD_CONFIG: required(), CONTAINERD_2_CONFIG: required() },

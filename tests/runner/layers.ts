@@ -4,6 +4,7 @@ import type { Outcome } from "./recap";
 import { testScenarios, type Request } from "./scenarioLayer";
 import { staticChecks } from "./staticChecks";
 import { buildOwed, inTime } from "./timedLayers";
+import { testWithUutils } from "./uutils";
 
 /** A kind of test, with the program that runs it. */
 export interface Layer {
@@ -25,6 +26,7 @@ export const layers: readonly Layer[] = [
   { name: "units", run: () => runJest(["--selectProjects", "unit"]) },
   { name: "builds", slow: true, run: buildOwed },
   { name: "scripts", slow: true, run: inTime("scripts") },
+  { name: "uutils", slow: true, run: testWithUutils },
   { name: "go", slow: true, run: goTests },
   { name: "validation", slow: true, run: inTime("validation") },
   { name: "engine", slow: true, run: inTime("engine") },

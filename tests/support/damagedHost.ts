@@ -114,7 +114,7 @@ export class DamagedHost extends RunningNode {
     this.stub("journalctl", '[[ $2 != -u ]] || cat "/host/journals/$3"');
     this.stub(
       "df",
-      `[[ $1 != -m ]] || { echo 10000 9000; exit; }
+      `[[ $1 != -B1M ]] || { echo 10000 9000; exit; }
       [[ $1 == -BM ]] || exit 0
       [[ $3 == /var/lib/* ]] && cat /host/disk || echo "/ 9000M 10 10"`,
     );

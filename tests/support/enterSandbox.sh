@@ -8,6 +8,8 @@ trap 'exit 213' ERR
 root=$1
 shift
 
+# The df of uutils only knows paths below a mount point.
+[[ ! -e $root/.uutils ]] || mount --bind "$root" "$root"
 mount --all --no-mtab --no-canonicalize --fstab "$root/.fstab"
 ip link set lo up
 
@@ -31,7 +33,9 @@ fi
 
 # Without SHELL, each bash would look up its user.
 code=0
-chroot "$root" /usr/bin/env -i PATH=/stubs:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin HOME=/root SHELL=/bin/bash \
+path=/stubs
+[[ ! -e $root/.uutils ]] || path+=:/.uutils/bin
+chroot "$root" /usr/bin/env -i PATH=$path:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin HOME=/root SHELL=/bin/bash \
   BASH_ENV=/.clock "$@" || code=$?
 ((${#listeners[@]} == 0)) || kill "${listeners[@]}" 2>/dev/null || true
 exit "$code"

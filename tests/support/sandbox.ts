@@ -74,6 +74,7 @@ date() {
 /** A limit of a few real seconds could end a program that only waits for a busy machine. */
 const patientTimeout = `#!/usr/bin/bash
 if [[ $1 == ?([12])[0-9] ]]; then set -- 30 "\${@:2}"; fi
+[[ ! -e /.uutils ]] || exec /.uutils/bin/timeout "$@"
 exec /usr/bin/timeout "$@"\n`;
 
 /** Memory if programs may run from there: the scripts write many small files, and wait until they are on the disk. */
@@ -87,6 +88,9 @@ afterAll(() => {
   if (answersOfJq !== undefined) rmSync(answersOfJq, { recursive: true });
   answersOfJq = undefined;
 });
+
+/** The result of the lab's recipe `uutils`, whose programs then come before those of the real machine. tests/runner/uutils.ts sets it. */
+const uutils = process.env["KUBEADM_HA_UUTILS"];
 
 const devices = ["null", "zero", "random", "urandom"];
 
@@ -145,6 +149,7 @@ export class Sandbox {
     this.write("/.fstab", "");
     this.write("/stubs/timeout", patientTimeout, 0o755);
     this.write("/stubs/jq", stubFile("jq"), 0o755);
+    if (uutils !== undefined) this.mount(uutils, "/.uutils");
     this.stub("logger");
     // It would find the real machine's processes.
     this.stub("pkill");

@@ -21,7 +21,7 @@ export const subjects: readonly Subject[] = [
     subject: "Systems",
     groups: ["ubuntu"],
     tested:
-      "Debian 12; Debian 13 with Kubernetes 1.37; Ubuntu 26.04's uutils and sudo-rs on Debian 12; an imitation of Ubuntu with ufw and automatic updates",
+      "Debian 12; Debian 13 with Kubernetes 1.37; Ubuntu 26.04's uutils and sudo-rs on Debian 12; some of the scripts' tests with Debian 13's uutils; an imitation of Ubuntu with ufw and automatic updates",
     untested:
       "Ubuntu itself; a real [release upgrade](../operate/maintenance.md#upgrading-debian-or-ubuntu-to-a-new-release)",
   },

@@ -170,7 +170,8 @@ unpack_snapshot() {
   local old known options=()
   old=${SNAPSHOT_REVISION:-$(snapshot_revision "$1" | as_number)} || die "the data to restore are damaged: $(tail -n 1 "$LOG" | cut -c 1-300)" "$ANOTHER_SOURCE"
   known=$(highest_revision "$old" | as_number)
-  NEW_REVISION=$(date +%s%6N)
+  # These are microseconds. The `date` of older uutils knows no %6N.
+  NEW_REVISION=$(date +%s.%N | sed 's/\.//; s/...$//' | as_number)
   ((NEW_REVISION > known)) || NEW_REVISION=$((known + 1000000000))
   if has_whole_pages "$1"; then options=(--skip-hash-check); fi
   run_or_die "the snapshot cannot be restored" "$ANOTHER_SOURCE" \

@@ -35,7 +35,7 @@ api_time() {
   local server i
   server=$(server_in /etc/kubernetes/admin.conf)
   for ((i = 0; i < 3; i++)); do curl -sk -m 2 -o /dev/null -D - "https://$server/livez" || true; done |
-    sed -n 's/^date: \([^\r]*\).*/\1/Ip' | date -f - +%s | sort -n | sed -n 2p || true
+    sed -n 's/^date: \([^\r]*\).*/\1/Ip' | epoch_seconds | sort -n | sed -n 2p || true
 }
 
 # stale_components: prints the controller manager and the scheduler if they started before their certificates were renewed. containerd
@@ -66,5 +66,5 @@ begins_after() {
 
 # validity_of FILE: prints when the certificate in this file or kubeconfig begins and ends, in seconds since 1970.
 validity_of() {
-  certificate_in "$1" 2>>"$LOG" | openssl x509 -noout -dates 2>>"$LOG" | cut -d = -f 2 | date -f - +%s | paste -d ' ' - - || true
+  certificate_in "$1" 2>>"$LOG" | openssl x509 -noout -dates 2>>"$LOG" | cut -d = -f 2 | epoch_seconds | paste -d ' ' - - || true
 }

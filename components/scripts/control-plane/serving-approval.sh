@@ -83,7 +83,7 @@ der() {
 
 # requested_names PEM: prints them for a message.
 requested_names() {
-  openssl req -noout -text <<<"$1" 2>>"$LOG" | sed -n '/Subject Alternative Name/ { n; s/^ *//p; q }' | tr -cd '[:print:]' | cut -c 1-300 |
+  openssl req -noout -text <<<"$1" 2>>"$LOG" | sed -n '/Subject Alternative Name/ { n; s/^ *//p; q }' | tr -cd ' -~' | cut -c 1-300 |
     grep . || printf 'no name'
 }
 

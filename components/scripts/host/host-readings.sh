@@ -56,5 +56,5 @@ certificate_dates() {
     sed -n '/BEGIN CERTIFICATE/,/END CERTIFICATE/p' /var/lib/kubelet/pki/kubelet-client-current.pem || true
   } 2>>"$LOG" | openssl storeutl -noout -text -certs /dev/stdin 2>>"$LOG" |
     sed -nE 's/^ {12}Not (Before|After ): //p; s/^ {8}Subject:.*system:node:.*/@1/p; s/^ {8}Subject:.*/@0/p' |
-    date -f - +%s | paste -d ' ' - - - || true
+    epoch_seconds | paste -d ' ' - - - || true
 }

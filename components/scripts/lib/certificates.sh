@@ -19,7 +19,7 @@ write_or_remove() {
 # whose clock is behind would reject them.
 wait_for_clock() {
   local begin
-  begin=$(date -d "$(openssl x509 -noout -startdate -in "$1" | cut -d= -f2)" +%s)
+  begin=$(openssl x509 -noout -startdate -in "$1" | cut -d= -f2 | epoch_seconds)
   wait_until 60 "the clock to reach the certificates' start" clock_past "$begin" ||
     die "the clock is $((begin - $(date +%s))) s behind the start of the cluster's certificates" \
       "synchronize this host's clock and that of the machine that runs Pulumi (chrony or systemd-timesyncd)"

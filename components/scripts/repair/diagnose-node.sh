@@ -87,9 +87,9 @@ certificate_problem() {
   key=$(openssl pkey -pubout -in "$3" 2>>"$LOG") || true
   if [[ -z $key || $certificate != *"$key"* || ! $certificate =~ notBefore=([^$'\n']*).notAfter=([^$'\n']*) ]]; then
     echo "the certificate or the key of $1 is missing or damaged"
-  elif (($(date -d "${BASH_REMATCH[2]}" +%s) < $(date +%s))); then
+  elif (($(epoch_seconds <<<"${BASH_REMATCH[2]}") < $(date +%s))); then
     echo "the certificate $1 has expired"
-  elif (($(date -d "${BASH_REMATCH[1]}" +%s) > $(date +%s))); then
+  elif (($(epoch_seconds <<<"${BASH_REMATCH[1]}") > $(date +%s))); then
     echo "the certificate $1 is not valid yet"
   fi
 }

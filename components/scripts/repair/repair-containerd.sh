@@ -17,7 +17,7 @@ guard_containerd() {
 warn_of_space() {
   local used size free
   used=$(timeout 30 du -sxm --exclude="$ASIDE" "$1" 2>>"$LOG" | cut -f 1) || true
-  read -r size free < <(df -m --output=size,avail "$1" | tail -n 1)
+  read -r size free < <(df -B1M --output=size,avail "$1" | tail -n 1)
   (($(as_number "$free") - $(as_number "${used:-0}") > $(as_number "$size") / 10)) || warn "containerd's data take ${used:-?} MiB and stay on the disk, where $free MiB are free for the new images" \
     "delete $1/$ASIDE soon after the repair"
 }

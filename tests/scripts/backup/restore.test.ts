@@ -56,7 +56,7 @@ describe("an external etcd", () => {
   const revision = (): number => Number(machine.read("/var/lib/etcd/member/revision"));
   /** Restores a snapshot while the host's clock shows this many microseconds. @returns etcd's new revision. */
   const restoreAt = (clock: number, RESTORE: string, FROM = "latest"): number => {
-    machine.stub("date", `[[ $1 != +%s%6N ]] || exec echo ${clock}\nexec /usr/bin/date "$@"`);
+    machine.stub("date", `[[ $1 != +%s.%N ]] || exec echo ${clock}000\nexec /usr/bin/date "$@"`);
     expect(fetch({ RESTORE, FROM, EVEN_IF_HEALTHY: "yes" })).toEqual(succeeded);
     expect(restore({ RESTORE, FROM })).toMatchObject({ code: 0, stderr: "" });
     return revision();

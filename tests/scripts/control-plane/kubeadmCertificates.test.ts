@@ -268,7 +268,7 @@ describe("the timer on a control plane", () => {
         "curl",
         `if [[ $* == *balancer:6443/livez ]]; then
           days=(${days.join(" ")}); turn=$(grep -c livez /stubs/calls)
-          printf 'HTTP/2 200\\r\\ndate: %s\\r\\n' "$(date -Ru -d "\${days[turn % 3]} days")"; exit
+          printf 'HTTP/2 200\\r\\ndate: %s\\r\\n' "$(date -u -d "\${days[turn % 3]} days" '+%a, %d %b %Y %T GMT')"; exit
         fi`,
       );
 

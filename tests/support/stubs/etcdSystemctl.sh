@@ -74,7 +74,7 @@ case "$*" in
   'show -p NeedDaemonReload --value etcd') echo no ;;
   'show -p ActiveState --value etcd') if runs; then echo active; else echo inactive; fi ;;
   'show -p MainPID --value etcd') if runs; then echo 4711; else echo 0; fi ;;
-  'show -p ExecMainStartTimestamp --value etcd') [[ ! -e /etcd/started ]] || date -d "@$(</etcd/started)" ;;
+  'show -p ExecMainStartTimestamp --value etcd') [[ ! -e /etcd/started ]] || date -u -d "@$(</etcd/started)" '+%a %F %T UTC' ;;
   *)
     echo "unexpected call: systemctl $*" >&2
     exit 97

@@ -46,7 +46,7 @@ put() { # FILE [MODE [GROUP]] < TEXT
 
 fact() { sed -n "s/^$1 //p" serve.txt; }
 listeners() { ss -Hltnp "sport = :$1"; }
-free_mb() { if [[ -e $1 ]]; then df -Pm "$1" | awk 'NR == 2 { print $4 }'; else free_mb "$(dirname "$1")"; fi; }
+free_mb() { if [[ -e $1 ]]; then df -P -B1M "$1" | awk 'NR == 2 { print $4 }'; else free_mb "$(dirname "$1")"; fi; }
 
 check_address() {
   local byte='(25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])' label='[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?'
@@ -252,7 +252,7 @@ report() {
     "  images: https://$address:5000" "  files: http://$address/files" \
     "registries:" "  - host: $address:5000" "    caFile: mirror-ca.crt" | put "$to/mirror.yaml"
   printf '\nThe mirror is ready. Its certificate expires on %s; a run of this script in the five years before renews it.\n' \
-    "$(date -ud "$(openssl x509 -in "$ETC/server.pem" -noout -enddate | cut -d = -f 2)" +%F)"
+    "$(openssl x509 -in "$ETC/server.pem" -noout -enddate | awk -F '[= ]+' '{ print $3, $2, $5 }')"
   [[ $subject != IP:* || $(ip -4 address) == *" $address"[/\ ]* ]] || echo "warning: $address is not an address of this host; check that it leads here"
   [[ $(ufw status 2>/dev/null) != "Status: active"* ]] || echo "ufw is active. Open the mirror's ports: sudo ufw allow 80,5000/tcp"
   printf '\nCopy its three public files into the directory of your Pulumi project:\n\n  scp %s .\n\n' "'${SUDO_USER:-root}@$address:$to/*'"

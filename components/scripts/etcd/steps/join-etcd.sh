@@ -184,7 +184,7 @@ is_running() {
 # is_stale: succeeds if etcd was started before its settings or its unit, which names the release, were written.
 is_stale() {
   local started file
-  started=$(date -d "$(TZ=UTC systemctl show -p ExecMainStartTimestamp --value etcd)" +%s)
+  started=$(TZ=UTC systemctl show -p ExecMainStartTimestamp --value etcd | epoch_seconds)
   for file in "$ETCD_SERVICE" "$ETCD_SETTINGS"; do
     if (($(stat -c %Y "$file") > started)); then return 0; fi
   done

@@ -53,7 +53,7 @@ facts() {
 
 # start_of SERVICE: prints when it has started, in seconds since 1970.
 start_of() {
-  date -d "$(property "$1" ExecMainStartTimestamp)" +%s || date +%s
+  property "$1" ExecMainStartTimestamp | epoch_seconds || date +%s
 }
 
 # containerd_dump FILE: prints all settings, whatever the file's version is and whatever it imports.
