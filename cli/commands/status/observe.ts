@@ -93,7 +93,9 @@ export async function observePart(
 ): Promise<HostFacts> {
   const unused = { BACKEND: "", VIRTUAL_IP: "", NODE_NAMES: "", NETWORK_PODS: "" };
   const values = { ADDRESS: address, PARTS: part, ...unused };
-  const answer = await askHost(hosts, name, values, AbortSignal.timeout(milliseconds), partFactsIn);
+  // Only the other two parts are asked of workers.
+  const read = part === "etcd" ? factsIn : partFactsIn;
+  const answer = await askHost(hosts, name, values, AbortSignal.timeout(milliseconds), read);
   return answer instanceof Failure ? {} : answer;
 }
 
