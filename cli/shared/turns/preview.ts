@@ -3,6 +3,7 @@ import type { Rollout } from "../../../components/plan/rollout";
 import type { KubeletLimits } from "../../../components/plan/updateEffects";
 import { formatList } from "../../../components/plan/words";
 import type { TurnKind } from "../../../components/steps/turn";
+import { shellQuote } from "../../../components/text/assignments";
 import { printableLine } from "../../../components/text/printable";
 
 /** What the step `preview-turns` is asked. */
@@ -138,5 +139,7 @@ function applicationLine({ application, kind, effect, why, budgets }: AffectedAp
 
 /** The way on for a command with `TurnOptions`. */
 export function withMayInterrupt(names: readonly string[]): string {
-  return `add --may-interrupt ${names.join(",")}`;
+  const list = names.join(",");
+  // An owner's name is percent-encoded, but may still have characters on which shells act.
+  return `add --may-interrupt ${/^[\w%.~,/-]*$/.test(list) ? list : shellQuote(list)}`;
 }

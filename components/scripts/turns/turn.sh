@@ -25,7 +25,10 @@ way_on() {
   if [[ $CALLER == 'pulumi up' ]]; then
     printf 'set kubernetes.rollout.mayInterrupt: [%s]' "${1// /, }"
   else
-    printf 'add --may-interrupt %s' "${1// /,}"
+    local names=${1// /,}
+    # jq 1.6 does not percent-encode these characters in an owner's name, and shells act on them.
+    [[ $names != *[\!\*\'\(\)]* ]] || names=${names@Q}
+    printf 'add --may-interrupt %s' "$names"
   fi
 }
 

@@ -30,6 +30,14 @@ it("an owner's name stays one word of the verdict, and of the option that the us
   ]);
 });
 
+it("a shell reads that option as the name that it is", () => {
+  addPodsOf("*(e'id')!");
+  host.cluster.cordon("w2");
+  const { stderr } = host.begin("w1", "drain", { CALLER: "kubeadm-ha maintenance" });
+  const [, option = ""] = /add --may-interrupt (\S+); then/.exec(stderr) ?? [];
+  expect(decodeURIComponent(host.bash(`printf %s ${option}`).stdout)).toBe("shop/*(e'id')!");
+});
+
 it("an owner with such a name is awaited after the turn", () => {
   addPodsOf("Team's db:1");
   // kubectl refuses a name with a percent sign.
