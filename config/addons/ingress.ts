@@ -31,7 +31,7 @@ export function ingressObjects(spec: Spec, settings: IngressSpec): object[] {
     spec: { controllerName: "traefik.io/gateway-controller" },
   };
   return [
-    // Pruning takes the last object first, so the policies outlast Traefik.
+    // The policies come first, so that they are in force when Traefik starts.
     ...ingressPolicies(settings),
     { apiVersion: "v1", kind: "ServiceAccount", metadata },
     ...grant("ClusterRole", name, [

@@ -94,7 +94,9 @@ function pathPolicy(
   isPath: (value: string) => string,
 ): object[] {
   const isNew = "oldObject == null || oldObject.?data[?key] != object.?data[?key]";
-  const paths = `${literal(keys)}.filter(key, key in object.data && (${isNew}) && ${isPath("object.data[key]")})`;
+  // No path is longer, also in base64. A search of a large bundle of CAs could exceed the API server's limit for CEL.
+  const isShort = "size(object.data[key]) < 6000";
+  const paths = `${literal(keys)}.filter(key, key in object.data && ${isShort} && (${isNew}) && ${isPath("object.data[key]")})`;
   return admissionPolicy(
     `tls-${resource}`,
     { apiGroups: [""], resources: [resource] },

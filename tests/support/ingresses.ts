@@ -34,6 +34,8 @@ export function gatewayCrds(versions: Readonly<Record<string, string>> = {}): st
     ReferenceGrant: "referencegrants",
     TLSRoute: "tlsroutes",
   };
+  const schema =
+    "{ openAPIV3Schema: { type: object, x-kubernetes-preserve-unknown-fields: true } }";
   const crds = Object.entries(plurals).map(
     ([kind, plural]) => `---
 apiVersion: apiextensions.k8s.io/v1
@@ -44,10 +46,8 @@ spec:
   scope: ${kind === "GatewayClass" ? "Cluster" : "Namespaced"}
   names: { kind: ${kind}, plural: ${plural} }
   versions:
-    - name: ${versions[kind] ?? "v1"}
-      served: true
-      storage: true
-      schema: { openAPIV3Schema: { type: object, x-kubernetes-preserve-unknown-fields: true } }
+    - { name: ${versions[kind] ?? "v1"}, served: true, storage: true, schema: ${schema} }
+    - { name: v1beta1, served: ${kind === "ReferenceGrant"}, storage: false, schema: ${schema} }
 `,
   );
   return crds.join("");

@@ -30,6 +30,8 @@ const folderOf = buildFirst([etcd, traefik]);
 const api = new ApiServer();
 const folder = mkdtempSync(join(tmpdir(), "kubeadm-ha-traefik-"));
 let running: ChildProcess | undefined;
+/** The ports of the running Traefik. */
+let ports: Record<keyof typeof entryPoints, number>;
 
 beforeAll(() => api.start(programsOf(releases[0]!.version), join(folderOf(etcd), "etcd")));
 afterAll(async () => {
@@ -53,7 +55,8 @@ function apply(ingress: Settings, addons?: SpecInput["addons"]): Promise<Outcome
 /** What the API server says about the creation of these objects: nothing if it accepts them. */
 async function refusalOf(MANIFEST: string, options = ""): Promise<string> {
   const create = `FINAL_ERRORS=denied kube create --dry-run=server ${options} -f - <<<"$MANIFEST"`;
-  return (await api.bash(create, "", { MANIFEST })).stderr;
+  const { code, stderr } = await api.bash(create, "", { MANIFEST });
+  return code === 0 ? "" : stderr;
 }
 
 /** The sentences of the check of existing Ingresses. */
@@ -74,7 +77,7 @@ async function stopTraefik(): Promise<void> {
 /** Starts Traefik with its own account, on free ports. @returns a function that gives the HTTP status of a host, or of the health check. */
 async function startTraefik(settings: Settings): Promise<(host?: string) => Promise<unknown>> {
   await stopTraefik();
-  const ports = { web: await freePort(), websecure: await freePort(), health: await freePort() };
+  ports = { web: await freePort(), websecure: await freePort(), health: await freePort() };
   const kubeconfig = JSON.parse(await api.kubectl("config view --flatten -o json"));
   kubeconfig.users[0].user = { token: await api.kubectl("-n kube-system create token traefik") };
   writeFileSync(join(folder, "kubeconfig"), JSON.stringify(kubeconfig));
@@ -244,7 +247,8 @@ describe("the policies", () => {
     const { certificate } = issue("/CN=example.com");
     const paths = ["/srv/a.crt", "./a.crt", "../a.crt", "s/a", "sr/a", "srv/a"];
     const withComments = ["", "a", "ab"].map((text) => `subject=/CN=${text}\n${certificate}`);
-    const objects = [...paths, ...withComments, certificate, "placeholder", ""].flatMap(
+    const bundle = withComments.join("").repeat(300);
+    const objects = [...paths, ...withComments, bundle, certificate, "placeholder", ""].flatMap(
       (value, index) => {
         const object = { apiVersion: "v1", metadata: { name: `value-${index}` } };
         return [
@@ -274,6 +278,7 @@ describe("Traefik", () => {
 
   beforeAll(async () => {
     api.startControllers(["endpointslice-controller"]);
+    expect(await apply({})).toMatchObject({ code: 0, stderr: "" });
     await api.kubectl("create service clusterip hello --tcp 8080");
     await api.kubectl("create -f -", ingressOf("ours") + ingressOf("theirs", {}, "nginx"));
     await api.kubectl("create -f -", ingressOf("classless"));
@@ -285,6 +290,49 @@ describe("Traefik", () => {
     await eventually(30, async () => expect(await statusOf("ours")).toBe(served));
     expect(await statusOf("classless")).toBe(served);
     expect(await statusOf("theirs")).toBe(404);
+  });
+
+  it("takes a path with quotes for a path, and not for a rule about other hosts", async () => {
+    const statusOf = await startTraefik({});
+    for (const [index, quote] of ["`", '"'].entries()) {
+      const ingress = JSON.parse(ingressOf(`quoted-${index}`));
+      const { paths } = ingress.spec.rules[0].http;
+      paths.push({ ...paths[0], path: `/a${quote}) || PathPrefix(${quote}/` });
+      await api.kubectl("create -f -", JSON.stringify(ingress));
+      await eventually(30, async () => expect(await statusOf(`quoted-${index}`)).toBe(served));
+    }
+    expect(await statusOf("unknown")).toBe(404);
+  });
+
+  it("lets no HTTPRoute replace the health check, or reach a backend of Traefik's own", async () => {
+    await api.kubectl("apply -f -", gatewayCrds());
+    expect(await apply({ gatewayApi: true })).toMatchObject({ code: 0, stderr: "" });
+    const statusOf = await startTraefik({ gatewayApi: true });
+    const group = "gateway.networking.k8s.io";
+    const objectOf = (kind: string, name: string, spec: object): string =>
+      JSON.stringify({ apiVersion: `${group}/v1`, kind, metadata: { name }, spec });
+    const route = (host: string, backend: object): string =>
+      objectOf("HTTPRoute", host, {
+        parentRefs: [{ group, kind: "Gateway", name: "web" }],
+        hostnames: [`${host}.example.com`],
+        rules: [{ matches: [{ path: { type: "Exact", value: "/" } }], backendRefs: [backend] }],
+      });
+    // The policy does not know this test's port, so this Gateway is like one that was there before the policy.
+    const listeners = (["web", "health"] as const).map((name) => ({
+      name,
+      protocol: "HTTP",
+      port: ports[name],
+      allowedRoutes: { namespaces: { from: "Same" } },
+    }));
+    const objects = [
+      objectOf("Gateway", "web", { gatewayClassName: "traefik", listeners }),
+      route("ping", { group: "traefik.io", kind: "TraefikService", name: "ping@internal" }),
+      route("node", { group: "", kind: "Service", name: "hello", port: 8080 }),
+    ];
+    await api.kubectl("create -f -", objects.join("\n"));
+    await eventually(30, async () => expect(await statusOf("node")).not.toBe(404));
+    const statuses = { ping: await statusOf("ping"), health: await statusOf() };
+    expect(statuses).toEqual({ ping: 404, health: 302 });
   });
 
   it("serves only its class beside another default, but no run drops an Ingress unasked", async () => {

@@ -76,8 +76,8 @@ spec:
     - name: has-data
       expression: has(object.data)
   validations:
-    - expression: size(["tls.crt","tls.key","ca.crt"].filter(key, key in object.data && (oldObject == null || oldObject.?data[?key] != object.?data[?key]) && object.data[key].matches("^(L[g-z0-9+/]|[YZa-e])") && object.data[key].matches("^(....)*(L[w-z0-9+/]|.[CSiy][89+/]|..[AEIMQUYcgkosw048]v)") && !object.data[key].matches("LS0tLS1C|0tLS0tQk|tLS0tLUJ"))) == 0
-      messageExpression: '["tls.crt","tls.key","ca.crt"].filter(key, key in object.data && (oldObject == null || oldObject.?data[?key] != object.?data[?key]) && object.data[key].matches("^(L[g-z0-9+/]|[YZa-e])") && object.data[key].matches("^(....)*(L[w-z0-9+/]|.[CSiy][89+/]|..[AEIMQUYcgkosw048]v)") && !object.data[key].matches("LS0tLS1C|0tLS0tQk|tLS0tLUJ"))[0] + " is a path, which Traefik would open in its own pod; give the contents of the file, in PEM"'
+    - expression: size(["tls.crt","tls.key","ca.crt"].filter(key, key in object.data && size(object.data[key]) < 6000 && (oldObject == null || oldObject.?data[?key] != object.?data[?key]) && object.data[key].matches("^(L[g-z0-9+/]|[YZa-e])") && object.data[key].matches("^(....)*(L[w-z0-9+/]|.[CSiy][89+/]|..[AEIMQUYcgkosw048]v)") && !object.data[key].matches("LS0tLS1C|0tLS0tQk|tLS0tLUJ"))) == 0
+      messageExpression: '["tls.crt","tls.key","ca.crt"].filter(key, key in object.data && size(object.data[key]) < 6000 && (oldObject == null || oldObject.?data[?key] != object.?data[?key]) && object.data[key].matches("^(L[g-z0-9+/]|[YZa-e])") && object.data[key].matches("^(....)*(L[w-z0-9+/]|.[CSiy][89+/]|..[AEIMQUYcgkosw048]v)") && !object.data[key].matches("LS0tLS1C|0tLS0tQk|tLS0tLUJ"))[0] + " is a path, which Traefik would open in its own pod; give the contents of the file, in PEM"'
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
