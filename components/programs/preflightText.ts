@@ -16,7 +16,7 @@ const adoptionFiles = ["etcd-service", "settings-digest", "adoptee"];
 /** What these files answer on every other host. */
 const withoutAdoption = "is_adoptee() { false; }\nhas_changed_since_adopt() { false; }\n";
 /** Files of which a preflight needs only functions. */
-const libraries = ["versions", "debian"];
+const libraries = ["versions", "debian", "local-volumes"];
 
 /** A function of several lines, as shfmt writes it. */
 const definition = /^(\w+)\(\) \{\n[^]*?^\}\n/gm;

@@ -104,6 +104,8 @@ export const hostSteps = defineSteps({
       FIREWALL_PEERS: optional(),
       /** The IPv4 networks that all firewalls admit, separated by spaces. */
       TRUSTED_NETWORKS: optional(),
+      /** Only given to nodes, with the setting `localStorage`. */
+      VOLUMES_DIRECTORY: optional(),
     },
     runsAgainFor: { PROGRAM_DIGEST: required() },
   },

@@ -51,7 +51,7 @@ export function localStorageObjects(spec: Spec, directory: string): object[] {
 
 /**
  * A pod may run as any user, so only the directory above a volume can keep the host's other accounts out. That directory stays open if it
- * has other contents, which those accounts may need. `close_volumes` of components/scripts/host/local-volumes.sh then warns.
+ * has other contents, which those accounts may need. The preflight then warns.
  */
 const setupScript = `set -e
 mkdir -p -m 0777 "\${VOL_DIR:?}"

@@ -67,6 +67,7 @@ export function preflightParameters(
     VIRTUAL_IP: loadBalancerOfRole(role, spec)?.virtualIp ?? "",
     ENDPOINT: role === "control-plane" ? endpointText(spec) : "",
     ...(isNode && lowestVersionParameter(spec)),
+    ...(isNode && spec.localStorage?.enabled && { VOLUMES_DIRECTORY: spec.localStorage.directory }),
     ...firewallCheckParameters(spec),
     ...(pods.length > 0 && { POD_FILES: [...new Set(podFiles)].join(" ") }),
   };

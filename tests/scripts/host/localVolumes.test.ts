@@ -3,8 +3,10 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
+import { warningsIn } from "../../../components/programs/warnings";
 import { localStorageObjects } from "../../../config/addons/localStorage";
 import { HostToPrepare } from "../../support/hostToPrepare";
+import { PreflightHost } from "../../support/preflightHost";
 import { succeeded } from "../../support/sandbox";
 import { specOf } from "../../support/spec";
 import { stackFile } from "../../support/stackFile";
@@ -24,12 +26,24 @@ describe("the preparation of a node", () => {
     expect(host.mode(VOLUMES_DIRECTORY)).toBe("750");
   });
 
-  it("leaves a directory with other contents open, and warns", () => {
+  it("leaves a directory with other contents open", () => {
     host.write(`${VOLUMES_DIRECTORY}/website/index.html`, "");
-    const { code, stdout } = host.prepare({ VOLUMES_DIRECTORY });
-    expect({ code, stdout }).toEqual({ code: 0, stdout: expect.stringContaining("stays open") });
+    expect(host.prepare({ VOLUMES_DIRECTORY })).toEqual(succeeded);
     expect(host.mode(VOLUMES_DIRECTORY)).toBe("755");
   });
+});
+
+it("the preflight warns of a directory that stays open", () => {
+  const host = new PreflightHost();
+  const warnings = () => warningsIn(host.preflight({ VOLUMES_DIRECTORY }).stdout);
+  try {
+    host.write(`${VOLUMES_DIRECTORY}/pvc-1_shop_data/file`, "kept");
+    expect(warnings()).toEqual([]);
+    host.write(`${VOLUMES_DIRECTORY}/website/index.html`, "");
+    expect(warnings()).toEqual([expect.stringContaining("stays open")]);
+  } finally {
+    host.remove();
+  }
 });
 
 it.each([

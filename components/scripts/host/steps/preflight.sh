@@ -7,7 +7,7 @@
 : "${KUBERNETES_VERSION?}" "${CONTAINERD_PACKAGE?}" "${POD_SUBNET?}" "${SERVICE_SUBNET?}" "${NETWORK_CARD_FOR?}" "${POD_RESOLV_CONF?}"
 : "${KERNEL_NEEDS?}" "${LOWEST_CONTAINERD:=}" "${ADOPT:=}" "${ENDPOINT_MOVES:=}" "${POD_FILES:=}"
 : "${IPV6_ADDRESS:=}" "${IPV6_POD_SUBNET:=}" "${IPV6_SERVICE_SUBNET:=}" "${ROLLBACK_FROM:=}"
-: "${FIREWALL:=}" "${FIREWALL_PEERS:=}" "${TRUSTED_NETWORKS:=}"
+: "${FIREWALL:=}" "${FIREWALL_PEERS:=}" "${TRUSTED_NETWORKS:=}" "${VOLUMES_DIRECTORY:=}"
 
 # A preflight changes nothing, so run_step writes neither a lock nor a log.
 export WITHOUT_LOCK=yes
@@ -53,6 +53,7 @@ main() {
   report_firewall
   warn_of_clock
   [[ $ROLE == worker ]] || warn_of_dhcp
+  [[ -z $VOLUMES_DIRECTORY ]] || warn_of_open_volumes "$VOLUMES_DIRECTORY"
   warn_of_containerd
 }
 
