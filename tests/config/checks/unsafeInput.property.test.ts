@@ -41,6 +41,12 @@ const complete: SpecInput = {
   },
   containerd: { package: "containerd.io", openFiles: 65_536 },
   serviceUpdates: "system",
+  firewall: {
+    enabled: true,
+    trustedNetworks: ["192.168.1.0/24"],
+    apiFrom: ["2001:db8::/32"],
+    nodePortsFrom: ["10.8.0.1"],
+  },
   keys: { credentials: 2, extensions: 1, replace: { phase: "trust", only: ["ca"] } },
   ssh: {
     user: "admin",
