@@ -31,9 +31,11 @@ export async function repair(context: Context): Promise<void> {
   if (isNeeded) await carryOutPlans(context, plan).finally(() => showPutAside(context));
   else if (diagnosis.unfinished !== undefined) await mark(context, "end");
   if (isNeeded) say(`${patient.name} works again`);
-  await runSmokeTest(context);
-  // Only the smoke test shows that containers start.
-  if (!isNeeded) say(`${patient.name} needs no repair`);
+  // Only the whole smoke test shows that containers start.
+  const verdict = (await runSmokeTest(context))
+    ? `${patient.name} needs no repair`
+    : `nothing to repair was found on ${patient.name}, but the smoke test has not run completely`;
+  if (!isNeeded) say(verdict);
   report.state = isNeeded ? "repaired" : "healthy";
 }
 

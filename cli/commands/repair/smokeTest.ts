@@ -6,8 +6,13 @@ import { commandFor } from "../../shared/terminal/commandFor";
 import { requireProof } from "../status/probe";
 import { controlPlanesOf, type Context } from "./context";
 
-/** Runs the smoke test of the last run, for the nodes that have joined. @throws Failure if the cluster does not work. */
-export async function runSmokeTest(context: Context): Promise<void> {
+/**
+ * Runs the smoke test of the last run, for the nodes that have joined.
+ *
+ * @returns whether every check has run.
+ * @throws Failure if the cluster does not work.
+ */
+export async function runSmokeTest(context: Context): Promise<boolean> {
   const { spec, hosts, patient, options, report, say } = context;
   const planned = smokeTestParameters(spec);
   const inService = planned.NODE_NAMES.split("\n");
@@ -16,7 +21,7 @@ export async function runSmokeTest(context: Context): Promise<void> {
   );
   const last = (patient.applied.applied("verify") ?? planned) as Values<"probe">;
   try {
-    await requireProof(spec, hosts, say, {
+    return await requireProof(spec, hosts, say, {
       names: controlPlanesOf(context).map(({ name }) => name),
       values: { ...last, NODE_NAMES: nodes.map(({ name }) => `${name}\n`).join("") },
     });

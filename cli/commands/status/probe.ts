@@ -58,6 +58,7 @@ export async function probe(
 /**
  * The end of a drill, a maintenance or a repair. On hosts of an earlier release these go without the proof, and say so.
  *
+ * @returns whether every check has run.
  * @throws Failure if the cluster does not work, or if no control plane can be reached.
  */
 export async function requireProof(
@@ -65,7 +66,7 @@ export async function requireProof(
   hosts: Pick<StackHosts, "run">,
   print: (line: string) => void,
   options: ProbeOptions = {},
-): Promise<void> {
+): Promise<boolean> {
   try {
     const { failure, warnings } = await withProgress(
       "running test pods",
@@ -77,9 +78,11 @@ export async function requireProof(
       throw new Failure(`the cluster does not work: ${problem}`, { fix });
     }
     print(isPartial(warnings) ? "the probe has passed only in part" : "the probe has passed");
+    return !isPartial(warnings);
   } catch (error) {
     const { code, message } = asFailure(error);
     if (code !== "older-scripts") throw error;
     print(`warning: ${message}`);
+    return false;
   }
 }

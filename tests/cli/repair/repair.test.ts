@@ -249,6 +249,13 @@ describe("the course", () => {
     expect(text).toContain("put aside on w1: /etc/kubernetes/kubeadm-ha-aside/1");
   });
 
+  it("does not vouch for a host after a smoke test that has left a check out", async () => {
+    answers = { "cp1 probe": "warning cp1: probe: not checked: the test pods\tallow them\n" };
+    const { text } = await repair("w1");
+    expect(text).toContain("but the smoke test has not run completely");
+    expect(text).not.toContain("needs no repair");
+  });
+
   it("fails if the smoke test fails", async () => {
     answers = { "cp1 probe": new Failure("DNS does not answer") };
     const { report, text, error } = await repair("w1");
