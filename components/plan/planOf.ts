@@ -22,6 +22,7 @@ import { downloadersOf, type Downloaders } from "./downloads";
 import { endpointActions, endpointRefusals, endpointWarnings } from "./endpoint";
 import { action, withActions, type Action, type Plan } from "./plan";
 import { liveQuestions, type LiveQuestions } from "./questions";
+import { firewallRefusals } from "./refusals/firewall";
 import { encryptionWarnings, fixedSettingRefusals, parentRefusals } from "./refusals/fixedSettings";
 import { keyRefusals } from "./refusals/keys";
 import { kubeletRefusals } from "./refusals/kubelets";
@@ -54,6 +55,7 @@ const refusalSources = [
   memberRefusals,
   restoreRefusals,
   keyRefusals,
+  firewallRefusals,
 ];
 
 const warningSources = [

@@ -58,6 +58,11 @@ export function addressesOf(host: HostAddress): string[] {
   return ipv6Address === undefined ? [host.address] : [host.address, ipv6Address];
 }
 
+/** Whether an address is in one of the `trustedNetworks`. */
+export function isTrusted(address: string, spec: Spec): boolean {
+  return trustedNetworkFinder(spec)(address) !== undefined;
+}
+
 /** Makes a function that returns the first of the `trustedNetworks` that contains an address. */
 function trustedNetworkFinder({ firewall }: Spec): (address: string) => Netmask | undefined {
   const networks = (firewall?.trustedNetworks ?? []).map((network) => new Netmask(network));

@@ -61,7 +61,7 @@ check_source_addresses() {
     [[ $(ip -4 route get "$peer" 2>/dev/null) =~ \ src\ ([0-9.]+) ]] || continue
     source=${BASH_REMATCH[1]}
     [[ $admitted != *" $source "* ]] || continue
-    finding "sends to the host $peer from $source, which the firewall would not admit; add that address or its network to firewall.trustedNetworks, or add a route with \`src $ADDRESS\`"
+    finding "sends to the host $peer from $source, which the firewall would not admit; add that address or its network to firewall.trustedNetworks"
     return
   done
 }

@@ -81,6 +81,12 @@ describe("a cluster with the firewall", () => {
     expect((await up(run.state, withWorkers(1))).ran).toEqual([]);
   });
 
+  it("takes new rules after a removal has failed", async () => {
+    const failed = await up(created.state, withWorkers(1), "reconcile-members");
+    const limited = { ...withWorkers(1), firewall: { apiFrom: [] } };
+    expect((await beginRun(failed.state, limited)).plan.refusals).toEqual([]);
+  });
+
   it("dismisses a host that only a failed run has admitted", async () => {
     const failed = await up(created.state, withWorkers(3), "w3-join");
     expect((await up(failed.state, guarded)).ran).toContain("w1-dismiss-hosts");
@@ -115,6 +121,15 @@ it("a running cluster gets the firewall without a restart, and a pipeline asks f
       needsApproval: ["interrupts"],
     },
   ]);
+});
+
+it("the firewall does not come in a run that removes a host, unless that host is trusted", async () => {
+  const { state } = await up({}, stackFile(small, agent));
+  expect((await beginRun(state, withWorkers(1))).plan.refusals).toMatchObject([
+    { problem: "the new firewall would cut w2 off before the run has removed it" },
+  ]);
+  const trusting = { ...guarded, firewall: { trustedNetworks: ["192.168.1.0/24"] } };
+  expect((await beginRun(state, withWorkers(1, trusting))).plan.refusals).toEqual([]);
 });
 
 it("a new host in a trusted network runs no step on the other workers", async () => {

@@ -1,0 +1,30 @@
+// A host that leaves needs its connections until it is drained. The other hosts only go on admitting an address that they have listed before.
+import { configOfHost } from "../../../config/facts/formerLoadBalancer";
+import type { Objection } from "../../../config/failure";
+import { firewallParameters, hasFirewall, isTrusted } from "../../render/hosts/firewall";
+import type { Situation } from "../situation";
+import { formatList } from "../words";
+
+/** Refuses new rules that would cut off a host which the same run removes. */
+export function firewallRefusals({ state, wanted, kept, erased }: Situation): Objection[] {
+  if (erased.length === 0 || !hasFirewall(wanted.spec)) return [];
+  const listsBeforeNewRules = kept.flatMap((entry) => {
+    const before = state.applied(`${entry.host.name}-firewall`);
+    if (before?.RULES === firewallParameters(entry, configOfHost(wanted, entry)).RULES) return [];
+    const lastDismissal = state.applied(`${entry.host.name}-dismiss-hosts`);
+    return [`${before?.HOSTS ?? ""} ${lastDismissal?.HOSTS ?? ""}`.split(" ")];
+  });
+  const cutOff = erased.filter(({ machine }) => {
+    const address = machine?.address;
+    if (address === undefined || isTrusted(address, wanted.spec)) return false;
+    return listsBeforeNewRules.some((listed) => !listed.includes(address));
+  });
+  if (cutOff.length === 0) return [];
+  const names = formatList(cutOff.map(({ name }) => name));
+  return [
+    {
+      problem: `the new firewall would cut ${names} off before the run has removed ${cutOff.length > 1 ? "them" : "it"}`,
+      fix: `remove ${names} with the previous section \`firewall\`, or without one, and change that section in the next run`,
+    },
+  ];
+}
