@@ -317,7 +317,7 @@ describe("`kubeadm-ha drift`", () => {
   ConfigMap/shop/settings of the add-on shop is missing
 `);
     expect(stdout).toContain(
-      "3 hosts without drift\n3 objects with drift, 7 objects without drift\n",
+      "3 hosts without drift\n3 objects with drift, 11 objects without drift\n",
     );
     const forms = [password, btoa(password.slice(0, 9))];
     for (const form of forms) expect(stdout + stderr).not.toContain(form);

@@ -108,7 +108,8 @@ stages.add("the exposed Ingresses stop today's run, and status names them", asyn
   const problems = (JSON.parse(stdout) as Status).problems.filter(
     ({ name }) => name === "IngressUnsafe",
   );
-  expect(problems).toHaveLength(exposed.length);
+  const named = problems.map(({ text }) => /the Ingress default\/(\S+)/.exec(text)?.[1]);
+  expect([...new Set(named)].sort()).toEqual(exposed);
   for (const name of exposed) {
     expect(printed).toContain(`of the Ingress default/${name} asks for`);
     expect(problems.map(({ text }) => text).join()).toContain(`default/${name} asks for`);

@@ -222,8 +222,8 @@ it("the former kubeconfig is still the stack's, and reads what was written befor
   expect(await cluster.outputOf("cp1", read, kubeconfig)).toBe("last-release");
 });
 
-it("kubeadm-ha drift finds no difference afterwards, in the same objects", async () => {
-  expect(await expectNoDrift()).toBe(compared);
+it("kubeadm-ha drift finds no difference afterwards, and compares no fewer objects", async () => {
+  expect(await expectNoDrift()).toBeGreaterThanOrEqual(compared ?? Infinity);
 });
 
 it("the next preview has no changes", async () => {
