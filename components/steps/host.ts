@@ -209,7 +209,7 @@ export const hostSteps = defineSteps({
   claim: { parameters: { CLUSTER_ID: required() } },
   "configure-firewall": {
     roles: everyHost,
-    resources: ["firewall", "dismiss-hosts"],
+    resources: ["firewall", "admit-hosts", "dismiss-hosts"],
     hasBaseline: true,
     parameters: {
       /** See `firewallRules`. */

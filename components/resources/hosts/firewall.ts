@@ -1,12 +1,15 @@
 // The steps of the setting `firewall` (docs/develop/design.md#the-firewall). When the setting goes, the preparation removes the rules.
 import type { remote } from "@pulumi/command";
 
+import type { ClusterConfig } from "../../../config/clusterConfig";
+import { hostsOf } from "../../../config/facts/topology";
 import { inBatches } from "../../engine/batches";
-import { runStep, type After } from "../../engine/command";
-import { firewallParameters, hasFirewall } from "../../render/hosts/firewall";
+import { runStep, type After, type StepOptions } from "../../engine/command";
+import { addressesOf, firewallParameters, hasFirewall } from "../../render/hosts/firewall";
 import type { StackState } from "../../state/state";
 import { clusterPart } from "../../steps/repeats";
 import type { Machine } from "./machine";
+import { removedHostsOf, siteOfRemoved } from "./removedHosts";
 
 /** Gives a host the rules, and admits the hosts that are new; `undefined` without the setting. Hosts that leave stay admitted. */
 export function configureFirewall(machine: Machine, dependsOn: After): remote.Command | undefined {
@@ -17,6 +20,24 @@ export function configureFirewall(machine: Machine, dependsOn: After): remote.Co
     runsAgainFor: { ADDRESS: machine.address },
     parent: machine,
     dependsOn,
+  });
+}
+
+/** Lets the hosts that this run removes admit the new ones. A new etcd member, for example, must reach the member that it replaces. */
+export function admitOnRemovedHosts(
+  state: StackState,
+  config: ClusterConfig,
+  options: StepOptions,
+): remote.Command[] {
+  const HOSTS = hostsOf(config.spec).flatMap(addressesOf).toSorted().join(" ");
+  return removedHostsOf(state, config).flatMap((host) => {
+    const RULES = state.applied(`${host.name}-firewall`)?.RULES;
+    if (RULES === undefined) return [];
+    return runStep(siteOfRemoved(host, "firewall", state, config), "configure-firewall", {
+      resource: "admit-hosts",
+      parameters: { RULES, HOSTS },
+      ...options,
+    });
   });
 }
 

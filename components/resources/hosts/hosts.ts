@@ -15,7 +15,7 @@ import { firewallAdvice } from "../../render/hosts/firewallAdvice";
 import type { StackState } from "../../state/state";
 import { supersededHosts } from "../../state/supersededHosts";
 import { suspectedConflicts } from "./conflicts";
-import { awaitingAdmission } from "./firewall";
+import { admitOnRemovedHosts, awaitingAdmission } from "./firewall";
 import { Host } from "./host";
 import type { HostArgs } from "./hostArgs";
 import { Machine } from "./machine";
@@ -111,6 +111,8 @@ export class Hosts {
       (host) => host.prepared,
     );
     const admissions = [...tried, ...others].map((host) => host.prepared);
+    if (awaiting.size > 0)
+      admissions.push(...admitOnRemovedHosts(state, config, { parent, dependsOn: [ready] }));
     const newcomers = await inBatches(
       [...awaiting],
       (machine) => hostOn(machine, admissions),

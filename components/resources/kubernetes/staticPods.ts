@@ -1,12 +1,11 @@
 import type { remote } from "@pulumi/command";
 import type * as pulumi from "@pulumi/pulumi";
 
-import { hostEntriesOf } from "../../../config/facts/topology";
 import { runStep } from "../../engine/command";
-import { connectionOf } from "../../engine/connection";
 import { podLines, readPodLines } from "../../render/kubernetes/staticPods";
-import { supersededHosts } from "../../state/supersededHosts";
+import type { StackHost } from "../../state/state";
 import { clusterPart } from "../../steps/repeats";
+import { removedHostsOf, siteOfRemoved } from "../hosts/removedHosts";
 import type { Cluster } from "./cluster";
 
 /**
@@ -52,27 +51,11 @@ export function installStaticPods(cluster: Cluster): readonly remote.Command[] {
   return steps;
 }
 
-/** Lets the removed control planes give their virtual IPs up, one after the other. The next run drops these resources. */
+/** Lets the removed control planes give their virtual IPs up, one after the other. */
 function leave(cluster: Cluster, after: readonly pulumi.Resource[]): remote.Command[] {
-  const { name: prefix, state, config, kubeadm, beforeJoins: parent } = cluster;
+  const { state, config, kubeadm, beforeJoins: parent } = cluster;
   const steps: remote.Command[] = [];
-  for (const name of removedHolders(cluster)) {
-    // The stack file no longer says how to log in.
-    const login = state.login(`${name}-static-pods`);
-    if (login === undefined) throw new Error(`the state has no SSH login for ${name}`);
-    const target = {
-      connection: connectionOf({ ...config, logins: new Map([[name, login]]) }, name),
-      host: {
-        name,
-        login,
-        bastion: config.bastion,
-        usesAgent: config.spec.ssh.agent,
-        isRemoved: true,
-      },
-      roles: ["control-plane"] as const,
-      generation: 1,
-      isOutOfReach: false,
-    };
+  for (const host of removedHolders(cluster)) {
     const options = {
       parent,
       dependsOn: [...after, steps.at(-1)],
@@ -80,7 +63,7 @@ function leave(cluster: Cluster, after: readonly pulumi.Resource[]): remote.Comm
       runsAgainFor: { ATTEMPT: String(config.repeats?.[clusterPart] ?? 0) },
     };
     steps.push(
-      runStep({ resourceName: `${prefix}-${name}`, target }, "leave", {
+      runStep(siteOfRemoved(host, "static-pods", state, config), "leave", {
         parameters: { ENDPOINT: kubeadm.endpoint },
         ...options,
       }),
@@ -89,18 +72,9 @@ function leave(cluster: Cluster, after: readonly pulumi.Resource[]): remote.Comm
   return steps;
 }
 
-/** The names of the control planes with a virtual IP that have left the stack file, and that do not count as lost. */
-function removedHolders({ state, spec, config }: Cluster): string[] {
-  const entries = [...hostEntriesOf(spec), ...config.lostHosts];
-  const others = [...entries.map(({ host }) => host), ...supersededHosts(state, entries)];
-  return state.hosts
-    .filter(({ role }) => role === "control-plane")
-    .map(({ name }) => name)
-    .filter((name) => !others.some((other) => other.name === name))
-    .filter((name) =>
-      readPodLines(state.applied(`${name}-static-pods`)?.PODS).some(
-        ({ kind }) => kind === "address",
-      ),
-    )
-    .sort();
+/** The removed control planes that have a static pod with a virtual IP. */
+function removedHolders({ state, config }: Cluster): StackHost[] {
+  return removedHostsOf(state, config).filter(({ name }) =>
+    readPodLines(state.applied(`${name}-static-pods`)?.PODS).some(({ kind }) => kind === "address"),
+  );
 }

@@ -81,6 +81,21 @@ describe("a cluster with the firewall", () => {
     expect((await up(run.state, withWorkers(1))).ran).toEqual([]);
   });
 
+  it.each([true, false])(
+    "lets a host that is replaced admit its successor, with enabled: %s",
+    async (enabled) => {
+      const file = edited({ ...withWorkers(3), firewall: { enabled } }, ({ workers }) =>
+        workers.splice(1, 1),
+      );
+      const run = await up(created.state, file);
+      expect(run.edges("w3-prepare")).toContain("w2-admit-hosts");
+      expect(standardInput(run.command("w2-admit-hosts")).parameters).toMatchObject({
+        HOST_NAME: "w2",
+        HOSTS: expect.stringContaining("192.168.1.103"),
+      });
+    },
+  );
+
   it("takes new rules after a removal has failed", async () => {
     const failed = await up(created.state, withWorkers(1), "reconcile-members");
     const limited = { ...withWorkers(1), firewall: { apiFrom: [] } };
