@@ -45,6 +45,7 @@ describe("the project", () => {
   it("three addresses make a project, a stack and a commented stack file", async () => {
     expect(await world.settings(...world.hosts(3), ...virtualIp)).toEqual({
       kubernetes: { version: proposedVersion, kubeletServingCertificates: true },
+      firewall: { enabled: true },
       ssh: { user: "admin", privateKeyFile: "~/.ssh/id_a" },
       loadBalancer: {
         kind: "haproxy",
