@@ -52,6 +52,10 @@ function undefinedCalls(file: string, loaded: readonly string[]): string[] {
     .map((name) => `${file}: ${name}`);
 }
 
+it("the file that the kubelet's service loads alone calls no other file's function", () => {
+  expect(undefinedCalls("inotify", [])).toEqual([]);
+});
+
 const hosts: Role[][] = [
   ["load-balancer"],
   ["etcd"],
