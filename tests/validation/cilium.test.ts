@@ -2,7 +2,6 @@ import { loadAll } from "js-yaml";
 
 import rendered from "../../components/network/ciliumChart.json";
 import { podNetworkOf } from "../../components/network/podNetwork";
-import { merge } from "../../components/text/merge";
 import { controlPlaneAffinity } from "../../config/addons/onControlPlanes";
 import type { Tree } from "../../config/tree";
 import type { SpecInput } from "../../config/schema/spec";
@@ -26,12 +25,11 @@ function ours(cni: object, more: Partial<SpecInput> = {}): unknown {
 }
 
 const helms = (values: Tree): unknown =>
-  chart.objects(
-    merge(
-      { k8sServiceHost: "api.example.com", operator: { affinity: controlPlaneAffinity } },
-      values,
-    ),
-  );
+  chart.objects({
+    k8sServiceHost: "api.example.com",
+    ...values,
+    operator: { affinity: controlPlaneAffinity, ...(values["operator"] as Tree | undefined) },
+  });
 
 const settings = {
   mtu: [{ mtu: 1400 }, { MTU: 1400 }],
