@@ -125,3 +125,12 @@ has_cri() {
   ctr --connect-timeout 2s plugins ls 2>>"$LOG" |
     awk '$1 == "io.containerd.grpc.v1" && $2 == "cri" && $NF == "ok" { ok = 1 } END { exit !ok }'
 }
+
+# has_loaded_containers: before 1.6.22, containerd reports that it is ready while it still refuses the kubelet's requests. Hosts have no
+# crictl, so curl sends the kubelet's first request, which is an empty message of gRPC.
+has_loaded_containers() {
+  local answer
+  answer=$(printf '\0\0\0\0\0' | curl -s -m 5 -D - -o /dev/null --noproxy '*' --http2-prior-knowledge -H content-type:application/grpc \
+    --data-binary @- --unix-socket /run/containerd/containerd.sock http://localhost/runtime.v1.RuntimeService/Version) || true
+  [[ $answer != *"not initialized yet"* ]]
+}

@@ -130,6 +130,7 @@ restart_services() {
     restart_containerd
     # The kubelet exits if containerd does not serve yet.
     wait_until 30 containerd has_cri || fault "containerd does not serve the kubelet: $(containerd_error)" || return 1
+    wait_until 120 "containerd to load its containers" has_loaded_containers || true
   fi
   restart_kubelet "$TEST_POD_SECONDS"
 }

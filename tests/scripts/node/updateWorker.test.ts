@@ -229,6 +229,20 @@ describe("containerd's settings", () => {
     expect(host.calls().filter((call) => call === "systemctl restart containerd")).toHaveLength(1);
   });
 
+  it("reach the kubelet only when containerd has loaded its containers", () => {
+    host.write(wanted, "other = 1\n");
+    host.extendStub(
+      "curl",
+      `if [[ $* == *containerd.sock* ]]; then
+        if (($(grep -c containerd.sock /stubs/calls) < 3)); then echo "grpc-message: server is not initialized yet"; fi
+        exit
+      fi`,
+    );
+    expect(update()).toEqual(succeeded);
+    const calls = host.calls().filter((call) => /RuntimeService|restart kubelet/.test(call));
+    expect(calls.map((call) => call.split(" ")[0])).toEqual(["curl", "curl", "curl", "systemctl"]);
+  });
+
   it.each([
     ["broken", "containerd does not serve the kubelet"],
     ["no_network", "a new pod does not start"],
