@@ -7,6 +7,7 @@ import { createExternalEtcd } from "./etcdCluster";
 import { createLoadBalancers } from "./loadBalancer";
 import { applyManifests } from "./resources/addons/manifests";
 import { scheduleBackups } from "./resources/etcd/etcdBackups";
+import { guardApiServers } from "./resources/etcd/etcdGuards";
 import { dismissFormerHosts } from "./resources/hosts/firewall";
 import { firstAvailable } from "./resources/hosts/host";
 import type { Cluster } from "./resources/kubernetes/cluster";
@@ -75,11 +76,12 @@ export async function createCluster(
   const verified = verifyCluster(cluster, members, [settled, kubelets], etcdReconciled);
   const balancersVerified = balancers.verify(joined, verified);
   const backups = scheduleBackups(cluster, etcd?.members ?? joined, verified);
+  const guarded = guardApiServers(cluster, verified);
   const encrypted = encryptOlderSecrets(cluster, verified);
   protectCluster(cluster, verified);
 
   // Pulumi starts no step after a failure, so the user's manifests come last.
-  const working = [verified, ...balancersVerified, ...backups, encrypted];
+  const working = [verified, ...balancersVerified, ...backups, ...guarded, encrypted];
   const applied = applyManifests(cluster, working);
   const left = leaveEndpoint(cluster, members, [...working, applied]);
   checkRestoredPods(cluster, members, [...working, applied]);

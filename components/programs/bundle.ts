@@ -154,6 +154,12 @@ export function keyringProgram(): string {
   return `${script("debian-repositories")}${download}\napt_kubernetes_keyring download "$@"\n`;
 }
 
+/** A guard with its settings, as the text of an executable file. Pulumi's state keeps that text, so it has no comments. */
+export function guardProgram(settings: Readonly<Record<string, string>>): string {
+  const first = "#!/bin/bash\n# Written by kubeadm-ha.\n";
+  return `${first}${assignments(settings)}${compact(script("guard"))}main\n`;
+}
+
 /** The program that claims a host for its stack, or releases it. */
 export function claimProgram(): string {
   return formatGuard() + compact(script("claim"));

@@ -42,6 +42,9 @@ const sharedScripts: readonly (readonly [roles: readonly Role[], ...names: strin
   [controlPlanes, "image-files"],
   [nodes, "node-needs", "local-volumes", "hardened-files"],
 
+  // guard/
+  [[...loadBalancers, ...controlPlanes], "guards"],
+
   // load-balancer/
   [loadBalancers, "backends", "virtual-ip"],
   [[...loadBalancers, ...controlPlanes], "forwarded-ports"],

@@ -114,6 +114,13 @@ export const etcdSteps = defineSteps({
     parameters: { CLUSTER_ID: required(), MEMBERS: required() },
     runsAgainFor: { CHECKED: required(), ...afterRestore },
   },
+  "configure-etcd-guard": {
+    roles: controlPlanes,
+    resources: ["etcd-guard"],
+    hasBaseline: true,
+    /** See `etcdGuard`. */
+    parameters: { GUARD_PROGRAM: required() },
+  },
   "list-etcd-members": { roles: etcdMembers, parameters: members },
   "defragment-etcd": { roles: etcdMembers, isLong: true, disturbs: true, parameters: members },
   "guard-existing-etcd": {

@@ -43,6 +43,8 @@ export const loadBalancerSteps = defineSteps({
       KEEPALIVED_CONFIG: restarts("load-balancer", "the virtual IP", required()),
       /** A line for each: its name, its port, and the names of its nodes. `BALANCER_CONFIG` changes with them. */
       FORWARDED_PORTS: readByPlan(optional()),
+      /** Only with nginx: see `apiGuard`. */
+      GUARD_PROGRAM: restarts("load-balancer", "its guard", optional()),
     } satisfies WithEffects<"load-balancer">,
   },
   "verify-load-balancer": {

@@ -17,6 +17,7 @@ function list(heading: string, items: readonly (string | false)[]): string {
 /** What a release of this cluster removes, what it keeps, and what the user has to do from then on. */
 export function releasePlan(spec: NamedSpec): string {
   const isExternal = spec.etcd.topology === "external";
+  const hasGuards = isExternal || managedLoadBalancerOf(spec)?.kind === "nginx";
   const isHardened = spec.profile === "hardened";
   const hasStaticPods = (spec.staticPods ?? []).length > 0;
   const names = hostsOf(spec).map(({ name }) => name);
@@ -38,6 +39,7 @@ export function releasePlan(spec: NamedSpec): string {
       managedLoadBalancerOf(spec) !== undefined &&
         "the load balancer, with its check and its CA's certificate",
       isExternal && "etcd's service, programs and certificates",
+      hasGuards && "the guards, which keep connections away from sick servers: kubeadm-ha-guard-*",
       spec.monitoring !== undefined &&
         "the hosts' exporter, and the firewall rules that protect metrics",
       hasFirewall(spec) && "the firewall, and its service kubeadm-ha-firewall",
@@ -51,6 +53,7 @@ export function releasePlan(spec: NamedSpec): string {
         "approving the kubelets' serving certificates, or `kubectl logs` fails one day: kubectl get csr",
       isExternal && "renewing the certificates of etcd and its clients; no host has their CA's key",
       managedLoadBalancerOf(spec) !== undefined && "the load balancer's list of control planes",
+      hasGuards && "the guards' lists of servers, in /usr/local/lib/kubeadm-ha/guard-*",
       hasStaticPods &&
         "copying your static pods to new control planes, and their lists of control planes",
       hasFirewall(spec) &&

@@ -40,6 +40,7 @@ export const actions = {
   "restart:kube-controller-manager": ifItFails("kube-controller-manager"),
   "restart:kube-scheduler": ifItFails("kube-scheduler"),
   "step:verify": "check that the load balancer serves",
+  "step:etcd-guard": "set the API server's guard up again",
   "step:schedule-backups": "schedule the backups again",
   metadata: "give the Node the stack's labels and taints, if the kubelet has registered it anew",
 } as const;

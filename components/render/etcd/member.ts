@@ -129,7 +129,8 @@ function serviceDirectives(version: string): Record<string, string> {
     UMask: "0077",
     // etcd is ready when it has a leader. Without a majority of the members that can take any time.
     TimeoutStartSec: "infinity",
-    Restart: "on-failure",
+    // systemd counts an end by SIGTERM as clean, and also one by SIGPIPE, which etcd gets after journald has been stopped.
+    Restart: "always",
     RestartSec: "2",
     LimitNOFILE: "65536",
     NoNewPrivileges: "yes",

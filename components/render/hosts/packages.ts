@@ -34,7 +34,8 @@ const balancerPackages = ["ca-certificates", "curl", "iproute2", "openssl", "soc
 /** The packages that a host needs only with some settings. */
 const optionalPackages = {
   repository: ["restic"],
-  nginx: ["libnginx-mod-stream"],
+  // The rules of nginx's guard reset the connections to a sick API server.
+  nginx: ["libnginx-mod-stream", "nftables"],
   // Its rules drop VRRP packets of other hosts.
   virtualIp: ["nftables"],
   // Its rules take a node out of the forwarded ports.

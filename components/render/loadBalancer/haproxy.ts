@@ -46,7 +46,7 @@ export function haproxyConfig(
 ): string {
   const { intervalMs, fall, rise } = settings.check;
   const { forwarded = [] } = options;
-  const check = healthChecks[options.etcdTopology === "stacked" ? "stacked" : "external"];
+  const check = apiHealthCheck(options.etcdTopology);
   const caFile = options.hasOwnCa === true ? haproxyTrustedCaFile : haproxyCaFile;
   const servers = backends.map(
     ({ name, address }) => `  server ${name} ${address}:${apiServerPort} check`,
@@ -149,10 +149,11 @@ function portSection(
  * With stacked etcd, each API server uses only the member on its host, so the check includes etcd; its timeout is long enough for the
  * election of a new leader.
  */
-const healthChecks = {
-  stacked: { path: "/readyz", timeout: "2s" },
-  external: { path: "/readyz?exclude=etcd&exclude=etcd-readiness", timeout: "1s" },
-} as const;
+export function apiHealthCheck(topology: EtcdTopology): { path: string; timeout: string } {
+  return topology === "stacked"
+    ? { path: "/readyz", timeout: "2s" }
+    : { path: "/readyz?exclude=etcd&exclude=etcd-readiness", timeout: "1s" };
+}
 
 /** Always includes the loopback address, which the host's own health check uses. */
 function metricsBinds(

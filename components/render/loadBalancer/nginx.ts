@@ -6,8 +6,8 @@ import { header } from "../../text/header";
 /**
  * nginx's complete configuration: TCP load balancing for the API servers with the stream module, and no web server.
  *
- * The open source version has no active health checks. It notices a failed server only when a connection fails, and never notices one
- * that accepts connections but is not ready (docs/develop/design.md#nginx).
+ * The open source version has no active health checks, and only notices a connection that fails. So a guard makes the connections to a
+ * sick server fail (docs/develop/design.md#the-guards).
  */
 export function nginxConfig(
   { port, formerPort = port }: { readonly port: number; readonly formerPort?: number | undefined },

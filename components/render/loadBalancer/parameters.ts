@@ -9,6 +9,7 @@ import type { HostAddress, ManagedLoadBalancerSpec, Spec } from "../../../config
 import { droppedKeys } from "../../steps/common";
 import type { BuiltParameters, Values, ValuesOf } from "../../steps/steps";
 import { hostLines } from "../../text/records";
+import { apiGuard } from "../guard/guards";
 import { haproxyBackend, haproxyConfig } from "./haproxy";
 import { keepalivedConfig } from "./keepalived";
 import { loadBalancerCheck } from "./loadBalancerCheck";
@@ -44,12 +45,13 @@ export function balancerParameters<T>(
     CA_CERTIFICATE: keys.caCertificate,
     ...keys.droppedKeys,
     BALANCER_CONFIG: balancerConfig(balancer, spec, host, keys.hasOwnCa),
-    BALANCER_CHECK: loadBalancerCheck(balancer),
+    BALANCER_CHECK: loadBalancerCheck(balancer, host.address),
     ...virtualIpParameters(balancer, spec),
     KEEPALIVED_CONFIG: keepalivedOf(balancer, spec, host),
     FORWARDED_PORTS: forwardedPortsOf(spec)
       .map(({ name, port, nodes }) => [name, port, ...nodes.map((node) => node.name)].join(" "))
       .join("\n"),
+    GUARD_PROGRAM: balancer.kind === "nginx" ? apiGuard(spec) : "",
   };
 }
 

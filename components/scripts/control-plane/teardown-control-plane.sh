@@ -3,6 +3,7 @@
 clean_control_plane() {
   # A step that was killed while the kubelet was stopped has left this timer, which would start the kubelet again.
   systemctl stop kubeadm-ha-start-kubelet.timer 2>>"$LOG" || true
+  remove_guard etcd
   remove_user_pods
   # A host that was taken over may have the user's own.
   if [[ -f $KUBECONFIG_USER_FILE ]] || ! was_adopted; then remove_login_kubeconfig; fi

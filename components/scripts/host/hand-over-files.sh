@@ -14,7 +14,8 @@ leave_host() {
   rm -f "$OWN_METRICS/kubeadm-ha.prom"
   run_logged systemctl daemon-reload
   # etcdctl goes before its keys (remove_etcd_records).
-  find -H "$LIBRARY" -mindepth 1 ! -path "$SCRIPTS" ! -path "$SCRIPTS/run" ! -path "$LIBRARY/check-load-balancer" -delete
+  find -H "$LIBRARY" -mindepth 1 ! -path "$SCRIPTS" ! -path "$SCRIPTS/run" ! -path "$LIBRARY/check-load-balancer" \
+    ! -path "$LIBRARY/guard-*" -delete
   remove_our_state
   LOG=/dev/null
   # The folder of the API server's audit log stays.
@@ -52,7 +53,7 @@ remove_our_state() {
   local path kept=("$MARKER" "$BEFORE_ADOPTION" "$STATE"/{snapshots,replaced-etcd-data}) except=()
   if grep -qsF "$STATE/proxy.env" /etc/systemd/system/containerd.service.d/kubeadm-ha.conf; then kept+=("$STATE/proxy.env"); fi
   for path in "$PKI"/*; do
-    if grep -qsF "ca-file $path" /etc/haproxy/haproxy.cfg; then kept+=("$path"); fi
+    if grep -qsF -e "ca-file $path" -e "--cacert $path" /etc/haproxy/haproxy.cfg "$LIBRARY/guard-api"; then kept+=("$path"); fi
   done
   # The user needs a client's certificate for backups, and no host can issue one.
   [[ $ROLE != etcd ]] || kept+=("$PKI"/etcd/{ca.crt,client.crt,client.key})

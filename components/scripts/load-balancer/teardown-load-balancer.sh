@@ -23,6 +23,7 @@ clean_load_balancer() {
     rm -f "/etc/systemd/system/$service.service.d/kubeadm-ha.conf"
     rmdir "/etc/systemd/system/$service.service.d" 2>/dev/null || true
   done
+  remove_guard api
   # An interrupted installation leaves the services masked.
   attempt systemctl unmask --runtime haproxy nginx keepalived
   attempt systemctl daemon-reload

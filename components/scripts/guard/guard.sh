@@ -1,0 +1,160 @@
+# A guard asks the servers of one client program for their health, and has that client's connections to a sick server reset. The client
+# then uses the other servers by itself (docs/develop/design.md#the-guards). This is a program of its own, without the shared scripts:
+# components/render/guard/guards.ts puts its settings in front of it. It has no `set -e`, because it must outlive every failed command.
+: "${GUARD:?}" "${CLIENT_USER:?}" "${SERVERS:?}" "${PORT:?}" "${HEALTH_PATH:?}" "${TLS_OPTIONS:?}" "${TIMEOUT:?}" "${FALL:?}"
+: "${HOLD_FILE:=}" "${OWN_NAME:=}" "${OWN_ADDRESS:=}" "${ENDPOINT:=}" "${API_CA:=}"
+
+TABLE="ip kubeadm-ha-guard-$GUARD"
+# By a server's name: its address, its last answer, how often it has failed in a row, and why it is out.
+declare -A ADDRESSES=() ANSWERS=() FAILURES=() OUT=()
+# The servers that are out, and have given one good answer.
+declare -A RECOVERING=()
+
+main() {
+  local name address pause
+  while read -r name address; do ADDRESSES[$name]=$address; done <<<"$SERVERS"
+  NAMES=("${!ADDRESSES[@]}")
+  [[ -z $OWN_NAME ]] || ADDRESSES[$OWN_NAME]=$OWN_ADDRESS
+  CLIENT_UID=$(id -u "$CLIENT_USER") || exit
+  while true; do
+    sleep 1 &
+    pause=$!
+    play_round
+    wait "$pause"
+  done
+}
+
+play_round() {
+  local before=" ${!OUT[*]} " name
+  ask
+  apply_hold
+  judge_servers
+  [[ -z $OWN_NAME ]] || judge_own_api_server
+  [[ $before != "  " || ${#OUT[@]} != 0 ]] || return 0
+  load_rules
+  for name in "${!OUT[@]}"; do
+    [[ $before != *" $name "* ]] || continue
+    echo "$name is taken out: ${OUT[$name]}"
+    [[ $name == "$OWN_NAME" ]] || close_connections "${ADDRESSES[$name]}:$PORT"
+  done
+  for name in $before; do [[ -n ${OUT[$name]:-} ]] || echo "$name is back"; done
+}
+
+# ask: sets ANSWERS, with one call of curl. After a round without a healthy server, it also asks this host's API server, and the endpoint.
+ask() {
+  local requests=() name status code connected
+  # shellcheck disable=SC2086 # TLS_OPTIONS has several words
+  for name in "${NAMES[@]}"; do add_request "$name" "https://${ADDRESSES[$name]}:$PORT$HEALTH_PATH" $TLS_OPTIONS; done
+  if [[ -n $OWN_NAME && ${#ANSWERS[@]} != 0 ]] && ! any_healthy; then
+    add_request "$OWN_NAME" "https://$OWN_ADDRESS:6443/readyz" --cacert "$API_CA"
+    # The load balancer may give a request to this host's API server. No host's name has an underscore.
+    for name in _1 _2 _3; do add_request "$name" "https://$ENDPOINT/readyz" --cacert "$API_CA"; done
+  fi
+  ANSWERS=()
+  while read -r name status code connected; do
+    case "$status $code $connected" in
+      "0 200 "*) ANSWERS[$name]=healthy ;;
+      "0 "*) ANSWERS[$name]=unhealthy ;;
+      "7 "* | "28 000 0") ANSWERS[$name]=unreachable ;;
+      "28 "*) ANSWERS[$name]=silent ;;
+      # While keys are replaced, the client may trust other certificates than the files have. So an error of TLS proves nothing.
+      *) ANSWERS[$name]=unknown ;;
+    esac
+  done < <(curl --disable --no-progress-meter --parallel --parallel-immediate "${requests[@]:1}" 2>/dev/null)
+}
+
+# add_request NAME URL OPTION...: extends the caller's `requests`.
+add_request() {
+  requests+=(--next --http1.1 --noproxy '*' --max-time "$TIMEOUT" --output /dev/null "${@:3}")
+  requests+=(--write-out "$1 %{exitcode} %{http_code} %{num_connects}\n" "$2")
+}
+
+# apply_hold: a command can hold a server out, until the host's uptime has reached the seconds that follow the server's name.
+apply_hold() {
+  local name deadline uptime
+  [[ -n $HOLD_FILE ]] && read -r name deadline 2>/dev/null <"$HOLD_FILE" || return 0
+  read -r uptime _ </proc/uptime
+  uptime=${uptime%.*} deadline=0${deadline%.*}
+  if [[ -n $name && -n ${ANSWERS[$name]:-} ]] && ((${uptime//[^0-9]/} < 10#${deadline//[^0-9]/})); then ANSWERS[$name]=held; fi
+}
+
+any_healthy() {
+  local name
+  for name in "${NAMES[@]}"; do [[ ${ANSWERS[$name]:-} != healthy ]] || return 0; done
+  return 1
+}
+
+# judge_servers: a failure only counts while another server is healthy. So an election or a loss of quorum takes nothing out.
+judge_servers() {
+  local name has_server=no
+  if ! any_healthy; then
+    for name in "${NAMES[@]}"; do take_back "$name"; done
+    return
+  fi
+  for name in "${NAMES[@]}"; do
+    if [[ ${ANSWERS[$name]:-} == healthy && -z ${OUT[$name]:-} ]]; then has_server=yes; fi
+  done
+  for name in "${NAMES[@]}"; do
+    case ${ANSWERS[$name]:-unknown} in
+      unknown) take_back "$name" ;;
+      held) OUT[$name]=held ;;
+      # A server returns with its second good answer, or at once if the client has no other.
+      healthy) if [[ -n ${OUT[$name]:-} && -z ${RECOVERING[$name]:-} && $has_server == yes ]]; then RECOVERING[$name]=yes; else take_back "$name"; fi ;;
+      *) count_failure "$name" "${ANSWERS[$name]}" ;;
+    esac
+  done
+}
+
+# judge_own_api_server: the load balancers' check leaves an external etcd out, so only this host can see that its API server has no etcd.
+judge_own_api_server() {
+  local others=" ${ANSWERS[_1]:-} ${ANSWERS[_2]:-} ${ANSWERS[_3]:-} "
+  if ! any_healthy && [[ $others == *" healthy "* && ${ANSWERS[$OWN_NAME]:-} == @(unhealthy|silent|unreachable) ]]; then
+    count_failure "$OWN_NAME" no-etcd
+  else
+    take_back "$OWN_NAME"
+  fi
+}
+
+# count_failure NAME REASON
+count_failure() {
+  unset 'RECOVERING[$1]'
+  [[ -n ${OUT[$1]:-} ]] || FAILURES[$1]+=x
+  local failures=${FAILURES[$1]:-}
+  if [[ -n ${OUT[$1]:-} ]] || ((${#failures} >= FALL)); then OUT[$1]=$2; fi
+}
+
+take_back() {
+  unset 'OUT[$1]' 'FAILURES[$1]' 'RECOVERING[$1]'
+}
+
+# load_rules: replaces the table in one transaction. Its addresses expire unless a later round renews them, so a guard that has died blocks
+# nothing. The set has `typeof` for the same reason as those of the firewall (components/render/hosts/firewallRules.ts).
+load_rules() {
+  local name
+  {
+    printf '%s\n' "table $TABLE" "delete table $TABLE"
+    [[ ${#OUT[@]} != 0 ]] || exit 0
+    echo "table $TABLE {
+      set out { typeof ip daddr; flags timeout; }
+      chain output {
+        type filter hook output priority filter;
+        ip daddr @out tcp dport $PORT meta skuid $CLIENT_UID reject with tcp reset
+      }"
+    [[ -z $OWN_NAME ]] || echo "chain input {
+        type filter hook input priority filter;
+        ip daddr @out tcp dport 6443 reject with tcp reset
+      }"
+    echo "}"
+    for name in "${!OUT[@]}"; do
+      echo "add element $TABLE out { ${ADDRESSES[$name]} timeout $((TIMEOUT + 4))s comment \"$name ${OUT[$name]}\" }"
+    done
+  } | nft --file -
+}
+
+# close_connections ADDRESS:PORT: the rule only resets a connection at its next packet, and a watch may wait for minutes without sending one.
+# ss cannot select by user, and shows no user for root. Each connection takes seven words of a filter, whose first term matches nothing.
+close_connections() {
+  ss -Hnte dst "$1" | awk -v wanted="$CLIENT_UID" '
+    (match($0, / uid:[0-9]+/) ? substr($0, RSTART + 5, RLENGTH - 5) : 0) == wanted { print "or ( src", $4, "dst", $5, ")" }' |
+    xargs --no-run-if-empty --max-args 700 ss --kill -Hnt dst 0.0.0.0:1 >/dev/null
+}

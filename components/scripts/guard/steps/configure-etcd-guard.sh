@@ -1,0 +1,6 @@
+# Runs the guard that keeps this host's API server away from the sick members of an external etcd.
+: "${HOST_NAME:?}" "${GUARD_PROGRAM:?}"
+
+main() {
+  install_guard etcd "$GUARD_PROGRAM"
+}
