@@ -102,6 +102,13 @@ export const subjects: readonly Subject[] = [
       "Kubernetes 1.31 to 1.35; more than five members; the renewal of expired certificates while etcd runs",
   },
   {
+    subject: "[The guards](../configure/load-balancers.md#the-guards)",
+    groups: ["halfWorking"],
+    tested:
+      "each part of the API's path freezes, loses its peers or its address, or ends by a signal, in both topologies, with HAProxy and nginx, and beside the firewall",
+    untested: "a network that loses only some packets; a disk that hangs",
+  },
+  {
     subject: "[Backups](../operate/backups.md) and restores",
     groups: ["restore", "brokenEdits", "ownClusters"],
     tested:

@@ -3,6 +3,7 @@ import { specOfSeparateFormer } from "../../../config/facts/formerLoadBalancer";
 import { isKubernetesNode, loadBalancerHostsOf } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";
 import { memberParameters } from "../../render/etcd/parameters";
+import { etcdGuard } from "../../render/guard/guards";
 import { prepareParameters } from "../../render/hosts/preparation";
 import { balancerOf, balancerParameters } from "../../render/loadBalancer/parameters";
 import { intermediateEtcd, wantedEtcdRelease } from "../../state/intermediateEtcd";
@@ -11,7 +12,7 @@ import { action, onHosts, reasonsFor, type Action } from "../plan";
 import type { Situation } from "../situation";
 import { differences, formatList, ofHosts, summarizeChanges, type Flat } from "../words";
 
-/** Reloads and restarts of the load balancers, and restarts of etcd's members. */
+/** Reloads and restarts of the load balancers, restarts of etcd's members, and the API servers' guards. */
 export function foundationActions(situation: Situation): Action[] {
   const { spec } = situation.wanted;
   const former = specOfSeparateFormer(spec);
@@ -19,6 +20,7 @@ export function foundationActions(situation: Situation): Action[] {
     ...loadBalancers(situation, spec),
     ...(former ? loadBalancers(situation, former) : []),
     ...etcdMembers(situation),
+    ...etcdGuards(situation),
   ];
 }
 
@@ -77,6 +79,21 @@ function etcdMembers({ state, wanted: { spec }, kept, isAlone }: Situation): Act
     const text = `restart ${ofHosts("etcd member", hosts)}: ${why}`;
     return action("restart", text, hosts, effects);
   });
+}
+
+function etcdGuards({ state, wanted: { spec }, kept }: Situation): Action[] {
+  const { etcd } = spec;
+  if (etcd.topology !== "external") return [];
+  const hosts = kept
+    .filter(({ role, host }) => role === "control-plane" && !host.maintenance)
+    .filter(
+      ({ host }) =>
+        state.applied(`${host.name}-etcd-guard`)?.GUARD_PROGRAM !== etcdGuard(spec, etcd, host),
+    )
+    .map(({ host }) => host.name);
+  if (hosts.length === 0) return [];
+  const text = `set up the guard against sick etcd members on ${formatList(hosts)}; connections stay open`;
+  return [action("change", text, hosts)];
 }
 
 /** The variables in etcd's settings file, by the names of their flags. */

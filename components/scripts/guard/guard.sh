@@ -10,12 +10,13 @@ declare -A ADDRESSES=() ANSWERS=() FAILURES=() OUT=()
 # The servers that are out, and have given one good answer.
 declare -A RECOVERING=()
 
+while read -r name address; do ADDRESSES[$name]=$address; done <<<"${SERVERS%$'\n'}"
+NAMES=("${!ADDRESSES[@]}")
+[[ -z $OWN_NAME ]] || ADDRESSES[$OWN_NAME]=$OWN_ADDRESS
+CLIENT_UID=$(id -u "$CLIENT_USER") || exit
+
 main() {
-  local name address pause
-  while read -r name address; do ADDRESSES[$name]=$address; done <<<"$SERVERS"
-  NAMES=("${!ADDRESSES[@]}")
-  [[ -z $OWN_NAME ]] || ADDRESSES[$OWN_NAME]=$OWN_ADDRESS
-  CLIENT_UID=$(id -u "$CLIENT_USER") || exit
+  local pause
   while true; do
     sleep 1 &
     pause=$!

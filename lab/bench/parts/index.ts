@@ -4,6 +4,7 @@ import { bundle } from "./bundle";
 import { charts } from "./charts";
 import { create } from "./create";
 import { gaps } from "./gaps";
+import { guards } from "./guards";
 import { judgement } from "./judgement";
 import { manyCharts } from "./manyCharts";
 import { scale } from "./scale";
@@ -30,6 +31,7 @@ export const parts = {
   manyCharts: { title: "Ninety charts", run: manyCharts },
   bundle: { title: "An offline bundle", run: bundle },
   judgement: { title: "Judging the applications of a large cluster", run: judgement },
+  guards: { title: "The guards on an idle host", run: guards },
 } as const satisfies Record<string, Part>;
 
 /** A part's word on the command line. */

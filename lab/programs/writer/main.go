@@ -4,7 +4,7 @@
 //	writer KUBECONFIG NAMESPACE RECORDS   makes a ConfigMap of a new name in NAMESPACE ten times a second, until it is told to end
 //
 // KUBECONFIG is in JSON, which every reader of kubeconfigs takes. Each write is a line of JSON in RECORDS, in the order of
-// their ends.
+// their ends. With NEW_CONNECTIONS=true in the environment each write has a new connection, so the writes go to all API servers.
 package main
 
 import (
@@ -46,5 +46,6 @@ func run(args []string) error {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
 	client := newClient(access, timeout)
+	client.transport.DisableKeepAlives = os.Getenv("NEW_CONNECTIONS") == "true"
 	return writeSteadily(ctx, every, func(number int) record { return client.write(args[1], number) }, records)
 }

@@ -18,7 +18,7 @@ const searches = [
   "ls -d /etc/apt/keyrings/kubeadm-ha* /etc/sysctl.d/99-zz-kubeadm-ha.conf /etc/modules-load.d/kubeadm-ha.conf /etc/haproxy /etc/systemd/system/etcd.service /usr/local/bin/etcd* 2>/dev/null || true",
   // The image that imitates Ubuntu masks this target itself.
   "grep -qx ID=ubuntu /etc/os-release || ls -d /etc/systemd/system/swap.target 2>/dev/null || true",
-  "find /etc -name 'kubeadm-ha-firewall*'",
+  "find /etc -name 'kubeadm-ha-firewall*' -o -name 'kubeadm-ha-guard-*.service'",
   "getent passwd etcd || true",
   "ls -d /home/admin/.kubeadm-ha-* 2>/dev/null || true",
 ];

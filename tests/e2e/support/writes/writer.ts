@@ -43,6 +43,8 @@ export interface WriterOptions {
   readonly kubeconfig?: string;
   /** The namespace of its ConfigMaps. Default: a new one. */
   readonly namespace?: string;
+  /** Whether each write has a new connection. Default: false, so the writes go to one API server until one fails. */
+  readonly hasNewConnections?: boolean;
 }
 
 /** Starts the writer. It writes ConfigMaps. */
@@ -68,7 +70,7 @@ export async function startWriter(suite: Suite, options: WriterOptions): Promise
   );
   await suite.outputOf(
     on,
-    `systemd-run --quiet --unit kha-writer /usr/local/bin/kha-writer ${access} ${namespace} ${records}`,
+    `systemd-run --quiet --unit kha-writer --setenv NEW_CONNECTIONS=${options.hasNewConnections === true} /usr/local/bin/kha-writer ${access} ${namespace} ${records}`,
   );
 
   const writes = async (): Promise<Write[]> =>

@@ -1,0 +1,128 @@
+// The decisions of a guard, round by round. tests/validation/guard.test.ts has the real curl, nft and ss.
+import { apiGuard, etcdGuard } from "../../../components/render/guard/guards";
+import { Sandbox } from "../../support/sandbox";
+import { specOf } from "../../support/spec";
+import { stackFile } from "../../support/stackFile";
+
+const spec = specOf(stackFile({ etcd: 3, controlPlanes: 2, kind: "nginx" }));
+const ofEtcd = etcdGuard(spec, spec.etcd as any, spec.controlPlanes[0]);
+const ofNginx = apiGuard(spec);
+
+/** What curl reports: its exit code, the HTTP status, and the number of connections. */
+const answers = {
+  "+": "0 200 1",
+  "5": "0 503 1",
+  s: "28 000 1",
+  u: "28 000 0",
+  r: "7 000 0",
+  t: "60 000 1",
+};
+
+let machine: Sandbox;
+beforeEach(() => {
+  machine = new Sandbox();
+  machine.stub("ss");
+  machine.stub("id", "echo 33");
+  machine.stub("nft", "cat >/rules");
+  // It only answers the requests that the guard has made.
+  machine.stub(
+    "curl",
+    `while read -r name rest; do [[ $* != *"--write-out $name "* ]] || echo "$name $rest"; done </answers`,
+  );
+});
+afterEach(() => machine.remove());
+
+/**
+ * Plays rounds, and returns what the rules keep out after each.
+ *
+ * @param rounds a character of `answers` for each server. For the guard of etcd, those of its own API server and of the endpoint may follow.
+ */
+function outAfter(program: string, rounds: string): string[] {
+  const names = program === ofEtcd ? ["etcd1", "etcd2", "etcd3", "cp1", "_2"] : ["cp1", "cp2"];
+  const plays = rounds.split(" ").map((round) => {
+    const lines = [...round].map((answer, i) => `${names[i]} ${answers[answer]}`);
+    return `echo '${lines.join("\n")}' >/answers; play_round >>/log; echo $(grep -soP 'comment "\\K[^"]+' /rules | sort)`;
+  });
+  const text = program.replace(/main\n$/, "");
+  const { stdout, stderr } = machine.run(["bash"], `${text}${plays.join("\n")}\n`);
+  expect(stderr).toBe("");
+  return stdout.split("\n").slice(0, -1);
+}
+
+it("healthy servers cause no call of nft", () => {
+  expect(outAfter(ofEtcd, "+++ +++")).toEqual(["", ""]);
+  expect(machine.calls("nft")).toEqual([]);
+});
+
+it.each([
+  ["5", "unhealthy"],
+  ["s", "silent"],
+  ["u", "unreachable"],
+  ["r", "unreachable"],
+])(
+  "a member with the answer %s is out at its second failure, and back at its second success",
+  (answer, reason) => {
+    const out = `etcd3 ${reason}`;
+    expect(outAfter(ofEtcd, `++${answer} ++${answer} +++ +++`)).toEqual(["", out, out, ""]);
+    expect(machine.read("/log")).toBe(`etcd3 is taken out: ${reason}\netcd3 is back\n`);
+  },
+);
+
+it("single failures take nothing out, and a single success brings nothing back", () => {
+  expect(outAfter(ofEtcd, "++s +++ ++s +++")).toEqual(["", "", "", ""]);
+  expect(outAfter(ofEtcd, "++s ++s +++ ++s +++").at(-1)).toBe("etcd3 silent");
+});
+
+it("failures during an election do not count against a member that follows the others a round later", () => {
+  expect(outAfter(ofEtcd, "sss 555 +55 +++")).toEqual(["", "", "", ""]);
+});
+
+it("all members are back at once when none is healthy", () => {
+  expect(outAfter(ofEtcd, "++u ++u 5uu")).toEqual(["", "etcd3 unreachable", ""]);
+});
+
+it("an error of TLS takes nothing out", () => {
+  expect(outAfter(ofEtcd, "++t ++t ++t")).toEqual(["", "", ""]);
+});
+
+it("the only healthy API server is back at its first success", () => {
+  expect(outAfter(ofNginx, "+r +r +r r+")).toEqual(["", "", "cp2 unreachable", ""]);
+});
+
+it("only the guard of etcd closes a port of its own host", () => {
+  outAfter(ofNginx, "s+ s+ s+");
+  expect(machine.read("/rules")).toContain("meta skuid 33 reject with tcp reset");
+  expect(machine.read("/rules")).not.toContain("input");
+});
+
+describe("the guard's own API server", () => {
+  it("is out while it has no etcd and another API server is ready", () => {
+    expect(outAfter(ofEtcd, "uuus+ uuus+ uuus+ uu+r+")).toEqual(["", "", "cp1 no-etcd", ""]);
+  });
+
+  it.each([
+    ["etcd has no quorum", "5uu55"],
+    ["the endpoint does not answer", "uuu5u"],
+    ["it is ready, and only the guard cannot reach etcd", "uuu++"],
+  ])("stays in while %s", (_why, round) => {
+    expect(outAfter(ofEtcd, Array(4).fill(round).join(" "))).toEqual(["", "", "", ""]);
+  });
+});
+
+describe("a hold", () => {
+  const hold = (text: string) => machine.write("/run/kubeadm-ha/held-etcd-member", `${text}\n`);
+
+  it("takes a member out at once, but not the only healthy member", () => {
+    hold("etcd2 9999999999");
+    expect(outAfter(ofEtcd, "+++ s+s")).toEqual(["etcd2 held", ""]);
+  });
+
+  it.each(["etcd2 1", "etcd2", "cp2 9999999999", "etcd2 x[$(id>/run/ran)]", ""])(
+    "does nothing with the line %j",
+    (line) => {
+      hold(line);
+      expect(outAfter(ofEtcd, "+++")).toEqual([""]);
+      expect(machine.has("/run/ran")).toBe(false);
+    },
+  );
+});
