@@ -22,7 +22,8 @@ export function createCommand(): Command {
   on all nodes    kubelet, containerd, kube-proxy, coredns, flannel or cilium
   control plane   kube-apiserver, kube-controller-manager, kube-scheduler
   etcd            on a host with a member
-  load-balancer   HAProxy or nginx, and keepalived`,
+  load-balancer   HAProxy or nginx, and keepalived
+  guard           which servers the guards have taken out, and when`,
     examples: [
       ["logs w1", "see which step has failed"],
       ["logs w1 join", "read all that this step has logged"],

@@ -51,6 +51,10 @@ export function logsOf(role: Role, spec: Spec): ReadonlyMap<string, LogSource> {
       ...(balancer.kind === "nginx" && { files }),
     });
   }
+  const guards: string[] = [];
+  if (balancer?.kind === "nginx") guards.push("kubeadm-ha-guard-api");
+  if (role === "control-plane" && spec.etcd.topology === "external") guards.push("kubeadm-ha-guard-etcd");
+  if (guards.length > 0) logs.set("guard", units(...guards));
   return logs;
 }
 
