@@ -122,7 +122,31 @@ export const etcdSteps = defineSteps({
     parameters: { GUARD_PROGRAM: required() },
   },
   "list-etcd-members": { roles: etcdMembers, parameters: members },
-  "defragment-etcd": { roles: etcdMembers, isLong: true, disturbs: true, parameters: members },
+  /** It brings its program, because the installed script of version 1.1.0 would defragment all members at each call. */
+  "defragment-etcd": {
+    program: "role",
+    isLong: true,
+    disturbs: true,
+    parameters: {
+      ...members,
+      ACTION: required<"begin" | "member" | "end">(),
+      /** These two are only for the action `member`. */
+      MEMBER_ID: optional(),
+      STACKED: optional<"yes">(),
+    },
+  },
+  /** It runs on the control plane nodes of an external etcd. */
+  "hold-etcd-member": {
+    program: "role",
+    parameters: {
+      ACTION: required<"hold" | "release">(),
+      /** The member's host, as the stack file has it. */
+      MEMBER_NAME: required(),
+      MEMBER_ADDRESS: required(),
+      /** The number that `hold` has printed. Without it, `release` does not wait for the API server. */
+      CONNECTIONS: optional(),
+    },
+  },
   "guard-existing-etcd": {
     roles: controlPlanes,
     parameters: {

@@ -1,5 +1,5 @@
 // jest is used as a global, because only then its mocks are moved above the imports.
-import { spawn } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
 import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
@@ -8,7 +8,7 @@ import { StackHosts } from "../../cli/shared/hosts/stackHosts";
 import type { Stack } from "../../cli/shared/project/stack";
 import { formatGuard } from "../../components/programs/bundle";
 
-jest.mock("node:child_process", () => ({ spawn: jest.fn() }));
+jest.mock("node:child_process", () => ({ spawn: jest.fn(), spawnSync: jest.fn() }));
 const { spawn: start, execFileSync } =
   jest.requireActual<typeof import("node:child_process")>("child_process");
 
@@ -171,10 +171,18 @@ it("a host that has begun the step is reported as slow when its time is over", a
   });
 });
 
-it("the files that ssh reads are deleted when the process ends, however it ends", async () => {
+it("when the process ends, the steps for its end run, and then the files that ssh reads are deleted", async () => {
   const print = 'for word; do [[ $word != UserKnownHostsFile=* ]] || eval "echo ${word#*=}"; done';
   const file = (await run(print)).trim();
-  expect(existsSync(file)).toBe(true);
+  const calls: object[] = [];
+  jest.mocked(spawnSync).mockImplementation((_, args) => {
+    calls.push({ host: args?.at(-2), hasFile: existsSync(file) });
+    return undefined as never;
+  });
+  hosts.runAtExit("cp1", "list-backups", {});
+  const cancel = hosts.runAtExit("cp2", "list-backups", {});
+  cancel();
   process.emit("exit", 0);
+  expect(calls).toEqual([{ host: "192.168.1.21", hasFile: true }]);
   expect(existsSync(file)).toBe(false);
 });

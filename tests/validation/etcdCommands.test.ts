@@ -3,6 +3,8 @@ import { execFileSync } from "node:child_process";
 import { membersIn, memberTable } from "../../cli/commands/etcd/members";
 import { scriptsPath } from "../../components/programs/bundle";
 import { ownOutput } from "../../components/programs/ownOutput";
+import { stepCall } from "../../components/programs/stepCommand";
+import type { Values } from "../../components/steps/steps";
 import { hostLines } from "../../components/text/records";
 import { etcdRelease } from "../../lab/build/recipes/etcdRelease";
 import { etcd } from "../../lab/build/recipes/programs";
@@ -23,7 +25,18 @@ const [key = "", certificate = ""] = execFileSync(
   { encoding: "utf8", stdio: "pipe" },
 ).split(/(?=-----BEGIN CERTIFICATE)/);
 
-/** Starts three members, which end with the shell, or else before the sandbox's time is over. `step` writes its output into a file. */
+/** The program of `defragment-etcd`. Its ACTION and MEMBER_ID come from the environment. */
+const defragmentation = stepCall(
+  { name: "m1", user: "root" },
+  "defragment-etcd",
+  { MEMBERS: hostLines(hosts) } as Values<"defragment-etcd">,
+  { isMarked: false },
+).input;
+
+/**
+ * Starts three members, which end with the shell, or else before the sandbox's time is over. `step` and `defragment` write their output
+ * into a file. `defragment` calls the step's actions as the command does.
+ */
 const start = `
   source ${scriptsPath}/load.sh ${scriptsPath}; set +e; unset BASH_ENV; unset -f sleep
   trap 'kill -USR1 $(jobs -p); wait' EXIT
@@ -41,6 +54,12 @@ const start = `
   soon() { for _ in {1..100}; do "$@" && return; sleep 0.2; done; tail -n 5 /tmp/m1.log; exit 1; }
   ask() { etcdctl_at 127.0.0.1 "$@"; }
   step() { ${scriptsPath}/run "$2" <<<"HOST_NAME=m1 MEMBERS='${hostLines(hosts)}'" &>"/tmp/$1"; }
+  defragment() {
+    ACTION=begin bash /defragment >/tmp/turns || return
+    grep -v '^member ' /tmp/turns
+    for id in $(awk '$1 == "member" { print $2 }' /tmp/turns); do ACTION=member MEMBER_ID=$id bash /defragment || return; done
+    ACTION=end bash /defragment
+  } &>"/tmp/$1"
   for n in 1 2 3; do soon serves 127.0.0.$n; done`;
 
 /** With a higher quota the members get more data than fit later. Then they get room again, and fail one after the other. */
@@ -53,16 +72,16 @@ const stories = [
   `has_alarm() { ! ask put more data &>/dev/null && [[ -n $(ask alarm list) ]]; }
   soon has_alarm
   step full list-etcd-members
-  step stillFull defragment-etcd`,
+  defragment stillFull`,
   `ask del --prefix filling/ >/dev/null
   step before list-etcd-members
-  step emptied defragment-etcd
+  defragment emptied
   ask put written again >/tmp/written
   step after list-etcd-members`,
   `kill -USR1 "\${members[3]}"
   soon serves 127.0.0.1
   step oneDown list-etcd-members
-  step refused defragment-etcd
+  defragment refused
   kill -USR1 "\${members[2]}"
   step twoDown list-etcd-members`,
 ];
@@ -82,6 +101,7 @@ describe.each(recipes)("with $name", (recipe) => {
     }
     for (const name of ["ca.crt", "client.crt"]) machine.write(`${pki}/${name}`, certificate);
     machine.write(`${pki}/client.key`, key);
+    machine.write("/defragment", defragmentation);
     for (const [i, story] of stories.entries()) {
       const script = `quota=${i === 0 ? 8 * quota : quota}\n${start}\n${story}`;
       expect(machine.run(["bash", "-c", script], "").stdout).toBe("");

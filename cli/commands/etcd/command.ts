@@ -2,7 +2,7 @@ import { Argument, type Command } from "commander";
 
 import { hostLines } from "../../../components/text/records";
 import { etcdMembersOf } from "../../../config/facts/topology";
-import { asFailure, Failure } from "../../../config/failure";
+import { Failure } from "../../../config/failure";
 import { jsonText } from "../../../config/json";
 import { refuseExistingEtcd } from "../../shared/hosts/existingEtcd";
 import { onFirst } from "../../shared/hosts/firstHost";
@@ -12,6 +12,7 @@ import { stackCommand } from "../../shared/terminal/commandLine";
 import { confirm, yesOption, type YesOption } from "../../shared/terminal/confirm";
 import { write } from "../../shared/terminal/print";
 import { withProgress } from "../../shared/terminal/progress";
+import { defragment } from "./defragment";
 import { membersIn, memberTable } from "./members";
 
 const actions = ["members", "defragment"] as const;
@@ -25,7 +26,7 @@ export function createCommand(): Command {
   members     shows each member's health, role, size and alarms
   defragment  gives unused space back: one member at a time, the leader last, and only while all are healthy
 
-A member does not answer while it is defragmented, so in a terminal, defragment names the cluster and asks first. During the alarm NOSPACE, defragment compacts the history first, and disarms the alarm if a tenth of each quota is free.`,
+A member does not answer while it is defragmented, so in a terminal, defragment names the cluster and asks first. The API servers of an external etcd avoid that member meanwhile. During the alarm NOSPACE, defragment compacts the history first, and disarms the alarm if a tenth of each quota is free.`,
     examples: [
       ["etcd members", "see who leads, and how full etcd is"],
       ["etcd defragment", "shrink the databases after many objects were deleted"],
@@ -64,22 +65,8 @@ async function run(
         hosts.run(name, "list-etcd-members", { MEMBERS }, AbortSignal.timeout(90_000)),
       ),
   );
-  if (action === "defragment") return defragment(hosts, host.name, MEMBERS);
+  if (action === "defragment") return defragment(hosts, spec, host.name);
   const members = membersIn(printed, all);
   const json = jsonText({ version: 1, members });
   write(options.json === true ? json : memberTable(members));
-}
-
-/** Defragments the members. No other host tries after a failure, because the first one may still be at work. */
-async function defragment(hosts: StackHosts, host: string, MEMBERS: string): Promise<void> {
-  await hosts.lock("kubeadm-ha etcd defragment");
-  try {
-    const step = hosts.run(host, "defragment-etcd", { MEMBERS });
-    write(await withProgress(`${host}: defragmenting etcd's members`, step));
-  } catch (error) {
-    const { message, printed, isUnreachable } = asFailure(error);
-    write(printed);
-    if (!isUnreachable) throw error;
-    throw new Failure(message, `the work may go on there; see \`kubeadm-ha logs ${host}\``);
-  }
 }

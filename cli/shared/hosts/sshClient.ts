@@ -1,4 +1,4 @@
-import { spawn } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
 
 import { Failure } from "../../../config/failure";
 import { note, write } from "../terminal/print";
@@ -45,6 +45,11 @@ export function runSsh(
     child.on("error", (error) => reject(new Failure(`ssh cannot be started: ${error.message}`)));
     child.on("close", (code) => resolve({ code: code ?? 128, ...printed }));
   });
+}
+
+/** Runs `ssh` for at most ten seconds, and lets nothing else happen in this process meanwhile. Its result is ignored. */
+export function runSshBlocking(args: readonly string[], input: string): void {
+  spawnSync("ssh", args, { input, stdio: ["pipe", "ignore", "ignore"], timeout: 10_000 });
 }
 
 /**

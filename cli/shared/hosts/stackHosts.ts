@@ -15,7 +15,7 @@ import { missingSshAgent } from "../../../config/sources/sshAgent";
 import type { Stack } from "../project/stack";
 import { endingSignals } from "../terminal/signals";
 import { lockForCommand } from "./commandLock";
-import { attachSsh, runSsh } from "./sshClient";
+import { attachSsh, runSsh, runSshBlocking } from "./sshClient";
 import { stackStepFailure } from "./stepFailure";
 
 /** A call of a step that Pulumi's state has. */
@@ -44,7 +44,8 @@ export class StackHosts {
     this.access = new StackAccess(stack.settings, stack.sshPrivateKey);
     process.once("exit", () => this.access.remove());
     for (const signal of endingSignals) {
-      process.once(signal, () => {
+      // The listener stays, so that a second signal during `runAtExit` does not leave the files behind.
+      process.on(signal, () => {
         process.stderr.write(advice);
         process.exit(130);
       });
@@ -78,6 +79,21 @@ export class StackHosts {
   ): Promise<string> {
     if (steps[step].disturbs) await this.clusterLock?.confirm();
     return this.call(host, { step, ...stepCall(this.account(host), step, values) }, timeLimit);
+  }
+
+  /**
+   * Tries a short step when this process ends, as after Ctrl-C. A failure is not reported.
+   *
+   * @returns a function that cancels it.
+   */
+  runAtExit<S extends Step>(host: string, step: S, values: Values<S>): () => void {
+    const run = (): void => {
+      const { command, input } = stepCall(this.account(host), step, values);
+      runSshBlocking([...this.access.arguments(host), command], input);
+    };
+    // It comes before the listener that deletes the files which ssh needs.
+    process.prependOnceListener("exit", run);
+    return () => void process.off("exit", run);
   }
 
   /** Runs a step once more, exactly as a run has called it. It returns and throws as {@link run} does. */

@@ -28,7 +28,7 @@ const ofCommands = [
   ...(["backup", "list-backups", "keep-stack", "rehearse-restore"] as const),
   ...(["plan-maintenance", "begin-maintenance", "verify-host", "end-maintenance"] as const),
   ...(["observe", "probe", "drift", "begin-drill", "guard-existing-etcd"] as const),
-  ...(["issue-kubeconfig", "list-etcd-members", "defragment-etcd"] as const),
+  ...(["issue-kubeconfig", "list-etcd-members"] as const),
 ] as const;
 
 /** The commands that a Command runs with sudo, without sudo's options; a preflight does so on standard input. */

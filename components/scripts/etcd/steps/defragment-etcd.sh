@@ -1,26 +1,52 @@
 # shellcheck disable=SC2034 # shared scripts use what seems unused here
 # Gives the unused space in etcd's databases back, and prints a line for each result. A member does not answer meanwhile, so they take
-# turns, and only while all are healthy. MEMBERS has a line for each host with an etcd member: name address.
-: "${HOST_NAME:?}" "${MEMBERS:?}"
+# turns, and only while all are healthy. cli/commands/etcd/defragment.ts calls these actions:
+#   begin   compacts the history during the alarm NOSPACE, and prints `member ID ADDRESS NAME` for each member, in the order of their turns
+#   member  defragments the member with MEMBER_ID
+#   end     disarms the alarm NOSPACE
+# MEMBERS has a line for each host with an etcd member: name address.
+: "${HOST_NAME:?}" "${MEMBERS:?}" "${ACTION:?}" "${MEMBER_ID:=}" "${STACKED:=}"
 
 RUN_AGAIN="run \`kubeadm-ha etcd defragment\` again"
 ETCD_HOSTS=$MEMBERS
 SEE_MEMBERS="\`kubeadm-ha etcd members\` shows their state; repair etcd, then $RUN_AGAIN"
 
 main() {
-  local members alarms id name client
+  local alarms
   require_etcdctl
   find_healthy_member || die "etcd has no quorum, or no member can be reached" "$SEE_MEMBERS"
-  require_all_healthy
+  [[ $ACTION == end ]] || require_all_healthy
+  alarms=$(current_alarms)
+  case $ACTION in
+    begin)
+      if [[ -n $alarms ]]; then compact_history; fi
+      list_turns
+      ;;
+    member) defragment_in_turn ;;
+    end) if [[ -n $alarms ]]; then disarm_if_room; fi ;;
+  esac
+}
+
+list_turns() {
+  local members id peer name
   members=$(leader_last)
-  alarms=$(current_alarms)
-  if [[ -n $alarms ]]; then compact_history; fi
-  while read -r id name client; do
-    defragment_member "$id" "$name" "$(host_of "$client")"
-    wait_until 120 "etcd's members" every_member_serves || require_all_healthy
+  while read -r id peer name; do
+    printf 'member %s %s %s\n' "$id" "$(host_of "$peer")" "$name"
   done <<<"$members"
-  alarms=$(current_alarms)
-  if [[ -n $alarms ]]; then disarm_if_room "$members"; fi
+}
+
+# defragment_in_turn: the API server beside a stacked member has no other one, so the load balancer may drop it meanwhile. It gets time to
+# return before the next one is dropped. During the alarm NOSPACE it may not be ready at all.
+defragment_in_turn() {
+  local member name peer client api_server=''
+  member=$(etcd_members | pick etcd 'name peer client' id="$MEMBER_ID")
+  [[ -n $member ]] || die "etcd no longer has the member $MEMBER_ID" "$RUN_AGAIN"
+  read -r name peer client <<<"$member"
+  if [[ -n $STACKED ]] && api_answers "$(host_of "$peer"):6443" /readyz; then api_server=$(host_of "$peer"):6443; fi
+  defragment_member "$MEMBER_ID" "$name" "$(host_of "$client")"
+  wait_until 120 "etcd's members" every_member_serves || require_all_healthy
+  [[ -z $api_server ]] || wait_until 120 "the API server of $name" api_answers "$api_server" /readyz ||
+    warn "the API server of $name is not ready again after 120 s" "see \`kubeadm-ha status\`"
 }
 
 # every_member_serves: sets UNHEALTHY to the names of the members that do not serve. A learner never does.
@@ -53,13 +79,13 @@ own_status() {
   etcdctl_at "$1" endpoint status -w fields 2>>"$LOG" | status_field "$2"
 }
 
-# leader_last: prints `id name client` for each member. So the leadership changes only once.
+# leader_last: prints `id peer name` for each member. So the leadership changes only once.
 leader_last() {
   local leader members
   leader=$(printf %x "$(own_status "$HEALTHY_MEMBER" Leader)")
   members=$(etcd_members)
-  pick etcd 'id name client' id!="$leader" <<<"$members"
-  pick etcd 'id name client' id="$leader" <<<"$members"
+  pick etcd 'id peer name' id!="$leader" <<<"$members"
+  pick etcd 'id peer name' id="$leader" <<<"$members"
 }
 
 # compact_history: drops the former values of all keys. The API servers do that every five minutes, but not while they cannot write.
@@ -82,16 +108,17 @@ defragment_member() {
   printf '%s: %s MiB before, %s MiB now\n' "$2" $((before >> 20)) $(($(own_status "$3" DBSize | as_number) >> 20))
 }
 
-# disarm_if_room MEMBERS: with less than a tenth of a quota free, the alarm would soon return.
+# disarm_if_room: with less than a tenth of a quota free, the alarm would soon return.
 disarm_if_room() {
-  local name client size quota
-  while read -r _ name client; do
+  local members name client size quota
+  members=$(etcd_members | pick etcd 'name client')
+  while read -r name client; do
     size=$(own_status "$(host_of "$client")" DBSize | as_number)
     quota=$(quota_of "$(host_of "$client")" | as_number)
     [[ -n $quota ]] || die "$name does not report its quota, so the alarm NOSPACE stays" "$SEE_MEMBERS"
     ((size * 10 <= quota * 9)) || die "$name still uses $((size >> 20)) of its $((quota >> 20)) MiB, so the alarm NOSPACE stays" \
       "delete what fills etcd, or raise its quota (\"No space left\" in kubeadm-ha/docs/operate/etcd.md), then $RUN_AGAIN"
-  done <<<"$1"
+  done <<<"$members"
   etcdctl_at "$HEALTHY_MEMBER" alarm disarm >>"$LOG" 2>&1 || die "etcd does not disarm the alarm NOSPACE" "$SEE_MEMBERS"
   printf 'disarmed the alarm NOSPACE: etcd accepts writes again\n'
 }

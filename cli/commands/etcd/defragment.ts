@@ -1,0 +1,125 @@
+// `kubeadm-ha etcd defragment`: the members take turns, and the API servers of an external etcd avoid the member whose turn it is.
+import { warningsIn, withoutWarnings } from "../../../components/programs/warnings";
+import { yesIf } from "../../../components/steps/definition";
+import type { Values } from "../../../components/steps/steps";
+import { hostLines } from "../../../components/text/records";
+import { etcdHostsOf, etcdMembersOf } from "../../../config/facts/topology";
+import { asFailure, Failure, failureText } from "../../../config/failure";
+import type { HostAddress, Spec } from "../../../config/schema/spec";
+import type { StackHosts } from "../../shared/hosts/stackHosts";
+import { warn, write } from "../../shared/terminal/print";
+import { withProgress } from "../../shared/terminal/progress";
+
+/** A line `member ID ADDRESS NAME` of the step `defragment-etcd`. */
+const memberLine = /^member (\S+) (\S+) (\S+)\n/gm;
+
+/**
+ * Defragments the members, one at a time.
+ *
+ * @param host runs etcdctl. No other host tries after a failure, because this one may still be at work.
+ * @throws Failure at the first member that fails.
+ */
+export async function defragment(hosts: StackHosts, spec: Spec, host: string): Promise<void> {
+  await hosts.lock("kubeadm-ha etcd defragment");
+  const MEMBERS = hostLines(etcdMembersOf(spec));
+  const step = (what: string, values: Omit<Values<"defragment-etcd">, "MEMBERS">) =>
+    withProgress(`${host}: ${what}`, runAndPrint(hosts, host, { MEMBERS, ...values }));
+
+  const begun = await step("preparing etcd's members", { ACTION: "begin" });
+  const members = [...begun.matchAll(memberLine)];
+  const nodes = nodesThatHold(spec, members.length);
+  const STACKED = yesIf(spec.etcd.topology === "stacked");
+  for (const [, MEMBER_ID, address, name] of members) {
+    const work = () => step(`defragmenting ${name}`, { ACTION: "member", MEMBER_ID, STACKED });
+    // The guards know a member by its name in the stack file, which may differ from its name in etcd.
+    const member = etcdHostsOf(spec).find((etcdHost) => etcdHost.address === address);
+    await (member === undefined ? work() : whileHeld(hosts, nodes, member, work));
+  }
+  await step("checking etcd's alarms", { ACTION: "end" });
+}
+
+/** Runs the step `defragment-etcd`, and prints its results and warnings. @returns all that it has printed. */
+async function runAndPrint(
+  hosts: StackHosts,
+  host: string,
+  values: Values<"defragment-etcd">,
+): Promise<string> {
+  const result = await hosts.run(host, "defragment-etcd", values).catch(asFailure);
+  const printed = result instanceof Failure ? result.printed : result;
+  write(withoutWarnings(printed).replace(memberLine, ""));
+  for (const warning of warningsIn(printed)) warn(warning);
+  if (!(result instanceof Failure)) return printed;
+  if (!result.isUnreachable) throw result;
+  throw new Failure(result.message, `the work may go on there; see \`kubeadm-ha logs ${host}\``);
+}
+
+/** The control plane nodes that are asked to keep requests away from a member. It warns about what they cannot cover. */
+function nodesThatHold(spec: Spec, memberCount: number): readonly string[] {
+  if (memberCount === 1) warn("etcd has only one member, so the API pauses meanwhile");
+  if (memberCount === 1 || spec.etcd.topology !== "external") return [];
+  for (const { name } of spec.controlPlanes.filter(({ maintenance }) => maintenance))
+    warn(`${name}: is in maintenance; if its API server runs, its requests are not kept away`);
+  return spec.controlPlanes.filter(({ maintenance }) => !maintenance).map(({ name }) => name);
+}
+
+/**
+ * Keeps the requests of these nodes' API servers away from a member during some work. If the work succeeds, it waits until they use the
+ * member again. A node that fails only causes a warning, because a full etcd must be cured in any case.
+ */
+async function whileHeld(
+  hosts: StackHosts,
+  nodes: readonly string[],
+  member: HostAddress,
+  work: () => Promise<unknown>,
+): Promise<void> {
+  const held = { MEMBER_NAME: member.name, MEMBER_ADDRESS: member.address };
+  const release = { ...held, ACTION: "release" } as const;
+  /** By node, how many connections its API server had to the member. A node that has failed may have a hold, too. */
+  const connections = new Map<string, string>();
+
+  const holdOn = async (node: string): Promise<void> => {
+    const values = { ...held, ACTION: "hold" } as const;
+    const result = await runHold(hosts, node, values, 60);
+    if (result instanceof Failure) {
+      const problem = `requests may not be kept away from ${member.name}: ${result.problem}`;
+      return warn(failureText(problem, result.fix, node));
+    }
+    const [, count] = /^connections (\d{1,9})$/m.exec(result) ?? [];
+    if (count !== undefined) connections.set(node, count);
+  };
+  const releaseOn = async (node: string, waits: boolean): Promise<void> => {
+    const CONNECTIONS = waits ? connections.get(node) : undefined;
+    const seconds = CONNECTIONS === undefined ? 30 : 240;
+    const result = await runHold(hosts, node, { ...release, CONNECTIONS }, seconds);
+    if (!(result instanceof Failure) || !connections.has(node)) return;
+    const problem = `its API server may avoid ${member.name} for up to 15 minutes: ${result.problem}`;
+    warn(failureText(problem, result.fix, node));
+  };
+
+  const cancels = nodes.map((node) => hosts.runAtExit(node, "hold-etcd-member", release));
+  let hasSucceeded = false;
+  try {
+    await withProgress(`keeping requests away from ${member.name}`, Promise.all(nodes.map(holdOn)));
+    await work();
+    hasSucceeded = true;
+  } finally {
+    await withProgress(
+      `waiting for the API servers to use ${member.name} again`,
+      Promise.all(nodes.map((node) => releaseOn(node, hasSucceeded))),
+    );
+    for (const cancel of cancels) cancel();
+  }
+}
+
+/** Runs the step `hold-etcd-member` with a time limit, and prints its warnings. @returns what it has printed, or its failure. */
+async function runHold(
+  hosts: StackHosts,
+  node: string,
+  values: Values<"hold-etcd-member">,
+  seconds: number,
+): Promise<string | Failure> {
+  const timeLimit = AbortSignal.timeout(seconds * 1000);
+  const result = await hosts.run(node, "hold-etcd-member", values, timeLimit).catch(asFailure);
+  if (!(result instanceof Failure)) for (const warning of warningsIn(result)) warn(warning);
+  return result;
+}

@@ -1,0 +1,74 @@
+# shellcheck disable=SC2034 # shared scripts use what seems unused here
+# Keeps the requests of this host's API server away from a member of an external etcd, for `kubeadm-ha etcd defragment`.
+#   hold     has the etcd guard take the member out, and prints `connections NUMBER`: how many the API server had to it
+#   release  ends that, and waits until the API server has its CONNECTIONS again
+# The defragmentation does not depend on either, so they only warn if they do not succeed.
+: "${HOST_NAME:?}" "${ACTION:?}" "${MEMBER_NAME:?}" "${MEMBER_ADDRESS:?}" "${CONNECTIONS:=}"
+
+# A release must not wait for another step.
+WITHOUT_LOCK=yes
+# The hold of a command that was killed ends by itself. This time covers the 620 s that a defragmentation may take.
+HOLD_SECONDS=900
+
+main() {
+  case $ACTION in
+    hold) hold_member ;;
+    release) release_hold ;;
+  esac
+}
+
+hold_member() {
+  local uptime to_member to_others
+  if ! systemctl is-active --quiet kubeadm-ha-guard-etcd.service; then
+    warn_not_held "the etcd guard does not run" "\`pulumi up\` installs the guard, and \`kubeadm-ha repair $HOST_NAME\` starts it"
+    return
+  fi
+  count_etcd_connections
+  # The guard only knows that another member is healthy, and not whether the API server has returned to it.
+  if ((to_member > 0 && to_others == 0)); then
+    warn_not_held "the API server is connected to no other member" "see \`kubeadm-ha status\`"
+    return
+  fi
+  uptime=$(cut -d. -f1 /proc/uptime | as_number)
+  install -d -m 0700 "${GUARD_HOLD%/*}"
+  printf '%s %s\n' "$MEMBER_NAME" $((uptime + HOLD_SECONDS)) >"$GUARD_HOLD"
+  printf 'connections %s\n' "$to_member"
+  wait_until 15 "the guard to take $MEMBER_NAME out" member_is_out ||
+    warn_not_held "the etcd guard has not taken it out within 15 s" "see \`journalctl -u kubeadm-ha-guard-etcd\` on $HOST_NAME"
+}
+
+# warn_not_held WHY FIX
+warn_not_held() {
+  warn "requests are not kept away from $MEMBER_NAME, because $1" "$2"
+}
+
+release_hold() {
+  rm -f "$GUARD_HOLD"
+  ((${CONNECTIONS:-0} > 0)) || return 0
+  # After many refused connections, gRPC waits for up to 144 s before it tries again.
+  wait_until 180 "the API server to use $MEMBER_NAME again" member_is_used ||
+    warn "the API server has not returned to $MEMBER_NAME within 180 s" "see \`kubeadm-ha status\`"
+}
+
+member_is_out() {
+  [[ $'\n'$(taken_out) == *$'\n'"etcd $MEMBER_NAME "* ]]
+}
+
+# member_is_used: the API server has a client for each kind of object, and each client returns in its own time. If the API server has
+# stopped or has fewer clients now, the other members show how many connections to expect.
+member_is_used() {
+  local to_member to_others
+  count_etcd_connections
+  ! member_is_out && ((to_member >= CONNECTIONS || to_member >= to_others))
+}
+
+# count_etcd_connections: sets to_member to the number of the API server's connections to the member, and to_others to the highest such
+# number among the other members.
+count_etcd_connections() {
+  local peers
+  peers=$(ss -Htnp state established 'dport = :2379' | awk '/"kube-apiserver"/ { print $4 }')
+  to_member=$(grep -cxF "$MEMBER_ADDRESS:2379" <<<"$peers") || true
+  to_others=$(awk -v member="$MEMBER_ADDRESS:2379" '
+    NF && $1 != member && ++count[$1] > most { most = count[$1] }
+    END { print most + 0 }' <<<"$peers" | as_number)
+}
