@@ -57,6 +57,7 @@ it("monitoring needs no metric of its members or backups", () => {
   const alerts = alertsOf(spec, { source: "all", runbooks: "runbooks.md" });
   expect(alerts.map(({ alert }) => alert).filter((name) => /Etcd|Backup/.test(name))).toEqual([
     "EtcdNoMajority",
+    "EtcdMemberDown",
   ]);
   expect(JSON.stringify([alerts, dashboard(spec), scrapeJobs(spec)])).not.toMatch(
     /etcd_|kube-etcd|newest_backup/,

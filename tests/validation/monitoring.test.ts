@@ -104,8 +104,11 @@ const pressure = 'kubeadm_ha_node_pressure{node="w1",condition="DiskPressure",ho
 const apiService = (host: string): string =>
   `aggregator_unavailable_apiservice{job="apiserver",host="${host}",name="v1beta1.metrics.k8s.io"}`;
 const found = (problem: string): string => `kubeadm_ha_status_problem{problem="${problem}"}`;
+const takenOut = (guard: string, name: string, reason: string): string =>
+  `kubeadm_ha_server_taken_out{host="cp1",guard="${guard}",server="${name}",reason="${reason}"}`;
 
 const healthy: Series = {
+  [takenOut("etcd", "etcd3", "held")]: constant(1),
   ...upSeries(),
   ...Object.fromEntries(
     ["kube-controller-manager", "kube-scheduler"].flatMap((job) => [
@@ -196,10 +199,13 @@ const faults: Readonly<Record<string, Series>> = {
   EtcdMemberDown: {
     ...upSeries((job, host) => job === "kube-etcd" && host === "etcd1"),
     'etcd_server_has_leader{host="etcd1",job="kube-etcd"}': "_",
+    [takenOut("etcd", "etcd1", "unreachable")]: constant(1),
   },
   EtcdVoterLost: { [found("EtcdVoterLost")]: constant(1) },
   EtcdSpaceLow: ofMembers("etcd_mvcc_db_total_size_in_bytes", constant(900)),
   EtcdAlarm: { [found("EtcdAlarm")]: constant(1) },
+  ServerTakenOut: { [takenOut("etcd", "etcd2", "silent")]: constant(1) },
+  GuardDown: { 'kubeadm_ha_guard_stopped{host="cp1",guard="etcd"}': constant(1) },
   ControllerManagerMissing: { [leader("kube-controller-manager", "cp2")]: "_" },
   SchedulerMissing: { [leader("kube-scheduler", "cp2")]: constant(0) },
   ControllerDown: upSeries((job, host) => job === "kube-scheduler" && host === "cp1"),
@@ -290,6 +296,38 @@ describe("alerts", () => {
   it("KubeletUnreachable fires if an API server's requests to kubelets fail", () => {
     const logs = 'apiserver_request_total{job="apiserver",host="cp1",subresource="log",code="500"}';
     expectAlerts({ ...healthy, [logs]: rising(1) }, ["KubeletUnreachable"]);
+  });
+
+  it("ServerTakenOut says why an API server that has taken itself out does not answer", () => {
+    const out = { [takenOut("etcd", "cp1", "no-etcd")]: constant(1) };
+    expectAlerts({ ...healthy, ...faults["ApiServerDown"], ...out }, [
+      "ApiServerDown",
+      "ServerTakenOut",
+    ]);
+  });
+
+  it.each([
+    ["etcd", "etcd2", "silent", "etcd member on etcd2 out, because it does not answer in time"],
+    ["api", "cp2", "unreachable", "API server on cp2 out, because it accepts no connection"],
+    ["etcd", "cp1", "no-etcd", "API server on cp1 out, because it reaches no healthy etcd member"],
+  ])("ServerTakenOut has words for %s %s %s", (guard, name, reason, words) => {
+    const rules = alertsOf(spec, { source: "hosts", runbooks: "" }).filter(
+      ({ alert }) => alert === "ServerTakenOut",
+    );
+    const alert = {
+      exp_labels: { ...rules[0]?.labels, host: "cp1", guard, server: name, reason },
+      exp_annotations: { ...rules[0]?.annotations, summary: `cp1 has taken the ${words}` },
+    };
+    const test = {
+      interval: "1m",
+      input_series: ofCluster("prod", { [takenOut(guard, name, reason)]: constant(1) }),
+      alert_rule_test: [{ alertname: "ServerTakenOut", eval_time: "6m", exp_alerts: [alert] }],
+    };
+    write({
+      "rules.yml": JSON.stringify({ groups: [{ name: "prod", rules }] }),
+      "test.yml": JSON.stringify({ rule_files: ["rules.yml"], tests: [test] }),
+    });
+    expect(promtool("test", "rules", "test.yml")).toContain("SUCCESS");
   });
 
   it("DiskSpaceLow fires for inodes", () =>

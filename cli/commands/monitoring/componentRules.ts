@@ -1,6 +1,7 @@
 import { etcdMembersOf, majorityOf, nodesOf } from "../../../config/facts/topology";
 import type { NamedSpec } from "../../../config/schema/spec";
 import { fullness } from "../status/limits";
+import { problemMetric } from "../status/metrics";
 import { etcdHealthOf, jobs, seriesOf } from "./jobs";
 import { host, namePattern, ofHosts, ofJob, type Rules } from "./rule";
 
@@ -111,7 +112,7 @@ function memberRules(spec: NamedSpec, onReachableHost: string): Rules {
   };
 }
 
-/** Its members are the user's to watch. */
+/** Prometheus does not read the members of an existing etcd. */
 function existingEtcdRules(spec: NamedSpec): Rules {
   return {
     EtcdNoMajority: {
@@ -119,6 +120,12 @@ function existingEtcdRules(spec: NamedSpec): Rules {
       for: "1m",
       severity: "critical",
       summary: "your etcd does not serve the API server",
+    },
+    EtcdMemberDown: {
+      expr: `${seriesOf(spec)(problemMetric, 'problem="EtcdMemberDown"')} == 1`,
+      for: "1m",
+      severity: "critical",
+      summary: "a member of your etcd accepts connections, but answers no read",
     },
   };
 }

@@ -6,9 +6,10 @@ import {
   managedLoadBalancerOf,
 } from "../../../config/facts/topology";
 import type { NamedSpec } from "../../../config/schema/spec";
+import { takenOutReasons } from "../status/guardProblems";
 import { lowDisk, oldBackupOf, soonOf } from "../status/limits";
 import { problemMetric } from "../status/metrics";
-import { backupAgeOf, seriesOf, type SeriesOf } from "./jobs";
+import { backupAgeOf, jobs, seriesOf, type SeriesOf } from "./jobs";
 import { host, namePattern, ofHosts, type Rule, type Rules } from "./rule";
 
 /** About hosts, load balancers, certificates, backups, and what only `kubeadm-ha status` knows. */
@@ -36,6 +37,7 @@ export function hostRules(spec: NamedSpec): Rules {
     }),
     ...(balancer?.virtualIp !== undefined && virtualIpRules(spec, balancer.virtualIp)),
     ...(balancer?.kind === "haproxy" && { LoadBalancerServerDown: serverDown(series) }),
+    ...((spec.etcd.topology === "external" || balancer?.kind === "nginx") && guardRules(series)),
     ...(portEntriesOf(spec).length > 0 && {
       ForwardedPortDown: {
         // A load balancer writes this metric every two minutes.
@@ -175,6 +177,32 @@ function virtualIpRules(spec: NamedSpec, virtualIp: string): Rules {
       for: "1m",
       severity: "critical",
       summary: `{{ $value }} load balancers have the virtual IP ${virtualIp}`,
+    },
+  };
+}
+
+function guardRules(series: SeriesOf): Rules {
+  const out = (reasons: string): string => series("kubeadm_ha_server_taken_out", reasons);
+  // A host writes its metrics every two minutes, so it may still name a server that has come back.
+  const wasZero = (health: string): string => `min_over_time(${health}[3m]) == 0`;
+  const scraped = series("up", `job=~"${jobs.host}|${jobs.apiServer}|${jobs.etcd}"`);
+  const down = `${wasZero(scraped)} or ${wasZero(series("etcd_server_has_leader"))}`;
+  const reasons = Object.entries(takenOutReasons).map(
+    ([reason, words]) => `{{ if eq $labels.reason "${reason}" }}${words}{{ end }}`,
+  );
+  return {
+    ServerTakenOut: {
+      // A server that is down has an alert of its own. But that of an API server which has taken itself out would not say why.
+      expr: `${out('reason="no-etcd"')} or (${out('reason!="held"')} unless on (server) label_replace(${down}, "server", "$1", "host", "(.*)"))`,
+      for: "5m",
+      severity: "warning",
+      summary: `${host} has taken the {{ if or (eq $labels.guard "api") (eq $labels.reason "no-etcd") }}API server{{ else }}etcd member{{ end }} on {{ $labels.server }} out, because ${reasons.join("")}`,
+    },
+    GuardDown: {
+      expr: series("kubeadm_ha_guard_stopped"),
+      for: "5m",
+      severity: "warning",
+      summary: `kubeadm-ha-guard-{{ $labels.guard }} does not run on ${host}`,
     },
   };
 }

@@ -10,9 +10,12 @@ import { commandFor, type StackChoice } from "../../shared/terminal/commandFor";
 import { isUp, type Part } from "./cluster";
 import { cutOffFromEtcd, diagnose, isCurable, manualFixes, type Finding } from "./diagnosis";
 import { etcdAlarmsOf } from "./etcdAlarms";
+import { stuckMembersIn } from "./existingMembers";
+import { serversOutIn } from "./guardProblems";
 import { failingNodes } from "./kubernetesProblems";
 import { lostVotersOf, withLostVoters, type LostVoter } from "./lostVoters";
 import type { Cause, Seen } from "./seen";
+import { withoutSymptoms } from "./symptoms";
 
 export type { Cause };
 
@@ -59,7 +62,7 @@ export async function causesIn(
       },
     ];
   });
-  return causes.flat();
+  return withoutSymptoms(seen, [...stuckMembersIn(seen), ...causes.flat()]);
 }
 
 /** The hosts to ask, in the order in which they should be repaired. HostUnreachable already has the reason of a host that does not answer. */
@@ -73,6 +76,7 @@ function suspectsIn(seen: Seen, lostVoters: readonly LostVoter[]): readonly Main
   const names = new Set([
     ...down([...cluster.loadBalancers, ...cluster.etcd, ...cluster.apiServers, ...cluster.nodes]),
     ...failed,
+    ...serversOutIn(answers, cluster).flatMap(({ server }) => (isUp(server) ? [server.name] : [])),
     ...failingNodes(seen),
     ...lostVoters.map(({ host }) => host),
     ...etcdAlarmsOf(answers).flatMap(({ alarm, host }) => (alarm === "CORRUPT" && host) || []),

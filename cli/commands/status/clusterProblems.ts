@@ -20,6 +20,8 @@ export const clusterProblems = {
   EtcdVoterLost: "An etcd member does not count one of the voters, so a restart can cost quorum.",
   EtcdSpaceLow: "etcd's database has almost reached its quota, or has reached it.",
   EtcdAlarm: "etcd has raised an alarm other than NOSPACE, such as CORRUPT.",
+  ServerTakenOut: "A guard keeps requests away from an etcd member or an API server.",
+  GuardDown: "A guard does not run, so a server that hangs would still get requests.",
   ControllerManagerMissing: "No controller manager is the leader.",
   SchedulerMissing: "No scheduler is the leader.",
   ControllerDown: "The controller manager or the scheduler on a control plane does not answer.",

@@ -42,6 +42,8 @@ export const manualFixes = {
   "second-manifest": "move that file out of /etc/kubernetes/manifests, for example to /root",
   expired: "run `pulumi up`, which gives all etcd members new certificates",
   "lacks-etcd": "bring etcd back, or open its port 2379 for this host",
+  "existing-member":
+    "if the other members have quorum without it, stop that member, so that the API servers leave it; then repair it",
   "no-quorum": "bring back the other etcd members, or restore etcd",
   "other-voter-lost": "run `kubeadm-ha repair` for the host of that voter",
   "cut-off": "check the load balancers, and the routes and firewalls on the way to that address",

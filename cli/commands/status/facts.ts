@@ -1,5 +1,16 @@
+import { z } from "zod";
+
 import type { ReplaceableKey, ReplacementPhase } from "../../../config/facts/keys";
 import type { Failure } from "../../../config/failure";
+
+const guard = z.enum(["etcd", "api"]);
+const takenOutReason = z.enum(["unreachable", "silent", "unhealthy", "held", "no-etcd"]);
+
+/** A guard, by the servers that it watches: the members of an external etcd, or the API servers behind nginx. */
+export type Guard = z.infer<typeof guard>;
+
+/** Why a guard has taken a server out. components/scripts/guard/guards.sh explains each word. */
+export type TakenOutReason = z.infer<typeof takenOutReason>;
 
 /** What the step `observe` prints on a host. Parts that the host does not have, or that did not answer, are missing. partAnswer.ts lists those that a worker may print. */
 export interface HostFacts {
@@ -25,8 +36,18 @@ export interface HostFacts {
     readonly up: boolean;
   }[];
   readonly apiServerReady?: boolean;
-  /** Only there with an existing etcd, if the API server passes all checks that are not about etcd. */
+  /** Only there if etcd is not stacked, and the API server passes all checks that are not about etcd. */
   readonly readyApartFromEtcd?: true;
+  /** The endpoints of an existing etcd that accept this host's connections, and whether each answers a read. */
+  readonly existingMembers?: readonly { readonly url: string; readonly serves: boolean }[];
+  /** The servers that the guards on this host have taken out, by their hosts' names. Only there if there are any. */
+  readonly takenOut?: readonly {
+    readonly guard: Guard;
+    readonly server: string;
+    readonly reason: TakenOutReason;
+  }[];
+  /** The guards that are installed on this host, and do not run. Only there if there are any. */
+  readonly stoppedGuards?: readonly Guard[];
   /** All Nodes, if the API answers this host at the endpoint. */
   readonly nodes?: readonly NodeFacts[];
   /** The leases in kube-system. This and the other lists below are read from the API server on this host. */
@@ -186,7 +207,18 @@ export function factsIn(printed: string): HostFacts {
   const lines = printed.split("\n").filter(Boolean);
   const parts = lines.map((line) => JSON.parse(line) as HostFacts);
   const slow = parts.flatMap((part) => part.slow ?? []);
-  return Object.assign({}, ...parts, slow.length > 0 && { slow }) as HostFacts;
+  const facts = Object.assign({}, ...parts, slow.length > 0 && { slow }) as HostFacts;
+  const takenOut = z.object({ guard, server: z.string(), reason: takenOutReason });
+  return {
+    ...facts,
+    ...(facts.takenOut && { takenOut: validEntries(takenOut, facts.takenOut) }),
+    ...(facts.stoppedGuards && { stoppedGuards: validEntries(guard, facts.stoppedGuards) }),
+  };
+}
+
+/** Leaves out the entries that this release does not understand. */
+function validEntries<T>(schema: z.ZodType<T>, list: unknown): T[] {
+  return Array.isArray(list) ? list.flatMap((entry) => schema.safeParse(entry).data ?? []) : [];
 }
 
 /** By node: how often systemd has started its kubelet again since somebody last started it on purpose. */

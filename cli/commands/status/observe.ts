@@ -128,7 +128,7 @@ function valuesByHost(
   if (portEntriesOf(spec).length > 0) add("forwarded-ports", loadBalancerHostsOf(spec));
   add("control-plane", spec.controlPlanes);
   add("etcd", etcdMembersOf(spec));
-  if (spec.etcd.topology === "existing") add("existing-etcd", spec.controlPlanes);
+  if (spec.etcd.topology !== "stacked") add("existing-etcd", spec.controlPlanes);
   if (spec.keys?.replace !== undefined) add("key-replacement", spec.controlPlanes);
   if (withWaiting) add("waiting", [...parts.keys()]);
   const nodes = nodesOf(spec).flatMap(({ name, maintenance }) => (maintenance ? [] : [name]));
@@ -141,6 +141,7 @@ function valuesByHost(
     NODE_NAMES: nodes.join("\n"),
     NETWORK_PODS: lists.join("\n"),
     INGRESS_RULES: ingressRulesParameter(spec.ingress),
+    ...(spec.etcd.topology === "existing" && { ETCD_ENDPOINTS: spec.etcd.endpoints.join(" ") }),
   };
   return [...parts]
     .filter(([{ maintenance }]) => !maintenance)
@@ -178,6 +179,9 @@ function combinedFacts(before: HostFacts, after: HostFacts): HostFacts {
   return {
     ...before,
     ...Object.fromEntries(read),
+    // A host says nothing of a server that is back, or of a guard that runs again.
+    takenOut: after.takenOut ?? [],
+    stoppedGuards: after.stoppedGuards ?? [],
     slow: slow.filter((key) => before.slow?.includes(key) === true || before[key] === undefined),
     ...(after.kubelets && { kubelets: { ...after.kubelets, ...only(200, before.kubelets) } }),
     ...(after.podsReached && {

@@ -13,6 +13,8 @@ import { factsOf, isApiDown, isSlowHost, isUp, namesOf, type Cluster, type Part 
 import { clusterProblems, runbookOf, type ClusterProblem } from "./clusterProblems";
 import { diskProblems } from "./diskProblems";
 import { etcdAlarmProblems, etcdAlarmsOf } from "./etcdAlarms";
+import { stuckMembersIn } from "./existingMembers";
+import { serversTakenOut, stoppedGuards, takenOutNote } from "./guardProblems";
 import { hostFactsOf } from "./hostFacts";
 import { kubernetesRules, restartingKubelets } from "./kubernetesProblems";
 import { fullness } from "./limits";
@@ -102,7 +104,7 @@ const rules: Readonly<Record<ClusterProblem, (seen: Seen) => readonly string[]>>
         .filter((one) => isDown(one) && isOwnFault(one))
         .map(
           (one) =>
-            `the API server on ${one.name} ${cutOff.includes(one) ? "does not reach your etcd" : "is not ready"}`,
+            `the API server on ${one.name} ${cutOff.includes(one) ? "does not reach your etcd" : "is not ready"}${takenOutNote(seen, one)}`,
         );
     }
     const etcdWorks = ({ name }: Part): boolean =>
@@ -110,23 +112,27 @@ const rules: Readonly<Record<ClusterProblem, (seen: Seen) => readonly string[]>>
         (one) => isUp(one) && (spec.etcd.topology === "external" || one.name === name),
       );
     const down = cluster.apiServers.filter((one) => isDown(one) && etcdWorks(one));
-    return down.map(({ name }) => `the API server on ${name} is not ready`);
+    return down.map(
+      (server) => `the API server on ${server.name} is not ready${takenOutNote(seen, server)}`,
+    );
   },
   EtcdNoMajority(seen) {
     const { answers, cluster } = seen;
     const { etcd, apiServers } = cluster;
     const cutOff = withoutExistingEtcd(seen);
-    if (cutOff.length > 0 && !apiServers.some(mayWork))
+    if (cutOff.length > 0 && !apiServers.some(mayWork) && stuckMembersIn(seen).length === 0)
       return [`your etcd does not serve the API server on ${namesOf(cutOff)}`];
     if (!lacksMajority(cluster) || !etcd.some(isDown)) return [];
     const running = etcd.filter(({ name }) => factsOf(answers, name).etcd !== undefined);
     return [`etcd has no leader: ${running.length} of ${etcd.length} members run`];
   },
-  EtcdMemberDown({ answers, cluster }) {
+  EtcdMemberDown(seen) {
+    const { spec, answers, cluster } = seen;
+    if (spec.etcd.topology === "existing") return stuckMembersIn(seen).map(({ text }) => text);
     if (lacksMajority(cluster)) return [];
-    return cluster.etcd.filter(isDown).map(({ name }) => {
-      const role = factsOf(answers, name).etcd?.role ?? "silent";
-      return `the etcd member on ${name} ${withoutVote[role] ?? ""}${margin(cluster)}`;
+    return cluster.etcd.filter(isDown).map((member) => {
+      const role = factsOf(answers, member.name).etcd?.role ?? "silent";
+      return `the etcd member on ${member.name} ${withoutVote[role] ?? ""}${takenOutNote(seen, member)}${margin(cluster)}`;
     });
   },
   EtcdVoterLost: ({ spec, answers }) =>
@@ -142,6 +148,8 @@ const rules: Readonly<Record<ClusterProblem, (seen: Seen) => readonly string[]>>
       : [];
   },
   EtcdAlarm: etcdAlarmProblems,
+  ServerTakenOut: serversTakenOut,
+  GuardDown: stoppedGuards,
   ...kubernetesRules,
   ...podRules,
   NodeNotReady(seen) {
@@ -225,8 +233,9 @@ export function problemsIn(seen: Seen): readonly Problem[] {
   );
 }
 
-/** The API servers that would be ready if an existing etcd served them. Nothing else is known of such an etcd. */
-function withoutExistingEtcd({ answers, cluster }: Seen): readonly Part[] {
+/** The API servers that would be ready if an existing etcd served them. */
+function withoutExistingEtcd({ spec, answers, cluster }: Seen): readonly Part[] {
+  if (spec.etcd.topology !== "existing") return [];
   return cluster.apiServers.filter(
     (one) => isDown(one) && factsOf(answers, one.name).readyApartFromEtcd,
   );

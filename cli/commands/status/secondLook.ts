@@ -1,7 +1,8 @@
 import { Failure } from "../../../config/failure";
-import { factsOf, isSlowHost } from "./cluster";
+import { factsOf, isSlowHost, isUp } from "./cluster";
 import type { ClusterProblem } from "./clusterProblems";
 import type { Answers } from "./facts";
+import { serversOutIn } from "./guardProblems";
 import type { Status } from "./status";
 
 // A cluster in trouble is a slow one, so a time limit that has passed once proves nothing.
@@ -15,9 +16,14 @@ const doubtful: readonly ClusterProblem[] = [
 ];
 
 /** The hosts to ask again after a first look. There are none if the cluster is healthy, or if its problems are certain. */
-export function hostsInDoubt({ problems, nodes }: Status, answers: Answers): readonly string[] {
+export function hostsInDoubt(
+  { problems, nodes, etcd }: Status,
+  answers: Answers,
+): readonly string[] {
   const isDoubtful =
     problems.some(({ name }) => doubtful.includes(name)) ||
+    // A member of an existing etcd counts as down if a read has reached its time limit.
+    (etcd.length === 0 && problems.some(({ name }) => name === "EtcdMemberDown")) ||
     (problems.length > 0 && problems.every(({ name }) => name === "ApiUnavailable"));
   const reached = [...answers].flatMap(([name, answer]) =>
     !(answer instanceof Failure) || isSlowHost(answer) ? [name] : [],
@@ -36,4 +42,13 @@ export function hostsInDoubt({ problems, nodes }: Status, answers: Answers): rea
     answer instanceof Failure && answer.code === "silent" && !isKnownDown(name) ? [name] : [],
   );
   return [...(isDoubtful ? reached : []), ...silent];
+}
+
+/** How long a guard may need to take back a server that has recovered, in milliseconds: two good answers, a second apart, and a margin. */
+export const takingBack = 3000;
+
+/** The hosts that have taken out a server which works. It may just have recovered, so they are asked again after {@link takingBack}. */
+export function guardsInDoubt(status: Status, answers: Answers): readonly string[] {
+  const working = serversOutIn(answers, status).filter(({ server }) => isUp(server));
+  return [...new Set(working.flatMap(({ reports }) => reports.map(({ name }) => name)))];
 }

@@ -15,7 +15,7 @@ import { ownNetworkOf } from "./networkDaemons";
 import { newerPatchOf, observe, observeAgain, observePart } from "./observe";
 import { probe } from "./probe";
 import { readingsOf } from "./readings";
-import { hostsInDoubt } from "./secondLook";
+import { guardsInDoubt, hostsInDoubt, takingBack } from "./secondLook";
 import { seenIn, statusOf, type Status } from "./status";
 import { waitingIn } from "./waiting";
 
@@ -64,6 +64,13 @@ export async function waitForHealth(
       ]);
       const crashes = new Map([...kubeletCrashes, ...(await kubeletCrashesOf(spec, hosts, both))]);
       known = { ...known, answers: both, kubeletCrashes: crashes, lastRun: run, now: new Date() };
+      status = statusOf(known);
+    }
+    const guards = guardsInDoubt(status, known.answers);
+    if (guards.length > 0) {
+      await sleep(takingBack);
+      const later = await observeAgain(spec, hosts, daemons, known.answers, guards);
+      known = { ...known, answers: later, now: new Date() };
       status = statusOf(known);
     }
     const isOver = Date.now() >= deadline;

@@ -188,6 +188,101 @@ it("says that a member is cut off, and not that quorum is lost, while other memb
   expect((await look()).causes).toMatchObject([{ host: "cp3", code: "cut-off", command: null }]);
 });
 
+describe("a server that only half works", () => {
+  const crashed = "kube-scheduler\tdown\tkube-scheduler does not run\t\n";
+  const notReady = "kubelet\tdown\tthe Node is not Ready\t\n";
+  const crashSchedulers = (): ObservedCluster =>
+    cluster.changePods("kube-scheduler", { ready: false, waitsFor: "CrashLoopBackOff" });
+  const advice = async (): Promise<string[]> =>
+    ((await look()).causes ?? []).map(({ host, code }) => `${host} ${code}`);
+
+  it.each<[string, () => unknown, string, string]>([
+    ["isolated", () => cluster.changeEtcd("etcd3", { role: "leaderless" }), "no-quorum", "cut-off"],
+    ["frozen", () => cluster.slow("etcd3", "etcd"), "down", "down"],
+  ])("is the only cause if it is an external member that is %s", async (_, damage, says, code) => {
+    use({ etcd: 3 });
+    damage();
+    crashSchedulers().notReady("w1");
+    cluster.change("cp2", { apiServerReady: false });
+    cluster.change("cp3", { apiServerReady: false, readyApartFromEtcd: true });
+    answers = {
+      etcd3: `etcd\t${says}\tetcd does not serve\t\n`,
+      cp1: crashed,
+      cp2: "kube-apiserver\tlacks-etcd\tkube-apiserver does not reach etcd\t\n",
+      cp3: "kube-apiserver\tdown\tkube-apiserver is not ready\t\n",
+      w1: notReady,
+    };
+    expect(await advice()).toEqual([`etcd3 ${code}`]);
+  });
+
+  it("hides no fault that it cannot have caused", async () => {
+    use({ etcd: 3 });
+    cluster.slow("etcd3", "etcd").change("cp2", { apiServerReady: false }).notReady("w1", "w2");
+    cluster.read(({ kubelets }) => ({ kubelets: { ...kubelets, w1: 503 } }));
+    answers = {
+      etcd3: "etcd\tdown\tetcd does not serve\t\n",
+      cp2: "kube-apiserver\tdown\tkube-apiserver does not run\t\n",
+      w1: "kubelet\tdown\tkubelet does not stay up\t\n",
+      w2: "disk\tdisk-full\t/var is full\t\n",
+    };
+    expect(await advice()).toEqual(["etcd3 down", "cp2 down", "w1 down", "w2 disk-full"]);
+  });
+
+  it("is no member that has stopped, which the API servers leave by themselves", async () => {
+    use({ etcd: 3 });
+    crashSchedulers().change("etcd3", { etcd: undefined });
+    answers = { etcd3: "etcd\tstopped\tetcd is stopped\t\n", cp1: crashed };
+    expect(await advice()).toEqual(["etcd3 stopped", "cp1 down"]);
+  });
+
+  it("explains the kubelets, but not the other hosts' schedulers, if it is a frozen API server", async () => {
+    crashSchedulers().slow("cp2", "apiServerReady").notReady("w1", "w2");
+    answers = {
+      cp1: crashed,
+      cp2: "kube-apiserver\tdown\tkube-apiserver is not ready\t\n",
+      w1: notReady,
+      w2: "network\tcut-off\tthe kubelet does not reach the API\t\n",
+    };
+    expect(await advice()).toEqual(["cp1 down", "cp2 down"]);
+  });
+
+  describe("in an existing etcd", () => {
+    const endpoints = ["https://a.example.com:2379", "https://192.168.1.23:2379"];
+    const sees = (host: string, ...serving: boolean[]): ObservedCluster =>
+      cluster.change(host, {
+        existingMembers: endpoints.map((url, i) => ({ url, serves: serving[i] === true })),
+      });
+    beforeEach(() => {
+      file = stackFile({}, { etcd: { topology: "existing", endpoints } });
+      cluster = new ObservedCluster(file);
+    });
+
+    it.each([
+      ["a.example.com", [false, true], endpoints[0]],
+      ["cp3", [true, false], endpoints[1]],
+    ])("is named on %s, with the advice to stop it", async (host, serving, url) => {
+      sees("cp1", ...serving);
+      crashSchedulers();
+      answers = { cp1: crashed, cp2: crashed, cp3: crashed };
+      const status = await look();
+      expect(status.problems[0]).toMatchObject({
+        name: "EtcdMemberDown",
+        text: `the member of your etcd at ${url} accepts connections, but answers no read`,
+      });
+      expect(status.causes).toMatchObject([
+        { host, code: "existing-member", fix: expect.stringContaining("stop that member") },
+      ]);
+      expect(textOf(status)).not.toContain("kubeadm-ha repair");
+    });
+
+    it("is not named without quorum, or if it serves another control plane node", () => {
+      expect(sees("cp1", false, false).problems()).toEqual([]);
+      sees("cp1", false, true);
+      expect(sees("cp2", true, true).problems()).toEqual([]);
+    });
+  });
+});
+
 it("names a lost voter, and advises its repair instead of that of the members that lack it", async () => {
   const lostVoters = [specOf(file).controlPlanes[2]!.address];
   cluster.change("cp1", { lostVoters });

@@ -112,6 +112,21 @@ it.each<[string, Look, string, string[]]>([
   ]);
 });
 
+it.each<[string, boolean, string]>([
+  ["is back a moment later: the cluster is healthy", false, "healthy"],
+  ["stays out: the cluster is degraded", true, "degraded"],
+])("a server that works and %s", async (_, staysOut, state) => {
+  const out = healthy().change("lb1", {
+    takenOut: [{ guard: "api", server: "cp2", reason: "unreachable" }],
+  });
+  const begin = Date.now();
+  expect(await look([out], [staysOut ? out : healthy()])).toMatchObject({
+    state,
+    askedAgain: ["lb1"],
+  });
+  expect(Date.now() - begin).toBeGreaterThan(2000);
+});
+
 it("the first look's answer of the API does not count if etcd has lost quorum since", async () => {
   const withoutTwo = (cluster: ObservedCluster) =>
     cluster.change("cp2", { etcd: undefined }).change("cp3", { etcd: undefined });

@@ -163,6 +163,16 @@ describe("the metrics that a host writes", () => {
     expect(write()).toEqual([]);
   });
 
+  it("name the servers that a guard has taken out, and a guard that does not run", () => {
+    machine.write("/.usr-local/lib/kubeadm-ha/guard-etcd", "");
+    machine.stub("nft", `echo 'comment "etcd3 unhealthy"'`);
+    machine.stub("systemctl", "exit 3");
+    expect(write().filter((line) => line.includes("guard"))).toEqual([
+      'kubeadm_ha_server_taken_out{guard="etcd",server="etcd3",reason="unhealthy"} 1',
+      'kubeadm_ha_guard_stopped{guard="etcd"} 1',
+    ]);
+  });
+
   it("can be read by the exporter's user", () => {
     write();
     expect([machine.mode(written), machine.mode("/run/kubeadm-ha-metrics")]).toEqual([

@@ -136,6 +136,23 @@ describe("on a control plane with stacked etcd", () => {
     expect(observed().secondManifests).toEqual([{ pod: "kube-system/kube-apiserver", file }]);
   });
 
+  it("says which endpoints of an existing etcd answer a read, and leaves out those that are down", () => {
+    const etcdctl = `#!/bin/bash
+      case $1 in
+        *//frozen:*) exit 124 ;;
+        *//strict:*) echo 'Error: etcdserver: permission denied' >&2; exit 1 ;;
+      esac\n`;
+    machine.write("/.usr-local/lib/kubeadm-ha/etcdctl", etcdctl, 0o755);
+    machine.extendStub("timeout", "[[ ${*: -1} != 2379 ]] || { [[ $* != *down* ]]; exit; }");
+    const urls = ["down", "frozen", "good", "strict"].map((name) => `https://${name}:2379`);
+    const parameters = { PARTS: "existing-etcd", ETCD_ENDPOINTS: urls.join(" ") };
+    expect(observe(machine, "control-plane", parameters).existingMembers).toEqual([
+      { url: "https://frozen:2379", serves: false },
+      { url: "https://good:2379", serves: true },
+      { url: "https://strict:2379", serves: true },
+    ]);
+  });
+
   it("leaves out a member that does not answer", () => {
     machine.stopControlPlane("cp1");
     expect(Object.keys(observed())).toEqual(["apiServerReady", "nodes", "podsReached"]);
@@ -280,6 +297,18 @@ describe("on a load balancer", () => {
       0o755,
     );
     expect(observe(machine, "load-balancer", parameters).slow).toEqual(["loadBalancer"]);
+  });
+
+  it("prints the servers that its guard has taken out, and a guard that does not run", () => {
+    machine.write("/.usr-local/lib/kubeadm-ha/guard-api", "");
+    machine.stub("nft", `printf '%s\\n' 'comment "cp2 silent",' 'comment "cp3 unreachable" }'`);
+    expect(observe(machine, "load-balancer", parameters)).toMatchObject({
+      takenOut: [
+        { guard: "api", server: "cp2", reason: "silent" },
+        { guard: "api", server: "cp3", reason: "unreachable" },
+      ],
+      stoppedGuards: ["api"],
+    });
   });
 
   it("prints the same for nginx, which has no statistics", () => {

@@ -7,8 +7,9 @@
 # Or PARTS is `kubelet`: then this node only says how often its kubelet has crashed.
 # BACKEND is the section of HAProxy's statistics; empty without one.
 # NODE_NAMES are the nodes whose kubelets are asked, and NETWORK_PODS further lists for read_system_pods, a line each.
+# The part `existing-etcd` is for any etcd that is not stacked. ETCD_ENDPOINTS are only given if the user runs that etcd.
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${PARTS:?}" "${BACKEND?}" "${VIRTUAL_IP?}" "${NODE_NAMES?}" "${NETWORK_PODS?}"
-: "${READ_SECONDS:=}" "${INGRESS_RULES:=}"
+: "${READ_SECONDS:=}" "${INGRESS_RULES:=}" "${ETCD_ENDPOINTS:=}"
 READ_SECONDS=${READ_SECONDS:-2}
 
 # The last two are the time limits of the shared functions.
@@ -27,7 +28,7 @@ main() {
     <(for_part control-plane api_server) <(for_part control-plane read_nodes) <(for_part control-plane kubernetes) \
     <(for_part control-plane duplicate_manifests) <(for_part control-plane stale_certificates) <(for_part existing-etcd apart_from_etcd) \
     <(for_part key-replacement read_key_replacement) <(for_part waiting waiting 0) <(for_part waiting wrong_drop_ins) \
-    <(for_part forwarded-ports read_ports) <(for_part etcd etcd_voters) \
+    <(for_part forwarded-ports read_ports) <(for_part etcd etcd_voters) <(for_part existing-etcd existing_members) <(guard_readings) \
     <([[ -z $INGRESS_RULES ]] || for_part control-plane read_unsafe_ingresses)
 }
 
@@ -130,6 +131,34 @@ api_server() {
 
 apart_from_etcd() {
   if api_answers "$ADDRESS:6443" '/readyz?exclude=etcd&exclude=etcd-readiness'; then printf '{"readyApartFromEtcd":true}\n'; fi
+}
+
+# existing_members: asks all endpoints at the same time, and lists those that accept a connection.
+existing_members() {
+  local url
+  [[ -n $ETCD_ENDPOINTS ]] || return 0
+  for url in $ETCD_ENDPOINTS; do existing_member "$url" & done | jq -sc '{existingMembers: sort_by(.url)}'
+}
+
+# existing_member URL: a member needs quorum to answer a read. If etcd has users, a refusal of the key is an answer, too.
+existing_member() {
+  local said serves=false
+  tcp_open "$(host_of "$1")" "${1##*:}" || return 0
+  if said=$(etcdctl_at "${1#https://}" get health --keys-only 2>&1) || [[ $said == *"permission denied"* ]]; then serves=true; fi
+  printf '{"url":"%s","serves":%s}\n' "$1" "$serves"
+}
+
+# guard_readings: only control plane nodes and load balancers have guards.sh. A load balancer has no jq.
+guard_readings() {
+  local stopped
+  declare -F taken_out >/dev/null || return 0
+  taken_out | awk '/^[a-z]+ [A-Za-z0-9.-]+ [a-z-]+$/ {
+      all = all comma "{\"guard\":\"" $1 "\",\"server\":\"" $2 "\",\"reason\":\"" $3 "\"}"
+      comma = ","
+    }
+    END { if (all) print "{\"takenOut\":[" all "]}" }'
+  stopped=$(stopped_guards)
+  [[ -z $stopped ]] || printf '{"stoppedGuards":%s}\n' "$(json_list "$stopped")"
 }
 
 # A member reports its status without a majority, too. etcdctl also tries until its time limit if the connection or a certificate is

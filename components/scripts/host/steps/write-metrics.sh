@@ -1,7 +1,7 @@
 # shellcheck disable=SC2153 # ADDRESS is a parameter
 # Writes metrics that no program has: what waits for `kubeadm-ha maintenance`, when this host's first certificate expires, when etcd's
-# newest backup was created, which nodes serve the forwarded ports, and on a control plane the state of the cluster's own pods, and whether the nodes take pods and can be
-# reached. systemd runs it every two minutes.
+# newest backup was created, which nodes serve the forwarded ports, which servers the guards have taken out, and on a control plane the
+# state of the cluster's own pods, and whether the nodes take pods and can be reached. systemd runs it every two minutes.
 : "${HOST_NAME:?}" "${ADDRESS:?}"
 
 # Metrics are also written while another step runs.
@@ -18,6 +18,8 @@ metrics() {
   waiting_metrics
   if [[ -f $FIREWALL_RULES ]]; then firewall_metrics; fi
   if [[ -x $LIBRARY/check-load-balancer ]]; then port_metrics; fi
+  # Only control plane nodes and load balancers have guards.sh.
+  if declare -F taken_out >/dev/null; then guard_metrics; fi
   [[ $(owner) != *" "@(worker|load-balancer) ]] || return 0
   expiry=$(first_expiry)
   [[ -z $expiry ]] || gauge certificate_expiry "When the first certificate on this host expires." "$expiry"
@@ -46,6 +48,16 @@ firewall_metrics() {
   local name=kubeadm_ha_firewall_loaded loaded=1
   if firewall_is_missing; then loaded=0; fi
   printf '# HELP %s Whether the rules of the firewall are loaded.\n# TYPE %s gauge\n%s %d\n' $name $name $name $loaded
+}
+
+# guard_metrics: a server that is in use, and a guard that runs, have no value.
+guard_metrics() {
+  local name=kubeadm_ha_server_taken_out
+  printf '# HELP %s A guard on this host has taken this server out.\n# TYPE %s gauge\n' $name $name
+  taken_out | sed -nE 's/^([a-z]+) ([A-Za-z0-9.-]+) ([a-z-]+)$/'$name'{guard="\1",server="\2",reason="\3"} 1/p'
+  name=kubeadm_ha_guard_stopped
+  printf '# HELP %s This guard is installed, and does not run.\n# TYPE %s gauge\n' $name $name
+  stopped_guards | sed -nE 's/^[a-z]+$/'$name'{guard="&"} 1/p'
 }
 
 pod_metrics() {

@@ -1,0 +1,32 @@
+// The members of an existing etcd that only half work. No guard takes them out, so every API server keeps sending them requests.
+import { isAtEndpoint } from "../../../config/facts/topology";
+import { factsOf } from "./cluster";
+import { manualFixes } from "./diagnosis";
+import type { Cause, Seen } from "./seen";
+
+/** The cause for each endpoint that accepts connections and serves no control plane node, while another endpoint serves. */
+export function stuckMembersIn({ spec, answers }: Seen): readonly Cause[] {
+  const { etcd } = spec;
+  if (etcd.topology !== "existing") return [];
+  const reports = [...answers.keys()].flatMap(
+    (name) => factsOf(answers, name).existingMembers ?? [],
+  );
+  const serving = new Set(reports.filter(({ serves }) => serves).map(({ url }) => url));
+  if (serving.size === 0) return [];
+  return etcd.endpoints
+    .filter((url) => !serving.has(url) && reports.some((report) => report.url === url))
+    .map((url) => {
+      const node = [...spec.controlPlanes, ...spec.workers].find((host) =>
+        isAtEndpoint(host, { ...etcd, endpoints: [url] }),
+      );
+      return {
+        host: node?.name ?? new URL(url).hostname,
+        part: "etcd",
+        code: "existing-member",
+        text: `the member of your etcd at ${url} accepts connections, but answers no read`,
+        error: null,
+        fix: manualFixes["existing-member"],
+        command: null,
+      };
+    });
+}

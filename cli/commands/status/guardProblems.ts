@@ -1,0 +1,96 @@
+// The servers that the guards have taken out (docs/develop/design.md#the-guards), and the guards that do not run.
+import { failureText } from "../../../config/failure";
+import { factsOf, isUp, namesOf, type Cluster, type Part } from "./cluster";
+import type { Answers, Guard, TakenOutReason } from "./facts";
+import { groupsBy } from "./kubernetesProblems";
+import type { Seen } from "./seen";
+
+/** Why a guard has taken a server out, in words. A server that a command holds out has no fault. */
+export const takenOutReasons: Readonly<Record<Exclude<TakenOutReason, "held">, string>> = {
+  unreachable: "it accepts no connection",
+  silent: "it does not answer in time",
+  unhealthy: "it answers that it cannot work",
+  "no-etcd": "it reaches no healthy etcd member",
+};
+
+const guarded: Readonly<Record<Guard, string>> = { etcd: "etcd members", api: "API servers" };
+
+/** A server that at least one guard has taken out because of a fault. */
+export interface ServerOut {
+  readonly kind: "etcd member" | "API server";
+  readonly server: Part;
+  /** Each host that has taken it out, and why. */
+  readonly reports: readonly {
+    readonly name: string;
+    readonly reason: keyof typeof takenOutReasons;
+  }[];
+}
+
+/** The stack's servers that are out, each one once. A guard may still name a server that has left the stack. */
+export function serversOutIn(answers: Answers, cluster: Cluster): readonly ServerOut[] {
+  const all = [...answers.keys()].flatMap((name) =>
+    (factsOf(answers, name).takenOut ?? []).flatMap(({ guard, server, reason }) => {
+      if (reason === "held") return [];
+      const kind = guard === "etcd" && reason !== "no-etcd" ? "etcd member" : "API server";
+      return [{ name, kind, server, reason }];
+    }),
+  );
+  const among = (kind: ServerOut["kind"], servers: readonly Part[]): ServerOut[] =>
+    servers.flatMap((server) => {
+      const reports = all.filter((report) => report.kind === kind && report.server === server.name);
+      // An API server that takes itself out resets the connections of nginx, so nginx's reason only follows from that.
+      const own = reports.filter(({ reason }) => reason === "no-etcd");
+      return reports.length === 0
+        ? []
+        : [{ kind, server, reports: own.length > 0 ? own : reports }];
+    });
+  return [...among("API server", cluster.apiServers), ...among("etcd member", cluster.etcd)];
+}
+
+/** The end of the text about a server that is down: who has taken it out, and why. It is empty if nobody has. */
+export function takenOutNote({ answers, cluster }: Seen, part: Part): string {
+  const out = serversOutIn(answers, cluster).find(({ server }) => server === part);
+  return out === undefined ? "" : `; it is taken out ${byWhom(out)}`;
+}
+
+/** The texts of ServerTakenOut. Other problems already name a server that is down, or whose host does not answer. */
+export function serversTakenOut({ answers, cluster }: Seen): readonly string[] {
+  return serversOutIn(answers, cluster)
+    .filter(({ server }) => isUp(server) || server.unread)
+    .map((out) =>
+      failureText(`the ${out.kind} on ${out.server.name} is taken out ${byWhom(out)}`, fixFor(out)),
+    );
+}
+
+/** The texts of GuardDown. */
+export function stoppedGuards({ answers }: Seen): readonly string[] {
+  return [...answers.keys()].flatMap((name) =>
+    (factsOf(answers, name).stoppedGuards ?? []).map((guard) =>
+      failureText(
+        `the guard of the ${guarded[guard]} does not run, so one that hangs would still get requests`,
+        `run \`kubeadm-ha repair ${name}\``,
+        name,
+      ),
+    ),
+  );
+}
+
+function byWhom({ kind, reports }: ServerOut): string {
+  const reasons = groupsBy(reports, ({ reason }) =>
+    kind === "etcd member" && reason === "unhealthy" ? "it has no leader" : takenOutReasons[reason],
+  );
+  return [...reasons].map(([why, hosts]) => `by ${namesOf(hosts)}, because ${why}`).join(", and ");
+}
+
+function fixFor({ kind, server, reports }: ServerOut): string {
+  const { name } = server;
+  const says = (wanted: TakenOutReason): boolean => reports.some(({ reason }) => reason === wanted);
+  if (says("no-etcd"))
+    return `check the routes and firewalls from ${name} to the etcd members, for the port 2379`;
+  if (!isUp(server) || says("unhealthy")) return `run \`kubeadm-ha repair ${name}\``;
+  // The server answers on its own host, so the packets are lost on the way.
+  const port = kind === "etcd member" ? 2379 : 6443;
+  return reports.length === 1
+    ? `check the route and the firewalls between ${namesOf(reports)} and ${name}, for the port ${port}`
+    : `check the address, the routes and the firewall of ${name}, for the port ${port}`;
+}

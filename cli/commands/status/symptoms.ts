@@ -1,0 +1,56 @@
+// A server that accepts connections and cannot work makes its clients fail on healthy hosts. Those hosts cannot know that, and report a
+// fault of their own, which no repair there would cure.
+import { factsOf, isUp } from "./cluster";
+import { restartingKubelets } from "./kubernetesProblems";
+import type { Cause, Seen } from "./seen";
+
+/** Leaves out the causes that may only follow from such a server. A real one appears again as soon as that server works, or is stopped. */
+export function withoutSymptoms(seen: Seen, causes: readonly Cause[]): readonly Cause[] {
+  const { spec, answers, cluster, readings } = seen;
+  const hasSickMember =
+    causes.some(({ code }) => code === "existing-member") ||
+    cluster.etcd.some(
+      (member) =>
+        (member.unread === true || factsOf(answers, member.name).etcd !== undefined) &&
+        causes.some(({ host, part }) => host === member.name && (part === "etcd" || !isUp(member))),
+    );
+  const hasFrozenApiServer = cluster.apiServers.some(
+    ({ name, unread }) =>
+      unread &&
+      causes.some(
+        ({ host, part }) => host === name && (part === "kube-apiserver" || part === "host"),
+      ),
+  );
+  // A stacked member only serves the API server beside it, as that one only serves the scheduler and the controller manager beside it.
+  const harmsControlPlanes = hasSickMember && spec.etcd.topology !== "stacked";
+  const harmsKubelets = hasSickMember || hasFrozenApiServer;
+  const restarting = restartingKubelets(seen);
+
+  const isSymptom = ({ host, part, code }: Cause): boolean => {
+    const { apiServerReady, readyApartFromEtcd, takenOut = [] } = factsOf(answers, host);
+    switch (`${part} ${code}`) {
+      case "kube-controller-manager down":
+      case "kube-scheduler down":
+        return harmsControlPlanes;
+      case "kube-apiserver down":
+      case "kube-apiserver lacks-etcd":
+        return (
+          harmsControlPlanes &&
+          (code === "lacks-etcd" || apiServerReady === true || readyApartFromEtcd === true) &&
+          !takenOut.some(({ reason }) => reason === "no-etcd")
+        );
+      case "network cut-off":
+        return harmsKubelets;
+      case "kubelet down":
+        // A kubelet that runs and answers has only failed to report that its Node is Ready.
+        return (
+          harmsKubelets &&
+          !restarting.has(host) &&
+          [...readings.kubelets.values()].some((codes) => codes[host] === 200)
+        );
+      default:
+        return false;
+    }
+  };
+  return causes.filter((cause) => !isSymptom(cause));
+}
