@@ -34,7 +34,8 @@ const sharedScripts: readonly (readonly [roles: readonly Role[], ...names: strin
 
   // host/
   [everyHost, "adoptee", "adoption", "first-format", "install-scripts", "hosts-file"],
-  [everyHost, "prepare-base", "teardown-folders", "maintenance", "unfinished-work", "networkd"],
+  [everyHost, "prepare-base", "teardown-folders", "teardown-limits"],
+  [everyHost, "maintenance", "unfinished-work", "networkd"],
   [everyHost, "service-updates", "nftables", "firewall", "monitoring", "host-readings"],
   [nodes, "inotify", "containerd-version", "drop-ins", "registry-files", "registry-client"],
   [nodes, "containerd-service", "containerd-package", "containerd", "kernel", "ipv6"],

@@ -1,12 +1,18 @@
 # What teardown removes from a control plane beside what every node has.
 
 clean_control_plane() {
+  within 60 "the guard of etcd" remove_guard etcd
+  within 30 '' stop_user_pods
+  within 60 "the files and addresses of the static pods" remove_user_pods
+  # A host that was taken over may have the user's own.
+  if [[ -f $KUBECONFIG_USER_FILE ]] || ! was_adopted; then within 60 "the kubeconfig of $LOGIN_USER" remove_login_kubeconfig; fi
+}
+
+# stop_user_pods: continues if containerd does not answer, because clean_node ends all containers.
+stop_user_pods() {
   # A step that was killed while the kubelet was stopped has left this timer, which would start the kubelet again.
   systemctl stop kubeadm-ha-start-kubelet.timer 2>>"$LOG" || true
-  remove_guard etcd
-  remove_user_pods
-  # A host that was taken over may have the user's own.
-  if [[ -f $KUBECONFIG_USER_FILE ]] || ! was_adopted; then remove_login_kubeconfig; fi
+  (end_all_user_pods) >>"$LOG" 2>&1 || note "the static pods did not end; continuing"
 }
 
 remove_login_kubeconfig() {

@@ -173,12 +173,11 @@ give_up_virtual_ips() {
   without_kubelet replace_user_pods "$names" rm -f $(manifests_of "$names")
 }
 
-# remove_user_pods: is for the teardown, which continues if containerd does not answer.
+# remove_user_pods: is for the teardown, which has tried to end them before.
 remove_user_pods() {
   local names address path
   names=$(pods_in "$POD_TRACES")
   [[ -n $names ]] || return 0
-  (end_all_user_pods) >>"$LOG" 2>&1 || note "the static pods did not end; continuing"
   for address in $(parts_in "$POD_TRACES" address "$names"); do drop_address "$address"; done
   for path in $(parts_in "$POD_TRACES" file "$names"); do
     remove_pod_file "$path"

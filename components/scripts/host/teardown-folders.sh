@@ -3,12 +3,63 @@
 # The cleanup of each role adds to these. They are removed at the end if they are empty then.
 FOLDERS=()
 
-# empty FOLDER...: deletes their contents. The folders may be mount points or symbolic links.
+# mounts_below PREFIX: prints the mount points that begin with it, each followed by a NUL, and inner ones first. It only reads the kernel's
+# table, which has real paths, so it does not touch a dead mount.
+mounts_below() {
+  local path
+  awk '{ print $2 }' /proc/self/mounts | sort -r | while read -r path; do
+    # The table has a space as \040.
+    printf -v path %b "${path//\\/\\0}"
+    [[ $path != "$1"* ]] || printf '%s\0' "$path"
+  done
+}
+
+# has_mounts_below PREFIX
+has_mounts_below() {
+  [[ -n $(mounts_below "$1" | tr -d '\0') ]]
+}
+
+# unmount_below PREFIX [XARGS-OPTION...]: also detaches mounts that are in use. Without its last two options, umount would look at the
+# mount point, and run a helper that asks the file server.
+unmount_below() {
+  mounts_below "$1" | attempt xargs -0r "${@:2}" umount --lazy --no-canonicalize --internal-only
+}
+
+# empty FOLDER...: deletes their contents, except for what is mounted below them. The folders may be mount points or symbolic links.
 empty() {
+  local folder real
+  for folder; do
+    [[ -d $folder ]] || continue
+    real=$(realpath "$folder")
+    if has_mounts_below "$real/"; then empty_around_mounts "$real"; else attempt find -H "$folder" -mindepth 1 -xdev -delete; fi
+  done
+}
+
+# empty_around_mounts REAL-PATH: find's -xdev would hang at a dead mount, and would enter a volume that is a bind mount from the same disk.
+empty_around_mounts() {
+  local entry mount mounts kind
+  mapfile -d '' mounts < <(mounts_below "$1/")
+  for entry in "$1"/{*,.[!.]*,..?*}; do
+    kind=plain
+    for mount in "${mounts[@]}"; do
+      [[ $mount != "$entry" ]] || continue 2
+      [[ $mount != "$entry"/* ]] || kind=parent
+    done
+    if [[ $kind == parent ]]; then empty_around_mounts "$entry"; else attempt rm -rf --one-file-system "$entry"; fi
+  done
+}
+
+# empty_in_time FOLDER...: a large folder may take minutes, so a short test first tells whether its file system answers at all.
+empty_in_time() {
   local folder
   for folder; do
-    [[ ! -d $folder ]] || attempt find -H "$folder" -mindepth 1 -xdev -delete
+    within 60 "the files in $folder" touch_file_system "$folder"
+    [[ $TIMED_OUT == yes ]] || within 600 "the files in $folder" empty "$folder"
   done
+}
+
+touch_file_system() {
+  [[ ! -d $1 ]] || stat -f "$1" &>/dev/null || true
 }
 
 # remove_folders: a mount point cannot be removed, so it gets the owner and the mode of a new file system.

@@ -73,6 +73,13 @@ kube() {
   retry_api kubectl --kubeconfig "${ADMIN_CONF:-/etc/kubernetes/kubelet.conf}" --request-timeout=20s "$@"
 }
 
+# delete_node NAME: without a limit, kubectl would wait for a week until the Node's finalizers are gone.
+delete_node() {
+  run_or_die "the Node $1 could not be deleted" \
+    "if \`kubectl get node $1 -o yaml\` shows finalizers, repair their controller or remove them; then $RUN_AGAIN" \
+    kube delete node "$1" --ignore-not-found --timeout=60s
+}
+
 # api_answers HOST:PORT PATH: does an API server of this cluster (by its CA) answer 200 within API_SECONDS?
 api_answers() {
   [[ $(curl -s -o /dev/null -m "${API_SECONDS:-3}" -w '%{http_code}' --cacert "$PKI/ca.crt" "https://$1$2") == 200 ]]
@@ -95,14 +102,25 @@ remember_images() {
 # reset_kubeadm: undoes a kubeadm run on this host without contacting the cluster. Without the administrator's kubeconfig
 # `kubeadm reset` removes no etcd member and does not wait for one.
 reset_kubeadm() {
-  systemctl stop kubelet 2>>"$LOG" || true
+  stop_kubelet_in_time stop
+  unmount_volumes
+  within 10 "the mounts below /var/lib/kubelet" list_mounted_volumes
+  refuse_leftovers
   rm -f /etc/kubernetes/admin.conf /etc/kubernetes/super-admin.conf
-  reset_with run_logged
+  within 300 "what \`kubeadm reset\` removes, which has not ended in five minutes" reset_with run_logged
+  refuse_leftovers
   if [[ -d /var/lib/etcd && ! -f $USERS_ETCD ]]; then find -H /var/lib/etcd -mindepth 1 -delete; fi
   # The next Node may get other pod addresses, and a bridge keeps its old one: no pod would start.
-  reset_network
+  within 300 "the pod network" reset_network
+  refuse_leftovers
   forget_work_after_reset
   rm -rf "$BASELINES/update"
+}
+
+# refuse_leftovers: unlike a teardown, a reset must be complete, because the host is used again.
+refuse_leftovers() {
+  ((${#LEFTOVERS[@]} == 0)) ||
+    die "this host cannot be reset, because this stays:$(printf '\n    %s' "${LEFTOVERS[@]}")" "reboot the host, then $RUN_AGAIN"
 }
 
 # reset_with RUNNER: runs `kubeadm reset`. Where it finds no cluster's settings, one of its phases empties /var/lib/etcd.

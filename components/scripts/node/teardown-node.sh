@@ -4,30 +4,69 @@ clean_node() {
   local ours=(/etc/kubernetes /var/lib/{kubelet,cni/results} /var/log/{pods,containers})
   [[ -f $USERS_ETCD ]] || ours+=(/var/lib/etcd)
   ours+=("${NETWORK_FOLDERS[@]}")
-  attempt systemctl disable --now kubelet
-  open_served_ports
-  unharden_files
-  rm -f /etc/kubernetes/admin.conf /etc/kubernetes/super-admin.conf
-  if command -v kubeadm >/dev/null; then reset_with attempt; fi
+  stop_kubelet_in_time disable --now
+  within 60 "the rule that closes the served ports" open_served_ports
+  within 60 "the modes of the hardened files" unharden_files
+  unmount_volumes
+  within 60 '' reset_if_possible
   stop_containers
-  # The kubelet creates this slice, and does not remove it.
-  systemctl stop kubepods.slice 2>>"$LOG" || true
-  # Mounts are listed under their real paths.
-  unmount_below "$(realpath -m /var/lib/kubelet)/"
-  unmount_below /run/netns/cni-
-  # An interrupted preparation of an earlier release may have left etcd's image mounted.
-  unmount_below "$STATE/"
-  remove_cni_configuration
-  remove_network
-  restore_ipv6
-  rm -f "$KUBELET_SHUTDOWN_DELAY"
-  remove_shutdown_delay
-  empty "${ours[@]}"
+  # A container may have mounted something since.
+  unmount_volumes
+  within 10 "the mounts below /var/lib/kubelet" list_mounted_volumes
+  within 15 "the network namespaces of the pods" unmount_below /run/netns/cni-
+  within 60 "the files in /etc/cni/net.d" remove_cni_configuration
+  within 300 "the pod network" remove_network
+  empty_in_time "${ours[@]}"
   FOLDERS+=("${ours[@]}")
   # The kubelet and the runtime create these folders for optional plugins.
   FOLDERS+=(/var/lib/cni/networks /var/lib/cni)
   FOLDERS+=(/usr/libexec/kubernetes{/kubelet-plugins{/volume{/exec,},},} /lib/modules /run/netns)
   FOLDERS+=(/etc/cni{/net.d,} /opt/cni{/bin,} /etc/containerd{/certs.d,/conf.d,} /opt/containerd{/bin,/lib,})
+  # swap.target waits 90 s for a device that is missing.
+  within 120 "the settings of the kubelet and of the kernel" remove_node_settings
+  remove_containerd
+}
+
+# stop_kubelet_in_time SYSTEMCTL-ARGUMENT...: a kubelet may hang at a dead mount, and systemd would only kill it after 90 s.
+stop_kubelet_in_time() {
+  within 20 '' attempt systemctl "$@" kubelet
+  [[ $TIMED_OUT == no ]] || within 10 "the kubelet, which does not stop" kill_unit kubelet
+}
+
+# kill_unit UNIT: ignores errors, because the unit may not exist.
+kill_unit() {
+  systemctl kill --signal=KILL "$1" 2>>"$LOG" || true
+  systemctl stop "$1" 2>>"$LOG" || true
+}
+
+# unmount_volumes: comes before `kubeadm reset`, which fails at a mount that is in use, and hangs at a dead one. umount itself may hang after
+# it has detached a dead mount, so then each of the others gets its own process.
+unmount_volumes() {
+  within 15 '' in_kubelet_directory unmount_below
+  [[ $TIMED_OUT == no ]] || within 5 '' in_kubelet_directory unmount_below --max-args=1 --max-procs=0
+}
+
+# in_kubelet_directory FUNCTION [ARGUMENT...]: calls it with the prefix of the volumes' mount points.
+in_kubelet_directory() {
+  "$1" "$(realpath -m /var/lib/kubelet)/" "${@:2}"
+}
+
+# list_mounted_volumes: adds them to LEFTOVERS.
+list_mounted_volumes() {
+  local mount
+  while IFS= read -rd '' mount; do LEFTOVERS+=("the mount ${mount//$'\n'/?}"); done < <(in_kubelet_directory mounts_below)
+}
+
+# reset_if_possible: kubeadm empties the kubelet's directory, so it does not run while a volume is mounted there.
+reset_if_possible() {
+  rm -f /etc/kubernetes/admin.conf /etc/kubernetes/super-admin.conf
+  if command -v kubeadm >/dev/null && ! in_kubelet_directory has_mounts_below; then reset_with attempt; fi
+}
+
+remove_node_settings() {
+  restore_ipv6
+  rm -f "$KUBELET_SHUTDOWN_DELAY"
+  remove_shutdown_delay
   return_original "$KUBELET_ARGUMENTS_FILE"
   rm -f "${NETWORK_FILES[@]}" /run/xtables.lock /etc/modules-load.d/kubeadm-ha.conf "$SYSCTLS" "$TMPFILES" \
     "$NODE_MODULES_FILE" "$NODE_SYSCTLS_FILE"
@@ -38,7 +77,6 @@ clean_node() {
   fi
   rm -f "$KUBELET_MOUNTS" "$FORMER_KUBELET_UNIT"
   rmdir "${KUBELET_MOUNTS%/*}" 2>/dev/null || true
-  remove_containerd
 }
 
 # remove_cni_configuration: what was there before is not ours (for example Podman's), and gets its name back if Cilium has put it aside.
@@ -58,43 +96,65 @@ remove_cni_configuration() {
 
 remove_containerd() {
   local run=/run/containerd
+  within 60 "the settings of containerd" remove_containerd_settings
+  command -v containerd >/dev/null || return 0
+  within 60 "containerd, which does not stop" stop_containerd_and_shims
+  if brought containerd containerd.io; then
+    within 30 "the mounts below $run" unmount_below "$run/"
+    empty_in_time /var/lib/containerd "$run"
+    FOLDERS+=(/var/lib/containerd "$run")
+  else
+    # containerd was there before. It keeps its images, and may run other containers, such as Docker's.
+    within 30 "the mounts of containers below $run" unmount_below "$run/io.containerd.runtime.v2.task/k8s.io/"
+    within 30 "the mounts of pods below $run" unmount_below "$run/io.containerd.grpc.v1.cri/"
+    within 60 '' attempt systemctl start containerd
+  fi
+}
+
+remove_containerd_settings() {
   remove_registry_files
   return_original "$CERTS_D/_default/hosts.toml"
   rmdir "$CERTS_D/_default" 2>/dev/null || true
   return_original /etc/containerd/config.toml
   rm -f "$CONTAINERD_UNIT"/kubeadm-ha{,-start,-limits,-guard}.conf
   rmdir "$CONTAINERD_UNIT" 2>/dev/null || true
-  command -v containerd >/dev/null || return 0
+}
+
+stop_containerd_and_shims() {
   attempt systemctl daemon-reload
   attempt systemctl stop containerd
   # A pod that was being created while the kubelet ended leaves a shim that containerd does not know. containerd does not end shims when it
   # stops.
   pkill -KILL -f 'containerd-shim[^ ]* -namespace k8s\.io ' || true
-  if brought containerd containerd.io; then
-    unmount_below "$run/"
-    empty /var/lib/containerd
-    rm -rf --one-file-system "$run"
-    FOLDERS+=(/var/lib/containerd)
-  else
-    # containerd was there before. It keeps its images, and may run other containers, such as Docker's.
-    unmount_below "$run/io.containerd.runtime.v2.task/k8s.io/"
-    unmount_below "$run/io.containerd.grpc.v1.cri/"
-    attempt systemctl start containerd
-  fi
 }
 
-# stop_containers: ends those that `kubeadm reset` has left, because kubeadm is not installed or has failed.
+# stop_containers: ends those that `kubeadm reset` has left, because kubeadm is not installed, has failed, or took too long.
 stop_containers() {
-  command -v ctr >/dev/null && systemctl is-active -q containerd || return 0
-  local container
-  for container in $(ctr -n k8s.io containers ls -q 2>>"$LOG"); do
-    # `--force` kills the task first.
-    attempt ctr -n k8s.io tasks delete --force "$container"
-    attempt ctr -n k8s.io containers delete "$container"
-  done
+  local is_stuck
+  within 30 '' delete_containers
+  is_stuck=$TIMED_OUT
+  # The kubelet creates this slice, and does not remove it.
+  within 30 "processes of pods, in kubepods.slice" kill_unit kubepods.slice
+  [[ $is_stuck == no ]] || within 10 "the containers, which containerd does not list" list_running_containers
 }
 
-# unmount_below PREFIX
-unmount_below() {
-  awk -v top="$1" 'index($2, top) == 1 { print $2 }' /proc/self/mounts | sort -r | attempt xargs -r umount --lazy
+# delete_containers: each has its own process, so that one that does not end keeps no other. With cgroup v1, the signal of `--force` may
+# reach nothing, so a plain one comes first.
+delete_containers() {
+  command -v ctr >/dev/null && systemctl is-active -q containerd || return 0
+  # shellcheck disable=SC2016 # The inner shell expands it.
+  { ctr -n k8s.io containers ls -q 2>>"$LOG" || true; } | attempt xargs -r --max-args=1 --max-procs=32 sh -c '
+    ctr -n k8s.io tasks kill --signal SIGKILL "$1"
+    ctr -n k8s.io tasks delete --force "$1"
+    ctr -n k8s.io containers delete "$1"' -
+}
+
+# list_running_containers: adds them to LEFTOVERS.
+list_running_containers() {
+  local id pod
+  for id in $(ctr -n k8s.io tasks ls 2>>"$LOG" | awk 'NR > 1 && $3 != "STOPPED" { print $1 }' || true); do
+    pod=$(ctr -n k8s.io containers info "$id" 2>>"$LOG" |
+      jq -r '.Labels | [.["io.kubernetes.pod.namespace", "io.kubernetes.pod.name"] | values] | join("/")' 2>>"$LOG") || true
+    LEFTOVERS+=("the container ${id:0:12}${pod:+ of the pod $pod}, which does not end")
+  done
 }

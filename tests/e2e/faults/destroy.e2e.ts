@@ -1,6 +1,9 @@
+import { stateResources } from "../../../lab/state";
+import { stepTimes } from "../support/cluster/journal";
 import { allowedDifferences } from "../support/hosts/allowedDifferences";
 import { differences, notAllowed } from "../support/hosts/hostDifferences";
 import { inNetworkOf, takeSnapshots, type Snapshots } from "../support/hosts/hostSnapshot";
+import { expectClean } from "../support/hosts/leftovers";
 import type { Edit } from "../support/suite/stackFile";
 import { suite } from "../support/suite/suites";
 
@@ -44,9 +47,22 @@ const orphanedShim = `mkdir -p /run/containerd/scenario && cd /run/containerd/sc
   containerd-shim-runc-v2 -namespace k8s.io -id scenario -address /run/containerd/containerd.sock start > address &&
   timeout 10 bash -c "until pgrep -f '^/usr/bin/containerd-shim.* -id scenario '; do sleep 0.1; done"`;
 
+const volume = "/var/lib/kubelet/scenario-volume";
+
+/** A volume in which a process has its working directory, so that `kubeadm reset` cannot unmount it. It prints the process's id. */
+const busyVolume = `mkdir ${volume} && mount -t tmpfs tmpfs ${volume} && cd ${volume} && echo kept > data &&
+  { nohup sleep 1800 </dev/null >/dev/null 2>&1 & echo $!; }`;
+
+/** Prints the file in that volume, which is detached by now, and ends the process. */
+const releaseVolume = (process: string): string =>
+  `cat /proc/${process}/cwd/data && kill ${process} && timeout 10 tail --pid ${process} -f /dev/null`;
+
+/** As at a file server that is dead. */
+const hangingUmount = `printf '#!/bin/sh\\nexec sleep 600\\n' > /usr/local/sbin/umount && chmod +x /usr/local/sbin/umount`;
+
 afterAll(() => cluster.removeHosts());
 
-it("after pulumi destroy the hosts are as they were before, with their owner's configuration", async () => {
+it("after pulumi destroy the hosts are as they were before, with their owner's configuration, although a volume is in use", async () => {
   cluster.writeStackFile(everyRole);
   await cluster.freshHosts();
   await addOwnConfiguration(["lb1", "cp1", "w1"]);
@@ -70,8 +86,32 @@ it("after pulumi destroy the hosts are as they were before, with their owner's c
     expect(inUse).toContain(line);
   }
   await cluster.outputOf("cp1", orphanedShim);
+  const process = (await cluster.outputOf("w1", busyVolume)).trim();
+  const destroyedAt = Date.now();
   await cluster.pulumiDestroy();
+  const { begin, end } = await stepTimes(cluster, "w1", "teardown", destroyedAt);
+  expect(end - begin).toBeLessThan(120_000);
+  expect((await cluster.outputOf("w1", releaseVolume(process))).trim()).toBe("kept");
   expect(
     notAllowed(changes(before, await takeSnapshots(cluster, hosts)), allowedDifferences),
   ).toEqual([]);
+});
+
+it("pulumi destroy names a mount that hangs and keeps its data, and the next one removes the rest", async () => {
+  cluster.writeStackFile(everyRole);
+  await cluster.freshHosts();
+  await cluster.pulumiUp();
+  const process = (await cluster.outputOf("w1", busyVolume)).trim();
+  await cluster.outputOf("w1", hangingUmount);
+  const begin = Date.now();
+  const output = await cluster.failingDestroy();
+  // A minute is for the normal work.
+  expect(Date.now() - begin).toBeLessThan(180_000);
+  expect(output).toContain("w1: teardown: this had to stay on the host:");
+  expect(output).toContain(`the mount ${volume}`);
+  await cluster.outputOf("w1", "rm /usr/local/sbin/umount");
+  await cluster.pulumiDestroy();
+  expect((await cluster.outputOf("w1", releaseVolume(process))).trim()).toBe("kept");
+  await expectClean(cluster, hosts);
+  expect(stateResources(cluster.lab)).toBe(0);
 });

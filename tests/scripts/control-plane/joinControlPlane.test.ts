@@ -110,7 +110,7 @@ describe("a control plane", () => {
     expect(changes).toEqual([
       "member remove id-cp2",
       "kubeadm reset --force --cri-socket unix:///run/containerd/containerd.sock",
-      "kubectl delete node cp2 --ignore-not-found",
+      "kubectl delete node cp2 --ignore-not-found --timeout=60s",
       "kubeadm join --config /var/lib/kubeadm-ha/kubeadm-join.yaml",
     ]);
     expect(host.etcd.voters()).toEqual(["cp1", "cp2"]);

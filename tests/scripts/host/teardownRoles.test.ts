@@ -5,6 +5,8 @@ let host: HostToTearDown;
 beforeEach(() => (host = new HostToTearDown()));
 afterEach(() => host.remove());
 
+const umount = "umount --lazy --no-canonicalize --internal-only";
+
 it("cleans a worker with the scripts of its role", () => {
   host.makeControlPlane();
   host.mark("c1", "w1", "worker");
@@ -24,7 +26,7 @@ it("keeps a containerd that was installed before, with its images and other cont
   host.stub("awk", `exec /usr/bin/awk "\${@/#\\/proc\\/self\\/mounts/\\/tmp\\/mounts}"`);
   host.write("/tmp/mounts", `${mounts.join("\n")}\n`);
   expect(host.teardown()).toEqual(succeeded);
-  expect(host.calls("umount")).toEqual([`umount --lazy ${task}/k8s.io/a/rootfs`]);
+  expect(host.calls("umount")).toEqual([`${umount} ${task}/k8s.io/a/rootfs`]);
   const services = host.calls("systemctl").filter((call) => / (stop|start) containerd/.test(call));
   expect(services.at(-1)).toBe("systemctl start containerd");
   for (const path of [
@@ -39,7 +41,7 @@ it("unmounts the etcd image that an interrupted preparation has left mounted", (
   host.stub("awk", `exec /usr/bin/awk "\${@/#\\/proc\\/self\\/mounts/\\/tmp\\/mounts}"`);
   host.write("/tmp/mounts", "overlay /var/lib/kubeadm-ha/etcd-image overlay ro 0 0\n");
   expect(host.teardown()).toEqual(succeeded);
-  expect(host.calls("umount")).toEqual(["umount --lazy /var/lib/kubeadm-ha/etcd-image"]);
+  expect(host.calls("umount")).toEqual([`${umount} /var/lib/kubeadm-ha/etcd-image`]);
 });
 
 it("keeps a container network that was configured before", () => {

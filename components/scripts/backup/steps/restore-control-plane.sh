@@ -116,7 +116,7 @@ accept_replaced_machines() {
   write_cluster_record unconfirmed "$(except member name "$(pick member name identity!=- <<<"$MEMBERS")" <<<"$recorded" | pick member name)"
   MEMBERS=$(wanted_members "$recorded")
   for name in $(replaced_members "$recorded"); do
-    [[ $name == "$HOST_NAME" ]] || run_logged kube delete node "$name" --ignore-not-found
+    [[ $name == "$HOST_NAME" ]] || delete_node "$name"
   done
   write_cluster_record members "$(new_record "$recorded")"
   write_cluster_record restored "$RESTORE"

@@ -137,7 +137,7 @@ remove_old_machine() {
       remove_members_at "$address" "$name" "$STAYING"
     fi
   fi
-  run_logged kube delete node "$name" --ignore-not-found
+  delete_node "$name"
 }
 
 # is_same_machine NAME RECORD: does only its address differ? An identity consists of the machine's id, its address and its generation.

@@ -165,7 +165,7 @@ remove_member() {
     find_stacked_etcd "$2"
     remove_members_at "$2" "$name" "$(pick node-metadata name <<<"$NODES")"
   fi
-  run_logged kube delete node "$name" --ignore-not-found
+  delete_node "$name"
   unset 'LEAVING[$name]'
   recorded=$(cluster_record members)
   write_cluster_record members "$(pick member line name!="$name" <<<"$recorded")"

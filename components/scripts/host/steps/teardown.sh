@@ -6,6 +6,15 @@
 export TAKE_OVER=yes
 
 main() {
+  tear_down
+  # run_step would flush without a time limit.
+  # shellcheck disable=SC2034
+  FLUSH_AT_END=no
+  within 60 '' flush_to_disk
+}
+
+# tear_down: whatever may wait runs in `within` (teardown-limits.sh).
+tear_down() {
   if [[ ! -f $MARKER ]]; then
     note "nothing of ours here"
     # An interrupted preparation or teardown may have left the scripts and a half-written marker.
@@ -16,35 +25,41 @@ main() {
     note "this machine now belongs to $(owner): left as it is"
     return
   fi
-  unschedule backup
-  unschedule renew-certificates
-  unschedule approve-kubelets
+  within 60 "the timer of the backups" unschedule backup
+  within 60 "the timer that renews certificates" unschedule renew-certificates
+  within 60 "the timer that approves certificates" unschedule approve-kubelets
   clean_role
   # The rules of the monitoring and of the firewall protect ports, so they stay until the services have ended.
-  remove_monitoring
-  remove_firewall
-  remove_networkd_files
-  allow_automatic_updates
-  [[ ! -e /etc/hosts ]] || write_hosts_entries ""
-  remove_packages
-  clean_prometheus
-  remove_folders
+  within 60 "the monitoring" remove_monitoring
+  within 60 "the firewall" remove_firewall
+  within 60 "the settings for the network and for updates" remove_host_settings
+  # An interrupted preparation of an earlier release may have left etcd's image mounted.
+  within 15 "the mounts below $STATE" unmount_below "$STATE/"
+  # A package's script would wait for a service that does not stop, and the next teardown needs the programs.
+  if [[ -n $(unreported_leftovers) ]]; then
+    LEFTOVERS+=("the packages")
+  else
+    within 600 "the packages" remove_packages
+    within 60 "the user of Prometheus" clean_prometheus
+  fi
+  within 60 "empty directories" remove_folders
+  report_leftovers
   remove_repository_keys
-  note "clean"
+  if ((${#LEFTOVERS[@]} == 0)); then note "clean"; else note "ended, and has left: $(printf '%s; ' "${LEFTOVERS[@]}")"; fi
   # The marker and the scripts go last, so that a teardown that is interrupted before can run again.
-  find "$STATE" -mindepth 1 ! -path "$MARKER" -delete
-  flush_to_disk
+  has_mounts_below "$STATE/" || find "$STATE" -mindepth 1 ! -path "$MARKER" -delete
+  within 60 '' flush_to_disk
   remove_our_folders
 }
 
 # clean_role: each of these functions is in a file teardown-*.sh of its subject.
 clean_role() {
   case $ROLE in
-    load-balancer) clean_load_balancer ;;
-    etcd) clean_etcd ;;
+    load-balancer) within 60 "the load balancer" clean_load_balancer ;;
+    etcd) within 60 "etcd and its data" clean_etcd ;;
     control-plane)
       # The load balancer goes first, so that another one takes the virtual IP while this host still serves.
-      clean_load_balancer
+      within 60 "the load balancer" clean_load_balancer
       clean_control_plane
       clean_node
       ;;
@@ -52,8 +67,14 @@ clean_role() {
   esac
 }
 
+remove_host_settings() {
+  remove_networkd_files
+  allow_automatic_updates
+  [[ ! -e /etc/hosts ]] || write_hosts_entries ""
+}
+
 remove_our_folders() {
-  rm -rf "$STATE"
+  if has_mounts_below "$STATE/"; then empty "$STATE"; else rm -rf "$STATE"; fi
   LOG=/dev/null
   # `run` goes first, so that begin-teardown.sh never uses scripts of which some are already deleted.
   rm -f "$SCRIPTS/run"

@@ -98,7 +98,7 @@ clear_interrupted_join() {
     # A static pod of this host may have had the endpoint's address.
     [[ $ROLE == worker ]] || ! has_user_pods || reach_api 60 /readyz
   fi
-  if [[ $ROLE == control-plane ]]; then run_logged kube delete node "$HOST_NAME" --ignore-not-found; fi
+  if [[ $ROLE == control-plane ]]; then delete_node "$HOST_NAME"; fi
 }
 
 # join_cluster BEGIN: tries again for a minute if an API server that is not ready interrupts the join; nothing else refuses kubeadm a

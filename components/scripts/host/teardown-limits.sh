@@ -1,0 +1,75 @@
+# Gives each part of a teardown or of a reset a time limit, and collects what had to stay on the host.
+
+# What could not be removed, a line of text each.
+LEFTOVERS=()
+# How long the step has waited for the parts that it gave up.
+LOST_SECONDS=0
+# This file has the leftovers that a teardown has already reported since the last boot.
+REPORTED_LEFTOVERS=/run/kubeadm-ha/leftovers
+
+# within SECONDS WHAT COMMAND...: runs a part of the work. If it fails, the step ends. If it takes too long, it is killed, WHAT becomes a
+# leftover, TIMED_OUT is `yes`, and the step continues. WHAT is empty if a later part does the same work, or looks at the result.
+#
+# `timeout` would wait for a process in uninterruptible sleep. Here the part runs in a subshell that nobody waits for, and that holds
+# neither the lock nor the SSH connection's output. So of its variables only FOLDERS and LEFTOVERS come back, and parts cannot be nested.
+# A condition or `||` around this function would switch `set -e` off in the part.
+within() {
+  local limit pipe part output status=0
+  limit=$(as_number "$1")
+  # One fault blocks several parts, so they share a minute, and then get ten seconds each. Longer limits are for work that may be slow.
+  if ((limit <= 60 && limit > 10 && limit > 60 - LOST_SECONDS)); then limit=$((LOST_SECONDS < 50 ? 60 - LOST_SECONDS : 10)); fi
+  exec {pipe}< <(
+    exec </dev/null 2>&1 9>&-
+    "${@:3}"
+    printf '\0%s\0' "FOLDERS=(${FOLDERS[*]@Q}) LEFTOVERS=(${LEFTOVERS[*]@Q})"
+  )
+  part=$!
+  IFS= read -t "$limit" -rd '' -u "$pipe" output || status=$?
+  TIMED_OUT=no
+  case $status in
+    0)
+      printf %s "$output" >&2
+      read -rd '' -u "$pipe" output
+      eval "$output"
+      ;;
+    1)
+      [[ -n $output ]] || die "\`${*:3:3}\` has ended without a message"
+      printf %s "$output" >&2
+      exit 1
+      ;;
+    *)
+      kill_tree "$part"
+      note "\`${*:3:3}\` has not ended in $limit s; continuing"
+      # shellcheck disable=SC2034 # Callers read it.
+      TIMED_OUT=yes
+      LOST_SECONDS=$((LOST_SECONDS + limit))
+      [[ -z $2 ]] || LEFTOVERS+=("$2")
+      ;;
+  esac
+  exec {pipe}<&-
+}
+
+# kill_tree PID: kills a process and its descendants. It is stopped first, so that it starts no further command.
+kill_tree() {
+  local child
+  kill -STOP "$1" 2>/dev/null || return 0
+  for child in $(pgrep -P "$1" || true); do kill_tree "$child"; done
+  kill -KILL "$1" 2>/dev/null || true
+}
+
+# unreported_leftovers: prints them, one a line.
+unreported_leftovers() {
+  local leftover
+  for leftover in "${LEFTOVERS[@]}"; do grep -qsxF -- "$leftover" "$REPORTED_LEFTOVERS" || printf '%s\n' "$leftover"; done
+}
+
+# report_leftovers: ends the teardown if it has new leftovers, because Pulumi only keeps the output of a deletion that fails. It does not
+# fail twice for the same ones, so a host that cannot be rebooted does not stay in the stack for ever.
+report_leftovers() {
+  local new
+  new=$(unreported_leftovers)
+  [[ -n $new ]] || return 0
+  printf '%s\n' "$new" >>"$REPORTED_LEFTOVERS"
+  die "this had to stay on the host:$(printf '\n    %s' "${LEFTOVERS[@]}")" \
+    "reboot the host, then repeat the command, which removes the rest. Without a reboot, that command leaves what still hangs, and succeeds"
+}
