@@ -53,7 +53,8 @@ export function logsOf(role: Role, spec: Spec): ReadonlyMap<string, LogSource> {
   }
   const guards: string[] = [];
   if (balancer?.kind === "nginx") guards.push("kubeadm-ha-guard-api");
-  if (role === "control-plane" && spec.etcd.topology === "external") guards.push("kubeadm-ha-guard-etcd");
+  if (role === "control-plane" && spec.etcd.topology === "external")
+    guards.push("kubeadm-ha-guard-etcd");
   if (guards.length > 0) logs.set("guard", units(...guards));
   return logs;
 }
