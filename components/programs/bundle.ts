@@ -3,9 +3,11 @@ import { readdirSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 
 import type { Role } from "../../config/facts/topology";
+import type { HostAddress } from "../../config/schema/spec";
 import { storedFormat } from "../state/format";
 import { steps, type PrepareStep, type Step } from "../steps/steps";
 import { assignments } from "../text/assignments";
+import { hostLines } from "../text/records";
 import { compact } from "./compact";
 import { networkVariables } from "./networkVariables";
 import { preflightText } from "./preflightText";
@@ -154,10 +156,18 @@ export function keyringProgram(): string {
   return `${script("debian-repositories")}${download}\napt_kubernetes_keyring download "$@"\n`;
 }
 
-/** A guard with its settings, as the text of an executable file. Pulumi's state keeps that text, so it has no comments. */
-export function guardProgram(settings: Readonly<Record<string, string>>): string {
+/**
+ * A guard (docs/develop/design.md#the-guards) with its servers and settings, as the text of an executable file. Pulumi's state keeps that
+ * text, so it has no comments.
+ */
+export function guardProgram(
+  servers: readonly HostAddress[],
+  settings: Readonly<Record<string, string>>,
+): string {
+  // Another order in the stack file must not restart the guard.
+  const SERVERS = hostLines(servers.toSorted((a, b) => a.name.localeCompare(b.name, "en")));
   const first = "#!/bin/bash\n# Written by kubeadm-ha.\n";
-  return `${first}${assignments(settings)}${compact(script("guard"))}main\n`;
+  return `${first}${assignments({ ...settings, SERVERS })}${compact(script("guard"))}main\n`;
 }
 
 /** The program that claims a host for its stack, or releases it. */

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { etcdGuard } from "../../components/render/guard/guards";
+import { etcdGuard } from "../../components/render/etcd/guard";
 import { etcdRelease } from "../../lab/build/recipes/etcdRelease";
 import { buildFirst } from "../support/builtPrograms";
 import { specOf } from "../support/spec";

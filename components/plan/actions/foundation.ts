@@ -2,8 +2,8 @@
 import { specOfSeparateFormer } from "../../../config/facts/formerLoadBalancer";
 import { isKubernetesNode, loadBalancerHostsOf } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";
+import { etcdGuard } from "../../render/etcd/guard";
 import { memberParameters } from "../../render/etcd/parameters";
-import { etcdGuard } from "../../render/guard/guards";
 import { prepareParameters } from "../../render/hosts/preparation";
 import { balancerOf, balancerParameters } from "../../render/loadBalancer/parameters";
 import { intermediateEtcd, wantedEtcdRelease } from "../../state/intermediateEtcd";

@@ -9,7 +9,7 @@ import type { HostAddress, ManagedLoadBalancerSpec, Spec } from "../../../config
 import { droppedKeys } from "../../steps/common";
 import type { BuiltParameters, Values, ValuesOf } from "../../steps/steps";
 import { hostLines } from "../../text/records";
-import { apiGuard } from "../guard/guards";
+import { apiGuard } from "./guard";
 import { haproxyBackend, haproxyConfig } from "./haproxy";
 import { keepalivedConfig } from "./keepalived";
 import { loadBalancerCheck } from "./loadBalancerCheck";

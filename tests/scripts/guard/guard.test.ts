@@ -1,5 +1,6 @@
 // The decisions of a guard, round by round. tests/validation/guard.test.ts has the real curl, nft and ss.
-import { apiGuard, etcdGuard } from "../../../components/render/guard/guards";
+import { etcdGuard } from "../../../components/render/etcd/guard";
+import { apiGuard } from "../../../components/render/loadBalancer/guard";
 import { Sandbox } from "../../support/sandbox";
 import { specOf } from "../../support/spec";
 import { stackFile } from "../../support/stackFile";

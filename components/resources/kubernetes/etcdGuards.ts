@@ -1,8 +1,8 @@
 import type { remote } from "@pulumi/command";
 
 import { runStep } from "../../engine/command";
-import { etcdGuard } from "../../render/guard/guards";
-import type { Cluster } from "../kubernetes/cluster";
+import { etcdGuard } from "../../render/etcd/guard";
+import type { Cluster } from "./cluster";
 
 /**
  * Gives each API server of an external etcd its guard (docs/develop/design.md#the-guards).
