@@ -1,28 +1,40 @@
-import { nginxHealthPort } from "../../../config/facts/ports";
+import { apiServerPort, nginxHealthPort } from "../../../config/facts/ports";
 
 /** The path of the health check on a load balancer host. Only root can write it, because keepalived runs it. */
 export const loadBalancerCheckFile = "/usr/local/lib/kubeadm-ha/check-load-balancer";
 
 /** The settings that the check depends on. */
-export type CheckedLoadBalancer = { readonly virtualIp?: string | undefined } & (
+export type CheckedLoadBalancer =
   | { readonly kind: "haproxy"; readonly metrics: { readonly port: number } }
-  | { readonly kind: "nginx" }
-);
+  | { readonly kind: "nginx" };
+
+/** The addresses by which a load balancer finds out whether it should have the virtual IP. */
+export interface Surroundings {
+  readonly virtualIp: string;
+  /** The port on which the load balancers serve the API. */
+  readonly port: number;
+  readonly own: string;
+  /** The other load balancers. */
+  readonly peers: readonly string[];
+  readonly apiServers: readonly string[];
+}
 
 /**
- * A script that succeeds if HAProxy or nginx answers on its host. It does not check the API servers behind it: there are none yet
+ * A script that succeeds if HAProxy or nginx answers on its host. It does not need the API servers behind it: there are none yet
  * before the cluster is initialized.
  *
  * If the connection is refused, it retries for half a second, in which the service may restart. It waits for an answer for 2 s.
  *
- * @param address the host's own. With a virtual IP, the script also fails as soon as the host has lost that address.
+ * @param surroundings are given if another load balancer can take the virtual IP. The script then also checks the host's network.
  */
-export function loadBalancerCheck(loadBalancer: CheckedLoadBalancer, address: string): string {
+export function loadBalancerCheck(
+  loadBalancer: CheckedLoadBalancer,
+  surroundings?: Surroundings,
+): string {
   const [port, request] =
     loadBalancer.kind === "haproxy"
       ? [loadBalancer.metrics.port, "  printf 'GET /healthz HTTP/1.0\\r\\n\\r\\n' >&3\n"]
       : [nginxHealthPort, ""];
-  const success = loadBalancer.virtualIp === undefined ? "exit 0" : "watch_address";
   return `#!/bin/bash
 # Written by kubeadm-ha. Succeeds if the load balancer on this host answers.
 if [[ \${1:-} == once ]]; then
@@ -30,11 +42,11 @@ if [[ \${1:-} == once ]]; then
 ${request}  while read -r -u 3 line; do [[ $line != ok ]] || exit 0; done
   exit 1
 fi
-${loadBalancer.virtualIp === undefined ? "" : addressWatch(address)}
+${surroundings ? networkCheck(surroundings) : ""}
 for pause in 0.25 0.25 0; do
   timeout 2 "$0" once 2>/dev/null
   case $? in
-    0) ${success} ;;
+    0) ${surroundings ? "check_network" : "exit 0"} ;;
     124) exit 1 ;;
   esac
   sleep "$pause"
@@ -43,18 +55,38 @@ exit 1
 `;
 }
 
-/**
- * A standby without its address no longer hears the master, and would take the virtual IP after half a second. keepalived starts the
- * script only once a second, so the script keeps looking for most of that second (docs/develop/design.md#the-virtual-ip).
- */
-function addressWatch(address: string): string {
+/** The function `check_network`, which ends the script. docs/develop/design.md#the-virtual-ip has its reasons. */
+function networkCheck({ virtualIp, port, own, peers, apiServers }: Surroundings): string {
+  const hosts = (addresses: readonly string[]): string => `{${addresses.toSorted().join()}}`;
   return `
-watch_address() {
+has_address() {
+  [[ -n $(ip -4 -oneline address show to "$1") ]]
+}
+
+# is_above_zero FIGURE HOSTS: is this figure of curl above zero for one of these hosts? No answer is read, so no certificate is checked.
+is_above_zero() {
+  [[ $(curl --disable --silent --insecure --noproxy '*' --parallel --parallel-immediate --max-time 0.5 \\
+    --output /dev/null --write-out "%{$1}" "https://$2/livez" 2>/dev/null) == *[1-9]* ]]
+}
+
+reaches_api_server() {
+  is_above_zero num_connects '${hosts(apiServers)}:${apiServerPort}'
+}
+
+# Another load balancer gets an answer from an API server, and this one has got no connection to any of them, before and after that.
+is_cut_off() {
+  ! reaches_api_server && is_above_zero http_code '${hosts(peers)}:${port}' && ! reaches_api_server
+}
+
+# A standby without its own address would take the virtual IP sooner than the next run of this script, so this one keeps looking.
+check_network() {
+  { ! has_address ${virtualIp} || ! is_cut_off; } &
   for pause in 0.25 0.25 0.25 0; do
-    [[ -n $(ip -4 -oneline address show to ${address}) ]] || exit 1
+    has_address ${own} || exit 1
     [[ $pause == 0 ]] || sleep "$pause"
   done
-  exit 0
+  wait $!
+  exit
 }
 `;
 }

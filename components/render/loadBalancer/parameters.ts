@@ -12,7 +12,7 @@ import { hostLines } from "../../text/records";
 import { apiGuard } from "./guard";
 import { haproxyBackend, haproxyConfig } from "./haproxy";
 import { keepalivedConfig } from "./keepalived";
-import { loadBalancerCheck } from "./loadBalancerCheck";
+import { loadBalancerCheck, type Surroundings } from "./loadBalancerCheck";
 import { nginxConfig } from "./nginx";
 
 /** The settings of the hosts in `loadBalancerHostsOf`; `undefined` if there are no such hosts. */
@@ -45,13 +45,32 @@ export function balancerParameters<T>(
     CA_CERTIFICATE: keys.caCertificate,
     ...keys.droppedKeys,
     BALANCER_CONFIG: balancerConfig(balancer, spec, host, keys.hasOwnCa),
-    BALANCER_CHECK: loadBalancerCheck(balancer, host.address),
+    BALANCER_CHECK: loadBalancerCheck(balancer, surroundingsOf(balancer, spec, host)),
     ...virtualIpParameters(balancer, spec),
     KEEPALIVED_CONFIG: keepalivedOf(balancer, spec, host),
     FORWARDED_PORTS: forwardedPortsOf(spec)
       .map(({ name, port, nodes }) => [name, port, ...nodes.map((node) => node.name)].join(" "))
       .join("\n"),
     GUARD_PROGRAM: balancer.kind === "nginx" ? apiGuard(spec) : "",
+  };
+}
+
+/** Without a second load balancer, giving the virtual IP up would help nobody. */
+function surroundingsOf(
+  { virtualIp, port }: ManagedLoadBalancerSpec,
+  spec: Spec,
+  { address: own }: HostAddress,
+): Surroundings | undefined {
+  const peers = loadBalancerHostsOf(spec)
+    .map(({ address }) => address)
+    .filter((address) => address !== own);
+  if (virtualIp === undefined || peers.length === 0) return undefined;
+  return {
+    virtualIp,
+    port,
+    own,
+    peers,
+    apiServers: spec.controlPlanes.map(({ address }) => address),
   };
 }
 

@@ -48,6 +48,16 @@ async function withoutFailedWrites(work: () => Promise<unknown>): Promise<void> 
   expect({ failures: failuresAfter(began, writes), lost }).toEqual({ failures: "", lost: [] });
 }
 
+function itLosesItsRoute(kind: string): void {
+  const title = `with ${kind}, the load balancer with the virtual IP loses its route to the API servers`;
+  it(title, async () => {
+    const addresses = controlPlanes.map((name) => suite.addressOf(name));
+    const fault = cluster.drop({ output: `ip daddr { ${addresses.join()} } tcp dport 6443` });
+    const active = parts["the load balancer with the virtual IP"];
+    expect(await cluster.trial(title, active, fault)).toBeLessThan(15);
+  });
+}
+
 beforeAll(async () => {
   writeStackFile("nginx");
   await Promise.all([unpackForLab(lastRelease, release), suite.freshHosts()]);
@@ -85,6 +95,8 @@ it("the cluster gets the firewall, beside which the guards must work", async () 
 });
 
 cluster.eachFault("nginx", Object.keys(parts) as (keyof typeof parts)[]);
+
+itLosesItsRoute("nginx");
 
 it("status names the member that has lost its peers, and no healthy host", async () => {
   await cluster.trial(
@@ -159,6 +171,8 @@ cluster.eachFault("HAProxy", [
   "the load balancer with the virtual IP",
   "the standby load balancer",
 ]);
+
+itLosesItsRoute("HAProxy");
 
 it("no write fails when the standby with the higher priority loses its address, ten times", async () => {
   await cluster.healthy();

@@ -92,7 +92,7 @@ export class HalfWorking {
     };
   }
 
-  private drop(matches: { input?: string; output?: string }): Injection {
+  drop(matches: { input?: string; output?: string }): Injection {
     const chains = Object.entries(matches).map(
       ([hook, match]) => `chain ${hook} { type filter hook ${hook} priority 10; ${match} drop; };`,
     );
