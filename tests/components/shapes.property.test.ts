@@ -241,7 +241,10 @@ describe.each(shapes)("a cluster of %j", (shape) => {
     const initializations = ["etcd-init", "init"];
     const expected = [
       ...namesOf("etcd", more - 2).map((name) => `${name}-join`),
-      ...namesOf("cp", shape.controlPlanes).map((name) => `${name}-update`),
+      ...namesOf("cp", shape.controlPlanes).flatMap((name) => [
+        `${name}-update`,
+        `${name}-etcd-guard`,
+      ]),
       ...["etcd-check-members", "etcd-reconcile-members", "backups-check"],
       // They have kubeadm's configuration, too.
       ...["addons", "verify"],

@@ -24,6 +24,7 @@ const optionalSteps = [
   "monitoring",
   "configure",
   "static-pods",
+  "etcd-guard",
   "schedule-backups",
 ];
 

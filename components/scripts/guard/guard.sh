@@ -157,5 +157,5 @@ load_rules() {
 close_connections() {
   ss -Hnte dst "$1" | awk -v wanted="$CLIENT_UID" '
     (match($0, / uid:[0-9]+/) ? substr($0, RSTART + 5, RLENGTH - 5) : 0) == wanted { print "or ( src", $4, "dst", $5, ")" }' |
-    xargs --no-run-if-empty --max-args 700 ss --kill -Hnt dst 0.0.0.0:1 >/dev/null
+    xargs --no-run-if-empty --max-args 700 ss --kill -Hnt dst 255.255.255.255:1 >/dev/null
 }

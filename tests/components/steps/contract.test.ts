@@ -144,6 +144,7 @@ it("every step has a script, and every script is installed on the hosts of some 
     ...["debian-trial", "hand-over-files", "hand-over-records", "former-installer"],
     ...[
       "former-network",
+      "guard",
       "peers",
       "preflight-firewall",
       "preflight-ipv6",
