@@ -27,7 +27,7 @@ main() {
 
 play_round() {
   local before=" ${!OUT[*]} " name
-  ask
+  ask_servers
   apply_hold
   judge_servers
   [[ -z $OWN_NAME ]] || judge_own_api_server
@@ -41,8 +41,8 @@ play_round() {
   for name in $before; do [[ -n ${OUT[$name]:-} ]] || echo "$name is back"; done
 }
 
-# ask: sets ANSWERS, with one call of curl. After a round without a healthy server, it also asks this host's API server, and the endpoint.
-ask() {
+# ask_servers: sets ANSWERS, with one call of curl. After a round without a healthy server, it also asks this host's API server, and the endpoint.
+ask_servers() {
   local requests=() name status code connected
   # shellcheck disable=SC2086 # TLS_OPTIONS has several words
   for name in "${NAMES[@]}"; do add_request "$name" "https://${ADDRESSES[$name]}:$PORT$HEALTH_PATH" $TLS_OPTIONS; done
