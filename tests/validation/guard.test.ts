@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 import { etcdGuard } from "../../components/render/etcd/guard";
+import { endpointText } from "../../config/facts/topology";
 import { etcdRelease } from "../../lab/build/recipes/etcdRelease";
 import { buildFirst } from "../support/builtPrograms";
 import { specOf } from "../support/spec";
@@ -23,7 +24,8 @@ beforeAll(() => {
   const namespaces = ["--net", "--pid", "--mount-proc", "--kill-child"];
   const script = join(__dirname, "../support/guardedEtcd.sh");
   try {
-    const printed = execFileSync("unshare", [...namespaces, "bash", script, folderOf(release)], {
+    const command = ["bash", script, folderOf(release), endpointText(spec).split(":")[0]];
+    const printed = execFileSync("unshare", [...namespaces, ...command], {
       cwd: folder,
       encoding: "utf8",
     });
@@ -56,6 +58,15 @@ it("no member is out without quorum, or because of an alarm", () => {
     "no quorum": "",
     alarm: "",
     "alarm beside a frozen member": "etcd etcd3 silent",
+  });
+});
+
+it("an API server without etcd is closed to a load balancer, and is back when it is ready", () => {
+  expect(seen).toMatchObject({
+    "no etcd": "etcd cp1 no-etcd",
+    "load balancer to the own API server": "refused",
+    "root to the own API server": "connected",
+    "ready again": "",
   });
 });
 

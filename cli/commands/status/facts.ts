@@ -9,7 +9,7 @@ const takenOutReason = z.enum(["unreachable", "silent", "unhealthy", "held", "no
 /** A guard, by the servers that it watches: the members of an external etcd, or the API servers behind nginx. */
 export type Guard = z.infer<typeof guard>;
 
-/** Why a guard has taken a server out. components/scripts/guard/guards.sh explains each word. */
+/** Why a guard has taken a server out. `takenOutReasons` in guardProblems.ts has their meanings. */
 export type TakenOutReason = z.infer<typeof takenOutReason>;
 
 /** What the step `observe` prints on a host. Parts that the host does not have, or that did not answer, are missing. partAnswer.ts lists those that a worker may print. */

@@ -141,9 +141,14 @@ load_rules() {
         type filter hook output priority filter;
         ip daddr @out tcp dport $PORT meta skuid $CLIENT_UID reject with tcp reset
       }"
-    [[ -z $OWN_NAME ]] || echo "chain input {
+    # This host's API server stays open to root, for our steps, and to the guard, which must see it recover.
+    [[ -z $OWN_NAME ]] || echo "chain from_others {
         type filter hook input priority filter;
-        ip daddr @out tcp dport 6443 reject with tcp reset
+        ip daddr @out tcp dport 6443 iif != lo reject with tcp reset
+      }
+      chain from_this_host {
+        type filter hook output priority filter;
+        ip daddr @out tcp dport 6443 meta skuid != 0 meta skuid != $EUID reject with tcp reset
       }"
     echo "}"
     for name in "${!OUT[@]}"; do
