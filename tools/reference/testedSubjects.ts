@@ -105,7 +105,7 @@ export const subjects: readonly Subject[] = [
     subject: "[The guards](../configure/load-balancers.md#the-guards)",
     groups: ["halfWorking"],
     tested:
-      "each part of the API's path freezes, loses its peers or its address, or ends by a signal, in both topologies, with HAProxy and nginx, and beside the firewall",
+      "each part of the API's path freezes, loses its peers or its address, or ends by a signal, in both topologies, with HAProxy and nginx, and beside the firewall and ufw",
     untested: "a network that loses only some packets; a disk that hangs",
   },
   {

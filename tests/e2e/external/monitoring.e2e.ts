@@ -6,6 +6,7 @@ import { startPrometheus, type Prometheus } from "../support/monitoring/promethe
 import {
   allHosts,
   balancers,
+  controlPlanes,
   etcdHosts,
   external,
   healthy,
@@ -24,6 +25,9 @@ const started = (): Prometheus => {
 beforeAll(async () => {
   await external.ensureCluster(monitored);
   await healthy();
+  // The metrics may still name a member that an earlier scenario has stopped.
+  for (const host of controlPlanes)
+    await external.outputOf(host, "systemctl start kubeadm-ha-write-metrics.service");
 });
 afterAll(() => prometheus?.stop());
 

@@ -1,11 +1,17 @@
-// The faults of halfWorking/external with stacked etcd, and with the load balancers on the control plane nodes.
+// The faults of halfWorking/external with stacked etcd, and with the load balancers on control plane nodes that imitate Ubuntu.
 import { run } from "../../../lab/process";
 import { productCommand } from "../../../lab/pulumi";
 import { eventually } from "../support/eventually";
 import { HalfWorking } from "../support/faults/halfWorking";
 import { powerOff, powerOn } from "../support/faults/machines";
 import { kubernetes } from "../support/suite/stackFile";
-import { machines, three as suite, virtualIp } from "../support/suite/threeMachines";
+import {
+  machines,
+  removeUbuntuMachines,
+  three as suite,
+  ubuntuMachines,
+  virtualIp,
+} from "../support/suite/threeMachines";
 import { upWhileWriting } from "../support/writes/upWhileWriting";
 
 const cluster = new HalfWorking({
@@ -28,13 +34,11 @@ function writeStackFile(kind: string, verbosity = "0"): void {
 
 beforeAll(async () => {
   writeStackFile("haproxy");
-  await suite.freshHosts();
+  await ubuntuMachines();
   await suite.pulumiUp();
 });
 
-afterAll(async () => {
-  if (process.env["KUBEADM_HA_KEEP"] !== "1") await suite.removeHosts();
-});
+afterAll(removeUbuntuMachines);
 
 cluster.eachFault("HAProxy", servers);
 
@@ -62,6 +66,21 @@ it("with nginx, a control plane node is powered off", async () => {
 it("with nginx, the API servers restart in turn", async () => {
   writeStackFile("nginx", "1");
   await upWhileWriting(suite, "a new argument of the API servers");
+});
+
+it("with nginx beside ufw, an API server freezes", async () => {
+  const rules = [
+    "allow 22/tcp",
+    "allow from 198.18.0.0/15",
+    "allow from 10.0.0.0/8",
+    "--force enable",
+  ];
+  for (const host of machines)
+    await suite.outputOf(host, rules.map((rule) => `ufw ${rule}`).join(" && "));
+  const server = cluster.parts["an API server"];
+  expect(await cluster.trial("beside ufw", server, cluster.faultsOf(server).freezes)).toBeLessThan(
+    15,
+  );
 });
 
 it("the guards keep working after a release", async () => {
