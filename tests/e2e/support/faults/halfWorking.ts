@@ -106,7 +106,7 @@ export class HalfWorking {
   readonly addressLoss: Injection = (host) => {
     const own = `ip -4 -oneline address show to ${this.layout.suite.addressOf(host)}`;
     return this.shell(
-      `${own} | awk '{ print $4, "dev", $2 }' >/run/address; ip route save >/run/routes; ip address delete $(</run/address)`,
+      `${own} | awk '{ print $4, "dev", $2 }' >/run/address; ip route save default >/run/routes; ip address delete $(</run/address)`,
       "ip address add $(</run/address); ip route restore </run/routes",
     )(host);
   };
