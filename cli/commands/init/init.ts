@@ -24,6 +24,7 @@ import { chooseDualStack } from "./dualStack";
 import { importHosts } from "./from/importHosts";
 import type { InitOptions } from "./options";
 import { showPlan } from "./report";
+import { reservationComments } from "./reservations";
 import { settingsOf } from "./settings";
 
 /**
@@ -50,7 +51,11 @@ export async function init(addresses: readonly string[], options: InitOptions): 
   await chooseVersion(questions, overrides, found.hosts);
   const isDualStack = await chooseDualStack(found.hosts, context, options.dualStack === true);
   await offerSwitches(options, context);
-  const text = stackText(settingsOf(found, overrides, isDualStack), docsFolder());
+  const text = stackText(
+    settingsOf(found, overrides, isDualStack),
+    docsFolder(),
+    reservationComments,
+  );
   const settings = validated(text, stack);
   showPlan(settings, found);
   await checkRequirements(settings, found, context, options.ignoreRequirements === true);

@@ -15,6 +15,7 @@ import { proposesContainerdIo } from "./containerd";
 import { ipv6AddressFor, randomIpv6Subnets } from "./dualStack";
 import { addressOf, namesOf } from "./identity";
 import { podNetworkFor } from "./podNetwork";
+import { reservationsFor } from "./reservations";
 
 /** The load balancer's port on the control planes, where the API servers have 6443. */
 const sharedPort = 8443;
@@ -27,6 +28,7 @@ export function settingsOf(
 ): Tree {
   const virtualIp = overrides.get("loadBalancer.virtualIp", machineAddress);
   const names = namesOf(hosts);
+  const reservations = reservationsFor(hosts, overrides);
   const entriesOf = (role: Role): Tree[] =>
     hosts.flatMap((host, i) => {
       if (host.role !== role) return [];
@@ -37,6 +39,7 @@ export function settingsOf(
         address: addressOf(host, virtualIp),
         ...(ipv6Address && { ipv6Address }),
         ...schedulable,
+        ...(isKubernetesNode(role) && reservations.ofNode(host)),
         ssh: host.login,
       };
     });
@@ -57,13 +60,17 @@ export function settingsOf(
   );
   const version = overrides.get("kubernetes.version", kubernetes.shape.version);
   const hasContainerdIo = version !== undefined && proposesContainerdIo(hosts, version, overrides);
+  const controlPlanes = entriesOf("control-plane");
+  const survivesMachine =
+    virtualIp !== undefined && controlPlanes.length > 1 && balancers.length !== 1;
   const proposed = {
-    kubernetes: { version, kubeletServingCertificates: true },
+    ...(survivesMachine && { failover: "fast" }),
+    kubernetes: { version, kubeletServingCertificates: true, ...reservations.shared },
     ...(hasContainerdIo && { containerd: { package: "containerd.io" } }),
     ssh: commonLogin(hosts.map(({ login }) => login)),
     loadBalancer: { kind: "haproxy", ...(balancers.length > 0 ? { hosts: balancers } : place) },
     ...(members.length > 0 && { etcd: { topology: "external", hosts: members } }),
-    controlPlanes: entriesOf("control-plane"),
+    controlPlanes,
     workers: entriesOf("worker"),
     network: {
       ...subnets,

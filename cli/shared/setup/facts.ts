@@ -9,6 +9,10 @@ export interface Facts {
   readonly hostname: string;
   /** What `uname -r` prints. */
   readonly kernel: string;
+  /** Its memory in MiB; 0 if the host does not say. */
+  readonly memoryMib: number;
+  /** The number of its processor cores. */
+  readonly cpus: number;
   /** Whether the kernel describes its types to BPF programs. */
   readonly hasBtf: boolean;
   /** "ID VERSION_ID" of /etc/os-release. */
@@ -43,6 +47,8 @@ virtual_ip=${shellQuote(virtualIp ?? "")}
 {
   echo "hostname $(uname -n)"
   echo "kernel $(uname -r)"
+  awk '$1 == "MemTotal:" { print "memory", $2 }' /proc/meminfo
+  echo "cpus $(nproc)"
   [[ ! -e /sys/kernel/btf/vmlinux ]] || echo btf
   (. /etc/os-release && echo "system $ID $VERSION_ID") 2>/dev/null
   dpkg-query --show --showformat 'containerd \${db:Status-Status}\\n' containerd 2>/dev/null
@@ -84,6 +90,8 @@ export function parseFacts(printed: string, virtualIp: string | undefined): Fact
   return {
     hostname: all("hostname")[0]?.[0] ?? "",
     kernel: all("kernel")[0]?.[0] ?? "",
+    memoryMib: Math.floor(Number(all("memory")[0]?.[0]) / 1024) || 0,
+    cpus: Number(all("cpus")[0]?.[0]) || 1,
     hasBtf: all("btf").length > 0,
     system: all("system")[0]?.join(" ") ?? "",
     hasContainerd: all("containerd")[0]?.[0] === "installed",

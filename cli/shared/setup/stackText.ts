@@ -10,6 +10,8 @@ import type { Secrets } from "./secrets";
 type Comments = Readonly<Record<string, string>>;
 
 const usualComments: Comments = {
+  failover:
+    "When a machine dies, its pods are replaced within a minute: docs/configure/failover.md.",
   "kubernetes.version": "A new value upgrades the cluster, one minor version at a time.",
   "kubernetes.kubeletServingCertificates":
     "The cluster's CA signs the kubelets' certificates, so that their clients can verify them.",
@@ -24,7 +26,7 @@ const usualComments: Comments = {
     "It forwards TCP to port 6443 of the control planes: docs/configure/load-balancers.md.",
   controlPlanes:
     "`address` is the one that the other hosts use. `hostKey` pins the machine: change it after a reinstallation.\n" +
-    "With `schedulable`, your pods run there too; kubernetes.kubelet.systemReserved keeps them from starving etcd.",
+    "With `schedulable`, your pods run there too.",
   workers: "Add or delete an entry, and run `pulumi up`.",
   network:
     "These networks cannot change later. They must not hide any that the hosts or pods have to reach.",

@@ -75,6 +75,34 @@ it("becomes a control plane with the next run", async () => {
   await whileRunning(expectNode());
 });
 
+it("stays Ready while a pod without limits takes all memory", async () => {
+  const read = (what: string, jsonpath: string): Promise<string> =>
+    cp1.outputOf(`${kubectl} get ${what} -o 'jsonpath=${jsonpath}'`);
+  const health = async (): Promise<object> => ({
+    readySince: await read(
+      "node cp1",
+      '{.status.conditions[?(@.type=="Ready")].lastTransitionTime}',
+    ),
+    restarts: await read("pods -n kube-system -l tier=control-plane", "{..restartCount}"),
+    services: await cp1.outputOf("systemctl show --property InvocationID kubelet containerd"),
+  });
+  const before = await health();
+  // `tail` keeps a line in memory until it ends.
+  const image = await read("daemonset -n kube-flannel kube-flannel-ds", "{..containers[0].image}");
+  const pod = `--image=${image} --restart=Never --overrides='{"spec":{"nodeName":"cp1"}}'`;
+  await cp1.outputOf(`${kubectl} run glutton ${pod} --command -- tail /dev/zero`);
+  await whileRunning(
+    eventually(limits.ready, async () => {
+      const reason = await read("pod glutton", "{..reason}");
+      expect(reason).toMatch(/OOMKilled|Evicted/);
+      console.log(`the pod has ended: ${reason}`);
+    }),
+  );
+  await cp1.outputOf(`${kubectl} delete pod glutton`);
+  expect(await health()).toEqual(before);
+  await whileRunning(expectNode());
+});
+
 it("is a Ready node again after a restart", async () => {
   await cp1.reboot();
   await whileRunning(expectNode());

@@ -1,5 +1,10 @@
 // A cluster whose only control plane node is a virtual machine. The lab's other hosts are containers, which share this machine's kernel:
 // they never boot, and cannot lose their page cache.
+import {
+  controlPlaneRequests,
+  gracefulShutdown,
+  systemReservation,
+} from "../../../../cli/commands/init/reservations";
 import type { NodeNeeds } from "../../../../config/schema/nodeNeeds";
 import { ensureArtefacts } from "../../../../lab/build/artefacts";
 import { currentVersion } from "../../../../lab/build/versions";
@@ -21,6 +26,9 @@ export const boot = suite("boot");
 /** The API's endpoint: a name that leads to the only control plane, because there is no load balancer. */
 const endpoint = "api.lab.example";
 
+/** The machine gets the reservations that `init` proposes for its size. */
+const size = { memoryMib: 2560, cpus: 2 };
+
 /** Time limits in seconds. An emulated machine is at least ten times slower. */
 export const limits = { up: 5400, ready: 1800 } as const;
 
@@ -36,6 +44,8 @@ export function writeStackFile(nodes: NodeNeeds): void {
     config["kubeadm-ha:kubernetes"] = {
       version: kubernetes.version,
       cluster: { controllerManager: alone, scheduler: alone },
+      kubelet: { ...systemReservation(size), ...gracefulShutdown },
+      patches: controlPlaneRequests(size, true),
     };
     delete config["kubeadm-ha:containerd"];
     config["kubeadm-ha:loadBalancer"] = { kind: "existing", endpoint };

@@ -1,0 +1,94 @@
+// What `init` proposes so that busy pods do not take a machine down (docs/configure/failover.md#keep-pods-from-starving-a-node).
+import { isKubernetesNode } from "../../../config/facts/topology";
+import type { Tree } from "../../../config/tree";
+import type { Facts } from "../../shared/setup/facts";
+import type { Overrides } from "../../shared/setup/overrides";
+import type { SurveyedHost } from "../../shared/setup/survey";
+
+/** The size of a machine. */
+export type Size = Pick<Facts, "memoryMib" | "cpus">;
+
+/** What stands above these settings in the stack file. */
+export const reservationComments = {
+  "kubernetes.kubelet":
+    "Pods leave this much memory to the system, and a shutdown waits for them: docs/configure/failover.md.",
+  "kubernetes.patches": "The control plane's share of the nodes on which your pods run too.",
+} as const;
+
+/** What goes into the stack file. */
+export interface Reservations {
+  /** For the section `kubernetes`. They fit the smallest node. */
+  readonly shared: Tree;
+  /** For the entry of a node that is larger. */
+  ofNode(host: SurveyedHost): Tree;
+}
+
+/** The reservations for these hosts. What the user has chosen with `--set` or `--settings` replaces ours whole. */
+export function reservationsFor(
+  hosts: readonly SurveyedHost[],
+  overrides: Overrides,
+): Reservations {
+  const hasChosen = (...keys: string[]): boolean =>
+    keys.some((key) => overrides.has(`kubernetes.${key}`));
+  const nodes = hosts.filter(({ role }) => isKubernetesNode(role));
+  const reserves = !hasChosen("kubelet.systemReserved", "kubeletArguments.system-reserved");
+  const ofSmallest = systemReservation(smallestOf(nodes));
+  const delaysShutdown = !hasChosen(
+    "kubelet.shutdownGracePeriod",
+    "kubelet.shutdownGracePeriodByPodPriority",
+  );
+  const kubelet = { ...(reserves && ofSmallest), ...(delaysShutdown && gracefulShutdown) };
+  const crowded = nodes.filter(({ schedulable }) => schedulable === true);
+  const hasEtcd = !hosts.some(({ role }) => role === "etcd") && !overrides.has("etcd.endpoints");
+  const patches = controlPlaneRequests(smallestOf(crowded), hasEtcd);
+  return {
+    shared: { kubelet, ...(crowded.length > 0 && !hasChosen("patches") && { patches }) },
+    ofNode({ facts }) {
+      const own = systemReservation(facts);
+      const differs = own.systemReserved.memory !== ofSmallest.systemReserved.memory;
+      return reserves && differs ? { kubelet: own } : {};
+    },
+  };
+}
+
+function smallestOf(hosts: readonly SurveyedHost[]): Size {
+  return {
+    memoryMib: Math.min(...hosts.map(({ facts }) => facts.memoryMib)),
+    cpus: Math.min(...hosts.map(({ facts }) => facts.cpus)),
+  };
+}
+
+/** A shutdown waits for the pods: 20 seconds for ordinary pods, and then 10 seconds for critical pods, such as Traefik and etcd. */
+export const gracefulShutdown = {
+  shutdownGracePeriod: "30s",
+  shutdownGracePeriodCriticalPods: "10s",
+} as const;
+
+/** The kubelet's setting that keeps memory for what is no pod: the kernel, the kubelet, containerd and its shims, and SSH. */
+export function systemReservation(size: Size): { readonly systemReserved: { memory: string } } {
+  return { systemReserved: { memory: mebibytes(256 + shareOf(size, 0.05), 384, 2048) } };
+}
+
+/**
+ * The patches with which the API server and a stacked etcd request their share. They are pods, so no reservation covers them. kubeadm
+ * requests 100 MiB for etcd and no memory for the API server, so the scheduler would give their memory to other pods.
+ */
+export function controlPlaneRequests(size: Size, hasEtcd: boolean): Tree {
+  const cpu = size.cpus < 4 ? "250m" : "500m";
+  const patch = (name: string, memory: string): Tree => ({
+    [name]: { spec: { containers: [{ name, resources: { requests: { cpu, memory } } }] } },
+  });
+  return {
+    ...patch("kube-apiserver", mebibytes(shareOf(size, 0.1), 512, 2048)),
+    ...(hasEtcd && patch("etcd", mebibytes(shareOf(size, 0.05), 128, 1024))),
+  };
+}
+
+/** Rounds the memory up to whole GiB first, because equal machines report slightly different amounts. */
+function shareOf({ memoryMib }: Size, share: number): number {
+  return Math.ceil(memoryMib / 1024) * 1024 * share;
+}
+
+function mebibytes(wanted: number, least: number, most: number): string {
+  return `${Math.min(most, Math.max(least, Math.round(wanted / 64) * 64))}Mi`;
+}
