@@ -9,7 +9,15 @@ import { packageFolder, packageVersion } from "./shared/terminal/packageFolder";
 const commandGroups: Readonly<Record<string, readonly string[]>> = {
   "Set up a cluster:": ["init", "adopt", "convert", "kubeconfig"],
   "Change it:": ["set-secret", "validate", "plan", "upgrade", "release"],
-  "Find and repair faults:": ["status", "logs", "ssh", "drift", "repair", "support"],
+  "Find and repair faults:": [
+    "status",
+    "logs",
+    "ssh",
+    "drift",
+    "repair",
+    "out-of-service",
+    "support",
+  ],
   "Keep it running:": ["backup", "etcd", "maintenance", "restart-pods", "drill", "monitoring"],
   "Work without internet access:": ["images", "bundle"],
   "Other commands:": ["completion"],

@@ -27,6 +27,9 @@ export const clusterProblems = {
   ControllerDown: "The controller manager or the scheduler on a control plane does not answer.",
   KubeletRestarting: "A node's kubelet, or the containerd that it needs, starts again and again.",
   NodeNotReady: "A node is not Ready.",
+  PodsStuck: "Pods of StatefulSets, or volumes, wait for a node that does not answer.",
+  NodeOutOfService:
+    "A node has been declared to be off, and takes no pods until that is taken back.",
   NodeUnderPressure: "A node lacks disk space, memory or process ids.",
   KubeletUnreachable: "An API server does not reach the kubelet of a node that is Ready.",
   NodeNetworkDown: "A node is Ready, but has no working pod of the pod network or of kube-proxy.",

@@ -1,6 +1,8 @@
 import { failureText } from "../../../config/failure";
 import { shellLine } from "../../shared/terminal/commandFor";
-import type { DiskFacts } from "./facts";
+import { factsOf } from "./cluster";
+import { runbookOf } from "./clusterProblems";
+import type { Answers, DiskFacts } from "./facts";
 import { hostFactsOf } from "./hostFacts";
 import { lowDisk } from "./limits";
 import type { Seen } from "./seen";
@@ -28,4 +30,24 @@ export function diskProblem(host: string, disk: DiskFacts): string | undefined {
   if (freeInodes < inodes * lowDisk.share && freeInodes < lowDisk.inodes)
     return describe(`${freeInodes} inodes`, freeInodes / inodes, "--inodes");
   return undefined;
+}
+
+/** An etcd member whose disk is slow. */
+export interface SlowDisk {
+  readonly host: string;
+  /** How long the fastest of several small writes took to flush. */
+  readonly milliseconds: number;
+}
+
+/** The etcd members whose disks are slow. */
+export function slowDisksIn(answers: Answers): SlowDisk[] {
+  return [...answers.keys()].flatMap((host) => {
+    const { slowEtcdDisk: milliseconds } = factsOf(answers, host);
+    return milliseconds === undefined ? [] : [{ host, milliseconds }];
+  });
+}
+
+/** The line of `kubeadm-ha status` about such a disk. */
+export function slowDiskLine({ host, milliseconds }: SlowDisk): string {
+  return `etcd's disk on ${host} takes ${milliseconds} ms to flush a write, and should take less than 10 (${runbookOf("EtcdDiskSlow")})`;
 }

@@ -3,10 +3,10 @@ import { z } from "zod";
 import type { ReplaceableKey, ReplacementPhase } from "../../../config/facts/keys";
 import type { Failure } from "../../../config/failure";
 
-const guard = z.enum(["etcd", "api"]);
+const guard = z.enum(["etcd", "api", "nodes"]);
 const takenOutReason = z.enum(["unreachable", "silent", "unhealthy", "held", "no-etcd"]);
 
-/** A guard, by the servers that it watches: the members of an external etcd, or the API servers behind nginx. */
+/** A guard, by the servers that it watches: the members of an external etcd, the API servers, or the nodes behind the forwarded ports. */
 export type Guard = z.infer<typeof guard>;
 
 /** Why a guard has taken a server out. `takenOutReasons` in guardProblems.ts has their meanings. */
@@ -58,6 +58,8 @@ export interface HostFacts {
   readonly waitingPods?: readonly { readonly name: string; readonly age: number }[];
   /** Ordinary pods that the scheduler cannot place, as `namespace/name`. */
   readonly unplacedPods?: readonly string[];
+  /** The pods that wait for a silent node, as `namespace/name`. Only there if a node is silent. */
+  readonly stuckPods?: readonly { readonly name: string; readonly node: string }[];
   /** By node: whether this host reaches it through the pod network. Empty with a network that has no address to ask. */
   readonly podsReached?: Readonly<Record<string, boolean>>;
   /** The nodes that count as not reached only because of IPv6. */
@@ -91,6 +93,8 @@ export interface HostFacts {
     /** Alarms, for example. */
     readonly errors: readonly string[];
   };
+  /** How many milliseconds the disk of this host's etcd member needs at least to flush a write. Only there if that is too long. */
+  readonly slowEtcdDisk?: number;
   /** The addresses of the members that must join etcd again, so that this host's member has the right voters. Only there if there are any. */
   readonly lostVoters?: readonly string[];
   /** The time of etcd's newest backup that is not in this host's future, in seconds since 1970; `null` if there is none. */
@@ -162,6 +166,10 @@ export interface NodeFacts {
   /** The kubelet's, such as `v1.37.2`; `none` if the Node reports a text that is no version. */
   readonly version: string;
   readonly ready: boolean;
+  /** Only there if Kubernetes has not heard from the kubelet for the grace period. */
+  readonly silent?: true;
+  /** Only there if the node has been declared to be off. */
+  readonly outOfService?: true;
   /** Only there if the pod network says that it does not work on this node. */
   readonly networkUnavailable?: true;
   /** Which of the conditions `DiskPressure`, `MemoryPressure` and `PIDPressure` hold. Only there if any does. */

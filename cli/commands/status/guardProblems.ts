@@ -13,7 +13,11 @@ export const takenOutReasons: Readonly<Record<Exclude<TakenOutReason, "held">, s
   "no-etcd": "it reaches no healthy etcd member",
 };
 
-const guarded: Readonly<Record<Guard, string>> = { etcd: "etcd members", api: "API servers" };
+const guarded: Readonly<Record<Guard, string>> = {
+  etcd: "etcd members",
+  api: "API servers",
+  nodes: "nodes",
+};
 
 /** A server that at least one guard has taken out because of a fault. */
 export interface ServerOut {

@@ -4,6 +4,7 @@ import { duration } from "../../shared/terminal/duration";
 import { behindLines } from "./behind";
 import { isUp, namesOf, type Part, type State } from "./cluster";
 import { findingLines } from "./diagnosis";
+import { slowDiskLine } from "./diskProblems";
 import { keyReplacementLines } from "./keyReplacement";
 import { portLines } from "./ports";
 import type { Status } from "./status";
@@ -38,6 +39,7 @@ export function picture(status: Status, now: Date, paint: Paint): string {
       ? []
       : row("keys", keyReplacementLines(status.keyReplacement))),
     ...(newerPatch === null ? [] : row("upgrade", [`Kubernetes ${newerPatch} is available`])),
+    ...row("slow disk", status.slowDisks?.map((disk) => paint("yellow", slowDiskLine(disk))) ?? []),
     ...row("version", status.warnings?.map(({ problem }) => paint("yellow", problem)) ?? []),
     ...(status.waiting === undefined
       ? []

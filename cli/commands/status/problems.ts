@@ -11,6 +11,7 @@ import { certificateProblems } from "./certificateProblems";
 import { clockProblems } from "./clockProblems";
 import { factsOf, isApiDown, isSlowHost, isUp, namesOf, type Cluster, type Part } from "./cluster";
 import { clusterProblems, runbookOf, type ClusterProblem } from "./clusterProblems";
+import { deadNodeRules } from "./deadNodeProblems";
 import { diskProblems } from "./diskProblems";
 import { etcdAlarmProblems, etcdAlarmsOf } from "./etcdAlarms";
 import { stuckMembersIn } from "./existingMembers";
@@ -152,6 +153,7 @@ const rules: Readonly<Record<ClusterProblem, (seen: Seen) => readonly string[]>>
   GuardDown: stoppedGuards,
   ...kubernetesRules,
   ...podRules,
+  ...deadNodeRules,
   NodeNotReady(seen) {
     const {
       answers,

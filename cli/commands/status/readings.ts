@@ -10,6 +10,7 @@ export interface Readings extends Pick<
   | "pods"
   | "waitingPods"
   | "unplacedPods"
+  | "stuckPods"
   | "kubeletStarts"
   | "unapprovedKubelets"
   | "unavailableApis"
@@ -70,6 +71,7 @@ export function readingsOf(spec: Spec, answers: Answers, cluster: Cluster): Read
   const readings = {
     nodes: first("nodes") ?? hosts.find(({ nodes }) => nodes !== undefined)?.nodes,
     unplacedPods: first("unplacedPods"),
+    stuckPods: first("stuckPods"),
     pods: first("pods"),
     waitingPods: first("waitingPods"),
     kubeletStarts: first("kubeletStarts"),

@@ -5,6 +5,7 @@ import type { NamedSpec } from "../../../config/schema/spec";
 import { newestBackupOf } from "./backupProblems";
 import { behindOf, type Behind } from "./behind";
 import { clusterOf, factsOf, isApiDown, type Cluster } from "./cluster";
+import { slowDisksIn, type SlowDisk } from "./diskProblems";
 import type { Answers, KubeletCrashes } from "./facts";
 import { keyReplacementOf, type KeyReplacement } from "./keyReplacement";
 import type { LastRun } from "./lastRun";
@@ -50,6 +51,8 @@ export interface Status extends Cluster {
   readonly behind?: readonly Behind[];
   /** Only there while a version or a setting is at or near its end, has a known fault, or is unknown. Nor is that a problem. */
   readonly warnings?: readonly VersionWarning[];
+  /** Only there while the disk of an etcd member is slow. A moment's load can cause that, so it is no problem. */
+  readonly slowDisks?: readonly SlowDisk[];
 }
 
 /** The problems for a message, a line each. */
@@ -103,6 +106,7 @@ export function statusOf(known: Known): Status {
   const behind = behindOf(spec, cluster.nodes);
   const ports = portsOf(spec, answers);
   const warnings = versionWarnings(spec, now);
+  const slowDisks = slowDisksIn(answers);
   const operation = operationOf(answers);
   const expire = [...answers.keys()].flatMap(
     (name) => factsOf(answers, name).certificatesExpire ?? [],
@@ -130,6 +134,7 @@ export function statusOf(known: Known): Status {
     ...(keyReplacement && { keyReplacement }),
     ...(behind.length > 0 && { behind }),
     ...(warnings.length > 0 && { warnings }),
+    ...(slowDisks.length > 0 && { slowDisks }),
   };
 }
 

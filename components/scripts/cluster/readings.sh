@@ -48,6 +48,8 @@ read_nodes() {
     name: .metadata.name,
     version: kubelet_version,
     ready: any(.status.conditions[]?; .type == "Ready" and .status == "True")}
+    + if any(.status.conditions[]?; .type == "Ready" and .status == "Unknown") then {silent: true} else {} end
+    + if any(.spec.taints[]?; .key == "node.kubernetes.io/out-of-service") then {outOfService: true} else {} end
     + if any(.status.conditions[]?; .type == "NetworkUnavailable" and .status == "True") then {networkUnavailable: true} else {} end
     + ([.status.conditions[]? | select(.status == "True").type | select(IN("DiskPressure", "MemoryPressure", "PIDPressure"))]
       | if length > 0 then {pressure: .} else {} end)
@@ -61,6 +63,19 @@ read_nodes() {
   if [[ $nodes == '{"slow"'* ]] && ! tcp_open "${server%:*}" "${server##*:}"; then return 0; fi
   printf '%s\n' "$nodes"
   if [[ $nodes == '{"nodes"'* ]] && runs_flannel; then reach_pods "${found#"$nodes"}"; fi
+  [[ $nodes != *'"silent":true'* ]] || SERVER=https://$server read_stuck_pods "$nodes"
+}
+
+# The pods that no other node can replace while their own may still run them: those of StatefulSets, and those with a volume.
+STUCK_POD='def stuck_pod: select(.status.phase | IN("Succeeded", "Failed") | not)
+  | select(any(.metadata.ownerReferences[]?; .kind == "StatefulSet") or any(.spec.volumes[]?; .persistentVolumeClaim))
+  | {name: "\(.metadata.namespace)/\(.metadata.name)", node: .spec.nodeName};'
+
+# read_stuck_pods NODES: prints those pods of the first ten silent nodes in that reading.
+read_stuck_pods() {
+  local lists
+  mapfile -t lists < <(jq -r '[.nodes[] | select(.silent)][:10][] | "/api/v1/pods?fieldSelector=spec.nodeName%3D\(.name)&resourceVersion=0"' <<<"$1")
+  read_lists stuckPods "$STUCK_POD"'{stuckPods: map(stuck_pod)}' "${lists[@]}"
 }
 
 # read_system_pods [NAMESPACE/pods?labelSelector=SELECTOR...]: prints the pods of the control plane, CoreDNS, kube-proxy, the known pod

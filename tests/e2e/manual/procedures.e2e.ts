@@ -110,8 +110,8 @@ afterAll(async () => {
   if (process.env["KUBEADM_HA_KEEP"] !== "1") await cluster.removeHosts();
 });
 
-procedure("the taint lets a StatefulSet's pod leave a dead node", async () => {
-  const { taint, pods, untaint, status } = procedures.deadNode();
+procedure("`out-of-service` lets a StatefulSet's pod leave a dead node", async () => {
+  const { declare, pods, end, status } = procedures.deadNode();
   const preferred = [{ weight: 100, preference: onWorker }];
   await apply(
     await statefulSet("roaming", {
@@ -134,10 +134,10 @@ procedure("the taint lets a StatefulSet's pod leave a dead node", async () => {
     expect(await reader.run(pods)).toMatch(/roaming-0 .* Terminating .* w1 /),
   );
 
-  await reader.run(taint);
+  await reader.run(`${declare} --yes`);
   await expectRunning(pods, "roaming-0", " cp\\d ");
   await powerOn(cluster, "w1");
-  await reader.run(untaint);
+  await reader.run(end);
   await reader.healthy(status);
   await expectLedger();
 });

@@ -9,7 +9,7 @@ const planned = /^from scratch, /;
 /** The procedures that the scenario `manual/procedures` follows. tests/docs/tasks.test.ts reads each of them without a cluster. */
 export const procedures = {
   deadNode: task("repair/replacing-hosts.md", "A StatefulSet on a dead node", {
-    commands: { taint: /:NoExecute$/, pods, untaint: /^kubectl taint .*-$/, status },
+    commands: { declare: /out-of-service w1$/, pods, end: /out-of-service --end/, status },
   }),
   powerOutage: task("repair/replacing-hosts.md", "After a power outage", {
     commands: { status, pods },

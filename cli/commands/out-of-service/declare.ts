@@ -1,0 +1,68 @@
+import type { Values } from "../../../components/steps/steps";
+import { asFailure, Failure } from "../../../config/failure";
+import type { HostSpec, Spec } from "../../../config/schema/spec";
+import { onFirst } from "../../shared/hosts/firstHost";
+import type { StackHosts } from "../../shared/hosts/stackHosts";
+import { withProgress } from "../../shared/terminal/progress";
+
+/** A node that the user takes for dead. */
+export interface DeadNode {
+  readonly spec: Spec;
+  readonly host: HostSpec;
+  readonly hosts: Pick<StackHosts, "run">;
+}
+
+/** How long the node gets to accept a login, in milliseconds. */
+const loginTime = 10_000;
+
+/**
+ * Sets Kubernetes' taint `out-of-service`. It takes no lock, because a run may be waiting for one of the node's pods.
+ *
+ * @param confirm gets the pods that wait for the node, and throws unless the user goes on.
+ * @throws Failure if the node answers this machine or a control plane node.
+ */
+export async function declareOff(
+  node: DeadNode,
+  confirm: (pods: readonly string[]) => Promise<void>,
+): Promise<void> {
+  const looks = Promise.all([onControlPlane(node, "check"), refuseLogin(node)]);
+  const [printed] = await withProgress(`checking that ${node.host.name} does not answer`, looks);
+  await confirm(printed.split("\n").filter(Boolean));
+  await onControlPlane(node, "begin");
+}
+
+/** Removes that taint, if the node has it. */
+export async function endDeclaration(node: DeadNode): Promise<void> {
+  await onControlPlane(node, "end");
+}
+
+/** A node that is only cut off from the cluster may still answer this machine. */
+async function refuseLogin({ host: { name, address }, hosts }: DeadNode): Promise<void> {
+  const unused = { BACKEND: "", VIRTUAL_IP: "", NODE_NAMES: "", NETWORK_PODS: "" };
+  const values = { ADDRESS: address, PARTS: "kubelet", ...unused };
+  const failure = await hosts
+    .run(name, "observe", values, AbortSignal.timeout(loginTime))
+    .then(() => undefined, asFailure);
+  if (failure?.code === "silent" || failure?.code === "unreachable") return;
+  throw new Failure(
+    `${name} answers by SSH, so its pods may still run; nothing was changed`,
+    `switch the machine off first, or repair it with \`kubeadm-ha repair ${name}\``,
+  );
+}
+
+async function onControlPlane(
+  { spec, host, hosts }: DeadNode,
+  ACTION: Values<"out-of-service">["ACTION"],
+): Promise<string> {
+  const others = spec.controlPlanes.filter(
+    ({ name, maintenance }) => !maintenance && (name !== host.name || ACTION === "end"),
+  );
+  if (others.length === 0)
+    throw new Failure(
+      `${host.name} is the only control plane node, so no other node can get its pods`,
+    );
+  const values = { ACTION, NODE: host.name, NODE_ADDRESS: host.address };
+  const run = ({ name }: HostSpec): Promise<string> => hosts.run(name, "out-of-service", values);
+  // The refusal of one control plane node counts, even if another one would not reach the node.
+  return (await onFirst(others, run, ({ isUnreachable }) => isUnreachable)).printed;
+}

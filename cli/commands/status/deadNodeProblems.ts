@@ -1,0 +1,38 @@
+// What waits for a dead node, and what is left when it has been declared to be off.
+import { failureText } from "../../../config/failure";
+import { namesOf } from "./cluster";
+import type { ClusterProblem } from "./clusterProblems";
+import type { NodeFacts } from "./facts";
+import type { Seen } from "./seen";
+
+/** For each of these problems, the texts about it. */
+export const deadNodeRules = {
+  PodsStuck: (seen) =>
+    nodesInUse(seen).flatMap(({ name, outOfService }) => {
+      const pods = seen.readings.stuckPods?.filter(({ node }) => node === name) ?? [];
+      if (pods.length === 0 || outOfService) return [];
+      return failureText(
+        `these pods or their volumes stay on ${name}, which may still run them: ${namesOf(pods)}`,
+        `start the machine; or make sure that it is off, and run \`kubeadm-ha out-of-service ${name}\``,
+      );
+    }),
+  NodeOutOfService: (seen) =>
+    nodesInUse(seen)
+      .filter(({ outOfService }) => outOfService)
+      .map(({ name, ready }) => {
+        const end = `run \`kubeadm-ha out-of-service --end ${name}\``;
+        return ready
+          ? failureText(
+              `${name} is back, but takes no pods, because it was declared to be off`,
+              end,
+            )
+          : failureText(`${name} is declared to be off`, `when the machine runs again, ${end}`);
+      }),
+} satisfies Partial<Record<ClusterProblem, (seen: Seen) => readonly string[]>>;
+
+/** The Nodes of the stack that are not in maintenance. */
+function nodesInUse({ cluster, readings }: Seen): readonly NodeFacts[] {
+  return (readings.nodes ?? []).filter(({ name }) =>
+    cluster.nodes.some((node) => node.name === name && node.state !== "maintenance"),
+  );
+}
