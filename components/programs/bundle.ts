@@ -161,13 +161,15 @@ export function keyringProgram(): string {
  * text, so it has no comments.
  */
 export function guardProgram(
+  program: "guard" | "node-guard",
   servers: readonly HostAddress[],
   settings: Readonly<Record<string, string>>,
 ): string {
   // Another order in the stack file must not restart the guard.
   const SERVERS = hostLines(servers.toSorted((a, b) => a.name.localeCompare(b.name, "en")));
   const first = "#!/bin/bash\n# Written by kubeadm-ha.\n";
-  return `${first}${assignments({ ...settings, SERVERS })}${compact(script("guard"))}main\n`;
+  const text = compact(script(program) + script("close-connections"));
+  return `${first}${assignments({ ...settings, SERVERS })}${text}main\n`;
 }
 
 /** The program that claims a host for its stack, or releases it. */

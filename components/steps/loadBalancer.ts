@@ -43,8 +43,10 @@ export const loadBalancerSteps = defineSteps({
       KEEPALIVED_CONFIG: restarts("load-balancer", "the virtual IP", required()),
       /** A line for each: its name, its port, and the names of its nodes. `BALANCER_CONFIG` changes with them. */
       FORWARDED_PORTS: readByPlan(optional()),
-      /** Only with nginx: see `apiGuard`. */
+      /** See `hasApiGuard`. */
       GUARD_PROGRAM: restarts("load-balancer", "its guard", optional()),
+      /** See `nodeGuard`. `BALANCER_CONFIG` changes with its nodes and ports. */
+      NODE_GUARD_PROGRAM: harmless(optional()),
     } satisfies WithEffects<"load-balancer">,
   },
   "verify-load-balancer": {

@@ -4,6 +4,7 @@ import {
   traefikController,
   traefikImage,
 } from "../facts/builtInAddons";
+import { clientEnvironmentOf } from "../facts/failover";
 import { ingressPorts } from "../facts/ports";
 import type { Spec } from "../schema/spec";
 import { ingressPolicies } from "./ingressPolicies";
@@ -134,7 +135,7 @@ function daemonSet(spec: Spec, settings: IngressSpec): object {
           securityContext: {
             sysctls: [{ name: "net.ipv4.ip_unprivileged_port_start", value: "0" }],
           },
-          containers: [container(settings.image ?? traefikImage, traefikArguments(spec, settings))],
+          containers: [container(spec, settings)],
           volumes: [{ name: "config", projected: { sources: configSources(settings) } }],
         },
       },
@@ -153,14 +154,14 @@ function configSources({ defaultCertificate }: IngressSpec): object[] {
   ];
 }
 
-function container(image: string, args: readonly string[]): object {
+function container(spec: Spec, settings: IngressSpec): object {
   const get = (path: string): object => ({ httpGet: { port: "health", path }, timeoutSeconds: 5 });
   return {
     name,
-    image,
-    args,
+    image: settings.image ?? traefikImage,
+    args: traefikArguments(spec, settings),
     // Go then collects its garbage before the pod reaches its limit.
-    env: [{ name: "GOMEMLIMIT", value: "1800MiB" }],
+    env: [{ name: "GOMEMLIMIT", value: "1800MiB" }, ...clientEnvironmentOf(spec)],
     ports: [
       { name: "web", containerPort: entryPoints.web, hostPort: ingressPorts.http },
       { name: "websecure", containerPort: entryPoints.websecure, hostPort: ingressPorts.https },

@@ -27,6 +27,12 @@ export const traefikDirectory = "/config";
 /** How long a stopping Traefik fails its health check and still accepts connections, and how long it then waits for open requests. */
 export const stopSeconds = { accepting: 5, finishing: 30 } as const;
 
+/**
+ * The pods of a machine without power stay in their Services until its node is NotReady. Traefik tries another pod if it cannot connect,
+ * but loses the request that it sends on an idle connection to such a pod.
+ */
+const deadPodTimeouts = { dialTimeout: "500ms", idleConnTimeout: "2s" } as const;
+
 /** Traefik's command line. */
 export function traefikArguments(spec: Spec, settings: IngressSpec): string[] {
   const trusted = balancerSources(spec).join(",");
@@ -47,8 +53,8 @@ export function traefikArguments(spec: Spec, settings: IngressSpec): string[] {
     ]),
     "--entrypoints.websecure.http.tls=true",
     "--ping.entrypoint=health",
-    // The pods of a machine without power stay in their Services for about a minute.
-    "--serverstransport.forwardingtimeouts.dialtimeout=500ms",
+    `--serverstransport.forwardingtimeouts.dialtimeout=${deadPodTimeouts.dialTimeout}`,
+    `--serverstransport.forwardingtimeouts.idleconntimeout=${deadPodTimeouts.idleConnTimeout}`,
     "--providers.providersthrottleduration=200ms",
     `--providers.file.directory=${traefikDirectory}`,
     "--providers.kubernetesingress.allowemptyservices=true",
@@ -96,10 +102,14 @@ export function traefikFiles(): Record<"middlewares.yaml" | "certificate.yaml", 
     },
     "to-ping": { redirectRegex: { regex: "^.*$", replacement: "/ping" } },
   };
+  // A busy connection of HTTP/2 is never idle, so only a ping shows that its pod has died. A Service must ask for this transport, because
+  // gRPC servers by default close a connection that gets frequent pings.
+  const forwardingTimeouts = { ...deadPodTimeouts, readIdleTimeout: "2s", pingTimeout: "2s" };
+  const serversTransports = { "ping-pods": { forwardingTimeouts, maxIdleConnsPerHost: 200 } };
   const files = { certFile: `${traefikDirectory}/tls.crt`, keyFile: `${traefikDirectory}/tls.key` };
   const tls = { stores: { default: { defaultCertificate: files } } };
   return {
-    "middlewares.yaml": JSON.stringify({ http: { middlewares } }, null, 2),
+    "middlewares.yaml": JSON.stringify({ http: { middlewares, serversTransports } }, null, 2),
     "certificate.yaml": JSON.stringify({ tls }, null, 2),
   };
 }

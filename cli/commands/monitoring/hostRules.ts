@@ -1,5 +1,6 @@
 import { haproxyBackend } from "../../../components/render/loadBalancer/haproxy";
 import { portEntriesOf } from "../../../config/facts/forwardedPorts";
+import { hasGuards } from "../../../config/facts/guards";
 import {
   etcdHostsOf,
   loadBalancerHostsOf,
@@ -37,7 +38,7 @@ export function hostRules(spec: NamedSpec): Rules {
     }),
     ...(balancer?.virtualIp !== undefined && virtualIpRules(spec, balancer.virtualIp)),
     ...(balancer?.kind === "haproxy" && { LoadBalancerServerDown: serverDown(series) }),
-    ...((spec.etcd.topology === "external" || balancer?.kind === "nginx") && guardRules(series)),
+    ...(hasGuards(spec) && guardRules(series)),
     ...(portEntriesOf(spec).length > 0 && {
       ForwardedPortDown: {
         // A load balancer writes this metric every two minutes.

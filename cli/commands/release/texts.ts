@@ -2,6 +2,7 @@
 import { hasFirewall } from "../../../components/render/hosts/firewall";
 import { hasEntries } from "../../../config/facts/ownSettings";
 import { requestsServingCertificates } from "../../../config/facts/servingCertificates";
+import { hasGuards } from "../../../config/facts/guards";
 import { endpointText, hostsOf, managedLoadBalancerOf } from "../../../config/facts/topology";
 import type { NamedSpec } from "../../../config/schema/spec";
 
@@ -17,7 +18,6 @@ function list(heading: string, items: readonly (string | false)[]): string {
 /** What a release of this cluster removes, what it keeps, and what the user has to do from then on. */
 export function releasePlan(spec: NamedSpec): string {
   const isExternal = spec.etcd.topology === "external";
-  const hasGuards = isExternal || managedLoadBalancerOf(spec)?.kind === "nginx";
   const isHardened = spec.profile === "hardened";
   const hasStaticPods = (spec.staticPods ?? []).length > 0;
   const names = hostsOf(spec).map(({ name }) => name);
@@ -39,7 +39,8 @@ export function releasePlan(spec: NamedSpec): string {
       managedLoadBalancerOf(spec) !== undefined &&
         "the load balancer, with its check and its CA's certificate",
       isExternal && "etcd's service, programs and certificates",
-      hasGuards && "the guards, which keep connections away from sick servers: kubeadm-ha-guard-*",
+      hasGuards(spec) &&
+        "the guards, which keep connections away from sick servers: kubeadm-ha-guard-*",
       spec.monitoring !== undefined &&
         "the hosts' exporter, and the firewall rules that protect metrics",
       hasFirewall(spec) && "the firewall, and its service kubeadm-ha-firewall",
@@ -53,7 +54,7 @@ export function releasePlan(spec: NamedSpec): string {
         "approving the kubelets' serving certificates, or `kubectl logs` fails one day: kubectl get csr",
       isExternal && "renewing the certificates of etcd and its clients; no host has their CA's key",
       managedLoadBalancerOf(spec) !== undefined && "the load balancer's list of control planes",
-      hasGuards && "the guards' lists of servers, in /usr/local/lib/kubeadm-ha/guard-*",
+      hasGuards(spec) && "the guards' lists of servers, in /usr/local/lib/kubeadm-ha/guard-*",
       hasStaticPods &&
         "copying your static pods to new control planes, and their lists of control planes",
       hasFirewall(spec) &&

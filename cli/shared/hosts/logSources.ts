@@ -1,6 +1,7 @@
 import { networkDaemons } from "../../../components/network/daemons";
 import { scriptsOf } from "../../../components/programs/sharedScripts";
 import { loadBalancerServices } from "../../../components/render/hosts/monitoring";
+import { hasApiGuard, hasNodeGuard } from "../../../config/facts/guards";
 import {
   hasEtcd,
   isKubernetesNode,
@@ -52,7 +53,8 @@ export function logsOf(role: Role, spec: Spec): ReadonlyMap<string, LogSource> {
     });
   }
   const guards: string[] = [];
-  if (balancer?.kind === "nginx") guards.push("kubeadm-ha-guard-api");
+  if (hasApiGuard(spec, balancer)) guards.push("kubeadm-ha-guard-api");
+  if (balancer !== undefined && hasNodeGuard(spec)) guards.push("kubeadm-ha-guard-nodes");
   if (role === "control-plane" && spec.etcd.topology === "external")
     guards.push("kubeadm-ha-guard-etcd");
   if (guards.length > 0) logs.set("guard", units(...guards));

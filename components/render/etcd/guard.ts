@@ -6,7 +6,7 @@ import { guardProgram } from "../../programs/bundle";
 /** Builds the guard that keeps a control plane node's API server away from the sick members of an external etcd. */
 export function etcdGuard(spec: Spec, etcd: ExternalEtcdSpec, node: HostAddress): string {
   const { caFile, certFile, keyFile } = externalEtcdFiles;
-  return guardProgram(etcd.hosts, {
+  return guardProgram("guard", etcd.hosts, {
     GUARD: "etcd",
     CLIENT_USER: "root",
     PORT: String(etcdPorts.clients),

@@ -1,4 +1,6 @@
+import { hasFastFailover } from "../../../config/facts/failover";
 import { portEntriesOf } from "../../../config/facts/forwardedPorts";
+import { hasApiGuard } from "../../../config/facts/guards";
 import { hasEtcd, loadBalancerOfRole, type Role } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";
 import { hasFirewall } from "./firewall";
@@ -34,13 +36,16 @@ const balancerPackages = ["ca-certificates", "curl", "iproute2", "openssl", "soc
 /** The packages that a host needs only with some settings. */
 const optionalPackages = {
   repository: ["restic"],
-  // The rules of nginx's guard reset the connections to a sick API server.
-  nginx: ["libnginx-mod-stream", "nftables"],
+  nginx: ["libnginx-mod-stream"],
+  // Its rules reset the connections to a sick API server.
+  apiGuard: ["nftables"],
   // Its rules drop VRRP packets of other hosts.
   virtualIp: ["nftables"],
   // Its rules take a node out of the forwarded ports.
   forwardedPorts: ["nftables"],
   firewall: ["nftables"],
+  // `kubeadm-ha drill node` disconnects a worker with it.
+  failover: ["nftables"],
   // Its rules protect the metrics. The exporter asks systemd for the state of services over D-Bus.
   monitoring: ["nftables", "dbus"],
 };
@@ -71,8 +76,10 @@ export function packagesOf(role: Role, spec: Spec): { PACKAGES: string; SERVICES
       : []),
     ...(balancer === undefined ? [] : balancerPackages),
     ...(balancer?.kind === "nginx" ? optionalPackages.nginx : []),
+    ...(hasApiGuard(spec, balancer) ? optionalPackages.apiGuard : []),
     ...(balancer?.virtualIp === undefined ? [] : optionalPackages.virtualIp),
     ...(role === "worker" && portEntriesOf(spec).length > 0 ? optionalPackages.forwardedPorts : []),
+    ...(role === "worker" && hasFastFailover(spec) ? optionalPackages.failover : []),
     ...(monitoring === undefined ? [] : optionalPackages.monitoring),
     ...(hasFirewall(spec) ? optionalPackages.firewall : []),
     ...services,

@@ -1,5 +1,6 @@
 import { sharedFormerOf } from "../../../config/facts/formerLoadBalancer";
 import { forwardedPortsOf } from "../../../config/facts/forwardedPorts";
+import { hasApiGuard } from "../../../config/facts/guards";
 import {
   loadBalancerHostsOf,
   loadBalancerOfRole,
@@ -9,7 +10,7 @@ import type { HostAddress, ManagedLoadBalancerSpec, Spec } from "../../../config
 import { droppedKeys } from "../../steps/common";
 import type { BuiltParameters, Values, ValuesOf } from "../../steps/steps";
 import { hostLines } from "../../text/records";
-import { apiGuard } from "./guard";
+import { apiGuard, nodeGuard } from "./guard";
 import { haproxyBackend, haproxyConfig } from "./haproxy";
 import { keepalivedConfig } from "./keepalived";
 import { loadBalancerCheck, type Surroundings } from "./loadBalancerCheck";
@@ -51,7 +52,8 @@ export function balancerParameters<T>(
     FORWARDED_PORTS: forwardedPortsOf(spec)
       .map(({ name, port, nodes }) => [name, port, ...nodes.map((node) => node.name)].join(" "))
       .join("\n"),
-    GUARD_PROGRAM: balancer.kind === "nginx" ? apiGuard(spec) : "",
+    GUARD_PROGRAM: hasApiGuard(spec, balancer) ? apiGuard(spec, balancer) : "",
+    NODE_GUARD_PROGRAM: nodeGuard(spec, balancer),
   };
 }
 

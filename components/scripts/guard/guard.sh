@@ -156,11 +156,3 @@ load_rules() {
     done
   } | nft --file -
 }
-
-# close_connections ADDRESS:PORT: the rule only resets a connection at its next packet, and a watch may wait for minutes without sending one.
-# ss cannot select by user, and shows no user for root. Each connection takes seven words of a filter, whose first term matches nothing.
-close_connections() {
-  ss -Hnte dst "$1" | awk -v wanted="$CLIENT_UID" '
-    (match($0, / uid:[0-9]+/) ? substr($0, RSTART + 5, RLENGTH - 5) : 0) == wanted { print "or ( src", $4, "dst", $5, ")" }' |
-    xargs --no-run-if-empty --max-args 700 ss --kill -Hnt dst 255.255.255.255:1 >/dev/null
-}

@@ -1,7 +1,7 @@
 # Installs and removes the guards of this host (guard.sh), and reads what they do. The guard `etcd` runs beside an API server that has an
-# external etcd, and the guard `api` runs beside nginx.
+# external etcd, the guard `api` runs beside nginx and some HAProxy, and the guard `nodes` (node-guard.sh) runs beside forwarded ports.
 
-GUARDS=(etcd api)
+GUARDS=(etcd api nodes)
 # While this file has the line `NAME SECONDS`, and the host's uptime is below those seconds, the guard `etcd` keeps that member out.
 GUARD_HOLD=/run/kubeadm-ha/held-etcd-member
 

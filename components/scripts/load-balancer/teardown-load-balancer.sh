@@ -24,6 +24,7 @@ clean_load_balancer() {
     rmdir "/etc/systemd/system/$service.service.d" 2>/dev/null || true
   done
   remove_guard api
+  remove_guard nodes
   # An interrupted installation leaves the services masked.
   attempt systemctl unmask --runtime haproxy nginx keepalived
   attempt systemctl daemon-reload

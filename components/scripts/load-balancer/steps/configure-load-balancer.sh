@@ -2,7 +2,7 @@
 # configures the virtual IP, which keepalived keeps on one of the load balancers.
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${KIND:?}" "${PORT:?}" "${CA_CERTIFICATE:?}" "${BALANCER_CONFIG:?}" "${DROPPED_KEYS:=}"
 : "${BALANCER_CHECK:?}" "${VIRTUAL_IP?}" "${VRRP_HOSTS?}" "${TAKEOVER_SECONDS?}" "${KEEPALIVED_CONFIG?}" "${FORWARDED_PORTS:=}"
-: "${GUARD_PROGRAM:=}"
+: "${GUARD_PROGRAM:=}" "${NODE_GUARD_PROGRAM:=}"
 
 CHECK=$LIBRARY/check-load-balancer
 TRUSTED_CA=$PKI/trusted-ca.pem
@@ -20,6 +20,7 @@ main() {
   [[ -z $FORWARDED_PORTS ]] || refuse_taken_ports
   configure_balancer
   if [[ -n $GUARD_PROGRAM ]]; then install_guard api "$GUARD_PROGRAM"; else remove_guard api; fi
+  if [[ -n $NODE_GUARD_PROGRAM ]]; then install_guard nodes "$NODE_GUARD_PROGRAM"; else remove_guard nodes; fi
   if [[ -n $VIRTUAL_IP ]] && ! has_virtual_ip; then refuse_taken_address; fi
   if [[ -n $VIRTUAL_IP ]]; then configure_virtual_ip; else remove_virtual_ip; fi
 }

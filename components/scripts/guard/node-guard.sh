@@ -1,0 +1,58 @@
+# Closes the load balancer's connections to a node that has died, so that their clients connect again, and get another node
+# (docs/develop/design.md#the-guards). Like guard.sh this is a program of its own, which must outlive every failed command.
+: "${CLIENT_USER:?}" "${SERVERS:?}" "${PORTS:?}" "${SILENT_SECONDS:?}"
+
+# Nothing listens on the port of the discard protocol, so a living node refuses it at once, and no application sees the question.
+CLOSED_PORT=9
+# By a node's address: its name, and when it last answered.
+declare -A NAMES=() HEARD=()
+
+while read -r name address; do NAMES[$address]=$name HEARD[$address]=$SECONDS; done <<<"${SERVERS%$'\n'}"
+CLIENT_UID=$(id -u "$CLIENT_USER") || exit
+
+main() {
+  local pause
+  while true; do
+    sleep 1 &
+    pause=$!
+    play_round
+    wait "$pause"
+  done
+}
+
+# play_round: this host asks itself too. If not even that answers, the host is too busy to judge.
+play_round() {
+  local addresses=(127.0.0.1 "${!NAMES[@]}") answered address heard
+  answered=$'\n'$(answering 1 "${addresses[@]/%/:$CLOSED_PORT}")
+  for address in "${!NAMES[@]}"; do
+    heard=${HEARD[$address]}
+    if [[ $answered == *$'\n'"$address:"* || $answered != *$'\n'127.0.0.1:* ]]; then
+      HEARD[$address]=$SECONDS
+    elif ((SECONDS - ${heard//[^0-9]/} >= ${SILENT_SECONDS//[^0-9]/})); then
+      HEARD[$address]=$SECONDS
+      close_if_dead "$address" &
+    fi
+  done
+}
+
+# close_if_dead ADDRESS: a firewall may drop the question, so the ports in use have the last word. Each is asked several times, because a
+# node port may lead to a pod on another node that has died.
+close_if_dead() {
+  local port target targets=() again=() _
+  for port in $PORTS; do [[ -z $(ss -Hnt state established dst "$1:$port") ]] || targets+=("$1:$port"); done
+  [[ ${#targets[@]} != 0 && -z $(answering 2 "${targets[@]}") ]] || return 0
+  for _ in {1..8}; do again+=("${targets[@]}"); done
+  [[ -z $(answering 1 "${again[@]}") ]] || return 0
+  echo "${NAMES[$1]} does not answer: closing the connections to it"
+  for target in "${targets[@]}"; do close_connections "$target"; done
+}
+
+# answering SECONDS ADDRESS:PORT...: prints those that accept or refuse a connection in that time. curl cannot tell a refusal from a
+# missing route.
+answering() {
+  # shellcheck disable=SC2016 # The inner shell expands these.
+  LC_ALL=C timeout "$1" bash -c 'for target; do
+      { said=$({ : <>"/dev/tcp/${target/://}"; } 2>&1) || [[ $said == *refused* ]] && echo "$target"; } &
+    done
+    wait' - "${@:2}"
+}

@@ -1,0 +1,31 @@
+// Which guards the load balancers have (docs/develop/design.md#the-guards).
+import type { ManagedLoadBalancerSpec, Spec } from "../schema/spec";
+import { hasFastFailover } from "./failover";
+import { portEntriesOf } from "./forwardedPorts";
+import { managedLoadBalancerOf } from "./topology";
+
+/**
+ * Whether a guard watches the API servers. nginx has no health checks. With stacked etcd, HAProxy's checks take longer than the kubelets
+ * can wait with `failover: fast`.
+ *
+ * @param balancer a host's load balancer, which may be the former one; `undefined` if it has none.
+ */
+export function hasApiGuard(spec: Spec, balancer: ManagedLoadBalancerSpec | undefined): boolean {
+  const kind = balancer?.kind;
+  const checksTooSlowly = hasFastFailover(spec) && spec.etcd.topology === "stacked";
+  return kind === "nginx" || (kind === "haproxy" && checksTooSlowly);
+}
+
+/** Whether a guard watches the nodes behind the forwarded ports. */
+export function hasNodeGuard(spec: Spec): boolean {
+  return portEntriesOf(spec).length > 0;
+}
+
+/** Whether any host has a guard. The API servers of an external etcd have one each. */
+export function hasGuards(spec: Spec): boolean {
+  return (
+    spec.etcd.topology === "external" ||
+    hasApiGuard(spec, managedLoadBalancerOf(spec)) ||
+    hasNodeGuard(spec)
+  );
+}
