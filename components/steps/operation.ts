@@ -1,5 +1,5 @@
 import type { Role } from "../../config/facts/topology";
-import { adoptee, allButWorkers, everyHost, existingEtcd, servedPorts } from "./common";
+import { adoptee, controlPlanes, everyHost, existingEtcd, servedPorts } from "./common";
 import { defineSteps, optional, required } from "./definition";
 
 /** What a host is responsible for in the cluster. */
@@ -41,16 +41,40 @@ export const operationSteps = defineSteps({
   },
   drift: { roles: everyHost, parameters: { CLUSTER_ID: required() } },
   "begin-drill": {
-    roles: allButWorkers,
+    roles: everyHost,
     disturbs: true,
     parameters: {
-      ACTION: required<"kill" | "stop" | "isolate">(),
-      /** The service or static pod to kill or stop; with `isolate` keepalived, or empty. */
+      ACTION: required<"kill" | "stop" | "isolate" | "remove">(),
+      /** The service or static pod to kill or stop; with `isolate` and `remove` keepalived, or empty. */
       TARGET: required(),
       /** Seconds until the fault ends. */
       DURATION: required(),
       /** The addresses that an isolated host does not reach, separated by commas; empty for other faults. */
       PEERS: required(),
+    },
+  },
+  "watch-drill": {
+    roles: controlPlanes,
+    isLong: true,
+    parameters: {
+      ACTION: required<"list" | "begin" | "report" | "end">(),
+      /** The node that the drill takes away. This and the following ones are only given where the action needs them. */
+      NODE: optional(),
+      LIMIT_SECONDS: optional(),
+      /** These two are as in `verify`. */
+      DNS_ADDRESS: optional(),
+      DNS_DOMAIN: optional(),
+      /** `host:port`, and the number of connections to open there. Only given with the setting `ingress`. */
+      INGRESS: optional(),
+      INGRESS_CONNECTIONS: optional(),
+    },
+  },
+  "out-of-service": {
+    roles: controlPlanes,
+    parameters: {
+      ACTION: required<"check" | "begin" | "end">(),
+      NODE: required(),
+      NODE_ADDRESS: required(),
     },
   },
   "plan-maintenance": {

@@ -1,5 +1,8 @@
 import { Argument, type Command } from "commander";
 
+import { nodesOf } from "../../../config/facts/topology";
+import { Failure } from "../../../config/failure";
+import type { Spec } from "../../../config/schema/spec";
 import { guardExistingEtcd } from "../../shared/hosts/existingEtcd";
 import { StackHosts } from "../../shared/hosts/stackHosts";
 import { readStack, type StackOptions } from "../../shared/project/stack";
@@ -10,8 +13,11 @@ import { withProgress } from "../../shared/terminal/progress";
 import { requireProof } from "../status/probe";
 import { waitForHealth } from "../status/waitForHealth";
 import { accessOf, Client } from "./client";
-import { faults, planFault, type Fault } from "./faults";
+import { faults, planFault, secondsOf, shortFault, type Fault } from "./faults";
+import { NodeDrill } from "./nodeDrill";
 import { limits, runDrill } from "./runDrill";
+
+type Options = StackOptions & YesOption & { readonly dryRun?: true };
 
 /** `kubeadm-ha drill`. */
 export function createCommand(): Command {
@@ -22,26 +28,43 @@ export function createCommand(): Command {
 
 ${list.join("\n")}
 
-In a terminal it names the cluster and asks first. The fault ends after ${limits.fault} s, also if this command is interrupted.`,
+The fault \`node\` also shows what applications notice. It evicts the pods of that node, and lasts about a minute and a half with \`failover: fast\`, and otherwise seven minutes. The other faults last ${shortFault} s.
+
+In a terminal it names the cluster and asks first. A fault ends by itself, also if this command is interrupted.`,
     examples: [
       ["drill --stack prod api-server", "kill an API server"],
       ["drill --yes virtual-ip", "move the virtual IP, without a question"],
+      ["drill --dry-run node", "see which applications have all their pods on one node"],
+      ["drill node w1", "take w1 away"],
     ],
     exitStatus: `0 if the cluster is healthy again, test pods work in it, and the downtime was at most ${limits.downtime} s, otherwise 1`,
   })
     .addArgument(new Argument("<fault>", "what fails").choices(Object.keys(faults)))
+    .argument("[node]", "the node that the fault `node` takes away")
+    .option(
+      "--dry-run",
+      "with the fault `node`: name the applications that would be away, and change nothing",
+    )
     .addOption(yesOption())
     .action(run);
 }
 
-async function run(fault: Fault, options: StackOptions & YesOption): Promise<void> {
+async function run(fault: Fault, node: string | undefined, options: Options): Promise<void> {
   const stack = await readStack(options);
   const { spec } = stack.settings;
+  checkArguments(spec, fault, node, options);
+  const seconds = secondsOf(fault, spec);
+  const hosts = new StackHosts(stack, `interrupted; a fault ends after ${seconds} s\n`);
+  const drill = fault === "node" ? new NodeDrill(spec, hosts, node) : undefined;
+  for (const line of (await drill?.crowdedApplications()) ?? []) print(line);
+  if (options.dryRun === true) return;
   // Before the cluster is looked at: the answer may take long.
-  const question = `This drill ${faults[fault]}. Go on?`;
+  const what = drill
+    ? `takes ${node} away for ${seconds} s, and its pods are evicted`
+    : faults[fault];
+  const question = `This drill ${what}. Go on?`;
   await confirm({ cluster: spec, question, yes: options.yes, withoutTerminal: "go on" });
   const access = accessOf(await stack.kubeconfig());
-  const hosts = new StackHosts(stack, `interrupted; a fault ends after ${limits.fault} s\n`);
   await hosts.lock("kubeadm-ha drill");
   const clients: Client[] = [];
   try {
@@ -49,9 +72,12 @@ async function run(fault: Fault, options: StackOptions & YesOption): Promise<voi
       "checking that the cluster is healthy",
       waitForHealth(stack, hosts, Date.now() + limits.health * 1000),
     );
-    const planned = planFault(fault, spec, before);
-    const isolates = planned.parameters.ACTION === "isolate";
+    const planned = planFault(fault, spec, before, node);
+    const isolates =
+      planned.parameters.PEERS !== "" &&
+      spec.controlPlanes.some(({ name }) => name === planned.host);
     if (isolates) await guardExistingEtcd(spec, hosts, planned.host, "fault");
+    await drill?.begin(planned);
     // The load balancer spreads connections that are kept: the failing API server probably has one of them.
     clients.push(
       new Client(access, "new-connections", false),
@@ -65,9 +91,31 @@ async function run(fault: Fault, options: StackOptions & YesOption): Promise<voi
         if (isolates) await guardExistingEtcd(spec, hosts, planned.host, "return");
         await requireProof(spec, hosts, print);
       },
+      watch: drill && (() => drill.report(planned, print)),
       print,
     });
+    drill?.requireReplica();
   } finally {
     await Promise.all(clients.map((client) => client.stop()));
   }
+}
+
+function checkArguments(
+  spec: Spec,
+  fault: Fault,
+  node: string | undefined,
+  { dryRun }: Options,
+): void {
+  if (fault !== "node") {
+    if (node === undefined && dryRun === undefined) return;
+    throw new Failure(
+      `only the fault \`node\` takes a node's name or --dry-run, and ${fault} chooses its host itself`,
+    );
+  }
+  const names = nodesOf(spec).map(({ name }) => name);
+  if (node === undefined ? dryRun === true : names.includes(node)) return;
+  throw new Failure(
+    node === undefined ? "the node's name is missing" : `the cluster has no node ${node}`,
+    `choose one of ${names.join(", ")}`,
+  );
 }

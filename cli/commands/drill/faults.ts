@@ -8,6 +8,7 @@ import {
   managedLoadBalancerOf,
 } from "../../../config/facts/topology";
 import { Failure } from "../../../config/failure";
+import { timersOf } from "../../../config/profile/timers";
 import type { Spec } from "../../../config/schema/spec";
 import { refuseExistingEtcd } from "../../shared/hosts/existingEtcd";
 import { isUp, type Part } from "../status/cluster";
@@ -20,7 +21,14 @@ export const faults = {
   "api-server": "kills an API server",
   "etcd-leader": "kills the etcd member that is the leader",
   "control-plane": "disconnects a control plane node from all other hosts of the cluster",
+  node: "takes a node away until Kubernetes has replaced its pods",
 } as const;
+
+/** In seconds: long enough for elections and health checks, and too short for Kubernetes to evict a pod. */
+export const shortFault = 30;
+
+/** In seconds. A step ends after an hour. */
+const longestFault = 1800;
 
 /** The name of a fault. */
 export type Fault = keyof typeof faults;
@@ -30,14 +38,17 @@ export interface PlannedFault {
   readonly host: string;
   /** For the step `begin-drill`. */
   readonly parameters: Pick<Values<"begin-drill">, "ACTION" | "TARGET" | "PEERS">;
+  /** After how many seconds the host ends the fault. */
+  readonly seconds: number;
 }
 
 /**
  * Chooses the host for a fault.
  *
+ * @param node the node that the fault `node` takes away.
  * @throws Failure if the cluster is not healthy, does not have this part, or could not do without it.
  */
-export function planFault(fault: Fault, spec: Spec, status: Status): PlannedFault {
+export function planFault(fault: Fault, spec: Spec, status: Status, node = ""): PlannedFault {
   requireHealth(status);
   const { loadBalancers, apiServers, etcd } = status;
   const majority = majorityOf(etcd.length);
@@ -45,7 +56,15 @@ export function planFault(fault: Fault, spec: Spec, status: Status): PlannedFaul
   const plan = (host: string, ACTION: Action, TARGET: string, PEERS = ""): PlannedFault => ({
     host,
     parameters: { ACTION, TARGET, PEERS },
+    seconds: secondsOf(fault, spec),
   });
+  const disconnect = (host: string, action: Action): PlannedFault => {
+    const has = (parts: readonly Part[]): boolean => parts.some(({ name }) => name === host);
+    if (has(apiServers)) requireOthers(apiServers, 1, "API server");
+    if (has(etcd)) requireOthers(etcd, majority, "etcd member");
+    const hasKeepalived = balancer?.virtualIp !== undefined && has(loadBalancers);
+    return plan(host, action, hasKeepalived ? "keepalived" : "", peersOf(host, spec));
+  };
   switch (fault) {
     case "virtual-ip":
     case "load-balancer": {
@@ -67,15 +86,20 @@ export function planFault(fault: Fault, spec: Spec, status: Status): PlannedFaul
       if (leader === undefined) throw new Failure("etcd has no leader now; try again");
       return plan(leader.name, "kill", "etcd");
     }
-    case "control-plane": {
-      requireOthers(apiServers, 1, "API server");
-      if (spec.etcd.topology === "stacked") requireOthers(etcd, majority, "etcd member");
-      const host = anyOf(apiServers);
-      const hasKeepalived =
-        balancer?.virtualIp !== undefined && loadBalancers.some(({ name }) => name === host);
-      return plan(host, "isolate", hasKeepalived ? "keepalived" : "", peersOf(host, spec));
-    }
+    case "control-plane":
+      return disconnect(anyOf(apiServers), "isolate");
+    case "node":
+      if (!status.nodes.some((one) => one.name === node && isUp(one)))
+        throw new Failure(`${node} is in maintenance, so no fault was caused`);
+      return disconnect(node, "remove");
   }
+}
+
+/** How long a fault lasts. Only that of a node is long enough for Kubernetes to move pods, also if a new leader has to do that. */
+export function secondsOf(fault: Fault, spec: Spec): number {
+  if (fault !== "node") return shortFault;
+  const { leaderLease, grace, toleration } = timersOf(spec);
+  return Math.min(Math.ceil(leaderLease + grace + toleration) + shortFault, longestFault);
 }
 
 type Action = PlannedFault["parameters"]["ACTION"];

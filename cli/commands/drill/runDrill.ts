@@ -11,8 +11,6 @@ import type { PlannedFault } from "./faults";
 export const limits = {
   /** For a cluster to be healthy before the fault: one slow answer is no reason to refuse. */
   health: 15,
-  /** After which the host ends the fault. */
-  fault: 30,
   /** For which writes may fail without the drill failing. */
   downtime: 10,
   /** For the cluster's recovery after the fault. */
@@ -28,6 +26,8 @@ export interface DrillContext {
   readonly waitForHealth: (deadline: number) => Promise<Status>;
   /** Proves that the cluster works. @throws Failure if it does not. */
   readonly requireProof: () => Promise<void>;
+  /** Is called when the fault has begun, and reports what applications notice of it. */
+  readonly watch?: (() => Promise<void>) | undefined;
   readonly print: (line: string) => void;
 }
 
@@ -37,18 +37,18 @@ export interface DrillContext {
  * @throws Failure if the fault could not begin, if writes failed for too long, or if the cluster does not recover.
  */
 export async function runDrill(
-  { host, parameters }: PlannedFault,
-  { hosts, clients, waitForHealth, requireProof, print }: DrillContext,
+  { host, parameters, seconds }: PlannedFault,
+  { hosts, clients, waitForHealth, requireProof, watch, print }: DrillContext,
 ): Promise<void> {
   await requireWrites(clients);
   const begin = Date.now();
   const secondsAfter = (): string => ((Date.now() - begin) / 1000).toFixed(0);
-  const DURATION = String(limits.fault);
-  await hosts.run(host, "begin-drill", { ...parameters, DURATION });
+  await hosts.run(host, "begin-drill", { ...parameters, DURATION: String(seconds) });
   print(`${host}: the fault has begun`);
+  await watch?.();
   await withProgress(
-    `${host}: the fault lasts ${limits.fault} s`,
-    sleep(begin + limits.fault * 1000 - Date.now()),
+    `${host}: the fault lasts ${seconds} s`,
+    sleep(begin + seconds * 1000 - Date.now()),
   );
   const status = await withProgress(
     "waiting until the cluster is healthy",

@@ -3,6 +3,7 @@
 # - `stop`: the service TARGET is stopped for DURATION seconds.
 # - `isolate`: this host and its PEERS (addresses, separated by commas) do not reach each other for DURATION seconds. TARGET is
 #   keepalived, if the host may have the virtual IP: an isolated host must not keep it.
+# - `remove`: the same, and no packet is forwarded to the host's pods or from them. To the other hosts, it has lost its power.
 : "${HOST_NAME:?}" "${ACTION:?}" "${TARGET?}" "${DURATION:?}" "${PEERS?}"
 
 # With the lock this step might wait for another one, and the fault would begin minutes later.
@@ -15,7 +16,8 @@ main() {
       arrange_end "systemctl start $TARGET"
       systemctl stop "$TARGET"
       ;;
-    isolate) isolate ;;
+    isolate) isolate accept ;;
+    remove) isolate drop ;;
   esac
 }
 
@@ -37,8 +39,10 @@ arrange_end() {
     die "systemd cannot end a fault later, so none was caused" "if another drill is under way on this host, try again in a minute"
 }
 
+# isolate FORWARD-POLICY
 isolate() {
   local table='table ip kubeadm-ha-drill'
+  command -v nft >/dev/null || die "this host lacks nftables, so no fault was caused" "add \`nodes: { packages: [nftables] }\` to the stack file, and run \`pulumi up\`"
   # The table is added before it is deleted, because deleting a missing table fails.
   arrange_end "nft 'add $table; delete $table'${TARGET:+; systemctl start $TARGET}"
   nft -f - <<END
@@ -50,6 +54,9 @@ $table {
   chain output {
     type filter hook output priority filter; policy accept;
     ip daddr { $PEERS } drop
+  }
+  chain forward {
+    type filter hook forward priority filter; policy $1;
   }
 }
 END

@@ -1,0 +1,139 @@
+// What applications notice of the drill `node`: the step `watch-drill` has the clients, and this file evaluates their attempts.
+import { smokeTestParameters } from "../../../components/render/kubernetes/smokeTest";
+import type { Values } from "../../../components/steps/steps";
+import { forwardedPortsOf } from "../../../config/facts/forwardedPorts";
+import { endpointOf } from "../../../config/facts/topology";
+import type { Spec } from "../../../config/schema/spec";
+import { indentedTable } from "../../shared/terminal/table";
+
+/** An attempt of a client. Times are milliseconds by the clock of the host that watches. */
+interface ClientAttempt {
+  readonly kind: string;
+  readonly begin: number;
+  readonly end: number;
+  readonly failed: boolean;
+}
+
+/** What the loss of a node has cost. Times are seconds. */
+export interface ApplicationCosts {
+  readonly dns: { readonly failed: number; readonly asked: number; readonly seconds: number };
+  /** For how long connections to a Service have failed, although another of its pods lived. */
+  readonly service: number;
+  /** When the single replica answered again; `undefined` if it did not. */
+  readonly replica: number | undefined;
+  /** For how long the worst open connection has hung; `undefined` if no client has reached the ingress. */
+  readonly ingress: number | undefined;
+}
+
+/** Enough connections that the load balancer gives each node some, and few enough for a shell. */
+const ingressConnections = { perNode: 2, most: 60 };
+
+/** The values with which `watch-drill` begins to watch a node for so many seconds. */
+export function watchValues(spec: Spec, node: string, seconds: number): Values<"watch-drill"> {
+  const { DNS_ADDRESS, DNS_DOMAIN } = smokeTestParameters(spec);
+  const values = { NODE: node, LIMIT_SECONDS: String(seconds), DNS_ADDRESS, DNS_DOMAIN };
+  const [http] = spec.ingress?.enabled ? forwardedPortsOf(spec) : [];
+  if (http === undefined) return { ACTION: "begin", ...values };
+  const count = Math.min(ingressConnections.perNode * http.nodes.length, ingressConnections.most);
+  const INGRESS = `${endpointOf(spec).host}:${http.port}`;
+  return { ACTION: "begin", ...values, INGRESS, INGRESS_CONNECTIONS: String(count) };
+}
+
+/**
+ * Evaluates what the step has reported. The fault counts from the last success of the single replica before its longest outage, so the
+ * clocks of different hosts need not agree.
+ */
+export function costsIn(printed: string): ApplicationCosts {
+  const attempts = [...printed.matchAll(/^(\w+) (\d+) (\d+) (ok|failed)$/gm)].map(
+    ([, kind = "", begin, end, result]): ClientAttempt => ({
+      kind,
+      begin: Number(begin),
+      end: Number(end),
+      failed: result === "failed",
+    }),
+  );
+  const outage = longestOutage(attempts.filter(({ kind }) => kind === "replica"));
+  const since = (kind: string): ClientAttempt[] =>
+    attempts.filter((attempt) => attempt.kind === kind && attempt.end > outage.from);
+  const failures = (kind: string): ClientAttempt[] => since(kind).filter(({ failed }) => failed);
+  const lastFailure = (kind: string): number =>
+    (Math.max(outage.from, ...failures(kind).map(({ begin }) => begin)) - outage.from) / 1000;
+  const hangs = since("ingress").map(({ begin, end }) => (end - begin) / 1000);
+  return {
+    dns: {
+      failed: failures("dns").length,
+      asked: since("dns").length,
+      seconds: lastFailure("dns"),
+    },
+    service: lastFailure("service"),
+    replica: outage.to === undefined ? undefined : (outage.to - outage.from) / 1000,
+    ingress: hangs.length === 0 ? undefined : hangs.reduce((a, b) => Math.max(a, b)),
+  };
+}
+
+/** The longest time between two successes. It has no end if the attempts end with it. */
+function longestOutage(attempts: readonly ClientAttempt[]): { from: number; to?: number } {
+  const successes = attempts.filter(({ failed }) => !failed).map(({ end }) => end);
+  const last = attempts.at(-1)?.end ?? 0;
+  const gaps = successes.map((from, i) => ({ from, to: successes[i + 1] }));
+  const lengthOf = ({ from, to = last }: (typeof gaps)[number]): number => to - from;
+  return gaps.toSorted((a, b) => lengthOf(b) - lengthOf(a))[0] ?? { from: 0 };
+}
+
+/** The table of the costs. */
+export function costLines({ dns, service, replica, ingress }: ApplicationCosts): string[] {
+  const seconds = (value: number): string => `${value.toFixed(1)} s`;
+  const during = dns.failed === 0 ? "" : `, for ${seconds(dns.seconds)}`;
+  const rows = [
+    ["DNS queries from a pod on another node", `${dns.failed} of ${dns.asked} failed${during}`],
+    ["a Service with a surviving replica", `failed at times for ${seconds(service)}`],
+    [
+      "a single replica without a volume",
+      replica === undefined ? "did not come back" : `was back after ${seconds(replica)}`,
+    ],
+    [
+      "an open connection through the ingress",
+      ingress === undefined ? "was not measured" : `hung for at most ${seconds(ingress)}`,
+    ],
+  ];
+  return indentedTable(rows);
+}
+
+/** An application whose Ready pods are all on one node. */
+export interface CrowdedApplication {
+  readonly node: string;
+  /** `NAMESPACE/KIND.GROUP/NAME`. */
+  readonly application: string;
+  readonly replicas: number;
+}
+
+/** Reads what the step has listed. */
+export function crowdedIn(printed: string): CrowdedApplication[] {
+  return [...printed.matchAll(/^(\S+) (\S+) (\d+)$/gm)].map(
+    ([, node = "", application = "", replicas]) => ({
+      node,
+      application,
+      replicas: Number(replicas),
+    }),
+  );
+}
+
+/** Names the applications that the loss of a node would interrupt. @param node default: any node. */
+export function crowdedLines(all: readonly CrowdedApplication[], node?: string): string[] {
+  const crowded = all.filter((one) => node === undefined || one.node === node);
+  if (crowded.length === 0) return [`No application has all its pods on ${node ?? "one node"}.`];
+  const rows = crowded.map(({ application, replicas, node: on }) => [
+    application,
+    replicas === 1 ? `its only pod is on ${on}` : `all ${replicas} pods are on ${on}`,
+  ]);
+  const advice = crowded.some(({ replicas }) => replicas > 1)
+    ? [
+        "  fix: to spread an application's pods, see kubeadm-ha/docs/configure/failover.md#spread-the-replicas",
+      ]
+    : [];
+  return [
+    "These applications are away until their pods are replaced:",
+    ...indentedTable(rows),
+    ...advice,
+  ];
+}

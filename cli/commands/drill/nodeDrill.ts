@@ -1,0 +1,80 @@
+import { Failure } from "../../../config/failure";
+import type { Spec } from "../../../config/schema/spec";
+import type { StackHosts } from "../../shared/hosts/stackHosts";
+import { withProgress } from "../../shared/terminal/progress";
+import {
+  costLines,
+  costsIn,
+  crowdedIn,
+  crowdedLines,
+  watchValues,
+  type ApplicationCosts,
+} from "./applications";
+import type { PlannedFault } from "./faults";
+
+/** How long the clients may run before the fault begins, in seconds. */
+const lead = 60;
+
+/** What the drill `node` does beside the other drills: it watches test applications from a control plane node that stays. */
+export class NodeDrill {
+  private readonly watcher: string;
+  private cancelCleanup?: () => void;
+  private costs?: ApplicationCosts;
+
+  /**
+   * @param node the node to take away; `undefined` in a dry run for all nodes.
+   * @throws Failure if no other control plane node can watch.
+   */
+  constructor(
+    private readonly spec: Spec,
+    private readonly hosts: Pick<StackHosts, "run" | "runAtExit">,
+    private readonly node: string | undefined,
+  ) {
+    const watcher = spec.controlPlanes.find(
+      ({ name, maintenance }) => !maintenance && name !== node,
+    );
+    if (watcher === undefined)
+      throw new Failure(
+        `without ${node} the cluster would have no API server; no fault was caused`,
+      );
+    this.watcher = watcher.name;
+  }
+
+  /** The lines about the applications that the loss of the node would interrupt. */
+  async crowdedApplications(): Promise<string[]> {
+    const printed = await this.hosts.run(this.watcher, "watch-drill", { ACTION: "list" });
+    return crowdedLines(crowdedIn(printed), this.node);
+  }
+
+  /** Creates the test pods, and starts their clients. Both go when this process ends. */
+  async begin({ host, seconds }: PlannedFault): Promise<void> {
+    const { spec, hosts, watcher } = this;
+    this.cancelCleanup = hosts.runAtExit(watcher, "watch-drill", { ACTION: "end" });
+    const values = watchValues(spec, host, seconds + lead);
+    await withProgress("starting test pods", hosts.run(watcher, "watch-drill", values));
+  }
+
+  /** Waits until the single replica has been replaced, or until the fault ends, and prints the table. */
+  async report({ seconds }: PlannedFault, print: (line: string) => void): Promise<void> {
+    const { hosts, watcher } = this;
+    // When the node returns, the replica may answer from there.
+    const values = { ACTION: "report", LIMIT_SECONDS: String(seconds - 3) } as const;
+    const printed = await withProgress(
+      "waiting until Kubernetes has replaced a pod",
+      hosts.run(watcher, "watch-drill", values),
+    );
+    this.costs = costsIn(printed);
+    for (const line of costLines(this.costs)) print(line);
+    await hosts.run(watcher, "watch-drill", { ACTION: "end" });
+    this.cancelCleanup?.();
+  }
+
+  /** @throws Failure if the single replica has not come back during the fault. */
+  requireReplica(): void {
+    if (this.costs?.replica !== undefined) return;
+    throw new Failure(
+      "no other node has replaced the test pod during the fault",
+      "see whether the other nodes take pods, and `kubectl -n kube-system get events`",
+    );
+  }
+}

@@ -1,0 +1,152 @@
+# shellcheck disable=SC2016 # These variables are jq's, or those of an inner shell.
+# Measures what applications notice of `kubeadm-ha drill node`. It runs on a control plane node that stays. ACTION is one of these:
+# - `list` prints `NODE APPLICATION REPLICAS` for each application whose Ready pods are all on one node.
+# - `begin` creates test pods on NODE and on this node, and starts clients that use them for at most LIMIT_SECONDS.
+# - `report` waits until the single replica is back, and prints each attempt of the clients: `KIND BEGIN END ok|failed`, in milliseconds.
+# - `end` ends the clients, and deletes the test pods.
+# INGRESS is the `host:port` of the ingress, and INGRESS_CONNECTIONS says how many open connections it gets.
+: "${HOST_NAME:?}" "${ACTION:?}" "${NODE:=}" "${LIMIT_SECONDS:=}" "${DNS_ADDRESS:=}" "${DNS_DOMAIN:=}" "${INGRESS:=}" "${INGRESS_CONNECTIONS:=}"
+
+export WITHOUT_LOCK=yes
+
+DRILL=kubeadm-ha-drill
+# The clients write into this file, and end when it is gone.
+ATTEMPTS=/run/kubeadm-ha/drill-attempts
+
+main() {
+  case $ACTION in
+    list) list_crowded_applications ;;
+    begin) begin_watch ;;
+    report) report_attempts ;;
+    end) end_watch ;;
+  esac
+}
+
+list_crowded_applications() {
+  survey pods || die "the API does not list the pods" "see \`kubeadm-ha status\`"
+  ask_survey '$cluster.ofApplication | to_entries[] | .key as $application
+    | [.value[] | select(.role == "replica" and .ready and (.ending | not)).node] | select((unique | length) == 1)
+    | "\(.[0]) \($application) \(length)"'
+}
+
+begin_watch() {
+  local pid pair single dns i
+  end_watch
+  create_drill_objects
+  wait_until 120 "the test pods" kube -n kube-system wait --for=condition=Ready --timeout=10s pods -l "$DRILL" ||
+    die "the test pods do not start, so no fault was caused" "see whether $NODE and $HOST_NAME have room for small pods: \`kubectl describe node\`"
+  pid=$(pod_process "$DRILL-stays")
+  read -r pair single <<<"$(kube -n kube-system get services "$DRILL-pair" "$DRILL-single" -o 'jsonpath={.items[*].spec.clusterIP}')"
+  dns=$(dns_service | jq -r .spec.clusterIP)
+  IN_POD=(nsenter --target "$pid" --net)
+  wait_until 60 "the test pods' Services" all_connect "$pair" "$pair" "$pair" "$pair" "$single" ||
+    die "a test pod does not reach the other test pods, so no fault was caused" "see \`kubeadm-ha status --probe\`"
+  : >"$ATTEMPTS"
+  WATCH_BEGIN=$SECONDS
+  start_client repeat_attempt dns "${IN_POD[@]}" timeout 2 host -t A -W 5 "kubernetes.default.svc.$DNS_DOMAIN." "$dns"
+  start_client repeat_attempt service all_connect "$pair"
+  start_client repeat_attempt replica all_connect "$single"
+  for ((i = 0; i < $(as_number "${INGRESS_CONNECTIONS:-0}"); i++)); do
+    start_client use_open_connection
+    # The load balancer gives one connection after the other to the next node.
+    sleep 0.05
+  done
+}
+
+# create_drill_objects: the pods run CoreDNS as a small server, because every node has its image. The single replica begins on NODE, and
+# its ReplicaSet adopts it. Nothing tolerates a dead node, so the pods get the same tolerations as those of the user.
+create_drill_objects() {
+  local image taints objects said
+  image=$(kube -n kube-system get deployment coredns --ignore-not-found -o 'jsonpath={.spec.template.spec.containers[0].image}')
+  [[ -n $image ]] || die "the drill's test pods need the image of CoreDNS, which this cluster does not run; no fault was caused" "choose another fault"
+  taints=$(kube get nodes "$NODE" "$HOST_NAME" -o json | jq -c '[.items[].spec.taints[]? | {key, operator: "Exists"}]')
+  objects=$(probe_pod "$image" limits | jq --arg drill "$DRILL" --arg node "$NODE" --arg own "$HOST_NAME" --argjson taints "$taints" \
+    --argjson labels "$(probe_labels)" '
+    (.tolerations = $taints | .volumes = [{name: "config", configMap: {name: $drill}}] | .containers[0] |= (del(.readinessProbe.initialDelaySeconds)
+      | .name = "server" | .args = ["-conf", "/config/Corefile"] | .volumeMounts = [{name: "config", mountPath: "/config"}]
+      | .readinessProbe.tcpSocket.port = 5353 | .securityContext.capabilities.add = ["NET_BIND_SERVICE"])) as $spec
+    | def metadata($name; $part): {name: "\($drill)\($name)", labels: ($labels + {app: $drill, ($drill): $part})};
+    def pod($name; $part; $on): {apiVersion: "v1", kind: "Pod", metadata: metadata($name; $part), spec: ($spec + {nodeName: $on})};
+    def service($part): {apiVersion: "v1", kind: "Service", metadata: metadata("-\($part)"; $part),
+      spec: {selector: {($drill): $part}, ports: [{port: 5353}]}};
+    {apiVersion: "v1", kind: "ConfigMap", metadata: metadata(""; "all"), data: {Corefile: ".:5353 {\n  errors\n}\n"}},
+    service("pair"), service("single"), pod("-stays"; "pair"; $own), pod("-dies"; "pair"; $node), pod("-single"; "single"; $node),
+    {apiVersion: "apps/v1", kind: "ReplicaSet", metadata: metadata(""; "single"), spec: {selector: {matchLabels: {($drill): "single"}},
+      template: {metadata: (metadata(""; "single") | del(.name)), $spec}}}')
+  said=$(kube -n kube-system create -f - <<<"$objects" 2>&1 >/dev/null) ||
+    die "the test pods cannot be created, so no fault was caused: ${said:0:600}" \
+      "if a policy refuses them, let it leave out what has the label app.kubernetes.io/name=$PROBE in kube-system"
+}
+
+# start_client COMMAND...: the client outlives this step, and keeps none of its outputs open.
+start_client() {
+  (
+    trap - ERR TERM INT
+    trap '' HUP PIPE
+    set +e
+    "$@"
+  ) &>/dev/null &
+}
+
+client_goes_on() {
+  [[ -f $ATTEMPTS ]] && ((SECONDS - WATCH_BEGIN < $(as_number "$LIMIT_SECONDS")))
+}
+
+# record_attempt KIND BEGIN RESULT: BEGIN is a value of EPOCHREALTIME.
+record_attempt() {
+  local begin=${2/./} end=${EPOCHREALTIME/./}
+  [[ ! -f $ATTEMPTS ]] || echo "$1 ${begin%???} ${end%???} $3" >>"$ATTEMPTS"
+}
+
+# repeat_attempt KIND COMMAND...
+repeat_attempt() {
+  local begin
+  while client_goes_on; do
+    begin=$EPOCHREALTIME
+    if "${@:2}"; then record_attempt "$1" "$begin" ok; else record_attempt "$1" "$begin" failed; fi
+    sleep 0.2
+  done
+}
+
+# all_connect ADDRESS...: opens a connection to each Service from the test pod of this node.
+all_connect() {
+  local address
+  for address; do "${IN_POD[@]}" timeout 1 bash -c ': <>"/dev/tcp/$1/5353"' - "$address" || return 1; done
+}
+
+# use_open_connection: sends a request a second on one connection. Traefik answers it with 404. A request that still waits is recorded again
+# each second, so the longest failed attempt shows for how long a connection has hung.
+use_open_connection() {
+  local begin line connection=''
+  while client_goes_on; do
+    sleep 1
+    [[ -n $connection ]] || exec {connection}<>"/dev/tcp/${INGRESS/://}" || continue
+    begin=$EPOCHREALTIME line=first
+    printf 'HEAD / HTTP/1.1\r\nHost: drill.invalid\r\n\r\n' >&"$connection"
+    while [[ $line != $'\r' && -n $connection ]] && client_goes_on; do
+      if IFS= read -r -t 1 -u "$connection" line; then continue; elif (($? <= 128)); then
+        exec {connection}>&-
+        connection=''
+      fi
+      record_attempt ingress "$begin" failed
+    done
+    [[ $line != $'\r' ]] || record_attempt ingress "$begin" ok
+  done
+}
+
+report_attempts() {
+  wait_until "$LIMIT_SECONDS" "the single replica" replica_is_back || true
+  cat "$ATTEMPTS"
+}
+
+# replica_is_back: succeeds after a dozen successes in a row that follow an outage.
+replica_is_back() {
+  sleep 1
+  awk '$1 == "replica" { if ($4 == "ok") row++; else { row = 0; failures++ } } END { exit !(failures >= 5 && row >= 12) }' "$ATTEMPTS"
+}
+
+end_watch() {
+  rm -f "$ATTEMPTS"
+  kube -n kube-system delete replicasets,pods,services,configmaps -l "$DRILL" --force --grace-period=0 &>/dev/null ||
+    die "the test pods cannot be deleted" "kubectl -n kube-system delete replicasets,pods,services,configmaps -l $DRILL"
+}
