@@ -14,6 +14,7 @@ import { installClusterNetwork } from "./resources/kubernetes/clusterNetwork";
 import { encryptOlderSecrets } from "./resources/kubernetes/encryption";
 import { leaveEndpoint, prepareEndpoint, publishEndpoint } from "./resources/kubernetes/endpoint";
 import { guardApiServers } from "./resources/kubernetes/etcdGuards";
+import { useLoadBalancer } from "./resources/kubernetes/failover";
 import { initializeCluster } from "./resources/kubernetes/initialize";
 import type { JoinedNode } from "./resources/kubernetes/join";
 import { endKeyChange, publishKeys } from "./resources/kubernetes/keys";
@@ -112,10 +113,11 @@ async function updateNodes(
   // A host runs one step at a time, and the network must not hold up the first join, for which the next control plane waits.
   // In a restore it waits for all joins, so that its failure leaves no control plane behind.
   const awaited = cluster.spec.restore ? joined : [firstAvailable(joined)];
-  const network = installClusterNetwork(
+  const installed = installClusterNetwork(
     cluster,
     awaited.map((node) => node.joined),
   );
+  const network = useLoadBalancer(cluster, joined, installed);
   return { trusted, joined, workers: await addWorkers(cluster, { checked, trusted, network }) };
 }
 
@@ -129,5 +131,7 @@ async function rollBackNodes(
   const kubelets = controlPlanes.rollBackKubelets(network);
   const workers = await addWorkers(cluster, { checked, trusted: kubelets, network: kubelets });
   const trusted = publishKeys(cluster, controlPlanes.update(kubelets, workers.updated));
-  return { trusted, joined: controlPlanes.join(trusted), workers };
+  const joined = controlPlanes.join(trusted);
+  const updated = [...workers.updated, useLoadBalancer(cluster, joined, trusted)];
+  return { trusted, joined, workers: { ...workers, updated } };
 }

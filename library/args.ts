@@ -15,6 +15,12 @@ export interface HighlyAvailableClusterArgs {
    * over the profile's. Default: `"default"`.
    */
   readonly profile?: "default" | "hardened";
+  /**
+   * `fast` takes a dead node's pods out of their Services within 20 seconds, replaces them within a minute, and gives
+   * each node a DNS server of its own: see kubeadm-ha/docs/configure/failover.md. Your own arguments win over its
+   * timers. Default: Kubernetes' timers, which take six minutes.
+   */
+  readonly failover?: "default" | "fast";
   /** Kubernetes and the configuration of its components. */
   readonly kubernetes: KubernetesArgs;
   /** The container runtime of the nodes. */

@@ -1,4 +1,5 @@
 import { controlPlaneAffinity, ownTaintTolerations } from "../../config/addons/onControlPlanes";
+import { clientEnvironmentOf, hasFastFailover } from "../../config/facts/failover";
 import { endpointOf } from "../../config/facts/topology";
 import type { CniSpec, Spec } from "../../config/schema/spec";
 import type { Tree } from "../../config/tree";
@@ -65,8 +66,11 @@ export function ciliumManifest(cilium: CiliumSpec, spec: Spec): string {
 }
 
 /** The keys of the ConfigMap that differ from the chart's. `null` removes one. */
-function configurationOf(cilium: CiliumSpec, { network }: Spec): Tree {
+function configurationOf(cilium: CiliumSpec, spec: Spec): Tree {
+  const { network } = spec;
   return {
+    // Without this key, Cilium ignores that the DNS Service prefers the pod on the client's own node.
+    ...(hasFastFailover(spec) && { "enable-service-topology": "true" }),
     ...(cilium.mtu !== undefined && { mtu: String(cilium.mtu) }),
     ...(network.ipv6 && { "enable-ipv6": "true" }),
     ...(cilium.routing === "native" && {
@@ -100,9 +104,12 @@ function containersOf(object: ChartObject, image: string, spec: Spec): Tree {
     ...container,
     image,
     ...(container.env && {
-      env: container.env.map((one) =>
-        one.name in endpoint ? { ...one, value: endpoint[one.name] } : one,
-      ),
+      env: [
+        ...container.env.map((one) =>
+          one.name in endpoint ? { ...one, value: endpoint[one.name] } : one,
+        ),
+        ...clientEnvironmentOf(spec),
+      ],
     }),
   });
   const { containers = [], initContainers } = object.spec?.template.spec ?? {};

@@ -5,6 +5,7 @@ import { addonsPart, clusterPart } from "../steps/repeats";
 import { addonActions } from "./actions/addons";
 import { applicationActions, portWarnings } from "./actions/applications";
 import { chartWarnings, hookActions } from "./actions/charts";
+import { failoverActions, failoverWarnings, serverMoveActions } from "./actions/failover";
 import { firewallActions, firewallWarnings } from "./actions/firewall";
 import {
   foundationActions,
@@ -69,6 +70,7 @@ const warningSources = [
   chartWarnings,
   portWarnings,
   firewallWarnings,
+  failoverWarnings,
   agingWarnings,
   untestedNetwork,
 ];
@@ -122,13 +124,16 @@ function actionsOf(
     "use-endpoint": endpointActions(situation),
     "static-pods": staticPodActions(situation),
     encrypt: clusterChanges,
+    "use-load-balancer": serverMoveActions(situation),
   };
   const actions = [
     ...restoreActions(situation),
     ...hostChanges,
     ...disturbing.keys,
     ...disturbing["intermediate-etcd"],
+    ...failoverActions(situation),
     ...nodeChanges,
+    ...disturbing["use-load-balancer"],
     ...disturbing["use-endpoint"],
     ...disturbing["static-pods"],
     ...preparationActions(situation),

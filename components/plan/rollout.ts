@@ -168,6 +168,7 @@ function turnsOf(
       ...kubeletsIn(actions.encrypt),
       ...(wanted.encryptsSecrets && !isVerified ? planes.filter(lacks("encrypt")) : []),
     ],
+    "use-load-balancer": kubeletsIn(actions["use-load-balancer"]),
     "kubelet-keys": rekeyed("kubelet-keys", planes, kubeletsIn(actions.keys)),
     "verify-kubelets": wanted.kubeadm.verifiesKubelets
       ? planes.filter(lacks("verify-kubelets"))

@@ -96,6 +96,9 @@ const sharedScripts: readonly (readonly [roles: readonly Role[], ...names: strin
   [nodes, "servers"],
   [controlPlanes, "control-plane-servers"],
 
+  // failover/
+  [controlPlanes, "failover-server", "node-dns"],
+
   // backup/
   [etcdMembers, "snapshots", "upgrade-snapshots", "repository", "restore", "etcd-data"],
 ];

@@ -5,7 +5,7 @@ import { failureText } from "../../config/failure";
  * The format of what this release stores in Pulumi's state and on hosts. Raise it when the release before would misread, drop or
  * overwrite something (docs/develop/architecture.md#stored-formats).
  */
-export const storedFormat = 15;
+export const storedFormat = 16;
 
 /** The type of the resource whose output `format` is the state's format. Every later release must keep both, or this one cannot refuse. */
 export const formatType = "kubeadm-ha:index:Format";

@@ -165,6 +165,10 @@ export const clusterSteps = defineSteps({
       DNS_DOMAIN: harmless(required()),
       POD_NETWORK_HELP: harmless(required()),
       DUAL_STACK: harmless(optional<"yes">()),
+      /** See `clientEnvironmentLines`. Only given with `failover: fast`. */
+      CLIENT_ENVIRONMENT: readByPlan(optional()),
+      /** Given if each node gets a DNS server of its own. */
+      NODE_DNS: readByPlan(optional<"yes">()),
     } satisfies WithEffects<"pod-network">,
     runsAgainFor: afterRestore,
   },

@@ -83,4 +83,6 @@ export const nodeServices = {
   CONTAINERD_PACKAGE: readByPlan(required()),
   /** How many files a process in a pod may open. */
   OPEN_FILES: readByPlan(required()),
+  /** See `clientEnvironmentLines`. Only given with `failover: fast`. */
+  CLIENT_ENVIRONMENT: restarts("kubelet", "its time limit for dead connections", optional()),
 };

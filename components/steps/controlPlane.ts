@@ -69,6 +69,18 @@ export const controlPlaneSteps = defineSteps({
     turns: ["encrypt"],
     parameters: { ADDRESS: required(), ETCD_TOPOLOGY: required<EtcdTopology>() },
   },
+  "use-load-balancer": {
+    roles: controlPlanes,
+    turns: ["use-load-balancer"],
+    isRepeatedWith: "its host",
+    parameters: {
+      ADDRESS: required(),
+      KUBERNETES_VERSION: required(),
+      /** See `failoverServerOf`. */
+      FAILOVER_SERVER: optional(),
+    },
+    runsAgainFor: { JOINED_AS: required(), ...afterRestore },
+  },
   "encrypt-secrets": {
     roles: controlPlanes,
     isLong: true,

@@ -100,9 +100,10 @@ export const nodeSteps = defineSteps({
       ETCD_TOPOLOGY: required<EtcdTopology>(),
       /** Given in a restore: a control plane that was a member returns to the restored cluster, and any other host is left alone. */
       ONLY_RETURN: optional<"yes">(),
-      /** These two are only given to the workers of a cluster that is both restored and rolled back. */
+      /** These three are only given to the workers of a cluster that is both restored and rolled back. */
       ...rollbackFrom,
       KUBELET_ARGUMENTS: optional(),
+      CLIENT_ENVIRONMENT: optional(),
     },
     runsAgainFor: {
       ...afterRestore,
@@ -141,6 +142,8 @@ export const nodeSteps = defineSteps({
       /** The configuration for the manifests, if it is not the shared one: with own settings or patches. */
       OWN_CONFIG: readByPlan(optional()),
       ...patches,
+      /** See `failoverServerOf`. `serverMoveActions` has the line in the plan. */
+      FAILOVER_SERVER: harmless(optional()),
       /** When an API server begins to verify kubelets. Only given if they request serving certificates, which `KUBEADM_CONFIG` says. */
       VERIFY_KUBELETS: harmless(optional<"later" | "now">()),
       /** Makes the step do only what a rollback needs before the update: see `RollbackMode`. */

@@ -10,7 +10,8 @@ import {
   type FirstMinors,
 } from "../facts/apiServerFiles";
 import { specOfHost } from "../facts/ownSettings";
-import { ownArguments, withProfile } from "../profile/withProfile";
+import { ownArguments } from "../profile/arguments";
+import { withProfile } from "../profile/withProfile";
 import type { Spec } from "../schema/spec";
 import { controlPlaneFilesPath, type ControlPlaneFiles } from "../sources/controlPlaneFiles";
 import { sealedValue } from "../sources/stackFile";

@@ -18,6 +18,7 @@ import { hostEntriesOf } from "../facts/topology";
 import type { Spec } from "../schema/spec";
 import { controlPlaneFilesPath, type ControlPlaneFiles } from "../sources/controlPlaneFiles";
 import { valueAt } from "../tree";
+import { ownArguments } from "./arguments";
 import {
   argumentControls,
   kubeletControls,
@@ -26,7 +27,7 @@ import {
   type Control,
 } from "./controls";
 import { healthPaths, limitsAnonymousFrom } from "./files";
-import { authenticationConflict, ownArguments } from "./withProfile";
+import { authenticationConflict } from "./withProfile";
 
 /** The value that a control finds, and where the stack file has it. Without a value, there is nothing to judge. */
 type Found = readonly [control: Control, path: string, value: unknown];

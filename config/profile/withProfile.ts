@@ -1,11 +1,11 @@
 import { dump } from "js-yaml";
 import { minor as minorOf } from "semver";
 
-import { argumentsOf, argumentValues } from "../checks/rules/extraArgs";
-import { kubeadmApi } from "../facts/versions";
+import { argumentValues } from "../checks/rules/extraArgs";
 import type { Spec } from "../schema/spec";
 import { controlPlaneFilesPath } from "../sources/controlPlaneFiles";
-import { isTree, valueAt, type Tree } from "../tree";
+import { valueAt, type Tree } from "../tree";
+import { ownArguments, withArguments, type Arguments } from "./arguments";
 import { argumentControls, kubeletControls, type Component } from "./controls";
 import {
   auditFolder,
@@ -14,8 +14,6 @@ import {
   profileFileContents,
   profileFiles,
 } from "./files";
-
-type Arguments = Readonly<Record<string, string>>;
 
 /** The settings, with those of the profile wherever `kubernetes.cluster`, `kubelet` and `files` have none. */
 export function withProfile<S extends Spec>(spec: S): S {
@@ -38,17 +36,6 @@ export function withProfile<S extends Spec>(spec: S): S {
       files: { ...addedFiles(spec), ...kubernetes.files },
     },
   };
-}
-
-/** The user's arguments of a component. Kubernetes reads an underscore in a name as a dash. */
-export function ownArguments(
-  { kubernetes }: Spec,
-  component: Component,
-): readonly (readonly [name: string, value: string])[] {
-  return argumentsOf(valueAt(kubernetes.cluster, component)).map(([name, value]) => [
-    String(name).replaceAll("_", "-"),
-    String(value),
-  ]);
 }
 
 /** The user's argument beside which an API server does not start with the profile's AuthenticationConfiguration. */
@@ -77,16 +64,7 @@ function addedArguments(spec: Spec, component: Component): Arguments {
 }
 
 function withAddedArguments(spec: Spec, component: Component): Tree {
-  const own = spec.kubernetes.cluster[component];
-  const all = [
-    ...Object.entries(addedArguments(spec, component)),
-    ...argumentsOf(own).map(([name, value]) => [String(name), value] as const),
-  ];
-  const extraArgs =
-    kubeadmApi(spec.kubernetes.version) === "v1beta3"
-      ? Object.fromEntries(all)
-      : all.map(([name, value]) => ({ name, value }));
-  return { ...(isTree(own) && own), extraArgs };
+  return withArguments(spec, component, addedArguments(spec, component));
 }
 
 /** An audit log in another folder is on the user's own volume. */

@@ -44,6 +44,13 @@ export const specSchema = z.strictObject({
       "`hardened` meets the CIS Kubernetes Benchmark: see kubeadm-ha/docs/configure/hardening.md. Your own settings win over the profile's.",
     )
     .meta({ examples: ["hardened"] }),
+  failover: z
+    .enum(["default", "fast"])
+    .optional()
+    .describe(
+      "`fast` takes a dead node's pods out of their Services within 20 seconds, replaces them within a minute, and gives each node a DNS server of its own: see kubeadm-ha/docs/configure/failover.md. Your own arguments win over its timers. Default: Kubernetes' timers, which take six minutes.",
+    )
+    .meta({ examples: ["fast"] }),
   kubernetes: kubernetes.describe("Kubernetes and the configuration of its components."),
   containerd: containerd.describe("The container runtime of the nodes."),
   endpoint: hostOrAddress

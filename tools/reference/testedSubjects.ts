@@ -109,6 +109,14 @@ export const subjects: readonly Subject[] = [
     untested: "a network that loses only some packets; a disk that hangs",
   },
   {
+    subject: "[The fast failover](../configure/failover.md)",
+    groups: ["failover"],
+    tested:
+      "on three machines: switching it on and off, an upgrade and its rollback, a key rotation, a restore, a maintenance, the drills, a stopped etcd member or API server, and a dead machine",
+    untested:
+      "an existing load balancer; one control plane node; a move of the endpoint; volumes that a CSI driver attaches",
+  },
+  {
     subject: "[Backups](../operate/backups.md) and restores",
     groups: ["restore", "brokenEdits", "ownClusters"],
     tested:

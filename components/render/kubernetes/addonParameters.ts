@@ -1,9 +1,12 @@
 import type { RenderedCharts } from "../../../config/charts/renderCharts";
+import { hasNodeDns } from "../../../config/facts/failover";
 import type { HostAddress } from "../../../config/schema/spec";
 import { podNetworkOf } from "../../network/podNetwork";
+import { yesIf } from "../../steps/definition";
 import type { BuiltParameters } from "../../steps/steps";
 import { yamlDocument, yamlDocuments } from "../../text/yaml";
 import type { ClusterSettings } from "./clusterSettings";
+import { clientEnvironmentLines } from "./failover";
 import { initConfiguration, kubeProxyConfiguration } from "./kubeadm";
 import { smokeTestParameters } from "./smokeTest";
 
@@ -32,6 +35,8 @@ export function addonParameters(
     DNS_DOMAIN,
     POD_NETWORK_HELP,
     DUAL_STACK,
+    CLIENT_ENVIRONMENT: clientEnvironmentLines(spec),
+    NODE_DNS: yesIf(hasNodeDns(spec)),
   };
 }
 

@@ -1,6 +1,6 @@
 import { hasEntries, specOfHost, type Entry } from "../../../config/facts/ownSettings";
 import { nodesOf } from "../../../config/facts/topology";
-import { withProfile } from "../../../config/profile/withProfile";
+import { effectiveSettings } from "../../../config/profile/effectiveSettings";
 import type { HostAddress, Spec } from "../../../config/schema/spec";
 import type { Tree } from "../../../config/tree";
 import { initConfiguration } from "./kubeadm";
@@ -18,7 +18,7 @@ export type Patches = Readonly<Record<string, unknown>>;
  * @param spec the settings without those of the profile, which gives way to a control plane's own arguments too.
  */
 function ownKubeadmCluster(shared: KubeadmCluster, spec: Spec, node: Entry): KubeadmCluster {
-  const { cluster } = withProfile(specOfHost(spec, node)).kubernetes;
+  const { cluster } = effectiveSettings(specOfHost(spec, node)).kubernetes;
   return { ...shared, fragments: { ...shared.fragments, cluster } };
 }
 

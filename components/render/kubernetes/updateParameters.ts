@@ -1,4 +1,5 @@
 // The parameters of a node's update. The step gets them, and the plan compares them with those of the last run.
+import { failoverServerOf } from "../../../config/facts/failover";
 import { specOfHost } from "../../../config/facts/ownSettings";
 import type { NodeSpec, Spec } from "../../../config/schema/spec";
 import type { KeyState } from "../../state/keyState";
@@ -10,6 +11,7 @@ import { keysParameters, tokenParameters } from "../keys/parameters";
 import { servedPortsParameter } from "../turns/servedPorts";
 import type { ClusterSettings } from "./clusterSettings";
 import { containerdConfig } from "./containerd";
+import { clientEnvironmentLines } from "./failover";
 import {
   imagesConfiguration,
   initConfiguration,
@@ -74,6 +76,7 @@ export function controlPlaneUpdate<T>(
       ...nodeUpdateParameters(effective, node),
       ...keysParameters(keys),
       ...ownParameters(kubeadm, spec, node),
+      FAILOVER_SERVER: failoverServerOf(spec, node),
       VERIFY_KUBELETS: kubeadm.verifiesKubelets ? "later" : undefined,
     },
     runsAgainFor: {
@@ -127,6 +130,10 @@ function nodeUpdateParameters(spec: Spec, node: NodeSpec): ValuesOf<typeof nodeU
 }
 
 /** The settings of a node's services, for its preparation and its update. */
-export function nodeServiceParameters({ containerd }: Spec): ValuesOf<typeof nodeServices> {
-  return { CONTAINERD_PACKAGE: containerd.package, OPEN_FILES: String(containerd.openFiles) };
+export function nodeServiceParameters(spec: Spec): ValuesOf<typeof nodeServices> {
+  return {
+    CONTAINERD_PACKAGE: spec.containerd.package,
+    OPEN_FILES: String(spec.containerd.openFiles),
+    CLIENT_ENVIRONMENT: clientEnvironmentLines(spec),
+  };
 }

@@ -6,6 +6,7 @@ import type { NodeSpec } from "../../../config/schema/spec";
 import { runStep, type After, type StepInputs } from "../../engine/command";
 import { digestOf } from "../../engine/placeholders";
 import { joinedAs } from "../../engine/printed";
+import { clientEnvironmentLines } from "../../render/kubernetes/failover";
 import { joinConfiguration, kubeletArguments } from "../../render/kubernetes/kubeadm";
 import { firstPatches, patchesParameter, withPatches } from "../../render/kubernetes/ownSettings";
 import type { Host } from "../hosts/host";
@@ -72,6 +73,7 @@ export function joinParameters(
     ETCD_TOPOLOGY: cluster.spec.etcd.topology,
     ROLLBACK_FROM: rollback?.from,
     KUBELET_ARGUMENTS: rollback && kubeletArguments(kubernetes.kubeletArguments),
+    CLIENT_ENVIRONMENT: rollback && clientEnvironmentLines(cluster.spec),
   };
 }
 

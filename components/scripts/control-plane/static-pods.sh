@@ -81,14 +81,20 @@ replace_static_pods() {
 # without_kubelet COMMAND...: stops the kubelet while the command runs. So nothing starts ended containers again, and the new kubelet does
 # not wait for old pods. The kubelet runs again however this step ends: if the step is killed, a timer of systemd starts it.
 without_kubelet() {
-  local unit=kubeadm-ha-start-kubelet
+  local unit=kubeadm-ha-start-kubelet stand_in=''
   trap 'systemctl start kubelet' EXIT
   # A step that was killed may have left its timer.
   systemctl stop "$unit.timer" >>"$LOG" 2>&1 || true
   systemd-run --quiet --collect --unit="$unit" --on-active=3min systemctl start kubelet >>"$LOG" 2>&1 || true
   run_logged systemctl stop kubelet
+  if [[ -f $CHOSEN_SERVER || -n ${FAILOVER_SERVER:-} ]]; then
+    stand_in_for_kubelet &>/dev/null &
+    stand_in=$!
+  fi
   "$@"
+  end_blind_controller_manager
   start_kubelet start
+  [[ -z $stand_in ]] || kill "$stand_in" 2>/dev/null || true
   trap - EXIT
   systemctl stop "$unit.timer" >>"$LOG" 2>&1 || true
 }

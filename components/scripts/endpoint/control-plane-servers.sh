@@ -4,9 +4,15 @@
 RESTART_DUE=kubeadm-ha/restart
 
 move_control_plane() {
-  local name
+  local name own=(kubelet controller-manager scheduler)
   : >>"$MOVING"
-  for name in kubelet controller-manager scheduler; do
+  # With `failover: fast`, two of the components use the load balancer.
+  if [[ -f $CHOSEN_SERVER ]] && ! contains "$CHOSEN_SERVER" "$ADDRESS:6443"; then
+    record_server "$ENDPOINT"
+    for name in kubelet controller-manager; do uses_server "$name" "$ENDPOINT" || move_component "$name" "$ENDPOINT"; done
+    own=(scheduler)
+  fi
+  for name in "${own[@]}"; do
     [[ $(server_in "/etc/kubernetes/$name.conf") == @("$ADDRESS"|127.0.0.1|localhost):6443 ]] || move_component "$name" "$ADDRESS:6443"
   done
   for name in super-admin admin; do set_server "/etc/kubernetes/$name.conf" "$ENDPOINT"; done

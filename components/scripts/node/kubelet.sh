@@ -4,13 +4,14 @@ KUBELET_CONFIG_FILE=/var/lib/kubelet/config.yaml
 # The kubelet's unit reads kubeadm's arguments from here, and the user's from KUBELET_ARGUMENTS_FILE.
 KUBEADM_FLAGS_FILE=/var/lib/kubelet/kubeadm-flags.env
 
-# write_kubelet_arguments: leaves the file alone if it has none of ours and needs none.
+# write_kubelet_arguments: also writes the kubelet's environment. It leaves the file alone if it has nothing of ours and needs nothing.
 write_kubelet_arguments() {
   local file=$KUBELET_ARGUMENTS_FILE
-  [[ -n $KUBELET_ARGUMENTS ]] || is_ours "$file" || return 0
+  [[ -n $KUBELET_ARGUMENTS$CLIENT_ENVIRONMENT ]] || is_ours "$file" || return 0
   keep_original "$file"
   write_if_changed "$file" 0644 "# Written by kubeadm-ha.
-KUBELET_EXTRA_ARGS=$KUBELET_ARGUMENTS"
+KUBELET_EXTRA_ARGS=$KUBELET_ARGUMENTS
+$CLIENT_ENVIRONMENT"
 }
 
 # install_kubelet: installs the kubelet and kubectl from the packages that prepare-node has downloaded. The running kubelet keeps the old

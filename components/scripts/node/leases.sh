@@ -14,9 +14,18 @@ lease_moved() {
 }
 
 # renews_lease NODE LEASE: succeeds if its kubelet is alive. A kubelet renews its lease four times within the lease's duration, so half of
-# that is long enough to wait.
+# that is long enough to wait. A shorter lease than the default also needs the seven seconds that a kubelet may pause after a failure.
 renews_lease() {
-  [[ -n $2 ]] && wait_until $(($(as_number "${2#* }") / 2)) "$1 to renew its lease" lease_moved "$1" "$2"
+  local seconds
+  [[ -n $2 ]] && seconds=$(as_number "${2#* }") || return 1
+  wait_until $((seconds / 2 + (seconds < 40 ? 7 : 0))) "$1 to renew its lease" lease_moved "$1" "$2"
+}
+
+# renew_own_lease: does that in the kubelet's place, and never fails. With `failover: fast`, a node whose kubelet is away for a quarter of a
+# minute counts as dead.
+renew_own_lease() {
+  quick_request "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/$HOST_NAME" -X PATCH \
+    -H 'Content-Type: application/merge-patch+json' --data-raw "{\"spec\":{\"renewTime\":\"$(date -u +%FT%T).000000Z\"}}" >/dev/null || true
 }
 
 # kubelet_runs NODE LEASE: works like renews_lease, but ends the step if the API does not answer, which would look like a dead kubelet.
@@ -45,7 +54,7 @@ own_lease_moved() {
   [[ $before != unknown ]] && lease_moved "$HOST_NAME" "$before"
 }
 
-# node_ready NODE: succeeds if the API has it as Ready, which is still so for 40 seconds after a host has lost power.
+# node_ready NODE: succeeds if the API has it as Ready, which is still so for a while after a host has lost power.
 node_ready() {
   [[ $(readiness_of "$1") == True ]]
 }
@@ -54,7 +63,7 @@ readiness_of() {
   kube get node "$1" --ignore-not-found -o 'jsonpath={.status.conditions[?(@.type=="Ready")].status}'
 }
 
-# can_end_pods NODE: succeeds if its kubelet works. A node counts as Ready for another 40 seconds after its kubelet has ended, and is not
+# can_end_pods NODE: succeeds if its kubelet works. A node counts as Ready for up to a minute after its kubelet has ended, and is not
 # Ready for a moment after its kubelet has started.
 can_end_pods() {
   local ready lease

@@ -132,5 +132,7 @@ restart_services() {
     wait_until 30 containerd has_cri || fault "containerd does not serve the kubelet: $(containerd_error)" || return 1
     wait_until 120 "containerd to load its containers" has_loaded_containers || true
   fi
+  # The kubelet may still renew its Lease at the default pace, while the controller managers already have the short timers.
+  [[ -z $CLIENT_ENVIRONMENT ]] || renew_own_lease
   restart_kubelet "$TEST_POD_SECONDS"
 }

@@ -49,6 +49,7 @@ issue_credential() {
   run_logged ln -sfn "$file" "$KUBELET_CERTIFICATE"
   use_rotated_certificate
   use_own_api_server
+  return_to_chosen_server kubelet
   trust_in_kubeconfigs
   end_work "$KUBELET_RESTART"
   [[ $1 == yes ]] || rejoin_control_plane "$KUBEADM_CONFIG"
@@ -96,6 +97,7 @@ repair_certificates() {
       put_aside /etc/kubernetes "/etc/kubernetes/$name.conf"
       echo "$name.conf" >>"$RENEWING"
       issue_again kubeconfig "$name"
+      return_to_chosen_server "$name"
     fi
   done
   # kubeadm leaves only the signing CA in a kubeconfig.

@@ -26,6 +26,7 @@ import {
   restoreHostProblems,
   stackedEtcdCountProblems,
 } from "./etcd";
+import { timerProblems } from "./failover";
 import { firewallProblems } from "./firewall";
 import { formerLoadBalancerProblems } from "./formerLoadBalancer";
 import { portConflictProblems, portSettingProblems } from "./forwardedPorts";
@@ -80,6 +81,7 @@ const rules: readonly Rule[] = [
   rule(["kubernetes", "metricsServer", "profile", "hosts"], workerNameProblems),
   rule(["kubernetes", "network"], podAddressProblems),
   rule(["kubernetes", "network"], kubeProxyProblems),
+  rule(["failover", "kubernetes", "containerd", "hosts"], timerProblems),
   rule(["firewall", "network"], firewallProblems),
   rule(["containerd"], containerdProblems),
   rule(["etcd", "kubernetes"], localEtcdProblems),

@@ -3,6 +3,7 @@ import type { PartResult } from "../report";
 import { bundle } from "./bundle";
 import { charts } from "./charts";
 import { create } from "./create";
+import { failover } from "./failover";
 import { gaps } from "./gaps";
 import { guards } from "./guards";
 import { judgement } from "./judgement";
@@ -31,6 +32,7 @@ export const parts = {
   manyCharts: { title: "Ninety charts", run: manyCharts },
   bundle: { title: "An offline bundle", run: bundle },
   judgement: { title: "Judging the applications of a large cluster", run: judgement },
+  failover: { title: "What applications notice when a machine dies", run: failover },
   guards: { title: "The guards on an idle host", run: guards },
 } as const satisfies Record<string, Part>;
 

@@ -7,7 +7,7 @@ import { groupBy } from "../../../../components/plan/groupBy";
 import { encryptionArgument } from "../../../../components/render/kubernetes/encryption";
 import { specOfHost } from "../../../../config/facts/ownSettings";
 import { etcdHostsOf, loadBalancerHostsOf } from "../../../../config/facts/topology";
-import { ownArguments } from "../../../../config/profile/withProfile";
+import { ownArguments } from "../../../../config/profile/arguments";
 import type { Spec } from "../../../../config/schema/spec";
 import { encryptionFile } from "../../../../config/sources/controlPlaneFiles";
 import type { StackSettings } from "../../../../config/sources/stackSettings";

@@ -243,7 +243,7 @@ key_of() {
 # spread_coredns: replaces one of CoreDNS's pods if all are on one node. kubeadm's two replicas are scheduled while there is only one, and
 # without that node the cluster would have no DNS. The new pod avoids the node of the other; two new ones could both go to a second node.
 spread_coredns() {
-  local nodes joined pod list=(kube -n kube-system get pods -l k8s-app=kube-dns)
+  local nodes joined pod list=(kube -n kube-system get pods -l "k8s-app=kube-dns,!$NODE_DNS_LABEL")
   nodes=$("${list[@]}" -o 'jsonpath={range .items[*]}{.spec.nodeName}{"\n"}{end}' | sed '/^$/d')
   mapfile -t joined < <(joined_nodes | pick node-metadata name)
   [[ $(wc -l <<<"$nodes") -gt 1 && $(sort -u <<<"$nodes" | wc -l) -eq 1 && ${#joined[@]} -gt 1 ]] || return 0

@@ -3,7 +3,7 @@
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${CLUSTER_ID:?}" "${KUBERNETES_VERSION:?}" "${KUBEADM_CONFIG:?}" "${CERTIFICATE_NAMES:?}"
 : "${CERTIFICATES_UNTIL:?}" "${KUBECONFIG_USER?}" "${ETCD_TOPOLOGY:?}" "${KUBELET_ARGUMENTS?}" "${DRAIN_SECONDS:?}"
 : "${CONTAINERD_PACKAGE:?}" "${OPEN_FILES:?}" "${VERIFY_KUBELETS:=}" "${PROFILE:=}" "${PATCHES:=}" "${OWN_CONFIG:=}" "${KEYS_STAGE:=}"
-: "${ROLLBACK:=}" "${SERVED_PORTS:=}"
+: "${ROLLBACK:=}" "${SERVED_PORTS:=}" "${CLIENT_ENVIRONMENT:=}" "${FAILOVER_SERVER:=}"
 
 # shellcheck disable=SC2034 # die reads it.
 AFTER_FAILURE=return_unharmed_node
@@ -154,6 +154,7 @@ roll_back_kubelet() {
   recorded=$(recorded_version)
   record_settings "$recorded"
   reissue_kubelet_client
+  keep_controller_manager_home
   version=$(kubelet_version)
   # A kubelet cannot pass its smoke test without its own API server. Then the update takes it back, after the static pods.
   if later_minor "$version" "$KUBERNETES_VERSION" && wait_until 30 "the API server" works kube-apiserver; then
@@ -173,18 +174,21 @@ has_joined() {
 
 # update_static_pods: replaces those that have changed, and sets RESTARTED to their names.
 update_static_pods() {
-  local name changed=()
+  local name server changed=()
   RESTARTED=()
   for name in $(static_pods); do
     if has_changed "$name" || { [[ $name == kube-apiserver ]] && api_server_must_restart; }; then changed+=("$name"); fi
   done
   run_logged cp -a "$WANTED_FILES" "$RENDERED/files"
   if ((${#changed[@]} > 0)); then
+    server=$(server_for_update)
+    [[ -z $server || " ${changed[*]} " == *" kube-controller-manager "* ]] || uses_server controller-manager "$server" ||
+      changed+=(kube-controller-manager)
     remember_control_plane
     prepare_restart "${changed[@]}"
     note "restarting with new settings: ${changed[*]}"
     keep_former_manifests "${changed[@]}"
-    without_kubelet replace_static_pods "$RENDERED" "${changed[@]}"
+    without_kubelet replace_and_redirect "$server" "${changed[@]}"
     RESTARTED=("${changed[@]}")
     end_work "$NEW_ETCD_CA" "$NEW_KEYS"
   else

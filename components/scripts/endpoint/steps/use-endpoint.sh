@@ -1,5 +1,6 @@
 # Points this node's kubeconfigs at the new endpoint, and restarts the components whose kubeconfig has changed. Containers of pods keep
-# running. The components of a control plane get its own API server instead, as newer releases of kubeadm arrange it.
+# running. The components of a control plane get its own API server instead, as newer releases of kubeadm arrange it, unless
+# `failover: fast` has pointed them at the load balancer.
 : "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${ROLE:?}" "${ADDRESS:?}" "${ENDPOINT:?}"
 
 # shellcheck disable=SC2034 # die reads it.

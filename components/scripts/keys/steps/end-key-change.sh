@@ -77,7 +77,7 @@ warn_of_cut_off_pods() {
 # and to the verification, which knows the nodes in maintenance.
 restart_workloads() {
   local workloads workload
-  workloads=$({ network_daemons && echo "$1"; } | sort -u | sed 's|/| daemonset/|')$'\n'$(own_deployments | sed 's/^/kube-system /')
+  workloads=$({ network_daemons && echo "$1"; } | sort -u | sed 's|/| daemonset/|')$'\n'$(own_workloads | sed 's/^/kube-system /')
   note "restarting the pod network and the cluster's own pods"
   while read -r -a workload; do
     ((${#workload[@]} == 2)) || continue
@@ -90,10 +90,11 @@ restart_workloads() {
   done <<<"$workloads"
 }
 
-# own_deployments: prints CoreDNS, and the Deployments in kube-system that belong to metrics-server or the pod network.
-own_deployments() {
+# own_workloads: prints CoreDNS with its pods on each node, and the Deployments in kube-system that belong to metrics-server or the pod network.
+own_workloads() {
   kube -n kube-system get deployments -o json | jq -r --arg owner "$OWNER_ANNOTATION" '.items[].metadata
     | select(.name == "coredns" or (.annotations[$owner] | IN("metrics-server", "pod-network"))) | "deployment/\(.name)"'
+  [[ ! -f $CHOSEN_SERVER ]] || kube -n kube-system get daemonset "$NODE_DNS_NAME" --ignore-not-found -o name
 }
 
 # warn_of_token_secrets: Kubernetes never gives such a Secret a new token. The table has only names and sizes.

@@ -2,6 +2,7 @@
 # nodes. It runs after the control planes are updated.
 : "${HOST_NAME:?}" "${CNI_MANIFEST?}" "${KUBEADM_CONFIG:?}" "${KUBE_PROXY_CONFIG:?}" "${DRAIN_RBAC:?}"
 : "${DNS_ADDRESS:?}" "${DNS_DOMAIN:?}" "${POD_NETWORK_HELP:?}" "${DUAL_STACK:=}" "${CNI_CHART:=}"
+: "${CLIENT_ENVIRONMENT:=}" "${NODE_DNS:=}"
 
 # While kube-proxy is updated, this file has its former configuration.
 FORMER_KUBE_PROXY_CONFIG=$STATE/former-kube-proxy-config
@@ -10,8 +11,10 @@ main() {
   run_logged kube apply -f - <<<"$DRAIN_RBAC"
   allow_node_proofs
   remember_images
+  take_failover_back
   update_kube_proxy
   update_coredns
+  apply_failover
   [[ -z $CNI_MANIFEST ]] || install_pod_network
   ignore_nodes_that_are_down
 }

@@ -2,6 +2,7 @@
 # control plane back after a restore.
 : "${HOST_NAME:?}" "${ROLE:?}" "${ADDRESS:?}" "${CLUSTER_ID:?}" "${ENDPOINT:?}" "${KUBEADM_CONFIG:?}"
 : "${KUBECONFIG_USER?}" "${ETCD_TOPOLOGY:?}" "${PATCHES:=}" "${ONLY_RETURN:=}" "${ROLLBACK_FROM:=}" "${KUBELET_ARGUMENTS:=}"
+: "${CLIENT_ENVIRONMENT:=}"
 
 main() {
   if [[ -n $ONLY_RETURN ]]; then

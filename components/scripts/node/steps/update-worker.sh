@@ -2,6 +2,7 @@
 # settings are in the cluster, and prepare-node has brought containerd's.
 : "${HOST_NAME:?}" "${KUBERNETES_VERSION:?}" "${KUBELET_ARGUMENTS?}" "${DRAIN_SECONDS:?}" "${CONTAINERD_PACKAGE:?}" "${OPEN_FILES:?}"
 : "${PROFILE:=}" "${PATCHES:=}" "${KEYS_STAGE:=}" "${NEW_TOKENS:=}" "${CLUSTER_VERSION:=}" "${SERVED_PORTS:=}"
+: "${CLIENT_ENVIRONMENT:=}"
 
 # shellcheck disable=SC2034 # die reads it.
 AFTER_FAILURE=return_unharmed_node

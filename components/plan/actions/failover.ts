@@ -1,0 +1,108 @@
+// What a plan says of the setting `failover`. The restarts for its timers are among those of the nodes.
+import { minor } from "semver";
+
+import {
+  endpointSurvivesMachine,
+  hasFastFailover,
+  hasNodeDns,
+  nodeDnsFrom,
+} from "../../../config/facts/failover";
+import type { Objection } from "../../../config/failure";
+import { timersOf } from "../../../config/profile/timers";
+import type { Spec } from "../../../config/schema/spec";
+import { failoverParameters } from "../../render/kubernetes/failover";
+import { namesOf } from "../members";
+import { action, onHosts, type Action } from "../plan";
+import type { Situation } from "../situation";
+import { formatList } from "../words";
+
+const page = "kubeadm-ha/docs/configure/failover.md";
+
+/** What the cluster has got from its last run. */
+function appliedFailover({ state }: Situation): { isFast: boolean; hasNodeDns: boolean } {
+  const { CLIENT_ENVIRONMENT, NODE_DNS } = state.applied("addons") ?? {};
+  return { isFast: CLIENT_ENVIRONMENT !== undefined, hasNodeDns: NODE_DNS !== undefined };
+}
+
+/** The changes of a running cluster's timers and DNS. */
+export function failoverActions(situation: Situation): Action[] {
+  const { state, wanted, nodes } = situation;
+  if (state.applied("addons") === undefined) return [];
+  const applied = appliedFailover(situation);
+  const actions: Action[] = [];
+  if (applied.isFast !== hasFastFailover(wanted.spec)) {
+    const { grace, toleration } = timersOf(wanted.spec);
+    const text =
+      `switch the fast failover ${applied.isFast ? "off" : "on"}: a silent node is NotReady after ${grace} s, and new pods leave it ${toleration} s later; ` +
+      `pods that exist keep their tolerations until you restart them (${page}#pods-that-exist)`;
+    actions.push(action("change", text, [], { mayRestart: onHosts(nodes, ["kube-proxy"]) }));
+  }
+  if (applied.hasNodeDns !== hasNodeDns(wanted.spec)) {
+    actions.push(
+      applied.hasNodeDns
+        ? action("change", "remove the nodes' own DNS servers; CoreDNS's Deployment stays", [])
+        : action("create", "give each node a DNS server of its own", []),
+    );
+  }
+  return actions;
+}
+
+/** The control plane nodes whose kubelet and controller manager may get another server after the updates. */
+export function serverMoveActions({ state, wanted: { spec }, kept }: Situation): Action[] {
+  const members = namesOf(kept, "control-plane");
+  const hosts = spec.controlPlanes
+    .filter((node) => {
+      const before = state.applied(`${node.name}-use-load-balancer`);
+      const after = failoverParameters(spec, node);
+      if (!members.includes(node.name)) return false;
+      if (before?.FAILOVER_SERVER !== after.FAILOVER_SERVER) return true;
+      return hasFastFailover(spec) && before?.KUBERNETES_VERSION !== after.KUBERNETES_VERSION;
+    })
+    .map(({ name }) => name);
+  if (hosts.length === 0) return [];
+  const isShared = hasFastFailover(spec) && spec.controlPlanes.length > 1;
+  const text = `point the kubelet and the controller manager of ${formatList(hosts)} at ${isShared ? "the load balancer" : "their own API server"}`;
+  const mayRestart = onHosts(hosts, ["kubelet", "kube-controller-manager"]);
+  return [action("restart", text, hosts, { mayRestart })];
+}
+
+/** Says what the fast failover cannot do in this cluster, in the run that switches it on or that changes its DNS. */
+export function failoverWarnings(situation: Situation): Objection[] {
+  const { spec } = situation.wanted;
+  if (!hasFastFailover(spec)) return [];
+  const applied = appliedFailover(situation);
+  if (!applied.isFast) return [...endpointWarnings(spec), ...dnsWarnings(spec)];
+  return applied.hasNodeDns === hasNodeDns(spec) ? [] : dnsWarnings(spec);
+}
+
+function endpointWarnings(spec: Spec): Objection[] {
+  if (endpointSurvivesMachine(spec)) return [];
+  const { grace, toleration } = timersOf(spec);
+  const cost = `their pods leave their Services after ${grace} s, and are evicted ${toleration} s later`;
+  if (spec.controlPlanes.length === 1) {
+    const problem = `with \`failover: fast\` and one control plane node, healthy nodes can count as dead after a crash of the API server or the load balancer: ${cost}`;
+    return [{ problem, fix: `use three control plane nodes, or remove \`failover\` (${page})` }];
+  }
+  const isExisting = spec.loadBalancer.kind === "existing";
+  const problem = `with \`failover: fast\`, a failure of ${isExisting ? "your" : "the only"} load balancer also stops the controller managers, and if only some nodes lose it, ${cost}`;
+  const fix = isExisting
+    ? "see that it survives the loss of a machine, and closes the connections to an API server within 10 s after /readyz has failed"
+    : "give the cluster several load balancers with a virtual IP";
+  return [{ problem, fix: `${fix} (${page}#what-it-needs)` }];
+}
+
+function dnsWarnings(spec: Spec): Objection[] {
+  const cost = "some DNS queries fail until a dead node is NotReady";
+  const fix = `see ${page}#dns-on-each-node`;
+  if (minor(spec.kubernetes.version) < nodeDnsFrom) {
+    const problem = `before Kubernetes 1.${nodeDnsFrom} the nodes get no DNS server of their own, so ${cost}`;
+    return [{ problem, fix: `none is needed: the upgrade to 1.${nodeDnsFrom} adds these servers` }];
+  }
+  if (!hasNodeDns(spec))
+    return [
+      { problem: `without CoreDNS the nodes get no DNS server of their own, so ${cost}`, fix },
+    ];
+  if (["flannel", "cilium"].includes(spec.network.cni.plugin)) return [];
+  const problem = `if your pod network implements Services itself, it must follow \`trafficDistribution: PreferSameNode\`, or ${cost}`;
+  return [{ problem, fix }];
+}

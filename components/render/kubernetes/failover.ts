@@ -1,0 +1,18 @@
+import { clientEnvironmentOf, failoverServerOf } from "../../../config/facts/failover";
+import type { HostAddress, Spec } from "../../../config/schema/spec";
+import type { Values } from "../../steps/steps";
+
+/** Builds the parameters of the step `use-load-balancer`, for the run and for the plan. */
+export function failoverParameters(spec: Spec, node: HostAddress): Values<"use-load-balancer"> {
+  return {
+    ADDRESS: node.address,
+    KUBERNETES_VERSION: spec.kubernetes.version,
+    FAILOVER_SERVER: failoverServerOf(spec, node),
+  };
+}
+
+/** The parameter `CLIENT_ENVIRONMENT`: a line `NAME=VALUE` for each variable of `clientEnvironmentOf`. */
+export function clientEnvironmentLines(spec: Spec): string | undefined {
+  const lines = clientEnvironmentOf(spec).map(({ name, value }) => `${name}=${value}`);
+  return lines.length === 0 ? undefined : lines.join("\n");
+}

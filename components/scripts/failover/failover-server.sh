@@ -1,0 +1,72 @@
+# Which server the kubelet and the controller manager of a control plane node use with `failover: fast`. Through the load balancer they
+# outlast their own API server, but neither may reach an API server that is older than itself (docs/develop/design.md#failover).
+
+# This file exists while the node has `failover: fast`. It has the `host:port` that was last chosen.
+CHOSEN_SERVER=$STATE/failover-server
+
+# allowed_server SERVER VERSION: prints that server, or this node's own API server if another control plane node is older than the
+# version. A node's kubelet is never newer than its API server, so the Nodes tell, even for a node that is down.
+allowed_server() {
+  local older
+  older=$(kube get nodes -l node-role.kubernetes.io/control-plane -o json |
+    jq -r --arg own "$HOST_NAME" --argjson minor "$(minor_of "$2")" "$VERSION_OF_NODE"'
+      any(.items[]; .metadata.name != $own and (first(kubelet_version | split(".")[1] | tonumber?) // 0) < $minor)') || return 1
+  if [[ $older == false ]]; then printf %s "$1"; else printf %s "$ADDRESS:6443"; fi
+}
+
+# server_for_update: prints the server for the components of KUBERNETES_VERSION, or nothing for a node without `failover: fast`. A node
+# that loses the setting keeps its server until no controller manager has the short timers any more.
+server_for_update() {
+  local server=$FAILOVER_SERVER
+  [[ -n $server || ! -f $CHOSEN_SERVER ]] || server=$(<"$CHOSEN_SERVER")
+  [[ -z $server ]] || allowed_server "$server" "$KUBERNETES_VERSION"
+}
+
+# uses_server NAME SERVER
+uses_server() {
+  [[ $(server_in "/etc/kubernetes/$1.conf") == "$2" ]]
+}
+
+record_server() {
+  DRAFT='' write_if_changed "$CHOSEN_SERVER" 0600 "$1"
+}
+
+# replace_and_redirect SERVER NAME...: replaces these static pods while the kubelet is stopped, which is a chance to give it and the
+# controller manager another server. The kubelet only moves to its own API server later, when that serves again.
+replace_and_redirect() {
+  if [[ -n $1 ]]; then
+    record_server "$1"
+    DRAFT='' set_server /etc/kubernetes/controller-manager.conf "$1"
+    [[ $1 == "$ADDRESS:6443" ]] || DRAFT='' set_server "$KUBELET_CONF" "$1"
+  fi
+  replace_static_pods "$RENDERED" "${@:2}"
+}
+
+# keep_controller_manager_home: lets it use only this node's API server, before other API servers go back to an older version.
+keep_controller_manager_home() {
+  [[ -f $CHOSEN_SERVER ]] && ! contains "$CHOSEN_SERVER" "$ADDRESS:6443" || return 0
+  DRAFT='' set_server /etc/kubernetes/controller-manager.conf "$ADDRESS:6443"
+  end_containers kube-controller-manager
+  record_server "$ADDRESS:6443"
+}
+
+# return_to_chosen_server NAME: corrects a kubeconfig that kubeadm has written again.
+return_to_chosen_server() {
+  [[ -f $CHOSEN_SERVER && $1 == @(kubelet|controller-manager) ]] || return 0
+  set_server "/etc/kubernetes/$1.conf" "$(<"$CHOSEN_SERVER")"
+}
+
+# end_blind_controller_manager: ends it if its only API server has ended. It would stay the leader through a quick restart, take half a
+# minute to watch the Leases again, and meanwhile take all nodes for dead.
+end_blind_controller_manager() {
+  [[ -f $CHOSEN_SERVER && https://$(<"$CHOSEN_SERVER") == "$(own_api_server)" ]] || return 0
+  [[ -n $(running_containers kube-apiserver || true) ]] || end_containers kube-controller-manager
+}
+
+# stand_in_for_kubelet: renews this node's Lease for as long as the step keeps the kubelet stopped.
+stand_in_for_kubelet() {
+  while kill -0 $$ && ! systemctl is-active -q kubelet; do
+    renew_own_lease
+    sleep 2
+  done
+}

@@ -1,0 +1,79 @@
+# The parts of `failover: fast` in kube-system: a CoreDNS on each node, the preference of the DNS Service for it, and the environment of
+# kube-proxy. kubeadm replaces its objects whole, so each run sets our fields again. They have a field manager of their own, which lets an
+# empty object take them back.
+# shellcheck disable=SC2016 # These variables are jq's.
+
+NODE_DNS_NAME=coredns-on-node
+NODE_DNS_LABEL=kubeadm-ha/dns
+FAILOVER_MANAGER=kubeadm-ha-failover
+
+# read_failover_objects: sets FAILOVER_OBJECTS to a list in JSON.
+read_failover_objects() {
+  FAILOVER_OBJECTS=$(kube -n kube-system get daemonsets,deployments,services,poddisruptionbudgets --show-managed-fields -o json)
+}
+
+# failover_object KIND NAME: prints it, or nothing.
+failover_object() {
+  jq -c --arg kind "$1" --arg name "$2" '.items[]? | select(.kind == $kind and .metadata.name == $name)' <<<"$FAILOVER_OBJECTS"
+}
+
+# take_failover_back: removes what the stack file no longer asks for. That comes before a rollback to 1.33, which refuses every change of
+# a Service that has the preference.
+take_failover_back() {
+  local unwanted
+  [[ -z $NODE_DNS ]] || return 0
+  read_failover_objects
+  unwanted=$(jq -c --arg manager "$FAILOVER_MANAGER" --arg environment "$CLIENT_ENVIRONMENT" --arg daemon "$NODE_DNS_NAME" '.items[]?
+    | select(any(.metadata.managedFields[]?; .manager == $manager) and .metadata.name != $daemon and (.kind == "Service" or $environment == ""))
+    | {apiVersion, kind, metadata: (.metadata | {name, namespace})}' <<<"$FAILOVER_OBJECTS")
+  [[ -z $unwanted ]] || apply_failover_fields "$unwanted"
+  [[ $FAILOVER_OBJECTS != *"\"$NODE_DNS_NAME\""* ]] || run_logged kube -n kube-system delete daemonset "$NODE_DNS_NAME" --ignore-not-found
+}
+
+# apply_failover: follows kubeadm's changes of kube-proxy and CoreDNS.
+apply_failover() {
+  local environment
+  [[ -n $CLIENT_ENVIRONMENT ]] || return 0
+  read_failover_objects
+  environment=$(jq -Rnc '[inputs | split("=") | {name: .[0], value: .[1]}]' <<<"$CLIENT_ENVIRONMENT")
+  [[ -z $(failover_object DaemonSet kube-proxy) ]] || apply_failover_fields "$(jq -nc --argjson env "$environment" '{apiVersion: "apps/v1",
+    kind: "DaemonSet", metadata: {name: "kube-proxy"}, spec: {template: {spec: {containers: [{name: "kube-proxy", $env}]}}}}')"
+  [[ -z $NODE_DNS ]] || apply_node_dns "$environment"
+}
+
+# apply_node_dns ENVIRONMENT: the pods are copies of the Deployment's, so they have its image, its Corefile and the user's other edits.
+apply_node_dns() {
+  local deployment service obstacle
+  deployment=$(failover_object Deployment coredns)
+  service=$(dns_service | jq -r .metadata.name)
+  if [[ -z $deployment || -z $service ]]; then
+    warn "the nodes get no DNS server of their own, because kube-system has no Deployment coredns with a Service" \
+      "give your DNS a pod on each node, and its Service \`trafficDistribution: PreferSameNode\`"
+    return
+  fi
+  obstacle=$(node_dns_obstacle "$deployment")
+  [[ -z $obstacle ]] || die "the nodes cannot get a DNS server of their own, because $obstacle" \
+    "change that (kubeadm-ha/docs/configure/failover.md#dns-on-each-node), or remove \`failover\` from the stack file; then $RUN_AGAIN"
+  apply_failover_fields "$(jq -c --arg name "$NODE_DNS_NAME" --arg key "$NODE_DNS_LABEL" --argjson env "$1" '.spec.template
+    | .metadata = {labels: (.metadata.labels + {($key): "on-node"})}
+    | .spec |= (del(.affinity, .topologySpreadConstraints, .priority) + {nodeSelector: {"kubernetes.io/os": "linux"},
+      tolerations: [{operator: "Exists"}], priorityClassName: "system-node-critical"})
+    | .spec.containers[0].env |= (. // [] | map(.name) as $own | ($env | map(select(.name | IN($own[]) | not))) + .)
+    | {apiVersion: "apps/v1", kind: "DaemonSet", metadata: {$name, labels: .metadata.labels}, spec: {selector: {matchLabels: {($key): "on-node"}},
+      updateStrategy: {rollingUpdate: {maxSurge: "10%", maxUnavailable: 0}}, template: .}}' <<<"$deployment")"
+  apply_failover_fields "$(jq -nc --arg name "$service" '{apiVersion: "v1", kind: "Service", metadata: {$name},
+    spec: {trafficDistribution: "PreferSameNode"}}')"
+}
+
+# node_dns_obstacle DEPLOYMENT: prints the first edit of the user's that further pods with the same labels would break.
+node_dns_obstacle() {
+  jq -r --argjson pod "$(jq -c .spec.template <<<"$1")" "$JQ_SELECTORS"'first(
+    (select($pod.spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution)
+      | "the Deployment coredns requires an anti-affinity, with which its pods would find no node any more"),
+    (.items[]? | select(.kind == "PodDisruptionBudget" and (.spec.minAvailable | type) != "number" and (.spec.selector | selects($pod.metadata.labels)))
+      | "the PodDisruptionBudget \(.metadata.name) has no number as its minAvailable, and would then block every drain"))' <<<"$FAILOVER_OBJECTS"
+}
+
+apply_failover_fields() {
+  run_logged kube -n kube-system apply --server-side --force-conflicts "--field-manager=$FAILOVER_MANAGER" -f - <<<"$1"
+}

@@ -1,0 +1,22 @@
+# Points this control plane node's kubelet and controller manager at FAILOVER_SERVER, when all control plane nodes have the stack's version.
+# Without that parameter they return to their own API server. It only restarts a component whose server changes.
+: "${HOST_NAME:?}" "${ADDRESS:?}" "${KUBERNETES_VERSION:?}" "${FAILOVER_SERVER:=}"
+
+# shellcheck disable=SC2034 # die reads it.
+AFTER_FAILURE=return_unharmed_node
+
+main() {
+  [[ -n $FAILOVER_SERVER || -f $CHOSEN_SERVER ]] || return 0
+  NEW_SERVER=$(allowed_server "${FAILOVER_SERVER:-$ADDRESS:6443}" "$KUBERNETES_VERSION")
+  wait_until 60 "the API at $NEW_SERVER" trusted_api_answers "$NEW_SERVER" ||
+    die "the Kubernetes API does not answer this host at $NEW_SERVER; its kubelet was not changed" "see \`kubeadm-ha status\`, then $RUN_AGAIN"
+  record_server "$NEW_SERVER"
+  ROLE=control-plane move_node move_to_new_server
+  [[ -n $FAILOVER_SERVER ]] || end_work "$CHOSEN_SERVER"
+}
+
+move_to_new_server() {
+  local name
+  for name in kubelet controller-manager; do uses_server "$name" "$NEW_SERVER" || move_component "$name" "$NEW_SERVER"; done
+  if grep -qsx controller-manager "$MOVING"; then end_containers kube-controller-manager; fi
+}

@@ -1,0 +1,41 @@
+import { hasFastFailover, type Timers } from "../../facts/failover";
+import { specOfHost } from "../../facts/ownSettings";
+import { isKubernetesNode } from "../../facts/topology";
+import { timersOf } from "../../profile/timers";
+import type { Problem } from "../problem";
+import type { Settings } from "./rule";
+
+/**
+ * With `failover: fast`, the user's timers and ours must not take a healthy node for dead (docs/develop/design.md#failover). Any
+ * controller manager may judge any kubelet, so each pair counts.
+ */
+export function timerProblems(
+  settings: Settings<"failover" | "kubernetes" | "containerd" | "hosts">,
+): Problem[] {
+  if (!hasFastFailover(settings)) return [];
+  const nodes = settings.hosts
+    .filter(({ role }) => isKubernetesNode(role))
+    .map(({ role, host }) => ({
+      role,
+      name: host.name,
+      timers: timersOf(specOfHost(settings, host)),
+    }));
+  const [slowest] = nodes.toSorted((a, b) => b.timers.lease - a.timers.lease);
+  if (slowest === undefined) return [];
+  const { lease } = slowest.timers;
+  const hasty = nodes.find(
+    ({ role, timers }) => role === "control-plane" && timers.grace < leastGrace(timers, lease),
+  );
+  if (hasty === undefined) return [];
+  const { grace, renewDeadline } = hasty.timers;
+  const message =
+    `healthy nodes would lose their pods: the controller manager on ${hasty.name} has a node-monitor-grace-period of ${grace} s, ` +
+    `and a leader-elect-renew-deadline of ${renewDeadline} s, and the kubelet on ${slowest.name} has a nodeLeaseDurationSeconds of ${lease}; ` +
+    `set node-monitor-grace-period to at least ${leastGrace(hasty.timers, lease)}s, or remove your own values of these three`;
+  return [{ path: "failover", message }];
+}
+
+/** The grace period must cover a whole Lease. It must also outlast a leader that has lost the API, and so sees no Lease renewed. */
+function leastGrace({ renewDeadline }: Timers, lease: number): number {
+  return Math.max(lease, Math.floor(renewDeadline + lease / 4) + 1);
+}

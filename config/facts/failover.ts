@@ -1,0 +1,80 @@
+// What the setting `failover: fast` means for a cluster (docs/configure/failover.md).
+import { minor } from "semver";
+
+import type { HostAddress, Spec } from "../schema/spec";
+import { valueAt } from "../tree";
+import { apiServerPort } from "./ports";
+import { endpointText, loadBalancerHostsOf } from "./topology";
+
+/** The timers that decide how soon Kubernetes reacts to a dead node, in seconds. */
+export interface Timers {
+  /** A kubelet renews its Lease four times within this time. */
+  readonly lease: number;
+  /** A node that has not renewed its Lease for this time is not Ready. */
+  readonly grace: number;
+  /** The pods of a node that is not Ready are evicted after this time. */
+  readonly toleration: number;
+  /** Another controller manager takes over this long after the leader has died. */
+  readonly leaderLease: number;
+  /** The leader ends when it could not renew its lease for this time. */
+  readonly renewDeadline: number;
+}
+
+/** Kubernetes' own timers. Before 1.32 the grace period was 40 seconds. */
+export const defaultTimers: Timers = {
+  lease: 40,
+  grace: 50,
+  toleration: 300,
+  leaderLease: 15,
+  renewDeadline: 10,
+};
+
+/** The timers of `failover: fast`. docs/develop/design.md#failover explains how they depend on each other. */
+export const fastTimers: Timers = {
+  ...defaultTimers,
+  lease: 12,
+  grace: 16,
+  toleration: 30,
+  leaderLease: 12,
+};
+
+/** The first minor version of Kubernetes whose Services can prefer a pod on the client's own node. */
+export const nodeDnsFrom = 34;
+
+/** Whether the stack file has `failover: fast`. */
+export function hasFastFailover({ failover }: Pick<Spec, "failover">): boolean {
+  return failover === "fast";
+}
+
+/** Whether each node gets a DNS server of its own. */
+export function hasNodeDns(spec: Spec): boolean {
+  const { version, cluster } = spec.kubernetes;
+  const hasCoreDns = valueAt(cluster, "dns.disabled") !== true;
+  return hasFastFailover(spec) && hasCoreDns && minor(version) >= nodeDnsFrom;
+}
+
+/**
+ * The environment with which Kubernetes' client library gives up a dead connection to the API after 7 seconds. By default that takes 45
+ * seconds, in which a kubelet renews no Lease and kube-proxy learns of no dead pod. It is empty without `failover: fast`.
+ */
+export function clientEnvironmentOf(
+  spec: Pick<Spec, "failover">,
+): readonly { readonly name: string; readonly value: string }[] {
+  if (!hasFastFailover(spec)) return [];
+  return [
+    { name: "HTTP2_READ_IDLE_TIMEOUT_SECONDS", value: "3" },
+    { name: "HTTP2_PING_TIMEOUT_SECONDS", value: "4" },
+  ];
+}
+
+/** The `host:port` that a control plane node's kubelet and controller manager use; `undefined` without `failover: fast`. */
+export function failoverServerOf(spec: Spec, { address }: HostAddress): string | undefined {
+  if (!hasFastFailover(spec)) return undefined;
+  const hasOtherServers = spec.controlPlanes.length > 1 && spec.loadBalancer.kind !== "none";
+  return hasOtherServers ? endpointText(spec) : `${address}:${apiServerPort}`;
+}
+
+/** Whether the stack's own load balancers keep the endpoint available when any one machine dies. */
+export function endpointSurvivesMachine(spec: Spec): boolean {
+  return spec.controlPlanes.length > 1 && loadBalancerHostsOf(spec).length > 1;
+}

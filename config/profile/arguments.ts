@@ -1,0 +1,35 @@
+// The arguments of the control plane's components, to which the profile and the fast failover add theirs.
+import { argumentsOf } from "../checks/rules/extraArgs";
+import { kubeadmApi } from "../facts/versions";
+import type { Spec } from "../schema/spec";
+import { asTree, valueAt, type Tree } from "../tree";
+import type { Component } from "./controls";
+
+/** Arguments by their names, without dashes in front. */
+export type Arguments = Readonly<Record<string, string>>;
+
+/** The user's arguments of a component. Kubernetes reads an underscore in a name as a dash. */
+export function ownArguments(
+  { kubernetes }: Pick<Spec, "kubernetes">,
+  component: Component,
+): readonly (readonly [name: string, value: string])[] {
+  return argumentsOf(valueAt(kubernetes.cluster, component)).map(([name, value]) => [
+    String(name).replaceAll("_", "-"),
+    String(value),
+  ]);
+}
+
+/** A component's section of `kubernetes.cluster`, with those of these arguments that the user has not set. */
+export function withArguments(spec: Spec, component: Component, added: Arguments): Tree {
+  const own = spec.kubernetes.cluster[component];
+  const taken = ownArguments(spec, component).map(([name]) => name);
+  const all = [
+    ...Object.entries(added).filter(([name]) => !taken.includes(name)),
+    ...argumentsOf(own).map(([name, value]) => [String(name), value] as const),
+  ];
+  const extraArgs =
+    kubeadmApi(spec.kubernetes.version) === "v1beta3"
+      ? Object.fromEntries(all)
+      : all.map(([name, value]) => ({ name, value }));
+  return { ...asTree(own), extraArgs };
+}

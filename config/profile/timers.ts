@@ -1,0 +1,35 @@
+import { defaultTimers, fastTimers, hasFastFailover, type Timers } from "../facts/failover";
+import type { Spec } from "../schema/spec";
+import { ownArguments } from "./arguments";
+import type { Component } from "./controls";
+
+const secondsPerUnit: Readonly<Record<string, number>> = { h: 3600, m: 60, s: 1, ms: 0.001 };
+
+/** The timers that hold with these settings: the user's, and else those of `failover`. */
+export function timersOf(spec: Pick<Spec, "failover" | "kubernetes">): Timers {
+  const usual = hasFastFailover(spec) ? fastTimers : defaultTimers;
+  const argument = (component: Component, name: string): number | undefined => {
+    const [, value] = ownArguments(spec, component).findLast(([own]) => own === name) ?? [];
+    return value === undefined ? undefined : secondsIn(value);
+  };
+  const lease = spec.kubernetes.kubelet["nodeLeaseDurationSeconds"];
+  return {
+    // The kubelet takes 0, like an empty value, for its default.
+    lease: lease === undefined ? usual.lease : Number(lease) || defaultTimers.lease,
+    grace: argument("controllerManager", "node-monitor-grace-period") ?? usual.grace,
+    toleration: argument("apiServer", "default-unreachable-toleration-seconds") ?? usual.toleration,
+    leaderLease: argument("controllerManager", "leader-elect-lease-duration") ?? usual.leaderLease,
+    renewDeadline:
+      argument("controllerManager", "leader-elect-renew-deadline") ?? usual.renewDeadline,
+  };
+}
+
+/** Reads a whole number, or a duration of Go such as `1m30s`. The component itself refuses any other text, for which this is `undefined`. */
+function secondsIn(text: string): number | undefined {
+  if (/^\d+$/.test(text)) return Number(text);
+  if (!/^(\d+(\.\d+)?(h|ms|m|s))+$/.test(text)) return undefined;
+  return [...text.matchAll(/([\d.]+)([a-z]+)/g)].reduce(
+    (sum, [, amount, unit = ""]) => sum + Number(amount) * (secondsPerUnit[unit] ?? 0),
+    0,
+  );
+}

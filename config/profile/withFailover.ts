@@ -1,0 +1,55 @@
+import { clientEnvironmentOf, fastTimers, hasFastFailover } from "../facts/failover";
+import { kubeadmApi } from "../facts/versions";
+import type { Spec } from "../schema/spec";
+import { listAt, valueAt, type Tree } from "../tree";
+import { ownArguments, withArguments } from "./arguments";
+
+/** The settings, with the timers of `failover: fast` wherever `kubernetes.cluster` and `kubernetes.kubelet` have none. */
+export function withFailover<S extends Spec>(spec: S): S {
+  if (!hasFastFailover(spec)) return spec;
+  const { kubernetes } = spec;
+  const toleration = String(fastTimers.toleration);
+  const apiServer = withArguments(spec, "apiServer", {
+    "default-not-ready-toleration-seconds": toleration,
+    "default-unreachable-toleration-seconds": toleration,
+  });
+  const controllerManager = withArguments(spec, "controllerManager", {
+    "node-monitor-grace-period": `${fastTimers.grace}s`,
+    "node-monitor-period": "2s",
+    ...electionArguments(spec),
+  });
+  return {
+    ...spec,
+    kubernetes: {
+      ...kubernetes,
+      cluster: {
+        ...kubernetes.cluster,
+        apiServer,
+        controllerManager: withEnvironment(spec, controllerManager),
+      },
+      kubelet: { nodeLeaseDurationSeconds: fastTimers.lease, ...kubernetes.kubelet },
+    },
+  };
+}
+
+/** The three times of an election must fit each other, or the controller manager does not start. So one of the user's replaces ours. */
+function electionArguments(spec: Spec): Record<string, string> {
+  const hasOwnTimes = ownArguments(spec, "controllerManager").some(([name]) =>
+    /^leader-elect-(lease-duration|renew-deadline|retry-period)$/.test(name),
+  );
+  if (hasOwnTimes) return {};
+  return {
+    "leader-elect-lease-duration": `${fastTimers.leaderLease}s`,
+    "leader-elect-retry-period": "1s",
+  };
+}
+
+/** kubeadm's v1beta3 has no `extraEnvs`. A controller manager whose connection is dead then ends, and another one takes over. */
+function withEnvironment(spec: Spec, component: Tree): Tree {
+  if (kubeadmApi(spec.kubernetes.version) === "v1beta3") return component;
+  const own = listAt(component, "extraEnvs");
+  const added = clientEnvironmentOf(spec).filter(
+    ({ name }) => !own.some((variable) => valueAt(variable, "name") === name),
+  );
+  return { ...component, extraEnvs: [...added, ...own] };
+}
