@@ -76,10 +76,13 @@ export const controlPlaneSteps = defineSteps({
     parameters: {
       ADDRESS: required(),
       KUBERNETES_VERSION: required(),
+      /** Their names, separated by spaces. A node that leaves still has its Node, but the load balancer no longer leads there. */
+      CONTROL_PLANES: required(),
       /** See `failoverServerOf`. */
       FAILOVER_SERVER: optional(),
     },
-    runsAgainFor: { JOINED_AS: required(), ...afterRestore },
+    /** For `IN_MAINTENANCE`, see `controlPlanesAway`. */
+    runsAgainFor: { JOINED_AS: required(), ...afterRestore, IN_MAINTENANCE: optional() },
   },
   "encrypt-secrets": {
     roles: controlPlanes,

@@ -70,8 +70,7 @@ export function clientEnvironmentOf(
 /** The `host:port` that a control plane node's kubelet and controller manager use; `undefined` without `failover: fast`. */
 export function failoverServerOf(spec: Spec, { address }: HostAddress): string | undefined {
   if (!hasFastFailover(spec)) return undefined;
-  const hasOtherServers = spec.controlPlanes.length > 1 && spec.loadBalancer.kind !== "none";
-  return hasOtherServers ? endpointText(spec) : `${address}:${apiServerPort}`;
+  return spec.loadBalancer.kind === "none" ? `${address}:${apiServerPort}` : endpointText(spec);
 }
 
 /** Whether the stack's own load balancers keep the endpoint available when any one machine dies. */

@@ -28,7 +28,7 @@ export function createCommand(): Command {
 
 ${list.join("\n")}
 
-The fault \`node\` also shows what applications notice. It evicts the pods of that node, and lasts about a minute and a half with \`failover: fast\`, and otherwise seven minutes. The other faults last ${shortFault} s.
+The fault \`node\` also shows what applications notice. It evicts the pods of that node, and lasts about a minute and a half with \`failover: fast\`, and otherwise seven minutes. The other faults last at most ${shortFault} s.
 
 In a terminal it names the cluster and asks first. A fault ends by itself, also if this command is interrupted.`,
     examples: [

@@ -97,8 +97,10 @@ export function planFault(fault: Fault, spec: Spec, status: Status, node = ""): 
 
 /** How long a fault lasts. Only that of a node is long enough for Kubernetes to move pods, also if a new leader has to do that. */
 export function secondsOf(fault: Fault, spec: Spec): number {
-  if (fault !== "node") return shortFault;
   const { leaderLease, grace, toleration } = timersOf(spec);
+  // A node that returns needs up to 25 seconds to be Ready, and must keep its pods.
+  if (fault !== "node")
+    return Math.min(shortFault, Math.max(10, Math.floor(grace + toleration) - 25));
   return Math.min(Math.ceil(leaderLease + grace + toleration) + shortFault, longestFault);
 }
 

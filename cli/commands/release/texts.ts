@@ -1,8 +1,9 @@
 // What `kubeadm-ha release` says before and after its work.
 import { hasFirewall } from "../../../components/render/hosts/firewall";
+import { hasFastFailover } from "../../../config/facts/failover";
+import { hasGuards } from "../../../config/facts/guards";
 import { hasEntries } from "../../../config/facts/ownSettings";
 import { requestsServingCertificates } from "../../../config/facts/servingCertificates";
-import { hasGuards } from "../../../config/facts/guards";
 import { endpointText, hostsOf, managedLoadBalancerOf } from "../../../config/facts/topology";
 import type { NamedSpec } from "../../../config/schema/spec";
 
@@ -62,6 +63,8 @@ export function releasePlan(spec: NamedSpec): string {
       spec.monitoring !== undefined && "alerts for certificates and backups, whose metrics end",
       hasUnrecordedSettings(spec) &&
         "the patches, and the nodes' own kubelet and cluster: `kubeadm upgrade` drops them, unless you give it --patches",
+      hasFastFailover(spec) &&
+        "before `kubeadm upgrade`: pointing kubelet.conf and controller-manager.conf at the node's own API server; afterwards: the image of the DaemonSet coredns-on-node",
       isHardened && "the mode 0600 of the files in /etc/cni/net.d",
     ]),
   ].join("\n");

@@ -10,7 +10,8 @@ import {
 import type { Objection } from "../../../config/failure";
 import { timersOf } from "../../../config/profile/timers";
 import type { Spec } from "../../../config/schema/spec";
-import { failoverParameters } from "../../render/kubernetes/failover";
+import { controlPlanesAway, failoverParameters } from "../../render/kubernetes/failover";
+import { establishedEndpoint } from "../../state/endpointMove";
 import { namesOf } from "../members";
 import { action, onHosts, type Action } from "../plan";
 import type { Situation } from "../situation";
@@ -54,25 +55,45 @@ export function serverMoveActions({ state, wanted: { spec }, kept }: Situation):
     .filter((node) => {
       const before = state.applied(`${node.name}-use-load-balancer`);
       const after = failoverParameters(spec, node);
-      if (!members.includes(node.name)) return false;
+      if (!members.includes(node.name) || node.maintenance) return false;
       if (before?.FAILOVER_SERVER !== after.FAILOVER_SERVER) return true;
-      return hasFastFailover(spec) && before?.KUBERNETES_VERSION !== after.KUBERNETES_VERSION;
+      const wasAway = before?.IN_MAINTENANCE;
+      const hasReturned = wasAway !== undefined && wasAway !== controlPlanesAway(spec);
+      return (
+        hasFastFailover(spec) &&
+        (hasReturned || before?.KUBERNETES_VERSION !== after.KUBERNETES_VERSION)
+      );
     })
     .map(({ name }) => name);
   if (hosts.length === 0) return [];
-  const isShared = hasFastFailover(spec) && spec.controlPlanes.length > 1;
+  const isShared = hasFastFailover(spec) && spec.loadBalancer.kind !== "none";
   const text = `point the kubelet and the controller manager of ${formatList(hosts)} at ${isShared ? "the load balancer" : "their own API server"}`;
   const mayRestart = onHosts(hosts, ["kubelet", "kube-controller-manager"]);
   return [action("restart", text, hosts, { mayRestart })];
 }
 
-/** Says what the fast failover cannot do in this cluster, in the run that switches it on or that changes its DNS. */
+/** Says what the fast failover cannot do in this cluster, in the run that switches it on, changes its DNS or moves the endpoint. */
 export function failoverWarnings(situation: Situation): Objection[] {
   const { spec } = situation.wanted;
   if (!hasFastFailover(spec)) return [];
   const applied = appliedFailover(situation);
   if (!applied.isFast) return [...endpointWarnings(spec), ...dnsWarnings(spec)];
-  return applied.hasNodeDns === hasNodeDns(spec) ? [] : dnsWarnings(spec);
+  const ofDns = applied.hasNodeDns === hasNodeDns(spec) ? [] : dnsWarnings(spec);
+  return [...moveWarnings(situation), ...ofDns];
+}
+
+/** The nodes move one at a time, and the first controller manager that has moved judges those that have not. */
+function moveWarnings({ state, wanted }: Situation): Objection[] {
+  const { spec, kubeadm } = wanted;
+  if (establishedEndpoint(state) === kubeadm.endpoint || wanted.isUnknown(kubeadm.endpoint))
+    return [];
+  const { grace, toleration } = timersOf(spec);
+  return [
+    {
+      problem: `if the former endpoint is dead, the nodes that move later than ${grace + toleration} s after the first one have their pods evicted`,
+      fix: "if you can, bring the former endpoint back for this run (kubeadm-ha/docs/operate/endpoint.md#if-the-previous-endpoint-is-dead)",
+    },
+  ];
 }
 
 function endpointWarnings(spec: Spec): Objection[] {
@@ -80,7 +101,7 @@ function endpointWarnings(spec: Spec): Objection[] {
   const { grace, toleration } = timersOf(spec);
   const cost = `their pods leave their Services after ${grace} s, and are evicted ${toleration} s later`;
   if (spec.controlPlanes.length === 1) {
-    const problem = `with \`failover: fast\` and one control plane node, healthy nodes can count as dead after a crash of the API server or the load balancer: ${cost}`;
+    const problem = `with \`failover: fast\` and one control plane node, healthy nodes can count as dead after a crash of the API server: ${cost}`;
     return [{ problem, fix: `use three control plane nodes, or remove \`failover\` (${page})` }];
   }
   const isExisting = spec.loadBalancer.kind === "existing";

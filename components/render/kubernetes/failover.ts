@@ -7,8 +7,14 @@ export function failoverParameters(spec: Spec, node: HostAddress): Values<"use-l
   return {
     ADDRESS: node.address,
     KUBERNETES_VERSION: spec.kubernetes.version,
+    CONTROL_PLANES: spec.controlPlanes.map(({ name }) => name).join(" "),
     FAILOVER_SERVER: failoverServerOf(spec, node),
   };
+}
+
+/** The control plane nodes in maintenance. Such a node may miss an upgrade, and the others then use their own API servers until it is back. */
+export function controlPlanesAway({ controlPlanes }: Spec): string {
+  return controlPlanes.flatMap(({ name, maintenance }) => (maintenance ? name : [])).join(" ");
 }
 
 /** The parameter `CLIENT_ENVIRONMENT`: a line `NAME=VALUE` for each variable of `clientEnvironmentOf`. */

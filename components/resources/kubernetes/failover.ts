@@ -1,7 +1,7 @@
 import type { remote } from "@pulumi/command";
 
 import { runStep } from "../../engine/command";
-import { failoverParameters } from "../../render/kubernetes/failover";
+import { controlPlanesAway, failoverParameters } from "../../render/kubernetes/failover";
 import type { Cluster } from "./cluster";
 import type { JoinedNode } from "./join";
 
@@ -25,7 +25,11 @@ export function useLoadBalancer(
       runStep(host, "use-load-balancer", {
         parameters,
         parent,
-        runsAgainFor: { JOINED_AS: uid, RESTORED: restoreId },
+        runsAgainFor: {
+          JOINED_AS: uid,
+          RESTORED: restoreId,
+          IN_MAINTENANCE: controlPlanesAway(spec),
+        },
         dependsOn,
       }),
     );

@@ -25,12 +25,19 @@ prove_control_plane() {
       lease=$(own_lease)
       control_plane_acts || fault "$FAULT; $(last_error "$FAILED")" || return 1
       wait_for_own_lease 60 "$lease" || fault "the kubelet cannot use it: $(kubelet_error)" || return 1
+      # With `failover: fast`, the kubelet may have renewed its lease at another API server.
+      [[ ! -f $CHOSEN_SERVER ]] || wait_until 30 "the kubelet's access" admits_kubelet ||
+        fault "the kubelet cannot use it: $(admits_kubelet 2>&1 | tail -n 1 | cut -c 1-400)" || return 1
     fi
     hold_since "$begin"
     FAILED=$(grep -vxF "$(static_containers | awk 'NF > 1')" <<<"$before" | awk '{ print $1; exit }') || true
     [[ -n $FAILED ]] || return 0
   done
   fault "it does not stay up: $(last_error "$FAILED")"
+}
+
+admits_kubelet() {
+  kubectl --kubeconfig "$KUBELET_CONF" "--server=https://$ADDRESS:6443" --request-timeout=10s -n kube-node-lease get lease "$HOST_NAME"
 }
 
 # control_plane_acts: proves through this host's API server that a pod is created and placed, and that the kubelet is reached.

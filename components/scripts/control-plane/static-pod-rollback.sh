@@ -31,10 +31,13 @@ return_to_former_manifests() {
 # replace_with_former_manifests FAILED: puts them back after this static pod has failed. etcd keeps its new manifest unless it is the one,
 # because an older etcd may not be able to read its data.
 replace_with_former_manifests() {
-  local name names=()
+  local name former names=()
   for name in $(static_pods); do
     if [[ -f $FORMER_MANIFESTS/$name.yaml && ($name != etcd || $1 == etcd) ]]; then names+=("$name"); fi
   done
+  # After a rollback that has failed here, the controller manager is newer than the API servers that have gone back.
+  former=$(sed -n 's/^ *image: .*kube-controller-manager:v//p' "$FORMER_MANIFESTS/kube-controller-manager.yaml" 2>/dev/null) || true
+  if [[ -f $CHOSEN_SERVER ]] && later_minor "$former" "$KUBERNETES_VERSION"; then keep_controller_manager_home; fi
   without_kubelet replace_static_pods "$FORMER_MANIFESTS" "${names[@]}"
 }
 

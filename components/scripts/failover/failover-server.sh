@@ -4,13 +4,14 @@
 # This file exists while the node has `failover: fast`. It has the `host:port` that was last chosen.
 CHOSEN_SERVER=$STATE/failover-server
 
-# allowed_server SERVER VERSION: prints that server, or this node's own API server if another control plane node is older than the
-# version. A node's kubelet is never newer than its API server, so the Nodes tell, even for a node that is down.
+# allowed_server SERVER [NAMES]: prints that server, or this node's own API server if another control plane node is older than
+# KUBERNETES_VERSION. A node's kubelet is never newer than its API server, so the Nodes tell, even for a node that is down. With names, only
+# those nodes count.
 allowed_server() {
   local older
   older=$(kube get nodes -l node-role.kubernetes.io/control-plane -o json |
-    jq -r --arg own "$HOST_NAME" --argjson minor "$(minor_of "$2")" "$VERSION_OF_NODE"'
-      any(.items[]; .metadata.name != $own and (first(kubelet_version | split(".")[1] | tonumber?) // 0) < $minor)') || return 1
+    jq -r --arg own "$HOST_NAME" --arg names "${2:-}" --argjson minor "$(minor_of "$KUBERNETES_VERSION")" "$VERSION_OF_NODE"'
+      any(.items[] | select(.metadata.name | . != $own and ($names == "" or IN($names | splits(" ")))); (first(kubelet_version | split(".")[1] | tonumber?) // 0) < $minor)') || return 1
   if [[ $older == false ]]; then printf %s "$1"; else printf %s "$ADDRESS:6443"; fi
 }
 
@@ -19,7 +20,7 @@ allowed_server() {
 server_for_update() {
   local server=$FAILOVER_SERVER
   [[ -n $server || ! -f $CHOSEN_SERVER ]] || server=$(<"$CHOSEN_SERVER")
-  [[ -z $server ]] || allowed_server "$server" "$KUBERNETES_VERSION"
+  [[ -z $server ]] || allowed_server "$server"
 }
 
 # uses_server NAME SERVER
@@ -56,11 +57,11 @@ return_to_chosen_server() {
   set_server "/etc/kubernetes/$1.conf" "$(<"$CHOSEN_SERVER")"
 }
 
-# end_blind_controller_manager: ends it if its only API server has ended. It would stay the leader through a quick restart, take half a
+# end_blind_controller_manager: ends it if the only API server that it reaches has ended. It would stay the leader through a quick restart, take half a
 # minute to watch the Leases again, and meanwhile take all nodes for dead.
 end_blind_controller_manager() {
-  [[ -f $CHOSEN_SERVER && https://$(<"$CHOSEN_SERVER") == "$(own_api_server)" ]] || return 0
-  [[ -n $(running_containers kube-apiserver || true) ]] || end_containers kube-controller-manager
+  [[ -f $CHOSEN_SERVER && -z $(running_containers kube-apiserver || true) ]] || return 0
+  wait_until 2 "another API server" trusted_api_answers "$(<"$CHOSEN_SERVER")" || end_containers kube-controller-manager
 }
 
 # stand_in_for_kubelet: renews this node's Lease for as long as the step keeps the kubelet stopped.

@@ -41,7 +41,8 @@ apply_failover() {
   [[ -z $NODE_DNS ]] || apply_node_dns "$environment"
 }
 
-# apply_node_dns ENVIRONMENT: the pods are copies of the Deployment's, so they have its image, its Corefile and the user's other edits.
+# apply_node_dns ENVIRONMENT: the pods are copies of the Deployment's, so they have its image, its Corefile and the user's other edits. Each
+# node keeps its old pod until the new one is Ready. All may do that at once, so a node that is down holds no other node up.
 apply_node_dns() {
   local deployment service obstacle
   deployment=$(failover_object Deployment coredns)
@@ -60,7 +61,7 @@ apply_node_dns() {
       tolerations: [{operator: "Exists"}], priorityClassName: "system-node-critical"})
     | .spec.containers[0].env |= (. // [] | map(.name) as $own | ($env | map(select(.name | IN($own[]) | not))) + .)
     | {apiVersion: "apps/v1", kind: "DaemonSet", metadata: {$name, labels: .metadata.labels}, spec: {selector: {matchLabels: {($key): "on-node"}},
-      updateStrategy: {rollingUpdate: {maxSurge: "10%", maxUnavailable: 0}}, template: .}}' <<<"$deployment")"
+      updateStrategy: {rollingUpdate: {maxSurge: "100%", maxUnavailable: 0}}, template: .}}' <<<"$deployment")"
   apply_failover_fields "$(jq -nc --arg name "$service" '{apiVersion: "v1", kind: "Service", metadata: {$name},
     spec: {trafficDistribution: "PreferSameNode"}}')"
 }

@@ -15,13 +15,13 @@ main() {
   while true; do
     sleep 1 &
     pause=$!
-    play_round
+    ask_nodes
     wait "$pause"
   done
 }
 
-# play_round: this host asks itself too. If not even that answers, the host is too busy to judge.
-play_round() {
+# ask_nodes: this host asks itself too. If not even that answers, the host is too busy to judge.
+ask_nodes() {
   local addresses=(127.0.0.1 "${!NAMES[@]}") answered address heard
   answered=$'\n'$(answering 1 "${addresses[@]/%/:$CLOSED_PORT}")
   for address in "${!NAMES[@]}"; do

@@ -30,12 +30,14 @@ remember_pods() {
 
 # prove_kubelet SECONDS: is called after a start of the kubelet or containerd, which must stay up for so long.
 prove_kubelet() {
-  local lease
+  local lease patience=180
   watch_services
   lease=$(own_lease)
+  # With `failover: fast`, the change must be taken back before Kubernetes evicts the node's pods.
+  if [[ $lease != unknown && ${UPGRADE:-no} == no ]] && grep -qs ^HTTP2_PING_TIMEOUT_SECONDS= "$KUBELET_ARGUMENTS_FILE"; then patience=15; fi
   services_stay_up "$1" || return 1
   # A new kubelet may restart all containers, as that of 1.31 does, and on a control plane these include its API server.
-  wait_for_own_lease 180 "$lease" || fault "the kubelet does not reach the API: $(kubelet_error)" || return 1
+  wait_for_own_lease "$patience" "$lease" || fault "the kubelet does not reach the API: $(kubelet_error)" || return 1
   has_kept_pods
 }
 

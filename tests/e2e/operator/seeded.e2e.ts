@@ -6,6 +6,7 @@ import { LabSite } from "../support/operator/labSite";
 import { Log } from "../support/operator/log";
 import { Operator } from "../support/operator/operator";
 import { balancer, stackedCluster } from "../support/suite/stackedCluster";
+import type { Edit } from "../support/suite/stackFile";
 import { suite } from "../support/suite/suites";
 import { startWriter } from "../support/writes/writer";
 
@@ -19,6 +20,11 @@ const minutes = Number(process.env["KUBEADM_HA_MINUTES"] ?? 0);
 if (!/^\w+$/.test(seed)) throw new Error("KUBEADM_HA_SEED must consist of letters and digits");
 if (!(minutes >= 0)) throw new Error("KUBEADM_HA_MINUTES must be a number of minutes");
 
+const failover = process.env["KUBEADM_HA_FAILOVER"];
+const withFailover: Edit = ({ config }) => {
+  if (failover !== undefined) config["kubeadm-ha:failover"] = failover;
+};
+
 /** The last round and the way back to the first file come after the minutes. */
 const limit = (minutes + 60) * 60_000;
 
@@ -29,7 +35,7 @@ function print(line: string): void {
 }
 
 beforeAll(async () => {
-  await stacked.ensureCluster();
+  await stacked.ensureCluster(withFailover);
   await stackedCluster(stacked).healthy();
 });
 
@@ -40,7 +46,7 @@ it(
     // No round touches the load balancer's machine.
     const writer = await startWriter(stacked, { on: balancer });
     const folder = path.join(stacked.lab.directory, `operator-${seed}`);
-    const site = new LabSite(stacked, writer, inhabitants, folder);
+    const site = new LabSite(stacked, writer, inhabitants, folder, withFailover);
     const log = new Log(seed, print);
     const end = Date.now() + minutes * 60_000;
     try {

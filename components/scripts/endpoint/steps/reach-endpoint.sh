@@ -4,7 +4,7 @@
 main() {
   if uses_endpoint; then return; fi
   if [[ $ROLE == control-plane ]] && ! wait_until 10 "this host's API server" trusted_api_answers "$ADDRESS:6443"; then
-    # A restore may follow. The components of a control plane use its own API server, so they cannot lose the API by the move.
+    # A restore may follow. Otherwise the other nodes prove the endpoint before this one moves.
     note "the API server on this host is not ready: the later steps prove the endpoint"
     return
   fi

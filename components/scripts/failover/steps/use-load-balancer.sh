@@ -1,13 +1,13 @@
 # Points this control plane node's kubelet and controller manager at FAILOVER_SERVER, when all control plane nodes have the stack's version.
 # Without that parameter they return to their own API server. It only restarts a component whose server changes.
-: "${HOST_NAME:?}" "${ADDRESS:?}" "${KUBERNETES_VERSION:?}" "${FAILOVER_SERVER:=}"
+: "${HOST_NAME:?}" "${ADDRESS:?}" "${KUBERNETES_VERSION:?}" "${CONTROL_PLANES:?}" "${FAILOVER_SERVER:=}"
 
 # shellcheck disable=SC2034 # die reads it.
 AFTER_FAILURE=return_unharmed_node
 
 main() {
   [[ -n $FAILOVER_SERVER || -f $CHOSEN_SERVER ]] || return 0
-  NEW_SERVER=$(allowed_server "${FAILOVER_SERVER:-$ADDRESS:6443}" "$KUBERNETES_VERSION")
+  NEW_SERVER=$(allowed_server "${FAILOVER_SERVER:-$ADDRESS:6443}" "$CONTROL_PLANES")
   wait_until 60 "the API at $NEW_SERVER" trusted_api_answers "$NEW_SERVER" ||
     die "the Kubernetes API does not answer this host at $NEW_SERVER; its kubelet was not changed" "see \`kubeadm-ha status\`, then $RUN_AGAIN"
   record_server "$NEW_SERVER"

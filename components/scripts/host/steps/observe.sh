@@ -190,12 +190,12 @@ member_status() {
 # etcd_disk: reports a disk on which five small writes in a row each take more than 25 ms to flush, as those of etcd's log do. etcd wants
 # 10 ms, and a busy disk has single outliers. The file has no name, so nothing is left of it.
 etcd_disk() {
-  local file=$ETCD_DATA/.kubeadm-ha-probe-$BASHPID probe took least=$((READ_SECONDS * 1000)) _
+  local file=$ETCD_DATA/.kubeadm-ha-probe-$BASHPID probe said took least=$((READ_SECONDS * 1000)) _
   [[ -d $ETCD_DATA/member ]] && { exec {probe}>"$file"; } 2>/dev/null || return 0
   rm -f "$file"
   for _ in 1 2 3 4 5; do
-    took=$(timeout "$READ_SECONDS" dd if=/dev/zero "of=/dev/fd/$probe" bs=2300 count=1 conv=notrunc oflag=dsync 2>&1) || (($? == 124)) || return 0
-    took=$(awk -v all="$least" '/^2300 bytes/ { all = $(NF - 3) * 1000 } END { printf "%d", all }' <<<"$took" | as_number)
+    said=$(timeout "$READ_SECONDS" dd if=/dev/zero "of=/dev/fd/$probe" bs=2300 count=1 conv=notrunc oflag=dsync 2>&1) || (($? == 124)) || return 0
+    took=$(awk -v all="$least" '/^2300 bytes/ { all = $(NF - 3) * 1000 } END { printf "%d", all }' <<<"$said" | as_number)
     ((took > 25)) || return 0
     ((took >= least)) || least=$took
     ((SECONDS < READ_SECONDS)) || break

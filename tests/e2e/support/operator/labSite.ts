@@ -25,6 +25,7 @@ import { whileHostsReboot } from "../faults/maintenance";
 import { repair, statusOf } from "../faults/repair";
 import { createSnapshot, restoring } from "../restore/backup";
 import { runPulumi } from "../suite/pulumiRun";
+import type { Edit } from "../suite/stackFile";
 import type { Suite } from "../suite/suite";
 import type { Writer } from "../writes/writer";
 import type { Write } from "../writes/writes";
@@ -43,12 +44,16 @@ const lastPart = (address: string): number => Number(address.split(".").at(-1));
 export class LabSite implements Site {
   private runs = 0;
 
-  /** @param folder for the output of each run, and for the snapshots. It is emptied. */
+  /**
+   * @param folder for the output of each run, and for the snapshots. It is emptied.
+   * @param always what every stack file of the story has.
+   */
   constructor(
     private readonly suite: Suite,
     private readonly writer: Writer,
     private readonly inhabitants: Inhabitants,
     private readonly folder: string,
+    private readonly always: Edit,
   ) {
     rmSync(folder, { recursive: true, force: true });
     mkdirSync(folder, { recursive: true, mode: 0o700 });
@@ -126,6 +131,7 @@ export class LabSite implements Site {
     const { suite } = this;
     const { restore } = wish;
     suite.writeStackFile((stack) => {
+      this.always(stack);
       editFor(wish, (name, at) => suite.hostEntry(name, at))(stack);
       if (restore === undefined) return;
       const from = restore.from === "member" ? "member" : snapshotOnHost;
