@@ -49,6 +49,10 @@ const edits: Record<string, Record<string, Edit | [Edit, State]>> = {
     }),
     restore,
     ingress: set({ ingress: {}, localStorage: {} }),
+    failover: (file) => {
+      Object.assign(file, { failover: "fast", ingress: {} });
+      file.loadBalancer.ports = [{ name: "mqtt", port: 1883, nodePort: 31883 }];
+    },
     "forwarded-ports": (file) => {
       file.loadBalancer.ports = [
         { name: "mqtt", port: 1883, nodePort: 31883 },
@@ -62,6 +66,8 @@ const edits: Record<string, Record<string, Edit | [Edit, State]>> = {
       file.controlPlanes[1].kubelet = { maxPods: 50 };
     },
     firewall: set({ firewall: { enabled: true } }),
+    "default-failover": set({ failover: "default" }),
+    ingress: set({ ingress: {} }),
     hardened: set({ profile: "hardened" }),
     monitoring: set({ monitoring: { scrapers: ["192.168.1.5"] }, metricsServer: true }),
     "static-pod": set({

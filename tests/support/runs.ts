@@ -42,3 +42,16 @@ export async function up(before: State, file: object, failing?: string): Promise
   const ended = { ...Object.fromEntries(kept), ...mark("begun"), ...mark("ended") };
   return { ...product, ran, state: ended };
 }
+
+/** Expects that each of these Commands waits for the one before, directly or not. */
+export function expectOrder(run: Run, ...names: string[]): void {
+  for (const [i, name] of names.slice(1).entries()) {
+    const earlier = new Set([name]);
+    for (const known of earlier)
+      if (run.commands.has(known)) for (const edge of run.edges(known)) earlier.add(edge);
+    expect({ name, waitsFor: [...earlier] }).toEqual({
+      name,
+      waitsFor: expect.arrayContaining([names[i]]),
+    });
+  }
+}

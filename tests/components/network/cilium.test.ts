@@ -40,6 +40,18 @@ it("only exclusive: false leaves the files of other CNI plugins alone, and it re
   expect(objectOf(shared, "DaemonSet").spec).not.toEqual(objectOf(plain, "DaemonSet").spec);
 });
 
+it("with failover: fast it follows a Service's preference, and pings the API", () => {
+  const [plain, fast] = [withCilium(), withCilium({}, { failover: "fast" })];
+  const { data } = objectOf(plain, "ConfigMap");
+  expect(data["enable-service-topology"]).not.toBe("true");
+  expect(objectOf(fast, "ConfigMap").data).toEqual({ ...data, "enable-service-topology": "true" });
+  for (const kind of ["DaemonSet", "Deployment"]) {
+    const { env } = objectOf(fast, kind).spec.template.spec.containers[0];
+    expect(env).toContainEqual({ name: "HTTP2_PING_TIMEOUT_SECONDS", value: "4" });
+  }
+  expect(manifestOf(plain)).not.toContain("HTTP2_PING_TIMEOUT_SECONDS");
+});
+
 it("does not change with another worker, or another Kubernetes", () => {
   const more = { workers: hosts("w", 3, 100), kubernetes: { version: "1.30.14" } };
   expect(manifestOf(withCilium({}, more))).toBe(manifestOf(withCilium()));

@@ -3,7 +3,7 @@ import { wantedEtcdRelease } from "../../../components/state/intermediateEtcd";
 import { withVersion } from "../../../config/facts/kubeadmImages";
 import { beginRun, edited, type State } from "../../support/plans";
 import { standardInput } from "../../support/product";
-import { up, type Run } from "../../support/runs";
+import { expectOrder, up, type Run } from "../../support/runs";
 import { specOf } from "../../support/spec";
 import { agent, hosts, stackFile } from "../../support/stackFile";
 
@@ -38,19 +38,6 @@ async function refusals(state: State, file: object): Promise<string> {
 async function turns(state: State, file: object): Promise<string[]> {
   const { rollout } = await beginRun(state, file);
   return rollout.turns.map(({ node, step, kind }) => `${node} ${step} ${kind}`);
-}
-
-/** Expects that each of these Commands waits for the one before, directly or not. */
-function expectOrder(run: Run, ...names: string[]): void {
-  for (const [i, name] of names.slice(1).entries()) {
-    const earlier = new Set([name]);
-    for (const known of earlier)
-      if (run.commands.has(known)) for (const edge of run.edges(known)) earlier.add(edge);
-    expect({ name, waitsFor: [...earlier] }).toEqual({
-      name,
-      waitsFor: expect.arrayContaining([names[i]]),
-    });
-  }
 }
 
 describe("the plan refuses", () => {

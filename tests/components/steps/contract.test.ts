@@ -52,6 +52,7 @@ const partsOf: Readonly<Record<string, readonly string[]>> = {
     "render-static-pods",
     "served-ports",
     "hardened-files",
+    "failover-server",
   ],
   encrypt: ["static-pods"],
   "certify-endpoint": ["kubeadm-certificates"],
@@ -67,7 +68,9 @@ const partsOf: Readonly<Record<string, readonly string[]>> = {
     "drain",
     "served-ports",
   ],
-  addons: clusterProof,
+  addons: [...clusterProof, "node-dns"],
+  "watch-drill": clusterProof,
+  "use-load-balancer": ["failover-server"],
   "apply-manifests": ["prune", "ingress"],
   verify: clusterProof,
   probe: clusterProof,
@@ -122,6 +125,8 @@ it("reads the definitions as they are, with their shared groups", () => {
     "DNS_DOMAIN",
     "POD_NETWORK_HELP",
     "DUAL_STACK",
+    "CLIENT_ENVIRONMENT",
+    "NODE_DNS",
   ]);
   expect(typed.get("prepare-load-balancer")).toEqual(
     expect.arrayContaining(["APT_SOURCE", "PACKAGES"]),
@@ -145,6 +150,8 @@ it("every step has a script, and every script is installed on the hosts of some 
     ...[
       "former-network",
       "guard",
+      "node-guard",
+      "close-connections",
       "peers",
       "preflight-firewall",
       "preflight-ipv6",

@@ -17,6 +17,7 @@ const more = {
   firewall: {},
   metricsServer: true,
   profile: "hardened" as const,
+  failover: "fast" as const,
 };
 /** The keys of a cluster that is taken over, except that of its etcd's CA. */
 const pki = {
@@ -28,7 +29,7 @@ const ofCommands = [
   ...(["backup", "list-backups", "keep-stack", "rehearse-restore"] as const),
   ...(["plan-maintenance", "begin-maintenance", "verify-host", "end-maintenance"] as const),
   ...(["observe", "probe", "drift", "begin-drill", "guard-existing-etcd"] as const),
-  ...(["issue-kubeconfig", "list-etcd-members"] as const),
+  ...(["issue-kubeconfig", "list-etcd-members", "watch-drill", "out-of-service"] as const),
 ] as const;
 
 /** The commands that a Command runs with sudo, without sudo's options; a preflight does so on standard input. */

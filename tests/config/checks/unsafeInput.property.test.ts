@@ -22,6 +22,7 @@ const complete: SpecInput = {
   name: "prod",
   protect: true,
   profile: "default",
+  failover: "fast",
   endpoint: "api.example.com",
   kubernetes: {
     version: "1.37.2",

@@ -275,6 +275,17 @@ data:
               "replacement": "/ping"
             }
           }
+        },
+        "serversTransports": {
+          "ping-pods": {
+            "forwardingTimeouts": {
+              "dialTimeout": "500ms",
+              "idleConnTimeout": "2s",
+              "readIdleTimeout": "2s",
+              "pingTimeout": "2s"
+            },
+            "maxIdleConnsPerHost": 200
+          }
         }
       }
     }
@@ -398,6 +409,7 @@ spec:
             - '--entrypoints.websecure.http.tls=true'
             - '--ping.entrypoint=health'
             - '--serverstransport.forwardingtimeouts.dialtimeout=500ms'
+            - '--serverstransport.forwardingtimeouts.idleconntimeout=2s'
             - '--providers.providersthrottleduration=200ms'
             - '--providers.file.directory=/config'
             - '--providers.kubernetesingress.allowemptyservices=true'
