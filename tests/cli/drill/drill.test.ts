@@ -2,6 +2,7 @@ import { Failure } from "../../../config/failure";
 import {
   faults,
   planFault,
+  secondsOf,
   type Fault,
   type PlannedFault,
 } from "../../../cli/commands/drill/faults";
@@ -16,10 +17,15 @@ jest.mock("node:timers/promises", () => ({
   setTimeout: (time: number) => new Promise((resolve) => setTimeout(resolve, time)),
 }));
 
-const plan = (fault: Fault, file: SpecInput, change?: (cluster: ObservedCluster) => void) => {
+const plan = (
+  fault: Fault,
+  file: SpecInput,
+  change?: (cluster: ObservedCluster) => void,
+  node?: string,
+) => {
   const cluster = new ObservedCluster(file);
   change?.(cluster);
-  return planFault(fault, specOf(file), cluster.status());
+  return planFault(fault, specOf(file), cluster.status(), node);
 };
 /** Three control planes that are load balancers, with stacked etcd. */
 const three = stackFile(
@@ -72,7 +78,20 @@ describe("the host of a fault", () => {
       },
     ],
   ])("%s", (fault, file, host, parameters) => {
-    expect(plan(fault, file)).toEqual({ host, parameters });
+    expect(plan(fault, file)).toEqual({ host, parameters, seconds: 30 });
+  });
+
+  it.each([
+    ["a worker", stackFile({ workers: 1 }), "w1", "", [11, 21, 22, 23]],
+    ["a worker beside one control plane", stackFile({ controlPlanes: 1 }), "w1", "", [11, 21, 102]],
+    ["a node that may have the virtual IP", three, "cp2", "keepalived", [21, 23, 9]],
+  ])("node, for %s", (_, file, host, TARGET, peers) => {
+    const PEERS = peers.map((last) => `192.168.1.${last}`).join();
+    expect(plan("node", file, undefined, host)).toEqual({
+      host,
+      parameters: { ACTION: "remove", TARGET, PEERS },
+      seconds: 395,
+    });
   });
 });
 
@@ -109,7 +128,32 @@ describe("no fault is planned", () => {
   ])("without %s", (_, fault, file, message) => {
     expect(() => plan(fault, file)).toThrow(message);
   });
+
+  it.each([
+    ["cp3", "cp3 is in maintenance"],
+    ["cp2", "only 1 of 3 would work, and 2"],
+  ])("for the node %s while cp3 is in maintenance", (node, message) => {
+    expect(() => plan("node", inMaintenance, undefined, node)).toThrow(message);
+  });
 });
+
+it.each<[Fault, SpecInput["failover"], string | undefined, number]>([
+  // The node must be Ready again before its pods are evicted.
+  ["control-plane", "fast", undefined, 21],
+  ["control-plane", "fast", "0", 10],
+  ["control-plane", "fast", "120", 30],
+  ["node", "default", undefined, 15 + 50 + 300 + 30],
+  ["node", "fast", undefined, 12 + 16 + 30 + 30],
+  ["node", "fast", "120", 12 + 16 + 120 + 30],
+  ["node", "fast", "86400", 1800],
+])(
+  "the fault %s with failover: %s and the toleration %s lasts %i s",
+  (fault, failover, own, seconds) => {
+    const extraArgs = { ...(own && { "default-unreachable-toleration-seconds": own }) };
+    const kubernetes = { version: "1.37.2", cluster: { apiServer: { extraArgs } } };
+    expect(secondsOf(fault, specOf(stackFile({}, { failover, kubernetes })))).toBe(seconds);
+  },
+);
 
 describe("a drill", () => {
   beforeEach(() => {
@@ -124,6 +168,7 @@ describe("a drill", () => {
   const planned = {
     host: "cp1",
     parameters: { ACTION: "kill", TARGET: "etcd", PEERS: "" },
+    seconds: 30,
   } as const;
   /** @returns what it printed, how it failed, and what was run on hosts. */
   async function drill(more: Partial<DrillContext>, downtimes: readonly number[] = [0.2, 1.9]) {
@@ -152,6 +197,12 @@ describe("a drill", () => {
     ]);
     const parameters = { ...planned.parameters, DURATION: "30" };
     expect(steps).toEqual([["cp1", "begin-drill", parameters]]);
+  });
+
+  it("reports on the applications during the fault, which that does not prolong", async () => {
+    const watch = jest.fn(() => new Promise<void>((resolve) => setTimeout(resolve, 20_000)));
+    const { printed } = await drill({ watch });
+    expect([watch.mock.calls.length, printed.at(-1)]).toEqual([1, "healthy after 30 s"]);
   });
 
   it("causes no fault if a client cannot write", async () => {

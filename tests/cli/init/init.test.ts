@@ -44,7 +44,14 @@ describe("the project", () => {
 
   it("three addresses make a project, a stack and a commented stack file", async () => {
     expect(await world.settings(...world.hosts(3), ...virtualIp)).toEqual({
-      kubernetes: { version: proposedVersion, kubeletServingCertificates: true },
+      failover: "fast",
+      kubernetes: {
+        version: proposedVersion,
+        kubeletServingCertificates: true,
+        // reservations.test.ts has their values.
+        kubelet: expect.any(Object),
+        patches: expect.any(Object),
+      },
       firewall: { enabled: true },
       ssh: { user: "admin", privateKeyFile: "~/.ssh/id_a" },
       loadBalancer: {

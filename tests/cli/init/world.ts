@@ -25,6 +25,8 @@ interface HostOptions {
   addresses?: string[];
   facts?: string[];
   kernel?: string[];
+  gib?: number;
+  cpus?: number;
   accepts?: string;
   keys?: string;
   hidden?: boolean;
@@ -87,10 +89,14 @@ export class World {
   host(host: string, options: HostOptions = {}): string {
     const { port = 22, hostname = `node${host.split(".").at(-1)}`, facts = [] } = options;
     const { addresses = [`${host}/24 eth0`], kernel = ["kernel 6.1.0-28-amd64", "btf"] } = options;
+    const { gib = 8, cpus = 4 } = options;
     const lines = [
       `hostname ${hostname}`,
       ...addresses.map((one) => `address ${one}`),
       ...kernel,
+      // The kernel keeps a part of the memory for itself.
+      `memory ${Math.round(gib * 0.97 * 2 ** 20)}`,
+      `cpus ${cpus}`,
       ...facts,
     ];
     const files = {

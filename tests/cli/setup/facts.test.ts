@@ -1,4 +1,5 @@
 import { execFileSync } from "node:child_process";
+import { totalmem } from "node:os";
 
 import { factsScript, parseFacts } from "../../../cli/shared/setup/facts";
 
@@ -28,6 +29,8 @@ it.each([
     hostname: execFileSync("uname", ["-n"], { encoding: "utf8" }).trim(),
     addresses: [{ address: "192.168.1.11" }, { address: "10.8.0.6" }],
     system: expect.stringMatching(/^[a-z]+ /),
+    memoryMib: Math.floor(totalmem() / 2 ** 20),
+    cpus: Number(execFileSync("nproc", { encoding: "utf8" })),
     hasContainerd: true,
     arrivedAt: "192.168.1.11",
     defaultAddress: "192.168.1.11",

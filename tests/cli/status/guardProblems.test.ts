@@ -82,6 +82,14 @@ it("advises the repair of a host whose guard does not run", () => {
   ]);
 });
 
+it("knows the guard of the nodes", () => {
+  expect(cluster.change("lb1", factsIn('{"stoppedGuards":["nodes"]}')).problems()).toEqual([
+    expect.stringMatching(
+      /^GuardDown: lb1: the guard of the nodes does not run, so .*\n.*repair lb1/,
+    ),
+  ]);
+});
+
 it("leaves out what it does not understand in a host's answer", () => {
   const known = { guard: "etcd", server: "etcd1", reason: "silent" };
   const takenOut = [known, { ...known, reason: "tired" }, { ...known, guard: "dns" }, null];

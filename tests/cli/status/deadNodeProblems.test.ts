@@ -1,0 +1,57 @@
+import { factsIn } from "../../../cli/commands/status/facts";
+import { ObservedCluster } from "../../support/observedCluster";
+import { stackFile } from "../../support/stackFile";
+
+let cluster: ObservedCluster;
+beforeEach(() => (cluster = new ObservedCluster(stackFile())));
+
+const stuckPods = ["shop/db-0", "shop/files-x"].map((name) => ({ name, node: "w1" }));
+const kill = (): ObservedCluster =>
+  cluster.silence("w1").changeNode("w1", { ready: false, silent: true });
+const problems = (): string[] =>
+  cluster.problems().filter((text) => /^(PodsStuck|NodeOutOfService)/.test(text));
+
+it("names the pods that wait for a dead node, if there are any", () => {
+  kill().read(() => ({ stuckPods: [] }));
+  expect(problems()).toEqual([]);
+  cluster.read(() => ({ stuckPods }));
+  expect(problems()).toEqual([
+    `PodsStuck: these pods or their volumes stay on w1, which may still run them: shop/db-0, shop/files-x
+  fix: start the machine; or make sure that it is off, and run \`kubeadm-ha out-of-service w1\``,
+  ]);
+});
+
+it("no longer asks for the declaration when it has been made", () => {
+  kill()
+    .changeNode("w1", { outOfService: true })
+    .read(() => ({ stuckPods }));
+  expect(problems()).toEqual([
+    `NodeOutOfService: w1 is declared to be off
+  fix: when the machine runs again, run \`kubeadm-ha out-of-service --end w1\``,
+  ]);
+});
+
+it("says what to do when the machine has returned", () => {
+  expect(cluster.changeNode("w1", { outOfService: true }).problems()).toEqual([
+    `NodeOutOfService: w1 is back, but takes no pods, because it was declared to be off
+  fix: run \`kubeadm-ha out-of-service --end w1\``,
+  ]);
+});
+
+it("says nothing of a node in maintenance", () => {
+  const file = stackFile();
+  const workers = file.workers?.map((one) => ({ ...one, maintenance: one.name === "w1" }));
+  cluster = new ObservedCluster({ ...file, workers });
+  cluster.changeNode("w1", { ready: false, silent: true }).read(() => ({ stuckPods }));
+  expect(problems()).toEqual([]);
+});
+
+it("shows a slow disk of etcd, which is no problem", () => {
+  expect(cluster.status()).not.toHaveProperty("slowDisks");
+  cluster.change("cp2", factsIn('{"slowEtcdDisk":48}\n'));
+  expect(cluster.status()).toMatchObject({
+    problems: [],
+    slowDisks: [{ host: "cp2", milliseconds: 48 }],
+  });
+  expect(cluster.picture()).toMatch(/slow disk +etcd's disk on cp2 takes 48 ms .*#etcddiskslow/);
+});
