@@ -112,6 +112,33 @@ it("the pods of the control plane, DNS and the network are read, without those t
   ]);
 });
 
+it("the pods that wait for a silent node are read, and only then", () => {
+  const node = (name: string, status: string, ...keys: string[]): object => ({
+    metadata: { name },
+    spec: { taints: keys.map((key) => ({ key, effect: "NoExecute" })) },
+    status: { conditions: [{ type: "Ready", status }] },
+  });
+  const set = ownedBy("StatefulSet", "db");
+  const volumes = [{ configMap: {} }, { persistentVolumeClaim: { claimName: "files" } }];
+  list(
+    "nodeName%3Dw1",
+    pod("db-0", { ...set, deletionTimestamp: ago(0) }, { phase: "Running" }),
+    pod("db-1", set, { phase: "Failed" }),
+    pod("files", ownedBy("ReplicaSet", "files"), { phase: "Running" }, { nodeName: "w1", volumes }),
+    pod("web", ownedBy("ReplicaSet", "web"), { phase: "Running" }),
+  );
+  list("nodes", node("cp1", "True"), node("w1", "False"));
+  expect(observed()).not.toHaveProperty("stuckPods");
+  list("nodes", node("cp1", "True"), node("w1", "Unknown", "node.kubernetes.io/out-of-service"));
+  expect(observed()).toMatchObject({
+    nodes: [{ name: "cp1" }, { name: "w1", silent: true, outOfService: true }],
+    stuckPods: [
+      { name: "ns/db-0", node: "w1" },
+      { name: "ns/files", node: "w1" },
+    ],
+  });
+});
+
 it("no pods are reported if one of their lists is missing", () => {
   list("control-plane", pod("a", {}, running));
   machine.write("/lists/kube-dns", "fails");

@@ -100,6 +100,26 @@ describe("use-endpoint", () => {
     ).toEqual(["==kube-scheduler"]);
     expect(restarts()).toBe(1);
   });
+
+  it.each([
+    ["the former load balancer", former, ENDPOINT],
+    ["their own API server", `${ADDRESS}:6443`, `${ADDRESS}:6443`],
+  ])("keeps the choice of failover: fast for components that use %s", (_, before, after) => {
+    const [chosen, names] = [
+      "/var/lib/kubeadm-ha/failover-server",
+      ["kubelet", "controller-manager"],
+    ];
+    machine.write(chosen, `${before}\n`);
+    for (const name of names) machine.write(conf(name), kubeconfig(before));
+    reportsAt(after);
+    answers(`${ADDRESS}:6443`);
+    expect(machine.step("use-endpoint", controlPlane)).toEqual(succeeded);
+    for (const name of names) expect(machine.read(conf(name))).toBe(kubeconfig(after));
+    expect(machine.read(conf("scheduler"))).toBe(kubeconfig(`${ADDRESS}:6443`));
+    expect(machine.read(chosen)).toBe(`${after}\n`);
+    expect(restarts()).toBe(before === after ? 0 : 1);
+    expect(machine.calls("ctr").join().includes("controller-manager")).toBe(before !== after);
+  });
 });
 
 describe("publish-endpoint", () => {

@@ -1,13 +1,14 @@
 // The decisions of a guard, round by round. tests/validation/guard.test.ts has the real curl, nft and ss.
 import { etcdGuard } from "../../../components/render/etcd/guard";
 import { apiGuard } from "../../../components/render/loadBalancer/guard";
+import { managedLoadBalancerOf } from "../../../config/facts/topology";
 import { Sandbox } from "../../support/sandbox";
 import { specOf } from "../../support/spec";
 import { stackFile } from "../../support/stackFile";
 
 const spec = specOf(stackFile({ etcd: 3, controlPlanes: 2, kind: "nginx" }));
 const ofEtcd = etcdGuard(spec, spec.etcd as any, spec.controlPlanes[0]);
-const ofNginx = apiGuard(spec);
+const ofNginx = apiGuard(spec, managedLoadBalancerOf(spec)!);
 
 /** What curl reports: its exit code, the HTTP status, and the number of connections. */
 const answers = {

@@ -48,6 +48,17 @@ describe("a fault", () => {
     ]);
     expect(machine.read("/rules")).toContain(`ip saddr { ${PEERS} } drop`);
     expect(machine.read("/rules")).toContain(`ip daddr { ${PEERS} } drop`);
+    expect(machine.read("/rules")).toContain("hook forward priority filter; policy accept;");
+  });
+
+  it("that takes a worker away also drops the packets of its pods", () => {
+    machine.stub("nft", "cat >/rules");
+    expect(begin({ ACTION: "remove", TARGET: "", PEERS: "192.168.1.22" }, "worker")).toEqual(
+      succeeded,
+    );
+    expect(changes()).toEqual([expect.stringMatching(/^systemd-run .*delete table/), "nft -f -"]);
+    expect(machine.read("/rules")).toContain("ip saddr { 192.168.1.22 } drop");
+    expect(machine.read("/rules")).toContain("hook forward priority filter; policy drop;");
   });
 
   it("of a static pod kills its container, which the kubelet starts again", () => {

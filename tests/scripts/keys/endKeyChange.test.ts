@@ -69,6 +69,18 @@ const restarted = (): string[] =>
     .calls("kubectl")
     .flatMap((call) => /rollout restart daemonset\/(.*)/.exec(call)?.[1] ?? []);
 
+it("the nodes' own DNS servers of failover: fast are restarted too", () => {
+  machine.write("/var/lib/kubeadm-ha/failover-server", "192.168.1.9:8443\n");
+  machine.extendStub(
+    "kubectl",
+    '[[ $* != *"get daemonset coredns-on-node "*name ]] || exec echo daemonset.apps/coredns-on-node',
+  );
+  expect(end("trust", "ca")).toMatchObject({ code: 0, stderr: "" });
+  expect(machine.calls()).toContain(
+    "kubectl -n kube-system rollout restart daemonset.apps/coredns-on-node",
+  );
+});
+
 it.each([
   ["trust", "ca"],
   ["switch", "sa"],

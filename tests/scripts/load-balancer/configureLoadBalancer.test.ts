@@ -364,3 +364,18 @@ it("does not wait for a new virtual IP, which the host with the former one may g
   expect(configure(other)).toEqual(succeeded);
   expect(machine.read(keepalived)).toContain("192.0.2.8/32");
 });
+
+it("the guard of the nodes comes and goes without a reload of the load balancer", () => {
+  const program = "/.usr-local/lib/kubeadm-ha/guard-nodes";
+  expect(configure()).toEqual(succeeded);
+  machine.forget();
+  expect(configure({ NODE_GUARD_PROGRAM: "#!/bin/bash\n" })).toEqual(succeeded);
+  expect(machine.mode(program)).toBe("755");
+  expect(configure()).toEqual(succeeded);
+  expect(machine.has(program)).toBe(false);
+  expect(services().filter((call) => !call.includes("unmask"))).toEqual(
+    ["enable", "restart", "disable --now"].map(
+      (verb) => `systemctl ${verb} kubeadm-ha-guard-nodes`,
+    ),
+  );
+});

@@ -3,6 +3,7 @@ import {
   initConfiguration,
   kubeProxyConfiguration,
 } from "../../../components/render/kubernetes/kubeadm";
+import type { StepParameters } from "../../../components/steps/steps";
 import { yamlDocument } from "../../../components/text/yaml";
 import { kubeadmCluster } from "../../support/kubeadmCluster";
 import { addressOf, RunningNode } from "../../support/runningNode";
@@ -28,6 +29,7 @@ interface Changes {
 function install(
   { version = "1.37.2", cluster = {}, kubeProxy = {} }: Changes = {},
   manifest = "",
+  more: Partial<StepParameters["addons"]> = {},
 ): Outcome {
   const fragments = { cluster: { ...cluster }, kubelet: {}, kubeProxy: { ...kubeProxy } };
   const settings = kubeadmCluster({ kubernetesVersion: version, fragments });
@@ -40,6 +42,7 @@ function install(
     DRAIN_RBAC: drainRbac(),
     DNS_ADDRESS: "127.0.0.10",
     DNS_DOMAIN: "cluster.local",
+    ...more,
   });
 }
 const addons = (): string[] =>
@@ -237,5 +240,125 @@ describe("CoreDNS", () => {
   it("is not installed where there is none", () => {
     expect(install()).toEqual(succeeded);
     expect(addons()).toEqual([]);
+  });
+});
+
+// tests/validation/nodeDns.test.ts has what a real API server makes of these requests.
+describe("failover: fast", () => {
+  const timers = { CLIENT_ENVIRONMENT: "HTTP2_PING_TIMEOUT_SECONDS=4" };
+  const withDns = { ...timers, NODE_DNS: "yes" } as const;
+  const labels = { "k8s-app": "kube-dns" };
+  const object = (kind: string, name: string, spec: object, ...managers: string[]): object => ({
+    apiVersion: kind === "Service" ? "v1" : "apps/v1",
+    kind,
+    metadata: {
+      name,
+      namespace: "kube-system",
+      managedFields: ["kubeadm", ...managers].map((manager) => ({ manager })),
+    },
+    spec,
+  });
+  const coreDns = (podAntiAffinity: object = {}): object =>
+    object("Deployment", "coredns", {
+      template: {
+        metadata: { labels },
+        spec: { affinity: { podAntiAffinity }, containers: [{ name: "coredns" }] },
+      },
+    });
+  const budget = (spec: object, matchLabels: object = labels): object =>
+    object("PodDisruptionBudget", "dns", { ...spec, selector: { matchLabels } });
+  const has = (...items: object[]): void =>
+    host.write("/cluster/kube-system", JSON.stringify({ items }));
+  const usual = (...managers: string[]): object[] => [
+    object("DaemonSet", "kube-proxy", {}, ...managers),
+    object("Service", "kube-dns", {}, ...managers),
+  ];
+  const hasFailover = (): void =>
+    has(
+      coreDns(),
+      ...usual("kubeadm-ha-failover"),
+      object("DaemonSet", "coredns-on-node", {}, "kubeadm-ha-failover"),
+    );
+  /** In their order: what has got our fields or lost them, what was deleted, and what kubeadm has installed. */
+  const changes = (): string[] => (host.read("/tmp/changes") ?? "").split("\n").filter(Boolean);
+  beforeEach(() => {
+    host.extendStub(
+      "kubectl",
+      `case $* in
+        *' --field-manager=kubeadm-ha-failover -f -')
+          /usr/bin/jq -r '(if .spec then "set " else "unset " end) + .metadata.name' >>/tmp/changes; exit ;;
+        *' delete daemonset '*) echo "delete \${*: -2:1}" >>/tmp/changes; exit ;;
+      esac`,
+    );
+    host.extendStub(
+      "kubeadm",
+      '[[ $* != *" addon "*--kubeconfig* ]] || echo "kubeadm $4" >>/tmp/changes',
+    );
+  });
+
+  it("changes nothing in a cluster that never had it", () => {
+    has(coreDns(), ...usual());
+    expect(install()).toEqual(succeeded);
+    expect(changes()).toEqual([]);
+  });
+
+  it("sets its fields after kubeadm has replaced the objects, and prefers the servers when they exist", () => {
+    has(coreDns(), ...usual());
+    host.write("/cluster/coredns-image", "registry.k8s.io/coredns/coredns:v1.12.0");
+    expect(install({}, "", withDns)).toEqual(succeeded);
+    expect(changes()).toEqual([
+      "kubeadm coredns",
+      "set kube-proxy",
+      "set coredns-on-node",
+      "set kube-dns",
+    ]);
+  });
+
+  it("takes everything back when it is switched off", () => {
+    hasFailover();
+    expect(install()).toEqual(succeeded);
+    expect(changes()).toEqual(["unset kube-proxy", "unset kube-dns", "delete coredns-on-node"]);
+  });
+
+  it("takes only the DNS back in a rollback to 1.33, before kubeadm runs", () => {
+    hasFailover();
+    host.write("/cluster/coredns-image", "registry.k8s.io/coredns/coredns:v1.11.0");
+    expect(install({ version: "1.33.7" }, "", timers)).toEqual(succeeded);
+    expect(changes()).toEqual([
+      "unset kube-dns",
+      "delete coredns-on-node",
+      "kubeadm coredns",
+      "set kube-proxy",
+    ]);
+  });
+
+  it.each([
+    [
+      "requires an anti-affinity",
+      [coreDns({ requiredDuringSchedulingIgnoredDuringExecution: [{}] })],
+    ],
+    ["dns has no number as its minAvailable", [coreDns(), budget({ maxUnavailable: 1 })]],
+    ["dns has no number as its minAvailable", [coreDns(), budget({ minAvailable: "50%" })]],
+  ])("stops before any change of the DNS if something %s", (obstacle, objects) => {
+    has(...objects);
+    const { code, stderr } = install({}, "", withDns);
+    expect([code, stderr, changes()]).toEqual([1, expect.stringContaining(obstacle), []]);
+  });
+
+  it("accepts a budget with a number, one for other pods, and a cluster without kube-proxy", () => {
+    has(coreDns(), budget({ minAvailable: 1 }), budget({ maxUnavailable: 1 }, { app: "other" }));
+    expect(install({}, "", withDns)).toEqual(succeeded);
+    expect(changes()).toEqual(["set coredns-on-node", "set kube-dns"]);
+  });
+
+  it("only warns in a cluster without CoreDNS", () => {
+    has(...usual());
+    expect(install({}, "", withDns)).toEqual({
+      ...succeeded,
+      stdout: expect.stringMatching(
+        /^warning cp1: addons: the nodes get no DNS server of their own/,
+      ),
+    });
+    expect(changes()).toEqual(["set kube-proxy"]);
   });
 });

@@ -5,7 +5,7 @@ let host: RunningNode;
 beforeEach(() => (host = new RunningNode("w1", "192.168.1.101")));
 afterEach(() => host.remove());
 
-const update = (version = "1.37.2", kubeletArguments = ""): Outcome =>
+const update = (version = "1.37.2", kubeletArguments = "", CLIENT_ENVIRONMENT = ""): Outcome =>
   host.step("update-worker", {
     HOST_NAME: "w1",
     KUBERNETES_VERSION: version,
@@ -13,6 +13,7 @@ const update = (version = "1.37.2", kubeletArguments = ""): Outcome =>
     DRAIN_SECONDS: "20",
     CONTAINERD_PACKAGE: "containerd",
     OPEN_FILES: "1048576",
+    CLIENT_ENVIRONMENT,
   });
 const config = "/var/lib/kubelet/config.yaml";
 
@@ -24,6 +25,21 @@ it("tells a worker whose Node was deleted how to join again", () => {
     "w1: update-worker: this host has no Node in the cluster\n" +
       "  fix: run `kubeadm-ha repair w1`, then run `pulumi up` again\n",
   );
+});
+
+it("the kubelet gets the environment of failover: fast and loses it, with one restart each", () => {
+  const pings = "HTTP2_READ_IDLE_TIMEOUT_SECONDS=3\nHTTP2_PING_TIMEOUT_SECONDS=4\n";
+  for (const [environment, restarts] of [
+    [pings, 1],
+    [pings, 1],
+    ["", 2],
+  ] as const) {
+    expect(update("1.37.2", "", environment.trim())).toEqual(succeeded);
+    expect(host.read("/etc/default/kubelet")).toBe(
+      `# Written by kubeadm-ha.\nKUBELET_EXTRA_ARGS=\n${environment}`,
+    );
+    expect([host.kubeletRestarts(), host.drains()]).toEqual([restarts, 0]);
+  }
 });
 
 describe("the kubelet's settings", () => {

@@ -161,6 +161,29 @@ it.each<[string, Role, string]>([
   });
 });
 
+it.each([
+  ["its own API server", undefined],
+  ["the server that failover: fast has chosen", "192.168.1.9:8443"],
+])("a control plane's new kubeconfigs name %s", (_, chosen) => {
+  use("control-plane");
+  const own = "192.168.1.21:6443";
+  if (chosen !== undefined) host.write("/var/lib/kubeadm-ha/failover-server", `${chosen}\n`);
+  host.write(
+    "/tmp/issued",
+    `    server: https://${own}\n${host.read("/etc/kubernetes/admin.conf")}`,
+  );
+  host.extendStub(
+    "kubeadm",
+    '[[ $* != "init phase kubeconfig "* ]] || exec cp /tmp/issued "/etc/kubernetes/$4.conf"',
+  );
+  const names = ["kubelet", "controller-manager", "scheduler"];
+  for (const name of names) host.write(`/etc/kubernetes/${name}.conf`, "damaged\n");
+  asideOf(host.repair("credential certificates", { KUBEADM_CONFIG: "-" }));
+  expect(
+    names.map((name) => /https:..(.*)/.exec(host.read(`/etc/kubernetes/${name}.conf`) ?? "")?.[1]),
+  ).toEqual([chosen ?? own, chosen ?? own, own]);
+});
+
 it("a kubelet keeps its credential while the API does not answer", () => {
   use("worker");
   expectRefusal("credential", "the Kubernetes API does not answer this host", {

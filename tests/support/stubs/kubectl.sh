@@ -6,6 +6,7 @@
 #   /cluster/daemons/NAMESPACE/NAME   a DaemonSet: a line `NODE True|False` for each of its pods
 #   /cluster/cilium          Cilium's DaemonSet in JSON; cilium-config/KEY: its settings; cilium-operators: how many are ready
 #   /cluster/coredns         the nodes of CoreDNS's pods
+#   /cluster/kube-system     the list of that namespace's DaemonSets, Deployments, Services and budgets, in JSON
 #   /cluster/metrics         of the API servers             /cluster/kubeadm-config, kube-proxy-config, coredns-image: see kubeadmPhases.sh
 #   /cluster/versions/HOST:PORT   the version of an API server. Default: v1.37.2
 #   /cluster/applied         everything that was applied
@@ -57,7 +58,7 @@ set_entries() {
   for entry; do
     if [[ $entry == *- ]]; then
       key=${entry%-}
-      if [[ $kind == taint ]]; then key="${key%%:*}=[^:]*:${key##*:}\$"; else key="$key="; fi
+      if [[ $kind == taint && $key == *:* ]]; then key="${key%%:*}=[^:]*:${key##*:}\$"; else key="$key="; fi
       grep -q "^$key" "$file" || [[ $kind == label ]] || fail "error: taint \"${entry%-}\" not found"
       sed -i "\\|^$key|d" "$file"
     else
@@ -117,6 +118,7 @@ case "$namespace $*" in
     esac
     ;;
   *' delete node '*) rm -rf "/cluster/nodes/$3" "/cluster/leases/$3" ;;
+  *' taint node '*/out-of-service-) set_entries "$3" taint "${*: -1}" ;;
   *' label node '* | *' taint node '*) set_entries "$3" "$1" "${@:5}" ;;
   *' annotate node '*)
     entry=${*: -1}
@@ -148,6 +150,14 @@ case "$namespace $*" in
         status: {nodeInfo: {kubeletVersion: $version}, conditions: [{type: "MemoryPressure", status: "True"}, {type: "Ready", status: $ready}]}}'
     done | jq -s '{kind: "NodeList", items: .}'
     ;;
+  *' get nodes -l node-role.kubernetes.io/control-plane -o json')
+    for node in /cluster/nodes/cp*; do
+      jq -n --arg name "${node##*/}" --arg version "$(<"$node/version")" '{metadata: {name: $name}, status: {nodeInfo: {kubeletVersion: $version}}}'
+    done | jq -s '{kind: "List", items: .}'
+    ;;
+  'kube-system get daemonsets,deployments,services,poddisruptionbudgets --show-managed-fields -o json')
+    show /cluster/kube-system '{"kind":"List","items":[]}'
+    ;;
   *' get nodes --field-selector spec.unschedulable=true '*)
     for node in /cluster/nodes/*; do [[ ! -e $node/cordoned ]] || echo "${node##*/}"; done
     ;;
@@ -172,8 +182,8 @@ case "$namespace $*" in
       | {metadata: {name: .[0]}, spec: {nodeName: .[1]}, status: {conditions: [{type: "Ready", status: .[2]}]}}]}'
     ;;
   *' delete daemonset '* | *' patch daemonset '*) ;;
-  *' get pods -l k8s-app=kube-dns '*metadata.name*) echo coredns-1 ;;
-  *' get pods -l k8s-app=kube-dns '*) show /cluster/coredns ;;
+  *' get pods -l k8s-app=kube-dns,!kubeadm-ha/dns '*metadata.name*) echo coredns-1 ;;
+  *' get pods -l k8s-app=kube-dns,!kubeadm-ha/dns '*) show /cluster/coredns ;;
   *' rollout restart daemonset/kube-proxy') echo "restartedAt: $RANDOM" | tee -a /cluster/kube-proxy >>/cluster/kube-proxy-restarts ;;
   *' get configmap kubeadm-config -o jsonpath={.data.ClusterConfiguration}') cat /cluster/kubeadm-config ;;
   *' get configmap kubelet-config -o json') jq -Rs '{data: {kubelet: .}}' </cluster/kubelet-config ;;
