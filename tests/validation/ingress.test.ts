@@ -5,6 +5,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { get } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 
 import { allAddonsOf } from "../../config/addons/allAddons";
 import { ingressRulesParameter } from "../../config/addons/ingressRules";
@@ -333,6 +334,72 @@ describe("Traefik", () => {
     await eventually(30, async () => expect(await statusOf("node")).not.toBe(404));
     const statuses = { ping: await statusOf("ping"), health: await statusOf() };
     expect(statuses).toEqual({ ping: 404, health: 302 });
+  });
+
+  describe("with pods behind a Service", () => {
+    const pods: ChildProcess[] = [];
+    afterEach(async () => {
+      await Promise.all(pods.splice(0).map((pod) => (pod.kill("SIGKILL"), once(pod, "exit"))));
+    });
+
+    /**
+     * Serves NAME.example.com by local processes, which answer with 200, 201 and so on. After SIGUSR2 such a process is like a dead
+     * machine: it accepts no connection, and is silent on the open ones. Only an EndpointSlice of the type FQDN may have a loopback address.
+     */
+    async function serve(name: string, count: number, module: string, annotations: object = {}) {
+      const objects: object[] = [];
+      for (let i = 0; i < count; i++) {
+        const [address, port] = [`127.0.0.${i + 1}`, await freePort()];
+        const program = `const server = require("${module}").createServer((_, answer) => answer.writeHead(${200 + i}).end());
+          server.keepAliveTimeout = 0;
+          server.on("connection", (socket) => socket.on("close", () => console.log("closed")));
+          const listener = require("net").createServer((socket) => server.emit("connection", socket));
+          process.on("SIGUSR2", () => (listener.close(), console.log("frozen"), process.kill(process.pid, "SIGSTOP")));
+          listener.listen(${port}, "${address}", () => console.log("listening"));`;
+        const pod = spawn(process.execPath, ["-e", program]);
+        pods.push(pod);
+        await once(pod.stdout, "data");
+        objects.push({
+          apiVersion: "discovery.k8s.io/v1",
+          kind: "EndpointSlice",
+          metadata: { name: `${name}-${i}`, labels: { "kubernetes.io/service-name": name } },
+          addressType: "FQDN",
+          ports: [{ name: "web", port }],
+          endpoints: [{ addresses: [address], conditions: { ready: true } }],
+        });
+      }
+      const spec = { ports: [{ name: "web", port: 8080 }] };
+      objects.push({ apiVersion: "v1", kind: "Service", metadata: { name, annotations }, spec });
+      objects.push(JSON.parse(ingressOf(name).replace('"hello"', `"${name}"`)));
+      await api.kubectl("create -f -", objects.map((one) => JSON.stringify(one)).join("\n"));
+    }
+
+    it("closes an idle connection to a pod after two seconds", async () => {
+      await serve("idle", 1, "http");
+      const statusOf = await startTraefik({});
+      await eventually(30, async () => expect(await statusOf("idle")).toBe(200));
+      const begin = Date.now();
+      await once(pods[0]!.stdout!, "data", { signal: AbortSignal.timeout(20_000) });
+      expect(Date.now() - begin).toBeGreaterThan(1000);
+      expect(Date.now() - begin).toBeLessThan(5000);
+    });
+
+    it("gives a silent pod of HTTP/2 up within seconds, if the Service asks for pings", async () => {
+      await serve("pinged", 2, "http2", {
+        "traefik.ingress.kubernetes.io/service.serversscheme": "h2c",
+        "traefik.ingress.kubernetes.io/service.serverstransport": "ping-pods@file",
+      });
+      const statusOf = await startTraefik({});
+      const twice = async () => [await statusOf("pinged"), await statusOf("pinged")];
+      await eventually(30, async () => expect((await twice()).sort()).toEqual([200, 201]));
+      pods[1]!.kill("SIGUSR2");
+      await once(pods[1]!.stdout!, "data");
+      const begin = Date.now();
+      await Promise.race([twice(), sleep(20_000, undefined, { ref: false })]);
+      expect(Date.now() - begin).toBeGreaterThan(1000);
+      expect(Date.now() - begin).toBeLessThan(7000);
+      expect([...(await twice()), ...(await twice())]).toEqual([200, 200, 200, 200]);
+    });
   });
 
   it("serves only its class beside another default, but no run drops an Ingress unasked", async () => {
