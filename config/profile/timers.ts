@@ -12,16 +12,24 @@ export function timersOf(spec: Pick<Spec, "failover" | "kubernetes">): Timers {
     const [, value] = ownArguments(spec, component).findLast(([own]) => own === name) ?? [];
     return value === undefined ? undefined : secondsIn(value);
   };
+  const { leaderLease } = hasOwnElection(spec) ? defaultTimers : usual;
   const lease = spec.kubernetes.kubelet["nodeLeaseDurationSeconds"];
   return {
     // The kubelet takes 0, like an empty value, for its default.
     lease: lease === undefined ? usual.lease : Number(lease) || defaultTimers.lease,
     grace: argument("controllerManager", "node-monitor-grace-period") ?? usual.grace,
     toleration: argument("apiServer", "default-unreachable-toleration-seconds") ?? usual.toleration,
-    leaderLease: argument("controllerManager", "leader-elect-lease-duration") ?? usual.leaderLease,
+    leaderLease: argument("controllerManager", "leader-elect-lease-duration") ?? leaderLease,
     renewDeadline:
       argument("controllerManager", "leader-elect-renew-deadline") ?? usual.renewDeadline,
   };
+}
+
+/** Whether the user has set one of the election's three times. They must fit each other, so we then set none. */
+export function hasOwnElection(spec: Pick<Spec, "kubernetes">): boolean {
+  return ownArguments(spec, "controllerManager").some(([name]) =>
+    /^leader-elect-(lease-duration|renew-deadline|retry-period)$/.test(name),
+  );
 }
 
 /** Reads a whole number, or a duration of Go such as `1m30s`. The component itself refuses any other text, for which this is `undefined`. */

@@ -2,7 +2,8 @@ import { clientEnvironmentOf, fastTimers, hasFastFailover } from "../facts/failo
 import { kubeadmApi } from "../facts/versions";
 import type { Spec } from "../schema/spec";
 import { listAt, valueAt, type Tree } from "../tree";
-import { ownArguments, withArguments } from "./arguments";
+import { withArguments } from "./arguments";
+import { hasOwnElection } from "./timers";
 
 /** The settings, with the timers of `failover: fast` wherever `kubernetes.cluster` and `kubernetes.kubelet` have none. */
 export function withFailover<S extends Spec>(spec: S): S {
@@ -32,12 +33,8 @@ export function withFailover<S extends Spec>(spec: S): S {
   };
 }
 
-/** The three times of an election must fit each other, or the controller manager does not start. So one of the user's replaces ours. */
 function electionArguments(spec: Spec): Record<string, string> {
-  const hasOwnTimes = ownArguments(spec, "controllerManager").some(([name]) =>
-    /^leader-elect-(lease-duration|renew-deadline|retry-period)$/.test(name),
-  );
-  if (hasOwnTimes) return {};
+  if (hasOwnElection(spec)) return {};
   return {
     "leader-elect-lease-duration": `${fastTimers.leaderLease}s`,
     "leader-elect-retry-period": "1s",

@@ -73,9 +73,7 @@ async function run(fault: Fault, node: string | undefined, options: Options): Pr
       waitForHealth(stack, hosts, Date.now() + limits.health * 1000),
     );
     const planned = planFault(fault, spec, before, node);
-    const isolates =
-      planned.parameters.PEERS !== "" &&
-      spec.controlPlanes.some(({ name }) => name === planned.host);
+    const isolates = planned.parameters.PEERS !== "";
     if (isolates) await guardExistingEtcd(spec, hosts, planned.host, "fault");
     await drill?.begin(planned);
     // The load balancer spreads connections that are kept: the failing API server probably has one of them.
