@@ -68,6 +68,8 @@ it("each node gets a copy of CoreDNS's pod, which the Service prefers and the De
   expect(copy.template.spec.volumes).toEqual(original["coredns"].template.spec.volumes);
   expect(copy.template.metadata.labels).toMatchObject(objects["kube-dns"].selector);
   expect(original["coredns"].template.metadata.labels).not.toMatchObject(copy.selector.matchLabels);
+  // A node that is down must hold up no other node's update.
+  expect(copy.updateStrategy.rollingUpdate).toEqual({ maxSurge: "100%", maxUnavailable: 0 });
   expect(objects["coredns"]).toEqual(original["coredns"]);
   expect(objects["kube-dns"]).toEqual({
     ...original["kube-dns"],

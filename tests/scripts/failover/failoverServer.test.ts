@@ -126,6 +126,13 @@ describe("an update", () => {
     expect(host.started()).toEqual(["kube-scheduler"]);
   });
 
+  it("also ends one whose load balancer has no other API server", () => {
+    uses(balancer);
+    host.extendStub("curl", `[[ $* != *${balancer}* || -e /cluster/api/${own} ]] || exit 7`);
+    expect(host.update(apiServer, fast)).toEqual(succeeded);
+    expect(host.started()).toEqual(["kube-apiserver", "kube-controller-manager"]);
+  });
+
   it("is taken back if the API server refuses the kubelet, which the load balancer would hide", () => {
     uses(balancer);
     const before = host.manifest("kube-apiserver");

@@ -42,6 +42,27 @@ it("the kubelet gets the environment of failover: fast and loses it, with one re
   }
 });
 
+it.each([
+  ["is waited for", "", ""],
+  [
+    "is set back before failover: fast evicts its pods",
+    "HTTP2_PING_TIMEOUT_SECONDS=4",
+    "the kubelet does not reach the API",
+  ],
+])("a kubelet that needs a minute to reach the API %s", (_, environment, error) => {
+  expect(update("1.37.2", "", environment)).toEqual(succeeded);
+  host.cluster.setLease("w1", new Date());
+  host.write("/cluster/kubelet-config", "maxPods: 200\n");
+  // Each look at the Lease takes ten seconds in the sandbox.
+  host.extendStub(
+    "kubectl",
+    `if [[ $* == *" get lease "* ]] && grep -q maxPods /host/kubelet && mkdir /tmp/slow 2>/dev/null; then echo 7 >/cluster/alive/w1; fi`,
+  );
+  const { code, stderr } = update("1.37.2", "", environment);
+  expect([code, stderr]).toEqual(error ? [1, expect.stringContaining(error)] : [0, ""]);
+  expect(host.read(config)?.includes("maxPods")).toBe(!error);
+});
+
 describe("the kubelet's settings", () => {
   it("restart it only if they changed", () => {
     expect(update()).toEqual(succeeded);
