@@ -177,10 +177,15 @@ describe("an update", () => {
 
 describe("an upgrade", () => {
   const next = { kubernetesVersion: "1.38.0" };
+  const settings = { ...fast, CLIENT_ENVIRONMENT: "HTTP2_PING_TIMEOUT_SECONDS=4" };
   beforeEach(() => {
     uses(balancer);
     host.download("1.38.0");
     host.cluster.addNode("cp2", { version: "1.38.0" });
+    host.extendStub(
+      "kubeadm",
+      `[[ $* != "upgrade node --skip"* ]] || sed -i 's|//.*|//${own}|' ${conf("kubelet")}`,
+    );
     // What the two components would read if they started now.
     host.extendStub(
       "systemctl",
@@ -189,7 +194,7 @@ describe("an upgrade", () => {
   });
 
   it("lets no new component reach an older API server, and the old kubelet keep the load balancer", () => {
-    expect(host.update(next, fast)).toEqual(succeeded);
+    expect(host.update(next, settings)).toEqual(succeeded);
     expect(host.read("/tmp/starts")?.trim().split("\n").slice(-2)).toEqual([
       `1.37.2 ${balancer} ${own}`,
       `1.38.0 ${own} ${own}`,
@@ -201,8 +206,8 @@ describe("an upgrade", () => {
 
   it("that was killed while the kubelet was stopped ends in the same way", () => {
     host.killAfter("ctr", " kill ");
-    expect(host.update(next, fast).code).toBe(137);
-    expect(host.update(next, fast)).toEqual(succeeded);
+    expect(host.update(next, settings).code).toBe(137);
+    expect(host.update(next, settings)).toEqual(succeeded);
     expect([host.version(), servers(), host.read(chosen)]).toEqual([
       "v1.38.0",
       [own, own],
@@ -210,10 +215,12 @@ describe("an upgrade", () => {
     ]);
   });
 
-  it("leaves the last node's controller manager at the load balancer", () => {
+  it("leaves both at the load balancer on the last node, although kubeadm takes the kubelet home", () => {
     host.cluster.addNode("cp3", { version: "1.38.0" });
-    expect(host.update(next, fast)).toEqual(succeeded);
-    expect(servers()[1]).toBe(balancer);
+    expect(host.update(next, settings)).toEqual(succeeded);
+    expect(host.read("/tmp/starts")?.trim().split("\n").at(-1)).toBe(
+      `1.38.0 ${balancer} ${balancer}`,
+    );
   });
 });
 
