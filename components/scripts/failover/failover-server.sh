@@ -51,10 +51,10 @@ keep_controller_manager_home() {
   record_server "$ADDRESS:6443"
 }
 
-# return_to_chosen_server NAME: corrects a kubeconfig that kubeadm has written again.
+# return_to_chosen_server NAME: corrects a kubeconfig that has got this node's own API server, as kubeadm's have.
 return_to_chosen_server() {
   [[ -f $CHOSEN_SERVER && $1 == @(kubelet|controller-manager) ]] || return 0
-  set_server "/etc/kubernetes/$1.conf" "$(<"$CHOSEN_SERVER")"
+  DRAFT='' set_server "/etc/kubernetes/$1.conf" "$(<"$CHOSEN_SERVER")"
 }
 
 # end_blind_controller_manager: ends it if the only API server that it reaches has ended. It would stay the leader through a quick restart, take half a

@@ -58,7 +58,7 @@ begin_upgrade() {
 
 # write_node_settings: also sets INTERRUPTED, which says whether the node may be running with the settings of an interrupted run.
 write_node_settings() {
-  local skipped=preflight,control-plane patches=()
+  local skipped=preflight,control-plane patches=() server
   if has_kubelet_patch; then patches=(--patches "$PATCHES_FOLDER"); fi
   INTERRUPTED=no
   if [[ -d $FORMER_NODE_FILES ]]; then INTERRUPTED=yes; else keep_node_files; fi
@@ -71,7 +71,10 @@ write_node_settings() {
     # Our own steps do the work of the skipped phases. kubeadm's preflight would create a Job, and newer releases have a phase that replaces
     # CoreDNS.
     if [[ $(kubeadm upgrade node --help) == *$'\naddon '* ]]; then skipped+=,addon; fi
+    [[ -z $CLIENT_ENVIRONMENT ]] || server=$(server_in "$KUBELET_CONF")
     run_logged kubeadm upgrade node --skip-phases="$skipped" "${patches[@]}"
+    # kubeadm points a control plane node's kubelet at its own API server, which a kubelet of another version may restart.
+    [[ -z $CLIENT_ENVIRONMENT ]] || DRAFT='' set_server "$KUBELET_CONF" "$server"
     remove_old_kubelet_flag
     run_installed_kubelet
   else

@@ -70,7 +70,10 @@ main() {
   restart_with_renewed_certificates "${RESTARTED[@]}"
   # Nodes that join later read the settings from kubeadm's own record.
   upload_config kubeadm
-  [[ $version == "$KUBERNETES_VERSION" ]] || use_own_api_server
+  if [[ $version != "$KUBERNETES_VERSION" ]]; then
+    use_own_api_server
+    return_to_chosen_server kubelet
+  fi
   update_node_and_record
   # A new kubelet may restart all containers, as that of 1.31 does.
   [[ $version == "$KUBERNETES_VERSION" ]] || wait_for_static_pods ||
