@@ -13,10 +13,10 @@ export const takenOutReasons: Readonly<Record<Exclude<TakenOutReason, "held">, s
   "no-etcd": "it reaches no healthy etcd member",
 };
 
-const guarded: Readonly<Record<Guard, string>> = {
-  etcd: "etcd members",
-  api: "API servers",
-  nodes: "nodes",
+const withoutGuard: Readonly<Record<Guard, string>> = {
+  etcd: "the guard of the etcd members does not run, so one that hangs would still get requests",
+  api: "the guard of the API servers does not run, so one that hangs would still get requests",
+  nodes: "the guard of the nodes does not run, so the connections to a dead node would hang",
 };
 
 /** A server that at least one guard has taken out because of a fault. */
@@ -71,7 +71,7 @@ export function stoppedGuards({ answers }: Seen): readonly string[] {
   return [...answers.keys()].flatMap((name) =>
     (factsOf(answers, name).stoppedGuards ?? []).map((guard) =>
       failureText(
-        `the guard of the ${guarded[guard]} does not run, so one that hangs would still get requests`,
+        withoutGuard[guard],
         `run \`kubeadm-ha repair ${name}\``,
         name,
       ),
