@@ -70,11 +70,7 @@ export function serversTakenOut({ answers, cluster }: Seen): readonly string[] {
 export function stoppedGuards({ answers }: Seen): readonly string[] {
   return [...answers.keys()].flatMap((name) =>
     (factsOf(answers, name).stoppedGuards ?? []).map((guard) =>
-      failureText(
-        withoutGuard[guard],
-        `run \`kubeadm-ha repair ${name}\``,
-        name,
-      ),
+      failureText(withoutGuard[guard], `run \`kubeadm-ha repair ${name}\``, name),
     ),
   );
 }
