@@ -4,9 +4,10 @@ import {
   type Costs,
 } from "../../../tests/e2e/support/faults/deadMachine";
 import type { Suite } from "../../../tests/e2e/support/suite/suite";
-import type { Progress } from "../../output";
+import { lines, type Progress } from "../../output";
+import { prepareHosts } from "../../up";
 import { amount, type Measurement, type PartResult } from "../report";
-import { bench, ensureCluster, place } from "../suite";
+import { bench, place } from "../suite";
 
 const machines = ["cp1", "cp2", "cp3"];
 
@@ -93,8 +94,11 @@ export async function failover(report: Progress): Promise<PartResult> {
 }
 
 /** The README's cluster, with the ingress. */
-function threeMachines(plugin: "flannel" | "cilium", timers: "default" | "fast"): Promise<void> {
-  return ensureCluster(bench, ({ config }) => {
+async function threeMachines(
+  plugin: "flannel" | "cilium",
+  timers: "default" | "fast",
+): Promise<void> {
+  bench.writeStackFile(({ config }) => {
     const balancer = {
       hosts: [],
       onControlPlanes: true,
@@ -111,6 +115,8 @@ function threeMachines(plugin: "flannel" | "cilium", timers: "default" | "fast")
       "kubeadm-ha:failover": timers,
     });
   });
+  await prepareHosts(bench.lab, {}, lines());
+  await bench.pulumiUp();
 }
 
 async function followerWithDns(suite: Suite): Promise<string> {

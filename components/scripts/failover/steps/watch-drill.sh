@@ -51,6 +51,8 @@ begin_watch() {
     # The load balancer gives one connection after the other to the next node.
     sleep 0.05
   done
+  # A client connects after a second, and must have done that before the fault.
+  sleep 3
 }
 
 # create_drill_objects: the pods run CoreDNS as a small server, because every node has its image. The single replica begins on NODE, and
