@@ -12,6 +12,7 @@ import { localPathImages } from "./recipes/localPath";
 import { metallbImages } from "./recipes/metallb";
 import { metricsServerImage } from "./recipes/metricsServer";
 import { securityUpdate } from "./recipes/ubuntuLike";
+import { veleroImages } from "./recipes/velero";
 import { debian13 } from "./systems";
 import type { KubernetesRelease } from "./versions";
 
@@ -23,6 +24,7 @@ const optionalImages = {
   metallb: metallbImages,
   "local-path": localPathImages,
   "cloudnative-pg": cloudNativePgImages,
+  velero: veleroImages,
   "flannel-chart": flannelChartImage,
   conformance: conformanceImages,
 };

@@ -21,6 +21,8 @@ export interface Image {
   readonly entrypoint?: readonly string[];
   /** Default: Debian's. */
   readonly path?: string;
+  /** Such as `65532:65532`. Default: root. */
+  readonly user?: string;
 }
 
 /** All times in the lab's images, so that equal contents give equal images. */
@@ -62,13 +64,13 @@ export class ImageLayout {
 
   /** Adds an image under a name within the layout. */
   add(name: string, image: Image): void {
-    const { layers, entrypoint } = image;
+    const { layers, entrypoint, user } = image;
     const search = image.path ?? "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
     const config = this.document("application/vnd.oci.image.config.v1+json", {
       created: epoch,
       architecture: architecture(),
       os: "linux",
-      config: { Env: [`PATH=${search}`], Entrypoint: entrypoint },
+      config: { Env: [`PATH=${search}`], Entrypoint: entrypoint, User: user },
       rootfs: { type: "layers", diff_ids: layers.map((layer) => layer.diffId) },
       history: layers.map(() => ({ created: epoch, created_by: "kubeadm-ha lab" })),
     });

@@ -19,7 +19,7 @@ var redirects = map[string]string{
 var imagesOf = map[string][]string{
 	"ghcr.io":              {"/v2/cloudnative-pg/", "/v2/flannel-io/"},
 	"quay.io":              {"/v2/cilium/", "/v2/metallb/"},
-	"registry-1.docker.io": {"/v2/library/", "/v2/rancher/", "/v2/traefik/"},
+	"registry-1.docker.io": {"/v2/library/", "/v2/rancher/", "/v2/traefik/", "/v2/velero/"},
 	"registry.lab":         {"/v2/lab/"},
 }
 

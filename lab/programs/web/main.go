@@ -3,6 +3,7 @@
 //	web serve       answers every request on :8080 with the pod's name and the client's address
 //	web get URL     asks once, within 5 s, and prints the answer; fails unless the status is 2xx
 //	web admit       is an admission webhook on :8443, with the PEM texts in $CERTIFICATE and $KEY; only refuses the name "forbidden"
+//	web ledger FILE keeps what its clients write on :8080 in a file
 //	web wait        does nothing until it is ended: a pod to run "web get" in
 package main
 
@@ -33,13 +34,15 @@ func run(args []string) error {
 		return admit()
 	case len(args) == 2 && args[0] == "get":
 		return get(args[1])
+	case len(args) == 2 && args[0] == "ledger":
+		return ledger(args[1])
 	case len(args) == 1 && args[0] == "wait":
 		end := make(chan os.Signal, 1)
 		signal.Notify(end, syscall.SIGINT, syscall.SIGTERM)
 		<-end
 		return nil
 	default:
-		return fmt.Errorf("usage: web serve | web admit | web get URL | web wait")
+		return fmt.Errorf("usage: web serve | web admit | web get URL | web ledger FILE | web wait")
 	}
 }
 
