@@ -18,7 +18,15 @@ const commandGroups: Readonly<Record<string, readonly string[]>> = {
     "out-of-service",
     "support",
   ],
-  "Keep it running:": ["backup", "etcd", "maintenance", "restart-pods", "drill", "monitoring"],
+  "Keep it running:": [
+    "backup",
+    "etcd",
+    "volumes",
+    "maintenance",
+    "restart-pods",
+    "drill",
+    "monitoring",
+  ],
   "Work without internet access:": ["images", "bundle"],
   "Other commands:": ["completion"],
 };

@@ -99,6 +99,9 @@ export function programOf(step: Step, role: Role = "control-plane"): string {
       return formatGuard() + compact(textWith()) + run;
     case "lock":
       return `${textWith()}main </dev/null; exit\n`;
+    case "stream":
+      // With the `exit` in its last line, bash never takes the data for commands.
+      return `${formatGuard()}${textWith()}run_step ${step}; exit\n`;
     case undefined:
       throw new Error(`the step ${step} brings no program`);
   }

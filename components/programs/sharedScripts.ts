@@ -86,6 +86,9 @@ const sharedScripts: readonly (readonly [roles: readonly Role[], ...names: strin
   [controlPlanes, "survey", "survey.jq", "placement.jq", "health.jq", "budgets.jq"],
   [controlPlanes, "judgement.jq", "recovery.jq", "user-commands", "turn", "leaving-volumes"],
 
+  // volumes/
+  [controlPlanes, "volume-move.jq"],
+
   // keys/
   [allButWorkers, "key-digests"],
   [nodes, "key-files", "kubelet-certificates"],

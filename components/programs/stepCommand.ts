@@ -6,6 +6,7 @@ import { markBeginning } from "./ownOutput";
 
 /** How long a step may run before it is ended on its host, in seconds. */
 export function timeLimit(step: Step): number {
+  if (steps[step].program === "stream") return 7 * 24 * 3600;
   return steps[step].isLong ? 3600 : 900;
 }
 

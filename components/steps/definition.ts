@@ -96,8 +96,9 @@ export interface StepDefinition {
    * - `conversion`: the shared scripts of a control plane, and those of `kubeadm-ha convert`.
    * - `short`: only the scripts in {@link needs}, without comments, because Pulumi's state keeps the program.
    * - `lock`: only the scripts in {@link needs}. Such a step runs every few seconds, and writes nothing to the journal.
+   * - `stream`: only the scripts in {@link needs}. Data may follow the program, so the step may take a week.
    */
-  readonly program?: "role" | "inspection" | "conversion" | "short" | "lock";
+  readonly program?: "role" | "inspection" | "conversion" | "short" | "lock" | "stream";
   /** Further scripts of that program, in the order in which they are loaded. */
   readonly needs?: readonly string[];
   /** systemd or another program on the host starts the installed script, so the sudo rule does not name it. */

@@ -21,7 +21,7 @@ export const operationSteps = defineSteps({
     roles: everyHost,
     parameters: {
       ADDRESS: required(),
-      /** What the host has: `load-balancer`, `forwarded-ports`, `control-plane`, `etcd`, `existing-etcd`, `key-replacement` and `waiting`, separated by spaces. Or only `kubelet`. */
+      /** What the host has: `load-balancer`, `forwarded-ports`, `control-plane`, `etcd`, `existing-etcd`, `key-replacement` and `waiting`, separated by spaces. Or only `kubelet`, or only `volumes`. */
       PARTS: required(),
       /** The section of HAProxy's statistics; empty without HAProxy. */
       BACKEND: required(),
@@ -37,6 +37,8 @@ export const operationSteps = defineSteps({
       INGRESS_RULES: optional(),
       /** The URLs of an existing etcd, separated by spaces. */
       ETCD_ENDPOINTS: optional(),
+      /** Only given with the setting `localStorage`. */
+      VOLUMES_DIRECTORY: optional(),
     },
   },
   drift: { roles: everyHost, parameters: { CLUSTER_ID: required() } },

@@ -13,6 +13,7 @@ import { nodeSteps } from "./node";
 import { operationSteps } from "./operation";
 import { repairSteps } from "./repair";
 import { turnSteps } from "./turn";
+import { volumeSteps } from "./volume";
 
 const definitions = {
   ...hostSteps,
@@ -25,6 +26,7 @@ const definitions = {
   ...turnSteps,
   ...backupSteps,
   ...operationSteps,
+  ...volumeSteps,
   ...repairSteps,
   ...conversionSteps,
   ...inspectionSteps,

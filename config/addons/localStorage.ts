@@ -49,12 +49,17 @@ export function localStorageObjects(spec: Spec, directory: string): object[] {
   ];
 }
 
+/** The node shows this file while the volumes' own disk is not mounted (components/scripts/host/local-volumes.sh). */
+const requireDisk = `marker="\${VOL_DIR%/*}/.not-mounted"
+if [ -e "$marker" ]; then cat "$marker" >&2; exit 1; fi
+`;
+
 /**
  * A pod may run as any user, so only the directory above a volume can keep the host's other accounts out. That directory stays open if it
  * has other contents, which those accounts may need. The preflight then warns.
  */
 const setupScript = `set -e
-mkdir -p -m 0777 "\${VOL_DIR:?}"
+${requireDisk}mkdir -p -m 0777 "\${VOL_DIR:?}"
 cd "$VOL_DIR/.."
 for entry in *; do
   case $entry in pvc-* | lost+found) ;; *) exit 0 ;; esac
@@ -80,7 +85,7 @@ function configFiles(directory: string): Record<string, string> {
     }),
     "helperPod.yaml": JSON.stringify(helperPod),
     setup: setupScript,
-    teardown: 'rm -rf "${VOL_DIR:?}"\n',
+    teardown: `${requireDisk}rm -rf "\${VOL_DIR:?}"\n`,
   };
 }
 

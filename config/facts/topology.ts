@@ -233,6 +233,11 @@ export function nodesForPods({ controlPlanes, workers }: Spec): readonly NodeSpe
   );
 }
 
+/** Where nodes keep their local volumes; `undefined` without the setting `localStorage`. */
+export function volumesDirectoryOf({ localStorage }: Spec): string | undefined {
+  return localStorage?.enabled ? localStorage.directory : undefined;
+}
+
 /** A host's digest in `adopt.hosts`; `undefined` for a host that is not to be taken over. */
 export function adoptionDigestOf({ adopt }: Spec, name: string): string | undefined {
   return new Map(Object.entries(adopt?.hosts ?? {})).get(name);

@@ -28,6 +28,7 @@ export const clusterProblems = {
   KubeletRestarting: "A node's kubelet, or the containerd that it needs, starts again and again.",
   NodeNotReady: "A node is not Ready.",
   PodsStuck: "Pods of StatefulSets, or volumes, wait for a node that does not answer.",
+  VolumesUnavailable: "Local volumes are on a node that does not answer.",
   NodeOutOfService:
     "A node has been declared to be off, and takes no pods until that is taken back.",
   NodeUnderPressure: "A node lacks disk space, memory or process ids.",
@@ -47,6 +48,8 @@ export const clusterProblems = {
     "A static pod has a second manifest, which the kubelet may run in place of the stack's.",
   FirewallDown: "The rules of a host's firewall are not loaded, so its inner ports are open.",
   DiskSpaceLow: "A file system has less than 10 % of its space or of its inodes left.",
+  VolumeDiskMissing: "The disk for a node's local volumes is not mounted.",
+  VolumeMoveUnfinished: "The move of a local volume has begun, and has not ended.",
   ClockWrong:
     "A host's clock is wrong or not synchronized, or a certificate or a backup has a date in the future.",
   CertificateExpiresSoon:

@@ -16,6 +16,15 @@ export const deadNodeRules = {
         `start the machine; or make sure that it is off, and run \`kubeadm-ha out-of-service ${name}\``,
       );
     }),
+  VolumesUnavailable: (seen) =>
+    nodesInUse(seen).flatMap(({ name, silent }) => {
+      const claims = seen.readings.localClaims?.filter(({ node }) => node === name) ?? [];
+      if (claims.length === 0 || !silent) return [];
+      return failureText(
+        `only ${name} has the data of these claims: ${namesOf(claims)}`,
+        "start the machine; or follow kubeadm-ha/docs/operate/volume-backups.md#after-the-death-of-a-node before you delete a claim",
+      );
+    }),
   NodeOutOfService: (seen) =>
     nodesInUse(seen)
       .filter(({ outOfService }) => outOfService)

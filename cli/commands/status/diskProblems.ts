@@ -1,34 +1,49 @@
+import { formatList } from "../../../components/plan/words";
 import { failureText } from "../../../config/failure";
 import { shellLine } from "../../shared/terminal/commandFor";
+import { sizeText } from "../../shared/terminal/sizeText";
 import { factsOf } from "./cluster";
 import { runbookOf } from "./clusterProblems";
-import type { Answers, DiskFacts } from "./facts";
+import type { Answers, DiskFacts, HostFacts } from "./facts";
 import { hostFactsOf } from "./hostFacts";
 import { lowDisk } from "./limits";
 import type { Seen } from "./seen";
 
 /** The texts of DiskSpaceLow. */
 export function diskProblems(seen: Seen): readonly string[] {
-  return hostFactsOf(seen).flatMap(([host, { disks = [] }]) =>
-    disks.flatMap((disk) => diskProblem(host, disk) ?? []),
+  return hostFactsOf(seen).flatMap(([host, { disks = [], volumeMount }]) =>
+    disks.flatMap((disk) => {
+      const lack = lackOf(disk);
+      if (lack === undefined) return [];
+      const { largestVolumes = [] } = seen.waiting?.facts?.get(host) ?? {};
+      const claims = (disk.mount === volumeMount ? largestVolumes : []).map(
+        ({ claim, kib }) => `${claim} (${sizeText(kib * 1024)})`,
+      );
+      const largest = claims.length === 0 ? "" : `; its largest claims are ${formatList(claims)}`;
+      const move = claims.length === 0 ? "" : "move a claim with `kubeadm-ha volumes move`, ";
+      return failureText(
+        `the file system ${disk.mount} has only ${lack.amount} free (${Math.floor(lack.share * 100)} %)${largest}`,
+        `${move}delete what nobody needs, or enlarge the disk; \`kubeadm-ha ssh ${host} sudo du ${lack.option} -xhd 3 ${shellLine([disk.mount])}\` shows what fills it`,
+        host,
+      );
+    }),
   );
 }
 
-/** What a file system lacks, with the fix; `undefined` if it has enough space and inodes. */
-export function diskProblem(host: string, disk: DiskFacts): string | undefined {
-  const { mount, usedKib, freeKib, inodes, freeInodes } = disk;
-  const describe = (amount: string, share: number, option: string): string =>
-    failureText(
-      `the file system ${mount} has only ${amount} free (${Math.floor(share * 100)} %)`,
-      `delete what nobody needs, or enlarge the disk; \`kubeadm-ha ssh ${host} sudo du ${option} -xhd 3 ${shellLine([mount])}\` shows what fills it`,
-      host,
-    );
+/** Whether the file system with a node's local volumes is low on space or inodes. */
+export function isVolumeDiskLow({ disks = [], volumeMount }: HostFacts): boolean {
+  return disks.some((disk) => disk.mount === volumeMount && lackOf(disk) !== undefined);
+}
+
+/** What is left of the space or the inodes that a file system lacks, and the option with which `du` counts them. */
+function lackOf(disk: DiskFacts): { amount: string; share: number; option: string } | undefined {
+  const { usedKib, freeKib, inodes, freeInodes } = disk;
   // As in the output of df, the blocks that are reserved for root do not count.
-  const freeShare = freeKib / (usedKib + freeKib);
-  if (freeShare < lowDisk.share && freeKib < lowDisk.kib)
-    return describe(`${Math.floor(freeKib / 1024)} MiB`, freeShare, "-t 10M");
+  const share = freeKib / (usedKib + freeKib);
+  if (share < lowDisk.share && freeKib < lowDisk.kib)
+    return { amount: `${Math.floor(freeKib / 1024)} MiB`, share, option: "-t 10M" };
   if (freeInodes < inodes * lowDisk.share && freeInodes < lowDisk.inodes)
-    return describe(`${freeInodes} inodes`, freeInodes / inodes, "--inodes");
+    return { amount: `${freeInodes} inodes`, share: freeInodes / inodes, option: "--inodes" };
   return undefined;
 }
 

@@ -60,6 +60,10 @@ export interface HostFacts {
   readonly unplacedPods?: readonly string[];
   /** The pods that wait for a silent node, as `namespace/name`. Only there if a node is silent. */
   readonly stuckPods?: readonly { readonly name: string; readonly node: string }[];
+  /** The claims whose volumes only one node can use, as `namespace/name`. Only there if a node is silent. */
+  readonly localClaims?: readonly { readonly name: string; readonly node: string }[];
+  /** The moves of volumes that have not ended, each with one of its claims. */
+  readonly volumeMoves?: readonly Readonly<Record<"claim" | "from" | "to", string>>[];
   /** By node: whether this host reaches it through the pod network. Empty with a network that has no address to ask. */
   readonly podsReached?: Readonly<Record<string, boolean>>;
   /** The nodes that count as not reached only because of IPv6. */
@@ -109,8 +113,14 @@ export interface HostFacts {
   readonly kubeletCertificate?: { readonly begins: number; readonly expires: number };
   /** The static pods that started before their certificates were renewed. Only there if there are any. */
   readonly staleComponents?: readonly string[];
-  /** The file systems that etcd, containerd and the kubelet use. */
+  /** The file systems that etcd, containerd, the kubelet and local volumes use. */
   readonly disks?: readonly DiskFacts[];
+  /** The mount point of the file system with `localStorage.directory`. */
+  readonly volumeMount?: string;
+  /** Only there if that directory has a disk of its own, which is not mounted. */
+  readonly volumeDiskMissing?: true;
+  /** The largest claims on this node. Only there if the host was asked, because their file system is filling up. */
+  readonly largestVolumes?: readonly { readonly claim: string; readonly kib: number }[];
   /** Only there if the host has the firewall's file, and its rules are not loaded. */
   readonly firewallMissing?: true;
   /** The host's clock, in seconds since 1970. */

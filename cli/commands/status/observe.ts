@@ -9,6 +9,7 @@ import {
   loadBalancerHostsOf,
   managedLoadBalancerOf,
   nodesOf,
+  volumesDirectoryOf,
 } from "../../../config/facts/topology";
 import { asFailure, Failure } from "../../../config/failure";
 import type { HostAddress, HostSpec, Spec } from "../../../config/schema/spec";
@@ -88,12 +89,13 @@ export async function observeAgain(
 export async function observePart(
   hosts: Pick<StackHosts, "run">,
   { name, address }: HostAddress,
-  part: "waiting" | "kubelet" | "etcd",
+  part: "waiting" | "kubelet" | "volumes" | "etcd",
   milliseconds: number,
+  VOLUMES_DIRECTORY?: string,
 ): Promise<HostFacts> {
   const unused = { BACKEND: "", VIRTUAL_IP: "", NODE_NAMES: "", NETWORK_PODS: "" };
-  const values = { ADDRESS: address, PARTS: part, ...unused };
-  // Only the other two parts are asked of workers.
+  const values = { ADDRESS: address, PARTS: part, VOLUMES_DIRECTORY, ...unused };
+  // Only the other parts are asked of workers.
   const read = part === "etcd" ? factsIn : partFactsIn;
   const answer = await askHost(hosts, name, values, AbortSignal.timeout(milliseconds), read);
   return answer instanceof Failure ? {} : answer;
@@ -140,6 +142,7 @@ function valuesByHost(
     VIRTUAL_IP: balancer?.virtualIp ?? "",
     NODE_NAMES: nodes.join("\n"),
     NETWORK_PODS: lists.join("\n"),
+    VOLUMES_DIRECTORY: volumesDirectoryOf(spec),
     INGRESS_RULES: ingressRulesParameter(spec.ingress),
     ...(spec.etcd.topology === "existing" && { ETCD_ENDPOINTS: spec.etcd.endpoints.join(" ") }),
   };

@@ -21,6 +21,9 @@ const lineSchema = z
         freeInodes: number,
       }),
     ),
+    volumeMount: line,
+    volumeDiskMissing: z.literal(true),
+    largestVolumes: z.array(z.object({ claim: word, kib: number })).max(5),
     certificatesBegin: number,
     certificatesExpire: number,
     kubeletCertificate: z.object({ begins: number, expires: number }),
@@ -31,7 +34,7 @@ const lineSchema = z
   })
   .partial();
 
-/** Reads what `observe` has printed for the part `waiting` or `kubelet`. Other facts, and lines with wrong values, are left out. */
+/** Reads what `observe` has printed for the part `waiting`, `kubelet` or `volumes`. Other facts, and lines with wrong values, are left out. */
 export function partFactsIn(printed: string): HostFacts {
   const parts = printed.split("\n").map((text) => lineSchema.safeParse(jsonIn(text)).data);
   return Object.assign({}, ...parts) as HostFacts;

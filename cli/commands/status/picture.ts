@@ -1,6 +1,7 @@
 import { holderText } from "../../../components/lock/holder";
 import { isPartial } from "../../../components/programs/warnings";
 import { duration } from "../../shared/terminal/duration";
+import { sizeText } from "../../shared/terminal/sizeText";
 import { behindLines } from "./behind";
 import { isUp, namesOf, type Part, type State } from "./cluster";
 import { findingLines } from "./diagnosis";
@@ -91,10 +92,10 @@ function layersOf({ loadBalancers, apiServers, etcd, nodes }: Status, paint: Pai
     }),
     ...(etcd.length === 0 ? row("etcd", [existingEtcd(apiServers.filter(isUp))]) : []),
     ...layer("etcd", etcd, "down", (up) => {
-      const used = size(Math.max(...up.map(({ bytes = 0 }) => bytes)));
+      const used = sizeText(Math.max(...up.map(({ bytes = 0 }) => bytes)));
       const quota = up.find(({ quotaBytes }) => quotaBytes !== undefined)?.quotaBytes;
       const noted = up.map((one) => noteOf(one, one.leader, "leader"));
-      const of = quota === undefined ? "" : ` of ${size(quota)}`;
+      const of = quota === undefined ? "" : ` of ${sizeText(quota)}`;
       return `${namesOf(noted)}: ${used}${of}${versions(up)}`;
     }),
     ...layer(
@@ -172,9 +173,4 @@ function noteOf({ name }: Part, applies: boolean, note: string): { readonly name
 function versions(parts: readonly { readonly version?: string | undefined }[]): string {
   const all = new Set(parts.flatMap(({ version }) => version ?? []));
   return all.size === 0 ? "" : `, ${[...all].sort().join(" and ")}`;
-}
-
-function size(bytes: number): string {
-  const mib = bytes / 1024 ** 2;
-  return mib < 1024 ? `${Math.round(mib)} MiB` : `${(mib / 1024).toFixed(1)} GiB`;
 }

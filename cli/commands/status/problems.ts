@@ -23,6 +23,7 @@ import { lostVotersOf, lostVoterText } from "./lostVoters";
 import { podRules } from "./podProblems";
 import { portProblems } from "./ports";
 import type { Seen } from "./seen";
+import { volumeRules } from "./volumeProblems";
 
 /** Something that is wrong. */
 export interface Problem {
@@ -154,6 +155,7 @@ const rules: Readonly<Record<ClusterProblem, (seen: Seen) => readonly string[]>>
   ...kubernetesRules,
   ...podRules,
   ...deadNodeRules,
+  ...volumeRules,
   NodeNotReady(seen) {
     const {
       answers,

@@ -11,6 +11,8 @@ export interface Readings extends Pick<
   | "waitingPods"
   | "unplacedPods"
   | "stuckPods"
+  | "localClaims"
+  | "volumeMoves"
   | "kubeletStarts"
   | "unapprovedKubelets"
   | "unavailableApis"
@@ -72,6 +74,8 @@ export function readingsOf(spec: Spec, answers: Answers, cluster: Cluster): Read
     nodes: first("nodes") ?? hosts.find(({ nodes }) => nodes !== undefined)?.nodes,
     unplacedPods: first("unplacedPods"),
     stuckPods: first("stuckPods"),
+    localClaims: first("localClaims"),
+    volumeMoves: first("volumeMoves"),
     pods: first("pods"),
     waitingPods: first("waitingPods"),
     kubeletStarts: first("kubeletStarts"),
@@ -94,6 +98,9 @@ export function readingsOf(spec: Spec, answers: Answers, cluster: Cluster): Read
     APIServices:
       readings.unavailableApis !== undefined ||
       !witnesses.some(({ slow }) => slow?.includes("unavailableApis")),
+    "the moves of volumes":
+      readings.volumeMoves !== undefined ||
+      !witnesses.some(({ slow }) => slow?.includes("volumeMoves")),
     Ingresses:
       readings.unsafeIngresses !== undefined ||
       !witnesses.some(({ slow }) => slow?.includes("unsafeIngresses")),

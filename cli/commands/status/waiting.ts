@@ -1,8 +1,10 @@
+import { volumesDirectoryOf } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";
 import { maintainedHostsOf } from "../../shared/hosts/maintainedHosts";
 import { inPool, loginsAtOnce } from "../../shared/hosts/pool";
 import type { StackHosts } from "../../shared/hosts/stackHosts";
 import { factsOf, type Cluster } from "./cluster";
+import { isVolumeDiskLow } from "./diskProblems";
 import type { Answers, HostFacts, WaitingFacts } from "./facts";
 import { observePart } from "./observe";
 
@@ -31,6 +33,9 @@ export interface WaitingAnswers extends Waiting {
 
 /** How long a host may take, in milliseconds. Its apt gets three seconds. */
 const limit = 6000;
+
+/** How long a node may take to find its largest volumes. Its `du` gets 20 seconds. */
+const measuringLimit = 25_000;
 
 /**
  * Asks the hosts what waits there. This follows the look at the cluster, so that it neither slows that look nor waits for hosts that are
@@ -63,9 +68,15 @@ export async function waitingIn(
   const present = wanted.filter(({ name, role }) => !isAway(name, role));
   const facts = new Map(present.map(({ name }) => [name, factsOf(looked, name)]));
   const unasked = present.filter(({ name }) => !facts.get(name)?.waiting);
+  const volumes = volumesDirectoryOf(spec);
   await inPool(unasked, async (host) =>
-    facts.set(host.name, await observePart(hosts, host, "waiting", limit)),
+    facts.set(host.name, await observePart(hosts, host, "waiting", limit, volumes)),
   );
+  const filling = present.filter(({ name }) => isVolumeDiskLow(facts.get(name) ?? {}));
+  await inPool(filling, async (host) => {
+    const largest = await observePart(hosts, host, "volumes", measuringLimit, volumes);
+    facts.set(host.name, { ...facts.get(host.name), ...largest });
+  });
   const answered = [...facts].flatMap(([name, { waiting, dropInProblem }]) =>
     waiting ? [{ name, ...waiting, ...(dropInProblem !== undefined && { dropInProblem }) }] : [],
   );

@@ -1,4 +1,4 @@
-import { spawn, spawnSync } from "node:child_process";
+import { spawn, spawnSync, type ChildProcessWithoutNullStreams } from "node:child_process";
 
 import { Failure } from "../../../config/failure";
 import { note, write } from "../terminal/print";
@@ -10,8 +10,36 @@ export interface SshResult {
   readonly stderr: string;
 }
 
+/** An `ssh` that runs. Its owner reads the standard output, and ends the standard input. */
+export interface RunningSsh {
+  readonly child: ChildProcessWithoutNullStreams;
+  /** Rejects with a Failure if `ssh` cannot be started. */
+  readonly ended: Promise<Omit<SshResult, "stdout">>;
+}
+
+/** Starts `ssh`. What a step says that it is waiting for goes to this process's standard error at once. */
+export function startSsh(args: readonly string[]): RunningSsh {
+  const child = spawn("ssh", args);
+  let stderr = "";
+  child.stderr.setEncoding("utf8").on("data", (text: string) => {
+    // `ssh` ends its own lines with a carriage return.
+    const lines = (stderr + text).replaceAll("\r\n", "\n");
+    stderr = lines.replaceAll(/^waiting for .*\n/gm, (line) => {
+      note(line.trimEnd());
+      return "";
+    });
+  });
+  // A host that refuses the login does not read its input.
+  child.stdin.on("error", () => undefined);
+  const ended: RunningSsh["ended"] = new Promise((resolve, reject) => {
+    child.on("error", (error) => reject(new Failure(`ssh cannot be started: ${error.message}`)));
+    child.on("close", (code) => resolve({ code: code ?? 128, stderr }));
+  });
+  return { child, ended };
+}
+
 /**
- * Runs `ssh` with a standard input. What a step says that it is waiting for goes to this process's standard error at once.
+ * Runs `ssh` with a standard input: see {@link startSsh}.
  *
  * @param timeLimit ends it, with the status 255.
  * @throws Failure if it cannot be started.
@@ -22,28 +50,18 @@ export function runSsh(
   timeLimit?: AbortSignal,
 ): Promise<SshResult> {
   return new Promise((resolve, reject) => {
-    const child = spawn("ssh", args);
-    const printed = { stdout: "", stderr: "" };
+    const { child, ended } = startSsh(args);
+    let stdout = "";
     const begin = performance.now();
     timeLimit?.addEventListener("abort", () => {
       child.kill();
       const seconds = Math.round((performance.now() - begin) / 1000);
       // "close" may come later: ssh's connection to a jump host keeps the outputs open.
-      resolve({ code: 255, stdout: printed.stdout, stderr: `no answer within ${seconds} s` });
+      resolve({ code: 255, stdout, stderr: `no answer within ${seconds} s` });
     });
-    child.stdout.setEncoding("utf8").on("data", (text: string) => (printed.stdout += text));
-    child.stderr.setEncoding("utf8").on("data", (text: string) => {
-      // `ssh` ends its own lines with a carriage return.
-      const lines = (printed.stderr + text).replaceAll("\r\n", "\n");
-      printed.stderr = lines.replaceAll(/^waiting for .*\n/gm, (line) => {
-        note(line.trimEnd());
-        return "";
-      });
-    });
-    // A host that refuses the login does not read its input.
-    child.stdin.on("error", () => undefined).end(input);
-    child.on("error", (error) => reject(new Failure(`ssh cannot be started: ${error.message}`)));
-    child.on("close", (code) => resolve({ code: code ?? 128, ...printed }));
+    child.stdout.setEncoding("utf8").on("data", (text: string) => (stdout += text));
+    child.stdin.end(input);
+    ended.then((result) => resolve({ ...result, stdout }), reject);
   });
 }
 

@@ -1,12 +1,15 @@
+import type { Writable } from "node:stream";
+
 import type { ClusterLock } from "../../../components/lock/clusterLock";
 import { lockHostsOf } from "../../../components/lock/lockHosts";
-import { ownOutput } from "../../../components/programs/ownOutput";
+import { ownBytes, ownOutput } from "../../../components/programs/ownOutput";
 import { stepCall } from "../../../components/programs/stepCommand";
 import { StackAccess } from "../../../components/ssh/stackAccess";
 import {
   steps,
   type InspectionStep,
   type Step,
+  type StepWith,
   type Values,
 } from "../../../components/steps/steps";
 import { loginOf } from "../../../config/facts/logins";
@@ -15,7 +18,7 @@ import { missingSshAgent } from "../../../config/sources/sshAgent";
 import type { Stack } from "../project/stack";
 import { endingSignals } from "../terminal/signals";
 import { lockForCommand } from "./commandLock";
-import { attachSsh, runSsh, runSshBlocking } from "./sshClient";
+import { attachSsh, runSsh, runSshBlocking, startSsh } from "./sshClient";
 import { stackStepFailure } from "./stepFailure";
 
 /** A call of a step that Pulumi's state has. */
@@ -24,6 +27,16 @@ export interface RecordedCall {
   readonly step: string;
   readonly command: string;
   readonly input: string;
+}
+
+/** A step that reads or prints data. */
+export interface StepStream {
+  readonly input: Writable;
+  readonly output: AsyncIterable<Buffer>;
+  /** Resolves with the step's failure, or with `undefined` if the step has succeeded or was stopped. */
+  readonly failure: Promise<Failure | undefined>;
+  /** Closes the connection. */
+  stop(): void;
 }
 
 /** Runs steps on a stack's hosts by SSH, with the stack's key, and the host keys that it knows. */
@@ -79,6 +92,27 @@ export class StackHosts {
   ): Promise<string> {
     if (steps[step].disturbs) await this.clusterLock?.confirm();
     return this.call(host, { step, ...stepCall(this.account(host), step, values) }, timeLimit);
+  }
+
+  /** Starts a step whose input or output is too large for {@link run}. */
+  stream<S extends StepWith<{ program: "stream" }>>(
+    host: string,
+    step: S,
+    values: Values<S>,
+  ): StepStream {
+    const { command, input } = stepCall(this.account(host), step, values);
+    const { child, ended } = startSsh([...this.access.arguments(host), command]);
+    child.stdin.write(input);
+    return {
+      input: child.stdin,
+      output: ownBytes(child.stdout),
+      failure: ended.then((result) =>
+        result.code === 0 || child.killed
+          ? undefined
+          : stackStepFailure(host, step, { ...result, stdout: "" }),
+      ),
+      stop: () => void child.kill(),
+    };
   }
 
   /**

@@ -7,13 +7,14 @@ const interval = 15_000;
  * Says on standard error what is going on while some work takes long, so standard output stays what programs read. Work that ends
  * within a second is not mentioned.
  *
- * @param what such as "cp1: creating a snapshot".
+ * @param what such as "cp1: creating a snapshot", or a function that says how far the work is.
  */
-export async function withProgress<T>(what: string, work: Promise<T>): Promise<T> {
+export async function withProgress<T>(what: string | (() => string), work: Promise<T>): Promise<T> {
+  const text = (): string => (typeof what === "string" ? what : what());
   const begin = performance.now();
   const seconds = (): number => Math.round((performance.now() - begin) / 1000);
-  const first = setTimeout(() => note(`${what} …`), 1000);
-  const later = setInterval(() => note(`${what} … (${seconds()} s)`), interval);
+  const first = setTimeout(() => note(`${text()} …`), 1000);
+  const later = setInterval(() => note(`${text()} … (${seconds()} s)`), interval);
   try {
     return await work;
   } finally {

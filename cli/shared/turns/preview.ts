@@ -100,6 +100,11 @@ export function previewLines(preview: TurnPreview, wayOn: (names: string[]) => s
   const fixes = new Set(blockers.flatMap(({ fix }) => fix ?? []));
   const blocking = blockers.flatMap(({ application, fix }) => (fix ? [] : application));
   const kept = volumes.flatMap(({ claim, effect }) => (effect === "blocks" ? claim : []));
+  const emptyings = new Set(
+    volumes.flatMap(({ nodes, effect }) =>
+      effect === "blocks" ? `\`kubeadm-ha volumes empty ${nodes[0]}\`` : [],
+    ),
+  );
   const lines = [
     ...unfinished.map(
       ({ node, by }) => `the turn of ${node} has not ended; \`${by}\` has begun it`,
@@ -123,13 +128,15 @@ export function previewLines(preview: TurnPreview, wayOn: (names: string[]) => s
     ...(kept.length === 0
       ? []
       : [
-          `fix: move the data and delete the claim, or give the data up: set kubernetes.rollout.mayLoseVolumes: [${kept.join(", ")}]`,
+          `fix: put the node back into the stack file, and run \`pulumi up\`, which creates any new nodes. Then run ${formatList([...emptyings])}, and remove the node again. Or give the data up: set kubernetes.rollout.mayLoseVolumes: [${kept.join(", ")}]`,
         ]),
   ];
   return lines.map(printableLine);
 }
 
-function applicationLine({ application, kind, effect, why, budgets }: AffectedApplication): string {
+/** What happens to an application, as an indented line. */
+export function applicationLine(affected: AffectedApplication): string {
+  const { application, kind, effect, why, budgets } = affected;
   const held =
     budgets.length === 0 || effect === "blocks"
       ? ""

@@ -19,6 +19,7 @@ import {
   loadBalancerOfRole,
   managedLoadBalancerOf,
   nodesOf,
+  volumesDirectoryOf,
   type HostEntry,
 } from "../../../config/facts/topology";
 import { secondsOf } from "../../../config/schema/fragments/scalars";
@@ -142,7 +143,7 @@ function nodeParameters(role: "control-plane" | "worker", host: HostSpec, spec: 
     EXISTING_ETCD: yesIf(spec.etcd.topology === "existing"),
     HAS_LOAD_BALANCER: loadBalancerOfRole(role, spec) === undefined ? "no" : "yes",
     APPROVES_KUBELETS: yesIf(role === "control-plane" && requestsServingCertificates(spec)),
-    VOLUMES_DIRECTORY: spec.localStorage?.enabled ? spec.localStorage.directory : undefined,
+    VOLUMES_DIRECTORY: volumesDirectoryOf(spec),
   } as const;
 }
 

@@ -63,7 +63,15 @@ read_nodes() {
   if [[ $nodes == '{"slow"'* ]] && ! tcp_open "${server%:*}" "${server##*:}"; then return 0; fi
   printf '%s\n' "$nodes"
   if [[ $nodes == '{"nodes"'* ]] && runs_flannel; then reach_pods "${found#"$nodes"}"; fi
-  [[ $nodes != *'"silent":true'* ]] || SERVER=https://$server read_stuck_pods "$nodes"
+  [[ $nodes != *'"silent":true'* ]] || SERVER=https://$server read_together read_what_waits "$nodes"
+}
+
+# read_what_waits NODES: prints the pods and the claims of the silent nodes in that reading.
+read_what_waits() {
+  read_stuck_pods "$1"
+  read_lists localClaims '{localClaims: map(select(.status.phase == "Bound").spec | {name: "\(.claimRef.namespace)/\(.claimRef.name)",
+    node: (.nodeAffinity.required.nodeSelectorTerms | select(length == 1)[0].matchExpressions[]?
+      | select(.key == "kubernetes.io/hostname" and .operator == "In").values | select(length == 1)[0])})}' '/api/v1/persistentvolumes?resourceVersion=0'
 }
 
 # The pods that no other node can replace while their own may still run them: those of StatefulSets, and those with a volume.
@@ -126,6 +134,13 @@ read_unavailable_apis() {
   read_lists unavailableApis '{unavailableApis: map(.metadata.name as $name | .status.conditions[]? | select(.type == "Available" and .status != "True")
     | {name: $name, age: (.lastTransitionTime | age // 0), why: (.message // .reason // "" | gsub("[^ -~]"; " ")[:300])})}' \
     '/apis/apiregistration.k8s.io/v1/apiservices?resourceVersion=0'
+}
+
+# The records of the moves of volumes that have not ended (cli/commands/volumes/claims.ts).
+VOLUME_MOVES='/api/v1/namespaces/kube-system/configmaps?labelSelector=kubeadm-ha%2Fvolume-move'
+
+read_volume_moves() {
+  read_lists volumeMoves '{volumeMoves: map(.data.move | fromjson | {claim: .volumes[0].claim, from, to})}' "$VOLUME_MOVES&resourceVersion=0"
 }
 
 # Each kubelet writes an event when it starts.

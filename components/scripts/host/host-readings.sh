@@ -5,12 +5,12 @@ read_time() {
   printf '{"time":%s}\n' "$EPOCHSECONDS"
 }
 
-# read_disks: prints the file systems that etcd, containerd and the kubelet write to. Some file systems do not count inodes.
+# read_disks: prints the file systems that etcd, containerd, the kubelet and local volumes write to. Some file systems do not count inodes.
 read_disks() {
   local root
   root=$(sed -nE '/^\s*\[/q; s/^\s*root\s*=\s*.([^"'\'']+).*/\1/p' /etc/containerd/config.toml 2>>"$LOG") || true
   { timeout "${READ_SECONDS:-2}" df -k --output=used,avail,itotal,iavail,target /var/lib/{etcd,kubelet} "${root:-/var/lib/containerd}" \
-    /run/containerd /var/log/pods 2>>"$LOG" || true; } | awk '
+    /run/containerd /var/log/pods ${VOLUMES_DIRECTORY:+"$VOLUMES_DIRECTORY"} 2>>"$LOG" || true; } | awk '
     function number(text) { return text ~ /^[0-9]+$/ ? text : 0 }
     NR > 1 {
       mount = substr($0, index($0, "/"))

@@ -1,6 +1,6 @@
 # What a turn does to the applications on its nodes (docs/develop/design.md#turns). The run and its preview both use these functions.
 # They need placement.jq, health.jq, budgets.jq, and $cluster and $rules of `ask_survey`. A turn is an object with these fields:
-#   nodes, kind   see turn-record.sh
+#   nodes, kind   see turn-record.sh; the kind `volumes` only evicts the pods of `evicts` (volume-move.jq)
 #   kubelet       for a restart: what the new KubeletConfiguration says about room and sysctls
 #   podsBefore    for the kind `pods`: the time before which a pod has started with an old key
 #   reboots       for a drain: the host may go down afterwards

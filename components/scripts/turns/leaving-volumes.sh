@@ -15,8 +15,9 @@ check_volumes() {
   kept=$(sed -n 's/^kept //p' <<<"$found")
   lost=$(sed -n 's/^lost //p' <<<"$found")
   [[ -z $kept ]] || die "no remaining node could use the data of these claims, so no node was drained:
-$(first_lines "    ${kept//$'\n'/$'\n'    }")" "move the data and delete the claim, or put the node back into the stack file; or give the data up:\
- set kubernetes.rollout.mayLoseVolumes: [$(cut -d ' ' -f 1 <<<"$kept" | paste -sd , | sed 's/,/, /g')]; then $RUN_AGAIN"
+$(first_lines "    ${kept//$'\n'/$'\n'    }")" "put the node back into the stack file, and run \`pulumi up\`, which creates any new nodes. Then run\
+ $(sed 's/.* on //; s/[,)].*//' <<<"$kept" | sort -u | sed 's/.*/`kubeadm-ha volumes empty &`/' | paste -sd , | sed 's/,/ and /g'), and remove the node again.\
+ Or give the data up: set kubernetes.rollout.mayLoseVolumes: [$(cut -d ' ' -f 1 <<<"$kept" | paste -sd , | sed 's/,/, /g')], then $RUN_AGAIN"
   [[ -z $lost ]] || warn "the cluster loses the data of these claims: $(in_one_line "$lost" 50)" \
-    "restore each from your backup, or delete the claim and its pod, so that the application starts with an empty volume"
+    "follow kubeadm-ha/docs/operate/volume-backups.md#after-the-death-of-a-node before you delete a claim: otherwise its directory is deleted when the machine returns"
 }

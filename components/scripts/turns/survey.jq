@@ -23,6 +23,12 @@ def token_since: if any(.spec.volumes[]?.projected.sources[]?; .serviceAccountTo
 def container_entries: [.status.containerStatuses[]?, (.status.initContainerStatuses[]? | select(.state.terminated | not))
   | {since: .state.running.startedAt, restarts: .restartCount, lastRun: (.lastState.terminated | if . then {reason, startedAt, finishedAt} else . end)}];
 
+# What a pod's spec requires of the pods around it.
+def neighbor_rules: {avoids: .affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution,
+  joins: .affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution,
+  spreads: [.topologySpreadConstraints[]? | select(.whenUnsatisfiable == "DoNotSchedule")],
+  ports: [.containers[].ports[]? | select(.hostPort) | "\(.hostPort)/\(.protocol)"]} | with_entries(select(.value | length > 0));
+
 # The pods of the smoke test, whose name is $probe, are left out.
 def pod_entry($probe): .metadata as $meta | .spec as $spec | select($meta.labels["app.kubernetes.io/name"] != $probe or $meta.namespace != "kube-system")
   | controller as $owner | (first(.status.conditions[]? | select(.type == "Ready")) // {}) as $ready
@@ -38,6 +44,7 @@ def pod_entry($probe): .metadata as $meta | .spec as $spec | select($meta.labels
     podRequests: $spec.resources.requests, overhead: $spec.overhead,
     initRequests: [$spec.initContainers[]? | .resources.requests | values], sysctls: [$spec.securityContext.sysctls[]?.name],
     claims: [$spec.volumes[]?.persistentVolumeClaim.claimName | values], scratch: [$spec.volumes[]? | select(.ephemeral).name],
+    neighbors: ($spec | neighbor_rules),
     wants: {selector: $spec.nodeSelector, terms: $spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms,
       tolerations: ($spec.tolerations // [])}}};
 
@@ -49,7 +56,7 @@ def volume_entry: select(.status.phase == "Bound") | .metadata.name as $name | .
 
 # `firstOrdinal` is only set for a StatefulSet that creates its pods in order.
 def owner_entry($kind): {owner: {key: "\(.metadata.namespace)/\($kind).apps/\(.metadata.name)", value: (.spec | {replicas, minReady: .minReadySeconds,
-  firstOrdinal: (if .podManagementPolicy == "OrderedReady" then .ordinals.start // 0 else null end)})}};
+  node: .template.spec.nodeName, firstOrdinal: (if .podManagementPolicy == "OrderedReady" then .ordinals.start // 0 else null end)})}};
 
 def budget_entry: (.status.desiredHealthy // 0) as $desired | {budget: {namespace: .metadata.namespace, name: .metadata.name, selector: .spec.selector,
   managed: (.metadata.ownerReferences != null), allowed: .status.disruptionsAllowed, $desired, expected: .status.expectedPods,

@@ -4,12 +4,12 @@
 # PARTS are load-balancer, forwarded-ports, control-plane, etcd, existing-etcd, key-replacement and waiting, separated by spaces. The part `waiting` says what
 # waits for `kubeadm-ha maintenance`, and what is wrong with the drop-ins of containerd. Beside other parts it is missing if apt would have
 # to be asked. If it is the only part, this host may be a worker, and only adds its time, disks and certificates.
-# Or PARTS is `kubelet`: then this node only says how often its kubelet has crashed.
+# Or PARTS is `kubelet`: then this node only says how often its kubelet has crashed. Or it is `volumes`, for the largest claims on this node.
 # BACKEND is the section of HAProxy's statistics; empty without one.
 # NODE_NAMES are the nodes whose kubelets are asked, and NETWORK_PODS further lists for read_system_pods, a line each.
 # The part `existing-etcd` is for any etcd that is not stacked. ETCD_ENDPOINTS are only given if the user runs that etcd.
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${PARTS:?}" "${BACKEND?}" "${VIRTUAL_IP?}" "${NODE_NAMES?}" "${NETWORK_PODS?}"
-: "${READ_SECONDS:=}" "${INGRESS_RULES:=}" "${ETCD_ENDPOINTS:=}"
+: "${READ_SECONDS:=}" "${INGRESS_RULES:=}" "${ETCD_ENDPOINTS:=}" "${VOLUMES_DIRECTORY:=}"
 READ_SECONDS=${READ_SECONDS:-2}
 
 # The last two are the time limits of the shared functions.
@@ -24,6 +24,10 @@ main() {
     kubelet_crashes
     return
   fi
+  if [[ $PARTS == volumes ]]; then
+    read_largest_volumes "$VOLUMES_DIRECTORY"
+    return
+  fi
   cat <(own_readings) <(changes) <(for_part load-balancer load_balancer) <(for_part etcd etcd_member) <(for_part etcd backups) \
     <(for_part control-plane api_server) <(for_part control-plane read_nodes) <(for_part control-plane kubernetes) \
     <(for_part control-plane duplicate_manifests) <(for_part control-plane stale_certificates) <(for_part existing-etcd apart_from_etcd) \
@@ -35,7 +39,12 @@ main() {
 own_readings() {
   read_time
   if firewall_is_missing; then printf '{"firewallMissing":true}\n'; fi
-  cat <(read_disks) <(read_certificate_dates)
+  cat <(read_disks) <(read_certificate_dates) <(volume_disk)
+}
+
+# volume_disk: only nodes have local-volumes.sh.
+volume_disk() {
+  if [[ -n $VOLUMES_DIRECTORY ]] && declare -F read_volume_disk >/dev/null; then read_volume_disk "$VOLUMES_DIRECTORY"; fi
 }
 
 kubernetes() {
@@ -51,6 +60,7 @@ cluster_lists() {
   read_kubelet_starts
   read_unapproved
   read_unavailable_apis
+  read_volume_moves
 }
 
 # slow READING

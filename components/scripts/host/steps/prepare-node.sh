@@ -22,6 +22,7 @@ main() {
   # kubeadm only sets the mode of a folder that it creates, not that of a data disk.
   if [[ $HAS_ETCD == yes && -d /var/lib/etcd ]]; then chmod 0700 /var/lib/etcd; fi
   close_volumes "$VOLUMES_DIRECTORY"
+  [[ -z $VOLUMES_DIRECTORY ]] || attempt mark_below_disk "$VOLUMES_DIRECTORY"
   install_kubernetes
   provide_node_needs
   remember_images
@@ -42,13 +43,15 @@ main() {
 }
 
 # wait_for_disks: makes the kubelet wait for its disks, which a boot does not do where /etc/fstab has `nofail`. The same drop-in raises
-# the limits of inotify after a boot.
+# the limits of inotify after a boot, and finds a disk for volumes that has been added since this step.
 wait_for_disks() {
+  local volumes="
+ExecStartPre=-/usr/bin/timeout 10 /bin/bash -c 'source $SCRIPTS/shared/local-volumes.sh && mark_below_disk $VOLUMES_DIRECTORY'"
   write_if_changed "$KUBELET_MOUNTS" 0644 "# Written by kubeadm-ha.
 [Unit]
 RequiresMountsFor=$(realpath -m /var/lib/{etcd,kubelet} | xargs)
 [Service]
-ExecStartPre=-/bin/bash -c 'source $SCRIPTS/shared/inotify.sh && raise_inotify_limits'"
+ExecStartPre=-/bin/bash -c 'source $SCRIPTS/shared/inotify.sh && raise_inotify_limits'${VOLUMES_DIRECTORY:+$volumes}"
 }
 
 # schedule_approvals: the step must run before the first kubelet asks for a serving certificate, and with the scripts of this release.

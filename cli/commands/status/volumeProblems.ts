@@ -1,0 +1,27 @@
+// What keeps pods from their local volumes.
+import { failureText } from "../../../config/failure";
+import type { ClusterProblem } from "./clusterProblems";
+import { hostFactsOf } from "./hostFacts";
+import type { Seen } from "./seen";
+
+/** For each of these problems, the texts about it. */
+export const volumeRules = {
+  VolumeMoveUnfinished: ({ readings }) =>
+    (readings.volumeMoves ?? []).map(({ claim, from, to }) =>
+      failureText(
+        `the move of ${claim} from ${from} to ${to} has not ended, so its pods may be down`,
+        `unless it is under way, finish it with \`kubeadm-ha volumes move ${claim} --to ${to}\`, or call it off with \`kubeadm-ha volumes cancel ${claim}\``,
+      ),
+    ),
+  VolumeDiskMissing: (seen) =>
+    hostFactsOf(seen)
+      .filter(([, { volumeDiskMissing }]) => volumeDiskMissing)
+      .map(([name]) => {
+        const directory = seen.spec.localStorage?.directory;
+        return failureText(
+          `the disk for ${directory} is not mounted, so the volumes there do not work, and no volume is created`,
+          `mount it; ${directory}/.not-mounted on that node says how to go on without the disk`,
+          name,
+        );
+      }),
+} satisfies Partial<Record<ClusterProblem, (seen: Seen) => readonly string[]>>;

@@ -1,0 +1,153 @@
+// The cluster's side of a move, which the step `volume-claims` does on a control plane node.
+import { warningsIn, withoutWarnings } from "../../../components/programs/warnings";
+import { rulesParameter, type TurnRules } from "../../../components/render/turns/rules";
+import type { Values } from "../../../components/steps/steps";
+import type { Spec } from "../../../config/schema/spec";
+import { onFirst } from "../../shared/hosts/firstHost";
+import type { StackHosts } from "../../shared/hosts/stackHosts";
+import { warn } from "../../shared/terminal/print";
+import type { AffectedApplication } from "../../shared/turns/preview";
+import { localVolumeOf, volumeAt, type LocalVolume, type PersistentVolume } from "./volume";
+
+/** A volume as it was before its move, and its directory on the target. */
+export interface MovingVolume extends LocalVolume {
+  readonly targetPath: string;
+}
+
+/** The move of volumes whose pods must stay together. Until it has ended, the cluster stores it in JSON, so its fields must keep their meaning. */
+export interface Move {
+  readonly from: string;
+  readonly to: string;
+  readonly volumes: readonly MovingVolume[];
+  /** How many of their pods ran before the move. */
+  readonly running: number;
+  /** The application of each pod that was Ready before the move, as in `mayInterrupt`. */
+  readonly ready: readonly string[];
+}
+
+/** A pod that has claims. */
+export interface PodWithClaims {
+  readonly name: string;
+  /** Each as `namespace/name`. */
+  readonly claims: readonly string[];
+  /** `namespace/name`, as in `mayInterrupt`. */
+  readonly application: string;
+  readonly isEnding: boolean;
+  readonly isPending: boolean;
+  readonly isReady: boolean;
+}
+
+/** What the cluster says about its local volumes. */
+export interface Inventory {
+  /** Without the volumes that only live as long as their pod, and without those whose claim is deleted. */
+  readonly volumes: readonly LocalVolume[];
+  readonly pods: readonly PodWithClaims[];
+  /** The moves that have begun, and not ended. */
+  readonly moves: readonly Move[];
+  /** The UIDs of the claims that exist, and are not being deleted. */
+  readonly claims: ReadonlySet<string>;
+}
+
+/** What stopping the pods of some claims would do. */
+export interface Judgement {
+  readonly applications: readonly AffectedApplication[];
+  /** By node: why it could not run these pods, or `null`. */
+  readonly obstacles: Readonly<Record<string, string | null>>;
+}
+
+/** A line of the action `list`. */
+interface Entry {
+  readonly pod?: PodWithClaims;
+  readonly volume?: PersistentVolume;
+  readonly claim?: { readonly uid: string; readonly isScratch: boolean };
+  readonly move?: Move;
+}
+
+/** The claims of some volumes, as `namespace/name`. */
+export function claimsOf(volumes: readonly LocalVolume[]): string[] {
+  return volumes.map(({ claim }) => claim);
+}
+
+/** Reads and changes the claims, their volumes and their pods. Each method throws a Failure if the step fails. */
+export class ClusterClaims {
+  constructor(
+    private readonly spec: Spec,
+    private readonly hosts: Pick<StackHosts, "run">,
+    private readonly rules: TurnRules,
+  ) {}
+
+  async list(): Promise<Inventory> {
+    const lines = (await this.run("list", {})).split("\n").filter(Boolean);
+    const entries = lines.map((line) => JSON.parse(line) as Entry);
+    const claims = entries.flatMap(({ claim }) => claim ?? []);
+    const lasting = new Set(claims.flatMap(({ uid, isScratch }) => (isScratch ? [] : uid)));
+    const volumes = entries
+      .flatMap(({ volume }) => (volume && localVolumeOf(volume)) ?? [])
+      .filter(({ object }) => lasting.has(object.spec.claimRef?.uid ?? ""));
+    return {
+      volumes: volumes.toSorted((one, other) => one.claim.localeCompare(other.claim, "en")),
+      pods: entries.flatMap(({ pod }) => pod ?? []),
+      moves: entries.flatMap(({ move }) => move ?? []),
+      claims: lasting,
+    };
+  }
+
+  async judge(node: string, volumes: readonly LocalVolume[]): Promise<Judgement> {
+    return JSON.parse(await this.run("judge", { node, claims: claimsOf(volumes) })) as Judgement;
+  }
+
+  /** Stores a move, with the PersistentVolumes that it will delete. */
+  async record(move: Move): Promise<void> {
+    await this.run("record", { name: recordName(move), move, volumes: objectsOn(move, "to") });
+  }
+
+  async forget(move: Move): Promise<void> {
+    await this.run("forget", { name: recordName(move) });
+  }
+
+  /** Evicts the pods that use the volumes, and waits until these pods are gone. */
+  async stop({ volumes }: Move): Promise<void> {
+    await this.run("stop", { claims: claimsOf(volumes) });
+  }
+
+  /** Binds the claims to the directories on the target, or again to those on the source. */
+  async bind(move: Move, side: "from" | "to"): Promise<void> {
+    await this.run("bind", { node: move[side], volumes: objectsOn(move, side) });
+  }
+
+  /** Replaces the pods that have waited for the volumes. */
+  async restart(move: Move, side: "from" | "to"): Promise<void> {
+    await this.run("restart", { node: move[side], claims: claimsOf(move.volumes) });
+  }
+
+  /** Waits until so many pods run on the target, and until so many are Ready. */
+  async awaitPods({ to, volumes }: Move, running: number, ready: number): Promise<void> {
+    await this.run("await", { node: to, claims: claimsOf(volumes), running, ready });
+  }
+
+  private async run(ACTION: Values<"volume-claims">["ACTION"], request: object): Promise<string> {
+    const values = {
+      ACTION,
+      REQUEST: JSON.stringify(request),
+      DRAIN_SECONDS: String(this.spec.kubernetes.rollout.drainSeconds),
+      ...rulesParameter(this.rules),
+    };
+    const { printed } = await onFirst(
+      this.spec.controlPlanes.filter(({ maintenance }) => !maintenance),
+      ({ name }) => this.hosts.run(name, "volume-claims", values),
+      ({ isUnreachable }) => isUnreachable,
+    );
+    warningsIn(printed).forEach(warn);
+    return withoutWarnings(printed);
+  }
+}
+
+function recordName({ volumes }: Move): string {
+  return `kubeadm-ha-move-${volumes[0]?.object.metadata.name}`;
+}
+
+function objectsOn(move: Move, side: "from" | "to"): PersistentVolume[] {
+  return move.volumes.map(({ object, path, targetPath }) =>
+    volumeAt(object, move[side], side === "to" ? targetPath : path),
+  );
+}

@@ -1,0 +1,135 @@
+// The nodes' side of a move, which the step `volume-directories` does. A worker may answer anything, so each answer is checked.
+import { pipeline } from "node:stream/promises";
+
+import { z } from "zod";
+
+import type { DirectoryAction } from "../../../components/steps/volume";
+import { Failure } from "../../../config/failure";
+import { jsonIn } from "../../../config/json";
+import type { StackHosts } from "../../shared/hosts/stackHosts";
+import type { Move, MovingVolume } from "./claims";
+
+const count = z.number().nonnegative();
+
+const placeSchema = z.object({
+  /** `live`, `outgoing`, `sent-to-NODE` and `incoming`: the step's script explains them. */
+  copies: z.array(z.string()),
+  disk: z.object({
+    bytes: count,
+    freeBytes: count,
+    /** 0 if the file system has no limit. */
+    inodes: count,
+    freeInodes: count,
+    /** The kubelet has its own directory on this file system. */
+    isKubelets: z.boolean(),
+    /** The volumes have a disk of their own, which is not mounted. */
+    isMissing: z.boolean(),
+  }),
+});
+
+const sizeSchema = z.object({ bytes: count, files: count, devices: count, mounts: count });
+
+/** What a node has of a volume, and the file system where the node keeps volumes. */
+export type Place = z.infer<typeof placeSchema>;
+
+/** What a volume takes on its disk, and how many devices and mount points it has. */
+export type Size = z.infer<typeof sizeSchema>;
+
+/** The actions that rename or delete directories, by the node on which they run. */
+const changes = {
+  "put-aside": "from",
+  "hand-over": "from",
+  "put-back": "from",
+  "drop-source": "from",
+  activate: "to",
+  "drop-copy": "to",
+} as const satisfies Partial<Record<DirectoryAction, "from" | "to">>;
+
+/** Reads, renames and copies the directories of volumes. Each method throws a Failure if a step fails. */
+export class Directories {
+  constructor(private readonly hosts: Pick<StackHosts, "run" | "stream">) {}
+
+  /** @returns an answer for each path. */
+  look(node: string, paths: readonly string[]): Promise<Place[]> {
+    return this.read(node, "look", paths, placeSchema);
+  }
+
+  /** @returns an answer for each path. */
+  measure(node: string, paths: readonly string[]): Promise<Size[]> {
+    return this.read(node, "measure", paths, sizeSchema);
+  }
+
+  /** Renames or deletes a directory of each volume of a move. */
+  async change(action: keyof typeof changes, move: Move): Promise<void> {
+    const side = changes[action];
+    const paths = move.volumes.map(({ path, targetPath }) => (side === "to" ? targetPath : path));
+    const values = { ACTION: action, PATHS: paths.join("\n"), TARGET: move.to };
+    await this.hosts.run(move[side], "volume-directories", values);
+  }
+
+  /**
+   * Sends a volume's archive through this process, so that the nodes need no keys to each other.
+   *
+   * @param passed gets the length of each part of the archive, and may throw a Failure, which ends the copy.
+   */
+  async copy(move: Move, volume: MovingVolume, passed: (bytes: number) => void): Promise<void> {
+    const step = "volume-directories";
+    const sender = this.hosts.stream(move.from, step, { ACTION: "send", PATHS: volume.path });
+    const receiver = this.hosts.stream(move.to, step, {
+      ACTION: "receive",
+      PATHS: volume.targetPath,
+    });
+    sender.input.end();
+    // The first failure is the cause of the others.
+    let cause: Failure | undefined;
+    const fail = (failure: unknown): void => {
+      if (!(failure instanceof Failure)) return;
+      cause ??= failure;
+      sender.stop();
+      receiver.stop();
+    };
+    async function* counted(): AsyncGenerator<Buffer> {
+      for await (const part of sender.output) {
+        passed(part.length);
+        yield part;
+      }
+      // The receiver must not see the end of a broken archive before the sender has said why it is broken.
+      fail(await sender.failure);
+    }
+    // A receiver that stops reading says why when it ends.
+    const piped = pipeline(counted, receiver.input).catch(fail);
+    await Promise.all([piped, receiver.failure.then(fail)]);
+    if (cause !== undefined) throw cause;
+  }
+
+  /** Flushes a copy to the target's disk, and compares it with the source. */
+  async verify({ from, to }: Move, { claim, path, targetPath }: MovingVolume): Promise<void> {
+    const step = "volume-directories";
+    const [source, copy] = await Promise.all([
+      this.hosts.run(from, step, { ACTION: "digest-source", PATHS: path }),
+      this.hosts.run(to, step, { ACTION: "digest-copy", PATHS: targetPath }),
+    ]);
+    const [digest] = /^[0-9a-f]{64}/.exec(source) ?? [];
+    if (digest !== undefined && copy.startsWith(digest)) return;
+    throw new Failure(
+      `the copy of ${claim} on ${to} differs from the data on ${from}`,
+      `see that no program on ${from} writes to the volume, and look for errors of both disks (journalctl -k); then try again`,
+    );
+  }
+
+  private async read<T>(
+    node: string,
+    ACTION: DirectoryAction,
+    paths: readonly string[],
+    schema: z.ZodType<T>,
+  ): Promise<T[]> {
+    const values = { ACTION, PATHS: paths.join("\n") };
+    const lines = (await this.hosts.run(node, "volume-directories", values)).trimEnd().split("\n");
+    const { data } = z.array(schema).length(paths.length).safeParse(lines.map(jsonIn));
+    if (data !== undefined) return data;
+    throw new Failure("its answer about its volumes cannot be read", {
+      host: node,
+      fix: `see \`kubeadm-ha logs ${node} steps\``,
+    });
+  }
+}

@@ -1,0 +1,61 @@
+// Which volumes move together.
+import { Failure } from "../../../config/failure";
+import { claimsOf, type Inventory, type Move, type PodWithClaims } from "./claims";
+import type { LocalVolume } from "./volume";
+
+/** The unfinished move of a claim, if it has one. */
+export function recordedMoveOf({ moves }: Inventory, claim: string): Move | undefined {
+  return moves.find(({ volumes }) => claimsOf(volumes).includes(claim));
+}
+
+/** The pods that use any of these volumes. */
+export function podsOf({ pods }: Inventory, volumes: readonly LocalVolume[]): PodWithClaims[] {
+  const claims = claimsOf(volumes);
+  return pods.filter((pod) => pod.claims.some((claim) => claims.includes(claim)));
+}
+
+/**
+ * A claim's volume, and all volumes on its node that pods tie to that volume. For example, a pod with the claims a and b, and another pod
+ * with b and c, make a group of all three.
+ *
+ * @throws Failure if the claim has no local volume.
+ */
+export function groupOf(inventory: Inventory, claim: string): readonly LocalVolume[] {
+  const first = inventory.volumes.find((volume) => volume.claim === claim);
+  if (first === undefined)
+    throw new Failure(
+      `the cluster has no claim ${claim} with a local volume`,
+      "see `kubeadm-ha volumes list`",
+    );
+  let group = [first];
+  for (;;) {
+    const tied = new Set([claim, ...podsOf(inventory, group).flatMap(({ claims }) => claims)]);
+    const wider = inventory.volumes.filter(
+      (volume) => volume.node === first.node && tied.has(volume.claim),
+    );
+    if (wider.length === group.length) return wider;
+    group = wider;
+  }
+}
+
+/** A claim of each group on a node, first those whose move from there is unfinished. */
+export function groupsOn(inventory: Inventory, node: string): string[] {
+  const groups = inventory.moves
+    .filter(({ from }) => from === node)
+    .map(({ volumes }) => claimsOf(volumes));
+  for (const volume of inventory.volumes) {
+    if (volume.node === node && !groups.flat().includes(volume.claim))
+      groups.push(claimsOf(groupOf(inventory, volume.claim)));
+  }
+  return groups.flatMap(([claim]) => claim ?? []);
+}
+
+/** Whether the PersistentVolume of a moving claim names the target. */
+export function isBound({ volumes }: Inventory, to: string, claim: string): boolean {
+  return volumes.some((volume) => volume.claim === claim && volume.node === to);
+}
+
+/** The claims of a move that the user has deleted meanwhile. */
+export function deletedClaimsOf({ claims }: Inventory, { volumes }: Move): string[] {
+  return claimsOf(volumes.filter(({ object }) => !claims.has(object.spec.claimRef?.uid ?? "")));
+}

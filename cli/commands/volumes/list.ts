@@ -1,0 +1,144 @@
+// `kubeadm-ha volumes list`.
+import { nodesOf } from "../../../config/facts/topology";
+import { asFailure, Failure, failureText, ignoreFailure } from "../../../config/failure";
+import { inPool } from "../../shared/hosts/pool";
+import { sizeText } from "../../shared/terminal/sizeText";
+import { table } from "../../shared/terminal/table";
+import type { Inventory } from "./claims";
+import { podsOf, recordedMoveOf } from "./group";
+import { unfinished } from "./plan";
+import type { VolumeSite } from "./site";
+import { targetPathOf, whyFixed, type LocalVolume } from "./volume";
+
+/** A local volume. `--json` prints these, so their fields must keep their meaning. */
+export interface ListedVolume {
+  /** `namespace/name`. */
+  readonly claim: string;
+  /** The PersistentVolume's name. */
+  readonly volume: string;
+  /** The node to which the claim is bound, or the source of an unfinished move. */
+  readonly node: string;
+  readonly path: string;
+  /** `null` if the volume cannot be moved, or has a problem. */
+  readonly bytes: number | null;
+  readonly pods: readonly string[];
+  /** Only there if the volume cannot be moved: why. */
+  readonly fixed?: string;
+  /** Only there if pods cannot use the data, or if that is unknown. */
+  readonly problem?: { readonly text: string; readonly fix: string | null };
+}
+
+/** Lists the volumes, and asks their nodes for the data. */
+export async function listVolumes(site: VolumeSite, inventory: Inventory): Promise<ListedVolume[]> {
+  const moving = inventory.moves.flatMap(({ volumes }) => volumes);
+  const resting = inventory.volumes.filter(({ claim }) => !recordedMoveOf(inventory, claim));
+  const movable = resting.filter((volume) => whyFixed(volume) === undefined);
+  const nodes = [...new Set(movable.map(({ node }) => node))];
+  const answers = await inPool(nodes, (node) =>
+    askNode(
+      site,
+      node,
+      movable.filter((volume) => volume.node === node),
+    ),
+  );
+  const found = new Map(answers.flat());
+  const absent = movable.filter(({ claim }) => found.get(claim) === undefined);
+  for (const [claim, failure] of await search(site, absent)) found.set(claim, failure);
+  return [...moving, ...resting].map((volume) => {
+    const { claim, node, path, object } = volume;
+    const move = recordedMoveOf(inventory, claim);
+    const answer = move === undefined ? found.get(claim) : unfinished(site, move);
+    const fixed = whyFixed(volume);
+    return {
+      claim,
+      volume: object.metadata.name,
+      node,
+      path,
+      bytes: typeof answer === "number" ? answer : null,
+      pods: podsOf(inventory, [volume]).map(({ name }) => name),
+      ...(fixed !== undefined && { fixed }),
+      ...(answer instanceof Failure && {
+        problem: {
+          text: failureText(answer.problem, undefined, answer.host),
+          fix: answer.fix ?? null,
+        },
+      }),
+    };
+  });
+}
+
+/** For each claim its bytes, why they are unknown, or `undefined` if the node does not have the data. */
+async function askNode(
+  site: VolumeSite,
+  node: string,
+  volumes: readonly LocalVolume[],
+): Promise<(readonly [string, number | Failure | undefined])[]> {
+  if (!site.hasNode(node)) return [];
+  const paths = volumes.map(({ path }) => path);
+  const answers = await Promise.all([
+    site.directories.look(node, paths),
+    site.directories.measure(node, paths),
+  ]).catch(asFailure);
+  return volumes.map(({ claim }, i) => {
+    if (answers instanceof Failure) return [claim, answers];
+    const [places, sizes] = answers;
+    const { copies = [], disk } = places[i] ?? {};
+    if (copies.includes("live")) return [claim, sizes[i]?.bytes];
+    if (disk?.isMissing)
+      return [claim, new Failure(`${node} has not mounted the disk for its volumes`, "mount it")];
+    if (!copies.includes("outgoing")) return [claim, undefined];
+    const fix = `run ${site.command("move", claim, "--to", "NODE")}`;
+    return [
+      claim,
+      new Failure("a move of which the cluster has no record has put the data aside", fix),
+    ];
+  });
+}
+
+/** Asks all nodes for data that are not where their PersistentVolume says. */
+async function search(
+  site: VolumeSite,
+  volumes: readonly LocalVolume[],
+): Promise<(readonly [string, Failure])[]> {
+  if (volumes.length === 0) return [];
+  const nodes = nodesOf(site.spec).map(({ name }) => name);
+  const paths = volumes.map((volume) => targetPathOf(site.spec, volume));
+  const places = await inPool(nodes, (node) =>
+    site.directories.look(node, paths).catch(ignoreFailure),
+  );
+  return volumes.map(({ claim, node: bound }, i) => {
+    const copiesOn = (node: string): readonly string[] =>
+      places[nodes.indexOf(node)]?.[i]?.copies ?? [];
+    const holders = nodes.filter(
+      (node) => copiesOn(node).includes("live") || copiesOn(bound).includes(`sent-to-${node}`),
+    );
+    const commands = holders.map((node) => site.command("move", claim, "--to", node));
+    const failure =
+      holders.length === 0
+        ? new Failure(
+            "no node that answers has the data",
+            "see kubeadm-ha/docs/operate/volume-backups.md#after-the-death-of-a-node",
+          )
+        : new Failure(
+            `the data have moved to ${holders.join(" or ")}, but the claim is bound to ${bound}, as after a restore of etcd`,
+            `run ${commands.join(" or ")}`,
+          );
+    return [claim, failure];
+  });
+}
+
+/** The volumes as a table, and below it their problems. */
+export function volumeTable(volumes: readonly ListedVolume[]): string {
+  if (volumes.length === 0) return "the cluster has no local volumes";
+  const rows = volumes.map(({ claim, node, bytes, pods }) => [
+    claim,
+    node,
+    bytes === null ? "-" : sizeText(bytes),
+    pods.join(", ") || "-",
+  ]);
+  const remarks = volumes.flatMap(({ claim, fixed, problem }) => {
+    if (problem) return failureText(`${claim}: ${problem.text}`, problem.fix ?? undefined);
+    return fixed === undefined ? [] : `${claim} cannot be moved: ${fixed}`;
+  });
+  return [table([["CLAIM", "NODE", "SIZE", "PODS"], ...rows]), ...remarks].join("\n").trimEnd();
+}

@@ -1,0 +1,160 @@
+// Carries a move out, or calls it off. At each moment, pods can mount a volume on at most one node, and that node has the newest data
+// (docs/develop/design.md#moving-a-volume).
+import { formatList } from "../../../components/plan/words";
+import { asFailure, Failure } from "../../../config/failure";
+import { print, warn } from "../../shared/terminal/print";
+import { withProgress } from "../../shared/terminal/progress";
+import { sizeText } from "../../shared/terminal/sizeText";
+import { claimsOf, type Inventory, type Move } from "./claims";
+import { deletedClaimsOf, isBound } from "./group";
+import type { MovePlan } from "./plan";
+import type { VolumeSite } from "./site";
+
+/** What an archive has for each file besides its contents, at most, unless its name or its attributes are very long. */
+const headerBytes = 4096;
+
+/** Does what is left of a move. If the copy fails, the move is called off. @throws Failure with the cause, and with the way on. */
+export async function carryOut(site: VolumeSite, plan: MovePlan): Promise<void> {
+  const { claims, directories } = site;
+  const { move } = plan;
+  const [claim = ""] = claimsOf(move.volumes);
+  const say = (text: string): void => print(`${formatList(claimsOf(move.volumes))}: ${text}`);
+  const begin = performance.now();
+  if (!plan.isRecorded) await claims.record(move);
+  if (plan.toCopy.length > 0) {
+    await copyData(site, plan, say).catch((error: unknown) =>
+      callOffAfter(site, move, asFailure(error)),
+    );
+  }
+  const finish = site.command("move", claim, "--to", move.to);
+  try {
+    say(`binding to ${move.to}`);
+    await claims.bind(move, "to");
+    await directories.change("activate", move);
+    say(`starting the pods on ${move.to}`);
+    await claims.restart(move, "to");
+    await awaitPods(site, plan);
+    const seconds = Math.round((performance.now() - begin) / 1000);
+    if (site.hasNode(move.from)) {
+      say(`deleting the data on ${move.from}`);
+      await directories.change("drop-source", move);
+    }
+    await claims.forget(move);
+    const isWhole = !plan.isRecorded && plan.toCopy.length > 0 && move.running > 0;
+    say(`now on ${move.to}${isWhole ? `; the pods were down for at most ${seconds} s` : ""}`);
+  } catch (error) {
+    const { problem, host, fix } = asFailure(error);
+    const wayOn = `no data are lost; ${finish} finishes the move`;
+    throw new Failure(problem, { host, fix: fix === undefined ? wayOn : `${fix}; ${wayOn}` });
+  }
+}
+
+async function copyData(
+  { claims, directories }: VolumeSite,
+  { move, toCopy, bytes, files, room }: MovePlan,
+  say: (text: string) => void,
+): Promise<void> {
+  const copying = { ...move, volumes: toCopy };
+  say(`stopping the pods on ${move.from}`);
+  await directories.change("put-aside", copying);
+  await claims.stop(move);
+  say(`copying ${sizeText(bytes)} to ${move.to}`);
+  let sent = 0;
+  const count = (part: number): void => {
+    sent += part;
+    if (sent <= room + (files + 64) * headerBytes) return;
+    throw new Failure(
+      `${move.from} sends more than the ${sizeText(room)} for which ${move.to} has room`,
+      `make room on ${move.to}, or choose another node`,
+    );
+  };
+  const progress = (): string => `copied ${sizeText(sent)} of about ${sizeText(bytes)}`;
+  for (const volume of toCopy) await withProgress(progress, directories.copy(move, volume, count));
+  say(`flushing the copy to its disk, and comparing both sides`);
+  for (const volume of toCopy) await withProgress("comparing", directories.verify(move, volume));
+  await directories.change("hand-over", copying);
+}
+
+/** The source's data stay until as many pods run and are Ready as before. The user may have scaled the application down meanwhile. */
+async function awaitPods({ claims, rules }: VolumeSite, { move, pods }: MovePlan): Promise<void> {
+  if (rules.emergency) return;
+  const ready = move.ready.filter((application) => !rules.mayInterrupt?.includes(application));
+  try {
+    await claims.awaitPods(move, Math.min(move.running, pods), Math.min(ready.length, pods));
+  } catch (error) {
+    const { problem, host, fix, isUnreachable } = asFailure(error);
+    if (isUnreachable) throw error;
+    const waiver = `with --emergency, the move ends without the pods, and you can move the data again`;
+    throw new Failure(problem, { host, fix: `${fix}; ${waiver}` });
+  }
+}
+
+async function callOffAfter(site: VolumeSite, move: Move, cause: Failure): Promise<never> {
+  const [claim = ""] = claimsOf(move.volumes);
+  const outcome = await site.claims
+    .list()
+    .then(async (inventory) => callOff(site, await planCallOff(site, inventory, move)))
+    .then(
+      () => `the move is called off, and the pods start again on ${move.from}`,
+      (error: unknown) =>
+        `no data are lost, but the pods are down until you repeat this command, or run ${site.command("cancel", claim)}, which has just failed: ${asFailure(error).problem}`,
+    );
+  throw new Failure(`${cause.problem}\n${outcome}`, { host: cause.host, fix: cause.fix });
+}
+
+/** What calling a move off has to do. */
+export interface CallOffPlan {
+  readonly move: Move;
+  /** Whether the move may have changed a PersistentVolume. */
+  readonly rebinds: boolean;
+  /** Whether the claims were bound to a target that has lost the data, with what the pods have written there. */
+  readonly losesWrites: boolean;
+}
+
+/** Checks that the source has the newest data. It changes nothing. @throws Failure if the move can only be finished. */
+export async function planCallOff(
+  site: VolumeSite,
+  inventory: Inventory,
+  move: Move,
+): Promise<CallOffPlan> {
+  const { from, to, volumes } = move;
+  const claims = claimsOf(volumes);
+  const finish = `finish it with ${site.command("move", claims[0] ?? "", "--to", to)}`;
+  const look = (node: string, paths: readonly string[]): Promise<string[]> =>
+    site.directories.look(node, paths).then((places) => {
+      if (places.every(({ disk }) => !disk.isMissing))
+        return places.flatMap(({ copies }) => copies);
+      throw new Failure("the disk for its volumes is not mounted", { host: node, fix: "mount it" });
+    });
+  const paths = volumes.map(({ path }) => path);
+  const source = site.hasNode(from) ? await look(from, paths) : [];
+  const bound = claims.some((claim) => isBound(inventory, to, claim));
+  const unsent = source.filter((copy) => copy === "live" || copy === "outgoing");
+  if (unsent.length === volumes.length) return { move, rebinds: bound, losesWrites: false };
+
+  const targetPaths = volumes.map(({ targetPath }) => targetPath);
+  const target = site.hasNode(to) ? await look(to, targetPaths) : [];
+  const canFinish = target.includes("incoming") && deletedClaimsOf(inventory, move).length === 0;
+  if (target.includes("live") || (bound && canFinish))
+    throw new Failure(
+      `the move cannot be called off, because ${to} has taken the data over`,
+      finish,
+    );
+  return { move, rebinds: true, losesWrites: bound && !target.includes("incoming") };
+}
+
+/** Gives the volumes back to the pods on the source. @throws Failure */
+export async function callOff(site: VolumeSite, { move, rebinds }: CallOffPlan): Promise<void> {
+  const { claims, directories } = site;
+  // No claim may name the target once the source's data can change again.
+  if (rebinds) await claims.bind(move, "from");
+  if (site.hasNode(move.from)) await directories.change("put-back", move);
+  await claims.restart(move, "from");
+  await claims.forget(move);
+  if (!site.hasNode(move.to)) return;
+  await directories.change("drop-copy", move).catch((error: unknown) => {
+    warn(
+      `${move.to} may keep a partial copy, which no pod uses: ${asFailure(error).problem}\n  fix: delete the directories \`.pvc-*.incoming\` beside its volumes`,
+    );
+  });
+}

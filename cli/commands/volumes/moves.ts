@@ -1,0 +1,121 @@
+// `kubeadm-ha volumes move` and `empty`: plans all moves, shows them, asks, and carries them out one at a time.
+import { setTimeout as sleep } from "node:timers/promises";
+
+import { formatList } from "../../../components/plan/words";
+import { printableLine } from "../../../components/text/printable";
+import { asFailure, Failure, failureText } from "../../../config/failure";
+import { note, print } from "../../shared/terminal/print";
+import { sizeText } from "../../shared/terminal/sizeText";
+import {
+  applicationLine,
+  withMayInterrupt,
+  type AffectedApplication,
+} from "../../shared/turns/preview";
+import { claimsOf, type Inventory } from "./claims";
+import { carryOut } from "./move";
+import { planMove, type MovePlan, type Wish } from "./plan";
+import type { VolumeSite } from "./site";
+
+/** A move in a dry run. `--json` prints these, so their fields must keep their meaning. */
+export interface PlannedMove {
+  /** The claims that move together, as `namespace/name`. */
+  readonly claims: readonly string[];
+  /** These five are missing if the move is refused before a target is found. */
+  readonly from?: string;
+  readonly to?: string;
+  /** What is left to copy. Both are 0 if the target has the data already. */
+  readonly bytes?: number;
+  readonly files?: number;
+  readonly applications?: readonly AffectedApplication[];
+  /** Only there if the move cannot begin. */
+  readonly refusal?: { readonly problem: string; readonly fix: string | null };
+}
+
+/** Plans the move of each claim against the cluster as it is now. @param to default: the suitable node with the most room. */
+export async function planMoves(
+  site: VolumeSite,
+  inventory: Inventory,
+  claims: readonly string[],
+  to: string | undefined,
+): Promise<PlannedMove[]> {
+  const promised = new Map<string, number>();
+  const planned: PlannedMove[] = [];
+  for (const claim of claims) {
+    const plan = await planMove(site, inventory, { claim, to, promised }).catch(asFailure);
+    if (plan instanceof Failure) {
+      planned.push({ claims: [claim], refusal: refusalOf(plan) });
+      continue;
+    }
+    const { move, bytes, files, applications } = plan;
+    const blocked = blockage(applications.filter(({ effect }) => effect === "blocks"));
+    if (blocked === undefined) promised.set(move.to, (promised.get(move.to) ?? 0) + bytes);
+    planned.push({
+      claims: claimsOf(move.volumes),
+      from: move.from,
+      to: move.to,
+      bytes,
+      files,
+      applications,
+      ...(blocked && { refusal: refusalOf(blocked) }),
+    });
+  }
+  return planned;
+}
+
+function refusalOf({ problem, fix, host }: Failure): NonNullable<PlannedMove["refusal"]> {
+  return { problem: failureText(problem, undefined, host), fix: fix ?? null };
+}
+
+function blockage(blocking: readonly AffectedApplication[]): Failure | undefined {
+  if (blocking.length === 0) return undefined;
+  const fixes = blocking.map(
+    ({ fix, application }) =>
+      fix ??
+      `give ${application} a Ready pod without these volumes, or accept the interruption: ${withMayInterrupt([application])}`,
+  );
+  const reasons = blocking.map(
+    ({ kind, application, why }) => `the ${kind} ${application}: ${why}`,
+  );
+  return new Failure(printableLine(reasons.join("; ")), [...new Set(fixes)].join("; "));
+}
+
+/** A planned move in words. */
+export function plannedLines(planned: PlannedMove): string[] {
+  const { claims, from, to, bytes = 0, files = 0, applications = [], refusal } = planned;
+  const names = formatList(claims);
+  if (refusal !== undefined)
+    return [failureText(`${names} stays: ${refusal.problem}`, refusal.fix ?? undefined)];
+  if (files === 0)
+    return [
+      `${names}: ${to} has the data already, so the move from ${from} only has to be finished`,
+    ];
+  const lines = [`${names}: from ${from} to ${to}, ${sizeText(bytes)} in ${files} files`];
+  if (applications.length === 0) return [...lines, "  no pod uses the data"];
+  lines.push(...applications.map((application) => printableLine(applicationLine(application))));
+  return [...lines, "  its pods are down for the whole copy, which goes through this machine"];
+}
+
+/** Carries out the moves that are not refused. Each is planned again when its turn has come. @throws Failure at the first that fails. */
+export async function carryOutAll(site: VolumeSite, moves: readonly PlannedMove[]): Promise<void> {
+  for (const { claims, to } of moves.filter(({ refusal }) => refusal === undefined)) {
+    print("");
+    await carryOut(site, await awaitClearance(site, { claim: claims[0] ?? "", to }));
+  }
+}
+
+/** Waits while a pod that is starting, such as that of the move before, may still clear the way. */
+async function awaitClearance(site: VolumeSite, wish: Wish): Promise<MovePlan> {
+  const deadline = Date.now() + (site.rules.readySeconds ?? 600) * 1000;
+  let reported = "";
+  for (;;) {
+    const plan = await planMove(site, await site.claims.list(), wish);
+    const blocking = plan.applications.filter(({ effect }) => ["blocks", "waits"].includes(effect));
+    const blocked = blockage(blocking);
+    if (blocked === undefined) return plan;
+    if (Date.now() > deadline || blocking.some(({ effect }) => effect === "blocks"))
+      throw new Failure(`${wish.claim} stays: ${blocked.problem}`, { fix: blocked.fix });
+    if (blocked.problem !== reported) note(`waiting for ${blocked.problem}`);
+    reported = blocked.problem;
+    await sleep(3000);
+  }
+}

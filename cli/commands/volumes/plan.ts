@@ -1,0 +1,199 @@
+// Finds out what a move still has to do, and whether that is safe. The nodes' directories say where the data are, because a restore of
+// etcd sets both the PersistentVolume and the record of the move back.
+import { formatList } from "../../../components/plan/words";
+import { asFailure, Failure } from "../../../config/failure";
+import type { AffectedApplication } from "../../shared/turns/preview";
+import { claimsOf, type Inventory, type Move, type MovingVolume } from "./claims";
+import { deletedClaimsOf, groupOf, isBound, podsOf, recordedMoveOf } from "./group";
+import type { VolumeSite } from "./site";
+import { chooseTarget } from "./target";
+import { targetPathOf, whyFixed } from "./volume";
+
+/** What is left to do for a move. */
+export interface MovePlan {
+  readonly move: Move;
+  /** Whether an earlier call has begun the move. */
+  readonly isRecorded: boolean;
+  /** The volumes whose data are not on the target yet. */
+  readonly toCopy: readonly MovingVolume[];
+  /** The size of those volumes. */
+  readonly bytes: number;
+  readonly files: number;
+  /** How many bytes the target can take. */
+  readonly room: number;
+  /** What stopping their pods does. */
+  readonly applications: readonly AffectedApplication[];
+  /** How many pods have the claims now. */
+  readonly pods: number;
+}
+
+/** What the user asks for. */
+export interface Wish {
+  readonly claim: string;
+  /** Default: the suitable node with the most room. */
+  readonly to: string | undefined;
+  /** By node: the bytes that earlier moves of the same plan will take. */
+  readonly promised?: ReadonlyMap<string, number>;
+}
+
+/** Plans the move of a claim, and of those that must move with it. It changes nothing. @throws Failure if the move is not safe. */
+export async function planMove(
+  site: VolumeSite,
+  inventory: Inventory,
+  wish: Wish,
+): Promise<MovePlan> {
+  const recorded = recordedMoveOf(inventory, wish.claim);
+  const volumes = recorded?.volumes ?? movingVolumesOf(site, inventory, wish.claim);
+  const from = volumes[0]?.node ?? "";
+  const to = wish.to ?? recorded?.to;
+  if (recorded !== undefined && to !== recorded.to) throw unfinished(site, recorded);
+  const source = await copiesOnSource(site, inventory, volumes, recorded);
+  const toCopy = volumes.filter((_, i) => source[i]?.some(isUnsent));
+  const sent = volumes.filter((volume) => !toCopy.includes(volume));
+  const isLive = await checkSent(site, inventory, { from, to, sent, volumes, source });
+  if (recorded !== undefined && !isLive) refuseDeletedClaims(site, inventory, recorded);
+
+  const pods = podsOf(inventory, volumes).filter(({ isEnding }) => !isEnding);
+  const rest =
+    to !== undefined && toCopy.length === 0
+      ? { node: to, room: 0, bytes: 0, files: 0, applications: [] }
+      : await planCopy(site, toCopy, volumes, { ...wish, to });
+  const { node, ...copy } = rest;
+  const move = recorded ?? {
+    from,
+    to: node,
+    volumes,
+    // After a restore of etcd, the pods wait for their data.
+    running: pods.filter(({ isPending }) => !isPending || toCopy.length === 0).length,
+    ready: pods.filter(({ isReady }) => isReady).map(({ application }) => application),
+  };
+  return { move, isRecorded: recorded !== undefined, toCopy, pods: pods.length, ...copy };
+}
+
+/** The failure for a claim whose earlier move is in the way. */
+export function unfinished(site: VolumeSite, { from, to, volumes }: Move): Failure {
+  const [claim = ""] = claimsOf(volumes);
+  return new Failure(
+    `the move of ${formatList(claimsOf(volumes))} from ${from} to ${to} is unfinished`,
+    `finish it with ${site.command("move", claim, "--to", to)}, or call it off with ${site.command("cancel", claim)}`,
+  );
+}
+
+const isUnsent = (copy: string): boolean => copy === "live" || copy === "outgoing";
+
+function movingVolumesOf(site: VolumeSite, inventory: Inventory, claim: string): MovingVolume[] {
+  return groupOf(inventory, claim).map((volume) => {
+    const earlier = recordedMoveOf(inventory, volume.claim);
+    if (earlier !== undefined) throw unfinished(site, earlier);
+    const why = whyFixed(volume);
+    if (why === undefined) return { ...volume, targetPath: targetPathOf(site.spec, volume) };
+    const tie = volume.claim === claim ? "" : `, which a pod uses together with ${claim},`;
+    throw new Failure(
+      `the claim ${volume.claim}${tie} cannot be moved: ${why}`,
+      "stop the application, and copy its data into a new claim, for example with pv-migrate",
+    );
+  });
+}
+
+/** The source's directories of each volume. A move whose claims are bound to the target goes on without the source. */
+async function copiesOnSource(
+  site: VolumeSite,
+  inventory: Inventory,
+  volumes: readonly MovingVolume[],
+  recorded: Move | undefined,
+): Promise<readonly (readonly string[])[]> {
+  const from = volumes[0]?.node ?? "";
+  if (!site.hasNode(from)) return [];
+  const paths = volumes.map(({ path }) => path);
+  const places = await site.directories.look(from, paths).catch(asFailure);
+  if (places instanceof Failure) {
+    if (recorded && volumes.some(({ claim }) => isBound(inventory, recorded.to, claim))) return [];
+    throw places;
+  }
+  for (const [i, { copies, disk }] of places.entries()) {
+    if (disk.isMissing)
+      throw new Failure("the disk for its volumes is not mounted", { host: from, fix: "mount it" });
+    if (copies.includes("live") && copies.includes("outgoing"))
+      throw new Failure(`something has created ${paths[i]} again during the move`, {
+        host: from,
+        fix: "move that directory away, and try again; the data are beside it, in the directory whose name ends with .outgoing",
+      });
+  }
+  return places.map(({ copies }) => copies);
+}
+
+interface Sent {
+  readonly from: string;
+  readonly to: string | undefined;
+  /** The volumes that the source no longer has to send. */
+  readonly sent: readonly MovingVolume[];
+  readonly volumes: readonly MovingVolume[];
+  /** The source's directories of each of `volumes`. */
+  readonly source: readonly (readonly string[])[];
+}
+
+/**
+ * Checks that the target has the data that have left the source. An incoming copy is whole if the source has handed it over.
+ *
+ * @returns whether pods can use any of these volumes on the target already.
+ */
+async function checkSent(
+  site: VolumeSite,
+  inventory: Inventory,
+  { from, to, sent, volumes, source }: Sent,
+): Promise<boolean> {
+  if (sent.length === 0) return false;
+  const paths = sent.map(({ targetPath }) => targetPath);
+  const places = to === undefined ? [] : await site.directories.look(to, paths);
+  // All volumes are handed over before the first claim is bound.
+  const isAnyBound = volumes.some(({ claim }) => isBound(inventory, to ?? "", claim));
+  for (const [i, volume] of sent.entries()) {
+    const copies = places[i]?.copies ?? [];
+    const isWhole = isAnyBound || source[volumes.indexOf(volume)]?.includes(`sent-to-${to}`);
+    if (copies.includes("live") || (copies.includes("incoming") && isWhole)) continue;
+    const onSource = site.hasNode(from) ? `not on ${from}` : `on ${from}, which has left the stack`;
+    throw new Failure(
+      `the data of ${volume.claim} are ${onSource}${to === undefined ? "" : `, and ${to} does not have them`}`,
+      `${site.command("list")} looks for them on all nodes`,
+    );
+  }
+  return places.some(({ copies }) => copies.includes("live"));
+}
+
+function refuseDeletedClaims(site: VolumeSite, inventory: Inventory, move: Move): void {
+  const deleted = deletedClaimsOf(inventory, move);
+  if (deleted[0] === undefined) return;
+  throw new Failure(
+    `${formatList(deleted)} has been deleted during its move`,
+    `call the move off with ${site.command("cancel", deleted[0])}`,
+  );
+}
+
+async function planCopy(
+  site: VolumeSite,
+  toCopy: readonly MovingVolume[],
+  volumes: readonly MovingVolume[],
+  { to, promised = new Map() }: Wish,
+): Promise<Pick<MovePlan, "bytes" | "files" | "room" | "applications"> & { node: string }> {
+  const from = volumes[0]?.node ?? "";
+  const [sizes, judgement] = await Promise.all([
+    site.directories.measure(
+      from,
+      toCopy.map(({ path }) => path),
+    ),
+    site.claims.judge(from, volumes),
+  ]);
+  for (const [i, { devices, mounts }] of sizes.entries()) {
+    if (devices + mounts === 0) continue;
+    const what = devices > 0 ? "has a device file" : "is or has a mount point, or is a link";
+    throw new Failure(`${toCopy[i]?.path} ${what}, which no move carries`, {
+      host: from,
+      fix: devices > 0 ? "delete what `find -type b,c` lists there" : "see `findmnt` there",
+    });
+  }
+  const bytes = sizes.reduce((sum, size) => sum + size.bytes, 0);
+  const files = sizes.reduce((sum, size) => sum + size.files, 0);
+  const paths = toCopy.map(({ targetPath }) => targetPath);
+  const target = await chooseTarget(site, { from, to, paths, bytes, files, judgement, promised });
+  return { ...target, bytes, files, applications: judgement.applications };
+}

@@ -1,0 +1,80 @@
+// Which node can take volumes and their pods.
+import { nodesForPods, nodesOf } from "../../../config/facts/topology";
+import { asFailure, Failure } from "../../../config/failure";
+import { inPool } from "../../shared/hosts/pool";
+import { sizeText } from "../../shared/terminal/sizeText";
+import type { Judgement } from "./claims";
+import type { Place } from "./directories";
+import type { VolumeSite } from "./site";
+
+/** By default, the kubelet deletes images and evicts pods if less than this share of its file system is free. */
+const kubeletsShare = 0.15;
+
+/** What a move asks of its target. */
+export interface Demand {
+  readonly from: string;
+  /** The node that the user has named. Default: the suitable one with the most room. */
+  readonly to: string | undefined;
+  /** The volumes' directories on the target. */
+  readonly paths: readonly string[];
+  readonly bytes: number;
+  readonly files: number;
+  readonly judgement: Judgement;
+  /** By node: the bytes that earlier moves of the same plan will take. */
+  readonly promised: ReadonlyMap<string, number>;
+}
+
+/** A node that can take the volumes. */
+export interface Target {
+  readonly node: string;
+  /** How many bytes it can take. */
+  readonly room: number;
+}
+
+/** @throws Failure with each node's reason if there is no target. */
+export async function chooseTarget(site: VolumeSite, demand: Demand): Promise<Target> {
+  const { from, to, judgement } = demand;
+  // Without a pod, nothing says which taints the application tolerates.
+  const nodes = judgement.applications.length === 0 ? nodesForPods(site.spec) : nodesOf(site.spec);
+  const others = nodes.filter(({ name, maintenance }) => name !== from && !maintenance);
+  const names = to === undefined ? others.map(({ name }) => name) : [to];
+  const answers = await inPool(names, (node) => examine(site, node, demand));
+  const [best] = answers
+    .filter((answer) => typeof answer !== "string")
+    .toSorted((one, other) => other.room - one.room);
+  if (best !== undefined) return best;
+  const reasons = answers.filter((answer) => typeof answer === "string").slice(0, 10);
+  const fix = "remove that obstacle, or choose or add another node";
+  if (to !== undefined) throw new Failure(reasons.join(""), fix);
+  throw new Failure(["no other node can take the data", ...reasons].join("\n    "), fix);
+}
+
+/** @returns the target, or why the node is none. */
+async function examine(site: VolumeSite, node: string, demand: Demand): Promise<Target | string> {
+  const { judgement, paths, bytes, files, promised } = demand;
+  const obstacle = new Map(Object.entries(judgement.obstacles)).get(node);
+  if (obstacle !== null)
+    return `${node} cannot run the pods: ${obstacle ?? "it has not joined the cluster"}`;
+  const places = await site.directories.look(node, paths).catch(asFailure);
+  if (places instanceof Failure) return places.message;
+  // The copy of an interrupted move is deleted first.
+  const isResumed = places.some(({ copies }) => copies.includes("incoming"));
+  const room =
+    Math.min(...places.map(roomIn)) - (promised.get(node) ?? 0) + (isResumed ? bytes : 0);
+  for (const { copies, disk } of places) {
+    if (disk.isMissing) return `${node} has not mounted the disk for its volumes`;
+    if (copies.includes("live"))
+      return `${node} has a directory of this volume already: move it away, if it does not have the newest data`;
+    if (disk.inodes > 0 && disk.freeInodes < files && !isResumed)
+      return `${node} has ${disk.freeInodes} free inodes, and the data need ${files}`;
+  }
+  if (room >= bytes) return { node, room };
+  const reserve = places.some(({ disk }) => disk.isKubelets)
+    ? `, besides the ${kubeletsShare * 100} % that its kubelet wants to be free`
+    : "";
+  return `${node} has room for ${sizeText(Math.max(0, room))}${reserve}, and the data need ${sizeText(bytes)}`;
+}
+
+function roomIn({ disk }: Place): number {
+  return disk.freeBytes - (disk.isKubelets ? disk.bytes * kubeletsShare : 0);
+}

@@ -1,0 +1,100 @@
+// What a local volume is, and which of them can be moved.
+import { posix } from "node:path";
+
+import { localPathProvisioner } from "../../../config/facts/builtInAddons";
+import { volumesDirectoryOf } from "../../../config/facts/topology";
+import type { Spec } from "../../../config/schema/spec";
+
+const hostnameLabel = "kubernetes.io/hostname";
+
+/** The annotation in which the provisioner names a volume's node. */
+const nodeAnnotation = "local.path.provisioner/selected-node";
+
+interface NodeSelectorTerm {
+  readonly matchExpressions?: readonly {
+    readonly key: string;
+    readonly operator: string;
+    readonly values?: readonly string[];
+  }[];
+}
+
+/** The fields of a PersistentVolume that a move reads. It keeps all others. */
+export interface PersistentVolume {
+  readonly apiVersion?: string;
+  readonly kind?: string;
+  readonly metadata: {
+    readonly name: string;
+    readonly labels?: Readonly<Record<string, string>> | undefined;
+    readonly annotations?: Readonly<Record<string, string>> | undefined;
+    readonly finalizers?: readonly string[] | undefined;
+  };
+  readonly spec: {
+    readonly claimRef?: { readonly namespace: string; readonly name: string; readonly uid: string };
+    readonly local?: { readonly path: string };
+    readonly hostPath?: { readonly path: string };
+    readonly nodeAffinity?: {
+      readonly required?: { readonly nodeSelectorTerms: readonly NodeSelectorTerm[] };
+    };
+  };
+}
+
+/** A volume that has a claim, and that only one node can use. */
+export interface LocalVolume {
+  /** `namespace/name`. */
+  readonly claim: string;
+  readonly node: string;
+  /** Its directory on that node. Empty for a volume of a CSI driver. */
+  readonly path: string;
+  readonly object: PersistentVolume;
+}
+
+/** Reads a PersistentVolume; `undefined` if it has no claim, or if its node affinity names anything but one host. */
+export function localVolumeOf(object: PersistentVolume): LocalVolume | undefined {
+  const { claimRef, local, hostPath, nodeAffinity } = object.spec;
+  const terms = nodeAffinity?.required?.nodeSelectorTerms ?? [];
+  const { values: [node, ...others] = [] } =
+    terms[0]?.matchExpressions?.find(
+      ({ key, operator }) => key === hostnameLabel && operator === "In",
+    ) ?? {};
+  if (claimRef === undefined || node === undefined || terms.length + others.length > 1)
+    return undefined;
+  const path = (local ?? hostPath)?.path ?? "";
+  return { claim: `${claimRef.namespace}/${claimRef.name}`, node, path, object };
+}
+
+/** Why a volume cannot be moved safely; `undefined` if it can. */
+export function whyFixed({ object, path }: LocalVolume): string | undefined {
+  const { metadata, spec } = object;
+  if (spec.hostPath !== undefined)
+    return "its volume has the type hostPath, so a pod could start on an empty directory during the move";
+  if (metadata.annotations?.["pv.kubernetes.io/provisioned-by"] !== localPathProvisioner)
+    return "local-path-provisioner has not created its volume, so kubeadm-ha does not know where another node would keep the data";
+  // Root renames and deletes this directory.
+  const isUsual = /^(\/\w[\w.-]*){2,}$/.test(path) && /^pvc-[0-9a-f-]+$/.test(metadata.name);
+  if (isUsual && posix.basename(path).startsWith(`${metadata.name}_`)) return undefined;
+  return `its directory ${path} does not have the name that the provisioner usually gives`;
+}
+
+/** Where a volume is kept after a move: in today's `localStorage.directory`, or without that setting at the same path. */
+export function targetPathOf(spec: Spec, { path }: LocalVolume): string {
+  return posix.join(volumesDirectoryOf(spec) ?? posix.dirname(path), posix.basename(path));
+}
+
+/** The object to create for the same volume and claim at a place, without what the API server has set. */
+export function volumeAt(object: PersistentVolume, node: string, path: string): PersistentVolume {
+  const { name, labels, annotations, finalizers } = object.metadata;
+  const { namespace = "", name: claim = "", uid = "" } = object.spec.claimRef ?? {};
+  const claimRef = { apiVersion: "v1", kind: "PersistentVolumeClaim", namespace, name: claim, uid };
+  const onNode = { matchExpressions: [{ key: hostnameLabel, operator: "In", values: [node] }] };
+  return {
+    apiVersion: "v1",
+    kind: "PersistentVolume",
+    metadata: { name, labels, annotations: { ...annotations, [nodeAnnotation]: node }, finalizers },
+    spec: {
+      ...object.spec,
+      claimRef,
+      local: { ...object.spec.local, path },
+      nodeAffinity: { required: { nodeSelectorTerms: [onNode] } },
+    },
+  };
+}

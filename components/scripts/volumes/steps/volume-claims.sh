@@ -1,0 +1,139 @@
+# What `kubeadm-ha volumes` does in the cluster, on a control plane node (docs/develop/design.md#moving-a-volume). ACTION names a function
+# below, and REQUEST is its argument in JSON. cli/commands/volumes/claims.ts has the types of both the requests and the answers.
+# shellcheck disable=SC2016 # These variables are jq's.
+: "${HOST_NAME:?}" "${ACTION:?}" "${REQUEST:?}" "${DRAIN_SECONDS:?}" "${RULES:=}"
+
+RUN_AGAIN="run the command again"
+case $ACTION in
+  list | judge) export WITHOUT_LOCK=yes ;;
+  # A step that still runs has lost its caller.
+  *) export LOCK=/run/kubeadm-ha/volume-claims-lock TAKE_OVER=yes SHOWS_PROGRESS=yes ;;
+esac
+
+main() {
+  "claims_$ACTION"
+}
+
+# requested FILTER: prints a part of the request.
+requested() {
+  jq -rc "$1" <<<"$REQUEST"
+}
+
+# ask_about_claims FILTER [JQ-OPTION...]: works like ask_survey. The filter also has $request, and the pods that use its claims as $users.
+ask_about_claims() {
+  ask_survey "$JQ_VOLUME_MOVE"' pods_using($request.claims) as $users | '"$1" --argjson request "$REQUEST" "${@:2}"
+}
+
+claims_list() {
+  {
+    survey pods && ask_survey '$cluster.onNode[][] | select(.claims != []) | {pod: {name, claims: ["\(.namespace)/\(.claims[])"],
+      application: (.application | short_name), isEnding: (.ending != null), isPending: .pending, isReady: .ready}}' &&
+      survey_list /api/v1/persistentvolumes? 'select(.spec.nodeAffinity) | {volume: del(.metadata.managedFields, .status)}' &&
+      survey_list /api/v1/persistentvolumeclaims? '{claim: (.metadata | select(.deletionTimestamp == null)
+        | {uid, isScratch: any(.ownerReferences[]?; .kind == "Pod")})}' &&
+      survey_list "$VOLUME_MOVES&" '{move: (.data.move | fromjson)}'
+  } || die "the Kubernetes API does not list the volumes" "see \`kubeadm-ha status\`, repair the cluster, then $RUN_AGAIN"
+}
+
+# claims_judge: prints what the move does to applications, and why each node could not run them. The claims count as not bound to any node.
+claims_judge() {
+  survey nodes pods volumes owners budgets || cannot_check "which applications use the volumes, so none was stopped" "see that the API answers"
+  SURVEY[volumes]=$(jq -c --argjson request "$REQUEST" 'select(.volume.claim | IN($request.claims[]) | not)' <<<"${SURVEY[volumes]}")
+  ask_about_claims '{applications: judge_move($request.node; $users), obstacles: ($cluster.nodes | map_values(why_not_on($users)))}'
+}
+
+# claims_record: an admission policy that refuses the new PersistentVolume must do so before the old one is deleted.
+claims_record() {
+  local said
+  said=$(requested '{apiVersion: "v1", kind: "List", items: [.volumes[] | .metadata.name += "-trial"]}' | kube create --dry-run=server -f - 2>&1) ||
+    die "the API would refuse the PersistentVolume for the target, so nothing was changed: $(last_words "$said")" \
+      "let the admission policy or the webhook accept it, then $RUN_AGAIN"
+  requested '{apiVersion: "v1", kind: "ConfigMap", metadata: {namespace: "kube-system", name, labels: {"kubeadm-ha/volume-move": ""}},
+    data: {move: (.move | tojson)}}' | kube create -f - >/dev/null
+}
+
+claims_forget() {
+  kube -n kube-system delete configmap "$(requested .name)" --ignore-not-found >/dev/null
+}
+
+claims_stop() {
+  evict_users true
+}
+
+# claims_restart: a pod that has waited for its volume is on the wrong node, or would only try again in two minutes.
+claims_restart() {
+  local node
+  node=$(requested .node)
+  evict_users '.node != null and (.pending or .node != $request.node)'
+  [[ $(kube get node "$node" -o 'jsonpath={.spec.unschedulable}') != true ]] ||
+    warn "$node is cordoned, so no new pod starts on the volumes there" "run \`kubectl uncordon $node\`"
+}
+
+# evict_users CONDITION: evicts the pods with these claims for which jq's condition holds at first. Their successors stay.
+evict_users() {
+  local NAMESPACES CHOOSES=$1 UIDS=null
+  NAMESPACES=$(requested '.claims[0] | split("/")[0]')
+  evict_pods "the volume $(requested '.claims[0]')" choose_users || die "$FAULT" "$(drain_advice)"
+}
+
+choose_users() {
+  survey pods || return 1
+  [[ $UIDS != null ]] || UIDS=$(ask_about_claims "[\$users[] | select($CHOOSES).uid]")
+  CHOSEN=$(ask_about_claims '$users[] | select(.uid | IN($uids[]))
+    | "\(if .ending then "ending" else "evict" end) \(.namespace) \(.name) \(.uid) has \(.grace) s to end"' --argjson uids "$UIDS")
+}
+
+claims_bind() {
+  local volumes volume
+  mapfile -t volumes < <(requested '.volumes[]')
+  for volume in "${volumes[@]}"; do replace_volume "$volume"; done
+  for volume in "${volumes[@]}"; do await_claim "$volume" "$(requested .node)"; done
+}
+
+# replace_volume VOLUME: a PersistentVolume's node is immutable. With `Retain`, the provisioner deletes no directory with the old object.
+replace_volume() {
+  local name found place='.spec | [.nodeAffinity, .local]'
+  name=$(jq -r .metadata.name <<<"$1")
+  found=$(kube get pv "$name" --ignore-not-found -o json)
+  if [[ -n $found ]] && jq -e --argjson wanted "$1" "($place) == (\$wanted | $place) and .metadata.deletionTimestamp == null" <<<"$found" >/dev/null; then
+    run_logged kube patch pv "$name" --type merge -p "$(jq -c '{spec: (.spec | {persistentVolumeReclaimPolicy})}' <<<"$1")"
+    return
+  fi
+  if [[ -n $found ]]; then
+    run_logged kube patch pv "$name" --type merge -p '{"spec":{"persistentVolumeReclaimPolicy":"Retain"}}'
+    run_logged kube delete pv "$name" --wait=false
+    # Without a finalizer, the object is gone already.
+    attempt kube patch pv "$name" --type merge -p '{"metadata":{"finalizers":null}}'
+  fi
+  run_logged kube create -f - <<<"$1"
+}
+
+# await_claim VOLUME NODE: the claim has been `Lost` for a moment. Its new annotation makes the controller look at it without a wait.
+await_claim() {
+  local name namespace claim
+  read -r name namespace claim < <(jq -r '"\(.metadata.name) \(.spec.claimRef | "\(.namespace) \(.name)")"' <<<"$1")
+  wait_until 60 "the volume $name" is_settled "/api/v1/persistentvolumes/$name" || true
+  attempt kube -n "$namespace" annotate pvc "$claim" --overwrite "volume.kubernetes.io/selected-node=$2"
+  wait_until 60 "the claim $namespace/$claim" is_settled "/api/v1/namespaces/$namespace/persistentvolumeclaims/$claim" ||
+    die "Kubernetes has not bound the claim $namespace/$claim again" "see in \`kubeadm-ha status\` that a controller manager runs, then $RUN_AGAIN"
+}
+
+# is_settled PATH: succeeds if the controller has dealt with a volume or a claim, or if the user has deleted that object.
+is_settled() {
+  local answer
+  answer=$(api_get "$1" 2>&1) || [[ $answer == *'(NotFound)'* ]] || return 1
+  [[ $answer != '{'* || $(jq -r .status.phase <<<"$answer") == @(Bound|Released) ]]
+}
+
+# claims_await: waits until enough pods with these claims run on the node, and until enough of those are Ready.
+claims_await() {
+  local NAMESPACES limit begin=$SECONDS lacking='the API does not list the pods'
+  NAMESPACES=$(requested '.claims[0] | split("/")[0]') limit=$(rule readySeconds 600 | as_number)
+  while :; do
+    if survey pods 2>>"$LOG"; then lacking=$(ask_about_claims 'what_lacks($users; $request)'); fi
+    [[ -n $lacking ]] || return 0
+    ((SECONDS - begin < limit)) || die "$limit s after the move, $lacking" "\`kubectl describe pod\` shows why"
+    awaiting "the application on $(requested .node): $lacking"
+    sleep 0.5
+  done
+}

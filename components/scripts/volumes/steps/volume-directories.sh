@@ -1,0 +1,121 @@
+# Works on the directories of local volumes on this node, for `kubeadm-ha volumes` (docs/develop/design.md#moving-a-volume). PATHS has a line
+# for each volume, such as /srv/volumes/pvc-1_shop_data. No pod can mount these other directories of that volume:
+#   .pvc-1.outgoing       on the source, while the data are copied
+#   .pvc-1.sent-to-NODE   on the source, once NODE has an equal copy on its disk
+#   .pvc-1.incoming       on the target, until the claim is bound there
+# ACTION names a function below, which runs for each path. Each action can be repeated.
+: "${HOST_NAME:?}" "${ACTION:?}" "${PATHS:?}" "${TARGET:=}"
+
+RUN_AGAIN="run the command again"
+# The archive for `receive` follows this program.
+exec 7<&0
+case $ACTION in
+  look | measure) export WITHOUT_LOCK=yes ;;
+  # A step that still runs has lost its caller.
+  *) export LOCK=/run/kubeadm-ha/volume-directories-lock TAKE_OVER=yes SHOWS_PROGRESS=yes ;;
+esac
+
+main() {
+  local paths live parent name aside
+  mapfile -t paths <<<"$PATHS"
+  for live in "${paths[@]}"; do
+    parent=${live%/*} name=${live##*/}
+    aside=$parent/.${name%%_*}
+    note "$ACTION $live"
+    "volume_${ACTION//-/_}"
+  done
+}
+
+# volume_look: prints which of the volume's directories this node has, and the room on their file system.
+volume_look() {
+  local copies=() path disk=$parent size free inodes free_inodes is_kubelets=false is_missing=false
+  [[ ! -d $live ]] || copies=('"live"')
+  for path in "$aside".*; do
+    [[ ! -d $path ]] || copies+=("\"${path#"$aside".}\"")
+  done
+  until [[ -d ${disk:-/} ]]; do disk=${disk%/*}; done
+  read -r size free inodes free_inodes < <(df -B1 --output=size,avail,itotal,iavail "${disk:-/}" | sed '1d; s/-/0/g')
+  [[ $(stat -Lc %d "${disk:-/}") != "$(stat -Lc %d /var/lib/kubelet)" ]] || is_kubelets=true
+  if lacks_volume_disk "$parent"; then is_missing=true; fi
+  local IFS=,
+  printf '{"copies":[%s],"disk":{"bytes":%s,"freeBytes":%s,"inodes":%s,"freeInodes":%s,"isKubelets":%s,"isMissing":%s}}\n' \
+    "${copies[*]}" "$size" "$free" "$inodes" "$free_inodes" "$is_kubelets" "$is_missing"
+}
+
+# volume_measure: prints the size of the data, and what an archive cannot carry. A running pod may delete files meanwhile.
+volume_measure() {
+  local data=$live
+  [[ -d $data ]] || data=$aside.outgoing
+  { find "$data" -xdev -printf '%y %D %i %n %b\n' 2>/dev/null || true; } | awk -v around="$(stat -Lc %d "$parent")" '
+    $1 ~ /[bc]/ { devices++ }
+    $1 == "d" && $2 != around || NR == 1 && $1 != "d" { mounts++ }
+    $1 == "d" || $4 == 1 || !linked[$3]++ { files++; blocks += $5 }
+    END { printf "{\"bytes\":%.0f,\"files\":%d,\"devices\":%d,\"mounts\":%d}\n", blocks * 512, files, devices, mounts }'
+}
+
+# volume_put_aside: a pod that runs keeps its mount, but no new pod can mount the volume.
+volume_put_aside() {
+  [[ -d $aside.outgoing ]] || rename_directory "$live" "$aside.outgoing"
+}
+
+volume_send() {
+  local begin=$SECONDS
+  # Each container has its own table of mounts, which shows the directory under its new name.
+  while grep -qsF "/${aside##*/}.outgoing" /proc/[0-9]*/mountinfo; do
+    ((SECONDS - begin < 120)) || die "$live is still mounted, two minutes after its pods have ended" \
+      "\`grep -l ${aside##*/} /proc/*/mountinfo\` on this node shows the processes; end them, then $RUN_AGAIN"
+    awaiting "the last mount of $live to end"
+    sleep 0.2
+  done
+  pack_volume "$aside.outgoing"
+}
+
+volume_receive() {
+  ! lacks_volume_disk "$parent" || die "the disk for $parent is not mounted" "mount it, then $RUN_AGAIN"
+  volume_drop_copy
+  mkdir -p "$parent"
+  close_volumes "$parent"
+  mkdir -m 0700 "$aside.incoming"
+  unpack_volume "$aside.incoming" <&7
+}
+
+volume_digest_source() {
+  volume_digest "$aside.outgoing"
+}
+
+# volume_digest_copy: a comparison may only read the page cache, so it does not replace the flush.
+volume_digest_copy() {
+  flush_to_disk "$aside.incoming" &
+  volume_digest "$aside.incoming"
+  wait "$!" || exit 1
+}
+
+volume_hand_over() {
+  [[ -d $aside.sent-to-$TARGET ]] || rename_directory "$aside.outgoing" "$aside.sent-to-$TARGET"
+}
+
+volume_activate() {
+  [[ -d $live ]] || rename_directory "$aside.incoming" "$live"
+}
+
+volume_put_back() {
+  local path
+  for path in "$aside".{outgoing,sent-to-"$TARGET"}; do
+    [[ ! -d $path ]] || rename_directory "$path" "$live"
+  done
+}
+
+volume_drop_copy() {
+  rm -rf --one-file-system "$aside.incoming"
+}
+
+volume_drop_source() {
+  rm -rf --one-file-system "$aside.sent-to-$TARGET"
+}
+
+# rename_directory FROM TO: the next step of the move relies on the new name, also after a loss of power.
+rename_directory() {
+  local said
+  said=$(mv --no-target-directory "$1" "$2" 2>&1) || die "a directory could not be renamed: $said"
+  sync "$parent"
+}

@@ -1,0 +1,45 @@
+# The archive in which a volume travels between two nodes. A pod or a worker has chosen its contents, and root unpacks it.
+
+# The extended attributes include the ACLs, with numeric ids.
+ARCHIVE_OPTIONS=(--blocking-factor=256 --numeric-owner --xattrs --xattrs-include='*')
+
+# pack_volume DIRECTORY: prints the archive. It has no sockets, which only exist for the program that listens at them.
+pack_volume() {
+  strict_tar "the volume could not be read" tar --create "${ARCHIVE_OPTIONS[@]}" --format=posix --sparse --warning=no-file-ignored -C "$1" .
+}
+
+# unpack_volume DIRECTORY < ARCHIVE: tar can write to nothing but this directory, and cannot create devices. So no name and no link in the
+# archive leads to the host's files, whatever the version of tar makes of it. The C library needs /proc to set modes.
+unpack_volume() {
+  # shellcheck disable=SC2016 # The inner shell expands these variables.
+  local jail='mount -t tmpfs jail /run/kubeadm-ha
+    cd /run/kubeadm-ha
+    mkdir usr proc volume
+    ln -s usr/bin usr/lib usr/lib64 .
+    mount --bind -o ro /usr usr
+    mount -t proc -o ro,subset=pid proc proc
+    mount --bind "$1" volume
+    mount -o remount,bind,ro .
+    exec chroot . setpriv --inh-caps=-all --bounding-set=-mknod "${@:2}"'
+  strict_tar "the copy could not be written" unshare --mount --pid --fork --kill-child bash -ec "$jail" - "$1" \
+    tar --extract "${ARCHIVE_OPTIONS[@]}" --read-full-records --warning=no-timestamp -C /volume 9>&-
+}
+
+# volume_digest DIRECTORY: prints a digest of the names, contents, owners, modes, times and links. File systems differ in where they keep holes
+# and in the order of extended attributes, so the digest has neither.
+volume_digest() {
+  strict_tar "the volume could not be read" tar --create --blocking-factor=256 --numeric-owner --format=gnu --sort=name \
+    --warning=no-file-ignored -C "$1" . > >(openssl dgst -sha256 -r)
+}
+
+# strict_tar WHAT COMMAND...: ends the step at tar's first message. tar only warns of an attribute that it cannot set, or of a name that it
+# has changed, and on a full disk it would go on to the archive's end.
+strict_tar() {
+  local messages said='' process
+  { exec {messages}< <(exec "${@:2}" 2>&1 <&4 >&3); } 3>&1 4<&0
+  process=$!
+  read -rn 400 -u "$messages" said || true
+  if [[ -z $said ]] && wait "$process"; then return; fi
+  kill -KILL "$process" 2>/dev/null || true
+  die "$1: ${said:-tar was ended}"
+}

@@ -1,0 +1,69 @@
+# What the move of local volumes does to their pods, and where those pods can run. These functions need all others of `ask_survey`. After a
+# move the pods can run on no other node than the target, so they check more of the scheduler's rules than a drain does.
+
+def pods_using($claims): [$cluster.onNode[][] | select(any("\(.namespace)/\(.claims[])"; IN($claims[])))];
+
+# The PodDisruptionBudgets that would refuse the eviction of any of these pods now. All of them are down at the same time.
+def refusing_budgets: [.[] | select(.ending | not) | . as $pod | budgets | select(. as $budget | $pod | is_subject_to($budget))]
+  | group_by(.name) | map(select(length > .[0].allowed)[0].name);
+
+# Why an application of `judge` cannot be stopped for a move, although a drain could go on, or null.
+def move_blocker($pods): ($pods | refusing_budgets) as $budgets
+  | if $pods[0] | is_node_bound then {why: "its pod belongs to its node", fix: "remove the claim from that pod"}
+    elif $pods[0].role == "task" then {why: "its pod would be ended before it has finished", fix: "wait until the pod has finished, or delete it"}
+    elif .effect == "ends" then {why, fix: "see that the pod is created again, or delete it yourself"}
+    elif any($pods[]; is_on_dead_node) then {why: "its node is not Ready, so its pods would not end", fix: "repair the node with `kubeadm-ha repair`"}
+    elif .holds then {why: "all its Ready pods use these volumes"}
+    elif $budgets != [] then {why: "the PodDisruptionBudget \($budgets | join(" and ")) does not allow the eviction",
+      fix: "let an operator give the pod's role to another pod, or relax or delete the PodDisruptionBudget",
+      mayClear: any($cluster.ofApplication[.id][]; is_starting)}
+    else null end;
+
+# The applications of these pods, in the form of `preview-turns`.
+def judge_move($node; $users): judge({kind: "volumes", nodes: [$node], evicts: [$users[].uid]}) | map(.id as $id
+  | if .effect == "blocks" then . else . + ((move_blocker($users | map(select(.application == $id))) | values | . + {effect: "blocks"}) // {}) end
+  | {application, kind, why, fix, pods, budgets: [], effect: (if .effect == "blocks" then (if .mayClear then "waits" else .effect end)
+    elif .effect == "pauses" then .effect else "moves" end)} | del(.why, .fix | nulls));
+
+# These functions take a term of a pod's affinity, anti-affinity or topology spread. Any namespace counts as selected by its labels.
+def term_selects($owner; $pod): (.namespaces // [$owner.namespace]) as $namespaces
+  | (.namespaceSelector != null or ($pod.namespace | IN($namespaces[]))) and (.labelSelector | selects($pod.labels // {}));
+def shares_domain($pod; $node): $node.labels[.topologyKey] as $domain | $domain != null and $cluster.nodes[$pod.node].labels[.topologyKey] == $domain;
+
+# Why a pod does not fit among the pods that stay where they are, if it runs on this node.
+def neighbor_conflicts($node; $staying): . as $pod
+  | ($staying[] as $other | select(any($pod.neighbors.avoids[]?; term_selects($pod; $other) and shares_domain($other; $node))
+      or any($other.neighbors.avoids[]?; term_selects($other; $pod) and shares_domain($other; $node)))
+    | "an anti-affinity keeps \($pod.name) away from \($other.namespace)/\($other.name)"),
+  (.neighbors.joins[]? | . as $term | [$staying[] | select(. as $other | $term | term_selects($pod; $other))]
+    | select(. != [] and all(.[]; . as $other | $term | shares_domain($other; $node) | not))
+    | "an affinity keeps \($pod.name) with \(.[0].namespace)/\(.[0].name)"),
+  (.neighbors.spreads[]? | . as $term | [$staying[] | select(. as $other | $term | term_selects($pod; $other))] as $alike
+    | def alike_near($place): [$alike[] | select(. as $other | $term | shares_domain($other; $place))] | length;
+    ([$cluster.nodes[] | select(. as $place | .labels[$term.topologyKey] and [$pod | missing_labels($place)] == []) | alike_near(.)] | min) as $least
+    | select(alike_near($node) + 1 - ($least // 0) > .maxSkew) | "a topology spread constraint keeps \($pod.name) away"),
+  (.neighbors.ports[]? | select(IN($staying[] | select(.node == $node.name).neighbors.ports[]?)) | "another pod has the host port \(.)");
+
+# The resources of which a node has too little for these pods.
+def scarce_resources($node; $staying): . as $pods | ("pods", ([.[] | .requests[], .initRequests[], (.podRequests | values) | keys[]] | unique[])) as $resource
+  | select(([$pods[], ($staying[] | select(.node == $node.name)) | requested($resource)] | add) > ($node.allocatable[$resource] // 0 | amount) * 1.000001)
+  | $resource;
+
+# Why this node could not run these pods, or null.
+def why_not_on($users): . as $node | [$cluster.onNode[][] | select(.node and (.ending | not) and (.uid | IN($users[].uid) | not))] as $staying
+  | first((select(.ready | not) | "it is not Ready"),
+    (select(.cordoned and ($users == [] or any($users[]; tolerates_cordon | not))) | "it is cordoned"),
+    ($users[] | "it lacks \(missing_labels($node)) for \(.name)",
+      "\(.name) does not tolerate its taint \(untolerated_taints($node) | select(.effect != "PreferNoSchedule").key)",
+      "\(.name) also has the claim \(.wants.volumes[]? | select(.terms | matches($node) | not).claim), which it cannot use",
+      "the template of \(.name) names the node \($cluster.owners[.application].node | values | select(. != $node.name))",
+      neighbor_conflicts($node; $staying)),
+    ($users | select(. != []) | map(select(.ending | not)) | "it has too little \(scarce_resources($node; $staying)) left for the pods' requests"),
+    null);
+
+# What is still missing after a move, in words. The request says how many pods must run on its node, and how many must be Ready.
+def what_lacks($users; $request): [$users[] | select(.node == $request.node and (.ending or .pending | not))] as $running
+  | select(($running | length) < $request.running or ($running | map(select(.ready)) | length) < $request.ready)
+  | first(($users[] | select(is_ready | not) | "\(.namespace)/\(.name) \(
+      if .ending then "has not ended" elif .node == null then "is not scheduled" elif .pending then "has not started" else "is not Ready" end)"),
+    "no pod has been created");

@@ -1,0 +1,47 @@
+import { controlPlanes, turnRules } from "./common";
+import { defineSteps, optional, required } from "./definition";
+
+/** What the step `volume-directories` does on a node. Its script explains each action. */
+export type DirectoryAction =
+  | "look"
+  | "measure"
+  | "put-aside"
+  | "send"
+  | "receive"
+  | "digest-source"
+  | "digest-copy"
+  | "hand-over"
+  | "activate"
+  | "put-back"
+  | "drop-copy"
+  | "drop-source";
+
+/** The steps of `kubeadm-ha volumes`. */
+export const volumeSteps = defineSteps({
+  "volume-claims": {
+    roles: controlPlanes,
+    isLong: true,
+    disturbs: true,
+    parameters: {
+      ACTION: required<
+        "list" | "judge" | "record" | "stop" | "bind" | "restart" | "await" | "forget"
+      >(),
+      /** The action's argument in JSON. */
+      REQUEST: required(),
+      DRAIN_SECONDS: required(),
+      ...turnRules,
+    },
+  },
+  "volume-directories": {
+    program: "stream",
+    needs: ["lib", "wait", "words", "lock", "flush", "local-volumes", "volume-archive"],
+    disturbs: true,
+    parameters: {
+      ACTION: required<DirectoryAction>(),
+      /** The path of each volume on this node, a line each. */
+      PATHS: required(),
+      /** The node to which the volumes move. */
+      TARGET: optional(),
+    },
+  },
+});
