@@ -117,6 +117,15 @@ export const subjects: readonly Subject[] = [
       "an existing load balancer; one control plane node; a move of the endpoint; volumes that a CSI driver attaches",
   },
   {
+    subject:
+      "[Moving volumes](../operate/volumes.md) and [their backups](../operate/volume-backups.md)",
+    groups: ["volumes"],
+    tested:
+      "hardened, with the firewall: PostgreSQL and a writer with mmap; a kill after each step, a full disk, an unreachable target, a restore of etcd, and a disk that is not mounted; the three procedures with Velero 1.18.3, and its alerts with promtool",
+    untested:
+      "Amazon S3; PostgreSQL's official image; a move between different file systems, other than to a tmpfs; an operator's database",
+  },
+  {
     subject: "[Backups](../operate/backups.md) and restores",
     groups: ["restore", "brokenEdits", "ownClusters"],
     tested:
