@@ -2,14 +2,17 @@ import { conversions } from "../e2e/support/manual/conversions";
 import { procedures } from "../e2e/support/manual/procedures";
 import { partsOf } from "../e2e/support/manual/section";
 import { tasks } from "../e2e/support/manual/tasks";
+import { volumeBackups } from "../e2e/support/manual/volumeBackups";
 import { commandsBelow } from "../e2e/support/runbooks/manual";
 
-it.each([...Object.entries(tasks), ...Object.entries(conversions), ...Object.entries(procedures)])(
-  "the manual has what scenarios need for the task %s",
-  (_, read) => {
-    expect(read).not.toThrow();
-  },
-);
+it.each([
+  ...Object.entries(tasks),
+  ...Object.entries(conversions),
+  ...Object.entries(procedures),
+  ...Object.entries(volumeBackups),
+])("the manual has what scenarios need for the task %s", (_, read) => {
+  expect(read).not.toThrow();
+});
 
 it("getting-started.md creates a cluster with the README's commands, which a scenario runs", () => {
   const { passphrase, init, up } = tasks.create();

@@ -12,6 +12,7 @@ import { scale } from "./scale";
 import { setting } from "./setting";
 import type { Shared } from "./shared";
 import { unchanged } from "./unchanged";
+import { volumes } from "./volumes";
 import { worker } from "./worker";
 
 /** A part of the benchmark. */
@@ -33,6 +34,7 @@ export const parts = {
   bundle: { title: "An offline bundle", run: bundle },
   judgement: { title: "Judging the applications of a large cluster", run: judgement },
   failover: { title: "What applications notice when a machine dies", run: failover },
+  volumes: { title: "Moving a volume", run: volumes },
   guards: { title: "The guards on an idle host", run: guards },
 } as const satisfies Record<string, Part>;
 

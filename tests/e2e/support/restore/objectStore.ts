@@ -10,7 +10,12 @@ import type { Suite } from "../suite/suite";
 
 const unit = "kha-object-store";
 const port = 7070;
-const keys = { AWS_ACCESS_KEY_ID: "test-id", AWS_SECRET_ACCESS_KEY: "test-secret" };
+
+/** The store's folder on its host. Each folder in it is a bucket. */
+export const storeFolder = `/var/lib/${unit}`;
+
+/** The keys with which clients log in to the store. */
+export const storeKeys = { AWS_ACCESS_KEY_ID: "test-id", AWS_SECRET_ACCESS_KEY: "test-secret" };
 
 /** An S3-compatible store on a host of the lab. */
 export interface ObjectStore {
@@ -30,10 +35,10 @@ export async function objectStore(suite: Suite, on: string): Promise<ObjectStore
   const program = await ensureObjectStore(lines());
   await podman(["cp", program, `${containerName(suite.lab.stack, on)}:/usr/local/bin/versitygw`]);
   const start = async (): Promise<void> => {
-    const env = `-E ROOT_ACCESS_KEY=${keys.AWS_ACCESS_KEY_ID} -E ROOT_SECRET_KEY=${keys.AWS_SECRET_ACCESS_KEY}`;
+    const env = `-E ROOT_ACCESS_KEY=${storeKeys.AWS_ACCESS_KEY_ID} -E ROOT_SECRET_KEY=${storeKeys.AWS_SECRET_ACCESS_KEY}`;
     await suite.outputOf(
       on,
-      `mkdir -p /var/lib/${unit} && systemd-run --quiet --collect --unit=${unit} ${env} versitygw --port :${port} posix /var/lib/${unit}`,
+      `mkdir -p ${storeFolder} && systemd-run --quiet --collect --unit=${unit} ${env} versitygw --port :${port} posix ${storeFolder}`,
     );
     await eventually(20, () => suite.outputOf(on, `curl -s http://127.0.0.1:${port}/`));
   };
@@ -54,7 +59,7 @@ export async function objectStore(suite: Suite, on: string): Promise<ObjectStore
 
 /** Sets the stack's secret with the repository's password and keys. It is in the stack file, so it must be set after each edit. */
 async function setCredentials(suite: Suite): Promise<void> {
-  const text = Object.entries({ RESTIC_PASSWORD: "test-password", ...keys })
+  const text = Object.entries({ RESTIC_PASSWORD: "test-password", ...storeKeys })
     .map(([name, value]) => `${name}=${value}\n`)
     .join("");
   const { program, args, options } = await productCommand(suite.lab, "set-secret", [
