@@ -10,6 +10,7 @@ export type DirectoryAction =
   | "receive"
   | "digest-source"
   | "digest-copy"
+  | "approve"
   | "hand-over"
   | "activate"
   | "put-back"

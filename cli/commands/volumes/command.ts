@@ -17,10 +17,10 @@ import {
   type DryRunOptions,
   type TurnOptions,
 } from "../../shared/turns/options";
+import { callOff, planCallOff, unrecordedMoveOf } from "./callOff";
 import { claimsOf, type Inventory } from "./claims";
 import { groupsOn, recordedMoveOf } from "./group";
 import { listVolumes, volumeTable } from "./list";
-import { callOff, planCallOff } from "./move";
 import { carryOutAll, plannedLines, planMoves } from "./moves";
 import { volumeSiteOf, type VolumeSite } from "./site";
 
@@ -158,15 +158,17 @@ async function runCancel(claim: string, options: Options): Promise<void> {
   const { site } = opened;
   await opened.lock();
   const inventory = await site.claims.list();
-  const move = recordedMoveOf(inventory, claim);
+  const move = recordedMoveOf(inventory, claim) ?? (await unrecordedMoveOf(site, inventory, claim));
   if (move === undefined) return print(`${claim} has no unfinished move`);
   const plan = await planCallOff(site, inventory, move);
+  const outcome = plan.hasSource
+    ? `the pods start again on ${move.from}`
+    : `neither ${move.from} nor ${move.to} has the data: ${site.command("list")} looks for them`;
   const question = plan.losesWrites
     ? `${move.to} no longer has the data. What the pods have written there is lost, and they go on with the data from before the move. Go on?`
-    : `This gives the data back to the pods on ${move.from}. Go on?`;
+    : `This calls the move off, and ${outcome}. Go on?`;
   const withoutTerminal = plan.losesWrites ? "refuse" : "go on";
   await confirm({ cluster: site.spec, question, yes: options.yes, withoutTerminal });
   await callOff(site, plan);
-  const claims = formatList(claimsOf(move.volumes));
-  print(`${claims}: the move is called off, and the pods start again on ${move.from}`);
+  print(`${formatList(claimsOf(move.volumes))}: the move is called off, and ${outcome}`);
 }

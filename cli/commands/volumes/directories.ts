@@ -12,7 +12,7 @@ import type { Move, MovingVolume } from "./claims";
 const count = z.number().nonnegative();
 
 const placeSchema = z.object({
-  /** `live`, `outgoing`, `sent-to-NODE` and `incoming`: the step's script explains them. */
+  /** `live`, `outgoing`, `sent-to-NODE`, `incoming` and `verified`: the step's script explains them. */
   copies: z.array(z.string()),
   disk: z.object({
     bytes: count,
@@ -41,6 +41,7 @@ const changes = {
   "hand-over": "from",
   "put-back": "from",
   "drop-source": "from",
+  approve: "to",
   activate: "to",
   "drop-copy": "to",
 } as const satisfies Partial<Record<DirectoryAction, "from" | "to">>;

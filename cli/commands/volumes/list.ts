@@ -1,14 +1,14 @@
 // `kubeadm-ha volumes list`.
-import { nodesOf } from "../../../config/facts/topology";
-import { asFailure, Failure, failureText, ignoreFailure } from "../../../config/failure";
+import { asFailure, Failure, failureText } from "../../../config/failure";
 import { inPool } from "../../shared/hosts/pool";
 import { sizeText } from "../../shared/terminal/sizeText";
 import { table } from "../../shared/terminal/table";
 import type { Inventory } from "./claims";
 import { podsOf, recordedMoveOf } from "./group";
 import { unfinished } from "./plan";
+import { holdersOf } from "./search";
 import type { VolumeSite } from "./site";
-import { targetPathOf, whyFixed, type LocalVolume } from "./volume";
+import { whyFixed, type LocalVolume } from "./volume";
 
 /** A local volume. `--json` prints these, so their fields must keep their meaning. */
 export interface ListedVolume {
@@ -42,8 +42,17 @@ export async function listVolumes(site: VolumeSite, inventory: Inventory): Promi
     ),
   );
   const found = new Map(answers.flat());
-  const absent = movable.filter(({ claim }) => found.get(claim) === undefined);
-  for (const [claim, failure] of await search(site, absent)) found.set(claim, failure);
+  const absent = movable.filter(({ claim }) => {
+    const answer = found.get(claim);
+    return answer === undefined || (answer instanceof Failure && answer.isUnreachable);
+  });
+  const holders = await holdersOf(site, absent);
+  for (const [i, volume] of absent.entries()) {
+    const isSilent = found.get(volume.claim) !== undefined;
+    const nodes = holders[i] ?? [];
+    if (!isSilent || nodes.length > 0)
+      found.set(volume.claim, elsewhere(site, volume, nodes, isSilent));
+  }
   return [...moving, ...resting].map((volume) => {
     const { claim, node, path, object } = volume;
     const move = recordedMoveOf(inventory, claim);
@@ -87,7 +96,7 @@ async function askNode(
     if (disk?.isMissing)
       return [claim, new Failure(`${node} has not mounted the disk for its volumes`, "mount it")];
     if (!copies.includes("outgoing")) return [claim, undefined];
-    const fix = `run ${site.command("move", claim, "--to", "NODE")}`;
+    const fix = `run ${site.command("cancel", claim)}`;
     return [
       claim,
       new Failure("a move of which the cluster has no record has put the data aside", fix),
@@ -95,36 +104,23 @@ async function askNode(
   });
 }
 
-/** Asks all nodes for data that are not where their PersistentVolume says. */
-async function search(
+/** The problem of a volume whose own node does not have the data, or does not answer. */
+function elsewhere(
   site: VolumeSite,
-  volumes: readonly LocalVolume[],
-): Promise<(readonly [string, Failure])[]> {
-  if (volumes.length === 0) return [];
-  const nodes = nodesOf(site.spec).map(({ name }) => name);
-  const paths = volumes.map((volume) => targetPathOf(site.spec, volume));
-  const places = await inPool(nodes, (node) =>
-    site.directories.look(node, paths).catch(ignoreFailure),
-  );
-  return volumes.map(({ claim, node: bound }, i) => {
-    const copiesOn = (node: string): readonly string[] =>
-      places[nodes.indexOf(node)]?.[i]?.copies ?? [];
-    const holders = nodes.filter(
-      (node) => copiesOn(node).includes("live") || copiesOn(bound).includes(`sent-to-${node}`),
+  { claim, node }: LocalVolume,
+  holders: readonly string[],
+  isSilent: boolean,
+): Failure {
+  if (holders.length === 0)
+    return new Failure(
+      "no node that answers has the data",
+      "see kubeadm-ha/docs/operate/volume-backups.md#after-the-death-of-a-node",
     );
-    const commands = holders.map((node) => site.command("move", claim, "--to", node));
-    const failure =
-      holders.length === 0
-        ? new Failure(
-            "no node that answers has the data",
-            "see kubeadm-ha/docs/operate/volume-backups.md#after-the-death-of-a-node",
-          )
-        : new Failure(
-            `the data have moved to ${holders.join(" or ")}, but the claim is bound to ${bound}, as after a restore of etcd`,
-            `run ${commands.join(" or ")}`,
-          );
-    return [claim, failure];
-  });
+  const commands = holders.map((holder) => site.command("move", claim, "--to", holder));
+  return new Failure(
+    `the data have moved to ${holders.join(" or ")}, but the claim is bound to ${node}, as after a restore of etcd`,
+    `${isSilent ? `start ${node}, or mark it as gone; then ` : ""}run ${commands.join(" or ")}`,
+  );
 }
 
 /** The volumes as a table, and below it their problems. */

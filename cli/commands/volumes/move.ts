@@ -1,12 +1,12 @@
-// Carries a move out, or calls it off. At each moment, pods can mount a volume on at most one node, and that node has the newest data
+// Carries a move out. At each moment, pods can mount a volume on at most one node, and that node has the newest data
 // (docs/develop/design.md#moving-a-volume).
 import { formatList } from "../../../components/plan/words";
 import { asFailure, Failure } from "../../../config/failure";
-import { print, warn } from "../../shared/terminal/print";
+import { print } from "../../shared/terminal/print";
 import { withProgress } from "../../shared/terminal/progress";
 import { sizeText } from "../../shared/terminal/sizeText";
-import { claimsOf, type Inventory, type Move } from "./claims";
-import { deletedClaimsOf, isBound } from "./group";
+import { callOff, planCallOff } from "./callOff";
+import { claimsOf, type Move } from "./claims";
 import type { MovePlan } from "./plan";
 import type { VolumeSite } from "./site";
 
@@ -72,6 +72,7 @@ async function copyData(
   for (const volume of toCopy) await withProgress(progress, directories.copy(move, volume, count));
   say(`flushing the copy to its disk, and comparing both sides`);
   for (const volume of toCopy) await withProgress("comparing", directories.verify(move, volume));
+  await directories.change("approve", copying);
   await directories.change("hand-over", copying);
 }
 
@@ -84,7 +85,7 @@ async function awaitPods({ claims, rules }: VolumeSite, { move, pods }: MovePlan
   } catch (error) {
     const { problem, host, fix, isUnreachable } = asFailure(error);
     if (isUnreachable) throw error;
-    const waiver = `with --emergency, the move ends without the pods, and you can move the data again`;
+    const waiver = `with --emergency, the move deletes the data on ${move.from} without waiting for the pods, and you can move the data again`;
     throw new Failure(problem, { host, fix: `${fix}; ${waiver}` });
   }
 }
@@ -100,61 +101,4 @@ async function callOffAfter(site: VolumeSite, move: Move, cause: Failure): Promi
         `no data are lost, but the pods are down until you repeat this command, or run ${site.command("cancel", claim)}, which has just failed: ${asFailure(error).problem}`,
     );
   throw new Failure(`${cause.problem}\n${outcome}`, { host: cause.host, fix: cause.fix });
-}
-
-/** What calling a move off has to do. */
-export interface CallOffPlan {
-  readonly move: Move;
-  /** Whether the move may have changed a PersistentVolume. */
-  readonly rebinds: boolean;
-  /** Whether the claims were bound to a target that has lost the data, with what the pods have written there. */
-  readonly losesWrites: boolean;
-}
-
-/** Checks that the source has the newest data. It changes nothing. @throws Failure if the move can only be finished. */
-export async function planCallOff(
-  site: VolumeSite,
-  inventory: Inventory,
-  move: Move,
-): Promise<CallOffPlan> {
-  const { from, to, volumes } = move;
-  const claims = claimsOf(volumes);
-  const finish = `finish it with ${site.command("move", claims[0] ?? "", "--to", to)}`;
-  const look = (node: string, paths: readonly string[]): Promise<string[]> =>
-    site.directories.look(node, paths).then((places) => {
-      if (places.every(({ disk }) => !disk.isMissing))
-        return places.flatMap(({ copies }) => copies);
-      throw new Failure("the disk for its volumes is not mounted", { host: node, fix: "mount it" });
-    });
-  const paths = volumes.map(({ path }) => path);
-  const source = site.hasNode(from) ? await look(from, paths) : [];
-  const bound = claims.some((claim) => isBound(inventory, to, claim));
-  const unsent = source.filter((copy) => copy === "live" || copy === "outgoing");
-  if (unsent.length === volumes.length) return { move, rebinds: bound, losesWrites: false };
-
-  const targetPaths = volumes.map(({ targetPath }) => targetPath);
-  const target = site.hasNode(to) ? await look(to, targetPaths) : [];
-  const canFinish = target.includes("incoming") && deletedClaimsOf(inventory, move).length === 0;
-  if (target.includes("live") || (bound && canFinish))
-    throw new Failure(
-      `the move cannot be called off, because ${to} has taken the data over`,
-      finish,
-    );
-  return { move, rebinds: true, losesWrites: bound && !target.includes("incoming") };
-}
-
-/** Gives the volumes back to the pods on the source. @throws Failure */
-export async function callOff(site: VolumeSite, { move, rebinds }: CallOffPlan): Promise<void> {
-  const { claims, directories } = site;
-  // No claim may name the target once the source's data can change again.
-  if (rebinds) await claims.bind(move, "from");
-  if (site.hasNode(move.from)) await directories.change("put-back", move);
-  await claims.restart(move, "from");
-  await claims.forget(move);
-  if (!site.hasNode(move.to)) return;
-  await directories.change("drop-copy", move).catch((error: unknown) => {
-    warn(
-      `${move.to} may keep a partial copy, which no pod uses: ${asFailure(error).problem}\n  fix: delete the directories \`.pvc-*.incoming\` beside its volumes`,
-    );
-  });
 }

@@ -12,6 +12,7 @@ import {
   type AffectedApplication,
 } from "../../shared/turns/preview";
 import { claimsOf, type Inventory } from "./claims";
+import { recordedMoveOf } from "./group";
 import { carryOut } from "./move";
 import { planMove, type MovePlan, type Wish } from "./plan";
 import type { VolumeSite } from "./site";
@@ -42,6 +43,13 @@ export async function planMoves(
   const planned: PlannedMove[] = [];
   for (const claim of claims) {
     const plan = await planMove(site, inventory, { claim, to, promised }).catch(asFailure);
+    const refusalOf = ({ problem, fix, host }: Failure): NonNullable<PlannedMove["refusal"]> => {
+      const cancel = site.command("cancel", claim);
+      const fixes = fix === undefined ? [] : [fix];
+      if (recordedMoveOf(inventory, claim) !== undefined && !fix?.includes(cancel))
+        fixes.push(`its pods may be down until then, unless you call the move off with ${cancel}`);
+      return { problem: failureText(problem, undefined, host), fix: fixes.join("; ") || null };
+    };
     if (plan instanceof Failure) {
       planned.push({ claims: [claim], refusal: refusalOf(plan) });
       continue;
@@ -60,10 +68,6 @@ export async function planMoves(
     });
   }
   return planned;
-}
-
-function refusalOf({ problem, fix, host }: Failure): NonNullable<PlannedMove["refusal"]> {
-  return { problem: failureText(problem, undefined, host), fix: fix ?? null };
 }
 
 function blockage(blocking: readonly AffectedApplication[]): Failure | undefined {

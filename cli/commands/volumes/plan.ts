@@ -5,6 +5,7 @@ import { asFailure, Failure } from "../../../config/failure";
 import type { AffectedApplication } from "../../shared/turns/preview";
 import { claimsOf, type Inventory, type Move, type MovingVolume } from "./claims";
 import { deletedClaimsOf, groupOf, isBound, podsOf, recordedMoveOf } from "./group";
+import { holdersOf } from "./search";
 import type { VolumeSite } from "./site";
 import { chooseTarget } from "./target";
 import { targetPathOf, whyFixed } from "./volume";
@@ -23,7 +24,7 @@ export interface MovePlan {
   readonly room: number;
   /** What stopping their pods does. */
   readonly applications: readonly AffectedApplication[];
-  /** How many pods have the claims now. */
+  /** How many pods have the claims now, with those that are ending. */
   readonly pods: number;
 }
 
@@ -50,10 +51,11 @@ export async function planMove(
   const source = await copiesOnSource(site, inventory, volumes, recorded);
   const toCopy = volumes.filter((_, i) => source[i]?.some(isUnsent));
   const sent = volumes.filter((volume) => !toCopy.includes(volume));
-  const isLive = await checkSent(site, inventory, { from, to, sent, volumes, source });
+  const isLive = await checkSent(site, { from, to, sent, volumes, source, recorded });
   if (recorded !== undefined && !isLive) refuseDeletedClaims(site, inventory, recorded);
 
-  const pods = podsOf(inventory, volumes).filter(({ isEnding }) => !isEnding);
+  const users = podsOf(inventory, volumes);
+  const pods = users.filter(({ isEnding }) => !isEnding);
   const rest =
     to !== undefined && toCopy.length === 0
       ? { node: to, room: 0, bytes: 0, files: 0, applications: [] }
@@ -67,7 +69,7 @@ export async function planMove(
     running: pods.filter(({ isPending }) => !isPending || toCopy.length === 0).length,
     ready: pods.filter(({ isReady }) => isReady).map(({ application }) => application),
   };
-  return { move, isRecorded: recorded !== undefined, toCopy, pods: pods.length, ...copy };
+  return { move, isRecorded: recorded !== undefined, toCopy, pods: users.length, ...copy };
 }
 
 /** The failure for a claim whose earlier move is in the way. */
@@ -130,31 +132,36 @@ interface Sent {
   readonly volumes: readonly MovingVolume[];
   /** The source's directories of each of `volumes`. */
   readonly source: readonly (readonly string[])[];
+  readonly recorded: Move | undefined;
 }
 
 /**
- * Checks that the target has the data that have left the source. An incoming copy is whole if the source has handed it over.
+ * Checks that the target has the data that have left the source. A verified copy may be left from a move that was called off. So it only
+ * counts if the source has handed it over, or if this move has lost its source, and no other node has the data.
  *
  * @returns whether pods can use any of these volumes on the target already.
  */
 async function checkSent(
   site: VolumeSite,
-  inventory: Inventory,
-  { from, to, sent, volumes, source }: Sent,
+  { from, to, sent, volumes, source, recorded }: Sent,
 ): Promise<boolean> {
   if (sent.length === 0) return false;
   const paths = sent.map(({ targetPath }) => targetPath);
   const places = to === undefined ? [] : await site.directories.look(to, paths);
-  // All volumes are handed over before the first claim is bound.
-  const isAnyBound = volumes.some(({ claim }) => isBound(inventory, to ?? "", claim));
   for (const [i, volume] of sent.entries()) {
     const copies = places[i]?.copies ?? [];
-    const isWhole = isAnyBound || source[volumes.indexOf(volume)]?.includes(`sent-to-${to}`);
-    if (copies.includes("live") || (copies.includes("incoming") && isWhole)) continue;
+    if (copies.includes("live")) continue;
+    if (copies.includes("verified")) {
+      if (source[volumes.indexOf(volume)]?.includes(`sent-to-${to}`)) continue;
+      if (recorded && (await holdersOf(site, [volume])).flat().length === 0) continue;
+    }
     const onSource = site.hasNode(from) ? `not on ${from}` : `on ${from}, which has left the stack`;
+    const callOff = recorded
+      ? `call the move off with ${site.command("cancel", volume.claim)}; then `
+      : "";
     throw new Failure(
       `the data of ${volume.claim} are ${onSource}${to === undefined ? "" : `, and ${to} does not have them`}`,
-      `${site.command("list")} looks for them on all nodes`,
+      `${callOff}${site.command("list")} looks for them on all nodes`,
     );
   }
   return places.some(({ copies }) => copies.includes("live"));

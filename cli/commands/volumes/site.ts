@@ -25,7 +25,8 @@ export function volumeSiteOf(
   hosts: Pick<StackHosts, "run" | "stream">,
   options: StackChoice & TurnOptions,
 ): VolumeSite {
-  const rules = withOverrides(rulesOf(spec), options);
+  // An emergency in the stack file is about runs. Here it would delete the source before a pod runs.
+  const rules = withOverrides({ ...rulesOf(spec), emergency: undefined }, options);
   return {
     spec,
     rules,

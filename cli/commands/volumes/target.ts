@@ -58,7 +58,7 @@ async function examine(site: VolumeSite, node: string, demand: Demand): Promise<
   const places = await site.directories.look(node, paths).catch(asFailure);
   if (places instanceof Failure) return places.message;
   // The copy of an interrupted move is deleted first.
-  const isResumed = places.some(({ copies }) => copies.includes("incoming"));
+  const isResumed = places.some(({ copies }) => copies.some(isCopy));
   const room =
     Math.min(...places.map(roomIn)) - (promised.get(node) ?? 0) + (isResumed ? bytes : 0);
   for (const { copies, disk } of places) {
@@ -74,6 +74,8 @@ async function examine(site: VolumeSite, node: string, demand: Demand): Promise<
     : "";
   return `${node} has room for ${sizeText(Math.max(0, room))}${reserve}, and the data need ${sizeText(bytes)}`;
 }
+
+const isCopy = (name: string): boolean => name === "incoming" || name === "verified";
 
 function roomIn({ disk }: Place): number {
   return disk.freeBytes - (disk.isKubelets ? disk.bytes * kubeletsShare : 0);

@@ -30,6 +30,7 @@ export interface PersistentVolume {
   };
   readonly spec: {
     readonly claimRef?: { readonly namespace: string; readonly name: string; readonly uid: string };
+    readonly persistentVolumeReclaimPolicy?: string;
     readonly local?: { readonly path: string };
     readonly hostPath?: { readonly path: string };
     readonly nodeAffinity?: {

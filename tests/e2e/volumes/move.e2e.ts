@@ -105,7 +105,16 @@ it("a move carries links, holes, pipes, owners and attributes, and leaves nothin
   expect(await directoriesOn(from)).not.toContainEqual(expect.stringMatching(/^\.|ledger/));
 });
 
-const steps = ["record", "put-aside", "stop", "receive", "digest-copy", "hand-over", "bind"];
+const steps = [
+  "record",
+  "put-aside",
+  "stop",
+  "receive",
+  "digest-copy",
+  "approve",
+  "hand-over",
+  "bind",
+];
 
 it.each([...steps, "activate", "restart", "await", "drop-source"])(
   "a move that is killed after %s is finished by the same command",

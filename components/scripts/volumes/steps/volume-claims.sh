@@ -73,7 +73,8 @@ claims_restart() {
 evict_users() {
   local NAMESPACES CHOOSES=$1 UIDS=null
   NAMESPACES=$(requested '.claims[0] | split("/")[0]')
-  evict_pods "the volume $(requested '.claims[0]')" choose_users || die "$FAULT" "$(drain_advice)"
+  evict_pods "the volume $(requested '.claims[0]')" choose_users || die "$FAULT" \
+    "if a pod's node has died, run \`kubeadm-ha out-of-service\` for that node; $(drain_advice)"
 }
 
 choose_users() {
@@ -91,21 +92,27 @@ claims_bind() {
 }
 
 # replace_volume VOLUME: a PersistentVolume's node is immutable. With `Retain`, the provisioner deletes no directory with the old object.
+# An annotation tells that policy from a `Retain` that the user has set during the move, which stays.
 replace_volume() {
-  local name found place='.spec | [.nodeAffinity, .local]'
-  name=$(jq -r .metadata.name <<<"$1")
+  local name found wanted=$1 ours=kubeadm-ha/retained-for-move place='.spec | [.nodeAffinity, .local]'
+  name=$(jq -r .metadata.name <<<"$wanted")
   found=$(kube get pv "$name" --ignore-not-found -o json)
-  if [[ -n $found ]] && jq -e --argjson wanted "$1" "($place) == (\$wanted | $place) and .metadata.deletionTimestamp == null" <<<"$found" >/dev/null; then
-    run_logged kube patch pv "$name" --type merge -p "$(jq -c '{spec: (.spec | {persistentVolumeReclaimPolicy})}' <<<"$1")"
-    return
-  fi
   if [[ -n $found ]]; then
-    run_logged kube patch pv "$name" --type merge -p '{"spec":{"persistentVolumeReclaimPolicy":"Retain"}}'
+    wanted=$(jq -c --argjson found "$found" --arg ours "$ours" 'del(.metadata.annotations[$ours])
+      | if $found.spec.persistentVolumeReclaimPolicy == "Retain" and ($found.metadata.annotations[$ours] | not)
+        then .spec.persistentVolumeReclaimPolicy = "Retain" else . end' <<<"$wanted")
+    if jq -e --argjson found "$found" "($place) == (\$found | $place) and \$found.metadata.deletionTimestamp == null" <<<"$wanted" >/dev/null; then
+      run_logged kube patch pv "$name" --type merge -p "$(jq -c --arg ours "$ours" \
+        '{metadata: {annotations: {($ours): null}}, spec: (.spec | {persistentVolumeReclaimPolicy})}' <<<"$wanted")"
+      return
+    fi
+    [[ $(jq -r .spec.persistentVolumeReclaimPolicy <<<"$found") == Retain ]] || run_logged kube patch pv "$name" --type merge \
+      -p '{"metadata":{"annotations":{"'$ours'":"yes"}},"spec":{"persistentVolumeReclaimPolicy":"Retain"}}'
     run_logged kube delete pv "$name" --wait=false
     # Without a finalizer, the object is gone already.
     attempt kube patch pv "$name" --type merge -p '{"metadata":{"finalizers":null}}'
   fi
-  run_logged kube create -f - <<<"$1"
+  run_logged kube create -f - <<<"$wanted"
 }
 
 # await_claim VOLUME NODE: the claim has been `Lost` for a moment. Its new annotation makes the controller look at it without a wait.

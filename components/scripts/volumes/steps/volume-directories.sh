@@ -2,7 +2,8 @@
 # for each volume, such as /srv/volumes/pvc-1_shop_data. No pod can mount these other directories of that volume:
 #   .pvc-1.outgoing       on the source, while the data are copied
 #   .pvc-1.sent-to-NODE   on the source, once NODE has an equal copy on its disk
-#   .pvc-1.incoming       on the target, until the claim is bound there
+#   .pvc-1.incoming       on the target, while the data are copied
+#   .pvc-1.verified       on the target, once that copy is equal and on the disk, until the claim is bound there
 # ACTION names a function below, which runs for each path. Each action can be repeated.
 : "${HOST_NAME:?}" "${ACTION:?}" "${PATHS:?}" "${TARGET:=}"
 
@@ -20,6 +21,7 @@ main() {
   mapfile -t paths <<<"$PATHS"
   for live in "${paths[@]}"; do
     parent=${live%/*} name=${live##*/}
+    [[ $live == /*/pvc-*_* && $live != */../* ]] || die "$live is no directory of a volume"
     aside=$parent/.${name%%_*}
     note "$ACTION $live"
     "volume_${ACTION//-/_}"
@@ -53,9 +55,11 @@ volume_measure() {
     END { printf "{\"bytes\":%.0f,\"files\":%d,\"devices\":%d,\"mounts\":%d}\n", blocks * 512, files, devices, mounts }'
 }
 
-# volume_put_aside: a pod that runs keeps its mount, but no new pod can mount the volume.
+# volume_put_aside: a pod that runs keeps its mount, but no new pod can mount the volume. What an earlier move has left here is stale.
 volume_put_aside() {
-  [[ -d $aside.outgoing ]] || rename_directory "$live" "$aside.outgoing"
+  [[ ! -d $aside.outgoing ]] || return 0
+  [[ ! -d $live ]] || rm -rf --one-file-system "$aside".sent-to-*
+  rename_directory "$live" "$aside.outgoing"
 }
 
 volume_send() {
@@ -86,8 +90,13 @@ volume_digest_source() {
 # volume_digest_copy: a comparison may only read the page cache, so it does not replace the flush.
 volume_digest_copy() {
   flush_to_disk "$aside.incoming" &
+  local flush=$!
   volume_digest "$aside.incoming"
-  wait "$!" || exit 1
+  wait "$flush" || exit 1
+}
+
+volume_approve() {
+  [[ ! -d $aside.incoming ]] || rename_directory "$aside.incoming" "$aside.verified"
 }
 
 volume_hand_over() {
@@ -95,17 +104,22 @@ volume_hand_over() {
 }
 
 volume_activate() {
-  [[ -d $live ]] || rename_directory "$aside.incoming" "$live"
+  [[ -d $live ]] || rename_directory "$aside.verified" "$live"
 }
 
 volume_put_back() {
-  local path
-  for path in "$aside".{outgoing,sent-to-"$TARGET"}; do
-    [[ ! -d $path ]] || rename_directory "$path" "$live"
-  done
+  if [[ -d $aside.outgoing ]]; then
+    rename_directory "$aside.outgoing" "$live"
+  elif [[ ! -d $live && -d $aside.sent-to-$TARGET ]]; then
+    rename_directory "$aside.sent-to-$TARGET" "$live"
+  fi
 }
 
+# volume_drop_copy: a copy that is half deleted must not count as verified.
 volume_drop_copy() {
+  rm -rf --one-file-system "$aside.incoming"
+  [[ -d $aside.verified ]] || return 0
+  rename_directory "$aside.verified" "$aside.incoming"
   rm -rf --one-file-system "$aside.incoming"
 }
 

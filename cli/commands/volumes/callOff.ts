@@ -1,0 +1,110 @@
+// Calls a move off, which gives the data back to the pods on the source.
+import { asFailure, Failure } from "../../../config/failure";
+import { warn } from "../../shared/terminal/print";
+import { claimsOf, type Inventory, type Move, type MovingVolume } from "./claims";
+import { deletedClaimsOf, groupOf, isBound } from "./group";
+import { holdersOf } from "./search";
+import type { VolumeSite } from "./site";
+import { whyFixed } from "./volume";
+
+/** What calling a move off has to do. */
+export interface CallOffPlan {
+  readonly move: Move;
+  /** Whether the move may have changed a PersistentVolume. */
+  readonly rebinds: boolean;
+  /** Whether the source still has the data of all volumes. If not, the target's copies stay. */
+  readonly hasSource: boolean;
+  /** Whether the claims were bound to a target that has lost the data, with what the pods have written there. */
+  readonly losesWrites: boolean;
+}
+
+/** Checks that no other node has newer data than the source. It changes nothing. @throws Failure if the move can only be finished. */
+export async function planCallOff(
+  site: VolumeSite,
+  inventory: Inventory,
+  recorded: Move,
+): Promise<CallOffPlan> {
+  const { from, to } = recorded;
+  const deleted = deletedClaimsOf(inventory, recorded);
+  // The user may have meant to keep the directory of a deleted claim.
+  const volumes = recorded.volumes.map((volume) =>
+    deleted.includes(volume.claim) ? retained(volume) : volume,
+  );
+  const move = { ...recorded, volumes };
+  const claims = claimsOf(volumes);
+  const paths = volumes.map(({ path }) => path);
+  const source = await copiesOn(site, from, paths);
+  const everyHas = (...names: string[]): boolean =>
+    paths.every((_, i) => source[i]?.some((copy) => names.includes(copy)));
+  const bound = claims.some((claim) => isBound(inventory, to, claim));
+  if (everyHas("live", "outgoing"))
+    return { move, rebinds: bound, hasSource: true, losesWrites: false };
+
+  const hasSource = everyHas("live", "outgoing", `sent-to-${to}`);
+  const targetPaths = volumes.map(({ targetPath }) => targetPath);
+  const target = await copiesOn(site, to, targetPaths);
+  const isVerified = targetPaths.every((_, i) => target[i]?.includes("verified"));
+  if (target.flat().includes("live") || (bound && isVerified && deleted.length === 0))
+    throw new Failure(
+      `the move cannot be called off, because ${to} has taken the data over`,
+      `finish it with ${site.command("move", claims[0] ?? "", "--to", to)}`,
+    );
+  // A verified copy may be the only one. It is stale if a third node has the data, as after a restore of etcd.
+  const isLastCopy = !hasSource && isVerified && deleted.length === 0;
+  if (isLastCopy && (await holdersOf(site, volumes)).flat().length === 0)
+    throw new Failure(
+      `the move cannot be called off, because ${from} no longer has the data`,
+      `finish it with ${site.command("move", claims[0] ?? "", "--to", to)}`,
+    );
+  return { move, rebinds: true, hasSource, losesWrites: bound && hasSource && !isVerified };
+}
+
+function retained(volume: MovingVolume): MovingVolume {
+  const spec = { ...volume.object.spec, persistentVolumeReclaimPolicy: "Retain" };
+  return { ...volume, object: { ...volume.object, spec } };
+}
+
+/** A node's directories of each volume. A node that has left the stack has none. */
+async function copiesOn(
+  site: VolumeSite,
+  node: string,
+  paths: readonly string[],
+): Promise<string[][]> {
+  const places = site.hasNode(node) ? await site.directories.look(node, paths) : [];
+  if (places.every(({ disk }) => !disk.isMissing)) return places.map(({ copies }) => copies);
+  throw new Failure("the disk for its volumes is not mounted", { host: node, fix: "mount it" });
+}
+
+/** Gives the volumes back to the pods on the source. @throws Failure */
+export async function callOff(site: VolumeSite, plan: CallOffPlan): Promise<void> {
+  const { claims, directories } = site;
+  const { move, rebinds, hasSource } = plan;
+  // No claim may name the target once the source's data can change again.
+  if (rebinds) await claims.bind(move, "from");
+  if (site.hasNode(move.from)) await directories.change("put-back", move);
+  if (hasSource) await claims.restart(move, "from");
+  await claims.forget(move);
+  if (!hasSource || !site.hasNode(move.to)) return;
+  await directories.change("drop-copy", move).catch((error: unknown) => {
+    warn(
+      `${move.to} may keep a copy, which no pod uses: ${asFailure(error).problem}\n  fix: delete the directories \`.pvc-*.incoming\` and \`.pvc-*.verified\` beside its volumes`,
+    );
+  });
+}
+
+/** The move that has put a claim's data aside, if a restore of etcd has removed its record. Its target is unknown, and has no part in it. */
+export async function unrecordedMoveOf(
+  site: VolumeSite,
+  inventory: Inventory,
+  claim: string,
+): Promise<Move | undefined> {
+  const volumes = groupOf(inventory, claim)
+    .filter((volume) => whyFixed(volume) === undefined)
+    .map((volume) => ({ ...volume, targetPath: volume.path }));
+  const from = volumes[0]?.node;
+  if (from === undefined) return undefined;
+  const paths = volumes.map(({ path }) => path);
+  const copies = await copiesOn(site, from, paths);
+  const aside = volumes.filter((_, i) => copies[i]?.includes("outgoing"));
+  return aside.length === 0 ? undefined : { from, to: "", volumes: aside, running: 0, ready: [] };
+}
