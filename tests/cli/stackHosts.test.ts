@@ -3,10 +3,12 @@ import { spawn, spawnSync } from "node:child_process";
 import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
+import { text } from "node:stream/consumers";
 
 import { StackHosts } from "../../cli/shared/hosts/stackHosts";
 import type { Stack } from "../../cli/shared/project/stack";
 import { formatGuard } from "../../components/programs/bundle";
+import { markBeginning } from "../../components/programs/ownOutput";
 
 jest.mock("node:child_process", () => ({ spawn: jest.fn(), spawnSync: jest.fn() }));
 const { spawn: start, execFileSync } =
@@ -168,6 +170,33 @@ it("a host that has begun the step is reported as slow when its time is over", a
   await expect(runTooLong("echo kubeadm-ha:begin")).rejects.toMatchObject({
     message,
     code: "slow",
+  });
+});
+
+describe("a step with data", () => {
+  function stream(program: string) {
+    jest
+      .mocked(spawn)
+      .mockImplementation(() => start("bash", ["-c", `echo hello; ${markBeginning}${program}`]));
+    return hosts.stream("cp1", "volume-directories", { ACTION: "send", PATHS: "/srv/pvc-1_a_b" });
+  }
+
+  it("gets them after its program, and prints its own without the login's lines", async () => {
+    const { input, output, failure } = stream("tail -n 2");
+    input.end("data");
+    expect([await text(output), await failure]).toEqual([
+      "run_step volume-directories; exit\ndata",
+      undefined,
+    ]);
+  });
+
+  it("has a failure with the host's words, but none if it was stopped", async () => {
+    const failing = stream("echo 'the disk is full' >&2; exit 1");
+    await text(failing.output);
+    expect((await failing.failure)?.message).toContain("the disk is full");
+    const stopped = stream("exec sleep 60");
+    stopped.stop();
+    expect(await stopped.failure).toBeUndefined();
   });
 });
 

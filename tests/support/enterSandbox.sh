@@ -9,7 +9,7 @@ root=$1
 shift
 
 # The df of uutils only knows paths below a mount point.
-[[ ! -e $root/.uutils ]] || mount --bind "$root" "$root"
+[[ ! -e $root/.uutils && ! -e $root/.mount-root ]] || mount --bind "$root" "$root"
 mount --all --no-mtab --no-canonicalize --fstab "$root/.fstab"
 ip link set lo up
 

@@ -217,6 +217,11 @@ export class Sandbox {
     this.mounts.set(target, [source, "bind,ro"]);
   }
 
+  /** Makes `/` a mount point, as it is on a host. `unshare --mount` needs that. */
+  mountRoot(): void {
+    this.write("/.mount-root", "");
+  }
+
   /** Accepts TCP connections at an address while a program runs. */
   listen(address: string, port: number): void {
     this.write("/.listen", `${this.read("/.listen") ?? ""}${address} ${port}\n`);

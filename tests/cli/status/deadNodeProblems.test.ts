@@ -21,6 +21,22 @@ it("names the pods that wait for a dead node, if there are any", () => {
   ]);
 });
 
+it("names the claims whose data only a dead node has", () => {
+  const localClaims = Object.entries({ a: "w1", b: "w2", c: "w1" }).map(([name, node]) => ({
+    name: `shop/${name}`,
+    node,
+  }));
+  expect(cluster.read(() => ({ localClaims })).problems()).toEqual([]);
+  expect(
+    kill()
+      .problems()
+      .filter((text) => text.startsWith("Volume")),
+  ).toEqual([
+    `VolumesUnavailable: only w1 has the data of these claims: shop/a, shop/c
+  fix: start the machine; or follow kubeadm-ha/docs/operate/volume-backups.md#after-the-death-of-a-node before you delete a claim`,
+  ]);
+});
+
 it("no longer asks for the declaration when it has been made", () => {
   kill()
     .changeNode("w1", { outOfService: true })

@@ -87,7 +87,9 @@ describe("a preview", () => {
       "the claim db/data blocks: its volume pv is only on w2",
       "the claim db/logs loses its data: its volume pv is only on w2",
       expect.stringMatching(/^fix: .*: add --may-interrupt default\/shop$/),
-      expect.stringMatching(/^fix: .*mayLoseVolumes: \[db\/data\]$/),
+      expect.stringMatching(
+        /^fix: .*`kubeadm-ha volumes empty w\d`.*mayLoseVolumes: \[db\/data\]$/,
+      ),
     ]);
   });
 

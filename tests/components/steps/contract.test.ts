@@ -29,6 +29,7 @@ const partsOf: Readonly<Record<string, readonly string[]>> = {
     "images",
     "adopted-node",
   ],
+  "volume-claims": ["drain", "survey"],
   join: ["join-control-plane", "kubelet"],
   "check-members": [
     "existing-etcd",
@@ -158,6 +159,7 @@ it("every step has a script, and every script is installed on the hosts of some 
       "preflight-servers",
       "preflight-warnings",
       "sftp",
+      "volume-archive",
     ],
   ];
   expect(missing.sort()).toEqual([...brought, ...ofTheirPrograms].sort());

@@ -18,6 +18,7 @@ const needs: Readonly<Record<string, readonly string[]>> = {
   budgets: ["selectors", "placement", "health"],
   judgement: ["selectors", "placement", "health", "budgets"],
   recovery: ["selectors", "placement", "health", "budgets", "judgement"],
+  "volume-move": ["selectors", "placement", "health", "budgets", "judgement"],
 };
 
 /** A call of each function of a file. jq does not look for unknown names in a function that nothing calls. */

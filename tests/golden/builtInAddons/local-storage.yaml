@@ -133,6 +133,8 @@ data:
   helperPod.yaml: '{"apiVersion":"v1","kind":"Pod","metadata":{"name":"helper-pod"},"spec":{"priorityClassName":"system-node-critical","tolerations":[{"operator":"Exists"}],"containers":[{"name":"helper-pod","image":"docker.io/library/busybox:1.37.0"}]}}'
   setup: |
     set -e
+    marker="${VOL_DIR%/*}/.not-mounted"
+    if [ -e "$marker" ]; then cat "$marker" >&2; exit 1; fi
     mkdir -p -m 0777 "${VOL_DIR:?}"
     cd "$VOL_DIR/.."
     for entry in *; do
@@ -140,6 +142,8 @@ data:
     done
     chmod o-rwx .
   teardown: |
+    marker="${VOL_DIR%/*}/.not-mounted"
+    if [ -e "$marker" ]; then cat "$marker" >&2; exit 1; fi
     rm -rf "${VOL_DIR:?}"
 ---
 apiVersion: apps/v1

@@ -1,5 +1,6 @@
 import { factsIn, type HostFacts } from "../../../cli/commands/status/facts";
 import { ingressRulesParameter } from "../../../config/addons/ingressRules";
+import { term } from "../../support/applications";
 import { ingressOf } from "../../support/ingresses";
 import { succeeded } from "../../support/sandbox";
 import { VerifiedCluster } from "../../support/verifiedCluster";
@@ -139,6 +140,32 @@ it("the pods that wait for a silent node are read, and only then", () => {
   });
 });
 
+it("the claims that only one node can use are read while a node is silent", () => {
+  const volume = (name: string, phase: string, ...nodes: string[]): object => {
+    const nodeSelectorTerms = [term("kubernetes.io/hostname", "In", ...nodes)];
+    const affinity = nodes.length > 0 && { nodeAffinity: { required: { nodeSelectorTerms } } };
+    return { spec: { claimRef: { namespace: "shop", name }, ...affinity }, status: { phase } };
+  };
+  list(
+    "persistentvolumes",
+    ...[volume("network", "Bound"), volume("data", "Bound", "w1")],
+    ...[volume("shared", "Bound", "w1", "w2"), volume("deleted", "Released", "w1")],
+  );
+  expect(observed()).not.toHaveProperty("localClaims");
+  const status = {
+    nodeInfo: { kubeletVersion: "v1.37.2" },
+    conditions: [{ type: "Ready", status: "Unknown" }],
+  };
+  list("nodes", { metadata: { name: "w1" }, spec: {}, status });
+  expect(observed().localClaims).toEqual([{ name: "shop/data", node: "w1" }]);
+});
+
+it("each unfinished move of volumes is read with its first claim", () => {
+  const move = { from: "w1", to: "w2", volumes: [{ claim: "shop/a" }, { claim: "shop/b" }] };
+  list("volume-move", { data: { move: JSON.stringify(move) } });
+  expect(observed().volumeMoves).toEqual([{ claim: "shop/a", from: "w1", to: "w2" }]);
+});
+
 it("no pods are reported if one of their lists is missing", () => {
   list("control-plane", pod("a", {}, running));
   machine.write("/lists/kube-dns", "fails");
@@ -151,6 +178,7 @@ it("no pods are reported if one of their lists is missing", () => {
     "time",
     "unavailableApis",
     "unplacedPods",
+    "volumeMoves",
     "waitingPods",
   ]);
 });

@@ -27,7 +27,7 @@ describe("a worker with the only copy of a volume", () => {
       host.rules = rules;
       const { code, stderr } = host.keepOnly(["w1"]);
       expect(stderr).toMatch(
-        /\n {4}shop\/data-ledger-0 \(the volume .*\n {2}fix: .*mayLoseVolumes: \[shop\/data-ledger-0\]/,
+        /\n {4}shop\/data-ledger-0 \(the volume .*\n {2}fix: put the node back .*`kubeadm-ha volumes empty w2`.*mayLoseVolumes: \[shop\/data-ledger-0\]/,
       );
       expect([code, writes()]).toEqual([1, []]);
     },
