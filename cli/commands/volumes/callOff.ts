@@ -37,8 +37,10 @@ export async function planCallOff(
   const everyHas = (...names: string[]): boolean =>
     paths.every((_, i) => source[i]?.some((copy) => names.includes(copy)));
   const bound = claims.some((claim) => isBound(inventory, to, claim));
-  if (everyHas("live", "outgoing"))
-    return { move, rebinds: bound, hasSource: true, losesWrites: false };
+  if (everyHas("live", "outgoing")) {
+    const rebinds = !claims.every((claim) => isBound(inventory, from, claim));
+    return { move, rebinds, hasSource: true, losesWrites: false };
+  }
 
   const hasSource = everyHas("live", "outgoing", `sent-to-${to}`);
   const targetPaths = volumes.map(({ targetPath }) => targetPath);

@@ -50,9 +50,9 @@ export function groupsOn(inventory: Inventory, node: string): string[] {
   return groups.flatMap(([claim]) => claim ?? []);
 }
 
-/** Whether the PersistentVolume of a moving claim names the target. */
-export function isBound({ volumes }: Inventory, to: string, claim: string): boolean {
-  return volumes.some((volume) => volume.claim === claim && volume.node === to);
+/** Whether the PersistentVolume of a moving claim names this node. */
+export function isBound({ volumes }: Inventory, node: string, claim: string): boolean {
+  return volumes.some((volume) => volume.claim === claim && volume.node === node);
 }
 
 /** The claims of a move that the user has deleted meanwhile. */

@@ -41,5 +41,6 @@ strict_tar() {
   read -rn 400 -u "$messages" said || true
   if [[ -z $said ]] && wait "$process"; then return; fi
   kill -KILL "$process" 2>/dev/null || true
+  [[ $said != *'Wrote only'* ]] || said+=': no space left on device'
   die "$1: ${said:-tar was ended}"
 }

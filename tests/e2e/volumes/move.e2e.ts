@@ -213,7 +213,7 @@ describe("a disk of its own", () => {
       await filled;
       say(stderr);
       expect(code).toBe(1);
-      expect(stderr).toMatch(/(No space left on device|Wrote only)[^]*called off/);
+      expect(stderr).toMatch(/no space left on device[^]*called off/i);
     });
     expect(await directoriesOn(node)).toEqual([".filler"]);
     await small.outputOf(node, `rm ${volumesDirectory}/.filler`);

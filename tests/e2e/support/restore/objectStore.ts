@@ -40,7 +40,7 @@ export async function objectStore(suite: Suite, on: string): Promise<ObjectStore
       on,
       `mkdir -p ${storeFolder} && systemd-run --quiet --collect --unit=${unit} ${env} versitygw --port :${port} posix ${storeFolder}`,
     );
-    await eventually(20, () => suite.outputOf(on, `curl -s http://127.0.0.1:${port}/`));
+    await eventually(20, () => suite.outputOf(on, `: </dev/tcp/127.0.0.1/${port}`));
   };
   await start();
   return {
