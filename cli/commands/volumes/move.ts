@@ -20,7 +20,12 @@ export async function carryOut(site: VolumeSite, plan: MovePlan): Promise<void> 
   const [claim = ""] = claimsOf(move.volumes);
   const say = (text: string): void => print(`${formatList(claimsOf(move.volumes))}: ${text}`);
   const begin = performance.now();
-  if (!plan.isRecorded) await claims.record(move);
+  if (!plan.isRecorded) {
+    // With a record, a verified copy would count as this move's, although an earlier move has left it.
+    if (plan.toCopy.length > 0)
+      await directories.change("drop-copy", { ...move, volumes: plan.toCopy });
+    await claims.record(move);
+  }
   if (plan.toCopy.length > 0) {
     await copyData(site, plan, say).catch((error: unknown) =>
       callOffAfter(site, move, asFailure(error)),

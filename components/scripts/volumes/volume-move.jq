@@ -41,7 +41,8 @@ def neighbor_conflicts($node; $staying): . as $pod
   (.neighbors.spreads[]? | . as $term | [$staying[] | select(. as $other | $term | term_selects($pod; $other))] as $alike
     | def alike_near($place): [$alike[] | select(. as $other | $term | shares_domain($other; $place))] | length;
     ([$cluster.nodes[] | select(. as $place | .labels[$term.topologyKey] and [$pod | missing_labels($place)] == []) | alike_near(.)] | min) as $least
-    | select(alike_near($node) + 1 - ($least // 0) > .maxSkew) | "a topology spread constraint keeps \($pod.name) away"),
+    | select(alike_near($node) + (if term_selects($pod; $pod) then 1 else 0 end) - ($least // 0) > .maxSkew)
+    | "a topology spread constraint keeps \($pod.name) away"),
   (.neighbors.ports[]? | select(IN($staying[] | select(.node == $node.name).neighbors.ports[]?)) | "another pod has the host port \(.)");
 
 # The resources of which a node has too little for these pods.
