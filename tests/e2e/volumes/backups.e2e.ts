@@ -32,8 +32,8 @@ const stages = new Stages(passed, async () => {
   const questions = [
     "get pods,pvc,pv -A -o wide",
     "-n velero get backups,restores,podvolumebackups,podvolumerestores",
-    "-n velero logs -l name=node-agent --tail 10",
-    "-n velero logs -l deploy=velero --tail 10",
+    "-n velero logs -l name=node-agent --tail 500 | grep -v level=info | tail",
+    "-n velero logs -l deploy=velero --tail 500 | grep -v level=info | tail",
   ];
   return (await Promise.all(questions.map((one) => small.kubectl(one).catch(String)))).join("\n\n");
 });
@@ -112,7 +112,10 @@ stages.add("PostgreSQL is backed up while a client writes", async () => {
   await stages.once("the backup", async () => {
     await psql("drop table if exists orders; create table orders (number int)");
     const database = await openPostgres();
-    const session = new Session(await postgresqlFolder(), database, small.addressOf("cp1"));
+    // A new node port refuses connections for a moment.
+    const address = small.addressOf("cp1");
+    await eventually(30, () => small.outputOf("lb", `: </dev/tcp/${address}/${database.port}`));
+    const session = new Session(await postgresqlFolder(), database, address);
     let rows = 0;
     const insert = (): Promise<unknown> => session.run(`insert into orders values (${++rows})`, 60);
     while (rows < 1000) await insert();

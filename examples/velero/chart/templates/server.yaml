@@ -34,6 +34,7 @@ spec:
           env:
             - { name: VELERO_NAMESPACE, value: velero }
             - { name: VELERO_SCRATCH_DIR, value: /scratch }
+            - { name: HOME, value: /scratch }
           ports: [{ name: metrics, containerPort: 8085 }]
           resources: { requests: { cpu: 100m, memory: 128Mi } }
           volumeMounts:
@@ -61,5 +62,6 @@ spec:
           env:
             - { name: VELERO_NAMESPACE, value: velero }
             - { name: VELERO_SCRATCH_DIR, value: /scratch }
+            - { name: HOME, value: /scratch }
           volumeMounts: [{ name: scratch, mountPath: /scratch }]
       volumes: [{ name: scratch, emptyDir: {} }]
