@@ -1,4 +1,4 @@
-import { installedStep } from "../../../components/programs/stepCommand";
+import { broughtStep, installedStep } from "../../../components/programs/stepCommand";
 import { ecdsaKey, entriesOf, issue } from "../../support/companyPki";
 import { changeOf, firstKeys } from "../../support/keyStates";
 import { plan, type Plan } from "../../support/product";
@@ -30,6 +30,7 @@ const ofCommands = [
   ...(["plan-maintenance", "begin-maintenance", "verify-host", "end-maintenance"] as const),
   ...(["observe", "probe", "drift", "begin-drill", "guard-existing-etcd"] as const),
   ...(["issue-kubeconfig", "list-etcd-members", "watch-drill", "out-of-service"] as const),
+  "volume-claims",
 ] as const;
 
 /** The commands that a Command runs with sudo, without sudo's options; a preflight does so on standard input. */
@@ -59,6 +60,7 @@ it("the documented sudo rule allows exactly the commands that the product runs",
   const commands = [
     ...plans.flatMap((one) => [...one.commands.values()].flatMap(commandsOf)),
     ...ofCommands.map((step) => installedStep(step, "admin").replace("sudo -n ", "/usr/bin/")),
+    broughtStep("volume-directories", "admin").replace("sudo -n ", "/usr/bin/"),
   ];
   expect([...documentedSudoCommands()].sort()).toEqual([...new Set(commands)].sort());
 });
