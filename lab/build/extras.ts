@@ -1,5 +1,6 @@
 import { isBuilt, type Recipe } from "./recipe";
 import { addedPackages } from "./recipes/addedPackages";
+import { certManagerImages } from "./recipes/certManager";
 import { ciliumImages } from "./recipes/ciliumImages";
 import { cloudNativePgImages } from "./recipes/cloudNativePg";
 import { conformanceImages } from "./recipes/conformanceImages";
@@ -11,6 +12,7 @@ import { keepalivedImage } from "./recipes/keepalived";
 import { localPathImages } from "./recipes/localPath";
 import { metallbImages } from "./recipes/metallb";
 import { metricsServerImage } from "./recipes/metricsServer";
+import { streamsImage } from "./recipes/streams";
 import { securityUpdate } from "./recipes/ubuntuLike";
 import { veleroImages } from "./recipes/velero";
 import { debian13 } from "./systems";
@@ -25,6 +27,8 @@ const optionalImages = {
   "local-path": localPathImages,
   "cloudnative-pg": cloudNativePgImages,
   velero: veleroImages,
+  "cert-manager": certManagerImages,
+  streams: streamsImage,
   "flannel-chart": flannelChartImage,
   conformance: conformanceImages,
 };

@@ -18,7 +18,7 @@ var redirects = map[string]string{
 // imagesOf says which of the images a registry has. One that is not named here has all others.
 var imagesOf = map[string][]string{
 	"ghcr.io":              {"/v2/cloudnative-pg/", "/v2/flannel-io/"},
-	"quay.io":              {"/v2/cilium/", "/v2/metallb/"},
+	"quay.io":              {"/v2/cilium/", "/v2/jetstack/", "/v2/metallb/"},
 	"registry-1.docker.io": {"/v2/library/", "/v2/rancher/", "/v2/traefik/", "/v2/velero/"},
 	"registry.lab":         {"/v2/lab/"},
 }
