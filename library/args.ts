@@ -514,6 +514,8 @@ export interface ForwardedPortArgs {
    * them. The Kubernetes API has its own 8192. Default: `8192`.
    */
   readonly maxConnections?: number;
+  /** A connection that carries no data for this long is closed. Default: 3600. */
+  readonly idleSeconds?: number;
 }
 
 /**
@@ -1333,25 +1335,73 @@ export interface IngressArgs {
    * default class. Default: true.
    */
   readonly defaultClass?: boolean;
+  /**
+   * Further arguments of Traefik, by their names without dashes. They replace those of kubeadm-ha, but none that it
+   * relies on: see kubeadm-ha/docs/configure/ingress.md#your-own-settings-for-traefik.
+   */
+  readonly extraArgs?: Readonly<Record<string, string | number | boolean>>;
   /** Also serve the Gateway API, whose CRDs you must add. Default: true if an add-on has these CRDs. */
   readonly gatewayApi?: boolean;
   /** Traefik's image, for example of a newer patch release. Default: `docker.io/library/traefik:v3.7.20`. */
   readonly image?: string;
   /**
+   * Traefik also serves the Ingresses of the class `nginx`, with ingress-nginx's annotations. `beside` leaves the
+   * IngressClass and the Ingresses' status to ingress-nginx, and `instead` takes both over: see
+   * kubeadm-ha/docs/start/ingress-nginx.md.
+   */
+  readonly nginxClass?: "beside" | "instead";
+  /**
    * Only the workers of this pool get the connections. Traefik runs on the nodes with the pool's labels, and tolerates
    * its taints. Default: all nodes that take ordinary pods.
    */
   readonly pool?: string;
+  /** The resources of each pod of Traefik. */
+  readonly resources?: IngressResourcesArgs;
   /**
    * The namespaces whose Ingresses may use Traefik's annotations `router.priority`, `router.pathmatcher` and
    * `router.rulesyntax`. With these, they can take the requests of any other namespace.
    */
   readonly trustedNamespaces?: readonly string[];
   /**
+   * The addresses or networks of a CDN or of proxies in front of the load balancers. Their `X-Forwarded-*` headers
+   * count, and `maxConnectionsPerClient` does not apply to them.
+   */
+  readonly trustedProxies?: readonly string[];
+  /**
    * The most connections to a port at a time, on each load balancer. With HAProxy further ones wait, and nginx closes
    * them. The Kubernetes API has its own 8192. Default: `8192`.
    */
   readonly maxConnections?: number;
+  /**
+   * The most connections to a port from one address. Further ones are closed. Default: a quarter of `maxConnections`.
+   */
+  readonly maxConnectionsPerClient?: number;
+  /** A connection that carries no data for this long is closed. Default: 3600. */
+  readonly idleSeconds?: number;
+}
+
+/** The resources of each pod of Traefik. */
+export interface IngressResourcesArgs {
+  /** What the scheduler sets aside. Default: 100m and 100Mi. */
+  readonly requests?: IngressResourcesRequestsArgs;
+  /** What a pod may use. Default: any CPU, and 2Gi. */
+  readonly limits?: IngressResourcesLimitsArgs;
+}
+
+/** What the scheduler sets aside. Default: 100m and 100Mi. */
+export interface IngressResourcesRequestsArgs {
+  /** Cores, or thousandths of a core. */
+  readonly cpu?: string;
+  /** Memory in `Mi` or `Gi`. */
+  readonly memory?: string;
+}
+
+/** What a pod may use. Default: any CPU, and 2Gi. */
+export interface IngressResourcesLimitsArgs {
+  /** Cores, or thousandths of a core. */
+  readonly cpu?: string;
+  /** Memory in `Mi` or `Gi`. */
+  readonly memory?: string;
 }
 
 /**

@@ -1,7 +1,10 @@
-// What `kubeadm-ha plan --live` asks the running cluster about a rollback and a restore. Only the program knows its arguments, so it
-// writes the questions.
+// What `kubeadm-ha plan --live` asks the running cluster about a rollback, a restore and Ingresses. Only the program knows its
+// arguments, so it writes the questions.
+import { ingressRulesOf, type AnnotationRule } from "../../config/addons/ingressRules";
+import { ingressAddon } from "../../config/facts/builtInAddons";
 import { etcdMembersOf, firstControlPlaneOf } from "../../config/facts/topology";
 import { rollbackCheckParameters } from "../render/kubernetes/rollbackCheck";
+import { appliedAddons, summariesOf, type AddonSummary } from "../state/addonSummaries";
 import type { Step, Values } from "../steps/steps";
 import { hostLines } from "../text/records";
 import { restoredMember } from "./actions/restore";
@@ -17,11 +20,41 @@ export interface Question<S extends Step> {
 export interface LiveQuestions {
   readonly rollback?: Question<"check-rollback"> | undefined;
   readonly restore?: Question<"preview-restore"> | undefined;
+  /** If Traefik serves the class `nginx` beside ingress-nginx, or changes and serves that class afterwards. */
+  readonly ingresses?:
+    | {
+        readonly host: string;
+        readonly refused: readonly AnnotationRule[];
+        readonly isBehindProxies: boolean;
+        /** Whether the Ingresses without a class belong to the class `traefik`. */
+        readonly isDefault: boolean;
+      }
+    | undefined;
 }
 
 /** The questions about a run. */
 export function liveQuestions(situation: Situation): LiveQuestions {
-  return { rollback: aboutRollback(situation), restore: aboutRestore(situation) };
+  return {
+    rollback: aboutRollback(situation),
+    restore: aboutRestore(situation),
+    ingresses: aboutIngresses(situation),
+  };
+}
+
+function aboutIngresses({ state, wanted, restores }: Situation): LiveQuestions["ingresses"] {
+  const { ingress, controlPlanes } = wanted.spec;
+  const nginx = ingress?.enabled ? ingressRulesOf(ingress).nginx : undefined;
+  const member = controlPlanes.find(
+    ({ name, maintenance }) => !maintenance && state.applied(`${name}-update`) !== undefined,
+  );
+  if (nginx === undefined || member === undefined || restores) return undefined;
+  const digestIn = (addons: readonly AddonSummary[]): string | undefined =>
+    addons.find(({ name }) => name === ingressAddon)?.digest;
+  const changes = digestIn(appliedAddons(state).summaries) !== digestIn(summariesOf(wanted));
+  if (!changes && !nginx.needsClass) return undefined;
+  const isBehindProxies = (ingress?.trustedProxies ?? []).length > 0;
+  const isDefault = ingress?.defaultClass !== false;
+  return { host: member.name, refused: nginx.annotations, isBehindProxies, isDefault };
 }
 
 function aboutRollback({

@@ -35,6 +35,8 @@ export const operationSteps = defineSteps({
       READ_SECONDS: optional(),
       /** `IngressRules` in JSON. Only given with the setting `ingress`. */
       INGRESS_RULES: optional(),
+      /** The name of the Secret in `ingress.defaultCertificate`. */
+      DEFAULT_CERTIFICATE: optional(),
       /** The URLs of an existing etcd, separated by spaces. */
       ETCD_ENDPOINTS: optional(),
       /** Only given with the setting `localStorage`. */

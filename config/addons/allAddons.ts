@@ -2,10 +2,11 @@
 import type { RenderedCharts } from "../charts/renderCharts";
 import { ingressAddon, storageAddon } from "../facts/builtInAddons";
 import type { Spec } from "../schema/spec";
-import { knownContents } from "../sources/addonContents";
+import { knownContents, type AddonContents } from "../sources/addonContents";
 import { addonsOf, type Addon } from "../sources/addons";
 import { ingressObjects } from "./ingress";
 import { localStorageObjects } from "./localStorage";
+import { nginxClass } from "./traefikNginx";
 
 /**
  * All add-ons in the order in which they are applied. The user's add-ons may need volumes, and Traefik may need their CRDs and Secrets.
@@ -26,12 +27,17 @@ export function allAddonsOf(
     ...(network.cni.plugin !== "none" && { wait: true }),
   });
   if (ingress?.enabled) {
+    const contentsOf = (one: Addon): AddonContents =>
+      charts?.addons.get(one.name)?.contents ?? knownContents(one);
     const hasGateways = (one: Addon): boolean =>
-      (charts?.addons.get(one.name)?.contents ?? knownContents(one)).apis.includes(
-        "gateway.networking.k8s.io/v1/Gateway",
+      contentsOf(one).apis.includes("gateway.networking.k8s.io/v1/Gateway");
+    const hasNginxClass = (one: Addon): boolean =>
+      contentsOf(one).objects.some(
+        ([, kind, , name]) => kind === "IngressClass" && name === nginxClass,
       );
-    const gatewayApi = ingress.gatewayApi ?? addons.some(hasGateways);
-    addons.push(addon(ingressAddon, ingressObjects(spec, { ...ingress, gatewayApi })));
+    const settings = { ...ingress, gatewayApi: ingress.gatewayApi ?? addons.some(hasGateways) };
+    const hasClass = ingress.nginxClass !== undefined && addons.some(hasNginxClass);
+    addons.push(addon(ingressAddon, ingressObjects(spec, settings, hasClass)));
   }
   if (localStorage?.enabled)
     addons.unshift(addon(storageAddon, localStorageObjects(spec, localStorage.directory)));

@@ -12,19 +12,26 @@ import { classLabels, grant, namespace, read, unprivileged } from "./parts";
 import {
   entryPoints,
   gatewayGroup,
+  numberOf,
   stopSeconds,
   traefikArguments,
   traefikDirectory,
   traefikFiles,
+  traefikResources,
   type IngressSpec,
 } from "./traefik";
+import { nginxClass, nginxController } from "./traefikNginx";
 
 const name = "traefik";
 const labels = { "k8s-app": name };
 const metadata = { name, namespace, labels };
 
-/** The objects of the setting `ingress`: Traefik on the host ports of each node that the load balancers forward to. */
-export function ingressObjects(spec: Spec, settings: IngressSpec): object[] {
+/**
+ * The objects of the setting `ingress`: Traefik on the host ports of each node that the load balancers forward to.
+ *
+ * @param hasNginxClass whether another add-on has the IngressClass of ingress-nginx.
+ */
+export function ingressObjects(spec: Spec, settings: IngressSpec, hasNginxClass = false): object[] {
   const gatewayClass = {
     apiVersion: `${gatewayGroup}/v1`,
     kind: "GatewayClass",
@@ -37,6 +44,7 @@ export function ingressObjects(spec: Spec, settings: IngressSpec): object[] {
     { apiVersion: "v1", kind: "ServiceAccount", metadata },
     ...grant("ClusterRole", name, [
       ...ingressAccess,
+      ...(settings.gatewayApi || settings.nginxClass ? [namespaceAccess] : []),
       ...(settings.gatewayApi ? gatewayAccess : []),
     ]),
     {
@@ -57,6 +65,7 @@ export function ingressObjects(spec: Spec, settings: IngressSpec): object[] {
       },
       spec: { controller: traefikController },
     },
+    ...(settings.nginxClass === "instead" && !hasNginxClass ? [nginxIngressClass] : []),
     ...(settings.gatewayApi ? [gatewayClass] : []),
     ...healthRoute(),
     daemonSet(spec, settings),
@@ -71,8 +80,18 @@ const ingressAccess = [
   { apiGroups: ["networking.k8s.io"], resources: ["ingresses/status"], verbs: ["update"] },
 ];
 
+/** The providers for the Gateway API and for the class `nginx` also watch these. */
+const namespaceAccess = { apiGroups: [""], resources: ["configmaps", "namespaces"], verbs: read };
+
+/** This class stays when the setting goes, because ingress-nginx needs it if the user goes back. */
+const nginxIngressClass = {
+  apiVersion: "networking.k8s.io/v1",
+  kind: "IngressClass",
+  metadata: { name: nginxClass, annotations: { "helm.sh/resource-policy": "keep" } },
+  spec: { controller: nginxController },
+};
+
 const gatewayAccess = [
-  { apiGroups: [""], resources: ["configmaps", "namespaces"], verbs: read },
   { apiGroups: [gatewayGroup], resources: ["*"], verbs: read },
   { apiGroups: [gatewayGroup], resources: ["*/status"], verbs: ["update"] },
 ];
@@ -136,7 +155,10 @@ function daemonSet(spec: Spec, settings: IngressSpec): object {
             sysctls: [{ name: "net.ipv4.ip_unprivileged_port_start", value: "0" }],
           },
           containers: [container(spec, settings)],
-          volumes: [{ name: "config", projected: { sources: configSources(settings) } }],
+          volumes: [
+            { name: "config", projected: { sources: configSources(settings) } },
+            ...(settings.nginxClass ? [{ name: "buffers", emptyDir: {} }] : []),
+          ],
         },
       },
     },
@@ -156,21 +178,31 @@ function configSources({ defaultCertificate }: IngressSpec): object[] {
 
 function container(spec: Spec, settings: IngressSpec): object {
   const get = (path: string): object => ({ httpGet: { port: "health", path }, timeoutSeconds: 5 });
+  const resources = traefikResources(settings);
+  const volumeMounts: object[] = [{ name: "config", mountPath: traefikDirectory, readOnly: true }];
+  // The annotations of ingress-nginx for buffering make Traefik write bodies to files.
+  if (settings.nginxClass) volumeMounts.push({ name: "buffers", mountPath: "/tmp" });
   return {
     name,
     image: settings.image ?? traefikImage,
     args: traefikArguments(spec, settings),
     // Go then collects its garbage before the pod reaches its limit.
-    env: [{ name: "GOMEMLIMIT", value: "1800MiB" }, ...clientEnvironmentOf(spec)],
+    env: [
+      {
+        name: "GOMEMLIMIT",
+        value: `${Math.floor((numberOf(resources.limits.memory) * 1800) / 2048)}MiB`,
+      },
+      ...clientEnvironmentOf(spec),
+    ],
     ports: [
       { name: "web", containerPort: entryPoints.web, hostPort: ingressPorts.http },
       { name: "websecure", containerPort: entryPoints.websecure, hostPort: ingressPorts.https },
       { name: "health", containerPort: entryPoints.health, hostPort: ingressPorts.health },
     ],
-    resources: { requests: { cpu: "100m", memory: "100Mi" }, limits: { memory: "2Gi" } },
+    resources,
     readinessProbe: { ...get("/"), periodSeconds: 2 },
     livenessProbe: { ...get("/ping"), failureThreshold: 6 },
     securityContext: unprivileged,
-    volumeMounts: [{ name: "config", mountPath: traefikDirectory, readOnly: true }],
+    volumeMounts,
   };
 }

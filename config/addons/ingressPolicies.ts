@@ -1,12 +1,18 @@
 // The admission policies of the setting `ingress`. They refuse what no option of Traefik can switch off.
 import { traefikClass } from "../facts/builtInAddons";
 import { admissionPolicy } from "./admission";
-import { ingressRulesOf, type AnnotationRule, type IngressRules } from "./ingressRules";
+import { ingressRulesOf, type AnnotationRule } from "./ingressRules";
 import { entryPoints, gatewayGroup, type IngressSpec } from "./traefik";
 
 /** The policies and their bindings. */
 export function ingressPolicies(settings: IngressSpec): object[] {
-  const policies = [...annotationPolicy(ingressRulesOf(settings)), ...secretPolicy()];
+  const { className, isDefault, own, annotations, nginx } = ingressRulesOf(settings);
+  const classes = isDefault ? [className, ""] : [className];
+  const policies = [...annotationPolicy("ingresses", classes, own, annotations), ...secretPolicy()];
+  if (nginx)
+    policies.push(
+      ...annotationPolicy("nginx-ingresses", [nginx.className], own, nginx.annotations),
+    );
   if (settings.gatewayApi) policies.push(...listenerPolicy(), ...configMapPolicy());
   return policies;
 }
@@ -15,20 +21,25 @@ export function ingressPolicies(settings: IngressSpec): object[] {
 const literal = (value: string | readonly string[]): string => JSON.stringify(value);
 
 /** An Ingress that was there before the policy keeps its annotations while its routes stay the same, so that it can lose its finalizers. */
-function annotationPolicy({ className, isDefault, own, annotations }: IngressRules): object[] {
+function annotationPolicy(
+  subject: string,
+  classes: readonly string[],
+  own: string,
+  annotations: readonly AnnotationRule[],
+): object[] {
   const annotationsOf = (ingress: string): string => `${ingress}.metadata.?annotations.orValue({})`;
   const classOf = (ingress: string): string =>
     `${ingress}.spec.?ingressClassName.orValue(${annotationsOf(ingress)}[?"kubernetes.io/ingress.class"].orValue(""))`;
   const hasSameRoutes = `oldObject != null && oldObject.spec == object.spec && ${classOf("oldObject")} == ${classOf("object")}`;
   return admissionPolicy(
-    "ingresses",
+    subject,
     // An update of the status can change annotations, too.
     { apiGroups: ["networking.k8s.io"], resources: ["ingresses", "ingresses/status"] },
     {
       matchConditions: [
         {
           name: "served-by-traefik",
-          expression: `${classOf("object")} in ${literal(isDefault ? [className, ""] : [className])}`,
+          expression: `${classOf("object")} in ${literal(classes)}`,
         },
         {
           name: "not-the-health-check",
@@ -49,12 +60,22 @@ function annotationPolicy({ className, isDefault, own, annotations }: IngressRul
   );
 }
 
-function validationOf({ key, value, unless, exempt, problem, fix }: AnnotationRule) {
+/** The conditions of {@link AnnotationRule.onlyWith}. */
+const shapes = {
+  "default-backend": "has(object.spec.defaultBackend)",
+  "any-host":
+    'object.spec.?rules.orValue([]).exists(rule, rule.?host.orValue("*").startsWith("*"))',
+  passthrough:
+    'variables.all[?"nginx.ingress.kubernetes.io/ssl-passthrough"].orValue("false") != "false"',
+} as const;
+
+function validationOf({ key, value, unless, onlyWith, exempt, problem, fix }: AnnotationRule) {
   const matches = (pattern: string): string => `variables.all[key].matches(${literal(pattern)})`;
   const refused = `variables.changed.filter(key, key.matches(${literal(key)}) && ${matches(value)} && !${matches(unless)})`;
   const exemption = exempt.length > 0 ? `request.namespace in ${literal(exempt)} || ` : "";
+  const otherShape = onlyWith === undefined ? "" : `!(${shapes[onlyWith]}) || `;
   return {
-    expression: `${exemption}size(${refused}) == 0`,
+    expression: `${exemption}${otherShape}size(${refused}) == 0`,
     messageExpression: `"the annotation " + ${refused}[0] + ${literal(` ${problem}; ${fix}`)}`,
   };
 }

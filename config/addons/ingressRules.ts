@@ -1,15 +1,18 @@
-// The annotations that an Ingress of our class must not have. The admission policy (ingressPolicies.ts) judges new Ingresses by these
+// The annotations that an Ingress must not have if Traefik serves it. The admission policy (ingressPolicies.ts) judges new Ingresses by these
 // rules, and components/scripts/addons/ingress.sh judges those that exist, for the run and for `status`.
 import { healthIngress, traefikClass } from "../facts/builtInAddons";
 import { namespace } from "./parts";
 import type { IngressSpec } from "./traefik";
+import { nginxClass, nginxController } from "./traefikNginx";
 
-/** A kind of annotation that is refused. The regular expressions must mean the same to CEL's RE2 and to jq's Oniguruma. */
+/** A kind of annotation that is refused. The regular expressions must mean the same to CEL's RE2, to jq's Oniguruma, and to cli/commands/plan/ingresses.ts. */
 export interface AnnotationRule {
   readonly key: string;
   /** The annotation is refused if its value matches `value`, and does not match `unless`. */
   readonly value: string;
   readonly unless: string;
+  /** The rule only applies to an Ingress with `spec.defaultBackend`, with a rule whose host is missing or a wildcard, or with `ssl-passthrough`. */
+  readonly onlyWith?: "default-backend" | "any-host" | "passthrough";
   /** The namespaces to which the rule does not apply. */
   readonly exempt: readonly string[];
   /** What is wrong, as the end of a sentence whose subject is the annotation. */
@@ -25,14 +28,25 @@ export interface IngressRules {
   /** The Ingress of the health check, as `namespace/name`. No rule applies to it. */
   readonly own: string;
   readonly annotations: readonly AnnotationRule[];
+  /** Only there if Traefik also serves the class of ingress-nginx. */
+  readonly nginx?: {
+    readonly className: string;
+    /** The controller of the IngressClass that Traefik's add-on brings, unless it needs that of ingress-nginx. */
+    readonly controller: string;
+    /** Whether ingress-nginx must have brought its IngressClass. */
+    readonly needsClass: boolean;
+    readonly annotations: readonly AnnotationRule[];
+  };
 }
 
 const anything = String.raw`\S`;
 const nothing = String.raw`\A\z`;
 
-/** The annotations of ingress-nginx, of Traefik 1, and of the controllers of HAProxy and F5. */
-const ofOtherControllers = (names: string): string =>
-  String.raw`(?i)\A(([a-z]+\.)?ingress\.kubernetes\.io|haproxy\.org|haproxy-ingress\.github\.io|nginx\.(org|com))/(${names})\z`;
+/** The prefixes of the annotations of Traefik 1, and of the controllers of HAProxy and F5. */
+const otherControllers = String.raw`(haproxy\.)?ingress\.kubernetes\.io|haproxy\.org|haproxy-ingress\.github\.io|nginx\.(org|com)`;
+
+/** The same, and those of ingress-nginx and its relatives. */
+const allControllers = String.raw`([a-z]+\.)?ingress\.kubernetes\.io|haproxy\.org|haproxy-ingress\.github\.io|nginx\.(org|com)`;
 
 /** Traefik reads the names of its annotations in any case. */
 const ofRouter = (name: string): string =>
@@ -41,37 +55,110 @@ const ofRouter = (name: string): string =>
 const ignored = "which Traefik ignores, so it serves the Ingress to everybody";
 const otherwise = "and remove the annotation, or set spec.ingressClassName to another controller";
 
-const protections = [
-  {
-    key: ofOtherControllers("auth-(type|url|secret|tls-[a-z-]+)|basic-auth-secret|jwt-key|oauth"),
-    value: anything,
-    unless: String.raw`\A(none|off|false)\z`,
-    problem: `asks for a login or a client certificate, ${ignored}`,
-    fix: `let the application or a proxy such as oauth2-proxy check its clients ${otherwise}`,
-  },
-  {
-    key: ofOtherControllers("(white|allow)list-source-range|whitelist|allow-list"),
-    value: anything,
-    // The load balancers have only IPv4, so this list allows everybody. The Ingresses of cert-manager's solver have it.
-    unless: String.raw`(\A|,)\s*0\.0\.0\.0/0\s*(,|\z)`,
-    problem: `asks for an allow list, ${ignored}`,
-    fix: `let the application check the header X-Real-Ip ${otherwise}`,
-  },
-  {
-    key: ofOtherControllers("(black|deny)list-source-range|blacklist|deny-list"),
-    value: anything,
-    unless: nothing,
-    problem: `asks for a deny list, ${ignored}`,
-    fix: `let the application check the header X-Real-Ip ${otherwise}`,
-  },
-  {
-    key: ofOtherControllers("[a-z-]+-snippets?"),
-    value: String.raw`\b(deny\s|auth_(basic|request|jwt)\s|ssl_verify_client\s|return\s+40[13]\b)`,
-    unless: nothing,
-    problem: `restricts access with a snippet, ${ignored}`,
-    fix: `let the application check its clients ${otherwise}`,
-  },
-];
+/** The protections that Traefik ignores in the annotations with these prefixes. */
+function ignoredProtections(prefixes: string): AnnotationRule[] {
+  const keyOf = (names: string): string => String.raw`(?i)\A(${prefixes})/(${names})\z`;
+  const protections = [
+    {
+      key: keyOf("auth-(type|url|secret|tls-[a-z-]+)|basic-auth-secret|jwt-key|oauth"),
+      value: anything,
+      unless: String.raw`\A(none|off|false)\z`,
+      problem: `asks for a login or a client certificate, ${ignored}`,
+      fix: `let the application or a proxy such as oauth2-proxy check its clients ${otherwise}`,
+    },
+    {
+      key: keyOf("(white|allow)list-source-range|whitelist|allow-list"),
+      value: anything,
+      // The load balancers have only IPv4, so this list allows everybody. The Ingresses of cert-manager's solver have it.
+      unless: String.raw`(\A|,)\s*0\.0\.0\.0/0\s*(,|\z)`,
+      problem: `asks for an allow list, ${ignored}`,
+      fix: `let the application check the header X-Real-Ip ${otherwise}`,
+    },
+    {
+      key: keyOf("(black|deny)list-source-range|blacklist|deny-list"),
+      value: anything,
+      unless: nothing,
+      problem: `asks for a deny list, ${ignored}`,
+      fix: `let the application check the header X-Real-Ip ${otherwise}`,
+    },
+    {
+      key: keyOf("[a-z-]+-snippets?"),
+      value: String.raw`\b(deny\s|auth_(basic|request|jwt)\s|ssl_verify_client\s|return\s+40[13]\b)`,
+      unless: nothing,
+      problem: `restricts access with a snippet, ${ignored}`,
+      fix: `let the application check its clients ${otherwise}`,
+    },
+  ];
+  return protections.map((protection) => ({ ...protection, exempt: [] }));
+}
+
+const ofNginx = (names: string): string =>
+  String.raw`\Anginx\.ingress\.kubernetes\.io/(${names})\z`;
+
+/** The rules for the class of ingress-nginx. Traefik's provider for that class has logins and allow lists, but only under their usual names. */
+function nginxRules({ trustedNamespaces = [] }: IngressSpec): AnnotationRule[] {
+  const rule = { value: anything, unless: nothing, exempt: [] };
+  const protection = ofNginx("auth-(type|url)|(white|allow)list-source-range");
+  const outranking = {
+    exempt: trustedNamespaces,
+    problem: "can outrank the routes of all hosts",
+    fix: "name each host without a wildcard, or add the namespace to ingress.trustedNamespaces",
+  };
+  return [
+    ...ignoredProtections(otherControllers),
+    {
+      ...rule,
+      key: ofNginx("denylist-source-range"),
+      problem: `asks for a deny list, ${ignored}`,
+      fix: `let the application check the header X-Real-Ip ${otherwise}`,
+    },
+    {
+      ...rule,
+      key: ofNginx("auth-tls-[a-z-]+"),
+      unless: String.raw`\A(off|false)\z`,
+      problem:
+        "asks for a client certificate, which Traefik drops if another Ingress names the same host",
+      fix: `let the application check its clients behind ssl-passthrough ${otherwise}`,
+    },
+    {
+      ...rule,
+      key: ofNginx("enable-modsecurity|enable-owasp-core-rules"),
+      unless: String.raw`\Afalse\z`,
+      problem: `asks for a web application firewall, ${ignored}`,
+      fix: `put such a firewall in front of the application ${otherwise}`,
+    },
+    {
+      ...rule,
+      key: ofNginx("[a-z]+-snippet"),
+      problem:
+        "has a snippet, for which Traefik leaves the Ingress out, so another route could get its requests",
+      fix: `do the snippet's work with other annotations or in the application ${otherwise}`,
+    },
+    {
+      ...rule,
+      key: protection,
+      onlyWith: "default-backend",
+      problem: "may not protect the Ingress's spec.defaultBackend",
+      fix: "make that backend a rule with the path /",
+    },
+    {
+      ...rule,
+      key: protection,
+      onlyWith: "passthrough",
+      problem:
+        "protects nothing beside ssl-passthrough, because Traefik then passes each connection on",
+      fix: "replace ssl-passthrough with backend-protocol: HTTPS",
+    },
+    { ...rule, ...outranking, key: ofNginx("server-alias"), value: "[*~]" },
+    {
+      ...rule,
+      ...outranking,
+      key: ofNginx("use-regex|rewrite-target|server-alias|canary-by-[a-z-]+"),
+      unless: String.raw`\Afalse\z`,
+      onlyWith: "any-host",
+    },
+  ];
+}
 
 /** A route's rank is the length of its rule, which is at least 9, unless one of these annotations changes the rank or the rule's meaning. */
 const ranks = [
@@ -101,11 +188,15 @@ export function ingressRulesOf(settings: IngressSpec): IngressRules {
     className: traefikClass,
     isDefault: settings.defaultClass !== false,
     own: `${namespace}/${healthIngress}`,
-    annotations: [
-      ...protections.map((protection) => ({ ...protection, exempt: [] })),
-      healthCheck,
-      ...outranking,
-    ],
+    annotations: [...ignoredProtections(allControllers), healthCheck, ...outranking],
+    ...(settings.nginxClass && {
+      nginx: {
+        className: nginxClass,
+        controller: nginxController,
+        needsClass: settings.nginxClass === "beside",
+        annotations: nginxRules(settings),
+      },
+    }),
   };
 }
 

@@ -11,6 +11,7 @@ import {
 } from "../facts/topology";
 import type { Spec } from "../schema/spec";
 import { namespace } from "./parts";
+import { nginxProviderOptions } from "./traefikNginx";
 
 /** The settings of the ingress controller. */
 export type IngressSpec = NonNullable<Spec["ingress"]>;
@@ -33,43 +34,84 @@ export const stopSeconds = { accepting: 5, finishing: 30 } as const;
  */
 const deadPodTimeouts = { dialTimeout: "500ms", idleConnTimeout: "2s" } as const;
 
-/** Traefik's command line. */
+/**
+ * Traefik has one limit for a request's headers and its body, which also ends the client's half of a gRPC stream. The load balancers
+ * keep clients that stall within their share of the connections.
+ */
+const requestTime = "1h";
+
+/** The resources of a pod, with the defaults for what the user leaves out. */
+export function traefikResources({ resources }: IngressSpec): {
+  readonly requests: { readonly cpu: string; readonly memory: string };
+  readonly limits: { readonly cpu: string | undefined; readonly memory: string };
+} {
+  const { requests, limits } = resources ?? {};
+  return {
+    requests: { cpu: requests?.cpu ?? "100m", memory: requests?.memory ?? "100Mi" },
+    limits: { cpu: limits?.cpu, memory: limits?.memory ?? "2Gi" },
+  };
+}
+
+/** An amount of `ingress.resources` in cores, or in MiB. */
+export function numberOf(amount: string): number {
+  if (amount.endsWith("m")) return parseFloat(amount) / 1000;
+  return parseFloat(amount) * (amount.endsWith("Gi") ? 1024 : 1);
+}
+
+/** Traefik's command line. The user's arguments replace those of the same name. */
 export function traefikArguments(spec: Spec, settings: IngressSpec): string[] {
-  const trusted = balancerSources(spec).join(",");
   const host = managedLoadBalancerOf(spec)?.virtualIp ?? endpointOf(spec).host;
-  const published = `${isIP(host) === 0 ? "hostname" : "ip"}=${host}`;
-  const args = [
-    "--global.checknewversion=false",
-    "--log.level=WARN",
-    ...Object.entries(entryPoints).flatMap(([name, port]) => [
-      `--entrypoints.${name}.address=:${port}`,
-      `--entrypoints.${name}.transport.lifecycle.requestacceptgracetimeout=${stopSeconds.accepting}s`,
-      `--entrypoints.${name}.transport.lifecycle.gracetimeout=${stopSeconds.finishing}s`,
-    ]),
-    ...["web", "websecure"].flatMap((name) => [
-      `--entrypoints.${name}.asdefault=true`,
-      `--entrypoints.${name}.proxyprotocol.trustedips=${trusted}`,
-      `--entrypoints.${name}.http.middlewares=next-pod@file`,
-    ]),
-    "--entrypoints.websecure.http.tls=true",
-    "--ping.entrypoint=health",
-    `--serverstransport.forwardingtimeouts.dialtimeout=${deadPodTimeouts.dialTimeout}`,
-    `--serverstransport.forwardingtimeouts.idleconntimeout=${deadPodTimeouts.idleConnTimeout}`,
-    "--providers.providersthrottleduration=200ms",
-    `--providers.file.directory=${traefikDirectory}`,
-    "--providers.kubernetesingress.allowemptyservices=true",
-    `--providers.kubernetesingress.ingressendpoint.${published}`,
-  ];
-  // Without this argument, Traefik also serves the Ingresses that have no class.
-  if (settings.defaultClass === false)
-    args.push(`--providers.kubernetesingress.ingressclass=${traefikClass}`);
+  const published = isIP(host) === 0 ? "hostname" : "ip";
+  // Traefik reads the names in any case.
+  const args = new Map<string, string>();
+  const add = (
+    prefix: string,
+    values: Readonly<Record<string, string | number | boolean>>,
+  ): void => {
+    for (const [name, value] of Object.entries(values))
+      args.set((prefix + name).toLowerCase(), `--${prefix}${name}=${value}`);
+  };
+  add("", { "global.checknewversion": false, "log.level": "WARN" });
+  for (const [name, port] of Object.entries(entryPoints))
+    add(`entrypoints.${name}.`, {
+      address: `:${port}`,
+      "transport.lifecycle.requestacceptgracetimeout": `${stopSeconds.accepting}s`,
+      "transport.lifecycle.gracetimeout": `${stopSeconds.finishing}s`,
+    });
+  const proxies = settings.trustedProxies?.join(",");
+  for (const name of ["web", "websecure"])
+    add(`entrypoints.${name}.`, {
+      asdefault: true,
+      "proxyprotocol.trustedips": balancerSources(spec).join(","),
+      "http.middlewares": "next-pod@file",
+      "transport.respondingtimeouts.readtimeout": requestTime,
+      ...(proxies && { "forwardedheaders.trustedips": proxies }),
+    });
+  add("", { "entrypoints.websecure.http.tls": true, "ping.entrypoint": "health" });
+  add("serverstransport.forwardingtimeouts.", {
+    dialtimeout: deadPodTimeouts.dialTimeout,
+    idleconntimeout: deadPodTimeouts.idleConnTimeout,
+  });
+  add("providers.", { providersthrottleduration: "200ms", "file.directory": traefikDirectory });
+  add("providers.kubernetesingress.", {
+    allowemptyservices: true,
+    [`ingressendpoint.${published}`]: host,
+    // Without this argument, Traefik also serves the Ingresses that have no class.
+    ...(settings.defaultClass === false && { ingressclass: traefikClass }),
+  });
   if (settings.gatewayApi)
-    args.push(
-      `--providers.kubernetesgateway.statusaddress.${published}`,
+    add("providers.kubernetesgateway.", {
+      [`statusaddress.${published}`]: host,
       // Otherwise an HTTPRoute's backend could be Traefik's own API, or the backend of any Ingress.
-      `--providers.kubernetesgateway.crossprovidernamespaces=${namespace}`,
-    );
-  return args;
+      crossprovidernamespaces: namespace,
+    });
+  if (settings.nginxClass !== undefined)
+    add("providers.kubernetesingressnginx.", nginxProviderOptions(settings, host));
+  // The names of Services would tell everybody who reaches this port what runs in the cluster.
+  if (spec.monitoring !== undefined)
+    add("metrics.prometheus.", { entrypoint: "health", addserviceslabels: false });
+  add("", settings.extraArgs ?? {});
+  return [...args.values()];
 }
 
 /** The addresses from which the load balancers' connections arrive. */
@@ -105,7 +147,15 @@ export function traefikFiles(): Record<"middlewares.yaml" | "certificate.yaml", 
   // A busy connection of HTTP/2 is never idle, so only a ping shows that its pod has died. A Service must ask for this transport, because
   // gRPC servers by default close a connection that gets frequent pings.
   const forwardingTimeouts = { ...deadPodTimeouts, readIdleTimeout: "2s", pingTimeout: "2s" };
-  const serversTransports = { "ping-pods": { forwardingTimeouts, maxIdleConnsPerHost: 200 } };
+  const serversTransports = {
+    "ping-pods": { forwardingTimeouts, maxIdleConnsPerHost: 200 },
+    // For a backend whose certificate no CA has issued, or that does not name the pod's address.
+    "any-certificate": {
+      forwardingTimeouts: deadPodTimeouts,
+      maxIdleConnsPerHost: 200,
+      insecureSkipVerify: true,
+    },
+  };
   const files = { certFile: `${traefikDirectory}/tls.crt`, keyFile: `${traefikDirectory}/tls.key` };
   const tls = { stores: { default: { defaultCertificate: files } } };
   return {

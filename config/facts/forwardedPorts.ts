@@ -6,15 +6,35 @@ import { managedLoadBalancerOf, nodesForPods } from "./topology";
 /** The settings of a forwarded port. */
 export type PortSpec = NonNullable<ManagedLoadBalancerSpec["ports"]>[number];
 
+/** What keeps single clients from using up the connections of a port whose clients speak first, as those of HTTP and TLS do. */
+export interface ClientLimits {
+  /** The most connections from one address. */
+  readonly connections: number;
+  /** The addresses and networks without that limit. */
+  readonly exempt: readonly string[];
+  /** A connection that has sent nothing after this time is closed. */
+  readonly silentSeconds: number;
+}
+
+/** The settings of a forwarded port, with what only the ports of `ingress` have. */
+interface PortEntry extends PortSpec {
+  readonly clients?: ClientLimits;
+}
+
 /** A forwarded port, with the nodes that get its connections. */
-export interface ForwardedPort extends PortSpec {
+export interface ForwardedPort extends PortEntry {
   readonly nodes: readonly NodeSpec[];
+}
+
+/** How long a connection to a forwarded port may be idle. */
+export function idleSecondsOf({ idleSeconds = 3600 }: Pick<PortSpec, "idleSeconds">): number {
+  return idleSeconds;
 }
 
 /** The settings of all forwarded ports, each with its path in the stack file. */
 export function portEntriesOf(
   settings: Pick<Spec, "loadBalancer" | "ingress">,
-): { readonly path: string; readonly entry: PortSpec }[] {
+): { readonly path: string; readonly entry: PortEntry }[] {
   const balancer = managedLoadBalancerOf(settings);
   if (balancer === undefined) return [];
   return [
@@ -23,11 +43,16 @@ export function portEntriesOf(
   ];
 }
 
-function portsOfIngress({ ingress }: Pick<Spec, "ingress">): PortSpec[] {
+function portsOfIngress({ ingress }: Pick<Spec, "ingress">): PortEntry[] {
   if (ingress?.enabled !== true) return [];
-  const { pool, maxConnections } = ingress;
+  const { pool, maxConnections, idleSeconds } = ingress;
+  const clients = {
+    connections: ingress.maxConnectionsPerClient ?? Math.ceil(maxConnections / 4),
+    exempt: ingress.trustedProxies ?? [],
+    silentSeconds: 30,
+  };
   const check = { port: ingressPorts.health, path: "/" };
-  const shared = { pool, maxConnections, check, proxyProtocol: true };
+  const shared = { pool, maxConnections, idleSeconds, clients, check, proxyProtocol: true };
   return [
     { name: "http", port: 80, nodePort: ingressPorts.http, ...shared },
     { name: "https", port: 443, nodePort: ingressPorts.https, ...shared },

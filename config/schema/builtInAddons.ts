@@ -1,13 +1,28 @@
 import { z } from "zod";
 
 import { traefikImage } from "../facts/builtInAddons";
-import { maxConnections } from "./forwardedPorts";
-import { dnsLabel, dnsName, imageReference } from "./values";
+import { idleSeconds, maxConnections } from "./forwardedPorts";
+import { cidr, dnsLabel, dnsName, imageReference, ipv4 } from "./values";
 
 const enabled = z
   .boolean()
   .default(true)
   .describe("`false` means the same as leaving the section out.");
+
+const amounts = z.strictObject({
+  cpu: z
+    .string()
+    .regex(/^(\d{1,6}m|\d{1,3}(\.\d{1,3})?)$/, 'must be a text such as 500m or "2"')
+    .optional()
+    .describe("Cores, or thousandths of a core.")
+    .meta({ examples: ["500m"] }),
+  memory: z
+    .string()
+    .regex(/^[1-9]\d{0,5}(Mi|Gi)$/, "must be an amount such as 512Mi or 4Gi")
+    .optional()
+    .describe("Memory in `Mi` or `Gi`.")
+    .meta({ examples: ["4Gi"] }),
+});
 
 /** The ingress controller. */
 export const ingress = z.strictObject({
@@ -25,6 +40,20 @@ export const ingress = z.strictObject({
       "Make `traefik` the default IngressClass, and serve the Ingresses without a class. Set it to `false` beside another default class. Default: true.",
     )
     .meta({ examples: [false] }),
+  extraArgs: z
+    .record(
+      z
+        .string()
+        .regex(/^[A-Za-z][\w.[\]-]*$/, "must be the name of an argument, without its dashes"),
+      z.union([z.string().regex(/^[ -~]*$/, "must be one line of text"), z.number(), z.boolean()], {
+        error: "must be one line of text, a number, true or false",
+      }),
+    )
+    .optional()
+    .describe(
+      "Further arguments of Traefik, by their names without dashes. They replace those of kubeadm-ha, but none that it relies on: see kubeadm-ha/docs/configure/ingress.md#your-own-settings-for-traefik.",
+    )
+    .meta({ examples: [{ "accesslog.format": "json" }] }),
   gatewayApi: z
     .boolean()
     .optional()
@@ -38,12 +67,29 @@ export const ingress = z.strictObject({
       `Traefik's image, for example of a newer patch release. Default: \`${traefikImage}\`.`,
     )
     .meta({ examples: ["registry.example.com/traefik:v3.7.20"] }),
+  nginxClass: z
+    .enum(["beside", "instead"])
+    .optional()
+    .describe(
+      "Traefik also serves the Ingresses of the class `nginx`, with ingress-nginx's annotations. `beside` leaves the IngressClass and the Ingresses' status to ingress-nginx, and `instead` takes both over: see kubeadm-ha/docs/start/ingress-nginx.md.",
+    )
+    .meta({ examples: ["instead"] }),
   pool: dnsLabel
     .optional()
     .describe(
       "Only the workers of this pool get the connections. Traefik runs on the nodes with the pool's labels, and tolerates its taints. Default: all nodes that take ordinary pods.",
     )
     .meta({ examples: ["edge"] }),
+  resources: z
+    .strictObject({
+      requests: amounts
+        .optional()
+        .describe("What the scheduler sets aside. Default: 100m and 100Mi."),
+      limits: amounts.optional().describe("What a pod may use. Default: any CPU, and 2Gi."),
+    })
+    .optional()
+    .describe("The resources of each pod of Traefik.")
+    .meta({ examples: [{ limits: { memory: "4Gi" } }] }),
   trustedNamespaces: z
     .array(dnsLabel)
     .optional()
@@ -51,7 +97,28 @@ export const ingress = z.strictObject({
       "The namespaces whose Ingresses may use Traefik's annotations `router.priority`, `router.pathmatcher` and `router.rulesyntax`. With these, they can take the requests of any other namespace.",
     )
     .meta({ examples: [["shop"]] }),
+  trustedProxies: z
+    .array(
+      z.union([ipv4, cidr], {
+        error: "must be an IPv4 address, or a network such as 203.0.113.0/24",
+      }),
+    )
+    .optional()
+    .describe(
+      "The addresses or networks of a CDN or of proxies in front of the load balancers. Their `X-Forwarded-*` headers count, and `maxConnectionsPerClient` does not apply to them.",
+    )
+    .meta({ examples: [["203.0.113.0/24"]] }),
   maxConnections,
+  maxConnectionsPerClient: z
+    .int()
+    .min(1)
+    .max(65_535)
+    .optional()
+    .describe(
+      "The most connections to a port from one address. Further ones are closed. Default: a quarter of `maxConnections`.",
+    )
+    .meta({ examples: [500] }),
+  idleSeconds,
 });
 
 /** What the system or a teardown empties, or what must not hold anybody's volumes. */

@@ -13,6 +13,16 @@ export const maxConnections = z
     "The most connections to a port at a time, on each load balancer. With HAProxy further ones wait, and nginx closes them. The Kubernetes API has its own 8192.",
   );
 
+/** How long a connection to a forwarded port may be idle. */
+export const idleSeconds = z
+  .int()
+  .min(1)
+  // HAProxy counts milliseconds in 31 bits.
+  .max(2_000_000)
+  .optional()
+  .describe("A connection that carries no data for this long is closed. Default: 3600.")
+  .meta({ examples: [86_400] });
+
 /** Further TCP ports of the load balancers. */
 export const forwardedPorts = z
   .array(
@@ -52,6 +62,7 @@ export const forwardedPorts = z
         )
         .meta({ examples: [{ port: 10254 }] }),
       maxConnections,
+      idleSeconds,
     }),
   )
   .optional()

@@ -70,6 +70,7 @@ export async function beginRun(
   plan: Plan;
   rollout: Rollout;
   downloads: WrittenPlan["run"]["downloads"];
+  ingresses: WrittenPlan["run"]["ingresses"];
   next?: Unfinished["next"];
   error?: Error;
 }> {
@@ -93,7 +94,8 @@ export async function beginRun(
   const { run: written, ...plan } = await planWritten(() =>
     registrations(program, () => ({}), { ...run, outputsInState, preview }),
   );
-  return { plan, rollout: written.rollout, downloads: written.downloads, ...outcome };
+  const { rollout, downloads, ingresses } = written;
+  return { plan, rollout, downloads, ingresses, ...outcome };
 }
 
 /** A copy of a stack file with an edit. */

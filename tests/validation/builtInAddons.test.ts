@@ -86,6 +86,31 @@ it("a pod on a node that is down only goes if it would hold up Traefik's rollout
   expect(await pods()).toBe("pod/w1");
 });
 
+it("a Traefik that crashes with its new settings stops the run at once, and names its node", async () => {
+  const template = `-n kube-system get daemonset traefik -o 'jsonpath={.metadata.annotations.deprecated\\.daemonset\\.template\\.generation}'`;
+  const settings = { ingress: { extraArgs: { colour: "green" } } };
+  expect(await apply(settings)).toEqual(succeeded);
+  const overrides = JSON.stringify({ spec: { nodeName: "w3", serviceAccountName: "traefik" } });
+  await api.kubectl(
+    `-n kube-system run crashes --image a -l k8s-app=traefik,pod-template-generation=${await api.kubectl(template)} --overrides '${overrides}'`,
+  );
+  const lastState = { terminated: { exitCode: 1, reason: "Error" } };
+  const container = {
+    name: "crashes",
+    image: "a",
+    imageID: "a",
+    ready: false,
+    restartCount: 2,
+    lastState,
+  };
+  await api.kubectl(
+    `-n kube-system patch pod crashes --subresource status --type merge -p '${JSON.stringify({ status: { containerStatuses: [container] } })}'`,
+  );
+  const { stderr } = await apply(settings, "");
+  await api.kubectl("-n kube-system delete pod crashes --force");
+  expect(stderr).toMatch(/Traefik does not start on w3 [^]*correct ingress\.extraArgs/);
+});
+
 it("they replace the user's provisioner in one run, find the Gateway API, and leave no class behind", async () => {
   const classes = (): Promise<string> =>
     api.kubectl("get storageclasses,ingressclasses,gatewayclasses -o 'jsonpath={.items[*].kind}'");

@@ -63,7 +63,9 @@ it.each([
 });
 
 it.each(["haproxy", "nginx"] as const)("%s accepts forwarded ports, also without nodes", (kind) => {
-  const file = stackFile({ kind }, { ingress: {}, pools: [{ name: "empty" }] });
+  // A CDN has more networks than a line of HAProxy has words.
+  const trustedProxies = ["192.0.2.7", ...Array.from({ length: 70 }, (_, i) => `10.${i}.0.0/16`)];
+  const file = stackFile({ kind }, { ingress: { trustedProxies }, pools: [{ name: "empty" }] });
   const ports = [
     { name: "mqtt", port: 1883, nodePort: 31883, maxConnections: 65_535 },
     { name: "unused", port: 25, nodePort: 30025, pool: "empty" },

@@ -81,6 +81,8 @@ const virtualIp = (host: string): string =>
 const onHost = (metric: string): string => `${metric}{host="cp1",job="kubeadm-ha-host"}`;
 const ownMetrics = (host: string): string =>
   `node_textfile_mtime_seconds{host="${host}",job="kubeadm-ha-host"}`;
+const ingressRequests = (code: number, entrypoint = "websecure"): string =>
+  `traefik_entrypoint_requests_total{job="traefik",host="w1",entrypoint="${entrypoint}",code="${code}"}`;
 const requests = (code: number): string =>
   `apiserver_request_total{job="apiserver",host="cp1",code="${code}"}`;
 const latency = (le: string): string =>
@@ -158,6 +160,9 @@ const healthy: Series = {
   [fsync("0.256")]: rising(100),
   [fsync("1.024")]: rising(100),
   [fsync("+Inf")]: rising(100),
+  [ingressRequests(200)]: rising(100),
+  [ingressRequests(500)]: rising(50),
+  [ingressRequests(503, "health")]: rising(50),
   [requests(200)]: rising(100),
   [requests(504)]: rising(1),
   [latency("1")]: rising(100),
@@ -249,6 +254,7 @@ const faults: Readonly<Record<string, Series>> = {
   StatusIncomplete: { [found("StatusIncomplete")]: constant(1) },
   ApiErrors: { [requests(504)]: rising(10) },
   ApiSlow: { [latency("1")]: rising(90) },
+  IngressErrors: { [ingressRequests(502)]: rising(20) },
   EtcdDiskSlow: { [fsync("0.256")]: rising(90) },
   EtcdLeaderUnstable: ofMembers("etcd_server_leader_changes_seen_total", rising(1)),
   MetricsOutdated: { [ownMetrics("cp1")]: constant(0), [ownMetrics("etcd1")]: "_" },

@@ -48,6 +48,7 @@ export function hostRules(spec: NamedSpec): Rules {
         summary: `no node answers behind the port {{ $labels.port }} of ${host}`,
       },
     }),
+    ...(spec.ingress?.enabled && { IngressErrors: ingressErrors(series) }),
     KubeletRestarting: {
       // systemd only counts the restarts after a service has ended by itself.
       expr: `increase(${series("node_systemd_service_restart_total", 'name=~"(kubelet|containerd).service"', ofHosts)}[5m]) > 3`,
@@ -218,5 +219,17 @@ function serverDown(series: SeriesOf): Rule {
     for: "5m",
     severity: "warning",
     summary: `${host} does not reach the API server of {{ $labels.server }}`,
+  };
+}
+
+/** Traefik gives these three answers when it reaches no pod of an application. */
+function ingressErrors(series: SeriesOf): Rule {
+  const rate = (...matchers: string[]): string =>
+    `sum(rate(${series("traefik_entrypoint_requests_total", 'entrypoint=~"web|websecure"', ...matchers)}[5m]))`;
+  return {
+    expr: `${rate('code=~"50[234]"')} / ${rate()} > 0.05`,
+    for: "10m",
+    severity: "warning",
+    summary: "{{ $value | humanizePercentage }} of the requests through the ingress fail",
   };
 }

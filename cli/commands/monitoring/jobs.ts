@@ -1,6 +1,7 @@
 import { lt } from "semver";
 
-import { apiServerPort, etcdPorts, metricsPorts } from "../../../config/facts/ports";
+import { forwardedPortsOf } from "../../../config/facts/forwardedPorts";
+import { apiServerPort, etcdPorts, ingressPorts, metricsPorts } from "../../../config/facts/ports";
 import {
   endpointOf,
   etcdMembersOf,
@@ -30,6 +31,7 @@ export const jobs = {
   kubeProxy: "kube-proxy",
   etcd: "kube-etcd",
   haproxy: "haproxy",
+  traefik: "traefik",
   host: "kubeadm-ha-host",
 } as const;
 
@@ -103,6 +105,9 @@ export function hostJobs(spec: NamedSpec): readonly ScrapeJob[] {
   return [
     ...(balancer?.kind === "haproxy"
       ? [plain(name, jobs.haproxy, loadBalancerHostsOf(spec), balancer.metrics.port)]
+      : []),
+    ...(spec.ingress?.enabled
+      ? [plain(name, jobs.traefik, forwardedPortsOf(spec)[0]?.nodes ?? [], ingressPorts.health)]
       : []),
     plain(name, jobs.host, hostsOf(spec), metricsPorts.host),
   ];

@@ -32,7 +32,7 @@ export function createCommand(): Command {
   return documentedCommand("plan", {
     summary: "say what the next `pulumi up` will restart, erase or refuse",
     description:
-      "Prints the plan that `pulumi preview` shows, without Pulumi's list of resources. It compares the stack file, or your program's arguments, with the stack's state, and adds the hosts and keys that Pulumi would delete, also those of a cluster that has left your program. It changes nothing, and contacts no host. With --live, it also asks the running cluster which applications would move, pause or block the run, which volumes are at stake, and what a rollback or a restore would lose. Before a rollback, and if the stack has a mirror, --live also asks the hosts which packages, images and archives the run would miss, even before the first run.",
+      "Prints the plan that `pulumi preview` shows, without Pulumi's list of resources. It compares the stack file, or your program's arguments, with the stack's state, and adds the hosts and keys that Pulumi would delete, also those of a cluster that has left your program. It changes nothing, and contacts no host. With --live, it also asks the running cluster which applications would move, pause or block the run, which volumes are at stake, which Ingresses of ingress-nginx would behave differently, and what a rollback or a restore would lose. Before a rollback, and if the stack has a mirror, --live also asks the hosts which packages, images and archives the run would miss, even before the first run.",
     examples: [
       ["plan --stack prod", "see what an edit will do"],
       ["plan --stack prod --live", "also see what becomes of the applications"],

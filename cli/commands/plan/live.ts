@@ -9,6 +9,7 @@ import { readStack, type StackOptions } from "../../shared/project/stack";
 import { withProgress } from "../../shared/terminal/progress";
 import { previewTurns } from "../../shared/turns/nodeTurns";
 import { isBlocked, isEmpty, previewLines, type TurnPreview } from "../../shared/turns/preview";
+import { askAboutIngresses, ingressLines, type IngressFinding } from "./ingresses";
 import { askAboutRestore, restoreLines, type RestorePreview } from "./restore";
 import { askAboutRollback, blockersOf, rollbackLines, type RollbackFinding } from "./rollback";
 
@@ -19,6 +20,8 @@ export interface Answers {
   readonly rollback?: readonly RollbackFinding[] | undefined;
   /** Only if the run restores a snapshot. */
   readonly restore?: RestorePreview | undefined;
+  /** Only with `ingress.nginxClass`: with `instead`, only if the run changes Traefik. */
+  readonly ingresses?: readonly IngressFinding[] | undefined;
   /** Only if the run downloads something, from a mirror or for a rollback. */
   readonly downloads?: Gaps | undefined;
 }
@@ -39,6 +42,7 @@ export async function answersFor(run: WrittenPlan["run"], options: StackOptions)
   const askCluster = async (): Promise<Answers> => ({
     rollback: run.rollback && (await askAboutRollback((await connect()).hosts, run.rollback)),
     restore: run.restore && (await askAboutRestore((await connect()).hosts, run.restore)),
+    ingresses: run.ingresses && (await askAboutIngresses((await connect()).hosts, run.ingresses)),
     live: await askAboutTurns(run.rollout, connect),
   });
   const answers = await withProgress("asking the cluster", askCluster());
@@ -46,14 +50,15 @@ export async function answersFor(run: WrittenPlan["run"], options: StackOptions)
 }
 
 /** Whether the run would not reach its end. */
-export function stopsTheRun({ live, rollback = [], downloads }: Answers): boolean {
-  const obstacles = [...blockersOf(rollback), ...(downloads?.missing ?? [])];
+export function stopsTheRun({ live, rollback = [], ingresses = [], downloads }: Answers): boolean {
+  const refused = ingresses.filter(({ effect }) => effect === "blocks");
+  const obstacles = [...blockersOf(rollback), ...refused, ...(downloads?.missing ?? [])];
   return obstacles.length > 0 || (live !== undefined && isBlocked(live));
 }
 
 /** The heading and the lines of each answer. */
 export function sectionsOf(plan: Answers & Partial<Pick<Plan, "actions">>): [string, string[]][] {
-  const { live, rollback, restore, downloads, actions = [] } = plan;
+  const { live, rollback, restore, ingresses, downloads, actions = [] } = plan;
   const sections: [string, string[]][] = [];
   // A restore stops pods without any turn, so an empty preview must not say that no application is interrupted.
   const restores = actions.some(({ kind }) => kind === "restore");
@@ -61,6 +66,7 @@ export function sectionsOf(plan: Answers & Partial<Pick<Plan, "actions">>): [str
     sections.push(["In the running cluster", turnLines(live)]);
   if (rollback) sections.push(["Rollback", rollbackLines(rollback)]);
   if (restore) sections.push(["Restore", restoreLines(restore)]);
+  if (ingresses) sections.push(["Ingresses of the class nginx", ingressLines(ingresses)]);
   if (downloads) sections.push(["Downloads", gapLines(downloads)]);
   return sections;
 }

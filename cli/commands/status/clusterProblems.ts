@@ -65,6 +65,7 @@ export const clusterProblems = {
 export const lastingProblems = {
   ApiErrors: "More than 3 % of the requests to the Kubernetes API fail with a server error.",
   ApiSlow: "1 % of the requests to the Kubernetes API take longer than a second.",
+  IngressErrors: "Traefik answers more than 5 % of the requests with 502, 503 or 504.",
   EtcdDiskSlow: "An etcd member waits for its disk.",
   EtcdLeaderUnstable: "etcd elects a new leader again and again.",
   MetricsOutdated: "A host does not update its metrics about certificates and backups.",

@@ -30,6 +30,11 @@ export function kubeletSoonOf(validity: number): number {
   return Math.min(21 * day, validity / 12);
 }
 
+/** When the certificate of an Ingress expires soon. cert-manager renews it when a third of its validity is left. */
+export function ingressSoonOf(validity: number): number {
+  return Math.min(21 * day, validity / 4);
+}
+
 /**
  * When a certificate expires soon. `renew-certificates` renews in the last 30 days, and runs every week. Of certificates that are valid for
  * a short time it is the last third.

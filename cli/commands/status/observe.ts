@@ -144,6 +144,7 @@ function valuesByHost(
     NETWORK_PODS: lists.join("\n"),
     VOLUMES_DIRECTORY: volumesDirectoryOf(spec),
     INGRESS_RULES: ingressRulesParameter(spec.ingress),
+    DEFAULT_CERTIFICATE: spec.ingress?.defaultCertificate,
     ...(spec.etcd.topology === "existing" && { ETCD_ENDPOINTS: spec.etcd.endpoints.join(" ") }),
   };
   return [...parts]

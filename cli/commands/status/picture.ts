@@ -6,6 +6,7 @@ import { behindLines } from "./behind";
 import { isUp, namesOf, type Part, type State } from "./cluster";
 import { findingLines } from "./diagnosis";
 import { slowDiskLine } from "./diskProblems";
+import { expiringLines } from "./ingressCertificates";
 import { keyReplacementLines } from "./keyReplacement";
 import { portLines } from "./ports";
 import type { Status } from "./status";
@@ -41,6 +42,12 @@ export function picture(status: Status, now: Date, paint: Paint): string {
       : row("keys", keyReplacementLines(status.keyReplacement))),
     ...(newerPatch === null ? [] : row("upgrade", [`Kubernetes ${newerPatch} is available`])),
     ...row("slow disk", status.slowDisks?.map((disk) => paint("yellow", slowDiskLine(disk))) ?? []),
+    ...row(
+      "ingress",
+      expiringLines(status.expiringCertificates ?? [], now.getTime()).map((line) =>
+        paint("yellow", line),
+      ),
+    ),
     ...row("version", status.warnings?.map(({ problem }) => paint("yellow", problem)) ?? []),
     ...(status.waiting === undefined
       ? []

@@ -17,6 +17,7 @@ export interface Readings extends Pick<
   | "unapprovedKubelets"
   | "unavailableApis"
   | "unsafeIngresses"
+  | "ingressCertificates"
   | "keyReplacement"
 > {
   readonly leases: ReadonlyMap<Leader, LeaseFacts>;
@@ -56,7 +57,9 @@ export function readingsOf(spec: Spec, answers: Answers, cluster: Cluster): Read
     witnesses.flatMap(({ name, kubelets: own, slow = [] }) => {
       if (own === undefined) return [];
       // If an API server is slow itself, its silence says nothing about a kubelet.
-      const answered = Object.entries(own).filter(([, code]) => code !== 0 || slow.length === 0);
+      // A cluster may have more certificates than a quick API server can list in time.
+      const isSlow = slow.some((reading) => reading !== "ingressCertificates");
+      const answered = Object.entries(own).filter(([, code]) => code !== 0 || !isSlow);
       return [[name, Object.fromEntries(answered)] as const];
     }),
   );
@@ -82,6 +85,7 @@ export function readingsOf(spec: Spec, answers: Answers, cluster: Cluster): Read
     unapprovedKubelets: first("unapprovedKubelets"),
     unavailableApis: first("unavailableApis"),
     unsafeIngresses: first("unsafeIngresses"),
+    ingressCertificates: first("ingressCertificates"),
     keyReplacement: first("keyReplacement"),
   };
   const wasAsked = ({ name }: { readonly name: string }): boolean =>

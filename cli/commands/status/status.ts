@@ -7,6 +7,7 @@ import { behindOf, type Behind } from "./behind";
 import { clusterOf, factsOf, isApiDown, type Cluster } from "./cluster";
 import { slowDisksIn, type SlowDisk } from "./diskProblems";
 import type { Answers, KubeletCrashes } from "./facts";
+import { expiringCertificatesIn, type ExpiringCertificate } from "./ingressCertificates";
 import { keyReplacementOf, type KeyReplacement } from "./keyReplacement";
 import type { LastRun } from "./lastRun";
 import { portsOf, type PortStatus } from "./ports";
@@ -53,6 +54,8 @@ export interface Status extends Cluster {
   readonly warnings?: readonly VersionWarning[];
   /** Only there while the disk of an etcd member is slow. A moment's load can cause that, so it is no problem. */
   readonly slowDisks?: readonly SlowDisk[];
+  /** Only there while the certificate of an Ingress is about to expire. An application's certificate is no problem of the cluster. */
+  readonly expiringCertificates?: readonly ExpiringCertificate[];
 }
 
 /** The problems for a message, a line each. */
@@ -107,6 +110,7 @@ export function statusOf(known: Known): Status {
   const ports = portsOf(spec, answers);
   const warnings = versionWarnings(spec, now);
   const slowDisks = slowDisksIn(answers);
+  const expiringCertificates = expiringCertificatesIn(readings.ingressCertificates, now);
   const operation = operationOf(answers);
   const expire = [...answers.keys()].flatMap(
     (name) => factsOf(answers, name).certificatesExpire ?? [],
@@ -135,6 +139,7 @@ export function statusOf(known: Known): Status {
     ...(behind.length > 0 && { behind }),
     ...(warnings.length > 0 && { warnings }),
     ...(slowDisks.length > 0 && { slowDisks }),
+    ...(expiringCertificates.length > 0 && { expiringCertificates }),
   };
 }
 

@@ -98,6 +98,7 @@ function monitoringPorts(role: Role, spec: Spec): Ports {
   if (spec.monitoring === undefined) return {};
   const metrics = [...plainMetricsPorts(role, spec)];
   if (isKubernetesNode(role)) metrics.push(metricsPorts.kubelet);
+  if (isKubernetesNode(role) && spec.ingress?.enabled) metrics.push(ingressPorts.health);
   if (role === "control-plane") metrics.push(...controllerPorts);
   return { listening: [metricsPorts.host], metrics };
 }

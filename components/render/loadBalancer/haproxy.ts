@@ -1,4 +1,8 @@
-import type { ForwardedPort } from "../../../config/facts/forwardedPorts";
+import {
+  idleSecondsOf,
+  type ClientLimits,
+  type ForwardedPort,
+} from "../../../config/facts/forwardedPorts";
 import { apiServerPort } from "../../../config/facts/ports";
 import type { EtcdTopology, HostAddress } from "../../../config/schema/spec";
 import { header } from "../../text/header";
@@ -122,9 +126,10 @@ function connectionLimit(forwarded: readonly ForwardedPort[]): string {
 
 /** Unlike an API server, a node that is marked as down keeps its connections, so that it can finish their requests. */
 function portSection(
-  { name, port, nodePort, nodes, check, proxyProtocol, maxConnections }: ForwardedPort,
+  forwarded: ForwardedPort,
   { intervalMs, fall, rise }: HaproxySettings["check"],
 ): string {
+  const { name, port, nodePort, nodes, check, proxyProtocol, maxConnections, clients } = forwarded;
   const options = [
     `check inter ${intervalMs}ms fastinter ${Math.ceil(intervalMs / 2)}ms fall ${fall} rise ${rise}`,
   ];
@@ -133,15 +138,32 @@ function portSection(
   const lines = [
     `bind *:${port}`,
     `maxconn ${maxConnections}`,
+    `timeout client ${idleSecondsOf(forwarded)}s`,
+    `timeout server ${idleSecondsOf(forwarded)}s`,
     "balance roundrobin",
     // Several nodes may be in their turns, where they refuse connections and still pass a check on another port.
     `retries ${Math.max(10, nodes.length)}`,
     "option dontlog-normal",
   ];
+  if (clients) lines.push(...clientRules(clients, maxConnections));
   if (check) lines.push(`option httpchk GET ${check.path}`);
   lines.push(`default-server ${options.join(" ")}`);
   lines.push(...nodes.map((node) => `server ${node.name} ${node.address}:${nodePort}`));
   return `\nlisten port-${name}\n${lines.map((line) => `  ${line}\n`).join("")}`;
+}
+
+/** A line of HAProxy's configuration has at most 64 words, so each exempt network has its own. */
+function clientRules(clients: ClientLimits, maxConnections: number): string[] {
+  const { connections, exempt, silentSeconds } = clients;
+  return [
+    `stick-table type ip size ${2 * maxConnections} expire 10s store conn_cur`,
+    ...exempt.map((network) => `tcp-request connection accept if { src ${network} }`),
+    "tcp-request connection track-sc0 src",
+    `tcp-request connection reject if { sc0_conn_cur gt ${connections} }`,
+    `tcp-request inspect-delay ${silentSeconds}s`,
+    "tcp-request content accept if { req.len gt 0 }",
+    "tcp-request content reject",
+  ];
 }
 
 /**

@@ -1,4 +1,8 @@
-import type { ForwardedPort } from "../../../config/facts/forwardedPorts";
+import {
+  idleSecondsOf,
+  type ClientLimits,
+  type ForwardedPort,
+} from "../../../config/facts/forwardedPorts";
 import { apiServerPort, nginxHealthPort } from "../../../config/facts/ports";
 import type { HostAddress } from "../../../config/schema/spec";
 import { header } from "../../text/header";
@@ -69,14 +73,8 @@ ${forwarded.map(portBlocks).join("")}}
 `;
 }
 
-function portBlocks({
-  name,
-  port,
-  nodePort,
-  nodes,
-  proxyProtocol,
-  maxConnections,
-}: ForwardedPort): string {
+function portBlocks(forwarded: ForwardedPort): string {
+  const { name, port, nodePort, nodes, proxyProtocol, maxConnections, clients } = forwarded;
   const servers = nodes.map(
     (node) =>
       `    server ${node.address}:${nodePort} max_fails=1 fail_timeout=3s; # node ${node.name}`,
@@ -84,7 +82,7 @@ function portBlocks({
   // nginx accepts no upstream without a server.
   return `
   limit_conn_zone $server_port zone=connections-${name}:512k;
-
+${clients ? clientZone(name, clients) : ""}
   upstream port-${name} {
     zone port-${name} 2m;
 ${servers.join("\n") || `    server 127.0.0.1:${nodePort} down;`}
@@ -92,14 +90,35 @@ ${servers.join("\n") || `    server 127.0.0.1:${nodePort} down;`}
 
   server {
     listen ${port} so_keepalive=30s:10s:3;
-    limit_conn connections-${name} ${maxConnections};
+${clients ? clientRules(name, clients) : ""}    limit_conn connections-${name} ${maxConnections};
     access_log off;
     proxy_pass port-${name};
     proxy_protocol ${proxyProtocol ? "on" : "off"};
     proxy_connect_timeout 500ms;
     proxy_next_upstream_timeout 3s;
-    proxy_timeout 15m;
+    proxy_timeout ${idleSecondsOf(forwarded)}s;
     proxy_socket_keepalive on;
   }
+`;
+}
+
+/** nginx does not count a connection whose key is empty. */
+function clientZone(name: string, { exempt }: ClientLimits): string {
+  return `  geo $is_proxy_${name} {
+    default 0;
+${exempt.map((network) => `    ${network} 1;\n`).join("")}  }
+  map $is_proxy_${name} $client_${name} {
+    0 $binary_remote_addr;
+    1 "";
+  }
+  limit_conn_zone $client_${name} zone=clients-${name}:8m;
+`;
+}
+
+/** The look for a TLS handshake waits for the client's first bytes, and passes any other protocol on. */
+function clientRules(name: string, { connections, silentSeconds }: ClientLimits): string {
+  return `    limit_conn clients-${name} ${connections};
+    ssl_preread on;
+    preread_timeout ${silentSeconds}s;
 `;
 }

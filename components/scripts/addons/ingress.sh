@@ -5,17 +5,23 @@
 # objects that exist already.
 # shellcheck disable=SC2016 # These variables are jq's.
 INGRESS_FAULTS='($ENV.INGRESS_RULES | fromjson) as $wanted
-  | map(select(.spec.controller) | {name: .metadata.name, isOurs: (.spec.controller == "traefik.io/ingress-controller"),
+  | map(select(.spec.controller) | {name: .metadata.name, controller: .spec.controller, isOurs: (.spec.controller == "traefik.io/ingress-controller"),
     isDefault: (.metadata.annotations["ingressclass.kubernetes.io/is-default-class"] == "true")}) as $classes
   | [($classes[] | select($wanted.isDefault and .isDefault and (.isOurs | not))
       | "the IngressClass \(.name) is a default too, so Traefik would take its Ingresses; set ingress.defaultClass: false, or remove"
         + " its annotation ingressclass.kubernetes.io/is-default-class"),
-    (.[] | select(.metadata.namespace) | .metadata as $metadata | "\($metadata.namespace)/\($metadata.name)" as $name | select($name != $wanted.own)
+    ($wanted.nginx | select(.needsClass and (.className | IN($classes[].name) | not))
+      | "the cluster has no IngressClass \(.className), without which Traefik serves no Ingress of that class; set ingress.nginxClass: instead"),
+    ($classes[] | select($wanted.nginx.needsClass == false and .name == $wanted.nginx.className and .controller != $wanted.nginx.controller)
+      | "the IngressClass \(.name) names another controller than \($wanted.nginx.controller), which cannot be changed; delete that class just before the run"),
+    (.[] | select(.metadata.namespace) | {"default-backend": (.spec.defaultBackend != null), "any-host": any(.spec.rules[]?; .host // "*" | startswith("*")),
+        passthrough: (.metadata.annotations["nginx.ingress.kubernetes.io/ssl-passthrough"] // "false" | . != "false")} as $has
+      | .metadata as $metadata | "\($metadata.namespace)/\($metadata.name)" as $name | select($name != $wanted.own)
       | (.spec.ingressClassName // $metadata.annotations["kubernetes.io/ingress.class"] // "") as $class
       | if $class == "" and ($wanted.isDefault | not) then select(any($classes[]; .isOurs and .isDefault))
         | "the Ingress \($name) has no class, so Traefik would no longer serve it; set its spec.ingressClassName"
-      else select($class | IN("", $wanted.className, ($classes[] | select(.isOurs).name)))
-        | $metadata.annotations // {} | to_entries[] as {key: $key, value: $value} | $wanted.annotations[]
+      else (if $class | IN("", $wanted.className, ($classes[] | select(.isOurs).name)) then $wanted else $wanted.nginx | select(.className == $class) end) as $served
+        | $metadata.annotations // {} | to_entries[] as {key: $key, value: $value} | $served.annotations[] | select(.onlyWith == null or $has[.onlyWith])
         | select(. as $rule | ($key | test($rule.key)) and ($value | test($rule.value) and (test($rule.unless) | not))
           and ($metadata.namespace | IN($rule.exempt[]) | not))
         | "the annotation \($key) of the Ingress \($name) \(.problem); \(.fix)" end)
@@ -46,6 +52,38 @@ read_unsafe_ingresses() {
     /apis/networking.k8s.io/v1/{ingressclasses,ingresses}'?resourceVersion=0'
 }
 
+# read_ingress_certificates DEFAULT-SECRET: prints the first certificate of each Secret that an Ingress of these classes names, and of the default one. The
+# keys stay on this host.
+read_ingress_certificates() {
+  # shellcheck disable=SC2016 # These variables are jq's.
+  INGRESS_RULES=$INGRESS_RULES DEFAULT_CERTIFICATE=$1 read_lists ingressCertificates '($ENV.INGRESS_RULES | fromjson) as $wanted
+    | ([(.[] | select(.spec.ingressClassName // .metadata.annotations["kubernetes.io/ingress.class"] // "" | IN("", $wanted.className, $wanted.nginx.className))
+      | "\(.metadata.namespace)/\(.spec.tls[]?.secretName)"), "kube-system/\($ENV.DEFAULT_CERTIFICATE)"] | INDEX(.)) as $served
+    | {ingressCertificates: map("\(.metadata.namespace)/\(.metadata.name)" as $secret | select($served[$secret]).data["tls.crt"] | strings
+      | {$secret, certificate: (.[:16000] | @base64d | split("-----END CERTIFICATE-----") | select(length > 1) | "\(.[0])-----END CERTIFICATE-----"
+        | .[(index("-----BEGIN CERTIFICATE-----") // empty):])})}' \
+    '/apis/networking.k8s.io/v1/ingresses?resourceVersion=0' '/api/v1/secrets?fieldSelector=type%3Dkubernetes.io%2Ftls&resourceVersion=0'
+}
+
+# crashing_traefik: prints a pod of the newest template that has failed twice, and its node. A reboot is no failure. It fails if there is none.
+crashing_traefik() {
+  kube -n kube-system get pods -l "k8s-app=traefik,pod-template-generation=$(traefik_generation)" -o json | jq -er 'first(.items[]
+    | select(any(.status.containerStatuses[]?; .restartCount >= 2 and .state.running == null and (.lastState.terminated.reason | IN("Error", "OOMKilled"))))
+    | "\(.metadata.name) \(.spec.nodeName)")'
+}
+
+# refuse_crashing_traefik "POD NODE": a DaemonSet goes no further than its first pod that is not Ready, so waiting would not help.
+refuse_crashing_traefik() {
+  local said
+  said=$(kube -n kube-system logs "${1% *}" --tail 1 2>&1) || true
+  die "Traefik does not start on ${1#* } with its new settings, so the other nodes keep their pods: $(last_words "$said")" \
+    "correct ingress.extraArgs, ingress.resources or ingress.image, then $RUN_AGAIN"
+}
+
+traefik_generation() {
+  kube -n kube-system get daemonset traefik -o json | jq -r '.metadata.annotations["deprecated.daemonset.template.generation"]'
+}
+
 require_gateway_api() {
   local resources missing
   read -ra resources <<<"$GATEWAY_RESOURCES"
@@ -62,7 +100,7 @@ unblock_traefik_rollout() {
   local down node generation outdated
   down=$(nodes_down)
   [[ -n $down ]] || return 0
-  generation=$(kube -n kube-system get daemonset traefik -o json | jq -r '.metadata.annotations["deprecated.daemonset.template.generation"]')
+  generation=$(traefik_generation)
   outdated=$(kube -n kube-system get pods -l "k8s-app=traefik,pod-template-generation!=$generation" -o name)
   [[ -n $outdated ]] || return 0
   for node in $down; do

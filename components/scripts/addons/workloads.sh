@@ -2,7 +2,7 @@
 
 # wait_for_workloads WHAT OBJECTS SECONDS: ends the step unless they get ready. A Job that is gone has been cleaned up after its end.
 wait_for_workloads() {
-  local workloads down failed STATES='' fix="correct that, or raise the add-on's timeoutSeconds"
+  local workloads down failed STATES='' CRASHING='' fix="correct that, or raise the add-on's timeoutSeconds"
   # The built-in add-ons have no such setting.
   [[ $1 != "the add-on kubeadm-ha."* ]] || fix="correct that"
   workloads=$(jq -c 'select("\(.apiVersion) \(.kind)" | IN("apps/v1 Deployment", "apps/v1 StatefulSet", "apps/v1 DaemonSet", "batch/v1 Job",
@@ -10,17 +10,19 @@ wait_for_workloads() {
   [[ -n $workloads ]] || return 0
   SAW_VIOLATION=no warn_of_refused_pods "$workloads" die
   down=$(nodes_down | wc -l)
-  wait_until "$3" "the workloads of $1" have_settled "$workloads" "$down" ||
+  wait_until "$3" "the workloads of $1" have_settled "$workloads" "$down" "$1" ||
     die "$1 is not ready after $3 s: $(titles_in_state waiting)" \
       "\`kubectl describe\` and \`kubectl logs\` show why; $fix, then $RUN_AGAIN"
+  [[ -z $CRASHING ]] || refuse_crashing_traefik "$CRASHING"
   failed=$(titles_in_state failed)
   [[ -z $failed ]] ||
     die "$1 is not ready, because this has failed: $failed" "\`kubectl logs\` shows why; correct that, delete what has failed, then $RUN_AGAIN"
 }
 
-# have_settled OBJECTS NODES-DOWN: sets STATES. Succeeds if one of them has failed, or if there is none to wait for.
+# have_settled OBJECTS NODES-DOWN WHAT: sets STATES. Succeeds if one of them has failed, or if there is none to wait for.
 have_settled() {
   read_states "$1" "$2" && { grep -q '^failed ' <<<"$STATES" || ! grep -q '^waiting ' <<<"$STATES"; } && return
+  if [[ $3 == "the add-on kubeadm-ha.ingress" ]] && CRASHING=$(crashing_traefik); then return; fi
   sleep 1
   return 1
 }

@@ -30,6 +30,7 @@ import { timerProblems } from "./failover";
 import { firewallProblems } from "./firewall";
 import { formerLoadBalancerProblems } from "./formerLoadBalancer";
 import { portConflictProblems, portSettingProblems } from "./forwardedPorts";
+import { traefikProblems } from "./ingress";
 import { containerdProblems, kubernetesFragmentProblems } from "./fragments";
 import { hookProblems } from "./hooks";
 import { duplicateHostProblems, duplicateLoginProblems } from "./hosts";
@@ -120,6 +121,7 @@ const rules: readonly Rule[] = [
   rule(["loadBalancer", "etcd"], loadBalancerPortProblems),
   rule(["loadBalancer", "formerLoadBalancer", "ingress", "etcd"], portConflictProblems),
   rule(["loadBalancer", "ingress", "pools"], portSettingProblems),
+  rule(["ingress"], traefikProblems),
   rule(["loadBalancer"], loadBalancerHostProblems),
   rule(["loadBalancer", "hosts"], missingLoadBalancerProblems),
   rule(["loadBalancer", "formerLoadBalancer", "etcd"], formerLoadBalancerProblems),

@@ -16,5 +16,18 @@ function objectsOf(settings: object): string {
 testGoldens("builtInAddons", {
   "ingress.yaml": () => objectsOf({ ingress: {} }),
   "ingress-gateway-api.yaml": () => objectsOf({ ingress: { gatewayApi: true } }),
+  "ingress-nginx-class.yaml": () => objectsOf({ ingress: { nginxClass: "instead" } }),
   "local-storage.yaml": () => objectsOf({ localStorage: {} }),
+});
+
+it("Traefik gets the user's arguments in place of ours, and collects garbage below the user's limit", () => {
+  const ingress = { extraArgs: { "log.Level": "INFO" }, resources: { limits: { memory: "4Gi" } } };
+  const daemonSet: any = loadAll(objectsOf({ ingress })).at(-1);
+  const [{ args, env, resources }] = daemonSet.spec.template.spec.containers;
+  expect(args.filter((one: string) => /^--log\./i.test(one))).toEqual(["--log.Level=INFO"]);
+  expect(env).toContainEqual({ name: "GOMEMLIMIT", value: "3600MiB" });
+  expect(resources).toEqual({
+    requests: { cpu: "100m", memory: "100Mi" },
+    limits: { memory: "4Gi" },
+  });
 });

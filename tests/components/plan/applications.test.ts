@@ -109,3 +109,14 @@ it("a default certificate changes no file that Traefik's running pods have", () 
   expect(configMapOf({})).toContain("next-pod");
   expect(configMapOf({ defaultCertificate: "wildcard" })).toBe(configMapOf({}));
 });
+
+it("asks about the Ingresses of the class nginx before Traefik changes, and while ingress-nginx runs", async () => {
+  const withClass = { ...withBoth, ingress: { nginxClass: "instead" } };
+  expect((await beginRun(before, withBoth)).ingresses).toBeUndefined();
+  expect((await beginRun({}, withClass)).ingresses).toBeUndefined();
+  expect((await beginRun(after, withClass)).ingresses).toMatchObject({ host: "cp1" });
+  const served = await stateAfter(withClass, { state: after });
+  expect((await beginRun(served, withClass)).ingresses).toBeUndefined();
+  const both = { ...withBoth, ingress: { nginxClass: "beside" } };
+  expect((await beginRun(await stateAfter(both), both)).ingresses).toBeDefined();
+});

@@ -44,6 +44,14 @@ it.each([
   ["a directory only for volumes", { localStorage: { directory: "/root" } }],
   ["kubeadm-ha manages kubelet+ itself", { nodes: { packages: ["g++", "kubelet+"] } }],
   ["ingress.image: must be an image with a tag", { ingress: { image: "traefik" } }],
+  ["trustedProxies[0]: must be an IPv4 address", { ingress: { trustedProxies: ["cdn.example"] } }],
+  ["every client forge its address", { ingress: { trustedProxies: ["0.0.0.0/0"] } }],
+  ["4Gi, is above its limit, 2Gi", { ingress: { resources: { requests: { memory: "4Gi" } } } }],
+  ["100m, is above its limit, 0.05", { ingress: { resources: { limits: { cpu: "0.05" } } } }],
+  ["without its dashes", { ingress: { extraArgs: { "--accesslog": true } } }],
+  ["such as 512Mi", { ingress: { resources: { limits: { memory: "4G" } } } }],
+  ["Traefik 3.7.5 or later", { ingress: { nginxClass: "beside", image: "traefik:v3.7.4" } }],
+  ["Traefik 3.7.5 or later", { ingress: { nginxClass: "beside", image: "traefik:latest" } }],
   ["must be an absolute path", { localStorage: { directory: "/srv/../etc" } }],
 ])("refuses with: %s", (message, settings) => {
   expect(problemsOf(settings)).toEqual([expect.stringContaining(message)]);
@@ -57,6 +65,36 @@ it.each([
     { ...withPort(shared, { port: 443 }), ingress: { enabled: false } },
   ],
 ])("accepts %s", (_, settings) => expect(problemsOf(settings)).toEqual([]));
+
+it.each([
+  "entryPoints.web.address",
+  "entrypoints.websecure.proxyProtocol.insecure",
+  "entrypoints.websecure.forwardedHeaders.insecure",
+  "entrypoints.web.http.middlewares",
+  "entrypoints.health.address",
+  "entrypoints.other.address",
+  "ping",
+  "configFile",
+  "api.insecure",
+  "certificatesResolvers.a.acme.email",
+  "metrics.prometheus.entryPoint",
+  "providers.kubernetesCRD",
+  "providers.kubernetesIngressNGINX.proxyBodySize",
+])("refuses Traefik's argument %s", (name) => {
+  expect(problemsOf({ ingress: { extraArgs: { [name]: "a" } } })).toEqual([
+    expect.stringContaining(`ingress.extraArgs: ${name} cannot be set`),
+  ]);
+});
+
+it("accepts arguments of Traefik that undo nothing", () => {
+  const extraArgs = {
+    accesslog: true,
+    "entryPoints.websecure.transport.respondingTimeouts.readTimeout": "2h",
+    "providers.kubernetesIngressNGINX.proxyBodySize": 1024,
+  };
+  const image = "registry.example.com:5000/traefik:v3.7.5";
+  expect(problemsOf({ ingress: { extraArgs, image, nginxClass: "beside" } })).toEqual([]);
+});
 
 const storageClass = (provisioner: string, isDefault: string): object => ({
   apiVersion: "storage.k8s.io/v1",

@@ -76,6 +76,7 @@ const complete: SpecInput = {
         pool: "database",
         proxyProtocol: true,
         check: { port: 31884, path: "/healthz" },
+        idleSeconds: 60,
         maxConnections: 100,
       },
     ],
@@ -156,6 +157,11 @@ const complete: SpecInput = {
     image: "registry.example.com/traefik:v3.7.20",
     pool: "database",
     trustedNamespaces: ["shop"],
+    trustedProxies: ["203.0.113.0/24"],
+    nginxClass: "instead",
+    extraArgs: { "accesslog.format": "json" },
+    resources: { requests: { cpu: "1", memory: "1Gi" }, limits: { cpu: "2", memory: "4Gi" } },
+    maxConnectionsPerClient: 10,
     maxConnections: 100,
   },
   localStorage: { enabled: true, directory: "/srv/volumes" },
@@ -240,10 +246,10 @@ const others: readonly SpecInput[] = [
 /**
  * Texts that are only used on the machine that runs Pulumi: paths, host keys, a restore's reason, of which hosts get a digest,
  * registries' users and the texts of static pods, which they get in Base64, machines' ids, which no script reads, the
- * user's own commands for turns, which they get in JSON, and the values of sysctls, which nodeNeeds.test.ts covers.
+ * user's own commands for turns, and Traefik's arguments, which they get in JSON, and the values of sysctls, which nodeNeeds.test.ts covers.
  */
 const local =
-  /^(ssh\.(knownHosts|privateKeyFile)|mirror\.apt\.keyFile|etcd\.checksumsFile|addons\.\d+\.file|.*\.chart\.(file|valuesFile)|nodes\.sysctls\..+|restore\.reason|kubernetes\.rollout\.(before|after)Node\.\d+\.run|registries\.\d+\.(caFile|username)|staticPods\.\d+\.(manifest|files\.\d+\.text)|.*\.(hostKey|machineId|(values|staticPodValues)\.[^]+))$/;
+  /^(ssh\.(knownHosts|privateKeyFile)|mirror\.apt\.keyFile|etcd\.checksumsFile|addons\.\d+\.file|.*\.chart\.(file|valuesFile)|nodes\.sysctls\..+|ingress\.extraArgs\..+|restore\.reason|kubernetes\.rollout\.(before|after)Node\.\d+\.run|registries\.\d+\.(caFile|username)|staticPods\.\d+\.(manifest|files\.\d+\.text)|.*\.(hostKey|machineId|(values|staticPodValues)\.[^]+))$/;
 
 /** Directives of a systemd unit. They have their own test below. */
 const directive = /^etcd\.service\..*$/;

@@ -194,6 +194,14 @@ data:
               "pingTimeout": "2s"
             },
             "maxIdleConnsPerHost": 200
+          },
+          "any-certificate": {
+            "forwardingTimeouts": {
+              "dialTimeout": "500ms",
+              "idleConnTimeout": "2s"
+            },
+            "maxIdleConnsPerHost": 200,
+            "insecureSkipVerify": true
           }
         }
       }
@@ -305,9 +313,11 @@ spec:
             - '--entrypoints.web.asdefault=true'
             - '--entrypoints.web.proxyprotocol.trustedips=192.168.1.11'
             - '--entrypoints.web.http.middlewares=next-pod@file'
+            - '--entrypoints.web.transport.respondingtimeouts.readtimeout=1h'
             - '--entrypoints.websecure.asdefault=true'
             - '--entrypoints.websecure.proxyprotocol.trustedips=192.168.1.11'
             - '--entrypoints.websecure.http.middlewares=next-pod@file'
+            - '--entrypoints.websecure.transport.respondingtimeouts.readtimeout=1h'
             - '--entrypoints.websecure.http.tls=true'
             - '--ping.entrypoint=health'
             - '--serverstransport.forwardingtimeouts.dialtimeout=500ms'

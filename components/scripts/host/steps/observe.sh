@@ -9,7 +9,7 @@
 # NODE_NAMES are the nodes whose kubelets are asked, and NETWORK_PODS further lists for read_system_pods, a line each.
 # The part `existing-etcd` is for any etcd that is not stacked. ETCD_ENDPOINTS are only given if the user runs that etcd.
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${PARTS:?}" "${BACKEND?}" "${VIRTUAL_IP?}" "${NODE_NAMES?}" "${NETWORK_PODS?}"
-: "${READ_SECONDS:=}" "${INGRESS_RULES:=}" "${ETCD_ENDPOINTS:=}" "${VOLUMES_DIRECTORY:=}"
+: "${READ_SECONDS:=}" "${INGRESS_RULES:=}" "${DEFAULT_CERTIFICATE:=}" "${ETCD_ENDPOINTS:=}" "${VOLUMES_DIRECTORY:=}"
 READ_SECONDS=${READ_SECONDS:-2}
 
 # The last two are the time limits of the shared functions.
@@ -33,7 +33,7 @@ main() {
     <(for_part control-plane duplicate_manifests) <(for_part control-plane stale_certificates) <(for_part existing-etcd apart_from_etcd) \
     <(for_part key-replacement read_key_replacement) <(for_part waiting waiting 0) <(for_part waiting wrong_drop_ins) \
     <(for_part forwarded-ports read_ports) <(for_part etcd etcd_voters) <(for_part existing-etcd existing_members) <(guard_readings) \
-    <(for_part etcd etcd_disk) <([[ -z $INGRESS_RULES ]] || for_part control-plane read_unsafe_ingresses)
+    <(for_part etcd etcd_disk) <([[ -z $INGRESS_RULES ]] || for_part control-plane ingresses)
 }
 
 own_readings() {
@@ -49,6 +49,10 @@ volume_disk() {
 
 kubernetes() {
   cat <(read_together cluster_lists) <(read_kubelets "$NODE_NAMES") <(read_pod_paths)
+}
+
+ingresses() {
+  cat <(read_unsafe_ingresses) <(read_ingress_certificates "$DEFAULT_CERTIFICATE")
 }
 
 cluster_lists() {

@@ -1,4 +1,4 @@
-# Prints what the Kubernetes API has at API_PATH, for `kubeadm-ha adopt`; nothing if it has no such object. With --raw, kubectl writes no cache.
+# Prints what the Kubernetes API has at API_PATH, for `kubeadm-ha adopt` and `plan`; nothing if it has no such object. With --raw, kubectl writes no cache.
 : "${HOST_NAME:?}" "${API_PATH:?}"
 
 main() {

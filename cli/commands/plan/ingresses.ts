@@ -1,0 +1,172 @@
+// What `plan --live` says about the Ingresses of the class `nginx`, before Traefik serves them.
+import type { LiveQuestions } from "../../../components/plan/questions";
+import { printableLine } from "../../../components/text/printable";
+import type { AnnotationRule } from "../../../config/addons/ingressRules";
+import { differenceOf, nginxClass } from "../../../config/addons/traefikNginx";
+import type { StackHosts } from "../../shared/hosts/stackHosts";
+import { shadowedPaths } from "./shadowedPaths";
+
+type Question = NonNullable<LiveQuestions["ingresses"]>;
+
+/** Something of an Ingress that Traefik would treat differently. `--json` prints these, so their fields must keep their meaning. */
+export interface IngressFinding {
+  /** `namespace/name`. */
+  readonly ingress: string;
+  /** The whole name of the annotation; `null` if the cause is a path, a backend or the class. */
+  readonly annotation: string | null;
+  /** `blocks`: the run would stop, because a protection would be lost. */
+  readonly effect: "blocks" | "differs";
+  readonly why: string;
+}
+
+interface Metadata {
+  readonly namespace: string;
+  readonly name: string;
+  readonly annotations?: Readonly<Record<string, string>>;
+}
+
+interface Backend {
+  readonly service?: { readonly name: string };
+}
+
+interface Path {
+  readonly path?: string;
+  readonly pathType: string;
+  readonly backend: Backend;
+}
+
+/** The fields of an Ingress that are judged. */
+export interface Ingress {
+  readonly metadata: Metadata;
+  readonly spec: {
+    readonly ingressClassName?: string;
+    readonly defaultBackend?: Backend;
+    readonly rules?: readonly {
+      readonly host?: string;
+      readonly http?: { readonly paths: readonly Path[] };
+    }[];
+  };
+}
+
+const prefix = "nginx.ingress.kubernetes.io/";
+
+/** Reads the cluster's Ingresses, and judges them. @throws Failure */
+export async function askAboutIngresses(
+  hosts: Pick<StackHosts, "run">,
+  question: Question,
+): Promise<IngressFinding[]> {
+  const list = async <T>(API_PATH: string): Promise<T[]> =>
+    (JSON.parse(await hosts.run(question.host, "read-object", { API_PATH })) as { items: T[] })
+      .items;
+  const [ingresses, services] = await Promise.all([
+    list<Ingress>("/apis/networking.k8s.io/v1/ingresses"),
+    list<{ metadata: Metadata }>("/api/v1/services?fieldSelector=spec.type%3DExternalName"),
+  ]);
+  const external = new Set(services.map(({ metadata }) => nameOf(metadata)));
+  return findingsOf(ingresses, question, external);
+}
+
+const nameOf = ({ namespace, name }: Metadata): string => `${namespace}/${name}`;
+
+const classOf = ({ metadata, spec }: Ingress): string | undefined =>
+  spec.ingressClassName ?? metadata.annotations?.["kubernetes.io/ingress.class"];
+
+/**
+ * Judges the cluster's Ingresses.
+ *
+ * @param externalServices the Services of the type ExternalName, as `namespace/name`.
+ */
+export function findingsOf(
+  ingresses: readonly Ingress[],
+  question: Omit<Question, "host">,
+  externalServices: ReadonlySet<string>,
+): IngressFinding[] {
+  const differs = ({ metadata }: Ingress, why: string): IngressFinding => ({
+    ingress: nameOf(metadata),
+    annotation: null,
+    effect: "differs",
+    why,
+  });
+  const served = ingresses.filter((ingress) => classOf(ingress) === nginxClass);
+  const withoutClass = ingresses.filter((ingress) => {
+    const keys = Object.keys(ingress.metadata.annotations ?? {});
+    const needsNginx = !question.isDefault || keys.some((key) => key.startsWith(prefix));
+    return classOf(ingress) === undefined && needsNginx;
+  });
+  return [
+    ...served.flatMap((ingress) => ownFindingsOf(ingress, question, externalServices)),
+    ...shadowedPaths(served).map(({ ingress, path, by }) =>
+      differs(
+        ingress,
+        `the requests for ${path} may go to the path ${by.path} of ${nameOf(by.ingress.metadata)}, without a login or an allow list of their own path`,
+      ),
+    ),
+    ...withoutClass.map((ingress) =>
+      differs(
+        ingress,
+        `it has no class, so Traefik ignores its annotations or the whole Ingress; set spec.ingressClassName: ${nginxClass}`,
+      ),
+    ),
+  ];
+}
+
+function ownFindingsOf(
+  ingress: Ingress,
+  { refused, isBehindProxies }: Omit<Question, "host">,
+  externalServices: ReadonlySet<string>,
+): IngressFinding[] {
+  const { metadata, spec } = ingress;
+  const { namespace, annotations: all = {} } = metadata;
+  const own = Object.entries(all).filter(([key]) => key.startsWith(prefix));
+  const annotations = new Map(own.map(([key, value]) => [key.slice(prefix.length), value]));
+  const findings: Omit<IngressFinding, "ingress">[] = [];
+  for (const [annotation, value] of Object.entries(all)) {
+    const rule = refused.find((one) => refuses(one, ingress, annotation, value));
+    const difference = annotation.startsWith(prefix)
+      ? differenceOf(annotation.slice(prefix.length), { namespace, annotations, isBehindProxies })
+      : undefined;
+    if (rule) findings.push({ annotation, effect: "blocks", why: `${rule.problem}; ${rule.fix}` });
+    else if (difference) findings.push({ annotation, effect: "differs", why: difference });
+  }
+  const paths = (spec.rules ?? []).flatMap(({ http }) => http?.paths ?? []);
+  const backends = [spec.defaultBackend, ...paths.map(({ backend }) => backend)];
+  for (const name of new Set(backends.map((backend) => backend?.service?.name))) {
+    if (!externalServices.has(`${namespace}/${name}`)) continue;
+    const why = `the Service ${name} has the type ExternalName, to which Traefik sends no requests`;
+    findings.push({ annotation: null, effect: "differs", why });
+  }
+  return findings.map((finding) => ({ ingress: nameOf(metadata), ...finding }));
+}
+
+/** The same judgement as that of the admission policy. */
+function refuses(rule: AnnotationRule, ingress: Ingress, key: string, value: string): boolean {
+  const { defaultBackend, rules = [] } = ingress.spec;
+  const has = {
+    "default-backend": defaultBackend !== undefined,
+    "any-host": rules.some(({ host = "*" }) => host.startsWith("*")),
+    passthrough:
+      (ingress.metadata.annotations?.[`${prefix}ssl-passthrough`] ?? "false") !== "false",
+  };
+  return (
+    (rule.onlyWith === undefined || has[rule.onlyWith]) &&
+    !rule.exempt.includes(ingress.metadata.namespace) &&
+    regExpOf(rule.key).test(key) &&
+    regExpOf(rule.value).test(value) &&
+    !regExpOf(rule.unless).test(value)
+  );
+}
+
+/** The rules are written for RE2, which has other marks for the case and for the ends of a text. */
+function regExpOf(pattern: string): RegExp {
+  const source = pattern.replace("(?i)", "").replaceAll("\\A", "^").replaceAll("\\z", "$");
+  return new RegExp(source, pattern.startsWith("(?i)") ? "i" : "");
+}
+
+/** The findings in words. */
+export function ingressLines(findings: readonly IngressFinding[]): string[] {
+  if (findings.length === 0)
+    return [`no Ingress of the class ${nginxClass} would behave differently`];
+  return findings.map(({ ingress, annotation, effect, why }) =>
+    printableLine(`${ingress} ${effect}: ${annotation === null ? "" : `${annotation} `}${why}`),
+  );
+}

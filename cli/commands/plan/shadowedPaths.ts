@@ -1,0 +1,54 @@
+// ingress-nginx gives a request to the longest path that matches. Traefik gives it to the route whose rule has the longest text.
+import type { Ingress } from "./ingresses";
+
+/** A path whose requests a shorter path of the same host would get. */
+export interface ShadowedPath {
+  readonly ingress: Ingress;
+  readonly path: string;
+  readonly by: { readonly ingress: Ingress; readonly path: string };
+}
+
+interface Route {
+  readonly ingress: Ingress;
+  readonly host: string;
+  readonly path: string;
+  readonly isExact: boolean;
+  /** The length of the path's part of Traefik's rule. */
+  readonly rank: number;
+}
+
+/** An alias, and a canary's header or cookie, are part of the rule. */
+const lengthening = /^nginx\.ingress\.kubernetes\.io\/(server-alias|canary-by-.*)$/;
+
+function routesOf(ingress: Ingress): Route[] {
+  const isLong = Object.keys(ingress.metadata.annotations ?? {}).some((key) =>
+    lengthening.test(key),
+  );
+  return (ingress.spec.rules ?? []).flatMap(({ host = "", http }) =>
+    (http?.paths ?? []).map(({ path = "/", pathType }) => {
+      const isExact = pathType === "Exact";
+      const prefix =
+        path === "/" ? 'PathPrefix("/")' : `(Path("${path}") || PathPrefix("${path}/"))`;
+      const rank = isLong ? Infinity : (isExact ? `Path("${path}")` : prefix).length;
+      return { ingress, host, path, isExact, rank };
+    }),
+  );
+}
+
+/** The paths of these Ingresses that Traefik may rank below a shorter path. */
+export function shadowedPaths(ingresses: readonly Ingress[]): ShadowedPath[] {
+  const routes = ingresses.flatMap(routesOf);
+  return routes.flatMap((route) => {
+    const by = routes.find(
+      (other) =>
+        other !== route &&
+        other.host === route.host &&
+        !other.isExact &&
+        (route.isExact || other.path !== route.path) &&
+        `${route.path}/`.startsWith(other.path.replace(/\/?$/, "/")) &&
+        other.rank >= route.rank &&
+        route.rank !== Infinity,
+    );
+    return by ? [{ ingress: route.ingress, path: route.path, by }] : [];
+  });
+}

@@ -1,0 +1,54 @@
+// The certificates that Ingresses serve. Those of applications are no problem of the cluster, so they only get a warning.
+import { X509Certificate } from "node:crypto";
+
+import { duration } from "../../shared/terminal/duration";
+import type { HostFacts } from "./facts";
+import { ingressSoonOf } from "./limits";
+
+/** A certificate that has expired, or is about to. */
+export interface ExpiringCertificate {
+  /** `namespace/name`. */
+  readonly secret: string;
+  /** ISO 8601. */
+  readonly expires: string;
+}
+
+/** The certificates that should have been renewed, the most urgent first. A Secret without a certificate is left out. */
+export function expiringCertificatesIn(
+  served: HostFacts["ingressCertificates"] = [],
+  now: Date,
+): ExpiringCertificate[] {
+  const expiring = served.flatMap(({ secret, certificate }) => {
+    const validity = validityOf(certificate);
+    if (validity === undefined) return [];
+    const { from, to } = validity;
+    if (to - now.getTime() >= ingressSoonOf(to - from)) return [];
+    return [{ secret, expires: new Date(to).toISOString() }];
+  });
+  return expiring.toSorted((one, other) => one.expires.localeCompare(other.expires, "en"));
+}
+
+function validityOf(pem: string): { readonly from: number; readonly to: number } | undefined {
+  try {
+    const { validFrom, validTo } = new X509Certificate(pem);
+    const [from, to] = [Date.parse(validFrom), Date.parse(validTo)];
+    return Number.isNaN(to - from) ? undefined : { from, to };
+  } catch {
+    return undefined;
+  }
+}
+
+/** The lines of `kubeadm-ha status` about the first ten of them. */
+export function expiringLines(expiring: readonly ExpiringCertificate[], now: number): string[] {
+  const lines = expiring.slice(0, 10).map(({ secret, expires }) => {
+    const left = Date.parse(expires) - now;
+    const when = left > 0 ? `expires in ${duration(left)}` : `expired ${duration(-left)} ago`;
+    return `the certificate in the Secret ${secret} ${when}`;
+  });
+  if (expiring.length > 10) lines.push(`and ${expiring.length - 10} more`);
+  if (lines.length > 0)
+    lines.push(
+      "renew them: kubeadm-ha/docs/start/first-application.md#if-a-certificate-is-not-renewed",
+    );
+  return lines;
+}

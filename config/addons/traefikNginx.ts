@@ -1,0 +1,116 @@
+// What Traefik's provider for the Ingresses of ingress-nginx gets, and where it differs from ingress-nginx (docs/start/ingress-nginx.md).
+import { idleSecondsOf } from "../facts/forwardedPorts";
+import type { IngressSpec } from "./traefik";
+
+/** The IngressClass of ingress-nginx. */
+export const nginxClass = "nginx";
+
+/** The controller that this class names, unless the user has changed ingress-nginx's chart. */
+export const nginxController = "k8s.io/ingress-nginx";
+
+/** The first release of Traefik that serves no route without its login if the login's Secret is missing. */
+export const firstSafeRelease = "3.7.5";
+
+/** The provider's options, by their names without its prefix. @param published the address for the status of Ingresses. */
+export function nginxProviderOptions(
+  settings: IngressSpec,
+  published: string,
+): Record<string, string | number | boolean> {
+  return {
+    // Another class of ingress-nginx may be for an internal network. So the provider goes by the name, and no controller matches.
+    ingressclass: nginxClass,
+    ingressclassbyname: true,
+    controllerclass: "kubeadm-ha/none",
+    // Otherwise it would also put routes on the port of the health check.
+    httpentrypoint: "web",
+    httpsentrypoint: "websecure",
+    // Its times are whole seconds.
+    proxyconnecttimeout: 1,
+    proxyreadtimeout: idleSecondsOf(settings),
+    proxysendtimeout: idleSecondsOf(settings),
+    upstreamkeepalivetimeout: 2,
+    disablesvcexternalname: true,
+    // It would skip an Ingress with a dot in a path, and a shorter path without that Ingress's login would get the requests.
+    strictvalidatepathtype: false,
+    ...(settings.nginxClass === "instead" && { publishstatusaddress: published }),
+  };
+}
+
+/** What Traefik makes of an annotation, as the end of a sentence; `undefined` if it does as ingress-nginx documents. */
+type Judge = (value: string, ingress: JudgedIngress) => string | undefined;
+
+/** What the judgement of an annotation needs to know. */
+export interface JudgedIngress {
+  readonly namespace: string;
+  /** Without the prefix `nginx.ingress.kubernetes.io/`. */
+  readonly annotations: ReadonlyMap<string, string>;
+  /** Whether the stack file has `trustedProxies`. */
+  readonly isBehindProxies: boolean;
+}
+
+const same: Judge = () => undefined;
+
+const asDocumented = `affinity affinity-canary-behavior app-root auth-method auth-realm auth-response-headers auth-secret-type auth-signin
+  auth-type auth-url canary canary-by-cookie canary-by-header canary-by-header-pattern canary-by-header-value canary-weight
+  canary-weight-total client-body-buffer-size cors-allow-credentials cors-allow-headers cors-allow-methods cors-allow-origin
+  cors-expose-headers cors-max-age default-backend enable-access-log enable-cors enable-global-auth force-ssl-redirect
+  from-to-www-redirect limit-burst-multiplier permanent-redirect permanent-redirect-code proxy-buffer-size proxy-buffering
+  proxy-buffers-number proxy-connect-timeout proxy-max-temp-file-size proxy-next-upstream proxy-next-upstream-timeout
+  proxy-next-upstream-tries proxy-read-timeout proxy-request-buffering proxy-send-timeout proxy-ssl-name proxy-ssl-server-name
+  proxy-ssl-verify rewrite-target server-alias service-upstream session-cookie-domain session-cookie-expires session-cookie-max-age
+  session-cookie-name session-cookie-path session-cookie-samesite session-cookie-secure ssl-redirect temporal-redirect
+  temporal-redirect-code upstream-hash-by upstream-vhost use-regex x-forwarded-prefix`;
+
+const ownSecret: Judge = (value, { namespace }) =>
+  value.includes("/") && !value.startsWith(`${namespace}/`)
+    ? "names a Secret of another namespace, which Traefik does not read, so the Ingress does not work"
+    : undefined;
+
+const allowList: Judge = (_, { isBehindProxies }) =>
+  isBehindProxies
+    ? "is compared with the address of the proxy in front, so it lets all or none of that proxy's clients in"
+    : undefined;
+
+const limit: Judge = () =>
+  "is counted by each pod of Traefik, and answered with 429 instead of 503";
+
+const judges = new Map<string, Judge>([
+  ...asDocumented.split(/\s+/).map((name) => [name, same] as const),
+  ...Object.entries<Judge>({
+    "allowlist-source-range": allowList,
+    "whitelist-source-range": allowList,
+    "auth-secret": ownSecret,
+    "proxy-ssl-secret": (value, { namespace }) =>
+      value.startsWith(`${namespace}/`)
+        ? undefined
+        : `does not begin with ${namespace}/, so Traefik leaves the Ingress out`,
+    "ssl-passthrough": (value) =>
+      value === "false"
+        ? undefined
+        : "always takes effect, while ingress-nginx needs a flag for it",
+    "limit-connections": limit,
+    "limit-rpm": limit,
+    "limit-rps": limit,
+    "backend-protocol": (value) =>
+      /^(HTTP|GRPC)S?$/i.test(value)
+        ? undefined
+        : "names a protocol that Traefik replaces with HTTP",
+    "custom-headers": () =>
+      "makes the Ingress answer 503, unless Traefik is told to allow these headers",
+    "custom-http-errors": (_, { annotations }) =>
+      annotations.has("default-backend")
+        ? undefined
+        : "is ignored without the annotation default-backend",
+    "proxy-body-size": (value, { annotations }) =>
+      value === "0" || annotations.get("proxy-request-buffering") === "on"
+        ? undefined
+        : 'sets no limit without the annotation proxy-request-buffering: "on"',
+    "proxy-http-version": (value) => (value === "1.1" ? undefined : "is ignored"),
+  }),
+]);
+
+/** How Traefik differs from ingress-nginx for one of its annotations, as the end of a sentence; `undefined` if it does not. */
+export function differenceOf(name: string, ingress: JudgedIngress): string | undefined {
+  const judge = judges.get(name);
+  return judge === undefined ? "is ignored" : judge(ingress.annotations.get(name) ?? "", ingress);
+}

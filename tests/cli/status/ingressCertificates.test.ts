@@ -1,0 +1,38 @@
+import { datedCertificate } from "../../support/certificate";
+import { inHours, ObservedCluster } from "../../support/observedCluster";
+import { stackFile } from "../../support/stackFile";
+
+/** A certificate that begins and expires so many days after the time of the observed cluster. */
+function validFor(begins: number, expires: number): string {
+  const ahead = (inHours(0) - Date.now() / 1000) / 86_400;
+  return datedCertificate(ahead + begins, ahead + expires);
+}
+
+const serving = (certificates: Record<string, string>): ObservedCluster =>
+  new ObservedCluster(stackFile()).read(() => ({
+    ingressCertificates: Object.entries(certificates).map(([secret, certificate]) => ({
+      secret,
+      certificate,
+    })),
+  }));
+
+it("says nothing of a certificate before its renewal is due, nor of text that is no certificate", () => {
+  const cluster = serving({
+    "shop/due-today": validFor(-60, 30),
+    "shop/six-days": validFor(-3, 3),
+    "shop/broken": "-----BEGIN CERTIFICATE-----\nbroken\n-----END CERTIFICATE-----",
+  });
+  expect(cluster.status()).not.toHaveProperty("expiringCertificates");
+});
+
+it("warns of the most urgent certificate first, and still calls the cluster healthy", () => {
+  const cluster = serving({
+    "shop/late": validFor(-80, 10),
+    "shop/expired": validFor(-92, -2),
+  });
+  expect(cluster.status()).toMatchObject({
+    problems: [],
+    expiringCertificates: [{ secret: "shop/expired" }, { secret: "shop/late" }],
+  });
+  expect(cluster.picture()).toMatch(/shop\/expired expired [^]* shop\/late expires in /);
+});
