@@ -11,7 +11,9 @@ const extraNames: Readonly<Record<string, string>> = {
   "flannel-chart": "flannel's chart",
   "local-path": "local-path-provisioner",
   metallb: "MetalLB",
+  streams: "a server for uploads and streams",
   "ubuntu-like": "the imitation of Ubuntu",
+  velero: "Velero",
 };
 
 /**

@@ -70,7 +70,16 @@ export const subjects: readonly Subject[] = [
     tested:
       "hardened, with flannel, and HAProxy on the nodes; Traefik 3.7.1; an HTTPRoute; reboots, an upgrade and a power loss; a pool's package and sysctl; a kernel module through a reboot; with Cilium, a request and a volume after each change",
     untested:
-      "the published images, with Traefik's newer patch release; requests during a change of nodes with Cilium; nginx on hosts; `ingress.pool`; a package that brings a service or a module",
+      "the published images, with Traefik's newer patch release; requests with Cilium while a node is added, removed or upgraded; `ingress.pool`; a package that brings a service or a module",
+  },
+  {
+    subject:
+      "[Real traffic](../configure/ingress.md), certificates and [the class `nginx`](../start/ingress-nginx.md)",
+    groups: ["ingress"],
+    tested:
+      "hardened, with Cilium, the firewall, and both load balancers on the nodes: streams of five minutes, stalled clients, a trusted proxy, a bad argument and reboots; cert-manager's chart, controllers and webhook behind the lab's own entry point, with Pebble; popular annotations with Traefik 3.7.1 and an API server",
+    untested:
+      "Let's Encrypt, and cert-manager's published programs; a real ingress-nginx beside Traefik; two corrections that the lab's 3.7.1 lacks for the class `nginx`: it serves an Ingress whose login has no Secret, and answers 418 if a trusted proxy has ended TLS for an Ingress that redirects",
   },
   {
     subject: "[The rights of the add-ons](../../SECURITY.md#tokens-on-a-worker)",

@@ -6,6 +6,7 @@ import { create } from "./create";
 import { failover } from "./failover";
 import { gaps } from "./gaps";
 import { guards } from "./guards";
+import { ingress } from "./ingress";
 import { judgement } from "./judgement";
 import { manyCharts } from "./manyCharts";
 import { scale } from "./scale";
@@ -34,6 +35,7 @@ export const parts = {
   bundle: { title: "An offline bundle", run: bundle },
   judgement: { title: "Judging the applications of a large cluster", run: judgement },
   failover: { title: "What applications notice when a machine dies", run: failover },
+  ingress: { title: "Requests through the ingress", run: ingress },
   volumes: { title: "Moving a volume", run: volumes },
   guards: { title: "The guards on an idle host", run: guards },
 } as const satisfies Record<string, Part>;

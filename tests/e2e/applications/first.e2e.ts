@@ -146,7 +146,7 @@ stages.add("Traefik gets a default certificate, and serves an HTTPRoute", async 
   );
   reader.addSettings(certificate.settings);
   reader.addSettings(gateway.settings);
-  set({ ingress: { maxConnections } });
+  set({ ingress: { maxConnections, maxConnectionsPerClient: 2 * maxConnections } });
   await undisturbed("new pods of Traefik", up);
   await reader.run(tasks.publish().curl.replace("--insecure", "--cacert tls.crt"));
   await three.kubectl("apply -f -", { input: gateway.manifest });

@@ -5,6 +5,7 @@ import path from "node:path";
 
 import { parse } from "yaml";
 
+import { veleroPrograms } from "../../../lab/build/recipes/velero";
 import { containerName } from "../../../lab/hosts/containers";
 import { podman } from "../../../lab/hosts/podman";
 import { clusterStatus } from "../../../lab/pulumi";
@@ -12,6 +13,7 @@ import { postgresqlFolder, Session } from "../support/applications/psql";
 import { eventually } from "../support/eventually";
 import { powerOff, powerOn } from "../support/faults/machines";
 import { say, Stages } from "../support/life/stages";
+import { LocalReader } from "../support/manual/localReader";
 import { volumeBackups } from "../support/manual/volumeBackups";
 import { objectStore, storeFolder, storeKeys } from "../support/restore/objectStore";
 import { small } from "../support/suite/smallCluster";
@@ -22,9 +24,8 @@ import {
   postgresExample,
   withVolumes,
 } from "../support/volumes/cluster";
-import { VeleroReader } from "../support/volumes/veleroReader";
 
-const reader = new VeleroReader(small);
+const reader = new LocalReader(small);
 const passed = path.join(small.lab.directory, "passed-backups.json");
 // With kept hosts, a second run goes on after the stages that have passed.
 if (process.env["KUBEADM_HA_KEEP"] !== "1") rmSync(passed, { force: true });
@@ -91,7 +92,7 @@ async function expectSavedRows(namespace: string): Promise<void> {
 }
 
 beforeAll(async () => {
-  await reader.install();
+  await reader.install(veleroPrograms);
   if (stages.has("Velero is installed")) await reader.logIn();
 });
 

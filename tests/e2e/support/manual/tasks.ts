@@ -29,7 +29,7 @@ const settings = /^config:\n/;
 
 /**
  * The tasks of the manual that scenarios follow: `commands/release` follows `adopt`, `manual/team` those of teams.md and certificates.md,
- * the scenarios of rollbacks those of rollback.md, `applications/first` those of first-application.md, and `manual/tasks` all others.
+ * the scenarios of rollbacks those of rollback.md, `applications/first` and `ingress/traffic` those about the ingress, and `manual/tasks` all others.
  * tests/docs/tasks.test.ts reads each of them without a cluster.
  */
 export const tasks = {
@@ -64,6 +64,20 @@ export const tasks = {
       curl: /^curl /,
     },
     texts: { settings, manifest: /^apiVersion: / },
+  }),
+  trustedCertificate: task("start/first-application.md", "Get a certificate that browsers trust", {
+    commands: {
+      up,
+      request: /^kubectl patch ingress/,
+      wait: /^kubectl wait/,
+      ready: /^kubectl wait/,
+      curl: /^curl /,
+    },
+    texts: { settings },
+  }),
+  accessLogs: task("configure/ingress.md", "Your own settings for Traefik", {
+    commands: { up, logs: /^kubectl .* logs / },
+    texts: { settings },
   }),
   defaultCertificate: task("start/first-application.md", "Certificates", {
     commands: { secret: /create secret tls/ },

@@ -1,11 +1,10 @@
-import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import path from "node:path";
 
 import { shellLine } from "../../../../cli/shared/terminal/commandFor";
-import { ensure } from "../../../../lab/build/recipe";
+import { ensure, type Recipe } from "../../../../lab/build/recipe";
 import { helm } from "../../../../lab/build/recipes/helm";
 import { releasePrograms } from "../../../../lab/build/recipes/releasePrograms";
-import { veleroPrograms } from "../../../../lab/build/recipes/velero";
 import { currentReleases } from "../../../../lab/build/versions";
 import { checkout } from "../../../../lab/lab";
 import { lines } from "../../../../lab/output";
@@ -13,20 +12,22 @@ import { attempt } from "../../../../lab/process";
 import { productCommand } from "../../../../lab/pulumi";
 import type { Suite } from "../suite/suite";
 
-/** A user with kubectl, helm and velero on this machine, in a project that has the checkout as its kubeadm-ha. */
-export class VeleroReader {
+/** A user with kubectl and helm on this machine, in a project that has the checkout as its kubeadm-ha. */
+export class LocalReader {
   readonly project: string;
 
   constructor(private readonly suite: Suite) {
-    this.project = path.join(suite.lab.directory, "velero-project");
+    this.project = path.join(suite.lab.directory, "project");
   }
 
-  /** Puts the three programs on this process's PATH, where Pulumi finds helm too. */
-  async install(): Promise<void> {
+  /** Puts the programs on this process's PATH, where Pulumi finds helm too. @param further the recipes of other programs. */
+  async install(...further: readonly Recipe[]): Promise<void> {
     const kubernetes = releasePrograms(currentReleases[0]);
-    const built = await ensure([helm, veleroPrograms, kubernetes], lines());
+    const built = await ensure([helm, kubernetes, ...further], lines());
     const folders = [...built.values()].flatMap((folder) => [folder, path.join(folder, "bin")]);
     process.env["PATH"] = [...folders, process.env["PATH"]].join(":");
+    // The stack file of kept hosts names files of the project.
+    if (process.env["KUBEADM_HA_KEEP"] === "1" && existsSync(this.project)) return;
     await attempt("rm", ["-rf", this.project]);
     mkdirSync(path.join(this.project, "node_modules"), { recursive: true });
     symlinkSync(checkout, path.join(this.project, "node_modules/kubeadm-ha"));
