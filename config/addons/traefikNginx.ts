@@ -29,6 +29,8 @@ export function nginxProviderOptions(
     proxyreadtimeout: idleSecondsOf(settings),
     proxysendtimeout: idleSecondsOf(settings),
     upstreamkeepalivetimeout: 2,
+    // Its own three tries would replace the ten of the middleware next-pod, and can all meet a pod that has just gone.
+    proxynextupstream: "off",
     disablesvcexternalname: true,
     // It would skip an Ingress with a dot in a path, and a shorter path without that Ingress's login would get the requests.
     strictvalidatepathtype: false,

@@ -206,7 +206,7 @@ describe("Traefik", () => {
     const service = "traefik.ingress.kubernetes.io/service";
     const https = { [`${service}.serversscheme`]: "https" };
     const dashboard = { ...https, [`${service}.serverstransport`]: "any-certificate@file" };
-    await startPods({ hello: {}, checked: https, dashboard });
+    await startPods({ hello: {}, thinned: {}, checked: https, dashboard });
     const hash = execFileSync("openssl", ["passwd", "-apr1", "secret"], {
       encoding: "utf8",
     }).trim();
@@ -287,6 +287,26 @@ describe("Traefik", () => {
   it("speaks HTTPS and gRPC to backends", async () => {
     expect((await ask(plain("https"))).seen.tls).toBe(true);
     await grpcStream(secure("grpc"), 2);
+  });
+
+  it("tries the next pod as often as for its own class", async () => {
+    const toThinned = (spec: any): void => void (pathOf(spec).backend.service.name = "thinned");
+    await create(
+      {
+        apiVersion: "discovery.k8s.io/v1",
+        kind: "EndpointSlice",
+        metadata: { name: "gone", labels: { "kubernetes.io/service-name": "thinned" } },
+        addressType: "FQDN",
+        ports: [{ name: "web", port: await freePort() }],
+        endpoints: [1, 2, 3, 4, 5, 6, 7].map((i) => ({
+          addresses: [`127.0.1.${i}`],
+          conditions: { ready: true },
+        })),
+      },
+      nginxIngress("thinned", {}, toThinned),
+    );
+    await eventually(30, async () => expect(await statusOf(plain("thinned"))).toBe(200));
+    for (let i = 0; i < 9; i++) expect(await statusOf(plain("thinned"))).toBe(200);
   });
 
   it("keeps a session on its pod", async () => {

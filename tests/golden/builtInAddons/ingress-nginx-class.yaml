@@ -418,6 +418,7 @@ spec:
             - '--providers.kubernetesingressnginx.proxyreadtimeout=3600'
             - '--providers.kubernetesingressnginx.proxysendtimeout=3600'
             - '--providers.kubernetesingressnginx.upstreamkeepalivetimeout=2'
+            - '--providers.kubernetesingressnginx.proxynextupstream=off'
             - '--providers.kubernetesingressnginx.disablesvcexternalname=true'
             - '--providers.kubernetesingressnginx.strictvalidatepathtype=false'
             - '--providers.kubernetesingressnginx.publishstatusaddress=192.168.1.11'
