@@ -79,7 +79,7 @@ export const subjects: readonly Subject[] = [
     tested:
       "hardened, with Cilium, the firewall, and both load balancers on the nodes: streams of five minutes, stalled clients, a trusted proxy, a bad argument and reboots; cert-manager's chart, controllers and webhook behind the lab's own entry point, with Pebble; popular annotations with Traefik 3.7.1 and an API server",
     untested:
-      "Let's Encrypt, and cert-manager's published programs; a real ingress-nginx beside Traefik; two corrections that the lab's 3.7.1 lacks for the class `nginx`: it serves an Ingress whose login has no Secret, and answers 418 if a trusted proxy has ended TLS for an Ingress that redirects",
+      "Let's Encrypt, and cert-manager's published programs; a real ingress-nginx beside Traefik; reboots in which no request at all fails, because Cilium's start overloads the lab's two cores, and keepalived then moves the virtual IP; two corrections that the lab's 3.7.1 lacks for the class `nginx`: it serves an Ingress whose login has no Secret, and answers 418 if a trusted proxy has ended TLS for an Ingress that redirects",
   },
   {
     subject: "[The rights of the add-ons](../../SECURITY.md#tokens-on-a-worker)",
