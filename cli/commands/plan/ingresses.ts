@@ -4,6 +4,7 @@ import { printableLine } from "../../../components/text/printable";
 import type { AnnotationRule } from "../../../config/addons/ingressRules";
 import { differenceOf, nginxClass } from "../../../config/addons/traefikNginx";
 import type { StackHosts } from "../../shared/hosts/stackHosts";
+import type { Ingress, Metadata } from "./ingressObject";
 import { shadowedPaths } from "./shadowedPaths";
 
 type Question = NonNullable<LiveQuestions["ingresses"]>;
@@ -17,35 +18,6 @@ export interface IngressFinding {
   /** `blocks`: the run would stop, because a protection would be lost. */
   readonly effect: "blocks" | "differs";
   readonly why: string;
-}
-
-interface Metadata {
-  readonly namespace: string;
-  readonly name: string;
-  readonly annotations?: Readonly<Record<string, string>>;
-}
-
-interface Backend {
-  readonly service?: { readonly name: string };
-}
-
-interface Path {
-  readonly path?: string;
-  readonly pathType: string;
-  readonly backend: Backend;
-}
-
-/** The fields of an Ingress that are judged. */
-export interface Ingress {
-  readonly metadata: Metadata;
-  readonly spec: {
-    readonly ingressClassName?: string;
-    readonly defaultBackend?: Backend;
-    readonly rules?: readonly {
-      readonly host?: string;
-      readonly http?: { readonly paths: readonly Path[] };
-    }[];
-  };
 }
 
 const prefix = "nginx.ingress.kubernetes.io/";

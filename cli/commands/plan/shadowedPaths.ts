@@ -1,5 +1,5 @@
 // ingress-nginx gives a request to the longest path that matches. Traefik gives it to the route whose rule has the longest text.
-import type { Ingress } from "./ingresses";
+import type { Ingress } from "./ingressObject";
 
 /** A path whose requests a shorter path of the same host would get. */
 export interface ShadowedPath {
