@@ -20,6 +20,18 @@ const floorsOf = {
   ],
   "components/render": ["keys", "turns", "kubernetes"],
   "components/resources": ["pki", "hosts", "etcd", "kubernetes", "addons", "run"],
+  config: [
+    "constants",
+    "common",
+    "schema",
+    "facts",
+    "sources",
+    "presets",
+    "addons",
+    "checks",
+    "settings",
+    "charts",
+  ],
   cli: ["shared", "commands"],
   "cli/shared": ["terminal", "project", "secrets", "hosts", "downloads", "setup"],
   // Only the commands on which other commands build are listed.
@@ -34,7 +46,8 @@ const unboundedYaml = [
   "MemberExpression[property.name=/^toJS(ON)?$/]",
 ].map((selector) => ({
   selector,
-  message: "Read YAML with config/yaml.ts or config/yamlDocument.ts, which bound aliases.",
+  message:
+    "Read YAML with config/common/yaml.ts or config/common/yamlDocument.ts, which bound aliases.",
 }));
 
 const handWrittenFix = {
@@ -127,19 +140,19 @@ export default tseslint.config(
     forbidden.clusterConfig,
   ),
   {
-    files: ["{cli,components}/**/*.ts"],
+    files: ["{cli,components,config}/**/*.ts"],
     plugins: { house: { rules: { floors } } },
     rules: { "house/floors": ["error", floorsOf] },
   },
   layer(["config/**/*.ts"], forbidden.components),
   {
     files: ["index.ts", "{cli,components,config,library,tools}/**/*.ts"],
-    ignores: ["config/yaml.ts", "config/yamlDocument.ts"],
+    ignores: ["config/common/yaml.ts", "config/common/yamlDocument.ts"],
     rules: { "no-restricted-syntax": ["error", ...unboundedYaml] },
   },
   {
     files: ["{cli,components,config,library}/**/*.ts"],
-    ignores: ["config/yaml.ts", "config/yamlDocument.ts"],
+    ignores: ["config/common/yaml.ts", "config/common/yamlDocument.ts"],
     rules: { "no-restricted-syntax": ["error", ...unboundedYaml, handWrittenFix] },
   },
 );

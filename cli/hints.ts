@@ -1,5 +1,5 @@
 // Names the right way for commands that people know from other tools.
-import { Failure } from "../config/failure";
+import { Failure } from "../config/common/failure";
 
 const hints: readonly (readonly [tried: readonly string[], fix: string])[] = [
   [

@@ -2,7 +2,7 @@
 // The start of `kubeadm-ha`. Its commands are listed in program.ts.
 import { CommanderError } from "commander";
 
-import { Failure } from "../config/failure";
+import { Failure } from "../config/common/failure";
 import { refuseWithHint } from "./hints";
 import { insertOptions, splitLeadingOptions } from "./leadingOptions";
 import { commandNames, createProgram, loadCommand } from "./program";

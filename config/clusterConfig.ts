@@ -1,23 +1,23 @@
 import * as pulumi from "@pulumi/pulumi";
 
-import { allAddonsOf } from "./addons/allAddons";
+import { allAddonsOf } from "./allAddons";
 import { renderCharts, type RenderedCharts } from "./charts/renderCharts";
-import { sha256Of } from "./sha256";
+import { etcdChecksumsOf } from "./checks/localFileProblems";
+import { warningsOf } from "./checks/warnings";
+import { sha256Of } from "./common/sha256";
+import type { Architecture } from "./facts/etcdReleases";
+import type { Spec } from "./schema/spec";
+import { InvalidStackFile, resolveSettings, type StackSettings } from "./settings/stackSettings";
 import type { Addon } from "./sources/addons";
 import { parseBackupCredentials, type BackupCredentials } from "./sources/backupCredentials";
 import { readCaFile } from "./sources/caFile";
 import { parseChartSecrets } from "./sources/chartSecrets";
+import { parseSecretFiles, type ControlPlaneFiles } from "./sources/controlPlaneFiles";
 import { parseEtcdAccess, type EtcdAccess } from "./sources/etcdAccess";
 import { parseEncryptionKey, parseOwnKeys, type OwnKeyName } from "./sources/ownKeys";
-import { parseRegistryPasswords, type RegistryPasswords } from "./sources/registryPasswords";
-import { parseSecretFiles, type ControlPlaneFiles } from "./sources/controlPlaneFiles";
-import { InvalidStackFile, resolveSettings, type StackSettings } from "./sources/stackSettings";
-import type { Architecture } from "./facts/etcdReleases";
-import { etcdChecksumsOf } from "./checks/localFileProblems";
 import { readLocalFile } from "./sources/readLocalFile";
-import type { Spec } from "./schema/spec";
+import { parseRegistryPasswords, type RegistryPasswords } from "./sources/registryPasswords";
 import type { StackFile } from "./sources/stackFile";
-import { warningsOf } from "./checks/warnings";
 
 /** A key of the secret `pki`. */
 export interface GivenKey {

@@ -3,11 +3,12 @@ import { join, resolve } from "node:path";
 
 import * as pulumi from "@pulumi/pulumi";
 
-import { stackTagsIn, type StackTag } from "./checks/tagProblems";
+import { stackTagsIn } from "./checks/tagProblems";
+import type { Tree } from "./common/tree";
 import { readLocalFile } from "./sources/readLocalFile";
 import { secretKeys, stackFileOf, type StackFile } from "./sources/stackFile";
 import { isSourceOf, parseStackText } from "./sources/stackText";
-import type { Tree } from "./tree";
+import type { StackTag } from "./sources/yamlTags";
 
 /** Reads the stack file. The only place that reads Pulumi's configuration. */
 export function readStackFile(): StackFile {

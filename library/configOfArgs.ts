@@ -3,7 +3,9 @@ import * as pulumi from "@pulumi/pulumi";
 import { isMocked } from "../components/engine/isMocked";
 import { settle } from "../components/engine/settle";
 import { resolveConfig, type ClusterConfig, type GivenKeys } from "../config/clusterConfig";
+import { valueAt } from "../config/common/tree";
 import type { HostAddress } from "../config/schema/spec";
+import { problemsText } from "../config/settings/stackSettings";
 import { parseBackupCredentials } from "../config/sources/backupCredentials";
 import { encryptionKeyFile } from "../config/sources/encryptionKey";
 import { ownKeyNames } from "../config/sources/ownKeys";
@@ -13,8 +15,6 @@ import {
   type SecretKey,
   type StackFile,
 } from "../config/sources/stackFile";
-import { problemsText } from "../config/sources/stackSettings";
-import { valueAt } from "../config/tree";
 import type { HighlyAvailableClusterArgs } from "./args";
 import { settleSettings, type SettledSettings } from "./settleSettings";
 

@@ -3,8 +3,8 @@ import * as pulumi from "@pulumi/pulumi";
 import { runError } from "../components/engine/plainError";
 import type { StackState } from "../components/state/state";
 import { hostEntriesOf, isAtEndpoint, majorityOf } from "../config/facts/topology";
-import { isReplaced, recordOf } from "../config/sources/settingsRecord";
-import type { StackSettings } from "../config/sources/stackSettings";
+import { isReplaced, recordOf } from "../config/settings/settingsRecord";
+import type { StackSettings } from "../config/settings/stackSettings";
 
 /**
  * Refuses a plan that replaces so many of etcd's machines that the rest is no majority. Pulumi replaces machines before any step of the

@@ -3,7 +3,7 @@ import { Netmask } from "netmask";
 
 import { addressFor, ipv6AddressFor, wordFor } from "../components/engine/placeholders";
 import { settle } from "../components/engine/settle";
-import type { Problem } from "../config/checks/problem";
+import type { Problem } from "../config/common/problem";
 import { cidr } from "../config/schema/values";
 
 /** Settings in which each Output is replaced: by its value or, in a preview, by a placeholder. */

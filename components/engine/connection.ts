@@ -1,7 +1,7 @@
 import type { types } from "@pulumi/command";
 
 import type { ClusterConfig } from "../../config/clusterConfig";
-import { loginOf, type SshLogin } from "../../config/facts/logins";
+import { loginOf, type SshLogin } from "../../config/sources/logins";
 import { shortestKey } from "../../config/sources/sshPrivateKey";
 
 /** Seconds in which a TCP connection must come about. */

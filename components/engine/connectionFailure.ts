@@ -1,5 +1,5 @@
-import type { SshLogin } from "../../config/facts/logins";
-import { keyScan } from "../../config/facts/logins";
+import type { SshLogin } from "../../config/sources/logins";
+import { keyScan } from "../../config/sources/logins";
 
 /** A host as its administrator knows it. */
 export interface DialledHost {

@@ -1,7 +1,7 @@
 import { connect } from "node:net";
 import { setTimeout as pause } from "node:timers/promises";
 
-import type { SshLogin } from "../../config/facts/logins";
+import type { SshLogin } from "../../config/sources/logins";
 
 /** How long a host may take to answer. */
 export interface Patience {

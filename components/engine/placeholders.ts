@@ -2,7 +2,7 @@
 // unknown value, and every input that contains one is unknown again when it is registered. An update has no placeholders.
 import * as pulumi from "@pulumi/pulumi";
 
-import { sha256Of } from "../../config/sha256";
+import { sha256Of } from "../../config/common/sha256";
 
 /** Unknown Outputs, by the text that stands in for each. */
 type Placeholders = Map<string, pulumi.Output<unknown>>;

@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 
-import { failureText } from "../../config/failure";
+import { failureText } from "../../config/common/failure";
 
 /** A failure inside Pulumi's program, which shows only a RunError without a stack trace. */
 export function runError(problem: string, fix: string): pulumi.RunError {

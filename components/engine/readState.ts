@@ -2,7 +2,7 @@ import { setTimeout } from "node:timers/promises";
 
 import * as pulumi from "@pulumi/pulumi";
 
-import { failureText } from "../../config/failure";
+import { failureText } from "../../config/common/failure";
 import { newerStateRefusal } from "../state/format";
 import { isRemembered, stackState, type Outputs, type StackState } from "../state/state";
 import { kubernetesProvidersIn } from "../state/surroundings";

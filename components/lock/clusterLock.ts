@@ -1,7 +1,7 @@
 // Lets one disruptive operation at a time work on a cluster (docs/develop/design.md#the-clusters-lock). It does not load Pulumi's library.
 import { setTimeout as pause } from "node:timers/promises";
 
-import { failureText } from "../../config/failure";
+import { failureText } from "../../config/common/failure";
 import { sshClientFault } from "../ssh/clientFault";
 import { printableLine } from "../text/printable";
 import { holderText, newHolder, type Held } from "./holder";

@@ -1,8 +1,8 @@
 // Runs the step `lock-cluster` with the program `ssh`, in the commands and in Pulumi's program alike.
 import { execFile, spawnSync } from "node:child_process";
 
-import { loginOf } from "../../config/facts/logins";
 import { etcdMembersOf, loadBalancerHostsOf } from "../../config/facts/topology";
+import { loginOf } from "../../config/sources/logins";
 import { ownOutput } from "../programs/ownOutput";
 import { stepCall } from "../programs/stepCommand";
 import { StackAccess, type AccessSettings } from "../ssh/stackAccess";

@@ -1,8 +1,8 @@
 import { controlPlaneAffinity, ownTaintTolerations } from "../../config/addons/onControlPlanes";
+import type { Tree } from "../../config/common/tree";
 import { clientEnvironmentOf, hasFastFailover } from "../../config/facts/failover";
 import { endpointOf } from "../../config/facts/topology";
 import type { CniSpec, Spec } from "../../config/schema/spec";
-import type { Tree } from "../../config/tree";
 import { merge } from "../text/merge";
 import { yamlDocuments } from "../text/yaml";
 import chart from "./ciliumChart.json";

@@ -1,6 +1,6 @@
-import { ciliumKernel, ciliumPorts } from "../../config/facts/cilium";
-import type { CniSpec, Spec } from "../../config/schema/spec";
+import { ciliumKernel, ciliumPorts } from "../../config/constants/cilium";
 import { endpointOf } from "../../config/facts/topology";
+import type { CniSpec, Spec } from "../../config/schema/spec";
 import { ciliumDaemonSet, ciliumManifest } from "./cilium";
 import { flannelDaemonSet, flannelManifest } from "./flannel";
 

@@ -1,9 +1,9 @@
 // What a plan says of a change of the endpoint, or of the load balancers' place.
-import { ingressAddon } from "../../config/facts/builtInAddons";
+import type { Objection } from "../../config/common/failure";
+import { ingressAddon } from "../../config/constants/builtInAddons";
 import { formerEndpointText } from "../../config/facts/formerLoadBalancer";
 import { apiServerPort } from "../../config/facts/ports";
 import { loadBalancerOfRole, loadBalancerOnControlPlanes } from "../../config/facts/topology";
-import type { Objection } from "../../config/failure";
 import {
   endpointMoveOf,
   establishedEndpoint,

@@ -1,11 +1,11 @@
 // Reads from the parameters of a node's update which settings each of its services has.
 import { parse as parseToml } from "smol-toml";
 
+import { asTree, valueAt, type Tree } from "../../config/common/tree";
+import { loadYaml, loadYamlDocuments } from "../../config/common/yaml";
 import { criPlugins } from "../../config/facts/containerd";
 import { staticPods } from "../../config/facts/ownSettings";
 import { controlPlaneFilesPath } from "../../config/sources/controlPlaneFiles";
-import { asTree, valueAt, type Tree } from "../../config/tree";
-import { loadYaml, loadYamlDocuments } from "../../config/yaml";
 import type { NodeUpdate } from "../state/state";
 import type { NodeService } from "../steps/node";
 import { merge } from "../text/merge";

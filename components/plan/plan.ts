@@ -1,6 +1,6 @@
 // What a plan consists of. `kubeadm-ha plan --json` prints these types, so their fields must keep their meaning.
+import type { Objection } from "../../config/common/failure";
 import type { HeldPool } from "../../config/facts/pools";
-import type { Objection } from "../../config/failure";
 import type { Service } from "../steps/definition";
 import { tableOf, writtenValues, type Step } from "../steps/steps";
 

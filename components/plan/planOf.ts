@@ -1,5 +1,5 @@
+import type { Objection } from "../../config/common/failure";
 import { heldPoolsOf } from "../../config/facts/pools";
-import type { Objection } from "../../config/failure";
 import type { StackState } from "../state/state";
 import { addonsPart, clusterPart } from "../steps/repeats";
 import { addonActions } from "./actions/addons";

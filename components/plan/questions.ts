@@ -1,7 +1,7 @@
 // What `kubeadm-ha plan --live` asks the running cluster about a rollback, a restore and Ingresses. Only the program knows its
 // arguments, so it writes the questions.
 import { ingressRulesOf, type AnnotationRule } from "../../config/addons/ingressRules";
-import { ingressAddon } from "../../config/facts/builtInAddons";
+import { ingressAddon } from "../../config/constants/builtInAddons";
 import { etcdMembersOf, firstControlPlaneOf } from "../../config/facts/topology";
 import { rollbackCheckParameters } from "../render/kubernetes/rollbackCheck";
 import { appliedAddons, summariesOf, type AddonSummary } from "../state/addonSummaries";

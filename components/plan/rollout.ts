@@ -4,7 +4,7 @@ import { minor } from "semver";
 import { specOfHost } from "../../config/facts/ownSettings";
 import { nodesOf } from "../../config/facts/topology";
 import type { NodeSpec } from "../../config/schema/spec";
-import type { SettingsRecord } from "../../config/sources/settingsRecord";
+import type { SettingsRecord } from "../../config/settings/settingsRecord";
 import { nodeLabels } from "../render/kubernetes/nodeMetadata";
 import { rulesOf, type TurnRules } from "../render/turns/rules";
 import { endpointMoveOf } from "../state/endpointMove";

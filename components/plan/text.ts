@@ -1,5 +1,5 @@
 // A plan as plain text and as Markdown. The commands use it too, so it loads nothing of Pulumi.
-import { objectionText, type Objection } from "../../config/failure";
+import { objectionText, type Objection } from "../../config/common/failure";
 import { printableLine } from "../text/printable";
 import type { Plan } from "./plan";
 

@@ -1,5 +1,6 @@
 // Makes setting the stack file back a way out (docs/develop/design.md#setting-the-stack-file-back). Pulumi keeps the inputs of a step's last
 // success. A step that has failed halfway would therefore not run for the former file, and its changes would stay.
+import { sha256Of } from "../../config/common/sha256";
 import { forwardedPortsOf } from "../../config/facts/forwardedPorts";
 import {
   hostEntriesOf,
@@ -7,7 +8,6 @@ import {
   nodesOf,
   type HostEntry,
 } from "../../config/facts/topology";
-import { sha256Of } from "../../config/sha256";
 import { imagesConfiguration } from "../render/kubernetes/kubeadm";
 import { summariesOf } from "../state/addonSummaries";
 import type { RunRecord, Runs } from "../state/state";

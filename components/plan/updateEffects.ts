@@ -1,7 +1,7 @@
 // What a node's update means for the pods on that node.
 import { isDeepStrictEqual } from "node:util";
 
-import type { Tree } from "../../config/tree";
+import type { Tree } from "../../config/common/tree";
 import type { NodeUpdate } from "../state/state";
 import { kubeletSettings } from "./nodeSettings";
 

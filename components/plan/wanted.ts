@@ -1,9 +1,9 @@
 // What a stack file asks for. The steps' own builders turn it into parameters, so the plan compares like with like.
 import type { RenderedCharts } from "../../config/charts/renderCharts";
 import type { NodeSpec } from "../../config/schema/spec";
+import type { StackSettings } from "../../config/settings/stackSettings";
 import type { Addon } from "../../config/sources/addons";
 import type { ControlPlaneFiles } from "../../config/sources/controlPlaneFiles";
-import type { StackSettings } from "../../config/sources/stackSettings";
 import type { PreparationFiles } from "../render/hosts/preparation";
 import { clusterSettings, type ClusterSettings } from "../render/kubernetes/clusterSettings";
 import { shownFiles } from "../render/kubernetes/controlPlaneFiles";

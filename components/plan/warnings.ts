@@ -1,7 +1,7 @@
 import { minor } from "semver";
 
 import { podNetworkWarnings, versionWarnings } from "../../config/checks/versionWarnings";
-import type { Objection } from "../../config/failure";
+import type { Objection } from "../../config/common/failure";
 import { establishedEndpoint } from "../state/endpointMove";
 import { certificateSuffix, keysInUse, type KeyState } from "../state/keyState";
 import type { Situation } from "./situation";

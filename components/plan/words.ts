@@ -1,5 +1,5 @@
 // How a plan words lists and differences.
-import { isTree } from "../../config/tree";
+import { isTree } from "../../config/common/tree";
 
 /** "w1", "w1 and w2", or "w1, w2, w3, w4, w5 and 95 more". */
 export function formatList(words: readonly string[], most = 5): string {

@@ -1,4 +1,4 @@
-import { failureText } from "../../config/failure";
+import { failureText } from "../../config/common/failure";
 
 /** The warnings in what a step has printed, as `warn` of `components/scripts/lib/lib.sh` writes them. */
 export function warningsIn(printed: string): string[] {

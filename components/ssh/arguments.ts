@@ -1,4 +1,4 @@
-import type { SshLogin } from "../../config/facts/logins";
+import type { SshLogin } from "../../config/sources/logins";
 import { shellQuote } from "../text/assignments";
 
 /** What `ssh` needs besides a login. It does not read the user's configuration, because Pulumi does not either. */

@@ -1,6 +1,6 @@
 import { spawnSync } from "node:child_process";
 
-import type { Objection } from "../../config/failure";
+import type { Objection } from "../../config/common/failure";
 import { sshArguments } from "./arguments";
 
 /**

@@ -2,11 +2,11 @@ import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node
 import { tmpdir } from "node:os";
 import path from "node:path";
 
-import { loginOf } from "../../config/facts/logins";
+import type { StackSettings } from "../../config/settings/stackSettings";
 import { knownHostsName } from "../../config/sources/knownHosts";
+import { loginOf } from "../../config/sources/logins";
 import { absolutePath, readLocalFile } from "../../config/sources/readLocalFile";
 import { inOpenSshFormat, keyForOpenSsh } from "../../config/sources/sshPrivateKey";
-import type { StackSettings } from "../../config/sources/stackSettings";
 import { sshArguments } from "./arguments";
 
 /** What says how to reach the hosts of a stack. */

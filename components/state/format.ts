@@ -1,5 +1,5 @@
 // The commands check the format too, so this file must not load Pulumi's library.
-import { failureText } from "../../config/failure";
+import { failureText } from "../../config/common/failure";
 
 /**
  * The format of what this release stores in Pulumi's state and on hosts. Raise it when the release before would misread, drop or

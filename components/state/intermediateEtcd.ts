@@ -1,11 +1,11 @@
 // Finds the members of etcd that must run a later patch release before they get the next minor version
 // (docs/develop/design.md#etcd-between-minor-versions).
+import { isTree } from "../../config/common/tree";
+import { loadYamlDocuments } from "../../config/common/yaml";
 import { intermediateBefore, intermediateBetween } from "../../config/facts/etcdReleases";
 import { stackedEtcdRelease } from "../../config/facts/kubeadmImages";
 import { etcdMembersOf, etcdVersionOf } from "../../config/facts/topology";
 import type { Spec } from "../../config/schema/spec";
-import { isTree } from "../../config/tree";
-import { loadYamlDocuments } from "../../config/yaml";
 import type { StackState } from "./state";
 
 /** An intermediate release, and the members that have a step for it. */

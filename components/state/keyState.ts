@@ -1,6 +1,6 @@
 // Which keys a cluster has, and how far a change of them has come (docs/develop/design.md#replacing-keys).
 import type { GivenKey } from "../../config/clusterConfig";
-import type { ReplaceableKey, ReplacementPhase } from "../../config/facts/keys";
+import type { ReplaceableKey, ReplacementPhase } from "../../config/constants/keys";
 import type { OwnKeyName } from "../../config/sources/ownKeys";
 
 /** A CA with its certificate, or a key of the service accounts. */

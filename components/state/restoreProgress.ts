@@ -1,6 +1,6 @@
 // What the state says of restores: how far one has come, and which one was the last.
+import { sha256Of } from "../../config/common/sha256";
 import type { Spec } from "../../config/schema/spec";
-import { sha256Of } from "../../config/sha256";
 import type { Applied, StackState } from "./state";
 
 /**

@@ -1,14 +1,14 @@
 // What a stack has. A Command's outputs repeat the input of its last run that succeeded, so the state tells what was applied, step by
 // step, and not what was only asked for. That also holds for the state of an earlier release.
 // The commands read states too, so this file must not load Pulumi's library.
-import type { SshLogin } from "../../config/facts/logins";
 import type { Role } from "../../config/facts/topology";
 import {
   pinsIn,
   recordIn,
   type RecordedMachine,
   type SettingsRecord,
-} from "../../config/sources/settingsRecord";
+} from "../../config/settings/settingsRecord";
+import type { SshLogin } from "../../config/sources/logins";
 import type { CommandName, ParameterName, Step, StepNamed } from "../steps/steps";
 import { readAssignments } from "../text/assignments";
 import type { Surroundings } from "./surroundings";

@@ -1,4 +1,4 @@
-import type { ReplacementPhase } from "../../config/facts/keys";
+import type { ReplacementPhase } from "../../config/constants/keys";
 import type { EtcdTopology } from "../../config/schema/spec";
 import { afterRestore, controlPlanes, existingEtcd, keysStage, newTokens, patches } from "./common";
 import {

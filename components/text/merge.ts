@@ -1,4 +1,4 @@
-import { isTree, type Tree } from "../../config/tree";
+import { isTree, type Tree } from "../../config/common/tree";
 
 /**
  * Merges the user's configuration over the generated one. Objects are merged key by key; everything else, including lists, is

@@ -3,10 +3,10 @@ import {
   traefikClass,
   traefikController,
   traefikImage,
-} from "../facts/builtInAddons";
+} from "../constants/builtInAddons";
 import { clientEnvironmentOf } from "../facts/failover";
 import { ingressPorts } from "../facts/ports";
-import type { Spec } from "../schema/spec";
+import type { IngressSpec, Spec } from "../schema/spec";
 import { ingressPolicies } from "./ingressPolicies";
 import { classLabels, grant, namespace, read, unprivileged } from "./parts";
 import {
@@ -18,7 +18,6 @@ import {
   traefikDirectory,
   traefikFiles,
   traefikResources,
-  type IngressSpec,
 } from "./traefik";
 import { nginxClass, nginxController } from "./traefikNginx";
 

@@ -1,8 +1,9 @@
 // The admission policies of the setting `ingress`. They refuse what no option of Traefik can switch off.
-import { traefikClass } from "../facts/builtInAddons";
+import { traefikClass } from "../constants/builtInAddons";
+import type { IngressSpec } from "../schema/spec";
 import { admissionPolicy } from "./admission";
 import { ingressRulesOf, type AnnotationRule } from "./ingressRules";
-import { entryPoints, gatewayGroup, type IngressSpec } from "./traefik";
+import { entryPoints, gatewayGroup } from "./traefik";
 
 /** The policies and their bindings. */
 export function ingressPolicies(settings: IngressSpec): object[] {

@@ -1,8 +1,8 @@
 // The annotations that an Ingress must not have if Traefik serves it. The admission policy (ingressPolicies.ts) judges new Ingresses by these
 // rules, and components/scripts/addons/ingress.sh judges those that exist, for the run and for `status`.
-import { healthIngress, traefikClass } from "../facts/builtInAddons";
+import { healthIngress, traefikClass } from "../constants/builtInAddons";
+import type { IngressSpec } from "../schema/spec";
 import { namespace } from "./parts";
-import type { IngressSpec } from "./traefik";
 import { nginxClass, nginxController } from "./traefikNginx";
 
 /** A kind of annotation that is refused. The regular expressions must mean the same to CEL's RE2, to jq's Oniguruma, and to cli/commands/plan/ingresses.ts. */

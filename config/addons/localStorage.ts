@@ -1,4 +1,8 @@
-import { localPathHelperImage, localPathImage, localPathProvisioner } from "../facts/builtInAddons";
+import {
+  localPathHelperImage,
+  localPathImage,
+  localPathProvisioner,
+} from "../constants/builtInAddons";
 import type { Spec } from "../schema/spec";
 import { controlPlaneAffinity, ownTaintTolerations } from "./onControlPlanes";
 import { classLabels, grant, namespace, read, unprivileged } from "./parts";

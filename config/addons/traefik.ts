@@ -1,7 +1,7 @@
 // Traefik's own configuration (docs/develop/design.md#forwarded-ports).
 import { isIP } from "node:net";
 
-import { traefikClass } from "../facts/builtInAddons";
+import { traefikClass } from "../constants/builtInAddons";
 import { specOfSeparateFormer } from "../facts/formerLoadBalancer";
 import {
   endpointOf,
@@ -9,12 +9,9 @@ import {
   loadBalancerOnControlPlanes,
   managedLoadBalancerOf,
 } from "../facts/topology";
-import type { Spec } from "../schema/spec";
+import type { IngressSpec, Spec } from "../schema/spec";
 import { namespace } from "./parts";
 import { nginxProviderOptions } from "./traefikNginx";
-
-/** The settings of the ingress controller. */
-export type IngressSpec = NonNullable<Spec["ingress"]>;
 
 /** The API group of the Gateway API. */
 export const gatewayGroup = "gateway.networking.k8s.io";

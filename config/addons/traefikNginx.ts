@@ -1,6 +1,6 @@
 // What Traefik's provider for the Ingresses of ingress-nginx gets, and where it differs from ingress-nginx (docs/start/ingress-nginx.md).
 import { idleSecondsOf } from "../facts/forwardedPorts";
-import type { IngressSpec } from "./traefik";
+import type { IngressSpec } from "../schema/spec";
 
 /** The IngressClass of ingress-nginx. */
 export const nginxClass = "nginx";

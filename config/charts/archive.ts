@@ -3,11 +3,11 @@ import { dirname, join } from "node:path";
 import { FAILSAFE_SCHEMA } from "js-yaml";
 import { list } from "tar";
 
+import { ociDigestOf } from "../common/sha256";
+import { valueAt } from "../common/tree";
+import { loadYaml } from "../common/yaml";
 import type { ChartSpec } from "../schema/chart";
-import { ociDigestOf } from "../sha256";
 import { readLocalBytes, whyUnreadable } from "../sources/readLocalFile";
-import { valueAt } from "../tree";
-import { loadYaml } from "../yaml";
 import { chartCache, writeToCache } from "./cache";
 import { download, type Logins } from "./download";
 import { ChartFault } from "./fault";

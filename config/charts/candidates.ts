@@ -1,5 +1,5 @@
 // Guesses from a template's text which values keep it from generating something. Only a rendering tells whether a guess is right.
-import { asTree, isTree, valueAt } from "../tree";
+import { asTree, isTree, valueAt } from "../common/tree";
 import { actionsIn, tokensOf } from "./actions";
 import type { Subject } from "./chartCopy";
 import { originOf, yamlIn, type ChartFolder } from "./subcharts";

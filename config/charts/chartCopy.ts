@@ -2,10 +2,10 @@
 import { mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 
-import { isTree } from "../tree";
+import { isTree } from "../common/tree";
+import type { ChartEntry } from "../facts/charts";
 import { withActions } from "./actions";
 import type { Archive } from "./archive";
-import type { ChartEntry } from "./chartsOf";
 import { renderingOf, type Rendering } from "./documents";
 import type { Helm } from "./helm";
 import { print, valuesFileOf, type TemplateCall } from "./template";

@@ -1,9 +1,9 @@
 // Sorts what `helm template` prints into a chart's objects and its hooks.
 import { parse } from "node:path";
 
+import { isTree, valueAt } from "../common/tree";
 import { hookOf, uninstallEvents, type HookEvent } from "../sources/addons";
 import { readManifest, type ManifestObject } from "../sources/manifest";
-import { isTree, valueAt } from "../tree";
 
 /** A YAML document that has objects. Hosts get its text, so that kubectl decides what a value such as `0644` means. */
 export interface ChartDocument {

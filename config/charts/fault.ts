@@ -1,4 +1,4 @@
-import { Failure } from "../failure";
+import { Failure } from "../common/failure";
 
 /** Why a chart cannot be used, with the fix. The message has no secret. */
 export class ChartFault extends Failure {

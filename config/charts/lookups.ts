@@ -1,6 +1,6 @@
 // Finds the calls of `lookup` that really run. In a copy of the chart, each call goes to a template of ours, the probe.
+import { isTree, valueAt } from "../common/tree";
 import { namesNamespace } from "../sources/addons";
-import { isTree, valueAt } from "../tree";
 import { tokensOf, withActions } from "./actions";
 import { ChartCopy, type Subject } from "./chartCopy";
 import { changesBetween, type Change } from "./differences";

@@ -1,12 +1,12 @@
 // Renders one chart. A template can put a secret value anywhere, and can encode or hash it, so no search finds all its traces. Everything
 // that is shown therefore comes from a second rendering, in which Helm has got stand-ins for the secrets.
-import { sha256Of } from "../sha256";
+import { sha256Of } from "../common/sha256";
+import type { ChartEntry } from "../facts/charts";
 import { apisDefinedBy, changeEvents, hookEvents, type Addon } from "../sources/addons";
 import { secretNamesIn, standIn, valuesWith, type ChartSecrets } from "../sources/chartSecrets";
 import { valuesInYaml12 } from "../sources/manifest";
 import type { Archive } from "./archive";
 import { cautionsOf } from "./cautions";
-import type { ChartEntry } from "./chartsOf";
 import { differing } from "./differences";
 import {
   isFromCrds,

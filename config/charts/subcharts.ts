@@ -1,6 +1,6 @@
 // Finds a rendered template in its archive. Helm calls a subchart by its alias or its name, and not by its folder.
-import { valueAt } from "../tree";
-import { loadYaml } from "../yaml";
+import { valueAt } from "../common/tree";
+import { loadYaml } from "../common/yaml";
 import type { Archive } from "./archive";
 
 /** The chart itself, or one of its subcharts. */

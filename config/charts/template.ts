@@ -1,6 +1,6 @@
+import type { ChartEntry } from "../facts/charts";
 import { readLocalFile } from "../sources/readLocalFile";
 import type { Archive } from "./archive";
-import type { ChartEntry } from "./chartsOf";
 import { renderingOf, type Rendering } from "./documents";
 import type { Helm, HelmResult } from "./helm";
 

@@ -1,6 +1,6 @@
 // Refuses a chart that renders differently each time, and finds the values that cure it by rendering the chart with them.
+import { withValue } from "../common/tree";
 import { standIn } from "../sources/chartSecrets";
-import { withValue } from "../tree";
 import { usesWord } from "./actions";
 import { candidatesOf, type Setting } from "./candidates";
 import { templatesOf, withRunningHooks, type Subject } from "./chartCopy";

@@ -1,9 +1,9 @@
 import { isDeepStrictEqual } from "node:util";
 
+import type { Problem } from "../common/problem";
 import { addonsOf, objectsOf } from "../sources/addons";
 import { hasSecretData, readManifest, type ManifestObject } from "../sources/manifest";
 import { whyUnreadable } from "../sources/readLocalFile";
-import type { Problem } from "./problem";
 import type { Settings } from "./rules/rule";
 
 /** A wrong file would have one for each of its documents. */

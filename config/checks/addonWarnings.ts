@@ -1,7 +1,7 @@
+import { isTree } from "../common/tree";
 import type { Spec } from "../schema/spec";
 import { addonsOf, hookOf, isSkipped, namesNamespace, objectsOf } from "../sources/addons";
 import { readManifest, type ManifestObject } from "../sources/manifest";
-import { isTree } from "../tree";
 
 /** Warns of add-ons that are valid, and do not do what their text seems to say. Each warning has its fix. */
 export function addonWarnings(spec: Pick<Spec, "addons">): string[] {

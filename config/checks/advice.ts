@@ -1,5 +1,6 @@
 import { coerce } from "semver";
 
+import { valueAt } from "../common/tree";
 import { badEtcdRelease } from "../facts/etcdReleases";
 import { poolEntriesOf } from "../facts/pools";
 import {
@@ -10,7 +11,6 @@ import {
   nodesOf,
 } from "../facts/topology";
 import type { HostSpec, Spec } from "../schema/spec";
-import { valueAt } from "../tree";
 
 /** From this number of nodes on, etcd needs machines of its own: docs/start/topologies.md, "How many machines, and how large". */
 const manyNodes = 100;

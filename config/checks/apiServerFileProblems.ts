@@ -2,6 +2,10 @@
 import { YAMLException } from "js-yaml";
 import { minor as minorOf } from "semver";
 
+import { nearestKey } from "../common/nearestKey";
+import type { Problem } from "../common/problem";
+import { asTree, isTree, listAt, type Tree } from "../common/tree";
+import { loadYamlDocuments, publicReason } from "../common/yaml";
 import {
   alphaGates,
   apiServerFiles,
@@ -10,16 +14,12 @@ import {
   type FirstMinors,
 } from "../facts/apiServerFiles";
 import { specOfHost } from "../facts/ownSettings";
-import { ownArguments } from "../profile/arguments";
-import { withProfile } from "../profile/withProfile";
+import { ownArguments } from "../presets/arguments";
+import { withProfile } from "../presets/withProfile";
 import type { Spec } from "../schema/spec";
 import { controlPlaneFilesPath, type ControlPlaneFiles } from "../sources/controlPlaneFiles";
 import { sealedValue } from "../sources/stackFile";
 import { unknownTags, yaml12 } from "../sources/yamlSchemas";
-import { asTree, isTree, listAt, type Tree } from "../tree";
-import { loadYamlDocuments, publicReason } from "../yaml";
-import { nearestKey } from "./nearestKey";
-import type { Problem } from "./problem";
 
 /** The API server that gets a file. */
 interface Server {

@@ -1,8 +1,8 @@
-import { localPathProvisioner, traefikController } from "../facts/builtInAddons";
+import type { Problem } from "../common/problem";
+import { asTree, valueAt } from "../common/tree";
+import { localPathProvisioner, traefikController } from "../constants/builtInAddons";
 import { knownContents, type AddonContents } from "../sources/addonContents";
 import { addonsOf } from "../sources/addons";
-import { asTree, valueAt } from "../tree";
-import type { Problem } from "./problem";
 import type { Settings } from "./rules/rule";
 
 type Switches = Settings<"addons" | "ingress" | "localStorage">;

@@ -1,11 +1,11 @@
-import { chartsOf } from "../charts/chartsOf";
+import type { Problem } from "../common/problem";
+import { chartsOf } from "../facts/charts";
 import { clusterScopedKinds, groupOf } from "../facts/kinds";
 import { placeholdersIn } from "../facts/staticPods";
 import type { ListedObject } from "../sources/addonContents";
 import type { Addon } from "../sources/addons";
 import { readManifest } from "../sources/manifest";
 import { readLocalFile, whyUnreadable } from "../sources/readLocalFile";
-import type { Problem } from "./problem";
 import type { Settings } from "./rules/rule";
 
 /** Checks the files that charts name. It needs neither Helm nor the network, because every command checks the stack file. */

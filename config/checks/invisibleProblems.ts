@@ -1,5 +1,5 @@
+import type { Problem } from "../common/problem";
 import { invisibleIn, madeVisible, retype, withoutInvisible } from "../sources/invisibleCharacters";
-import type { Problem } from "./problem";
 
 /** Replaces the message of each problem at a key or a value with an invisible character: to its reader, that setting looks right. */
 export function withInvisibleNamed(problems: readonly Problem[], values: unknown): Problem[] {

@@ -1,8 +1,8 @@
+import type { Problem } from "../common/problem";
 import { specSchema } from "../schema/spec";
 import { invisibleIn, madeVisible, retype, withoutInvisible } from "../sources/invisibleCharacters";
 import { secretKeys } from "../sources/stackFile";
 import { settingOf, type StackText } from "../sources/stackText";
-import type { Problem } from "./problem";
 import { childrenOf, keysOf } from "./schemaTree";
 
 /** The keys directly below `config:` that this program reads. */

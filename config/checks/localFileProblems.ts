@@ -1,19 +1,19 @@
 import { minor } from "semver";
 
+import type { Problem } from "../common/problem";
 import { parseChecksums, type Architecture } from "../facts/etcdReleases";
-import { hostKeyProblems } from "../facts/logins";
-import { secondMetricsProblems } from "./rules/addons";
-import { rule, type Rule, type Settings } from "./rules/rule";
-import type { Spec } from "../schema/spec";
 import { etcdVersionOf } from "../facts/topology";
-import { addonProblems } from "./addonProblems";
-import { builtInAddonProblems } from "./builtInAddonProblems";
-import { chartFileProblems } from "./chartProblems";
-import type { Problem } from "./problem";
+import type { Spec } from "../schema/spec";
 import { readCaFile } from "../sources/caFile";
+import { hostKeyProblems } from "../sources/logins";
 import { readLocalFile, whyUnreadable } from "../sources/readLocalFile";
 import { shellPath } from "../sources/shellPath";
 import { privateKeyFault } from "../sources/sshPrivateKey";
+import { addonProblems } from "./addonProblems";
+import { builtInAddonProblems } from "./builtInAddonProblems";
+import { chartFileProblems } from "./chartProblems";
+import { secondMetricsProblems } from "./rules/addons";
+import { rule, type Rule, type Settings } from "./rules/rule";
 
 /**
  * Checks what a stack file needs on the machine that runs Pulumi: SSH keys, and the files that it names. As with the rules, each check

@@ -1,8 +1,8 @@
 import type { z } from "zod";
 
+import { nearestKey } from "../common/nearestKey";
+import type { Problem } from "../common/problem";
 import { specSchema } from "../schema/spec";
-import { nearestKey } from "./nearestKey";
-import type { Problem } from "./problem";
 import { childrenOf, keysOf, kindsOf } from "./schemaTree";
 
 /** What the user reads about one of the schema's issues. */

@@ -1,5 +1,5 @@
+import type { Tree } from "../common/tree";
 import { withTaintObjects } from "../schema/kubectlTaints";
-import type { Tree } from "../tree";
 import { withEmptySections } from "./emptySections";
 
 /** The settings as the schema expects them: empty sections and taints in kubectl's form are written out. */

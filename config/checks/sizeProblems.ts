@@ -1,6 +1,6 @@
-import { limits } from "../facts/limits";
+import type { Problem } from "../common/problem";
+import { limits } from "../constants/limits";
 import type { StackFile } from "../sources/stackFile";
-import type { Problem } from "./problem";
 
 const shrink =
   "move host keys from `ssh.hostKey` to `ssh.knownHosts`, move the settings that workers share into `pools`, put the manifests of `addons` into files, and shorten `kubernetes.files` and `secretFiles`";

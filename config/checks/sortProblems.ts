@@ -1,5 +1,5 @@
+import type { Problem } from "../common/problem";
 import { specSchema } from "../schema/spec";
-import type { Problem } from "./problem";
 import { childrenOf, keysOf, kindsOf } from "./schemaTree";
 
 /**

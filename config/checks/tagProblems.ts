@@ -1,12 +1,6 @@
+import type { Problem } from "../common/problem";
 import { settingOf } from "../sources/stackText";
-import { droppedTags, quoteAdvice, type DroppedTag } from "../sources/yamlTags";
-import type { Problem } from "./problem";
-
-/** A tag in a stack file that Pulumi drops. */
-export interface StackTag extends DroppedTag {
-  /** The keys below `config:` without the project's prefix; `undefined` if the tag is in no setting of this project. */
-  readonly setting: DroppedTag["keys"] | undefined;
-}
+import { droppedTags, quoteAdvice, type DroppedTag, type StackTag } from "../sources/yamlTags";
 
 /** The tags in a stack file's text that Pulumi drops. */
 export function stackTagsIn(text: string, project: string): StackTag[] {

@@ -1,9 +1,9 @@
 import type { z } from "zod";
 
+import { isTree } from "../common/tree";
 import type { HostEntry, Role } from "../facts/topology";
 import { controlPlane, host, worker } from "../schema/hosts";
 import { specSchema, type HostSpec } from "../schema/spec";
-import { isTree } from "../tree";
 import type { Settings } from "./rules/rule";
 
 /** Takes the place of an invalid entry, so that its list keeps its length. */

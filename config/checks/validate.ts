@@ -1,9 +1,9 @@
+import type { Problem } from "../common/problem";
 import { withEtcdKept } from "../facts/kubeadmImages";
 import { withPoolsApplied } from "../facts/pools";
 import { withReadFragments } from "../schema/fragments/fragments";
-import { ruleProblems } from "./rules/all";
 import { specSchema, type Spec } from "../schema/spec";
-import type { Problem } from "./problem";
+import { ruleProblems } from "./rules/all";
 import { schemaMessage } from "./schemaMessages";
 import { schemaProblems } from "./schemaProblems";
 import { validPartOf } from "./validPart";

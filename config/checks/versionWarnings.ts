@@ -1,11 +1,11 @@
 // Warns of versions and settings that age. The result depends on the date, so it may be shown, and must never reach a resource's inputs.
 import { minor } from "semver";
 
-import { ciliumMinors, ciliumVersion, isTestedWithCilium } from "../facts/cilium";
+import { ciliumMinors, ciliumVersion, isTestedWithCilium } from "../constants/cilium";
+import { daysToEndOfLife, faultOf, knownMinorOf } from "../constants/knownMinors";
+import { supportedMinors, unknownMinor } from "../constants/versions";
 import { ipvsEnd, usesIpvs } from "../facts/ipvs";
-import { daysToEndOfLife, faultOf, knownMinorOf } from "../facts/knownMinors";
 import { heldPoolsOf } from "../facts/pools";
-import { supportedMinors, unknownMinor } from "../facts/versions";
 import type { Spec } from "../schema/spec";
 import { argumentNameProblems } from "./rules/argumentNames";
 import { kubernetesFragmentProblems } from "./rules/fragments";

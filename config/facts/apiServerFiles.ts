@@ -1,6 +1,6 @@
 // The files that kube-apiserver parses when it starts. The facts are from the module k8s.io/apiserver of each minor version
 // (pkg/apis/apiserver/), and tests/validation/apiServerFiles.test.ts compares them with real API servers.
-import type { Tree } from "../tree";
+import type { Tree } from "../common/tree";
 
 /** The last minor version whose sources were read. A later one may accept more. */
 export const apiServerFilesKnownUpTo = 38;

@@ -1,6 +1,6 @@
 import { lt, minor as minorOf } from "semver";
 
-import { highestKnownMinor, knownMinorOf } from "./knownMinors";
+import { highestKnownMinor, knownMinorOf } from "../constants/knownMinors";
 
 /** The supported processor architectures, as in the names of etcd's release archives. */
 export type Architecture = "amd64" | "arm64";

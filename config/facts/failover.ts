@@ -1,8 +1,8 @@
 // What the setting `failover: fast` means for a cluster (docs/configure/failover.md).
 import { minor } from "semver";
 
+import { valueAt } from "../common/tree";
 import type { HostAddress, Spec } from "../schema/spec";
-import { valueAt } from "../tree";
 import { apiServerPort } from "./ports";
 import { endpointText, loadBalancerHostsOf } from "./topology";
 

@@ -1,4 +1,4 @@
-import { valueAt, type Tree } from "../tree";
+import { valueAt, type Tree } from "../common/tree";
 
 /**
  * The end of kube-proxy's mode `ipvs`, as minor versions of Kubernetes (KEP 5495). From `disabled` on, kube-proxy only starts in that mode

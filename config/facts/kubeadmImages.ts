@@ -1,8 +1,8 @@
 import { gte, lte, minor } from "semver";
 
+import { valueAt, without, withValue, type Tree } from "../common/tree";
+import { knownMinorOf } from "../constants/knownMinors";
 import type { Spec } from "../schema/spec";
-import { valueAt, without, withValue, type Tree } from "../tree";
-import { knownMinorOf } from "./knownMinors";
 
 /** The tags that are built into a release of kubeadm, from this release on until the next row. */
 type Tags = readonly [since: string, etcd: string, coredns: string, pause: string];

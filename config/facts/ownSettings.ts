@@ -1,13 +1,6 @@
-import { argumentsOf } from "../checks/rules/extraArgs";
-import type { ControlPlaneSpec, HostAddress, PoolSpec, Spec } from "../schema/spec";
-import { isTree, valueAt, withValue, type Tree } from "../tree";
-
-/** The settings in a node's entry that differ from those of all nodes. */
-export type OwnSettings = Pick<
-  ControlPlaneSpec,
-  "kubelet" | "kubeletArguments" | "containerdSettings" | "cluster" | "patches"
-> &
-  Pick<PoolSpec, "kubeletVersion">;
+import { argumentsOf } from "../common/extraArgs";
+import { isTree, valueAt, withValue, type Tree } from "../common/tree";
+import type { HostAddress, OwnSettings, Spec } from "../schema/spec";
 
 /** The entry of any host. Only those of nodes have own settings. */
 export type Entry = HostAddress & OwnSettings;

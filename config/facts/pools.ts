@@ -1,7 +1,7 @@
 // A pool's settings are merged into its workers' entries when the stack file is read, so the components see ordinary workers.
+import { isTree, type Tree } from "../common/tree";
 import type { NodeNeeds } from "../schema/nodeNeeds";
 import type { HostAddress, PoolSpec, Spec, WorkerSpec } from "../schema/spec";
-import { isTree, type Tree } from "../tree";
 import { hasEntries } from "./ownSettings";
 
 type Pools = Pick<Spec, "pools">;

@@ -1,8 +1,8 @@
 // The user's static pods as one control plane gets them.
+import { isTree, valueAt, type Tree } from "../common/tree";
+import { loadYaml } from "../common/yaml";
 import type { ControlPlaneSpec, HostAddress, Spec } from "../schema/spec";
 import type { StaticPodSpec } from "../schema/staticPods";
-import { isTree, valueAt, type Tree } from "../tree";
-import { loadYaml } from "../yaml";
 
 /** Where the kubelet looks for static pods. */
 export const manifestsFolder = "/etc/kubernetes/manifests";

@@ -1,6 +1,6 @@
 // The sysctls that the cluster's own programs set or rely on.
+import { valueAt } from "../common/tree";
 import type { Spec } from "../schema/spec";
-import { valueAt } from "../tree";
 import { usesIpvs } from "./ipvs";
 
 type Cluster = Pick<Spec, "kubernetes" | "network">;

@@ -1,6 +1,6 @@
 import { z } from "zod";
 
-import { traefikImage } from "../facts/builtInAddons";
+import { traefikImage } from "../constants/builtInAddons";
 import { idleSeconds, maxConnections } from "./forwardedPorts";
 import { cidr, dnsLabel, dnsName, imageReference, ipv4 } from "./values";
 

@@ -1,6 +1,6 @@
 import { z } from "zod";
 
-import { replaceableKeys, replacementPhases } from "../facts/keys";
+import { replaceableKeys, replacementPhases } from "../constants/keys";
 
 /** Changes of a running cluster's credentials and keys. */
 export const keys = z.strictObject({

@@ -1,5 +1,5 @@
 // A stack file may write a taint as kubectl does. The schema only has the object, so that typed arguments in other languages stay simple.
-import { isTree, type Tree } from "../tree";
+import { isTree, type Tree } from "../common/tree";
 
 /** `key=value:effect`, or `key:effect`. */
 export const kubectlTaint = /^([^=:]+)(?:=([^=:]*))?:([^=:]+)$/;

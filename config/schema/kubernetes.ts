@@ -1,6 +1,6 @@
 import { z } from "zod";
 
-import { kubeadmValidityHours, supportedMinors, unknownMinor } from "../facts/versions";
+import { kubeadmValidityHours, supportedMinors, unknownMinor } from "../constants/versions";
 import { rollback } from "./rollback";
 import { rollout } from "./rollout";
 import { exactVersion, fileTexts, fragment } from "./values";

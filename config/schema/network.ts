@@ -1,6 +1,6 @@
 import { z } from "zod";
 
-import { ciliumVersion } from "../facts/cilium";
+import { ciliumVersion } from "../constants/cilium";
 import { chart } from "./chart";
 import { ipv6Cidr } from "./ipv6";
 import { cidr, dnsLabel, dnsName, imageReference, localPath } from "./values";

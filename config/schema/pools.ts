@@ -1,6 +1,6 @@
 import { z } from "zod";
 
-import { kubeletSkew } from "../facts/versions";
+import { kubeletSkew } from "../constants/versions";
 import { node } from "./hosts";
 import { nodeNeeds } from "./nodeNeeds";
 import { dnsLabel, exactVersion } from "./values";

@@ -231,3 +231,13 @@ export type ExternalEtcdSpec = Extract<Spec["etcd"], { readonly topology: "exter
 export type ExistingEtcdSpec = Extract<Spec["etcd"], { readonly topology: "existing" }>;
 /** Whether etcd runs on the control planes, on dedicated hosts, or outside of the stack. */
 export type EtcdTopology = Spec["etcd"]["topology"];
+
+/** The settings in a node's entry that differ from those of all nodes. */
+export type OwnSettings = Pick<
+  ControlPlaneSpec,
+  "kubelet" | "kubeletArguments" | "containerdSettings" | "cluster" | "patches"
+> &
+  Pick<PoolSpec, "kubeletVersion">;
+
+/** The settings of the ingress controller. */
+export type IngressSpec = NonNullable<Spec["ingress"]>;

@@ -1,7 +1,7 @@
 // All that a run must know of an add-on's objects. Reading megabytes of CRDs takes seconds, so the cache keeps this of a chart.
+import { sha256Of } from "../common/sha256";
+import { isTree, valueAt, type Tree } from "../common/tree";
 import type { GroupKind } from "../facts/kinds";
-import { sha256Of } from "../sha256";
-import { isTree, valueAt, type Tree } from "../tree";
 import {
   apisDefinedBy,
   hookEvents,

@@ -1,6 +1,6 @@
+import { isTree, valueAt } from "../common/tree";
 import { clusterScopedKinds, isCustom, type GroupKind } from "../facts/kinds";
 import type { Spec } from "../schema/spec";
-import { isTree, valueAt } from "../tree";
 import { readManifest, type ManifestObject } from "./manifest";
 import { readLocalFile } from "./readLocalFile";
 

@@ -1,5 +1,5 @@
+import type { Problem } from "../common/problem";
 import type { Spec } from "../schema/spec";
-import type { Problem } from "../checks/problem";
 
 /** Environment variables for restic, by name. All values are secret. */
 export type BackupCredentials = Readonly<Record<string, string>>;

@@ -1,7 +1,7 @@
-import type { ChartEntry } from "../charts/chartsOf";
-import type { Problem } from "../checks/problem";
+import type { Problem } from "../common/problem";
+import { isTree } from "../common/tree";
+import type { ChartEntry } from "../facts/charts";
 import { placeholdersIn, withSecrets } from "../facts/staticPods";
-import { isTree } from "../tree";
 import { namedTextsIn } from "./namedTexts";
 
 /** The secret values of charts, by name. */

@@ -1,8 +1,8 @@
+import { jsonIn } from "../common/json";
+import type { Problem } from "../common/problem";
 import type { Entry } from "../facts/ownSettings";
-import { jsonIn } from "../json";
-import { fileTexts } from "../schema/values";
 import type { Spec } from "../schema/spec";
-import type { Problem } from "../checks/problem";
+import { fileTexts } from "../schema/values";
 
 /** The folder on control planes that has these files. Settings of Kubernetes' components name them with it. */
 export const controlPlaneFilesPath = "/etc/kubernetes/files";

@@ -1,4 +1,4 @@
-import type { Problem } from "../checks/problem";
+import type { Problem } from "../common/problem";
 
 /** The entry of the secret `pki` with the key for Secrets. A stack that has lost its state cannot generate the same one again. */
 export const encryptionKeyFile = "encryption.key";

@@ -1,6 +1,6 @@
 import type { X509Certificate } from "node:crypto";
 
-import type { Problem } from "../checks/problem";
+import type { Problem } from "../common/problem";
 import { etcdAccessFiles } from "../facts/topology";
 import { filesIn, pathOf, setting, type Files } from "./ownKeys";
 import { allowsUsages, certificatesIn, privateKeyIn, privateKeyText, type Parsed } from "./pem";

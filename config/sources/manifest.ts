@@ -1,14 +1,14 @@
 import { YAMLException, type Schema } from "js-yaml";
 
-import { groupOf } from "../facts/kinds";
-import { isTree, type Tree } from "../tree";
+import { isTree, type Tree } from "../common/tree";
 import {
   exceedsAliasLimit,
   ExcessiveAliases,
   expandedSize,
   loadYamlDocuments,
   publicReason,
-} from "../yaml";
+} from "../common/yaml";
+import { groupOf } from "../facts/kinds";
 import { kubectlScalars } from "./kubectlScalars";
 import { yaml12 } from "./yamlSchemas";
 

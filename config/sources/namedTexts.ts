@@ -1,6 +1,6 @@
 import { z } from "zod";
 
-import { jsonIn } from "../json";
+import { jsonIn } from "../common/json";
 
 const texts = z.record(z.string(), z.string().min(1));
 

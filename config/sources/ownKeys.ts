@@ -2,12 +2,12 @@ import { createPublicKey, type KeyObject, type X509Certificate } from "node:cryp
 
 import { z } from "zod";
 
-import type { Problem } from "../checks/problem";
+import { jsonIn } from "../common/json";
+import type { Problem } from "../common/problem";
 import { etcdAccessFiles } from "../facts/topology";
-import { jsonIn } from "../json";
 import type { EtcdTopology } from "../schema/spec";
-import { allowsUsages, certificatesIn, privateKeyIn, privateKeyText, type Parsed } from "./pem";
 import { encryptionKeyFile, encryptionKeyIn, encryptionKeyProblems } from "./encryptionKey";
+import { allowsUsages, certificatesIn, privateKeyIn, privateKeyText, type Parsed } from "./pem";
 import type { StackFile } from "./stackFile";
 import { settingOf } from "./stackText";
 

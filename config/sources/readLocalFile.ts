@@ -2,7 +2,7 @@ import { closeSync, openSync, readSync } from "node:fs";
 import { homedir } from "node:os";
 import { resolve } from "node:path";
 
-import { limits } from "../facts/limits";
+import { limits } from "../constants/limits";
 
 /** The text of a file on the machine that runs Pulumi; `undefined` if it cannot be read: see {@link whyUnreadable}. */
 export function readLocalFile(file: string): string | undefined {

@@ -1,4 +1,4 @@
-import type { Problem } from "../checks/problem";
+import type { Problem } from "../common/problem";
 import { shortLivedLogin, useCredentialProvider } from "../facts/registries";
 import type { RegistrySpec } from "../schema/registries";
 import { namedTextsIn } from "./namedTexts";

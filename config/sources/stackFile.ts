@@ -1,6 +1,6 @@
-import type { StackTag } from "../checks/tagProblems";
-import { jsonIn } from "../json";
+import { jsonIn } from "../common/json";
 import type { StackText } from "./stackText";
+import type { StackTag } from "./yamlTags";
 
 /** The keys below `config:` that are secrets, and no part of the settings' schema. */
 export const secretKeys = [

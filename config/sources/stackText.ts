@@ -1,7 +1,7 @@
 import { DEFAULT_SCHEMA } from "js-yaml";
 
-import { asTree } from "../tree";
-import { loadYamlDocuments } from "../yaml";
+import { asTree } from "../common/tree";
+import { loadYamlDocuments } from "../common/yaml";
 import { unknownTags } from "./yamlSchemas";
 
 /** The text of a stack file, for the mistakes that are no longer visible in what Pulumi passes on. */

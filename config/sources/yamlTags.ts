@@ -13,6 +13,12 @@ export interface DroppedTag {
   readonly isAnchored: boolean;
 }
 
+/** A tag in a stack file that Pulumi drops. */
+export interface StackTag extends DroppedTag {
+  /** The keys below `config:` without the project's prefix; `undefined` if the tag is in no setting of this project. */
+  readonly setting: DroppedTag["keys"] | undefined;
+}
+
 /** How to keep a `!` that YAML has read as a tag. */
 export const quoteAdvice =
   "put the value in quotes if the `!` belongs to it, and otherwise remove the tag";

@@ -4,11 +4,13 @@ import path from "node:path";
 import { describe, expect, jest, test } from "@jest/globals";
 import { minor } from "semver";
 
-import { supportedMinors } from "../../config/facts/versions";
+import { supportedMinors } from "../../config/constants/versions";
+import { versionsOf } from "../../tests/runner/budget";
+import { groups, scenarios } from "../../tests/runner/scenarios";
 import { servedReleases } from "../build/artefacts";
+import { withGo } from "../build/goToolchain";
 import { keyOf } from "../build/key";
 import type { BuildContext } from "../build/recipe";
-import { withGo } from "../build/goToolchain";
 import { images } from "../build/recipes/images";
 import { kubernetes } from "../build/recipes/kubernetes";
 import { releasePrograms } from "../build/recipes/releasePrograms";
@@ -23,8 +25,6 @@ import {
 } from "../build/versions";
 import { openLab } from "../lab";
 import { readStack } from "../stack";
-import { versionsOf } from "../../tests/runner/budget";
-import { groups, scenarios } from "../../tests/runner/scenarios";
 
 const lab = path.join(__dirname, "..", "..", "lab");
 const nothing = (): boolean => false;

@@ -3,8 +3,8 @@ import { ownerFindings } from "../../cli/commands/adopt/own/owner";
 import { dashboard } from "../../cli/commands/monitoring/dashboard";
 import { namePattern } from "../../cli/commands/monitoring/rule";
 import { StackHosts } from "../../cli/shared/hosts/stackHosts";
-import { loginsOf } from "../../config/facts/logins";
 import { separateLostHosts } from "../../config/facts/lostHosts";
+import { loginsOf } from "../../config/sources/logins";
 import { specOf } from "../support/spec";
 import { stackFile } from "../support/stackFile";
 

@@ -1,5 +1,5 @@
 import { forAll, inPool, loginsAtOnce } from "../../cli/shared/hosts/pool";
-import { Failure } from "../../config/failure";
+import { Failure } from "../../config/common/failure";
 
 const hosts = Array.from({ length: 11 }, (_, i) => i);
 

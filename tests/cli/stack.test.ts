@@ -4,9 +4,9 @@ import path from "node:path";
 
 import { runPulumi } from "../../cli/shared/project/pulumi";
 import { readStack } from "../../cli/shared/project/stack";
+import { recordOf } from "../../config/settings/settingsRecord";
+import { resolveSettings } from "../../config/settings/stackSettings";
 import { absolutePath } from "../../config/sources/readLocalFile";
-import { recordOf } from "../../config/sources/settingsRecord";
-import { resolveSettings } from "../../config/sources/stackSettings";
 import { sshKey } from "../support/sshKey";
 import { agent, hostKey, stackFile } from "../support/stackFile";
 

@@ -4,9 +4,9 @@ import { join } from "node:path";
 
 import { load } from "js-yaml";
 
-import type { SpecInput } from "../../config/schema/spec";
 import { validate } from "../../config/checks/validate";
-import { weakenedControls } from "../../config/profile/weakenedControls";
+import { weakenedControls } from "../../config/presets/weakenedControls";
+import type { SpecInput } from "../../config/schema/spec";
 import { furnishHome, withDownloadsAtHome } from "../support/examplesHome";
 import { plan, standardInput, type Plan } from "../support/product";
 import { committedStackFiles, inputOf } from "../support/stackFiles";

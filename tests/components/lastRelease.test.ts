@@ -4,8 +4,8 @@ import { join, relative } from "node:path";
 
 import * as pulumi from "@pulumi/pulumi";
 
+import { resolveSettings } from "../../config/settings/stackSettings";
 import { stackFileOf } from "../../config/sources/stackFile";
-import { resolveSettings } from "../../config/sources/stackSettings";
 import { shortName } from "../../lab/resourceNames";
 import {
   eighthReleaseFolder,

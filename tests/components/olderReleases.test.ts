@@ -1,14 +1,14 @@
 // What keeps an older release from harming a stack, and what a newer one does after such a release has run.
 import { readFileSync } from "node:fs";
 
-import { Failure } from "../../config/failure";
 import { clusterIn } from "../../cli/shared/project/state";
-import { formatType, storedFormat } from "../../components/state/format";
 import { keyChangeIn } from "../../components/resources/pki/keyRecord";
+import { formatType, storedFormat } from "../../components/state/format";
 import type { KeyState } from "../../components/state/keyState";
 import { stackState } from "../../components/state/state";
 import { clusterType } from "../../components/state/urns";
-import { recordOf, type SettingsRecord } from "../../config/sources/settingsRecord";
+import { Failure } from "../../config/common/failure";
+import { recordOf, type SettingsRecord } from "../../config/settings/settingsRecord";
 import { formerState } from "../support/formerState";
 import { after, firstKeys } from "../support/keyStates";
 import { loadConfig } from "../support/loadConfig";

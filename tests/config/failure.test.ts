@@ -5,7 +5,7 @@ import {
   ignoreFailure,
   joinFailures,
   splitFix,
-} from "../../config/failure";
+} from "../../config/common/failure";
 
 it("a message has the host, the problem and the fix", () => {
   expect(new Failure("is full", { host: "cp1", fix: "make room" }).message).toBe(

@@ -1,6 +1,6 @@
+import { loadYaml, loadYamlDocuments } from "../../config/common/yaml";
+import { parseYamlValue } from "../../config/common/yamlDocument";
 import { readManifest } from "../../config/sources/manifest";
-import { loadYaml, loadYamlDocuments } from "../../config/yaml";
-import { parseYamlValue } from "../../config/yamlDocument";
 
 const limit = "its aliases have no end, or expand to more than 16 MiB";
 

@@ -12,7 +12,7 @@ afterAll(() => rmSync(folder, { recursive: true }));
 it("a lowered copy has no fact about a later minor version", () => {
   cpSync(path.join(root, "config"), path.join(folder, "config"), { recursive: true });
   lowerKnownMinors(folder, 33);
-  for (const file of ["facts/knownMinors.ts", "facts/kubeadmImages.ts"]) {
+  for (const file of ["constants/knownMinors.ts", "facts/kubeadmImages.ts"]) {
     const minors = new Set(read(file).match(/(?<="1\.)\d+/g));
     expect([...minors]).toEqual(["30", "31", "32", "33"]);
   }

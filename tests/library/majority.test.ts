@@ -1,5 +1,5 @@
-import { recordOf } from "../../config/sources/settingsRecord";
-import { resolveSettings } from "../../config/sources/stackSettings";
+import { recordOf } from "../../config/settings/settingsRecord";
+import { resolveSettings } from "../../config/settings/stackSettings";
 import { refuseLossOfEtcd } from "../../library/majority";
 import { formerState } from "../support/formerState";
 import { registrations } from "../support/registrations";

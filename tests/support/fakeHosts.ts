@@ -1,10 +1,10 @@
-import { Failure } from "../../config/failure";
 import type { StackHosts } from "../../cli/shared/hosts/stackHosts";
 import type {
   AffectedApplication,
   TurnPreview,
   TurnQuestion,
 } from "../../cli/shared/turns/preview";
+import { Failure } from "../../config/common/failure";
 
 /** A Deployment of the namespace `default`, with what a turn does to it. */
 export function affected(

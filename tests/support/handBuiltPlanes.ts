@@ -7,7 +7,7 @@ import { stepFailure } from "../../cli/shared/hosts/stepFailure";
 import { programOf } from "../../components/programs/bundle";
 import { assignments } from "../../components/text/assignments";
 import { validate } from "../../config/checks/validate";
-import { kubeadmApi } from "../../config/facts/versions";
+import { kubeadmApi } from "../../config/constants/versions";
 import { controlPlaneFilesProblems } from "../../config/sources/controlPlaneFiles";
 import { Sandbox } from "./sandbox";
 

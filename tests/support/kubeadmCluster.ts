@@ -1,5 +1,5 @@
 import type { KubeadmCluster } from "../../components/render/kubernetes/kubeadmCluster";
-import { kubeadmApi } from "../../config/facts/versions";
+import { kubeadmApi } from "../../config/constants/versions";
 
 /** A cluster as kubeadm's configuration describes it, without any fragment of the user's. */
 export function kubeadmCluster(more: Partial<KubeadmCluster> = {}): KubeadmCluster {

@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 
 /** The tables with a line for each release, or for each minor version. */
-const tables = ["config/facts/knownMinors.ts", "config/facts/kubeadmImages.ts"];
+const tables = ["config/constants/knownMinors.ts", "config/facts/kubeadmImages.ts"];
 
 /** The generated tables, whose entries end with the first and the last minor version that have a key. */
 const generated = ["config/schema/fragments/keys.json", "config/schema/fragments/names.json"];

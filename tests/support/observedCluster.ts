@@ -1,14 +1,14 @@
-import { Failure } from "../../config/failure";
 import type { HostFacts, NodeFacts, PodFacts } from "../../cli/commands/status/facts";
 import { picture } from "../../cli/commands/status/picture";
 import { statusOf, type Known, type Status } from "../../cli/commands/status/status";
-import type { Spec, SpecInput } from "../../config/schema/spec";
+import { Failure } from "../../config/common/failure";
 import {
   etcdMembersOf,
   loadBalancerHostsOf,
   managedLoadBalancerOf,
   nodesOf,
 } from "../../config/facts/topology";
+import type { Spec, SpecInput } from "../../config/schema/spec";
 import { specOf } from "./spec";
 
 const now = new Date("2027-03-01T12:00:00Z");

@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 
-import type { SettingsRecord } from "../../config/sources/settingsRecord";
+import type { SettingsRecord } from "../../config/settings/settingsRecord";
 import { HighlyAvailableCluster } from "../../library";
 import { outputsOf } from "./product";
 import { projectName, stackName } from "./pulumiConfig";

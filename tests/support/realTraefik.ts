@@ -6,9 +6,9 @@ import { get } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { allAddonsOf } from "../../config/addons/allAddons";
 import { ingressRulesParameter } from "../../config/addons/ingressRules";
 import { entryPoints, traefikArguments, traefikFiles } from "../../config/addons/traefik";
+import { allAddonsOf } from "../../config/allAddons";
 import type { Spec, SpecInput } from "../../config/schema/spec";
 import { traefik } from "../../lab/build/recipes/firstApplication";
 import { etcd } from "../../lab/build/recipes/programs";

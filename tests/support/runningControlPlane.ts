@@ -1,10 +1,10 @@
-import type { StepParameters } from "../../components/steps/steps";
+import { initConfiguration } from "../../components/render/kubernetes/kubeadm";
 import {
   apiServerNames,
   type KubeadmCluster,
 } from "../../components/render/kubernetes/kubeadmCluster";
-import { initConfiguration } from "../../components/render/kubernetes/kubeadm";
-import type { Tree } from "../../config/tree";
+import type { StepParameters } from "../../components/steps/steps";
+import type { Tree } from "../../config/common/tree";
 import { kubeadmCluster } from "./kubeadmCluster";
 import { addressOf, RunningNode } from "./runningNode";
 import type { Outcome } from "./sandbox";

@@ -6,9 +6,9 @@ import { loadAll } from "js-yaml";
 
 import { podNetworkOf } from "../../components/network/podNetwork";
 import { metricsServerWithoutKeys } from "../../components/render/addons/parameters";
-import { allAddonsOf } from "../../config/addons/allAddons";
 import { ingressRulesParameter } from "../../config/addons/ingressRules";
 import { controlPlaneAffinity } from "../../config/addons/onControlPlanes";
+import { allAddonsOf } from "../../config/allAddons";
 import type { SpecInput } from "../../config/schema/spec";
 import { etcd } from "../../lab/build/recipes/programs";
 import { currentReleases } from "../../lab/build/versions";

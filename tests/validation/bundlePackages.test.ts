@@ -11,7 +11,7 @@ import { withApt } from "../../cli/commands/bundle/packages/apt";
 import { gatherPackages, type WantedPackages } from "../../cli/commands/bundle/packages/gather";
 import { offeredReleases } from "../../cli/commands/bundle/packages/kubernetes";
 import { run } from "../../cli/commands/bundle/programs";
-import { sha256Of } from "../../config/sha256";
+import { sha256Of } from "../../config/common/sha256";
 import { specOf } from "../support/spec";
 import { stackFile } from "../support/stackFile";
 

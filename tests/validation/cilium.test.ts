@@ -3,7 +3,7 @@ import { loadAll } from "js-yaml";
 import rendered from "../../components/network/ciliumChart.json";
 import { podNetworkOf } from "../../components/network/podNetwork";
 import { controlPlaneAffinity } from "../../config/addons/onControlPlanes";
-import type { Tree } from "../../config/tree";
+import type { Tree } from "../../config/common/tree";
 import type { SpecInput } from "../../config/schema/spec";
 import { Chart } from "../../tools/cilium/chart";
 import { specOf } from "../support/spec";

@@ -3,11 +3,11 @@ import { join } from "node:path";
 
 import { appliedManifests } from "../../cli/commands/drift/appliedManifests";
 import { compareObjects, type CheckedObjects } from "../../cli/commands/drift/objectDrift";
-import { Failure } from "../../config/failure";
-import { metricsServerManifest } from "../../components/render/addons/metricsServer";
 import { podNetworkOf } from "../../components/network/podNetwork";
+import { metricsServerManifest } from "../../components/render/addons/metricsServer";
 import { stackState } from "../../components/state/state";
 import { assignments } from "../../components/text/assignments";
+import { Failure } from "../../config/common/failure";
 import { addonsOf } from "../../config/sources/addons";
 import { etcd } from "../../lab/build/recipes/programs";
 import { currentReleases } from "../../lab/build/versions";

@@ -2,9 +2,9 @@
 import { load } from "js-yaml";
 import { minor as minorOf } from "semver";
 
-import { argumentsOf } from "../../config/checks/rules/extraArgs";
-import { weakenedControls } from "../../config/profile/weakenedControls";
-import { withProfile } from "../../config/profile/withProfile";
+import { argumentsOf } from "../../config/common/extraArgs";
+import { weakenedControls } from "../../config/presets/weakenedControls";
+import { withProfile } from "../../config/presets/withProfile";
 import type { SpecInput } from "../../config/schema/spec";
 import { etcd } from "../../lab/build/recipes/programs";
 import { currentReleases, otherReleases } from "../../lab/build/versions";

@@ -1,7 +1,7 @@
 // The check of Pod Security after a restore, before a real API server that has the hardened profile's defaults.
 import { join } from "node:path";
 
-import { profileFileContents, profileFiles } from "../../config/profile/files";
+import { profileFileContents, profileFiles } from "../../config/presets/files";
 import { etcd } from "../../lab/build/recipes/programs";
 import { currentReleases, currentVersion } from "../../lab/build/versions";
 import { ApiServer } from "../support/apiServer";

@@ -1,5 +1,5 @@
-import { argumentsOf } from "../../config/checks/rules/extraArgs";
-import { withProfile } from "../../config/profile/withProfile";
+import { argumentsOf } from "../../config/common/extraArgs";
+import { withProfile } from "../../config/presets/withProfile";
 import { etcd } from "../../lab/build/recipes/programs";
 import { currentReleases, otherReleases } from "../../lab/build/versions";
 import { buildFirst, buildReleasesFirst } from "../support/builtPrograms";

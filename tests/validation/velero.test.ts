@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-import { loadYamlDocuments } from "../../config/yaml";
+import { loadYamlDocuments } from "../../config/common/yaml";
 import { Charts } from "../support/charts";
 import { root } from "../support/stackFiles";
 

@@ -4,10 +4,10 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 
 import { merge } from "../../components/text/merge";
-import { ciliumVersion } from "../../config/facts/cilium";
-import { supportedMinors } from "../../config/facts/versions";
-import type { Tree } from "../../config/tree";
-import { loadYamlDocuments } from "../../config/yaml";
+import type { Tree } from "../../config/common/tree";
+import { loadYamlDocuments } from "../../config/common/yaml";
+import { ciliumVersion } from "../../config/constants/cilium";
+import { supportedMinors } from "../../config/constants/versions";
 
 const goModule = `github.com/cilium/cilium@v${ciliumVersion}`;
 const chartFolder = "install/kubernetes/cilium";

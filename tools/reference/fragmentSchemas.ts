@@ -1,4 +1,5 @@
 // Gives editors the keys of kubeadm, the kubelet, kube-proxy and containerd, from the table that `validate` uses.
+import type { Tree } from "../../config/common/tree";
 import { choices, limitedMaps } from "../../config/schema/fragments/choices";
 import {
   fragmentPaths,
@@ -6,7 +7,6 @@ import {
   type Fragment,
   type Key,
 } from "../../config/schema/fragments/keyTable";
-import type { Tree } from "../../config/tree";
 
 /** The JSON Schema of each fragment, with the keys of all versions. Single values have no type, because `validate` converts many. */
 export function fragmentDefinitions(): Tree {

@@ -1,4 +1,4 @@
-import { limits } from "../../config/facts/limits";
+import { limits } from "../../config/constants/limits";
 import { specJsonSchema } from "./jsonSchema";
 import { keysBelow, type Key } from "./keys";
 import { isNode, code, typeOf } from "./words";

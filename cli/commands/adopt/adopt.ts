@@ -1,8 +1,8 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 
-import { Failure } from "../../../config/failure";
-import { valueAt } from "../../../config/tree";
+import { Failure } from "../../../config/common/failure";
+import { valueAt } from "../../../config/common/tree";
 import { Connections } from "../../shared/setup/connections";
 import { createStack, fileOf, hasSettings, planStack } from "../../shared/setup/newStack";
 import { overridesOf, proposedStack } from "../../shared/setup/options";

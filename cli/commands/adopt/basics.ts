@@ -1,6 +1,6 @@
+import type { Tree } from "../../../config/common/tree";
 import { apiServerPort } from "../../../config/facts/ports";
 import { network } from "../../../config/schema/network";
-import type { Tree } from "../../../config/tree";
 import type { Description } from "./description";
 import { ipv4SubnetIn, ipv6SubnetIn, isDualStack } from "./dualStack";
 import { note } from "./findings";

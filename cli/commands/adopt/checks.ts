@@ -1,15 +1,15 @@
 import { existsSync } from "node:fs";
 
-import type { Problem } from "../../../config/checks/problem";
 import { warningsOf } from "../../../config/checks/warnings";
-import { readLocalFile } from "../../../config/sources/readLocalFile";
-import type { StackFile } from "../../../config/sources/stackFile";
+import type { Problem } from "../../../config/common/problem";
+import { valueAt } from "../../../config/common/tree";
 import {
   InvalidStackFile,
   resolveSettings,
   type StackSettings,
-} from "../../../config/sources/stackSettings";
-import { valueAt } from "../../../config/tree";
+} from "../../../config/settings/stackSettings";
+import { readLocalFile } from "../../../config/sources/readLocalFile";
+import type { StackFile } from "../../../config/sources/stackFile";
 import type { Access, Connections } from "../../shared/setup/connections";
 import { preflight } from "../../shared/setup/preflight";
 import { withProgress } from "../../shared/terminal/progress";

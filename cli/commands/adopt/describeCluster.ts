@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 
-import { isTree, type Tree } from "../../../config/tree";
+import { isTree, type Tree } from "../../../config/common/tree";
 import { forAll } from "../../shared/hosts/pool";
 import type { Overrides } from "../../shared/setup/overrides";
 import { withProgress } from "../../shared/terminal/progress";

@@ -1,4 +1,4 @@
-import type { Tree } from "../../../config/tree";
+import type { Tree } from "../../../config/common/tree";
 import type { FoundCluster, FoundHost } from "./foundCluster";
 
 /** Something that the user has to know before the takeover. It never quotes a secret. */

@@ -2,9 +2,9 @@
 import { isIPv6 } from "node:net";
 
 import { merge } from "../../../components/text/merge";
+import { listAt, type Tree } from "../../../config/common/tree";
 import type { Subnets } from "../../../config/facts/dualStack";
 import { canonicalAddress, canonicalList } from "../../../config/schema/ipv6";
-import { listAt, type Tree } from "../../../config/tree";
 import type { Description, Finding } from "./description";
 import { note, obstacle } from "./findings";
 import { moveWorkloads, setKubeletArgument } from "./fixes";

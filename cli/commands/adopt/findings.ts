@@ -1,4 +1,4 @@
-import { asFailure, failureText, splitFix } from "../../../config/failure";
+import { asFailure, failureText, splitFix } from "../../../config/common/failure";
 import type { Finding } from "./description";
 
 type Hosts = Finding["hosts"];

@@ -1,6 +1,6 @@
 import type { InspectionStep, Values } from "../../../components/steps/steps";
+import type { Tree } from "../../../config/common/tree";
 import type { Role } from "../../../config/facts/topology";
-import type { Tree } from "../../../config/tree";
 
 /** A host of a running cluster. Nothing that can be asked of it changes it. */
 export interface FoundHost {

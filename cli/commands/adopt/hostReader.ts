@@ -1,4 +1,4 @@
-import type { SshLogin } from "../../../config/facts/logins";
+import type { SshLogin } from "../../../config/sources/logins";
 import type { SshResult } from "../../shared/hosts/sshClient";
 import { runAsRoot, type Shell } from "../../shared/setup/rootProgram";
 import type { FoundHost } from "./foundCluster";

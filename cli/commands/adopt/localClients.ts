@@ -1,5 +1,5 @@
 // A new worker has no proxy on localhost, so a pod network that asks the API there would never start on it.
-import { listAt, valueAt } from "../../../config/tree";
+import { listAt, valueAt } from "../../../config/common/tree";
 import type { Describer, Finding } from "./description";
 import { unchecked } from "./findings";
 import { converting, withEndpoint } from "./fixes";

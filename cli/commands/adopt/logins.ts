@@ -1,6 +1,6 @@
-import type { SshLogin } from "../../../config/facts/logins";
-import { Failure, joinFailures } from "../../../config/failure";
+import { Failure, joinFailures } from "../../../config/common/failure";
 import { ipv4 } from "../../../config/schema/values";
+import type { SshLogin } from "../../../config/sources/logins";
 import { Pool } from "../../shared/hosts/pool";
 import { cannotConnect, type Access } from "../../shared/setup/connections";
 import { survey, surveyMore, type Context, type SurveyedHost } from "../../shared/setup/survey";

@@ -1,8 +1,8 @@
 import { z } from "zod";
 
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
+import type { Tree } from "../../../config/common/tree";
 import { ipv4 } from "../../../config/schema/values";
-import type { Tree } from "../../../config/tree";
 import type { FoundNode } from "./foundCluster";
 
 const text = z.string().default("");

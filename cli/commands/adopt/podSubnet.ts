@@ -4,9 +4,9 @@ import { isIPv4, isIPv6 } from "node:net";
 import { Netmask } from "netmask";
 
 import { merge } from "../../../components/text/merge";
+import { listAt, valueAt } from "../../../config/common/tree";
 import { ipv6Cidr } from "../../../config/schema/ipv6";
 import { cidr } from "../../../config/schema/values";
-import { listAt, valueAt } from "../../../config/tree";
 import type { Overrides } from "../../shared/setup/overrides";
 import type { Description, Finding } from "./description";
 import { isDualStack } from "./dualStack";

@@ -1,6 +1,6 @@
-import { asFailure, Failure } from "../../../config/failure";
-import { jsonIn } from "../../../config/json";
-import { isTree, type Tree } from "../../../config/tree";
+import { asFailure, Failure } from "../../../config/common/failure";
+import { jsonIn } from "../../../config/common/json";
+import { isTree, type Tree } from "../../../config/common/tree";
 import type { Finding } from "./description";
 import { withCanonicalSubnets } from "./dualStack";
 import { obstacle, obstacleOf } from "./findings";

@@ -1,7 +1,7 @@
+import { Failure } from "../../../config/common/failure";
+import { isTree, valueAt, type Tree } from "../../../config/common/tree";
 import { apiServerPort } from "../../../config/facts/ports";
-import { Failure } from "../../../config/failure";
 import type { HostAddress } from "../../../config/schema/spec";
-import { isTree, valueAt, type Tree } from "../../../config/tree";
 import { parseYaml } from "../../shared/setup/usersFile";
 import type { FoundCluster } from "./foundCluster";
 import type { NodeFacts } from "./nodeObjects";

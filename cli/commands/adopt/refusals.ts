@@ -1,8 +1,8 @@
 import { parse } from "semver";
 
-import { supportedMinors, unknownMinor } from "../../../config/facts/versions";
+import type { Tree } from "../../../config/common/tree";
+import { supportedMinors, unknownMinor } from "../../../config/constants/versions";
 import { dottedName } from "../../../config/schema/values";
-import type { Tree } from "../../../config/tree";
 import type { Finding } from "./description";
 import { familyRefusals } from "./dualStack";
 import { obstacle } from "./findings";

@@ -1,8 +1,8 @@
 import { conflictWarnings } from "../../../config/checks/rules/all";
 import { validPartOf } from "../../../config/checks/validPart";
+import { isTree, type Tree } from "../../../config/common/tree";
 import type { Role } from "../../../config/facts/topology";
 import { specSchema } from "../../../config/schema/spec";
-import { isTree, type Tree } from "../../../config/tree";
 import { commonLogin, withAccess } from "../../shared/setup/loginSettings";
 import type { Overrides } from "../../shared/setup/overrides";
 import { docsFolder } from "../../shared/setup/project";

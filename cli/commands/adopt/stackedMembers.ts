@@ -1,7 +1,7 @@
 import { z } from "zod";
 
+import { jsonIn } from "../../../config/common/json";
 import { etcdPorts } from "../../../config/facts/ports";
-import { jsonIn } from "../../../config/json";
 import type { Describer, Finding } from "./description";
 import { obstacle, unchecked } from "./findings";
 import { joinControlPlane, removeNode } from "./fixes";

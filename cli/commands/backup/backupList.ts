@@ -1,4 +1,4 @@
-import { jsonText } from "../../../config/json";
+import { jsonText } from "../../../config/common/json";
 import { duration } from "../../shared/terminal/duration";
 import { table } from "../../shared/terminal/table";
 import { dateTolerance } from "../status/limits";

@@ -5,8 +5,8 @@ import { Argument, type Command } from "commander";
 
 import { warningsIn, withoutWarnings } from "../../../components/programs/warnings";
 import type { Step, Values } from "../../../components/steps/steps";
+import { asFailure, Failure, failureText } from "../../../config/common/failure";
 import { etcdMembersOf } from "../../../config/facts/topology";
-import { asFailure, Failure, failureText } from "../../../config/failure";
 import type { HostSpec } from "../../../config/schema/spec";
 import { refuseExistingEtcd } from "../../shared/hosts/existingEtcd";
 import { onFirst } from "../../shared/hosts/firstHost";

@@ -4,8 +4,8 @@ import path from "node:path";
 
 import { etcdReleases } from "../../../components/render/hosts/packages";
 import { etcdChecksumsOf } from "../../../config/checks/localFileProblems";
+import { Failure } from "../../../config/common/failure";
 import { parseChecksums, type Architecture } from "../../../config/facts/etcdReleases";
-import { Failure } from "../../../config/failure";
 import type { Spec } from "../../../config/schema/spec";
 import { withProgress } from "../../shared/terminal/progress";
 import { sha256OfFile, sizeOf } from "./files";

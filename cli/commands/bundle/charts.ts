@@ -4,10 +4,10 @@ import path from "node:path";
 
 import { archiveOf, cachedArchive } from "../../../config/charts/archive";
 import { writeToCache } from "../../../config/charts/cache";
-import { chartsOf } from "../../../config/charts/chartsOf";
 import { Helm } from "../../../config/charts/helm";
+import { ociDigestOf } from "../../../config/common/sha256";
+import { chartsOf } from "../../../config/facts/charts";
 import type { Spec } from "../../../config/schema/spec";
-import { ociDigestOf } from "../../../config/sha256";
 import { readLocalBytes } from "../../../config/sources/readLocalFile";
 import { writeWhole } from "./files";
 import { layout, type Manifest } from "./manifest";

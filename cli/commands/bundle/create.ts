@@ -5,12 +5,12 @@ import path from "node:path";
 import { dump } from "js-yaml";
 import { lt } from "semver";
 
-import { chartsOf } from "../../../config/charts/chartsOf";
+import { Failure } from "../../../config/common/failure";
+import { jsonText } from "../../../config/common/json";
+import { sha256Of } from "../../../config/common/sha256";
+import { chartsOf } from "../../../config/facts/charts";
 import type { Architecture } from "../../../config/facts/etcdReleases";
 import { areImagesKnown } from "../../../config/facts/kubeadmImages";
-import { Failure } from "../../../config/failure";
-import { jsonText } from "../../../config/json";
-import { sha256Of } from "../../../config/sha256";
 import { readLocalFile } from "../../../config/sources/readLocalFile";
 import { unknownReleaseWarning } from "../../shared/downloads/downloads";
 import { packageVersion } from "../../shared/terminal/packageFolder";

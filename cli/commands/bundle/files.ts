@@ -4,8 +4,8 @@ import * as fs from "node:fs";
 import path from "node:path";
 import { pipeline } from "node:stream/promises";
 
-import { Failure } from "../../../config/failure";
-import { sha256Of } from "../../../config/sha256";
+import { Failure } from "../../../config/common/failure";
+import { sha256Of } from "../../../config/common/sha256";
 import { readLocalFile } from "../../../config/sources/readLocalFile";
 import { withProgress } from "../../shared/terminal/progress";
 import { layout, type Manifest } from "./manifest";

@@ -5,8 +5,8 @@ import path from "node:path";
 import { valid } from "semver";
 import { z } from "zod";
 
-import { Failure } from "../../../config/failure";
-import { jsonIn } from "../../../config/json";
+import { Failure } from "../../../config/common/failure";
+import { jsonIn } from "../../../config/common/json";
 import { readLocalFile, whyUnreadable } from "../../../config/sources/readLocalFile";
 import { isReference } from "../../shared/downloads/reference";
 

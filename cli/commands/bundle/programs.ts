@@ -3,7 +3,7 @@ import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
 import path from "node:path";
 
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
 
 /** The Debian or Ubuntu package of each program. */
 const packageOf = {

@@ -6,7 +6,7 @@ import path from "node:path";
 
 import { z } from "zod";
 
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
 import { readLocalFile } from "../../../config/sources/readLocalFile";
 import { runPulumi } from "../../shared/project/pulumi";
 import { installedPackage } from "../../shared/setup/project";

@@ -4,7 +4,7 @@ import path from "node:path";
 
 import { dump } from "js-yaml";
 
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
 import { absolutePath } from "../../../config/sources/readLocalFile";
 import { note } from "../../shared/terminal/print";
 import { requireWhole } from "./files";

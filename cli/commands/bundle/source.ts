@@ -3,16 +3,16 @@ import { existsSync } from "node:fs";
 import path from "node:path";
 
 import { localFileProblems } from "../../../config/checks/localFileProblems";
-import { asFailure, Failure } from "../../../config/failure";
+import { asFailure, Failure } from "../../../config/common/failure";
+import { valueAt, type Tree } from "../../../config/common/tree";
 import type { Spec } from "../../../config/schema/spec";
+import { problemsText, resolveSettings } from "../../../config/settings/stackSettings";
 import { resolvePathsFrom } from "../../../config/sources/readLocalFile";
 import {
   parseRegistryPasswords,
   type RegistryPasswords,
 } from "../../../config/sources/registryPasswords";
 import { secretKeys, stackFileOf, type StackFile } from "../../../config/sources/stackFile";
-import { problemsText, resolveSettings } from "../../../config/sources/stackSettings";
-import { valueAt, type Tree } from "../../../config/tree";
 import { readConfiguration } from "../../shared/project/configuration";
 import {
   fileOfStack,

@@ -1,8 +1,8 @@
 import path from "node:path";
 
-import { ignoreFailure } from "../../../config/failure";
+import { ignoreFailure } from "../../../config/common/failure";
+import { listAt, valueAt } from "../../../config/common/tree";
 import { dottedName } from "../../../config/schema/values";
-import { listAt, valueAt } from "../../../config/tree";
 import { fileOfStack, projectAt, selectedStack, stacksOf } from "../../shared/project/project";
 import { sealedStackFile } from "../../shared/project/sealedStackFile";
 

@@ -4,8 +4,8 @@ import { basename } from "node:path/posix";
 import { stringify } from "yaml";
 
 import { merge } from "../../../components/text/merge";
+import type { Tree } from "../../../config/common/tree";
 import { manifestsFolder } from "../../../config/facts/staticPods";
-import type { Tree } from "../../../config/tree";
 import { sectionsIn } from "../../shared/hosts/sections";
 import { uncertifiedEndpoint } from "../adopt/controlPlanes/certificates";
 import type { Examination } from "../adopt/examine";

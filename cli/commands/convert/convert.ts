@@ -1,6 +1,6 @@
 import { warningsIn } from "../../../components/programs/warnings";
 import { kubernetesRepository } from "../../../components/render/hosts/apt";
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
 import { forAll } from "../../shared/hosts/pool";
 import { withProgress } from "../../shared/terminal/progress";
 import { examineAfterwards } from "./afterwards";

@@ -1,6 +1,6 @@
 import type { z } from "zod";
 
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
 import { rollout } from "../../../config/schema/rollout";
 import { hostOrAddress, port } from "../../../config/schema/values";
 import type { LoginOptions } from "../../shared/setup/options";

@@ -1,5 +1,5 @@
-import { asFailure, Failure, failureText } from "../../../config/failure";
-import type { Tree } from "../../../config/tree";
+import { asFailure, Failure, failureText } from "../../../config/common/failure";
+import type { Tree } from "../../../config/common/tree";
 import { forAll } from "../../shared/hosts/pool";
 import type { NodeFacts } from "../adopt/nodeObjects";
 import {

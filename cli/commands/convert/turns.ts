@@ -1,6 +1,6 @@
 import { warningsIn } from "../../../components/programs/warnings";
 import { rulesParameter } from "../../../components/render/turns/rules";
-import { valueAt } from "../../../config/tree";
+import { valueAt } from "../../../config/common/tree";
 import { withProgress } from "../../shared/terminal/progress";
 import { withOverrides } from "../../shared/turns/options";
 import type { ReachedNode } from "./cluster";

@@ -2,7 +2,7 @@
 // `f:NAME` for a field, `k:KEYS` for the entry of a list that has these keys, `v:VALUE` for that of a set, and `.` for the node itself.
 import { isDeepStrictEqual } from "node:util";
 
-import { isTree, valueAt, type Tree } from "../../../config/tree";
+import { isTree, valueAt, type Tree } from "../../../config/common/tree";
 import type { DryRun } from "./objectAnswer";
 
 /** A field of a manifest that has another value in the cluster, or none. */

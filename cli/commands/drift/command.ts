@@ -2,7 +2,7 @@ import { styleText } from "node:util";
 
 import type { Command } from "commander";
 
-import { jsonText } from "../../../config/json";
+import { jsonText } from "../../../config/common/json";
 import { StackHosts } from "../../shared/hosts/stackHosts";
 import { readStack, type StackOptions } from "../../shared/project/stack";
 import { stackCommand } from "../../shared/terminal/commandLine";

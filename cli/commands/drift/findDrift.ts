@@ -1,5 +1,5 @@
+import { asFailure, Failure, failureText } from "../../../config/common/failure";
 import { hostsOf } from "../../../config/facts/topology";
-import { asFailure, Failure, failureText } from "../../../config/failure";
 import type { HostSpec, Spec } from "../../../config/schema/spec";
 import { onFirst } from "../../shared/hosts/firstHost";
 import { inPool } from "../../shared/hosts/pool";

@@ -1,4 +1,4 @@
-import type { Tree } from "../../../config/tree";
+import type { Tree } from "../../../config/common/tree";
 
 /** Why the API has not tried an object: it is `invalid`, a policy has `denied` it, a `webhook` does not answer, or anything else has `failed`. */
 export type Refusal = "invalid" | "denied" | "webhook" | "failed";

@@ -1,7 +1,7 @@
 import { networkDaemons } from "../../../components/network/daemons";
 import { manifestObjects, type AppliedObject } from "../../../components/render/addons/objects";
+import { failureText } from "../../../config/common/failure";
 import { groupOf, isCustom, type GroupKind } from "../../../config/facts/kinds";
-import { failureText } from "../../../config/failure";
 import { readContents } from "../../../config/sources/addonContents";
 import type { AppliedManifest } from "./appliedManifests";
 import { changedFields, type ChangedField } from "./changedFields";

@@ -1,7 +1,7 @@
 import { Agent, request } from "node:https";
 import { setTimeout as sleep } from "node:timers/promises";
 
-import { loadYaml } from "../../../config/yaml";
+import { loadYaml } from "../../../config/common/yaml";
 
 /** The labels that Kubernetes recommends, which admission policies often demand. */
 const labels = {

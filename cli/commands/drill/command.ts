@@ -1,7 +1,7 @@
 import { Argument, type Command } from "commander";
 
+import { Failure } from "../../../config/common/failure";
 import { nodesOf } from "../../../config/facts/topology";
-import { Failure } from "../../../config/failure";
 import type { Spec } from "../../../config/schema/spec";
 import { guardExistingEtcd } from "../../shared/hosts/existingEtcd";
 import { StackHosts } from "../../shared/hosts/stackHosts";

@@ -1,14 +1,14 @@
 import { isIPv4 } from "node:net";
 
 import type { Values } from "../../../components/steps/steps";
+import { Failure } from "../../../config/common/failure";
 import {
   endpointOf,
   hostsOf,
   majorityOf,
   managedLoadBalancerOf,
 } from "../../../config/facts/topology";
-import { Failure } from "../../../config/failure";
-import { timersOf } from "../../../config/profile/timers";
+import { timersOf } from "../../../config/presets/timers";
 import type { Spec } from "../../../config/schema/spec";
 import { refuseExistingEtcd } from "../../shared/hosts/existingEtcd";
 import { isUp, type Part } from "../status/cluster";

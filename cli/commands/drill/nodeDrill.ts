@@ -1,4 +1,4 @@
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
 import type { Spec } from "../../../config/schema/spec";
 import type { StackHosts } from "../../shared/hosts/stackHosts";
 import { withProgress } from "../../shared/terminal/progress";

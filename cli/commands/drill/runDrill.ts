@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
 import type { StackHosts } from "../../shared/hosts/stackHosts";
 import { withProgress } from "../../shared/terminal/progress";
 import { problemLines, type Status } from "../status/status";

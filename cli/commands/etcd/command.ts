@@ -1,9 +1,9 @@
 import { Argument, type Command } from "commander";
 
 import { hostLines } from "../../../components/text/records";
+import { Failure } from "../../../config/common/failure";
+import { jsonText } from "../../../config/common/json";
 import { etcdMembersOf } from "../../../config/facts/topology";
-import { Failure } from "../../../config/failure";
-import { jsonText } from "../../../config/json";
 import { refuseExistingEtcd } from "../../shared/hosts/existingEtcd";
 import { onFirst } from "../../shared/hosts/firstHost";
 import { StackHosts } from "../../shared/hosts/stackHosts";

@@ -3,8 +3,8 @@ import { warningsIn, withoutWarnings } from "../../../components/programs/warnin
 import { yesIf } from "../../../components/steps/definition";
 import type { Values } from "../../../components/steps/steps";
 import { hostLines } from "../../../components/text/records";
+import { asFailure, Failure, failureText } from "../../../config/common/failure";
 import { etcdHostsOf, etcdMembersOf } from "../../../config/facts/topology";
-import { asFailure, Failure, failureText } from "../../../config/failure";
 import type { HostAddress, Spec } from "../../../config/schema/spec";
 import type { StackHosts } from "../../shared/hosts/stackHosts";
 import { warn, write } from "../../shared/terminal/print";

@@ -1,8 +1,8 @@
 import type { Command } from "commander";
 
 import { pendingIntermediate } from "../../../components/state/intermediateEtcd";
-import { ignoreFailure } from "../../../config/failure";
-import { jsonText } from "../../../config/json";
+import { ignoreFailure } from "../../../config/common/failure";
+import { jsonText } from "../../../config/common/json";
 import { shownCharts } from "../../shared/downloads/charts";
 import { downloadsOf, type Download, type Downloads } from "../../shared/downloads/downloads";
 import { readStack, type Stack, type StackOptions } from "../../shared/project/stack";

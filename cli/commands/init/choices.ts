@@ -1,4 +1,4 @@
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
 import { kubernetes } from "../../../config/schema/kubernetes";
 import { hostOrAddress, machineAddress } from "../../../config/schema/values";
 import type { Overrides } from "../../shared/setup/overrides";

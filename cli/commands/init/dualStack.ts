@@ -1,8 +1,8 @@
 import { randomBytes } from "node:crypto";
 
+import { Failure } from "../../../config/common/failure";
 import type { Subnets } from "../../../config/facts/dualStack";
 import { isKubernetesNode } from "../../../config/facts/topology";
-import { Failure } from "../../../config/failure";
 import { canonicalList } from "../../../config/schema/ipv6";
 import { machineAddress } from "../../../config/schema/values";
 import type { Overrides } from "../../shared/setup/overrides";

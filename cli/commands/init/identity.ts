@@ -1,5 +1,5 @@
+import { Failure } from "../../../config/common/failure";
 import type { Role } from "../../../config/facts/topology";
-import { Failure } from "../../../config/failure";
 import { dnsLabel } from "../../../config/schema/values";
 import type { SurveyedHost } from "../../shared/setup/survey";
 import { targetText } from "../../shared/setup/target";

@@ -1,10 +1,10 @@
+import { Failure, failureText } from "../../../config/common/failure";
 import { managedLoadBalancerOf } from "../../../config/facts/topology";
-import { Failure, failureText } from "../../../config/failure";
 import {
   InvalidStackFile,
   resolveSettings,
   type StackSettings,
-} from "../../../config/sources/stackSettings";
+} from "../../../config/settings/stackSettings";
 import { Connections } from "../../shared/setup/connections";
 import { createStack, planStack, type NewStack } from "../../shared/setup/newStack";
 import { overridesOf } from "../../shared/setup/options";

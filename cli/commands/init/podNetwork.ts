@@ -1,7 +1,7 @@
 import { coerce, satisfies } from "semver";
 import { z } from "zod";
 
-import { ciliumKernel } from "../../../config/facts/cilium";
+import { ciliumKernel } from "../../../config/constants/cilium";
 import { isKubernetesNode } from "../../../config/facts/topology";
 import type { Overrides } from "../../shared/setup/overrides";
 import type { SurveyedHost } from "../../shared/setup/survey";

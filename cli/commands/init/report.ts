@@ -1,9 +1,9 @@
 import { hasFirewall } from "../../../components/render/hosts/firewall";
 import { adviceOf } from "../../../config/checks/advice";
 import { podNetworkWarnings, versionWarnings } from "../../../config/checks/versionWarnings";
-import { ciliumKernel } from "../../../config/facts/cilium";
+import { objectionText } from "../../../config/common/failure";
+import { ciliumKernel } from "../../../config/constants/cilium";
 import { familiesOf } from "../../../config/facts/dualStack";
-import { loginOf } from "../../../config/facts/logins";
 import {
   endpointText,
   etcdMembersOf,
@@ -11,8 +11,8 @@ import {
   loadBalancerHostsOf,
   managedLoadBalancerOf,
 } from "../../../config/facts/topology";
-import { objectionText } from "../../../config/failure";
-import type { StackSettings } from "../../../config/sources/stackSettings";
+import type { StackSettings } from "../../../config/settings/stackSettings";
+import { loginOf } from "../../../config/sources/logins";
 import { keyText } from "../../shared/setup/loginKeys";
 import type { Survey } from "../../shared/setup/survey";
 import { targetText } from "../../shared/setup/target";

@@ -1,6 +1,6 @@
 // What `init` proposes so that busy pods do not take a machine down (docs/configure/failover.md#keep-pods-from-starving-a-node).
+import type { Tree } from "../../../config/common/tree";
 import { isKubernetesNode } from "../../../config/facts/topology";
-import type { Tree } from "../../../config/tree";
 import type { Facts } from "../../shared/setup/facts";
 import type { Overrides } from "../../shared/setup/overrides";
 import type { SurveyedHost } from "../../shared/setup/survey";

@@ -1,12 +1,12 @@
 import { long2ip, Netmask } from "netmask";
 import { z } from "zod";
 
+import { Failure } from "../../../config/common/failure";
+import type { Tree } from "../../../config/common/tree";
 import { isKubernetesNode, type Role } from "../../../config/facts/topology";
-import { Failure } from "../../../config/failure";
 import { kubernetes } from "../../../config/schema/kubernetes";
 import { network } from "../../../config/schema/network";
 import { cidr, hostOrAddress, machineAddress } from "../../../config/schema/values";
-import type { Tree } from "../../../config/tree";
 import { networkIn } from "../../shared/setup/facts";
 import { commonLogin, withAccess } from "../../shared/setup/loginSettings";
 import type { Overrides } from "../../shared/setup/overrides";

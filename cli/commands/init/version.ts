@@ -1,13 +1,13 @@
 // Which version of Kubernetes `init` proposes.
 import { minor, patch } from "semver";
 
-import { isTestedWithCilium } from "../../../config/facts/cilium";
+import { isTestedWithCilium } from "../../../config/constants/cilium";
 import {
   daysToEndOfLife,
   highestKnownMinor,
   knownAsOf,
   knownMinors,
-} from "../../../config/facts/knownMinors";
+} from "../../../config/constants/knownMinors";
 import { newestUpstreamRelease } from "../../shared/project/upstreamReleases";
 import { say } from "../../shared/terminal/print";
 

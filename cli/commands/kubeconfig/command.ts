@@ -2,7 +2,7 @@ import { existsSync, readFileSync, statSync } from "node:fs";
 
 import { Option, type Command } from "commander";
 
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
 import { onFirst } from "../../shared/hosts/firstHost";
 import { StackHosts } from "../../shared/hosts/stackHosts";
 import { writePrivateFile } from "../../shared/project/privateFile";

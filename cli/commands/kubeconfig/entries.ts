@@ -1,7 +1,7 @@
 import { X509Certificate } from "node:crypto";
 
+import { parseYamlValue } from "../../../config/common/yamlDocument";
 import { certificatesIn } from "../../../config/sources/pem";
-import { parseYamlValue } from "../../../config/yamlDocument";
 
 /** The lists of a kubeconfig, each with the key that has an entry's fields. */
 export const lists = { clusters: "cluster", users: "user", contexts: "context" } as const;

@@ -2,11 +2,11 @@ import { readFileSync, statSync } from "node:fs";
 
 import { isMap, isScalar, isSeq, parseDocument, YAMLMap, type Document, type Pair } from "yaml";
 
-import { Failure } from "../../../config/failure";
-import { jsonText } from "../../../config/json";
+import { Failure } from "../../../config/common/failure";
+import { jsonText } from "../../../config/common/json";
+import { ExcessiveAliases } from "../../../config/common/yaml";
+import { documentValue } from "../../../config/common/yamlDocument";
 import { encodingOf } from "../../../config/sources/readLocalFile";
-import { ExcessiveAliases } from "../../../config/yaml";
-import { documentValue } from "../../../config/yamlDocument";
 import { writePrivateFile } from "../../shared/project/privateFile";
 import { lists, type Fields, type List } from "./entries";
 

@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, rmSync, statSync, writeFileSync } from "node:fs"
 import { homedir } from "node:os";
 import path from "node:path";
 
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
 import {
   accessIn,
   authoritiesIn,

@@ -1,9 +1,9 @@
 import type { Values } from "../../../components/steps/steps";
 import { shellQuote } from "../../../components/text/assignments";
 import { yamlDocuments } from "../../../components/text/yaml";
+import { Failure } from "../../../config/common/failure";
+import { kubeadmApi } from "../../../config/constants/versions";
 import { endpointText } from "../../../config/facts/topology";
-import { kubeadmApi } from "../../../config/facts/versions";
-import { Failure } from "../../../config/failure";
 import type { HostAddress, NamedSpec } from "../../../config/schema/spec";
 import { secondsIn } from "../../shared/terminal/timeSpan";
 

@@ -1,8 +1,8 @@
 import type { Command } from "commander";
 
 import type { Values } from "../../../components/steps/steps";
+import { Failure } from "../../../config/common/failure";
 import type { HostEntry } from "../../../config/facts/topology";
-import { Failure } from "../../../config/failure";
 import type { Spec } from "../../../config/schema/spec";
 import { logsOf, stepLogsOf } from "../../shared/hosts/logSources";
 import { namedHost } from "../../shared/hosts/namedHost";

@@ -4,10 +4,10 @@ import { warningsIn, withoutWarnings } from "../../../components/programs/warnin
 import { existingEtcdParameters } from "../../../components/render/etcd/existingEtcd";
 import { loadBalancerVerification } from "../../../components/render/loadBalancer/parameters";
 import { servedPortsParameter } from "../../../components/render/turns/servedPorts";
+import { asFailure, Failure, ignoreFailure } from "../../../config/common/failure";
+import { sha256Of } from "../../../config/common/sha256";
 import { endpointOf, managedLoadBalancerOf } from "../../../config/facts/topology";
-import { asFailure, Failure, ignoreFailure } from "../../../config/failure";
 import type { Spec } from "../../../config/schema/spec";
-import { sha256Of } from "../../../config/sha256";
 import { guardExistingEtcd } from "../../shared/hosts/existingEtcd";
 import {
   availableLoadBalancersOf,

@@ -3,7 +3,7 @@ import path from "node:path";
 
 import { Option, type Command } from "commander";
 
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
 import { readStack, type StackOptions } from "../../shared/project/stack";
 import { stackCommand } from "../../shared/terminal/commandLine";
 import { print } from "../../shared/terminal/print";

@@ -1,7 +1,7 @@
 import type { ClientAccess } from "../../../components/state/outputs";
 import { yamlDocument } from "../../../components/text/yaml";
+import { jsonText } from "../../../config/common/json";
 import { etcdHostsOf } from "../../../config/facts/topology";
-import { jsonText } from "../../../config/json";
 import type { NamedSpec } from "../../../config/schema/spec";
 import { isEnabled } from "../status/expected";
 import { alertsOf, type Alert } from "./alerts";

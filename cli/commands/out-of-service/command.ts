@@ -1,8 +1,8 @@
 import type { Command } from "commander";
 
 import { formatList } from "../../../components/plan/words";
+import { Failure } from "../../../config/common/failure";
 import { isKubernetesNode } from "../../../config/facts/topology";
-import { Failure } from "../../../config/failure";
 import { namedHost } from "../../shared/hosts/namedHost";
 import { StackHosts } from "../../shared/hosts/stackHosts";
 import { readStack, type StackOptions } from "../../shared/project/stack";

@@ -1,5 +1,5 @@
 import type { Values } from "../../../components/steps/steps";
-import { asFailure, Failure } from "../../../config/failure";
+import { asFailure, Failure } from "../../../config/common/failure";
 import type { HostSpec, Spec } from "../../../config/schema/spec";
 import { onFirst } from "../../shared/hosts/firstHost";
 import type { StackHosts } from "../../shared/hosts/stackHosts";

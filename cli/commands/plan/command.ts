@@ -2,7 +2,7 @@ import { Option, type Command } from "commander";
 
 import type { Plan } from "../../../components/plan/plan";
 import { markdownList, planMarkdown, planText, refusalText } from "../../../components/plan/text";
-import { Failure, objectionText } from "../../../config/failure";
+import { Failure, objectionText } from "../../../config/common/failure";
 import type { StackOptions } from "../../shared/project/stack";
 import { documentedCommand } from "../../shared/terminal/commandLine";
 import { print } from "../../shared/terminal/print";

@@ -6,7 +6,7 @@ import { formatList } from "../../../components/plan/words";
 import { generatedNames } from "../../../components/state/keyState";
 import { clusterType, nameIn } from "../../../components/state/urns";
 import { readAssignments } from "../../../components/text/assignments";
-import { keysInWords, replaceableKeys, type ReplaceableKey } from "../../../config/facts/keys";
+import { keysInWords, replaceableKeys, type ReplaceableKey } from "../../../config/constants/keys";
 import type { Preview, PreviewStep } from "./preview";
 
 /** The plan of a cluster. One that has left the program has no `run`. */

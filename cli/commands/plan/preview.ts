@@ -6,8 +6,8 @@ import { stripVTControlCharacters } from "node:util";
 
 import { planFileVariable } from "../../../components/plan/plan";
 import type { WrittenPlan } from "../../../components/plan/rollout";
-import { Failure } from "../../../config/failure";
-import { jsonIn } from "../../../config/json";
+import { Failure } from "../../../config/common/failure";
+import { jsonIn } from "../../../config/common/json";
 import { readLocalFile } from "../../../config/sources/readLocalFile";
 import { runPulumi } from "../../shared/project/pulumi";
 import type { StackOptions } from "../../shared/project/stack";

@@ -2,7 +2,7 @@
 import { groupBy } from "../../../components/plan/groupBy";
 import type { Question } from "../../../components/plan/questions";
 import { printableLine } from "../../../components/text/printable";
-import { asFailure, Failure } from "../../../config/failure";
+import { asFailure, Failure } from "../../../config/common/failure";
 import { uncheckedLabel } from "../../shared/gaps/finding";
 import type { StackHosts } from "../../shared/hosts/stackHosts";
 

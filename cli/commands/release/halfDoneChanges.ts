@@ -1,7 +1,7 @@
 // Changes that go from host to host. If a run stops between two hosts, or a change waits for its next run, no host has a marker of
 // unfinished work (components/scripts/host/unfinished-work.sh), and only Pulumi's state tells.
 import type { CommandName } from "../../../components/steps/steps";
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
 import { appliedIn, type ClusterState } from "../../shared/project/state";
 
 /**

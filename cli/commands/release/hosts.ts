@@ -1,6 +1,6 @@
+import { Failure } from "../../../config/common/failure";
 import { hostEntriesOf, type HostEntry } from "../../../config/facts/topology";
-import { Failure } from "../../../config/failure";
-import type { StackSettings } from "../../../config/sources/stackSettings";
+import type { StackSettings } from "../../../config/settings/stackSettings";
 import { appliedHosts, parameter } from "../../shared/project/appliedHosts";
 import type { ClusterState } from "../../shared/project/state";
 

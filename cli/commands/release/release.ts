@@ -1,7 +1,7 @@
 import { kubernetesRepository, mirrorSource } from "../../../components/render/hosts/apt";
 import type { Values } from "../../../components/steps/steps";
+import { asFailure, Failure } from "../../../config/common/failure";
 import { adoptionDigestOf, hasEtcd, type HostEntry } from "../../../config/facts/topology";
-import { asFailure, Failure } from "../../../config/failure";
 import type { Spec } from "../../../config/schema/spec";
 import { inPool } from "../../shared/hosts/pool";
 import type { StackHosts } from "../../shared/hosts/stackHosts";

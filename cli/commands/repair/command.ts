@@ -1,7 +1,7 @@
 import { Option, type Command } from "commander";
 
-import { asFailure } from "../../../config/failure";
-import { jsonText } from "../../../config/json";
+import { asFailure } from "../../../config/common/failure";
+import { jsonText } from "../../../config/common/json";
 import { namedHost } from "../../shared/hosts/namedHost";
 import { StackHosts } from "../../shared/hosts/stackHosts";
 import { readStack } from "../../shared/project/stack";

@@ -1,6 +1,6 @@
 // A repair never touches a pod's volumes. But Kubernetes evicts the pods of a node that is down for five minutes, and a kubelet that works
 // again deletes their `emptyDir` volumes.
-import { ignoreFailure } from "../../../config/failure";
+import { ignoreFailure } from "../../../config/common/failure";
 import type { HostSpec } from "../../../config/schema/spec";
 import { onFirst } from "../../shared/hosts/firstHost";
 import type { Diagnosis } from "../status/diagnosis";

@@ -1,8 +1,8 @@
 // Asks the host what fails there and what differs from the stack, and shows the answers. It changes nothing.
 import { setTimeout as pause } from "node:timers/promises";
 
+import { asFailure, Failure } from "../../../config/common/failure";
 import { etcdMembersOf } from "../../../config/facts/topology";
-import { asFailure, Failure } from "../../../config/failure";
 import { inPool } from "../../shared/hosts/pool";
 import { withProgress } from "../../shared/terminal/progress";
 import { answerIn, type HostAnswer } from "../drift/hostAnswer";

@@ -2,7 +2,7 @@
 import { warningsIn } from "../../../components/programs/warnings";
 import type { Values } from "../../../components/steps/steps";
 import { assignments } from "../../../components/text/assignments";
-import { asFailure, Failure } from "../../../config/failure";
+import { asFailure, Failure } from "../../../config/common/failure";
 import type { HostSpec } from "../../../config/schema/spec";
 import { guardExistingEtcd } from "../../shared/hosts/existingEtcd";
 import { onFirst } from "../../shared/hosts/firstHost";

@@ -1,5 +1,5 @@
 // Chooses the least that helps. It contacts no host.
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
 import type { Difference, HostAnswer } from "../drift/hostAnswer";
 import { isManualUpgrade, stepsThatUndo } from "../drift/repair";
 import { isCurable, type CurableCode, type Diagnosis } from "../status/diagnosis";

@@ -1,5 +1,5 @@
 // Why a repair does not begin, or cannot go on, and what the user does then.
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
 import { commandFor } from "../../shared/terminal/commandFor";
 import { withProgress } from "../../shared/terminal/progress";
 import { repairCommand } from "../drift/repair";

@@ -1,5 +1,5 @@
 // The course of a repair: examine, show, ask, act, and examine again, because one damage can hide another.
-import { ignoreFailure } from "../../../config/failure";
+import { ignoreFailure } from "../../../config/common/failure";
 import { withProgress } from "../../shared/terminal/progress";
 import type { Diagnosis } from "../status/diagnosis";
 import { actions, shortText, type Action } from "./actions";

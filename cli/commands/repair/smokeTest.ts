@@ -1,7 +1,7 @@
 import { smokeTestParameters } from "../../../components/render/kubernetes/smokeTest";
 import type { Values } from "../../../components/steps/steps";
+import { asFailure, Failure } from "../../../config/common/failure";
 import { isKubernetesNode } from "../../../config/facts/topology";
-import { asFailure, Failure } from "../../../config/failure";
 import { commandFor } from "../../shared/terminal/commandFor";
 import { requireProof } from "../status/probe";
 import { controlPlanesOf, type Context } from "./context";

@@ -1,6 +1,6 @@
 // Without quorum, no member may give up its data. The way on is a restore from the newest data that are intact.
+import { asFailure, Failure, ignoreFailure } from "../../../config/common/failure";
 import { hostsOf, majorityOf } from "../../../config/facts/topology";
-import { asFailure, Failure, ignoreFailure } from "../../../config/failure";
 import { inPool } from "../../shared/hosts/pool";
 import type { Context } from "./context";
 import type { EtcdCopy, RepairReport, RestoreSection } from "./report";

@@ -3,7 +3,7 @@ import path from "node:path";
 
 import { Argument, type Command } from "commander";
 
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
 import { secretKeys, type SecretKey } from "../../../config/sources/stackFile";
 import { chooseStack, type StackOptions } from "../../shared/project/configuration";
 import { writePrivateFile } from "../../shared/project/privateFile";

@@ -1,7 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import { buffer } from "node:stream/consumers";
 
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
 import type { SecretKey } from "../../../config/sources/stackFile";
 import { Questions } from "../../shared/setup/questions";
 

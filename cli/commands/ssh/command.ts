@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
 import { namedHost } from "../../shared/hosts/namedHost";
 import { StackHosts } from "../../shared/hosts/stackHosts";
 import { readStack, type StackOptions } from "../../shared/project/stack";

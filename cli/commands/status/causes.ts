@@ -1,7 +1,7 @@
 // Why the parts are down that `kubeadm-ha status` has found. Only the hosts of such parts are asked, so a healthy cluster costs nothing.
 import { hostLines } from "../../../components/text/records";
+import { asFailure, Failure } from "../../../config/common/failure";
 import { etcdMembersOf } from "../../../config/facts/topology";
-import { asFailure, Failure } from "../../../config/failure";
 import type { Spec } from "../../../config/schema/spec";
 import { maintainedHostsOf, type MaintainedHost } from "../../shared/hosts/maintainedHosts";
 import { inPool, loginsAtOnce } from "../../shared/hosts/pool";

@@ -1,4 +1,4 @@
-import { failureText } from "../../../config/failure";
+import { failureText } from "../../../config/common/failure";
 import { duration } from "../../shared/terminal/duration";
 import { futureBackups } from "./backupProblems";
 import { futureCertificates } from "./certificateProblems";

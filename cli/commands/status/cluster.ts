@@ -1,3 +1,4 @@
+import { Failure } from "../../../config/common/failure";
 import {
   etcdMembersOf,
   loadBalancerHostsOf,
@@ -5,7 +6,6 @@ import {
   managedLoadBalancerOf,
   nodesOf,
 } from "../../../config/facts/topology";
-import { Failure } from "../../../config/failure";
 import type { Spec } from "../../../config/schema/spec";
 import type { Answers, HostFacts } from "./facts";
 

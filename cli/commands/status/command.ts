@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
 import { loginsAtOnce } from "../../shared/hosts/pool";
 import { chooseStack } from "../../shared/project/configuration";
 import { stackCommand } from "../../shared/terminal/commandLine";

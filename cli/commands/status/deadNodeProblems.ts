@@ -1,5 +1,5 @@
 // What waits for a dead node, and what is left when it has been declared to be off.
-import { failureText } from "../../../config/failure";
+import { failureText } from "../../../config/common/failure";
 import { namesOf } from "./cluster";
 import type { ClusterProblem } from "./clusterProblems";
 import type { NodeFacts } from "./facts";

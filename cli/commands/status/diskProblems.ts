@@ -1,12 +1,12 @@
 import { formatList } from "../../../components/plan/words";
-import { failureText } from "../../../config/failure";
+import { failureText } from "../../../config/common/failure";
 import { shellLine } from "../../shared/terminal/commandFor";
 import { sizeText } from "../../shared/terminal/sizeText";
 import { factsOf } from "./cluster";
 import { runbookOf } from "./clusterProblems";
-import type { Answers, DiskFacts, HostFacts } from "./facts";
+import type { Answers } from "./facts";
 import { hostFactsOf } from "./hostFacts";
-import { lowDisk } from "./limits";
+import { lackOf } from "./lowDisks";
 import type { Seen } from "./seen";
 
 /** The texts of DiskSpaceLow. */
@@ -28,23 +28,6 @@ export function diskProblems(seen: Seen): readonly string[] {
       );
     }),
   );
-}
-
-/** Whether the file system with a node's local volumes is low on space or inodes. */
-export function isVolumeDiskLow({ disks = [], volumeMount }: HostFacts): boolean {
-  return disks.some((disk) => disk.mount === volumeMount && lackOf(disk) !== undefined);
-}
-
-/** What is left of the space or the inodes that a file system lacks, and the option with which `du` counts them. */
-function lackOf(disk: DiskFacts): { amount: string; share: number; option: string } | undefined {
-  const { usedKib, freeKib, inodes, freeInodes } = disk;
-  // As in the output of df, the blocks that are reserved for root do not count.
-  const share = freeKib / (usedKib + freeKib);
-  if (share < lowDisk.share && freeKib < lowDisk.kib)
-    return { amount: `${Math.floor(freeKib / 1024)} MiB`, share, option: "-t 10M" };
-  if (freeInodes < inodes * lowDisk.share && freeInodes < lowDisk.inodes)
-    return { amount: `${freeInodes} inodes`, share: freeInodes / inodes, option: "--inodes" };
-  return undefined;
 }
 
 /** An etcd member whose disk is slow. */

@@ -1,4 +1,4 @@
-import { failureText } from "../../../config/failure";
+import { failureText } from "../../../config/common/failure";
 import { factsOf } from "./cluster";
 import type { Answers } from "./facts";
 import type { Seen } from "./seen";

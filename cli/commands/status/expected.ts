@@ -1,4 +1,4 @@
-import { argumentsOf, argumentValues } from "../../../config/checks/rules/extraArgs";
+import { argumentsOf, argumentValues } from "../../../config/common/extraArgs";
 import { specOfHost, staticPods } from "../../../config/facts/ownSettings";
 import type { Spec } from "../../../config/schema/spec";
 

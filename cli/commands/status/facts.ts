@@ -1,7 +1,7 @@
 import { z } from "zod";
 
-import type { ReplaceableKey, ReplacementPhase } from "../../../config/facts/keys";
-import type { Failure } from "../../../config/failure";
+import type { Failure } from "../../../config/common/failure";
+import type { ReplaceableKey, ReplacementPhase } from "../../../config/constants/keys";
 
 const guard = z.enum(["etcd", "api", "nodes"]);
 const takenOutReason = z.enum(["unreachable", "silent", "unhealthy", "held", "no-etcd"]);

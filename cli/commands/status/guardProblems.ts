@@ -1,5 +1,5 @@
 // The servers that the guards have taken out (docs/develop/design.md#the-guards), and the guards that do not run.
-import { failureText } from "../../../config/failure";
+import { failureText } from "../../../config/common/failure";
 import { factsOf, isUp, namesOf, type Cluster, type Part } from "./cluster";
 import type { Answers, Guard, TakenOutReason } from "./facts";
 import { groupsBy } from "./kubernetesProblems";

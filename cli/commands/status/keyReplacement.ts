@@ -1,6 +1,6 @@
 // How far a replacement of keys has come, and what to do next.
 import { formatList } from "../../../components/plan/words";
-import type { ReplaceableKey, ReplacementPhase } from "../../../config/facts/keys";
+import type { ReplaceableKey, ReplacementPhase } from "../../../config/constants/keys";
 import type { Spec } from "../../../config/schema/spec";
 import type { KeyReplacementFacts } from "./facts";
 

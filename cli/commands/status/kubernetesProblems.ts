@@ -1,5 +1,5 @@
 import { podNetworkOf } from "../../../components/network/podNetwork";
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
 import { duration } from "../../shared/terminal/duration";
 import { factsOf, isUp, namesOf, type Part } from "./cluster";
 import type { ClusterProblem } from "./clusterProblems";

@@ -1,4 +1,4 @@
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
 import type { Stack } from "../../shared/project/stack";
 
 /** The last run of Pulumi that was meant to change the cluster. */

@@ -1,9 +1,9 @@
 import { YAMLException } from "js-yaml";
 
-import { ignoreFailure } from "../../../config/failure";
+import { ignoreFailure } from "../../../config/common/failure";
+import { loadYamlDocuments } from "../../../config/common/yaml";
 import type { Spec } from "../../../config/schema/spec";
 import { readLocalFile } from "../../../config/sources/readLocalFile";
-import { loadYamlDocuments } from "../../../config/yaml";
 import type { Stack } from "../../shared/project/stack";
 import { appliedIn } from "../../shared/project/state";
 

@@ -3,6 +3,7 @@ import { gt, minor } from "semver";
 import { haproxyBackend } from "../../../components/render/loadBalancer/haproxy";
 import type { Values } from "../../../components/steps/steps";
 import { ingressRulesParameter } from "../../../config/addons/ingressRules";
+import { asFailure, Failure } from "../../../config/common/failure";
 import { portEntriesOf } from "../../../config/facts/forwardedPorts";
 import {
   etcdMembersOf,
@@ -11,7 +12,6 @@ import {
   nodesOf,
   volumesDirectoryOf,
 } from "../../../config/facts/topology";
-import { asFailure, Failure } from "../../../config/failure";
 import type { HostAddress, HostSpec, Spec } from "../../../config/schema/spec";
 import { inPool } from "../../shared/hosts/pool";
 import type { StackHosts } from "../../shared/hosts/stackHosts";

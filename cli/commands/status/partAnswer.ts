@@ -1,7 +1,7 @@
 // Checks what a host has answered about a single part. That host may be a worker, whose wrong answer must not end the status of the others.
 import { z } from "zod";
 
-import { jsonIn } from "../../../config/json";
+import { jsonIn } from "../../../config/common/json";
 import type { HostFacts } from "./facts";
 
 const number = z.number();

@@ -1,7 +1,7 @@
 import { isPartial, warningsIn } from "../../../components/programs/warnings";
 import { smokeTestParameters } from "../../../components/render/kubernetes/smokeTest";
 import type { Values } from "../../../components/steps/steps";
-import { asFailure, Failure, splitFix } from "../../../config/failure";
+import { asFailure, Failure, splitFix } from "../../../config/common/failure";
 import type { Spec } from "../../../config/schema/spec";
 import type { StackHosts } from "../../shared/hosts/stackHosts";
 import { withProgress } from "../../shared/terminal/progress";

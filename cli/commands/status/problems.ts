@@ -1,10 +1,10 @@
+import { Failure, failureText } from "../../../config/common/failure";
 import {
   endpointText,
   etcdMembersOf,
   majorityOf,
   managedLoadBalancerOf,
 } from "../../../config/facts/topology";
-import { Failure, failureText } from "../../../config/failure";
 import { duration } from "../../shared/terminal/duration";
 import { oldBackups } from "./backupProblems";
 import { certificateProblems } from "./certificateProblems";

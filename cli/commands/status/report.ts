@@ -1,7 +1,7 @@
 import { styleText } from "node:util";
 
 import { withPrintableTexts } from "../../../components/text/printable";
-import { jsonText } from "../../../config/json";
+import { jsonText } from "../../../config/common/json";
 import { StackHosts } from "../../shared/hosts/stackHosts";
 import type { ChosenStack, StackOptions } from "../../shared/project/configuration";
 import { readStack } from "../../shared/project/stack";

@@ -1,4 +1,4 @@
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
 import { factsOf, isSlowHost, isUp } from "./cluster";
 import type { ClusterProblem } from "./clusterProblems";
 import type { Answers } from "./facts";

@@ -1,5 +1,5 @@
 // What keeps pods from their local volumes.
-import { failureText } from "../../../config/failure";
+import { failureText } from "../../../config/common/failure";
 import type { ClusterProblem } from "./clusterProblems";
 import { hostFactsOf } from "./hostFacts";
 import type { Seen } from "./seen";

@@ -4,8 +4,8 @@ import { maintainedHostsOf } from "../../shared/hosts/maintainedHosts";
 import { inPool, loginsAtOnce } from "../../shared/hosts/pool";
 import type { StackHosts } from "../../shared/hosts/stackHosts";
 import { factsOf, type Cluster } from "./cluster";
-import { isVolumeDiskLow } from "./diskProblems";
 import type { Answers, HostFacts, WaitingFacts } from "./facts";
+import { isVolumeDiskLow } from "./lowDisks";
 import { observePart } from "./observe";
 
 /** What waits for `kubeadm-ha maintenance` on a host. */

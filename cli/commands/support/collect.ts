@@ -6,14 +6,14 @@ import { create } from "tar";
 
 import { formatList } from "../../../components/plan/words";
 import type { Values } from "../../../components/steps/steps";
+import { Failure } from "../../../config/common/failure";
+import { jsonText } from "../../../config/common/json";
 import {
   hasEtcd,
   isKubernetesNode,
   loadBalancerOfRole,
   type HostEntry,
 } from "../../../config/facts/topology";
-import { Failure } from "../../../config/failure";
-import { jsonText } from "../../../config/json";
 import type { Spec } from "../../../config/schema/spec";
 import { onFirst } from "../../shared/hosts/firstHost";
 import { logsOf } from "../../shared/hosts/logSources";

@@ -3,8 +3,8 @@ import path from "node:path";
 
 import type { Command } from "commander";
 
+import { Failure } from "../../../config/common/failure";
 import { hostEntriesOf } from "../../../config/facts/topology";
-import { Failure } from "../../../config/failure";
 import { namedHost } from "../../shared/hosts/namedHost";
 import { StackHosts } from "../../shared/hosts/stackHosts";
 import { readStack, type StackOptions } from "../../shared/project/stack";

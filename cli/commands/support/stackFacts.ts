@@ -1,6 +1,6 @@
 import { yamlDocument } from "../../../components/text/yaml";
 import type { ChartSpec } from "../../../config/schema/chart";
-import type { StackSettings } from "../../../config/sources/stackSettings";
+import type { StackSettings } from "../../../config/settings/stackSettings";
 import type { ClusterState } from "../../shared/project/state";
 import { table } from "../../shared/terminal/table";
 

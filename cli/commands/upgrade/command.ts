@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
 import { stackCommand } from "../../shared/terminal/commandLine";
 import { yesOption } from "../../shared/terminal/confirm";
 import { requireOnTheWay } from "./route";

@@ -4,16 +4,16 @@ import { minor } from "semver";
 import { startsOnCgroupV1 } from "../../../components/render/hosts/requirements";
 import { pendingIntermediate, wantedEtcdRelease } from "../../../components/state/intermediateEtcd";
 import type { StackState } from "../../../components/state/state";
+import { Failure } from "../../../config/common/failure";
+import { isTree, valueAt } from "../../../config/common/tree";
+import { unknownMinor } from "../../../config/constants/versions";
 import { lowestContainerdFor } from "../../../config/facts/containerd";
 import { intermediateBetween } from "../../../config/facts/etcdReleases";
 import { areImagesKnown } from "../../../config/facts/kubeadmImages";
 import { heldPoolsOf } from "../../../config/facts/pools";
-import { unknownMinor } from "../../../config/facts/versions";
-import { Failure } from "../../../config/failure";
 import type { Spec } from "../../../config/schema/spec";
+import { InvalidStackFile, resolveSettings } from "../../../config/settings/stackSettings";
 import type { StackFile } from "../../../config/sources/stackFile";
-import { InvalidStackFile, resolveSettings } from "../../../config/sources/stackSettings";
-import { isTree, valueAt } from "../../../config/tree";
 
 /** One run of a route. */
 export interface Leg {

@@ -2,9 +2,9 @@
 import { compare, gt, lt, lte, minor } from "semver";
 
 import type { StackState } from "../../../components/state/state";
-import { knownMinorOf } from "../../../config/facts/knownMinors";
+import { Failure } from "../../../config/common/failure";
+import { knownMinorOf } from "../../../config/constants/knownMinors";
 import { nodesOf } from "../../../config/facts/topology";
-import { Failure } from "../../../config/failure";
 import type { Spec } from "../../../config/schema/spec";
 
 /** How far the runs have brought a cluster. */

@@ -2,7 +2,7 @@
 import { spawn } from "node:child_process";
 
 import { holderVariable } from "../../../components/lock/holder";
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
 import { endingSignals } from "../../shared/terminal/signals";
 import type { VersionInFile } from "./versionInFile";
 

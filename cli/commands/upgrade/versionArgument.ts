@@ -3,7 +3,7 @@ import { InvalidArgumentError } from "commander";
 import { minor, valid } from "semver";
 
 import { tooNewMessage } from "../../../config/checks/rules/versions";
-import { supportedMinors, unknownMinor } from "../../../config/facts/versions";
+import { supportedMinors, unknownMinor } from "../../../config/constants/versions";
 
 /** An exact version that a stack file can have, without a `v`. @throws InvalidArgumentError */
 export function versionOf(text: string): string {

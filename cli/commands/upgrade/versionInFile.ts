@@ -10,7 +10,7 @@ import {
 
 import { isMap, isScalar, parseAllDocuments } from "yaml";
 
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
 import { settingOf } from "../../../config/sources/stackText";
 
 /** A stack file whose version can be changed. */

@@ -3,7 +3,7 @@ import path from "node:path";
 
 import type { Command } from "commander";
 
-import { asFailure, Failure } from "../../../config/failure";
+import { asFailure, Failure } from "../../../config/common/failure";
 import {
   fileOfStack,
   noProjectFailure,

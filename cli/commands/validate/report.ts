@@ -1,7 +1,7 @@
 import { sortProblems } from "../../../config/checks/sortProblems";
-import { failureText, splitFix, type Failure } from "../../../config/failure";
-import { jsonText } from "../../../config/json";
-import { InvalidStackFile } from "../../../config/sources/stackSettings";
+import { failureText, splitFix, type Failure } from "../../../config/common/failure";
+import { jsonText } from "../../../config/common/json";
+import { InvalidStackFile } from "../../../config/settings/stackSettings";
 import { note, print, warn } from "../../shared/terminal/print";
 
 /** What the check of one stack file has found. */

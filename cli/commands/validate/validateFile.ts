@@ -1,12 +1,12 @@
 import { spawnSync } from "node:child_process";
 import path from "node:path";
 
-import { chartsOf } from "../../../config/charts/chartsOf";
 import { versionWarnings } from "../../../config/checks/versionWarnings";
 import { warningsOf } from "../../../config/checks/warnings";
-import { objectionText } from "../../../config/failure";
+import { objectionText } from "../../../config/common/failure";
+import { chartsOf } from "../../../config/facts/charts";
+import { InvalidStackFile, resolveSettings } from "../../../config/settings/stackSettings";
 import { secretKeys, type SecretKey, type StackFile } from "../../../config/sources/stackFile";
-import { InvalidStackFile, resolveSettings } from "../../../config/sources/stackSettings";
 import type { Project } from "../../shared/project/project";
 import { sealedStackFile } from "../../shared/project/sealedStackFile";
 import type { Result } from "./report";

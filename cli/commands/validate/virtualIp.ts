@@ -1,7 +1,7 @@
 import { Netmask } from "netmask";
 
+import type { Objection } from "../../../config/common/failure";
 import { hostsOf, managedLoadBalancerOf } from "../../../config/facts/topology";
-import type { Objection } from "../../../config/failure";
 import type { Spec } from "../../../config/schema/spec";
 
 /** Warns of a virtual IP that is far from all hosts. A stack file has no netmask, so this is a guess. A run asks the hosts instead. */

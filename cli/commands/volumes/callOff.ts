@@ -1,5 +1,5 @@
 // Calls a move off, which gives the data back to the pods on the source.
-import { asFailure, Failure } from "../../../config/failure";
+import { asFailure, Failure } from "../../../config/common/failure";
 import { warn } from "../../shared/terminal/print";
 import { claimsOf, type Inventory, type Move, type MovingVolume } from "./claims";
 import { deletedClaimsOf, groupOf, isBound } from "./group";

@@ -1,9 +1,9 @@
 import type { Command } from "commander";
 
 import { formatList } from "../../../components/plan/words";
+import { Failure } from "../../../config/common/failure";
+import { jsonText } from "../../../config/common/json";
 import { isKubernetesNode } from "../../../config/facts/topology";
-import { Failure } from "../../../config/failure";
-import { jsonText } from "../../../config/json";
 import { namedHost } from "../../shared/hosts/namedHost";
 import { StackHosts } from "../../shared/hosts/stackHosts";
 import { readStack, type StackOptions } from "../../shared/project/stack";

@@ -4,8 +4,8 @@ import { pipeline } from "node:stream/promises";
 import { z } from "zod";
 
 import type { DirectoryAction } from "../../../components/steps/volume";
-import { Failure } from "../../../config/failure";
-import { jsonIn } from "../../../config/json";
+import { Failure } from "../../../config/common/failure";
+import { jsonIn } from "../../../config/common/json";
 import type { StackHosts } from "../../shared/hosts/stackHosts";
 import type { Move, MovingVolume } from "./claims";
 

@@ -1,5 +1,5 @@
 // Which volumes move together.
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
 import { claimsOf, type Inventory, type Move, type PodWithClaims } from "./claims";
 import type { LocalVolume } from "./volume";
 

@@ -1,5 +1,5 @@
 // `kubeadm-ha volumes list`.
-import { asFailure, Failure, failureText } from "../../../config/failure";
+import { asFailure, Failure, failureText } from "../../../config/common/failure";
 import { inPool } from "../../shared/hosts/pool";
 import { sizeText } from "../../shared/terminal/sizeText";
 import { table } from "../../shared/terminal/table";

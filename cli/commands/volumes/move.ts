@@ -1,7 +1,7 @@
 // Carries a move out. At each moment, pods can mount a volume on at most one node, and that node has the newest data
 // (docs/develop/design.md#moving-a-volume).
 import { formatList } from "../../../components/plan/words";
-import { asFailure, Failure } from "../../../config/failure";
+import { asFailure, Failure } from "../../../config/common/failure";
 import { print } from "../../shared/terminal/print";
 import { withProgress } from "../../shared/terminal/progress";
 import { sizeText } from "../../shared/terminal/sizeText";

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 import { formatList } from "../../../components/plan/words";
 import { printableLine } from "../../../components/text/printable";
-import { asFailure, Failure, failureText } from "../../../config/failure";
+import { asFailure, Failure, failureText } from "../../../config/common/failure";
 import { note, print } from "../../shared/terminal/print";
 import { sizeText } from "../../shared/terminal/sizeText";
 import {

@@ -1,7 +1,7 @@
 // Finds out what a move still has to do, and whether that is safe. The nodes' directories say where the data are, because a restore of
 // etcd sets both the PersistentVolume and the record of the move back.
 import { formatList } from "../../../components/plan/words";
-import { asFailure, Failure } from "../../../config/failure";
+import { asFailure, Failure } from "../../../config/common/failure";
 import type { AffectedApplication } from "../../shared/turns/preview";
 import { claimsOf, type Inventory, type Move, type MovingVolume } from "./claims";
 import { deletedClaimsOf, groupOf, isBound, podsOf, recordedMoveOf } from "./group";

@@ -1,5 +1,5 @@
+import { ignoreFailure } from "../../../config/common/failure";
 import { nodesOf } from "../../../config/facts/topology";
-import { ignoreFailure } from "../../../config/failure";
 import { inPool } from "../../shared/hosts/pool";
 import type { VolumeSite } from "./site";
 import { targetPathOf, type LocalVolume } from "./volume";

@@ -1,6 +1,6 @@
 // Which node can take volumes and their pods.
+import { asFailure, Failure } from "../../../config/common/failure";
 import { nodesForPods, nodesOf } from "../../../config/facts/topology";
-import { asFailure, Failure } from "../../../config/failure";
 import { inPool } from "../../shared/hosts/pool";
 import { sizeText } from "../../shared/terminal/sizeText";
 import type { Judgement } from "./claims";

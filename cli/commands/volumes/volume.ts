@@ -1,7 +1,7 @@
 // What a local volume is, and which of them can be moved.
 import { posix } from "node:path";
 
-import { localPathProvisioner } from "../../../config/facts/builtInAddons";
+import { localPathProvisioner } from "../../../config/constants/builtInAddons";
 import { volumesDirectoryOf } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";
 

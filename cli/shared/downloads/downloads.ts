@@ -7,9 +7,11 @@ import {
   kubernetesPackages,
   packagesOf,
 } from "../../../components/render/hosts/packages";
-import { allAddonsOf } from "../../../config/addons/allAddons";
+import { allAddonsOf } from "../../../config/allAddons";
 import type { RenderedCharts } from "../../../config/charts/renderCharts";
-import { localPathHelperImage } from "../../../config/facts/builtInAddons";
+import { Failure } from "../../../config/common/failure";
+import { loadYamlDocuments } from "../../../config/common/yaml";
+import { localPathHelperImage } from "../../../config/constants/builtInAddons";
 import {
   areImagesKnown,
   etcdImageOf,
@@ -20,11 +22,9 @@ import { userPackagesOf } from "../../../config/facts/nodeNeeds";
 import { heldPoolsOf } from "../../../config/facts/pools";
 import { allPodsOf, imagesOf } from "../../../config/facts/staticPods";
 import { etcdVersionOf, hostEntriesOf } from "../../../config/facts/topology";
-import { Failure } from "../../../config/failure";
 import type { Spec } from "../../../config/schema/spec";
 import { hookEvents, hooksOf, objectsOf, type Addon } from "../../../config/sources/addons";
 import { readLocalFile } from "../../../config/sources/readLocalFile";
-import { loadYamlDocuments } from "../../../config/yaml";
 import { imagesIn } from "./imagesIn";
 import { firstMirrorOf, parseReference, prefixOf } from "./reference";
 

@@ -1,6 +1,6 @@
 // Finds the images that objects of Kubernetes name.
+import { isTree, valueAt, type Tree } from "../../../config/common/tree";
 import { groupOf, isCustom } from "../../../config/facts/kinds";
-import { isTree, valueAt, type Tree } from "../../../config/tree";
 
 /** Without a registry, a folder or a tag, a word in a field `image` is more often something else. */
 const reference =

@@ -3,9 +3,9 @@ import { satisfies } from "semver";
 
 import type { Downloaders } from "../../../components/plan/downloads";
 import { groupBy } from "../../../components/plan/groupBy";
+import { asFailure, Failure } from "../../../config/common/failure";
 import { areImagesKnown } from "../../../config/facts/kubeadmImages";
 import { hostEntriesOf, isKubernetesNode, type HostEntry } from "../../../config/facts/topology";
-import { asFailure, Failure } from "../../../config/failure";
 import type { Spec } from "../../../config/schema/spec";
 import type { RegistryPasswords } from "../../../config/sources/registryPasswords";
 import { inPool } from "../hosts/pool";

@@ -1,7 +1,7 @@
 // Puts the questions of the step read-route to one host. Requests to servers are sent from there, because only hosts may reach a mirror.
 import { proxyExceptions } from "../../../components/render/hosts/preparation";
 import type { Values } from "../../../components/steps/steps";
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
 import type { Spec } from "../../../config/schema/spec";
 import type { StackHosts } from "../hosts/stackHosts";
 

@@ -1,5 +1,6 @@
 // Whether a node can pull an image with the mirrors, CAs and logins that the stack file has now. containerd cannot be asked: a new
 // host has none, and a member's has the settings of the last run.
+import { jsonIn } from "../../../config/common/json";
 import {
   apiOf,
   defaultMirrorApis,
@@ -9,7 +10,6 @@ import {
   splitUrl,
   type ImageSources,
 } from "../../../config/facts/registries";
-import { jsonIn } from "../../../config/json";
 import { readCaFile } from "../../../config/sources/caFile";
 import type { RegistryPasswords } from "../../../config/sources/registryPasswords";
 import { isReference, parseReference } from "../downloads/reference";

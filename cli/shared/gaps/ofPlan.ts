@@ -1,9 +1,9 @@
 // The gaps of a plan that a preview has written, and their text.
 import type { WrittenPlan } from "../../../components/plan/rollout";
 import { formatList } from "../../../components/plan/words";
+import { Failure, ignoreFailure } from "../../../config/common/failure";
 import { hostEntriesOf } from "../../../config/facts/topology";
-import { Failure, ignoreFailure } from "../../../config/failure";
-import { settingsIn } from "../../../config/sources/settingsRecord";
+import { settingsIn } from "../../../config/settings/settingsRecord";
 import { shownCharts } from "../downloads/charts";
 import { downloadsOf } from "../downloads/downloads";
 import { StackHosts } from "../hosts/stackHosts";

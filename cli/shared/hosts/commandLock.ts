@@ -1,6 +1,6 @@
 import { ClusterLock } from "../../../components/lock/clusterLock";
 import type { LockHost } from "../../../components/lock/lockHosts";
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
 import { note, warn } from "../terminal/print";
 
 /**

@@ -1,7 +1,7 @@
 import { existingEtcdParameters } from "../../../components/render/etcd/existingEtcd";
 import type { Values } from "../../../components/steps/steps";
+import { Failure } from "../../../config/common/failure";
 import { firstControlPlaneOf, hostsOf } from "../../../config/facts/topology";
-import { Failure } from "../../../config/failure";
 import type { Spec } from "../../../config/schema/spec";
 import type { StackHosts } from "./stackHosts";
 

@@ -1,4 +1,4 @@
-import { asFailure, Failure, joinFailures } from "../../../config/failure";
+import { asFailure, Failure, joinFailures } from "../../../config/common/failure";
 import type { HostSpec } from "../../../config/schema/spec";
 
 /**

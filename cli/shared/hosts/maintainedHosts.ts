@@ -1,5 +1,6 @@
 import type { Values } from "../../../components/steps/steps";
 import { hostLines } from "../../../components/text/records";
+import { Failure } from "../../../config/common/failure";
 import {
   etcdMembersOf,
   etcdPlacementOf,
@@ -8,7 +9,6 @@ import {
   managedLoadBalancerOf,
   type Role,
 } from "../../../config/facts/topology";
-import { Failure } from "../../../config/failure";
 import type { HostSpec, Spec } from "../../../config/schema/spec";
 
 /** A host that can be maintained. */

@@ -1,4 +1,4 @@
-import { asFailure, Failure, joinFailures } from "../../../config/failure";
+import { asFailure, Failure, joinFailures } from "../../../config/common/failure";
 
 /** How many hosts are asked at the same time: a jump host accepts about ten logins at once. */
 export const loginsAtOnce = 8;

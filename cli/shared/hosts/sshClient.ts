@@ -1,6 +1,6 @@
 import { spawn, spawnSync, type ChildProcessWithoutNullStreams } from "node:child_process";
 
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
 import { note, write } from "../terminal/print";
 
 /** How a run of `ssh` has ended. 255 is its own status for a failed connection. */

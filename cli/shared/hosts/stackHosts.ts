@@ -12,8 +12,8 @@ import {
   type StepWith,
   type Values,
 } from "../../../components/steps/steps";
-import { loginOf } from "../../../config/facts/logins";
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
+import { loginOf } from "../../../config/sources/logins";
 import { missingSshAgent } from "../../../config/sources/sshAgent";
 import type { Stack } from "../project/stack";
 import { endingSignals } from "../terminal/signals";

@@ -1,6 +1,6 @@
 // The only place that reads what ssh, sudo and bash say about a step. Callers decide by the failure's code.
 import { ownOutput } from "../../../components/programs/ownOutput";
-import { Failure, splitFix } from "../../../config/failure";
+import { Failure, splitFix } from "../../../config/common/failure";
 import type { SshResult } from "./sshClient";
 
 /** How sudo and sudo-rs, which Ubuntu 26.04 has, refuse a command. */

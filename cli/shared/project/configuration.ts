@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import path from "node:path";
 
 import { stackTagsIn } from "../../../config/checks/tagProblems";
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
 import { readLocalFile, resolvePathsFrom } from "../../../config/sources/readLocalFile";
 import { stackFileOf, type StackFile } from "../../../config/sources/stackFile";
 import { parseStackText } from "../../../config/sources/stackText";

@@ -10,7 +10,7 @@ import {
 } from "node:fs";
 import path from "node:path";
 
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
 
 /**
  * Writes a file that only its owner can read, as a whole or not at all. A symbolic link stays one, and a file keeps its owner.

@@ -3,10 +3,10 @@ import { existsSync, readdirSync, realpathSync, statSync } from "node:fs";
 import { homedir } from "node:os";
 import path from "node:path";
 
-import { Failure } from "../../../config/failure";
-import { jsonIn } from "../../../config/json";
+import { Failure } from "../../../config/common/failure";
+import { jsonIn } from "../../../config/common/json";
+import { asTree, isTree } from "../../../config/common/tree";
 import { readLocalFile } from "../../../config/sources/readLocalFile";
-import { asTree, isTree } from "../../../config/tree";
 import { readPulumiYaml } from "./pulumiYaml";
 
 /** A Pulumi project, as its files describe it. All paths are absolute. */

@@ -1,6 +1,6 @@
 import { execFile } from "node:child_process";
 
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
 import { pulumiFailure } from "./pulumiErrors";
 
 /**

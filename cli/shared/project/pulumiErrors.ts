@@ -1,5 +1,5 @@
 // Explains the errors of Pulumi's command line, which only their words tell apart.
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
 import { noProjectFailure, projectAt, stacksOf } from "./project";
 
 const setPassphrase =

@@ -4,12 +4,12 @@ import { readFileSync } from "node:fs";
 import { FAILSAFE_SCHEMA, Type, YAMLException } from "js-yaml";
 import { CST, Lexer } from "yaml";
 
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
+import { isTree } from "../../../config/common/tree";
+import { ExcessiveAliases, loadYamlDocuments, publicReason } from "../../../config/common/yaml";
 import { invisibleIn, retype } from "../../../config/sources/invisibleCharacters";
 import { readLocalFile, whyUnreadable } from "../../../config/sources/readLocalFile";
 import { unknownTags } from "../../../config/sources/yamlSchemas";
-import { isTree } from "../../../config/tree";
-import { ExcessiveAliases, loadYamlDocuments, publicReason } from "../../../config/yaml";
 
 // Pulumi reads YAML with Go's library, and passes values to a program as JSON. These types give the same values.
 

@@ -1,5 +1,6 @@
 import { stackTagsIn } from "../../../config/checks/tagProblems";
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
+import { isTree } from "../../../config/common/tree";
 import {
   sealedValue,
   secretKeys,
@@ -7,7 +8,6 @@ import {
   type StackFile,
 } from "../../../config/sources/stackFile";
 import { parseStackText, settingOf } from "../../../config/sources/stackText";
-import { isTree } from "../../../config/tree";
 import type { Project } from "./project";
 import { readPulumiYaml } from "./pulumiYaml";
 

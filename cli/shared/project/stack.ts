@@ -1,11 +1,7 @@
 import { existsSync } from "node:fs";
 
 import type { ClientAccess } from "../../../components/state/outputs";
-import { Failure } from "../../../config/failure";
-import {
-  parseRegistryPasswords,
-  type RegistryPasswords,
-} from "../../../config/sources/registryPasswords";
+import { Failure } from "../../../config/common/failure";
 import {
   pinsIn,
   recordIn,
@@ -13,13 +9,17 @@ import {
   settingsType,
   withPinnedKeys,
   type RecordKind,
-} from "../../../config/sources/settingsRecord";
-import type { StackFile } from "../../../config/sources/stackFile";
+} from "../../../config/settings/settingsRecord";
 import {
   InvalidStackFile,
   resolveSettings,
   type StackSettings,
-} from "../../../config/sources/stackSettings";
+} from "../../../config/settings/stackSettings";
+import {
+  parseRegistryPasswords,
+  type RegistryPasswords,
+} from "../../../config/sources/registryPasswords";
+import type { StackFile } from "../../../config/sources/stackFile";
 import { chooseStack, type ChosenStack, type StackOptions } from "./configuration";
 import { runPulumi } from "./pulumi";
 import { clusterIn, type ClusterState, type StateResource } from "./state";

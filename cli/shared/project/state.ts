@@ -1,7 +1,7 @@
 import { newerStateRefusal, type StoredResource } from "../../../components/state/format";
 import { isRemembered, stackState, type StackState } from "../../../components/state/state";
 import { clusterType, nameIn } from "../../../components/state/urns";
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
 
 /** A resource in Pulumi's state, with its secrets as plain values. */
 export interface StateResource {

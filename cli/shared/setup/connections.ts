@@ -3,9 +3,9 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 
 import { sshArguments } from "../../../components/ssh/arguments";
-import type { SshLogin } from "../../../config/facts/logins";
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
 import { knownHostsName } from "../../../config/sources/knownHosts";
+import type { SshLogin } from "../../../config/sources/logins";
 import { absolutePath, readLocalFile } from "../../../config/sources/readLocalFile";
 import { runSsh, type SshResult } from "../hosts/sshClient";
 import { endingSignals } from "../terminal/signals";

@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
 
 import { shellQuote } from "../../../components/text/assignments";
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
 import { knownHostsName } from "../../../config/sources/knownHosts";
 import { absolutePath } from "../../../config/sources/readLocalFile";
 import { forAll } from "../hosts/pool";

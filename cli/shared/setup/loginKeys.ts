@@ -2,7 +2,7 @@ import { homedir } from "node:os";
 
 import { z } from "zod";
 
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
 import { localPath } from "../../../config/schema/values";
 import { absolutePath, readLocalFile } from "../../../config/sources/readLocalFile";
 import { shellPath } from "../../../config/sources/shellPath";

@@ -1,6 +1,6 @@
 import { merge } from "../../../components/text/merge";
-import type { SshLogin } from "../../../config/facts/logins";
-import { isTree, valueAt, type Tree } from "../../../config/tree";
+import { isTree, valueAt, type Tree } from "../../../config/common/tree";
+import type { SshLogin } from "../../../config/sources/logins";
 import type { Access } from "./connections";
 
 /** The section `ssh` with the user and the port that most hosts have. */

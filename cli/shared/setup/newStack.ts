@@ -2,9 +2,9 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
 import path from "node:path";
 
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
+import { isTree } from "../../../config/common/tree";
 import { dnsLabel } from "../../../config/schema/values";
-import { isTree } from "../../../config/tree";
 import { runPulumi } from "../project/pulumi";
 import { proposedStack, type SetupOptions } from "./options";
 import type { Project } from "./project";

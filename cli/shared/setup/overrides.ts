@@ -1,11 +1,11 @@
 import type { z } from "zod";
 
 import { merge } from "../../../components/text/merge";
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
+import { isTree, valueAt, type Tree } from "../../../config/common/tree";
 import { secretKeys } from "../../../config/sources/stackFile";
 import { settingOf } from "../../../config/sources/stackText";
 import { droppedTags, quoteAdvice } from "../../../config/sources/yamlTags";
-import { isTree, valueAt, type Tree } from "../../../config/tree";
 import { parseYaml, readUsersFile } from "./usersFile";
 
 /** Keys and indexes that lead to a setting. */

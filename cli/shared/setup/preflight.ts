@@ -8,10 +8,10 @@ import {
   type CheckedHost,
 } from "../../../components/resources/hosts/conflicts";
 import { ipv6AddressOf } from "../../../config/facts/dualStack";
-import { loginOf } from "../../../config/facts/logins";
 import { specOfHost } from "../../../config/facts/ownSettings";
 import { adoptionDigestOf, hostEntriesOf, hostsOf } from "../../../config/facts/topology";
-import type { StackSettings } from "../../../config/sources/stackSettings";
+import type { StackSettings } from "../../../config/settings/stackSettings";
+import { loginOf } from "../../../config/sources/logins";
 import { forAll } from "../hosts/pool";
 import { cannotConnect, type Access, type Connections } from "./connections";
 

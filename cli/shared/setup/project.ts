@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
 import { readLocalFile } from "../../../config/sources/readLocalFile";
 import { projectAt } from "../project/project";
 import { readPulumiYaml } from "../project/pulumiYaml";

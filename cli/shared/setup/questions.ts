@@ -1,7 +1,7 @@
 import type * as clack from "@clack/prompts";
 import type { z } from "zod";
 
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
 
 /** What all questions have. */
 interface Question<T> {

@@ -1,7 +1,7 @@
 import { isBegun, ownOutput } from "../../../components/programs/ownOutput";
 import { stepCall } from "../../../components/programs/stepCommand";
 import type { Step, Values } from "../../../components/steps/steps";
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
 import type { SshResult } from "../hosts/sshClient";
 import { stepFailure } from "../hosts/stepFailure";
 

@@ -4,10 +4,10 @@ import path from "node:path";
 
 import { isMap, isScalar, parseDocument, stringify, visit, type Document } from "yaml";
 
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
+import { without, type Tree } from "../../../config/common/tree";
+import { documentValue, parseYamlValue } from "../../../config/common/yamlDocument";
 import { settingOf } from "../../../config/sources/stackText";
-import { without, type Tree } from "../../../config/tree";
-import { documentValue, parseYamlValue } from "../../../config/yamlDocument";
 import { runPulumi } from "../project/pulumi";
 
 /** Entries of a stack's secrets, such as `pki`: by the secret's name, and then by their own. */

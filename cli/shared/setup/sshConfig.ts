@@ -1,4 +1,4 @@
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
 import { hostOrAddress, linuxUser } from "../../../config/schema/values";
 import { runSsh } from "../hosts/sshClient";
 import { jumpIn } from "./jumpOption";

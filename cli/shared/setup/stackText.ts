@@ -1,8 +1,8 @@
 import { Document, isMap, isScalar } from "yaml";
 
+import type { Tree } from "../../../config/common/tree";
 import { stackFileOf, type StackFile } from "../../../config/sources/stackFile";
 import { parseStackText } from "../../../config/sources/stackText";
-import type { Tree } from "../../../config/tree";
 import type { NewStack } from "./newStack";
 import type { Secrets } from "./secrets";
 

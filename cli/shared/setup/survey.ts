@@ -1,7 +1,7 @@
-import type { SshLogin } from "../../../config/facts/logins";
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
 import { ssh } from "../../../config/schema/ssh";
 import { linuxUser, localPath, machineAddress, port } from "../../../config/schema/values";
+import type { SshLogin } from "../../../config/sources/logins";
 import { forAll } from "../hosts/pool";
 import type { SshResult } from "../hosts/sshClient";
 import { withProgress } from "../terminal/progress";

@@ -1,5 +1,5 @@
+import { Failure } from "../../../config/common/failure";
 import type { Role } from "../../../config/facts/topology";
-import { Failure } from "../../../config/failure";
 
 /** An SSH server as the user names it. The host may be an alias of ssh's configuration. */
 export interface Target {

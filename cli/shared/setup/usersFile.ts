@@ -1,8 +1,8 @@
 import { parseAllDocuments } from "yaml";
 
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
+import { documentValue } from "../../../config/common/yamlDocument";
 import { readLocalFile, whyUnreadable } from "../../../config/sources/readLocalFile";
-import { documentValue } from "../../../config/yamlDocument";
 
 /** The text of a file that an option names. @throws Failure */
 export function readUsersFile(file: string): string {

@@ -4,8 +4,8 @@ import type { Readable, Writable } from "node:stream";
 
 import { Option } from "commander";
 
+import { Failure } from "../../../config/common/failure";
 import { endpointText } from "../../../config/facts/topology";
-import { Failure } from "../../../config/failure";
 import type { NamedSpec } from "../../../config/schema/spec";
 
 /** Where the user reads and types. */

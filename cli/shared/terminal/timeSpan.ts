@@ -1,4 +1,4 @@
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
 
 const units = { s: 1, m: 60, h: 3600, d: 86_400 } as const;
 

@@ -1,7 +1,7 @@
 import { Option, type Command } from "commander";
 
 import type { TurnRules } from "../../../components/render/turns/rules";
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
 import { namespacedName } from "../../../config/schema/rollout";
 import { note } from "../terminal/print";
 

@@ -1,7 +1,7 @@
 // The lines of a plan about what applications rely on: the forwarded ports, the ingress controller and the local storage.
-import { ingressAddon, storageAddon } from "../../../config/facts/builtInAddons";
+import type { Objection } from "../../../config/common/failure";
+import { ingressAddon, storageAddon } from "../../../config/constants/builtInAddons";
 import { forwardedPortsOf } from "../../../config/facts/forwardedPorts";
-import type { Objection } from "../../../config/failure";
 import { appliedAddons } from "../../state/addonSummaries";
 import { action, type Action } from "../plan";
 import type { Situation } from "../situation";

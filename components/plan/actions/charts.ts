@@ -1,6 +1,6 @@
 // What a plan says of charts beside their objects: their hooks, and where Helm could give another result.
 import type { KnownChart } from "../../../config/charts/renderCharts";
-import { splitFix, type Objection } from "../../../config/failure";
+import { splitFix, type Objection } from "../../../config/common/failure";
 import type { ListedObject } from "../../../config/sources/addonContents";
 import { uninstallEvents, type Addon } from "../../../config/sources/addons";
 import { removedReleases } from "../../render/addons/due";

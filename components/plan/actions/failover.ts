@@ -1,14 +1,14 @@
 // What a plan says of the setting `failover`. The restarts for its timers are among those of the nodes.
 import { minor } from "semver";
 
+import type { Objection } from "../../../config/common/failure";
 import {
   endpointSurvivesMachine,
   hasFastFailover,
   hasNodeDns,
   nodeDnsFrom,
 } from "../../../config/facts/failover";
-import type { Objection } from "../../../config/failure";
-import { timersOf } from "../../../config/profile/timers";
+import { timersOf } from "../../../config/presets/timers";
 import type { Spec } from "../../../config/schema/spec";
 import { controlPlanesAway, failoverParameters } from "../../render/kubernetes/failover";
 import { establishedEndpoint } from "../../state/endpointMove";

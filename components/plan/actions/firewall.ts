@@ -1,7 +1,7 @@
 // The lines and the warning of a plan about the setting `firewall`.
+import type { Objection } from "../../../config/common/failure";
 import { configOfHost } from "../../../config/facts/formerLoadBalancer";
 import { hostsOf, type HostEntry } from "../../../config/facts/topology";
-import type { Objection } from "../../../config/failure";
 import { firewallParameters, hasFirewall } from "../../render/hosts/firewall";
 import { groupBy } from "../groupBy";
 import { action, type Action } from "../plan";

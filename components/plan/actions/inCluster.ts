@@ -1,9 +1,9 @@
 // The lines of a plan about what is in the cluster itself: kube-proxy, CoreDNS, the pod network, Secrets, and the Nodes' labels and taints.
 import { isDeepStrictEqual } from "node:util";
 
+import { valueAt } from "../../../config/common/tree";
+import { loadYaml } from "../../../config/common/yaml";
 import { firstControlPlaneOf, nodesForPods, nodesOf } from "../../../config/facts/topology";
-import { valueAt } from "../../../config/tree";
-import { loadYaml } from "../../../config/yaml";
 import { addonParameters } from "../../render/kubernetes/addonParameters";
 import { metadataParameter, schedulingParameter } from "../../render/kubernetes/nodeMetadata";
 import type { Applied } from "../../state/state";

@@ -1,5 +1,5 @@
 // The lines of a plan about credentials and keys.
-import { keysInWords, type ReplaceableKey } from "../../../config/facts/keys";
+import { keysInWords, type ReplaceableKey } from "../../../config/constants/keys";
 import { authorityNames } from "../../../config/sources/ownKeys";
 import { tokenParameters } from "../../render/keys/parameters";
 import type { Replacement } from "../../state/keyState";

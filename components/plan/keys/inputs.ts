@@ -1,7 +1,7 @@
 // What all parts of a change of keys look at.
 import type { GivenKeys } from "../../../config/clusterConfig";
-import type { ReplaceableKey } from "../../../config/facts/keys";
-import type { Objection } from "../../../config/failure";
+import type { Objection } from "../../../config/common/failure";
+import type { ReplaceableKey } from "../../../config/constants/keys";
 import type { Spec } from "../../../config/schema/spec";
 import type { OwnKeyName } from "../../../config/sources/ownKeys";
 import type { KeyState, KeyVersion } from "../../state/keyState";

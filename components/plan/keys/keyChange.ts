@@ -1,5 +1,5 @@
 // Works out which keys a cluster has after a run, from those that it has and from the stack file. It reads nothing but its arguments.
-import type { Objection } from "../../../config/failure";
+import type { Objection } from "../../../config/common/failure";
 import type { KeyState } from "../../state/keyState";
 import { lowered, type AskedKeys, type FormerKeys, type Outcome } from "./inputs";
 import { withPhase } from "./phases";

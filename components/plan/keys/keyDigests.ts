@@ -1,6 +1,6 @@
 import { createPublicKey, X509Certificate } from "node:crypto";
 
-import { sha256Of } from "../../../config/sha256";
+import { sha256Of } from "../../../config/common/sha256";
 
 /** The SHA-256 of a public key (SPKI) in DER. @param publicPart the key or its certificate, in PEM. */
 export function publicKeyDigest(publicPart: string): string {

@@ -1,13 +1,13 @@
 // Takes a replacement of keys from one phase to the next, or back.
 import type { GivenKey } from "../../../config/clusterConfig";
+import type { Objection } from "../../../config/common/failure";
 import {
   keysInWords,
   replaceableKeys,
   replacementPhases,
   type ReplaceableKey,
   type ReplacementPhase,
-} from "../../../config/facts/keys";
-import type { Objection } from "../../../config/failure";
+} from "../../../config/constants/keys";
 import { ownKeyNames, pathOf, type OwnKeyName } from "../../../config/sources/ownKeys";
 import { isUnderWay, type KeyState, type KeyVersion, type Replacement } from "../../state/keyState";
 import { isManaged, publicPartOf, type AskedKeys, type FormerKeys, type Outcome } from "./inputs";

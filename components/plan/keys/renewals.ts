@@ -2,7 +2,7 @@
 import { X509Certificate } from "node:crypto";
 
 import type { GivenKey } from "../../../config/clusterConfig";
-import type { Objection } from "../../../config/failure";
+import type { Objection } from "../../../config/common/failure";
 import { ownKeyNames, pathOf, type OwnKeyName } from "../../../config/sources/ownKeys";
 import { isUnderWay, type KeyState, type KeyVersion } from "../../state/keyState";
 import {

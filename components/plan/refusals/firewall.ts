@@ -1,6 +1,6 @@
 // A host that leaves needs its connections until it is drained. The other hosts only go on admitting an address that they have listed before.
+import type { Objection } from "../../../config/common/failure";
 import { configOfHost } from "../../../config/facts/formerLoadBalancer";
-import type { Objection } from "../../../config/failure";
 import { firewallParameters, hasFirewall, isTrusted } from "../../render/hosts/firewall";
 import type { Situation } from "../situation";
 import { formatList } from "../words";

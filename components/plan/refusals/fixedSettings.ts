@@ -1,7 +1,7 @@
 // Refuses changes of the settings that a running cluster cannot change, and of its component's parent.
 import { minor } from "semver";
 
-import type { Objection } from "../../../config/failure";
+import type { Objection } from "../../../config/common/failure";
 import { fixedSettings } from "../../render/kubernetes/fixedSettings";
 import { networkCheckParameters } from "../../render/kubernetes/networkCheck";
 import { clusterType } from "../../state/urns";

@@ -1,6 +1,6 @@
 // Refuses what does not go together with a replacement of keys.
+import type { Objection } from "../../../config/common/failure";
 import { hostsOf } from "../../../config/facts/topology";
-import type { Objection } from "../../../config/failure";
 import { isUnderWay } from "../../state/keyState";
 import type { Situation } from "../situation";
 import { formatList } from "../words";

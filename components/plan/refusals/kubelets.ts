@@ -1,9 +1,9 @@
 // Refuses versions that the workers' kubelets cannot change to, or cannot work with. As in versions.ts, only steps that have succeeded count.
 import { minor } from "semver";
 
+import type { Objection } from "../../../config/common/failure";
+import { kubeletSkew } from "../../../config/constants/versions";
 import { specOfHost } from "../../../config/facts/ownSettings";
-import { kubeletSkew } from "../../../config/facts/versions";
-import type { Objection } from "../../../config/failure";
 import { groupBy } from "../groupBy";
 import { namesOf } from "../members";
 import type { Situation } from "../situation";

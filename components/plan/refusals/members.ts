@@ -1,6 +1,6 @@
 // Refuses changes of the lists of hosts that would take the cluster down, or that nobody can have meant.
+import type { Objection } from "../../../config/common/failure";
 import { hasEtcd, hostEntriesOf, majorityOf } from "../../../config/facts/topology";
-import type { Objection } from "../../../config/failure";
 import type { StackHost } from "../../state/state";
 import type { Situation } from "../situation";
 import { formatList } from "../words";

@@ -1,8 +1,8 @@
 // Refuses what would keep a restore from completing, or from being finished.
 import { minor } from "semver";
 
+import type { Objection } from "../../../config/common/failure";
 import { etcdMembersOf, etcdVersionOf, hasEtcd, majorityOf } from "../../../config/facts/topology";
-import type { Objection } from "../../../config/failure";
 import { acceptedSource, restoreId } from "../../state/restoreProgress";
 import { restoredMember } from "../actions/restore";
 import { namesOf } from "../members";

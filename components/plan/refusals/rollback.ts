@@ -2,9 +2,9 @@
 // succeeded count.
 import { compare, minor } from "semver";
 
+import type { Objection } from "../../../config/common/failure";
 import { needsLaterVersion } from "../../../config/facts/servedKinds";
 import { firstControlPlaneOf } from "../../../config/facts/topology";
-import type { Objection } from "../../../config/failure";
 import { summariesOf } from "../../state/addonSummaries";
 import { appliedRelease, wantedEtcdRelease } from "../../state/intermediateEtcd";
 import { restoreId } from "../../state/restoreProgress";

@@ -2,9 +2,9 @@
 // is for the hosts to judge, or a failed upgrade that was rolled back could never be given up.
 import { compare, lt, minor } from "semver";
 
+import type { Objection } from "../../../config/common/failure";
 import { addChecksumsCommand } from "../../../config/facts/etcdReleases";
 import { etcdVersionOf } from "../../../config/facts/topology";
-import type { Objection } from "../../../config/failure";
 import { shellPath } from "../../../config/sources/shellPath";
 import { pendingIntermediate } from "../../state/intermediateEtcd";
 import { runningVersions, type Situation } from "../situation";

@@ -1,6 +1,6 @@
 import { gzipSync } from "node:zlib";
 
-import { sha256Of } from "../../../config/sha256";
+import { sha256Of } from "../../../config/common/sha256";
 import type { Addon } from "../../../config/sources/addons";
 import type { AddonSummary } from "../../state/addonSummaries";
 import { removedReleases } from "./due";

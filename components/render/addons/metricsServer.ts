@@ -1,4 +1,4 @@
-import { sha256Of } from "../../../config/sha256";
+import { sha256Of } from "../../../config/common/sha256";
 import { yamlDocuments } from "../../text/yaml";
 
 /** The image of metrics-server. */

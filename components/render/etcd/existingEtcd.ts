@@ -1,6 +1,6 @@
 import { posix } from "node:path";
 
-import { argumentValues } from "../../../config/checks/rules/extraArgs";
+import { argumentValues } from "../../../config/common/extraArgs";
 import { etcdEndpointsOf } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";
 import { existingEtcd } from "../../steps/common";

@@ -2,10 +2,10 @@
 import { Netmask } from "netmask";
 
 import { ipv6AddressOf } from "../../../config/facts/dualStack";
-import { loginOf } from "../../../config/facts/logins";
 import { hostsOf, type HostEntry } from "../../../config/facts/topology";
 import type { HostAddress, Spec } from "../../../config/schema/spec";
-import type { StackSettings } from "../../../config/sources/stackSettings";
+import type { StackSettings } from "../../../config/settings/stackSettings";
+import { loginOf } from "../../../config/sources/logins";
 import type { Values } from "../../steps/steps";
 import { firewallRules } from "./firewallRules";
 

@@ -1,4 +1,5 @@
 // What to allow in a firewall that a host already has. Only the program knows all hosts' addresses, so the preflight only names the firewall.
+import { failureText } from "../../../config/common/failure";
 import { familiesOf } from "../../../config/facts/dualStack";
 import {
   hostsOf,
@@ -6,7 +7,6 @@ import {
   loadBalancerOfRole,
   type Role,
 } from "../../../config/facts/topology";
-import { failureText } from "../../../config/failure";
 import type { Spec } from "../../../config/schema/spec";
 import { addressesOf, hasFirewall } from "./firewall";
 import { rolePortsOf } from "./ports";

@@ -1,4 +1,4 @@
-import { argumentValues } from "../../../config/checks/rules/extraArgs";
+import { argumentValues } from "../../../config/common/extraArgs";
 import { familiesOf } from "../../../config/facts/dualStack";
 import { metricsPorts } from "../../../config/facts/ports";
 import { isKubernetesNode, type Role } from "../../../config/facts/topology";

@@ -3,6 +3,7 @@ import { isIPv4 } from "node:net";
 import { minor } from "semver";
 
 import type { ClusterConfig } from "../../../config/clusterConfig";
+import { valueAt, type Tree } from "../../../config/common/tree";
 import { ipv6AddressOf } from "../../../config/facts/dualStack";
 import { sharedFormerOf, specOfSeparateFormer } from "../../../config/facts/formerLoadBalancer";
 import { sandboxImageOf } from "../../../config/facts/kubeadmImages";
@@ -29,7 +30,6 @@ import type {
   ManagedLoadBalancerSpec,
   Spec,
 } from "../../../config/schema/spec";
-import { valueAt, type Tree } from "../../../config/tree";
 import { podNetworkOf } from "../../network/podNetwork";
 import { yesIf } from "../../steps/definition";
 import type { BuiltParameters, PrepareStep } from "../../steps/steps";

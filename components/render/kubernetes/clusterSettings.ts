@@ -1,4 +1,4 @@
-import { effectiveSettings } from "../../../config/profile/effectiveSettings";
+import { effectiveSettings } from "../../../config/presets/effectiveSettings";
 import type { NamedSpec } from "../../../config/schema/spec";
 import { kubeadmCluster, type KubeadmCluster } from "./kubeadmCluster";
 

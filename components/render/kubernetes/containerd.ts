@@ -1,5 +1,6 @@
 import { stringify } from "smol-toml";
 
+import { asTree, type Tree } from "../../../config/common/tree";
 import {
   criPlugins,
   imageKeys,
@@ -10,7 +11,6 @@ import {
 } from "../../../config/facts/containerd";
 import { defaultMirrorApis, splitUrl } from "../../../config/facts/registries";
 import type { Spec } from "../../../config/schema/spec";
-import { asTree, type Tree } from "../../../config/tree";
 import { merge } from "../../text/merge";
 
 /** Placeholder for the sandbox (pause) image. The host replaces it: only the installed kubeadm knows which image it needs. */

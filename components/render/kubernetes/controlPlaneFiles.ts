@@ -1,10 +1,10 @@
 import { createHmac } from "node:crypto";
 
+import { isTree, type Tree } from "../../../config/common/tree";
 import {
   controlPlaneFilesPath,
   type ControlPlaneFiles,
 } from "../../../config/sources/controlPlaneFiles";
-import { isTree, type Tree } from "../../../config/tree";
 import { yamlDocument } from "../../text/yaml";
 
 /** kubeadm's components that read such files. */

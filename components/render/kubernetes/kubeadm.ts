@@ -1,7 +1,7 @@
+import { isTree, type Tree } from "../../../config/common/tree";
+import { kubeadmApi } from "../../../config/constants/versions";
 import { apiServerPort, metricsPorts } from "../../../config/facts/ports";
-import { kubeadmApi } from "../../../config/facts/versions";
 import type { HostAddress, NodeSpec } from "../../../config/schema/spec";
-import { isTree, type Tree } from "../../../config/tree";
 import { merge } from "../../text/merge";
 import { yamlDocument, yamlDocuments } from "../../text/yaml";
 import { clusterConfiguration, type KubeadmCluster } from "./kubeadmCluster";

@@ -1,3 +1,9 @@
+import { asTree, isTree, type Tree } from "../../../config/common/tree";
+import {
+  kubeadmApi,
+  kubeadmValidityHours,
+  type KubeadmApi,
+} from "../../../config/constants/versions";
 import { subnetList, type Subnets } from "../../../config/facts/dualStack";
 import { etcdPorts } from "../../../config/facts/ports";
 import { requestsServingCertificates } from "../../../config/facts/servingCertificates";
@@ -8,9 +14,7 @@ import {
   externalEtcdFiles,
   nodesOf,
 } from "../../../config/facts/topology";
-import { kubeadmApi, kubeadmValidityHours, type KubeadmApi } from "../../../config/facts/versions";
 import type { NamedSpec } from "../../../config/schema/spec";
-import { asTree, isTree, type Tree } from "../../../config/tree";
 import { merge } from "../../text/merge";
 import { withFilesFolder } from "./controlPlaneFiles";
 import { encryptionArguments } from "./encryption";

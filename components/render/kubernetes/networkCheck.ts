@@ -1,4 +1,4 @@
-import { ciliumVersion } from "../../../config/facts/cilium";
+import { ciliumVersion } from "../../../config/constants/cilium";
 import type { Spec } from "../../../config/schema/spec";
 import { otherNetworks } from "../../network/daemons";
 import { podNetworkOf } from "../../network/podNetwork";

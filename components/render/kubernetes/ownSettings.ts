@@ -1,8 +1,8 @@
+import type { Tree } from "../../../config/common/tree";
 import { hasEntries, specOfHost, type Entry } from "../../../config/facts/ownSettings";
 import { nodesOf } from "../../../config/facts/topology";
-import { effectiveSettings } from "../../../config/profile/effectiveSettings";
+import { effectiveSettings } from "../../../config/presets/effectiveSettings";
 import type { HostAddress, Spec } from "../../../config/schema/spec";
-import type { Tree } from "../../../config/tree";
 import { initConfiguration } from "./kubeadm";
 import type { KubeadmCluster } from "./kubeadmCluster";
 

@@ -5,8 +5,8 @@ import { execFile } from "node:child_process";
 import * as pulumi from "@pulumi/pulumi";
 
 import type { ClusterConfig } from "../../../config/clusterConfig";
-import { loginOf } from "../../../config/facts/logins";
-import { failureText } from "../../../config/failure";
+import { failureText } from "../../../config/common/failure";
+import { loginOf } from "../../../config/sources/logins";
 import { isMocked } from "../../engine/isMocked";
 import { runError } from "../../engine/plainError";
 import { settle } from "../../engine/settle";

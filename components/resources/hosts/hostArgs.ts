@@ -1,7 +1,6 @@
 import type * as pulumi from "@pulumi/pulumi";
 
 import type { ClusterConfig } from "../../../config/clusterConfig";
-import { loginOf } from "../../../config/facts/logins";
 import {
   dedicatedLoadBalancersOf,
   etcdHostsOf,
@@ -10,6 +9,7 @@ import {
   type Role,
 } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";
+import { loginOf } from "../../../config/sources/logins";
 import type { StepTarget } from "../../engine/command";
 import { connectionOf } from "../../engine/connection";
 import type { StackState } from "../../state/state";

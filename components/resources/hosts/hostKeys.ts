@@ -2,9 +2,9 @@ import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
 import type { ClusterConfig } from "../../../config/clusterConfig";
-import type { SshLogin } from "../../../config/facts/logins";
 import { hostEntriesOf } from "../../../config/facts/topology";
-import { withPinnedKeys } from "../../../config/sources/settingsRecord";
+import { withPinnedKeys } from "../../../config/settings/settingsRecord";
+import type { SshLogin } from "../../../config/sources/logins";
 import { machineInput, type StepTarget } from "../../engine/command";
 import { connectionOf } from "../../engine/connection";
 import { hostKeyFile, readHostKey } from "../../engine/hostCommands";

@@ -1,5 +1,4 @@
 import type { ClusterConfig } from "../../../config/clusterConfig";
-import { loginOf, type SshLogin } from "../../../config/facts/logins";
 import {
   endpointText,
   etcdEndpointsOf,
@@ -8,6 +7,7 @@ import {
   managedLoadBalancerOf,
   nodesOf,
 } from "../../../config/facts/topology";
+import { loginOf, type SshLogin } from "../../../config/sources/logins";
 import type { Inventory, NodeAddress } from "../../state/outputs";
 
 /** Where a cluster's parts are reached. */

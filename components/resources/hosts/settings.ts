@@ -1,7 +1,7 @@
 import type * as pulumi from "@pulumi/pulumi";
 
 import type { ClusterConfig } from "../../../config/clusterConfig";
-import { recordOf, settingsType, type RecordKind } from "../../../config/sources/settingsRecord";
+import { recordOf, settingsType, type RecordKind } from "../../../config/settings/settingsRecord";
 import { withoutPlaceholders } from "../../engine/placeholders";
 import { RecordKeeper } from "../../engine/recordKeeper";
 

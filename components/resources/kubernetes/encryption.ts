@@ -1,7 +1,7 @@
 // Encryption at rest with a generated key (docs/configure/hardening.md#encryption-at-rest).
 import type { remote } from "@pulumi/command";
 
-import { ownArguments } from "../../../config/profile/arguments";
+import { ownArguments } from "../../../config/presets/arguments";
 import type { Spec } from "../../../config/schema/spec";
 import { runStep } from "../../engine/command";
 import { runError } from "../../engine/plainError";

@@ -3,7 +3,7 @@ import * as pulumi from "@pulumi/pulumi";
 
 import { workersIn } from "../../../config/facts/pools";
 import { nodesOf } from "../../../config/facts/topology";
-import { podSecurityExemptions } from "../../../config/profile/withProfile";
+import { podSecurityExemptions } from "../../../config/presets/withProfile";
 import { runStep, type After } from "../../engine/command";
 import { existingEtcdParameters } from "../../render/etcd/existingEtcd";
 import { accessParameters } from "../../render/keys/parameters";

@@ -1,13 +1,13 @@
 // What the resource of a cluster's id records, and no later run may change: its first keys, an adopted id, and whose etcd it uses.
 import * as pulumi from "@pulumi/pulumi";
 
-import type { Problem } from "../../../config/checks/problem";
 import type { GivenEncryptionKey, GivenKeys } from "../../../config/clusterConfig";
-import type { Objection } from "../../../config/failure";
+import type { Objection } from "../../../config/common/failure";
+import type { Problem } from "../../../config/common/problem";
 import type { EtcdTopology, Spec } from "../../../config/schema/spec";
+import { problemsText } from "../../../config/settings/stackSettings";
 import { encryptionKeyFile } from "../../../config/sources/encryptionKey";
 import { filesOf, ownKeyNames, pathOf, type OwnKeyName } from "../../../config/sources/ownKeys";
-import { problemsText } from "../../../config/sources/stackSettings";
 import { runError } from "../../engine/plainError";
 import { keyMistakes, toReplace, whereToFind } from "../../plan/keys/inputs";
 import { certificateDigest, publicKeyDigest } from "../../plan/keys/keyDigests";

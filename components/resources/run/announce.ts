@@ -5,9 +5,9 @@ import * as pulumi from "@pulumi/pulumi";
 
 import { etcdChecksumsOf } from "../../../config/checks/localFileProblems";
 import type { ClusterConfig } from "../../../config/clusterConfig";
+import { objectionText } from "../../../config/common/failure";
 import { firstControlPlaneOf, hostsOf } from "../../../config/facts/topology";
-import { objectionText } from "../../../config/failure";
-import { recordOf } from "../../../config/sources/settingsRecord";
+import { recordOf } from "../../../config/settings/settingsRecord";
 import { untilItAnswers } from "../../engine/firstContact";
 import { isMocked } from "../../engine/isMocked";
 import { digestOf, hasPlaceholder, withPlaceholdersNamed } from "../../engine/placeholders";

@@ -3,8 +3,12 @@ import type * as pulumi from "@pulumi/pulumi";
 
 import type { ClusterConfig } from "../../../config/clusterConfig";
 import { endpointText } from "../../../config/facts/topology";
-import { isReplaced, recordOf, type RecordedMachine } from "../../../config/sources/settingsRecord";
-import type { StackSettings } from "../../../config/sources/stackSettings";
+import {
+  isReplaced,
+  recordOf,
+  type RecordedMachine,
+} from "../../../config/settings/settingsRecord";
+import type { StackSettings } from "../../../config/settings/stackSettings";
 import { Part } from "../../engine/part";
 import { hasPlaceholder } from "../../engine/placeholders";
 import { runError } from "../../engine/plainError";

@@ -7,7 +7,7 @@ POD_SECURITY_HELP="make the pods meet the Pod Security Standard restricted, or g
  \`kubectl label namespace NAME $ENFORCING_LABEL=baseline\` (or privileged)"
 
 # check_pod_security: ends the step if pods would be refused. It checks only until the first control plane has the profile's defaults
-# (config/profile/files.ts).
+# (config/presets/files.ts).
 check_pod_security() {
   local recorded problems=''
   if [[ -z $EXEMPT_NAMESPACES ]] || ignored PodSecurity; then return; fi

@@ -1,5 +1,5 @@
-import type { Problem } from "../problem";
-import { argumentValues } from "./extraArgs";
+import { argumentValues } from "../../common/extraArgs";
+import type { Problem } from "../../common/problem";
 import type { Settings } from "./rule";
 
 /** Only one way to log in is set, and only one way to treat host keys. */

@@ -1,9 +1,9 @@
 import { lt } from "semver";
 
-import { chartsOf } from "../../charts/chartsOf";
+import type { Problem } from "../../common/problem";
+import { chartsOf } from "../../facts/charts";
 import { requestsServingCertificates } from "../../facts/servingCertificates";
 import { addonsOf, objectsOf, takesMetricsApi } from "../../sources/addons";
-import type { Problem } from "../problem";
 import type { Settings } from "./rule";
 
 /** An add-on's name is also that of its resource. */

@@ -1,4 +1,4 @@
-import type { Problem } from "../problem";
+import type { Problem } from "../../common/problem";
 import { anonymousAccessProblems, sshProblems } from "./access";
 import {
   duplicateAddonProblems,
@@ -30,10 +30,10 @@ import { timerProblems } from "./failover";
 import { firewallProblems } from "./firewall";
 import { formerLoadBalancerProblems } from "./formerLoadBalancer";
 import { portConflictProblems, portSettingProblems } from "./forwardedPorts";
-import { traefikProblems } from "./ingress";
 import { containerdProblems, kubernetesFragmentProblems } from "./fragments";
 import { hookProblems } from "./hooks";
 import { duplicateHostProblems, duplicateLoginProblems } from "./hosts";
+import { traefikProblems } from "./ingress";
 import { heldKubeletProblems, kubeletVersionProblems } from "./kubeletVersions";
 import { certificateProblems, localEtcdProblems } from "./kubernetes";
 import {

@@ -1,8 +1,8 @@
+import { argumentsOf } from "../../common/extraArgs";
+import type { Problem } from "../../common/problem";
+import { asTree, valueAt } from "../../common/tree";
 import { readKubernetes } from "../../schema/fragments/fragments";
 import { nameProblem, type NameList } from "../../schema/fragments/knownNames";
-import { asTree, valueAt } from "../../tree";
-import type { Problem } from "../problem";
-import { argumentsOf } from "./extraArgs";
 import type { Settings } from "./rule";
 
 /** kubeadm's components with arguments of their own. */

@@ -1,5 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 
+import type { Problem } from "../../common/problem";
+import { isTree, valueAt } from "../../common/tree";
 import { subnetList } from "../../facts/dualStack";
 import { apiServerPort } from "../../facts/ports";
 import {
@@ -11,8 +13,6 @@ import {
 import { isPlaceholder } from "../../schema/fragments/fragments";
 import { secondsOf } from "../../schema/fragments/scalars";
 import { canonicalList } from "../../schema/ipv6";
-import { isTree, valueAt } from "../../tree";
-import type { Problem } from "../problem";
 import type { Settings } from "./rule";
 
 // The fragments of kubeadm's configuration may repeat what the stack file has elsewhere, and defaults that the steps on hosts need, as

@@ -1,10 +1,10 @@
 import { Netmask } from "netmask";
 
+import { argumentValues } from "../../common/extraArgs";
+import type { Problem } from "../../common/problem";
 import { ipv6AddressOf } from "../../facts/dualStack";
 import { isKubernetesNode } from "../../facts/topology";
 import type { CniSpec } from "../../schema/spec";
-import type { Problem } from "../problem";
-import { argumentValues } from "./extraArgs";
 import { ipv6NodeMaskOf } from "./network";
 import type { Settings } from "./rule";
 

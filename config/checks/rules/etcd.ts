@@ -1,8 +1,8 @@
 import { lt } from "semver";
 
+import type { Problem } from "../../common/problem";
 import { badEtcdRelease, lowestEtcdVersion } from "../../facts/etcdReleases";
 import { etcdMembersOf, etcdVersionOf, hasEtcd } from "../../facts/topology";
-import type { Problem } from "../problem";
 import { hasGoneHost } from "./lostHosts";
 import type { Settings } from "./rule";
 

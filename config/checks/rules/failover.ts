@@ -1,8 +1,8 @@
+import type { Problem } from "../../common/problem";
 import { hasFastFailover, type Timers } from "../../facts/failover";
 import { specOfHost } from "../../facts/ownSettings";
 import { isKubernetesNode } from "../../facts/topology";
-import { timersOf } from "../../profile/timers";
-import type { Problem } from "../problem";
+import { timersOf } from "../../presets/timers";
 import type { Settings } from "./rule";
 
 /**

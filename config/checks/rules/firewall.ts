@@ -1,4 +1,4 @@
-import type { Problem } from "../problem";
+import type { Problem } from "../../common/problem";
 import type { Settings } from "./rule";
 
 /** Refuses a limit that nftables could not enforce. */

@@ -1,6 +1,6 @@
+import type { Problem } from "../../common/problem";
 import { managedFormerOf, sharedFormerOf } from "../../facts/formerLoadBalancer";
 import { managedLoadBalancerOf } from "../../facts/topology";
-import type { Problem } from "../problem";
 import { loadBalancerPortProblems } from "./loadBalancer";
 import type { Settings } from "./rule";
 

@@ -1,9 +1,9 @@
 // The rules for the ports that the load balancers forward to the nodes.
+import type { Problem } from "../../common/problem";
 import { sharedFormerOf } from "../../facts/formerLoadBalancer";
 import { portEntriesOf } from "../../facts/forwardedPorts";
 import { apiServerPort, ingressPorts, nginxHealthPort } from "../../facts/ports";
 import { managedLoadBalancerOf } from "../../facts/topology";
-import type { Problem } from "../problem";
 import { usedPorts } from "./loadBalancer";
 import type { Settings } from "./rule";
 

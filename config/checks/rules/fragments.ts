@@ -1,6 +1,6 @@
+import type { Problem } from "../../common/problem";
+import { asTree, isTree, valueAt } from "../../common/tree";
 import { readContainerd, readKubernetes } from "../../schema/fragments/fragments";
-import { asTree, isTree, valueAt } from "../../tree";
-import type { Problem } from "../problem";
 import type { Settings } from "./rule";
 
 /** kubeadm, the kubelet and kube-proxy understand each of their settings, and each can have its effect. */

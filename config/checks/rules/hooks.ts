@@ -1,9 +1,9 @@
 // The user's commands in `kubernetes.rollout.beforeNode` and `afterNode`. Bash parses them here, and never runs them.
 import { spawnSync, type SpawnSyncReturns } from "node:child_process";
 
-import { failureText } from "../../failure";
+import { failureText } from "../../common/failure";
+import type { Problem } from "../../common/problem";
 import { invisibleIn, retype, withoutInvisible } from "../../sources/invisibleCharacters";
-import type { Problem } from "../problem";
 import type { Settings } from "./rule";
 
 /** Something that is wrong with a script, or probably not meant. */

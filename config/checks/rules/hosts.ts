@@ -1,7 +1,7 @@
+import type { Problem } from "../../common/problem";
 import { ipv6AddressOf } from "../../facts/dualStack";
-import { sshServerOf } from "../../facts/logins";
 import type { HostSpec } from "../../schema/spec";
-import type { Problem } from "../problem";
+import { sshServerOf } from "../../sources/logins";
 import type { Settings } from "./rule";
 
 const onlyOneEntry = "each machine must have exactly one entry";

@@ -3,7 +3,7 @@ import { coerce, lt } from "semver";
 
 import { numberOf, traefikResources } from "../../addons/traefik";
 import { firstSafeRelease } from "../../addons/traefikNginx";
-import type { Problem } from "../problem";
+import type { Problem } from "../../common/problem";
 import type { Settings } from "./rule";
 
 /** The options of the provider for the class `nginx` that only change defaults of its annotations. */

@@ -1,10 +1,10 @@
 // The rules for pools that hold their kubelets at an older version.
 import { gt, minor } from "semver";
 
+import type { Problem } from "../../common/problem";
+import { kubeletSkew, supportedMinors } from "../../constants/versions";
 import { specOfHost } from "../../facts/ownSettings";
 import { poolEntriesOf } from "../../facts/pools";
-import { kubeletSkew, supportedMinors } from "../../facts/versions";
-import type { Problem } from "../problem";
 import { argumentNameProblems } from "./argumentNames";
 import { kubernetesFragmentProblems } from "./fragments";
 import type { Settings } from "./rule";

@@ -1,7 +1,7 @@
-import { kubeadmApi, kubeadmValidityHours } from "../../facts/versions";
-import { valueAt } from "../../tree";
-import type { Problem } from "../problem";
-import { argumentsOf } from "./extraArgs";
+import { argumentsOf } from "../../common/extraArgs";
+import type { Problem } from "../../common/problem";
+import { valueAt } from "../../common/tree";
+import { kubeadmApi, kubeadmValidityHours } from "../../constants/versions";
 import type { Settings } from "./rule";
 
 /** Arguments of a stacked etcd that the steps on hosts need as they are. */

@@ -1,3 +1,4 @@
+import type { Problem } from "../../common/problem";
 import { isOfFormerLoadBalancer } from "../../facts/formerLoadBalancer";
 import {
   apiServerPort,
@@ -12,7 +13,6 @@ import {
   type HostEntry,
   loadBalancerOnControlPlanes,
 } from "../../facts/topology";
-import type { Problem } from "../problem";
 import { addressInSubnetProblems } from "./network";
 import type { Settings } from "./rule";
 

@@ -1,6 +1,6 @@
+import type { Problem } from "../../common/problem";
 import { isOfFormerLoadBalancer } from "../../facts/formerLoadBalancer";
 import type { Role } from "../../facts/topology";
-import type { Problem } from "../problem";
 import type { Settings } from "./rule";
 
 /** The roles of which a cluster needs at least one host, each with its list. */

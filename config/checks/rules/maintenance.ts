@@ -1,6 +1,6 @@
+import type { Problem } from "../../common/problem";
 import { isOfFormerLoadBalancer } from "../../facts/formerLoadBalancer";
 import { etcdHostsOf, isAtEndpoint, loadBalancerHostsOf, majorityOf } from "../../facts/topology";
-import type { Problem } from "../problem";
 import type { Settings } from "./rule";
 
 /** No host is in maintenance and permanently lost at the same time. */

@@ -1,9 +1,9 @@
 import { Netmask } from "netmask";
 
+import { argumentValues } from "../../common/extraArgs";
+import type { Problem } from "../../common/problem";
 import { familiesOf, ipv6AddressOf } from "../../facts/dualStack";
 import { ipv4 } from "../../schema/values";
-import type { Problem } from "../problem";
-import { argumentValues } from "./extraArgs";
 import type { Settings } from "./rule";
 
 /** A problem with which a cluster can run. A new cluster should avoid it, and a running one cannot change its networks any more. */

@@ -1,8 +1,8 @@
 // Refuses the packages and sysctls of `nodes` and of pools that would work against the cluster's own.
+import type { Problem } from "../../common/problem";
 import { poolEntriesOf } from "../../facts/pools";
 import { conntrackSysctlsOf, lowestSysctls, requiredSysctlsOf } from "../../facts/sysctls";
 import type { NodeNeeds } from "../../schema/nodeNeeds";
-import type { Problem } from "../problem";
 import type { Settings } from "./rule";
 
 /** The packages whose versions or services our steps control, by the setting that decides on them. Tools such as jq do no harm. */

@@ -1,5 +1,8 @@
 import { isDeepStrictEqual } from "node:util";
 
+import { argumentsOf } from "../../common/extraArgs";
+import type { Problem } from "../../common/problem";
+import { isTree, type Tree } from "../../common/tree";
 import {
   ownClusterPaths,
   ownComponentKeys,
@@ -7,16 +10,13 @@ import {
   specOfHost,
   staticPods,
   type Entry,
-  type OwnSettings,
 } from "../../facts/ownSettings";
 import { poolEntriesOf, poolNameOf, poolOf } from "../../facts/pools";
 import { readKubernetes } from "../../schema/fragments/fragments";
-import { isTree, type Tree } from "../../tree";
-import type { Problem } from "../problem";
+import type { OwnSettings } from "../../schema/spec";
 import { anonymousAccessProblems } from "./access";
 import { argumentNameProblems } from "./argumentNames";
 import { decidedSettingProblems } from "./decidedSettings";
-import { argumentsOf } from "./extraArgs";
 import { containerdProblems, kubernetesFragmentProblems } from "./fragments";
 import { localEtcdProblems } from "./kubernetes";
 import { patchProblems } from "./patches";

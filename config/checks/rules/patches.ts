@@ -1,6 +1,6 @@
+import type { Problem } from "../../common/problem";
+import { isTree, valueAt, type Tree } from "../../common/tree";
 import { staticPods } from "../../facts/ownSettings";
-import { isTree, valueAt, type Tree } from "../../tree";
-import type { Problem } from "../problem";
 import type { Settings } from "./rule";
 
 type Found = readonly [path: string, message: string];

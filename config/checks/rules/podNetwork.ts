@@ -1,7 +1,7 @@
-import { kubeadmApi } from "../../facts/versions";
+import type { Problem } from "../../common/problem";
+import { valueAt } from "../../common/tree";
+import { kubeadmApi } from "../../constants/versions";
 import { readKubernetes } from "../../schema/fragments/fragments";
-import { valueAt } from "../../tree";
-import type { Problem } from "../problem";
 import { nodeMaskOf } from "./network";
 import type { Settings } from "./rule";
 

@@ -1,6 +1,6 @@
+import { nearestKey } from "../../common/nearestKey";
+import type { Problem } from "../../common/problem";
 import { poolNameOf } from "../../facts/pools";
-import { nearestKey } from "../nearestKey";
-import type { Problem } from "../problem";
 import type { Settings } from "./rule";
 
 /** Workers find their pool by its name. */

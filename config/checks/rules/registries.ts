@@ -1,5 +1,5 @@
+import type { Problem } from "../../common/problem";
 import { hostOf, originOf } from "../../facts/registries";
-import type { Problem } from "../problem";
 import type { Settings } from "./rule";
 
 /** Each host has one entry, so that it is clear which CA and which login it gets. */

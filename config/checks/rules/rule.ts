@@ -1,6 +1,6 @@
-import type { Spec } from "../../schema/spec";
+import type { Problem } from "../../common/problem";
 import type { HostEntry } from "../../facts/topology";
-import type { Problem } from "../problem";
+import type { Spec } from "../../schema/spec";
 
 /** The settings of a stack file, and its hosts. */
 interface AllSettings extends Spec {

@@ -1,9 +1,9 @@
+import type { Problem } from "../../common/problem";
+import { valueAt } from "../../common/tree";
 import { ipv6AddressOf } from "../../facts/dualStack";
 import { requestsServingCertificates } from "../../facts/servingCertificates";
 import { readKubernetes } from "../../schema/fragments/fragments";
 import { canonicalAddress } from "../../schema/ipv6";
-import { valueAt } from "../../tree";
-import type { Problem } from "../problem";
 import type { Settings } from "./rule";
 
 /**

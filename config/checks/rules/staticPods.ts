@@ -1,5 +1,7 @@
 import { YAMLException } from "js-yaml";
 
+import type { Problem } from "../../common/problem";
+import { valueAt } from "../../common/tree";
 import { staticPods as components } from "../../facts/ownSettings";
 import {
   fullNameOf,
@@ -16,8 +18,6 @@ import {
 } from "../../facts/staticPods";
 import { loadBalancerOnControlPlanes, managedLoadBalancerOf } from "../../facts/topology";
 import type { StaticPodSpec } from "../../schema/staticPods";
-import { valueAt } from "../../tree";
-import type { Problem } from "../problem";
 import type { Settings } from "./rule";
 
 type Needed = Settings<"staticPods" | "hosts" | "loadBalancer">;

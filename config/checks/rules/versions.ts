@@ -1,9 +1,9 @@
 import { minor as minorOf } from "semver";
 
+import type { Problem } from "../../common/problem";
+import { valueAt } from "../../common/tree";
+import { supportedMinors, unknownMinor } from "../../constants/versions";
 import { ipvsEnd, usesIpvs } from "../../facts/ipvs";
-import { supportedMinors, unknownMinor } from "../../facts/versions";
-import { valueAt } from "../../tree";
-import type { Problem } from "../problem";
 import type { Settings } from "./rule";
 
 /** The Kubernetes version is supported, or the user has allowed the one after the supported ones. */

@@ -1,8 +1,7 @@
-import type { Problem } from "../../checks/problem";
-import type { OwnSettings } from "../../facts/ownSettings";
-import { kubeadmApi } from "../../facts/versions";
-import { valueAt, without, type Tree } from "../../tree";
-import type { Spec } from "../spec";
+import type { Problem } from "../../common/problem";
+import { valueAt, without, type Tree } from "../../common/tree";
+import { kubeadmApi } from "../../constants/versions";
+import type { OwnSettings, Spec } from "../spec";
 import type { Fragment } from "./keyTable";
 import type { Report } from "./readArguments";
 import { readFragment, withoutIndexes } from "./readFragment";

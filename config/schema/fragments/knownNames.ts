@@ -1,8 +1,8 @@
 import { minor as minorOf } from "semver";
 
-import { nearestKey } from "../../checks/nearestKey";
-import type { Problem } from "../../checks/problem";
-import { supportedMinors } from "../../facts/versions";
+import { nearestKey } from "../../common/nearestKey";
+import type { Problem } from "../../common/problem";
+import { supportedMinors } from "../../constants/versions";
 import names from "./names.json";
 
 /** A program with arguments, or the feature gates that Kubernetes' components share. */

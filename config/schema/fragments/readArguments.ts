@@ -1,5 +1,5 @@
-import type { KubeadmApi } from "../../facts/versions";
-import { isTree } from "../../tree";
+import { isTree } from "../../common/tree";
+import type { KubeadmApi } from "../../constants/versions";
 import { commaAdvice, readText, wrong } from "./scalars";
 
 /** Takes note of a problem at a path of the stack file. */

@@ -1,6 +1,6 @@
-import { nearestKey } from "../../checks/nearestKey";
-import { kubeadmApi } from "../../facts/versions";
-import { isTree, type Tree } from "../../tree";
+import { nearestKey } from "../../common/nearestKey";
+import { isTree, type Tree } from "../../common/tree";
+import { kubeadmApi } from "../../constants/versions";
 import { choices, durations, limitedMaps, requiredKeys, runcOptions } from "./choices";
 import { keyTable, placesOf, type Fragment, type Key } from "./keyTable";
 import { versionProblem } from "./knownNames";

@@ -1,4 +1,4 @@
-import { traefikImage } from "../../../config/facts/builtInAddons";
+import { traefikImage } from "../../../config/constants/builtInAddons";
 import { eventually } from "../../../tests/e2e/support/eventually";
 import { hostsOfClass, streamsManifest } from "../../../tests/e2e/support/ingress/application";
 import { ask, openEvents } from "../../../tests/support/streams";

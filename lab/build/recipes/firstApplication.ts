@@ -2,7 +2,7 @@ import {
   localPathHelperImage,
   localPathImage,
   traefikImage,
-} from "../../../config/facts/builtInAddons";
+} from "../../../config/constants/builtInAddons";
 import { condaProgram } from "../condaProgram";
 import { goBuild } from "../go";
 import { imageRecipe } from "../imageRecipe";

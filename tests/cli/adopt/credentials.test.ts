@@ -1,5 +1,5 @@
 import { describeCredentials } from "../../../cli/commands/adopt/credentials";
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
 import { issue } from "../../support/companyPki";
 
 async function found(user: string, get = async () => ({})) {

@@ -1,5 +1,5 @@
 import { describeStackedMembers } from "../../../cli/commands/adopt/stackedMembers";
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
 
 const member = (n: number, more = {}) => ({
   ID: `1366803315117190170${n}`,

@@ -18,8 +18,8 @@ import {
 } from "../../../cli/commands/bundle/pulumiMachine";
 import { readSource } from "../../../cli/commands/bundle/source";
 import { packagesOf } from "../../../components/render/hosts/packages";
+import { sha256Of } from "../../../config/common/sha256";
 import { hostEntriesOf } from "../../../config/facts/topology";
-import { sha256Of } from "../../../config/sha256";
 import { resolvePathsFrom } from "../../../config/sources/readLocalFile";
 import { root } from "../../support/stackFiles";
 

@@ -7,7 +7,7 @@ import {
   parseEndpoint,
   type ConvertOptions,
 } from "../../../cli/commands/convert/options";
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
 
 let nodes: NodeFacts[];
 let layouts: Record<string, string>;

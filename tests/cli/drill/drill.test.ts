@@ -1,4 +1,3 @@
-import { Failure } from "../../../config/failure";
 import {
   faults,
   planFault,
@@ -7,6 +6,7 @@ import {
   type PlannedFault,
 } from "../../../cli/commands/drill/faults";
 import { runDrill, type DrillContext } from "../../../cli/commands/drill/runDrill";
+import { Failure } from "../../../config/common/failure";
 import type { SpecInput } from "../../../config/schema/spec";
 import { ObservedCluster } from "../../support/observedCluster";
 import { specOf } from "../../support/spec";

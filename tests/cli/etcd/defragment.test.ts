@@ -1,7 +1,7 @@
 import { defragment } from "../../../cli/commands/etcd/defragment";
 import type { StackHosts } from "../../../cli/shared/hosts/stackHosts";
+import { Failure } from "../../../config/common/failure";
 import { etcdMembersOf } from "../../../config/facts/topology";
-import { Failure } from "../../../config/failure";
 import type { Spec } from "../../../config/schema/spec";
 import { specOf } from "../../support/spec";
 import { stackFile } from "../../support/stackFile";

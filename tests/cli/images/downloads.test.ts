@@ -4,8 +4,8 @@ import path from "node:path";
 
 import { downloadsOf } from "../../../cli/shared/downloads/downloads";
 import { imagesIn } from "../../../cli/shared/downloads/imagesIn";
+import { supportedMinors } from "../../../config/constants/versions";
 import { areImagesKnown, kubeadmImages } from "../../../config/facts/kubeadmImages";
-import { supportedMinors } from "../../../config/facts/versions";
 import { allReleases } from "../../../lab/build/versions";
 import { plan, standardInput } from "../../support/product";
 import { specOf } from "../../support/spec";

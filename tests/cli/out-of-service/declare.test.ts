@@ -3,8 +3,8 @@ import {
   endDeclaration,
   type DeadNode,
 } from "../../../cli/commands/out-of-service/declare";
+import { Failure } from "../../../config/common/failure";
 import { nodesOf } from "../../../config/facts/topology";
-import { Failure } from "../../../config/failure";
 import { specOf } from "../../support/spec";
 import { stackFile } from "../../support/stackFile";
 

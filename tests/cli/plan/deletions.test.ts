@@ -1,12 +1,12 @@
 // `kubeadm-ha plan` against what the engine's preview would delete. The deleted resources are those that the product registers.
 import { appendFileSync } from "node:fs";
 
-import { Failure } from "../../../config/failure";
 import { plansOf } from "../../../cli/commands/plan/command";
 import type { PreviewStep } from "../../../cli/commands/plan/preview";
 import { runPulumi } from "../../../cli/shared/project/pulumi";
 import { action, planFileVariable, withActions, type Action } from "../../../components/plan/plan";
 import { planText } from "../../../components/plan/text";
+import { Failure } from "../../../config/common/failure";
 import { plan as register } from "../../support/product";
 import { agent, stackFile } from "../../support/stackFile";
 

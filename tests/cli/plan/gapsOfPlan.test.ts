@@ -1,10 +1,10 @@
-import { Failure } from "../../../config/failure";
+import { imagesIn } from "../../../cli/shared/downloads/imagesIn";
 import { findGaps, type Site } from "../../../cli/shared/gaps/gaps";
 import { gapLines, gapsOf } from "../../../cli/shared/gaps/ofPlan";
-import { imagesIn } from "../../../cli/shared/downloads/imagesIn";
 import { readStack } from "../../../cli/shared/project/stack";
-import { loginsOf } from "../../../config/facts/logins";
-import { recordOf } from "../../../config/sources/settingsRecord";
+import { Failure } from "../../../config/common/failure";
+import { recordOf } from "../../../config/settings/settingsRecord";
+import { loginsOf } from "../../../config/sources/logins";
 import { specOf } from "../../support/spec";
 import { agent, stackFile } from "../../support/stackFile";
 

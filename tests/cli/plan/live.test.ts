@@ -1,7 +1,7 @@
 import { sectionsOf, stopsTheRun } from "../../../cli/commands/plan/live";
 import { askAboutRestore, newerObjectsIn } from "../../../cli/commands/plan/restore";
 import { action } from "../../../components/plan/plan";
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
 
 it("a restore's preview counts by resource, and names new namespaces and volumes", () => {
   const keys = [

@@ -1,9 +1,9 @@
-import { Failure } from "../../../config/failure";
 import { hostsToRelease, refuseRunUnderWay } from "../../../cli/commands/release/hosts";
 import { Release } from "../../../cli/commands/release/release";
 import { releasePlan, stackAdvice } from "../../../cli/commands/release/texts";
 import type { ClusterState } from "../../../cli/shared/project/state";
 import { assignments } from "../../../components/text/assignments";
+import { Failure } from "../../../config/common/failure";
 import { separateLostHosts } from "../../../config/facts/lostHosts";
 import { hostEntriesOf } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";

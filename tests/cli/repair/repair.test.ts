@@ -5,8 +5,8 @@ import { StackHosts, type RecordedCall } from "../../../cli/shared/hosts/stackHo
 import { readStack } from "../../../cli/shared/project/stack";
 import { readAssignments } from "../../../components/text/assignments";
 import { validate } from "../../../config/checks/validate";
+import { asFailure, Failure } from "../../../config/common/failure";
 import { separateLostHosts } from "../../../config/facts/lostHosts";
-import { asFailure, Failure } from "../../../config/failure";
 import { edited, stateAfter, type State } from "../../support/plans";
 import { up } from "../../support/runs";
 import { specOf } from "../../support/spec";

@@ -1,5 +1,5 @@
 import type { DiskFacts, HostFacts } from "../../../cli/commands/status/facts";
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
 import { inHours, ObservedCluster } from "../../support/observedCluster";
 import { stackFile } from "../../support/stackFile";
 

@@ -1,7 +1,7 @@
-import { Failure } from "../../../config/failure";
-import type { StackHosts } from "../../../cli/shared/hosts/stackHosts";
 import { waitForHealth } from "../../../cli/commands/status/waitForHealth";
-import type { StackSettings } from "../../../config/sources/stackSettings";
+import type { StackHosts } from "../../../cli/shared/hosts/stackHosts";
+import { Failure } from "../../../config/common/failure";
+import type { StackSettings } from "../../../config/settings/stackSettings";
 import { ObservedCluster } from "../../support/observedCluster";
 import { specOf } from "../../support/spec";
 import { stackFile } from "../../support/stackFile";

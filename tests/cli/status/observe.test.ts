@@ -1,7 +1,7 @@
-import { Failure } from "../../../config/failure";
-import type { StackHosts } from "../../../cli/shared/hosts/stackHosts";
 import { newerPatchOf, observe } from "../../../cli/commands/status/observe";
+import type { StackHosts } from "../../../cli/shared/hosts/stackHosts";
 import type { Values } from "../../../components/steps/steps";
+import { Failure } from "../../../config/common/failure";
 import type { SpecInput } from "../../../config/schema/spec";
 import { specOf } from "../../support/spec";
 import { hosts, stackFile } from "../../support/stackFile";

@@ -1,9 +1,9 @@
-import { Failure } from "../../../config/failure";
-import type { StackHosts } from "../../../cli/shared/hosts/stackHosts";
 import type { HostFacts } from "../../../cli/commands/status/facts";
 import { waitForHealth } from "../../../cli/commands/status/waitForHealth";
+import type { StackHosts } from "../../../cli/shared/hosts/stackHosts";
 import type { StepParameters } from "../../../components/steps/steps";
-import type { StackSettings } from "../../../config/sources/stackSettings";
+import { Failure } from "../../../config/common/failure";
+import type { StackSettings } from "../../../config/settings/stackSettings";
 import { ObservedCluster } from "../../support/observedCluster";
 import { specOf } from "../../support/spec";
 import { stackFile } from "../../support/stackFile";

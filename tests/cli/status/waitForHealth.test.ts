@@ -1,12 +1,12 @@
-import { stackStepFailure } from "../../../cli/shared/hosts/stepFailure";
-import { Failure } from "../../../config/failure";
-import type { StackHosts } from "../../../cli/shared/hosts/stackHosts";
 import { metricsOf } from "../../../cli/commands/status/metrics";
 import { picture } from "../../../cli/commands/status/picture";
 import { requireProof } from "../../../cli/commands/status/probe";
 import type { Status } from "../../../cli/commands/status/status";
 import { waitForHealth, type Demands } from "../../../cli/commands/status/waitForHealth";
-import type { StackSettings } from "../../../config/sources/stackSettings";
+import type { StackHosts } from "../../../cli/shared/hosts/stackHosts";
+import { stackStepFailure } from "../../../cli/shared/hosts/stepFailure";
+import { Failure } from "../../../config/common/failure";
+import type { StackSettings } from "../../../config/settings/stackSettings";
 import { ObservedCluster } from "../../support/observedCluster";
 import { specOf } from "../../support/spec";
 import { stackFile } from "../../support/stackFile";

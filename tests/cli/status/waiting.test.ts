@@ -1,10 +1,10 @@
-import { Failure } from "../../../config/failure";
-import type { StackHosts } from "../../../cli/shared/hosts/stackHosts";
 import type { HostFacts, WaitingFacts } from "../../../cli/commands/status/facts";
 import { metricsOf } from "../../../cli/commands/status/metrics";
 import { picture } from "../../../cli/commands/status/picture";
 import { statusOf, type Status } from "../../../cli/commands/status/status";
 import { waitingIn } from "../../../cli/commands/status/waiting";
+import type { StackHosts } from "../../../cli/shared/hosts/stackHosts";
+import { Failure } from "../../../config/common/failure";
 import { ObservedCluster } from "../../support/observedCluster";
 import { specOf } from "../../support/spec";
 import { stackFile } from "../../support/stackFile";

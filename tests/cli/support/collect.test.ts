@@ -3,11 +3,11 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from "node:f
 import { tmpdir } from "node:os";
 import path from "node:path";
 
-import { Failure } from "../../../config/failure";
 import { collect } from "../../../cli/commands/support/collect";
 import { sectionsIn } from "../../../cli/shared/hosts/sections";
 import { backupSettings } from "../../../components/render/etcd/backup";
 import { assignments } from "../../../components/text/assignments";
+import { Failure } from "../../../config/common/failure";
 import { hostEntriesOf } from "../../../config/facts/topology";
 import { specOf } from "../../support/spec";
 import { stackFile } from "../../support/stackFile";

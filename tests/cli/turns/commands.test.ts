@@ -1,15 +1,15 @@
 // The commands that give nodes turns, or preview them, from their command lines to the hosts' steps.
 import { appendFileSync } from "node:fs";
 
-import { Failure } from "../../../config/failure";
-import { gapsOf } from "../../../cli/shared/gaps/ofPlan";
 import { createCommand as maintenance } from "../../../cli/commands/maintenance/command";
 import { createCommand as plan } from "../../../cli/commands/plan/command";
-import { runPulumi } from "../../../cli/shared/project/pulumi";
 import { createCommand as restartPods } from "../../../cli/commands/restart-pods/command";
-import { readStack } from "../../../cli/shared/project/stack";
+import { gapsOf } from "../../../cli/shared/gaps/ofPlan";
 import { StackHosts } from "../../../cli/shared/hosts/stackHosts";
+import { runPulumi } from "../../../cli/shared/project/pulumi";
+import { readStack } from "../../../cli/shared/project/stack";
 import { planFileVariable } from "../../../components/plan/plan";
+import { Failure } from "../../../config/common/failure";
 import { affected, FakeHosts } from "../../support/fakeHosts";
 import { specOf } from "../../support/spec";
 import { stackFile } from "../../support/stackFile";

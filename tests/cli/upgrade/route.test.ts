@@ -1,7 +1,7 @@
 import { inc, minor, patch } from "semver";
 
 import { targetRelease, versionsOnRoute } from "../../../cli/commands/upgrade/route";
-import { knownMinors } from "../../../config/facts/knownMinors";
+import { knownMinors } from "../../../config/constants/knownMinors";
 
 describe.each(knownMinors.map(({ newest }) => newest))("with %s as the newest known", (newest) => {
   const own = minor(newest);

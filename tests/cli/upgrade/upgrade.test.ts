@@ -5,11 +5,11 @@ import path from "node:path";
 import { load } from "js-yaml";
 
 import { plansOf } from "../../../cli/commands/plan/command";
+import { pulumiUp } from "../../../cli/commands/upgrade/runs";
 import { createProgram } from "../../../cli/program";
 import { runPulumi } from "../../../cli/shared/project/pulumi";
-import { pulumiUp } from "../../../cli/commands/upgrade/runs";
 import { assignments } from "../../../components/text/assignments";
-import { supportedMinors, unknownMinor } from "../../../config/facts/versions";
+import { supportedMinors, unknownMinor } from "../../../config/constants/versions";
 import { agent, stackFile } from "../../support/stackFile";
 import { fakeTerminal } from "../../support/terminal";
 

@@ -1,5 +1,5 @@
 import type { AffectedApplication } from "../../../cli/shared/turns/preview";
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
 import { fakeTerminal } from "../../support/terminal";
 import { gib, World } from "./world";
 

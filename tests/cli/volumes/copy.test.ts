@@ -5,7 +5,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import type { Move, MovingVolume } from "../../../cli/commands/volumes/claims";
 import { Directories } from "../../../cli/commands/volumes/directories";
 import type { StepStream } from "../../../cli/shared/hosts/stackHosts";
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
 
 /** A step that runs until a test ends it, or until it is stopped. Then its pipes close, as those of `ssh` do. */
 class RunningStep implements StepStream {

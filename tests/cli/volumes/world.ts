@@ -6,8 +6,8 @@ import { createCommand } from "../../../cli/commands/volumes/command";
 import type { Place, Size } from "../../../cli/commands/volumes/directories";
 import type { PersistentVolume } from "../../../cli/commands/volumes/volume";
 import type { StepStream } from "../../../cli/shared/hosts/stackHosts";
-import { localPathProvisioner } from "../../../config/facts/builtInAddons";
-import { Failure } from "../../../config/failure";
+import { Failure } from "../../../config/common/failure";
+import { localPathProvisioner } from "../../../config/constants/builtInAddons";
 import { specOf } from "../../support/spec";
 import { stackFile } from "../../support/stackFile";
 

@@ -1,7 +1,7 @@
 // A difference in these goldens changes objects in every cluster that has the add-on.
 import { dump, loadAll } from "js-yaml";
 
-import { allAddonsOf } from "../../../config/addons/allAddons";
+import { allAddonsOf } from "../../../config/allAddons";
 import { testGoldens } from "../../support/golden";
 import { specOf } from "../../support/spec";
 import { stackFile } from "../../support/stackFile";

@@ -5,7 +5,7 @@ import { ComponentResource } from "@pulumi/pulumi";
 import { hostKeyFile } from "../../../components/engine/hostCommands";
 import { readState } from "../../../components/engine/readState";
 import { withTrustedKeys } from "../../../components/resources/hosts/hostKeys";
-import type { SettingsRecord } from "../../../config/sources/settingsRecord";
+import type { SettingsRecord } from "../../../config/settings/settingsRecord";
 import { configOfArgs } from "../../../library/configOfArgs";
 import { onNewMachines, runProgram } from "../../support/program";
 import { registrations, type Registration } from "../../support/registrations";

@@ -1,6 +1,6 @@
 import yaml from "js-yaml";
 
-import { valueAt } from "../../../config/tree";
+import { valueAt } from "../../../config/common/tree";
 import { plan, standardInput, type Plan } from "../../support/product";
 import { agent, withOwnSettings, type OwnSettingsOf } from "../../support/stackFile";
 

@@ -1,12 +1,12 @@
 import { loadAll } from "js-yaml";
 
 import { downloadsOf } from "../../../cli/shared/downloads/downloads";
+import { podNetworkOf } from "../../../components/network/podNetwork";
 import { preflightParameters } from "../../../components/render/hosts/requirements";
 import { initConfiguration } from "../../../components/render/kubernetes/kubeadm";
 import { kubeadmCluster } from "../../../components/render/kubernetes/kubeadmCluster";
-import { podNetworkOf } from "../../../components/network/podNetwork";
 import { controlPlaneAffinity } from "../../../config/addons/onControlPlanes";
-import { ciliumVersion } from "../../../config/facts/cilium";
+import { ciliumVersion } from "../../../config/constants/cilium";
 import type { Spec, SpecInput } from "../../../config/schema/spec";
 import { specOf } from "../../support/spec";
 import { hosts, stackFile } from "../../support/stackFile";

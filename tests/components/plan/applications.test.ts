@@ -1,11 +1,11 @@
 import { downloadsOf } from "../../../cli/shared/downloads/downloads";
 import { readAssignments } from "../../../components/text/assignments";
-import { allAddonsOf } from "../../../config/addons/allAddons";
+import { allAddonsOf } from "../../../config/allAddons";
 import {
   localPathHelperImage,
   localPathImage,
   traefikImage,
-} from "../../../config/facts/builtInAddons";
+} from "../../../config/constants/builtInAddons";
 import { beginRun, stateAfter, type State } from "../../support/plans";
 import { specOf } from "../../support/spec";
 import { agent, stackFile } from "../../support/stackFile";

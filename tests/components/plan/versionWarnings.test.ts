@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 
-import { supportedMinors, unknownMinor } from "../../../config/facts/versions";
+import { supportedMinors, unknownMinor } from "../../../config/constants/versions";
 import { beginRun, stateAfter } from "../../support/plans";
 import { agent, stackFile } from "../../support/stackFile";
 

@@ -2,9 +2,9 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { exemptNamespaces } from "../../../config/profile/files";
+import { exemptNamespaces } from "../../../config/presets/files";
+import { resolveSettings, type InvalidStackFile } from "../../../config/settings/stackSettings";
 import { stackFileOf } from "../../../config/sources/stackFile";
-import { resolveSettings, type InvalidStackFile } from "../../../config/sources/stackSettings";
 import { specOf } from "../../support/spec";
 import { agent, stackFile } from "../../support/stackFile";
 

@@ -6,9 +6,9 @@ import * as pulumi from "@pulumi/pulumi";
 import { dump } from "js-yaml";
 import { z } from "zod";
 
-import { Failure } from "../../../config/failure";
-import type { Project } from "../../../cli/shared/project/project";
 import { validateFile } from "../../../cli/commands/validate/validateFile";
+import type { Project } from "../../../cli/shared/project/project";
+import { Failure } from "../../../config/common/failure";
 import { specSchema } from "../../../config/schema/spec";
 import { secretKeys } from "../../../config/sources/stackFile";
 import { loadConfig } from "../../support/loadConfig";

@@ -1,5 +1,5 @@
-import { weakenedControls } from "../../../config/profile/weakenedControls";
-import { withProfile } from "../../../config/profile/withProfile";
+import { weakenedControls } from "../../../config/presets/weakenedControls";
+import { withProfile } from "../../../config/presets/withProfile";
 import { specOf } from "../../support/spec";
 import { withPools } from "../../support/stackFile";
 import { problemsOf } from "../problemLines";

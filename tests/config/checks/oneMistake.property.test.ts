@@ -2,12 +2,12 @@ import { isDeepStrictEqual } from "node:util";
 
 import fc from "fast-check";
 
-import { fragmentPaths, keyTable, type Fragment } from "../../../config/schema/fragments/keyTable";
-import { isTree } from "../../../config/tree";
-import { specSchema, type SpecInput } from "../../../config/schema/spec";
-import { stackFileOf } from "../../../config/sources/stackFile";
-import { InvalidStackFile, resolveSettings } from "../../../config/sources/stackSettings";
 import { childrenOf, keysOf, kindsOf } from "../../../config/checks/schemaTree";
+import { isTree } from "../../../config/common/tree";
+import { fragmentPaths, keyTable, type Fragment } from "../../../config/schema/fragments/keyTable";
+import { specSchema, type SpecInput } from "../../../config/schema/spec";
+import { InvalidStackFile, resolveSettings } from "../../../config/settings/stackSettings";
+import { stackFileOf } from "../../../config/sources/stackFile";
 import { hosts, stackFile } from "../../support/stackFile";
 
 // One key or value of a valid stack file is misspelled, moved or retyped. The result is a refusal that names it, or the same cluster.

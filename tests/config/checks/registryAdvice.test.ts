@@ -1,6 +1,6 @@
 import { warningsOf } from "../../../config/checks/warnings";
+import { resolveSettings } from "../../../config/settings/stackSettings";
 import { stackFileOf } from "../../../config/sources/stackFile";
-import { resolveSettings } from "../../../config/sources/stackSettings";
 import { agent, stackFile } from "../../support/stackFile";
 
 function warnings(registries: readonly object[], passwords: object = {}): string[] {

@@ -2,10 +2,10 @@ import { mkdtempSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { limits } from "../../../config/facts/limits";
-import { stackFileOf, type StackFile } from "../../../config/sources/stackFile";
-import { resolveSettings } from "../../../config/sources/stackSettings";
 import { sizeProblems, sizeWarnings } from "../../../config/checks/sizeProblems";
+import { limits } from "../../../config/constants/limits";
+import { resolveSettings } from "../../../config/settings/stackSettings";
+import { stackFileOf, type StackFile } from "../../../config/sources/stackFile";
 import { sshKey } from "../../support/sshKey";
 import { hostKey, stackFile } from "../../support/stackFile";
 

@@ -1,5 +1,5 @@
 import { podNetworkWarnings, versionWarnings } from "../../../config/checks/versionWarnings";
-import { supportedMinors, unknownMinor } from "../../../config/facts/versions";
+import { supportedMinors, unknownMinor } from "../../../config/constants/versions";
 import { specOf } from "../../support/spec";
 import { stackFile } from "../../support/stackFile";
 

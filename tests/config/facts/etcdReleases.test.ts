@@ -1,12 +1,12 @@
 import { lt, minor as minorOf } from "semver";
 
+import { supportedMinors } from "../../../config/constants/versions";
 import {
   badEtcdRelease,
   defaultEtcdVersion,
   lowestEtcdVersion,
   parseChecksums,
 } from "../../../config/facts/etcdReleases";
-import { supportedMinors } from "../../../config/facts/versions";
 
 const minors = Array.from(
   { length: supportedMinors.highest - supportedMinors.lowest + 1 },

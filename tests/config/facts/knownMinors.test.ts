@@ -3,8 +3,8 @@ import path from "node:path";
 
 import { lte, minor } from "semver";
 
-import { knownAsOf, knownMinors } from "../../../config/facts/knownMinors";
-import { supportedMinors } from "../../../config/facts/versions";
+import { knownAsOf, knownMinors } from "../../../config/constants/knownMinors";
+import { supportedMinors } from "../../../config/constants/versions";
 import { root } from "../../support/stackFiles";
 
 it.each(knownMinors.map((row, i) => ({ ...row, i })))(

@@ -3,11 +3,11 @@ import { homedir } from "node:os";
 
 import fc from "fast-check";
 
-import { shellPath } from "../../../config/sources/shellPath";
-import { hostKeyProblems } from "../../../config/facts/logins";
-import type { SpecInput } from "../../../config/schema/spec";
-import { hostEntriesOf } from "../../../config/facts/topology";
 import { validate } from "../../../config/checks/validate";
+import { hostEntriesOf } from "../../../config/facts/topology";
+import type { SpecInput } from "../../../config/schema/spec";
+import { hostKeyProblems } from "../../../config/sources/logins";
+import { shellPath } from "../../../config/sources/shellPath";
 import { stackFile } from "../../support/stackFile";
 
 /** The commands that get the missing host keys, by path. */

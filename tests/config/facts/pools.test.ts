@@ -1,7 +1,7 @@
 import { adviceOf } from "../../../config/checks/advice";
-import { weakenedControls } from "../../../config/profile/weakenedControls";
+import { weakenedControls } from "../../../config/presets/weakenedControls";
+import { resolveSettings } from "../../../config/settings/stackSettings";
 import { stackFileOf } from "../../../config/sources/stackFile";
-import { resolveSettings } from "../../../config/sources/stackSettings";
 import { specOf } from "../../support/spec";
 import { agent, withPools } from "../../support/stackFile";
 import { problemsOf } from "../problemLines";

@@ -1,4 +1,4 @@
-import { kubeadmApi } from "../../../config/facts/versions";
+import { kubeadmApi } from "../../../config/constants/versions";
 
 it.each([
   ["1.30.14", "v1beta3"],

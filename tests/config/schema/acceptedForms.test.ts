@@ -1,4 +1,4 @@
-import { resolveSettings } from "../../../config/sources/stackSettings";
+import { resolveSettings } from "../../../config/settings/stackSettings";
 import { stackFile } from "../../support/stackFile";
 
 function specWith(more: object) {

@@ -7,9 +7,9 @@ import { containerdConfig } from "../../../components/render/kubernetes/containe
 import { initConfiguration } from "../../../components/render/kubernetes/kubeadm";
 import { kubeadmCluster } from "../../../components/render/kubernetes/kubeadmCluster";
 import { adviceOf } from "../../../config/checks/advice";
+import { supportedMinors } from "../../../config/constants/versions";
 import { keyTable } from "../../../config/schema/fragments/keyTable";
 import type { Spec, SpecInput } from "../../../config/schema/spec";
-import { supportedMinors } from "../../../config/facts/versions";
 import { specOf } from "../../support/spec";
 import { stackFile } from "../../support/stackFile";
 import { problemsOf } from "../problemLines";

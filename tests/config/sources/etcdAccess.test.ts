@@ -1,7 +1,7 @@
 import { warningsOf } from "../../../config/checks/warnings";
+import { InvalidStackFile, resolveSettings } from "../../../config/settings/stackSettings";
 import { parseEtcdAccess } from "../../../config/sources/etcdAccess";
 import { stackFileOf, type StackFile } from "../../../config/sources/stackFile";
-import { InvalidStackFile, resolveSettings } from "../../../config/sources/stackSettings";
 import { ecdsaKey, entriesOf, issue, openssl } from "../../support/companyPki";
 import { agent, stackFile } from "../../support/stackFile";
 

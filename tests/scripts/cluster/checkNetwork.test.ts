@@ -1,6 +1,6 @@
 import { imagesConfiguration } from "../../../components/render/kubernetes/kubeadm";
 import { networkCheckParameters } from "../../../components/render/kubernetes/networkCheck";
-import { ciliumVersion } from "../../../config/facts/cilium";
+import { ciliumVersion } from "../../../config/constants/cilium";
 import type { SpecInput } from "../../../config/schema/spec";
 import { checked } from "../../support/checkedMembers";
 import { FakeCluster } from "../../support/fakeCluster";

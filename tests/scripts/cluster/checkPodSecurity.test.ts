@@ -1,6 +1,6 @@
-import type { StepParameters } from "../../../components/steps/steps";
 import { warningsIn } from "../../../components/programs/warnings";
-import { profileFiles } from "../../../config/profile/files";
+import type { StepParameters } from "../../../components/steps/steps";
+import { profileFiles } from "../../../config/presets/files";
 import { controlPlaneFilesPath } from "../../../config/sources/controlPlaneFiles";
 import { checked } from "../../support/checkedMembers";
 import { FakeCluster } from "../../support/fakeCluster";

@@ -9,9 +9,9 @@ import { join } from "node:path";
 
 import { findGaps, merged, type Site } from "../../../cli/shared/gaps/gaps";
 import { gapLines } from "../../../cli/shared/gaps/ofPlan";
-import { Failure } from "../../../config/failure";
 import { programOf } from "../../../components/programs/bundle";
 import { assignments } from "../../../components/text/assignments";
+import { Failure } from "../../../config/common/failure";
 import { makeRegistryCertificates } from "../../../lab/mirror/privateRegistry";
 import { attempt } from "../../../lab/process";
 import { specOf } from "../../support/spec";

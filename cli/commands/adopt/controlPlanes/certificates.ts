@@ -4,11 +4,11 @@ import type { X509Certificate } from "node:crypto";
 import { minor } from "semver";
 
 import type { KubeadmCluster } from "../../../../components/render/kubernetes/kubeadmCluster";
+import { valueAt, type Tree } from "../../../../config/common/tree";
 import { canonicalAddress } from "../../../../config/schema/ipv6";
 import type { Spec } from "../../../../config/schema/spec";
 import { addressIn } from "../../../../config/schema/values";
 import { certificatesIn } from "../../../../config/sources/pem";
-import { valueAt, type Tree } from "../../../../config/tree";
 import { sectionsIn } from "../../../shared/hosts/sections";
 import type { Report } from "../findings";
 import type { FoundHost } from "../foundCluster";

@@ -1,6 +1,6 @@
 import type { KubeadmCluster } from "../../../../components/render/kubernetes/kubeadmCluster";
 import { merge } from "../../../../components/text/merge";
-import { valueAt, type Tree } from "../../../../config/tree";
+import { valueAt, type Tree } from "../../../../config/common/tree";
 import type { Describer, Description } from "../description";
 import { Findings, type Report } from "../findings";
 import type { FoundCluster } from "../foundCluster";

@@ -1,7 +1,7 @@
 // The differences between two Pods, and the strategic merge patch that makes them.
 import { isDeepStrictEqual } from "node:util";
 
-import { isTree, type Tree } from "../../../../config/tree";
+import { isTree, type Tree } from "../../../../config/common/tree";
 
 /** One field of a Pod that gets another value. */
 export interface Edit {

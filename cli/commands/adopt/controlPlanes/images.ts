@@ -1,7 +1,7 @@
 import { coerce } from "semver";
 
+import type { Tree } from "../../../../config/common/tree";
 import { kubeadmImages } from "../../../../config/facts/kubeadmImages";
-import type { Tree } from "../../../../config/tree";
 import type { Report } from "../findings";
 import { changed, type Intent } from "./intent";
 import { containerOf, type StaticPod } from "./staticPod";

@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from "node:util";
 
 import { merge } from "../../../../components/text/merge";
-import type { Tree } from "../../../../config/tree";
+import type { Tree } from "../../../../config/common/tree";
 import type { Report } from "../findings";
 import { editRecord, joinControlPlane, removeNode } from "../fixes";
 import {

@@ -1,8 +1,8 @@
 import { minor, valid } from "semver";
 
 import type { KubeadmCluster } from "../../../../components/render/kubernetes/kubeadmCluster";
+import { asFailure, failureText } from "../../../../config/common/failure";
 import { staticPods } from "../../../../config/facts/ownSettings";
-import { asFailure, failureText } from "../../../../config/failure";
 import { controlPlaneFilesPath } from "../../../../config/sources/controlPlaneFiles";
 import type { Findings, Report } from "../findings";
 import { installCommand } from "../fixes";

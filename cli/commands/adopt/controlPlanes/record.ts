@@ -1,12 +1,12 @@
 // What only kubeadm's record says, and what it says in vain.
-import { argumentsOf } from "../../../../config/checks/rules/extraArgs";
+import { argumentsOf } from "../../../../config/common/extraArgs";
+import { isTree, valueAt, without, type Tree } from "../../../../config/common/tree";
+import { kubeadmApi, kubeadmValidityHours } from "../../../../config/constants/versions";
 import { staticPods } from "../../../../config/facts/ownSettings";
-import { kubeadmApi, kubeadmValidityHours } from "../../../../config/facts/versions";
 import { readKubernetes } from "../../../../config/schema/fragments/fragments";
 import { secondsOf } from "../../../../config/schema/fragments/scalars";
 import { kubernetes } from "../../../../config/schema/kubernetes";
 import type { Spec } from "../../../../config/schema/spec";
-import { isTree, valueAt, without, type Tree } from "../../../../config/tree";
 import type { Report } from "../findings";
 import { editRecord } from "../fixes";
 import type { FoundCluster } from "../foundCluster";

@@ -1,13 +1,14 @@
 import { initConfiguration } from "../../../../components/render/kubernetes/kubeadm";
 import type { KubeadmCluster } from "../../../../components/render/kubernetes/kubeadmCluster";
 import { podPatches } from "../../../../components/render/kubernetes/ownSettings";
-import { specOfHost, type OwnSettings } from "../../../../config/facts/ownSettings";
-import { kubeadmApi, kubeadmValidityHours } from "../../../../config/facts/versions";
-import { Failure } from "../../../../config/failure";
+import { Failure } from "../../../../config/common/failure";
+import type { Tree } from "../../../../config/common/tree";
+import { kubeadmApi, kubeadmValidityHours } from "../../../../config/constants/versions";
+import { specOfHost } from "../../../../config/facts/ownSettings";
 import { readKubernetes } from "../../../../config/schema/fragments/fragments";
 import { containerd, kubernetes } from "../../../../config/schema/kubernetes";
 import { network } from "../../../../config/schema/network";
-import type { Tree } from "../../../../config/tree";
+import type { OwnSettings } from "../../../../config/schema/spec";
 import { sectionsIn } from "../../../shared/hosts/sections";
 import { ipv4SubnetIn, ipv6AddressIn, ipv6SubnetIn, isDualStack } from "../dualStack";
 import type { FoundCluster, FoundHost } from "../foundCluster";

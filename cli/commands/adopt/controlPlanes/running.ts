@@ -1,7 +1,7 @@
 import { posix } from "node:path";
 
+import { valueAt } from "../../../../config/common/tree";
 import { manifestsFolder } from "../../../../config/facts/staticPods";
-import { valueAt } from "../../../../config/tree";
 import type { Report } from "../findings";
 import type { FoundHost } from "../foundCluster";
 import { podIn, staticPodIn, type Component, type StaticPod } from "./staticPod";

@@ -1,4 +1,4 @@
-import { isTree } from "../../../../config/tree";
+import { isTree } from "../../../../config/common/tree";
 import { redactor } from "../../../shared/secrets/redact";
 import type { Report } from "../findings";
 import type { Edit } from "./edits";

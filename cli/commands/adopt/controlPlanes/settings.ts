@@ -3,10 +3,10 @@ import { isDeepStrictEqual } from "node:util";
 
 import { merge } from "../../../../components/text/merge";
 import { argumentNameProblems } from "../../../../config/checks/rules/argumentNames";
+import type { Tree } from "../../../../config/common/tree";
+import type { KubeadmApi } from "../../../../config/constants/versions";
 import { staticPods, type ownComponentKeys } from "../../../../config/facts/ownSettings";
-import type { KubeadmApi } from "../../../../config/facts/versions";
 import { kubernetes } from "../../../../config/schema/kubernetes";
-import type { Tree } from "../../../../config/tree";
 import { editsBetween, patchOf, type Edit } from "./edits";
 import { containerOf, hostMountsOf, treeAt, type Component, type StaticPod } from "./staticPod";
 

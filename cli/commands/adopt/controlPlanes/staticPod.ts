@@ -1,8 +1,8 @@
 import { posix } from "node:path";
 
+import { asTree, isTree, valueAt, type Tree } from "../../../../config/common/tree";
+import { parseYamlValue } from "../../../../config/common/yamlDocument";
 import type { staticPods } from "../../../../config/facts/ownSettings";
-import { asTree, isTree, valueAt, type Tree } from "../../../../config/tree";
-import { parseYamlValue } from "../../../../config/yamlDocument";
 import { keyed } from "./edits";
 
 /** The name of one of kubeadm's static pods, and of its container. */

@@ -1,7 +1,7 @@
 import { posix } from "node:path";
 
+import { valueAt } from "../../../../config/common/tree";
 import { controlPlaneFilesPath } from "../../../../config/sources/controlPlaneFiles";
-import { valueAt } from "../../../../config/tree";
 import type { Report } from "../findings";
 import type { Moved } from "./files";
 import { changed, type Intent } from "./intent";

@@ -2,7 +2,7 @@
 import type { X509Certificate } from "node:crypto";
 import { posix } from "node:path";
 
-import { Failure } from "../../../../config/failure";
+import { Failure } from "../../../../config/common/failure";
 import { certificatesIn, privateKeyIn, privateKeyText } from "../../../../config/sources/pem";
 import { forAll } from "../../../shared/hosts/pool";
 import { readUsersFile } from "../../../shared/setup/usersFile";

@@ -1,7 +1,7 @@
 // How the API servers use an external etcd.
 import { isIPv4 } from "node:net";
 
-import { Failure } from "../../../../config/failure";
+import { Failure } from "../../../../config/common/failure";
 import { httpsAddress } from "../../../../config/schema/values";
 import { forAll } from "../../../shared/hosts/pool";
 import { flagOf, onHost, staticPodIn } from "../controlPlanes/staticPod";

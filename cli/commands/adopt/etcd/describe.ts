@@ -1,10 +1,10 @@
 import { z } from "zod";
 
 import { etcdReleases } from "../../../../components/render/hosts/packages";
+import { Failure } from "../../../../config/common/failure";
+import type { Tree } from "../../../../config/common/tree";
 import { etcdPorts } from "../../../../config/facts/ports";
 import { etcdAccessFiles, externalEtcdFiles } from "../../../../config/facts/topology";
-import { Failure } from "../../../../config/failure";
-import type { Tree } from "../../../../config/tree";
 import type { Overrides } from "../../../shared/setup/overrides";
 import type { Description, Finding } from "../description";
 import { obstacle, obstacleOf, restart } from "../findings";

@@ -1,9 +1,9 @@
 // Finds the members of the user's etcd, beginning at the API servers' endpoints.
 import { lt } from "semver";
 
+import { Failure } from "../../../../config/common/failure";
 import { badEtcdRelease, lowestEtcdVersion } from "../../../../config/facts/etcdReleases";
 import { etcdPorts } from "../../../../config/facts/ports";
-import { Failure } from "../../../../config/failure";
 import { machineAddress } from "../../../../config/schema/values";
 import { sectionsIn } from "../../../shared/hosts/sections";
 import { obstacleOf } from "../findings";

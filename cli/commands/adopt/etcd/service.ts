@@ -1,8 +1,8 @@
 // The etcd service of one host, from what the step `read-etcd-service` prints.
 import { posix } from "node:path";
 
-import { asTree } from "../../../../config/tree";
-import { parseYamlValue } from "../../../../config/yamlDocument";
+import { asTree } from "../../../../config/common/tree";
+import { parseYamlValue } from "../../../../config/common/yamlDocument";
 import { sectionsIn } from "../../../shared/hosts/sections";
 
 /** An etcd that systemd runs. */

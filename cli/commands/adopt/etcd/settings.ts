@@ -2,9 +2,9 @@
 import { isIPv4 } from "node:net";
 
 import { etcdEnvironment, etcdUnit } from "../../../../components/render/etcd/member";
+import type { Tree } from "../../../../config/common/tree";
 import { etcdPorts } from "../../../../config/facts/ports";
 import { externalEtcd, serverName } from "../../../../config/schema/etcd";
-import type { Tree } from "../../../../config/tree";
 import type { Finding } from "../description";
 import type { Member } from "./member";
 import type { RunningEtcd } from "./members";

@@ -1,4 +1,4 @@
-import { kubeadmApi } from "../../../../config/facts/versions";
+import { kubeadmApi } from "../../../../config/constants/versions";
 import type { Description } from "../description";
 import { note } from "../findings";
 import type { FoundCluster } from "../foundCluster";

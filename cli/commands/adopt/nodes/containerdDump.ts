@@ -1,8 +1,8 @@
 import { parse } from "smol-toml";
 
+import { isTree, type Tree } from "../../../../config/common/tree";
 import { criPlugins, imageKeys, snapshotKeys } from "../../../../config/facts/containerd";
 import { runcOptions } from "../../../../config/schema/fragments/choices";
-import { isTree, type Tree } from "../../../../config/tree";
 import { isAt, isZero, leavesOf, pathOf, type Leaf } from "./leaves";
 
 /** What `containerd config dump` has printed. */

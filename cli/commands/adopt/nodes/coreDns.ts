@@ -1,6 +1,6 @@
+import { listAt, valueAt, type Tree } from "../../../../config/common/tree";
+import { kubeadmApi } from "../../../../config/constants/versions";
 import { kubeadmImages } from "../../../../config/facts/kubeadmImages";
-import { kubeadmApi } from "../../../../config/facts/versions";
-import { listAt, valueAt, type Tree } from "../../../../config/tree";
 import type { Description, Finding } from "../description";
 import { loss, note, restart } from "../findings";
 import type { FoundCluster } from "../foundCluster";

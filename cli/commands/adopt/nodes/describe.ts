@@ -1,6 +1,6 @@
 import { minor } from "semver";
 
-import { listAt, type Tree } from "../../../../config/tree";
+import { listAt, type Tree } from "../../../../config/common/tree";
 import { forAll } from "../../../shared/hosts/pool";
 import type { Describer, Description, Finding } from "../description";
 import { isDualStack } from "../dualStack";

@@ -1,6 +1,6 @@
+import { asTree, isTree } from "../../../../config/common/tree";
 import { apiOf, originOf, splitUrl } from "../../../../config/facts/registries";
 import { httpUrl } from "../../../../config/schema/values";
-import { asTree, isTree } from "../../../../config/tree";
 import { tomlTree } from "./containerdDump";
 
 /** The folder for all registries that have none of their own. */

@@ -1,5 +1,5 @@
+import { valueAt, type Tree } from "../../../../config/common/tree";
 import { kubeadmImages } from "../../../../config/facts/kubeadmImages";
-import { valueAt, type Tree } from "../../../../config/tree";
 import type { Finding } from "../description";
 import { naming, note, obstacle } from "../findings";
 import type { FoundCluster } from "../foundCluster";

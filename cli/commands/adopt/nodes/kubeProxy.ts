@@ -1,8 +1,8 @@
 import { minor } from "semver";
 
+import { isTree, listAt, valueAt, type Tree } from "../../../../config/common/tree";
 import { kubeadmImages } from "../../../../config/facts/kubeadmImages";
 import { apiServerPort } from "../../../../config/facts/ports";
-import { isTree, listAt, valueAt, type Tree } from "../../../../config/tree";
 import type { Description, Finding } from "../description";
 import { loss, naming, obstacle, restart } from "../findings";
 import { editRecord } from "../fixes";

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 
-import { isTree, valueAt, type Tree } from "../../../../config/tree";
+import { isTree, valueAt, type Tree } from "../../../../config/common/tree";
 import { isAmong, isZero, leavesOf, pathOf, type Leaf } from "./leaves";
 
 /** kubeadm's DaemonSet, with the defaults that the API adds. */

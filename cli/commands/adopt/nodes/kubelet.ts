@@ -1,6 +1,6 @@
 import { kubeletConfiguration } from "../../../../components/render/kubernetes/kubeadm";
+import { isTree, listAt, valueAt, type Tree } from "../../../../config/common/tree";
 import { addressIn, cidr } from "../../../../config/schema/values";
-import { isTree, listAt, valueAt, type Tree } from "../../../../config/tree";
 import { shellLine } from "../../../shared/terminal/commandFor";
 import type { Finding } from "../description";
 import { ipv4SubnetIn } from "../dualStack";

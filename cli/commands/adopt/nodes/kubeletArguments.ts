@@ -1,6 +1,6 @@
+import { listAt } from "../../../../config/common/tree";
 import { canonicalList } from "../../../../config/schema/ipv6";
 import { kubernetes } from "../../../../config/schema/kubernetes";
-import { listAt } from "../../../../config/tree";
 import type { Finding } from "../description";
 import { ipv6AddressIn } from "../dualStack";
 import { loss, naming, note, obstacle } from "../findings";

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 
-import { isTree, type Tree } from "../../../../config/tree";
+import { isTree, type Tree } from "../../../../config/common/tree";
 import type { Finding } from "../description";
 
 /** One setting. Its keys may have dots, as `memory.available` does. A list is a single value. */

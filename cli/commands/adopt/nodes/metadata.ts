@@ -1,5 +1,5 @@
+import { asTree, listAt, valueAt, type Tree } from "../../../../config/common/tree";
 import { zoneLabel } from "../../../../config/facts/pools";
-import { asTree, listAt, valueAt, type Tree } from "../../../../config/tree";
 import type { Finding } from "../description";
 import { naming, note } from "../findings";
 import type { FoundNode } from "../foundCluster";

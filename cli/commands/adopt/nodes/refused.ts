@@ -1,10 +1,10 @@
-import type { Problem } from "../../../../config/checks/problem";
 import { argumentNameProblems } from "../../../../config/checks/rules/argumentNames";
 import { decidedSettingProblems } from "../../../../config/checks/rules/decidedSettings";
 import {
   containerdProblems,
   kubernetesFragmentProblems,
 } from "../../../../config/checks/rules/fragments";
+import type { Problem } from "../../../../config/common/problem";
 import { withoutIndexes } from "../../../../config/schema/fragments/readFragment";
 import { containerd, kubernetes } from "../../../../config/schema/kubernetes";
 import { loss } from "../findings";

@@ -3,9 +3,9 @@ import { isDeepStrictEqual } from "node:util";
 
 import { kubeletLogins } from "../../../../components/render/hosts/registries";
 import { registryConfigPath } from "../../../../components/render/kubernetes/containerd";
+import { asTree, isTree, listAt, valueAt, type Tree } from "../../../../config/common/tree";
 import { hostOf, splitUrl } from "../../../../config/facts/registries";
 import { registries as schema } from "../../../../config/schema/registries";
-import { asTree, isTree, listAt, valueAt, type Tree } from "../../../../config/tree";
 import type { Description } from "../description";
 import { about, loss, naming, note, obstacle } from "../findings";
 import { textAt } from "../record";

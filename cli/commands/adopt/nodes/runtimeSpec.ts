@@ -1,9 +1,9 @@
 // containerd does not start without the file that `base_runtime_spec` names, and a new machine lacks that file.
 import { isDeepStrictEqual } from "node:util";
 
-import { jsonIn } from "../../../../config/json";
+import { jsonIn } from "../../../../config/common/json";
+import { isTree, listAt, valueAt, without, type Tree } from "../../../../config/common/tree";
 import { containerd } from "../../../../config/schema/kubernetes";
-import { isTree, listAt, valueAt, without, type Tree } from "../../../../config/tree";
 import { note } from "../findings";
 import type { Containerd } from "./containerd";
 import type { Inventory } from "./inventory";

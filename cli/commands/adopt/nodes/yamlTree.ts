@@ -1,5 +1,5 @@
-import { isTree, type Tree } from "../../../../config/tree";
-import { parseYamlValue } from "../../../../config/yamlDocument";
+import { isTree, type Tree } from "../../../../config/common/tree";
+import { parseYamlValue } from "../../../../config/common/yamlDocument";
 
 /** Reads a configuration as Kubernetes does, for which `yes` is true and the last of two equal keys counts. `undefined` if it is none. */
 export function yamlTree(text: string | undefined): Tree | undefined {

@@ -2,9 +2,9 @@ import { writeFileSync } from "node:fs";
 
 import { isMap, isScalar, parseDocument, Scalar } from "yaml";
 
+import { Failure } from "../../../../config/common/failure";
 import { hostEntriesOf } from "../../../../config/facts/topology";
-import { Failure } from "../../../../config/failure";
-import { resolveSettings, type StackSettings } from "../../../../config/sources/stackSettings";
+import { resolveSettings, type StackSettings } from "../../../../config/settings/stackSettings";
 import { settingOf } from "../../../../config/sources/stackText";
 import { readConfiguration } from "../../../shared/project/configuration";
 import type { StackOptions } from "../../../shared/project/stack";

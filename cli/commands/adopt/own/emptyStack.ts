@@ -2,7 +2,7 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 
 import { isOfFirstFormat } from "../../../../components/state/urns";
-import { Failure } from "../../../../config/failure";
+import { Failure } from "../../../../config/common/failure";
 import {
   fileOfStack,
   projectAt,

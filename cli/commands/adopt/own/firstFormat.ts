@@ -1,8 +1,8 @@
 // What is different for a cluster of version 0.1.0, whose state and hosts have format 1.
 import { isOfFirstFormat, nameIn } from "../../../../components/state/urns";
+import { sha256Of } from "../../../../config/common/sha256";
 import type { Role } from "../../../../config/facts/topology";
 import type { Spec } from "../../../../config/schema/spec";
-import { sha256Of } from "../../../../config/sha256";
 import { runPulumi } from "../../../shared/project/pulumi";
 import { revealed, type StateResource } from "../../../shared/project/state";
 import type { Finding } from "../description";

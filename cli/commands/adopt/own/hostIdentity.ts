@@ -1,5 +1,5 @@
+import { asFailure, Failure } from "../../../../config/common/failure";
 import { hostEntriesOf, type HostEntry } from "../../../../config/facts/topology";
-import { asFailure, Failure } from "../../../../config/failure";
 import { filesOf, ownKeyNames } from "../../../../config/sources/ownKeys";
 import { forAll } from "../../../shared/hosts/pool";
 import { sectionsIn } from "../../../shared/hosts/sections";

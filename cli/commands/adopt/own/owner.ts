@@ -1,7 +1,7 @@
 // Whether the hosts are one cluster, and the one that the stack file describes.
 import { restoreId } from "../../../../components/state/restoreProgress";
 import { firstControlPlaneOf, hostEntriesOf } from "../../../../config/facts/topology";
-import type { StackSettings } from "../../../../config/sources/stackSettings";
+import type { StackSettings } from "../../../../config/settings/stackSettings";
 import type { Finding } from "../description";
 import { note } from "../findings";
 import type { HostIdentity } from "./hostIdentity";

@@ -1,5 +1,6 @@
 import { isIPv4 } from "node:net";
 
+import { valueAt } from "../../../../config/common/tree";
 import {
   listIn,
   objectIn,
@@ -8,7 +9,6 @@ import {
   withSecrets,
 } from "../../../../config/facts/staticPods";
 import type { StaticPodSpec } from "../../../../config/schema/staticPods";
-import { valueAt } from "../../../../config/tree";
 import { filled } from "../controlPlanes/settings";
 import type { Describer } from "../description";
 import { Findings } from "../findings";

@@ -4,6 +4,7 @@ import { posix } from "node:path";
 import { YAMLException } from "js-yaml";
 
 import { faultOf } from "../../../../config/checks/rules/staticPods";
+import { valueAt } from "../../../../config/common/tree";
 import { staticPods as components } from "../../../../config/facts/ownSettings";
 import {
   hostPathsIn,
@@ -14,7 +15,6 @@ import {
   type PodFile,
 } from "../../../../config/facts/staticPods";
 import { staticPods } from "../../../../config/schema/staticPods";
-import { valueAt } from "../../../../config/tree";
 import { podIn } from "../controlPlanes/staticPod";
 import type { Report } from "../findings";
 import type { FoundHost } from "../foundCluster";

@@ -1,4 +1,4 @@
-import { Failure } from "../../../../config/failure";
+import { Failure } from "../../../../config/common/failure";
 import { inPool, Pool } from "../../../shared/hosts/pool";
 
 /** How many images are copied at a time. skopeo copies up to six layers of each at once. */

@@ -4,8 +4,8 @@ import path from "node:path";
 
 import { z } from "zod";
 
-import { Failure } from "../../../../config/failure";
-import { ociDigestOf } from "../../../../config/sha256";
+import { Failure } from "../../../../config/common/failure";
+import { ociDigestOf } from "../../../../config/common/sha256";
 
 const platform = z.object({
   os: z.string(),

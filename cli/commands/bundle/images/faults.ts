@@ -1,5 +1,5 @@
 // Turns skopeo's errors into causes and fixes.
-import { Failure } from "../../../../config/failure";
+import { Failure } from "../../../../config/common/failure";
 
 /** What skopeo says for each kind of fault. The first match counts. */
 const signs = {

@@ -3,9 +3,9 @@ import { mkdir, rename, rm } from "node:fs/promises";
 import path from "node:path";
 
 import type { Logins } from "../../../../config/charts/download";
+import { Failure } from "../../../../config/common/failure";
+import { ociDigestOf } from "../../../../config/common/sha256";
 import type { Architecture } from "../../../../config/facts/etcdReleases";
-import { Failure } from "../../../../config/failure";
-import { ociDigestOf } from "../../../../config/sha256";
 import { isReference, parseReference } from "../../../shared/downloads/reference";
 import { warn } from "../../../shared/terminal/print";
 import { withProgress } from "../../../shared/terminal/progress";

@@ -1,9 +1,9 @@
 // Pushes a bundle's images to where nodes look for them.
 import path from "node:path";
 
+import { Failure } from "../../../../config/common/failure";
+import { ociDigestOf } from "../../../../config/common/sha256";
 import { apiOf, hostOf, splitUrl, type ImageSources } from "../../../../config/facts/registries";
-import { Failure } from "../../../../config/failure";
-import { ociDigestOf } from "../../../../config/sha256";
 import type { RegistryPasswords } from "../../../../config/sources/registryPasswords";
 import { firstMirrorOf, parseReference } from "../../../shared/downloads/reference";
 import { note } from "../../../shared/terminal/print";

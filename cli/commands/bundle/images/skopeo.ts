@@ -3,8 +3,8 @@ import { devNull, homedir, tmpdir } from "node:os";
 import path from "node:path";
 
 import type { Logins } from "../../../../config/charts/download";
+import { Failure } from "../../../../config/common/failure";
 import { entryFor, originOf } from "../../../../config/facts/registries";
-import { Failure } from "../../../../config/failure";
 import { readCaFile } from "../../../../config/sources/caFile";
 import { endingSignals } from "../../../shared/terminal/signals";
 import { run } from "../programs";

@@ -4,9 +4,9 @@ import { homedir, tmpdir } from "node:os";
 import path from "node:path";
 
 import { keyringProgram } from "../../../../components/programs/bundle";
+import { Failure } from "../../../../config/common/failure";
+import { sha256Of } from "../../../../config/common/sha256";
 import type { Architecture } from "../../../../config/facts/etcdReleases";
-import { Failure } from "../../../../config/failure";
-import { sha256Of } from "../../../../config/sha256";
 import { withProgress } from "../../../shared/terminal/progress";
 import { isDiskFull, isProgramFailure, run } from "../programs";
 

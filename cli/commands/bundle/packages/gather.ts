@@ -4,8 +4,8 @@ import path from "node:path";
 
 import { kubernetesPackages } from "../../../../components/render/hosts/packages";
 import { writeToCache } from "../../../../config/charts/cache";
-import { Failure } from "../../../../config/failure";
-import { sha256Of } from "../../../../config/sha256";
+import { Failure } from "../../../../config/common/failure";
+import { sha256Of } from "../../../../config/common/sha256";
 import { readLocalFile } from "../../../../config/sources/readLocalFile";
 import { note } from "../../../shared/terminal/print";
 import { withProgress } from "../../../shared/terminal/progress";

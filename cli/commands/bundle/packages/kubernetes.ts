@@ -4,8 +4,8 @@ import path from "node:path";
 
 import { compare, minor } from "semver";
 
-import { kubeadmApi } from "../../../../config/facts/versions";
-import { valueAt, type Tree } from "../../../../config/tree";
+import { valueAt, type Tree } from "../../../../config/common/tree";
+import { kubeadmApi } from "../../../../config/constants/versions";
 import { note } from "../../../shared/terminal/print";
 import { run } from "../programs";
 import { bundleCache, withApt } from "./apt";

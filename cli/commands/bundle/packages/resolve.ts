@@ -1,5 +1,5 @@
 // Asks apt which packages a system without any package would install.
-import { Failure } from "../../../../config/failure";
+import { Failure } from "../../../../config/common/failure";
 import { isDiskFull, isProgramFailure } from "../programs";
 import type { Apt } from "./apt";
 

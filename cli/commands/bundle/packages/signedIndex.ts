@@ -3,7 +3,7 @@ import fs from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 
-import { sha256Of } from "../../../../config/sha256";
+import { sha256Of } from "../../../../config/common/sha256";
 import { readLocalFile } from "../../../../config/sources/readLocalFile";
 import { layout, type BundledRepository } from "../manifest";
 import { isProgramFailure, run } from "../programs";

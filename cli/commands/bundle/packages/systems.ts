@@ -4,8 +4,8 @@ import { existsSync } from "node:fs";
 import { minor } from "semver";
 
 import { kubernetesRepository } from "../../../../components/render/hosts/apt";
+import { Failure } from "../../../../config/common/failure";
 import type { Architecture } from "../../../../config/facts/etcdReleases";
-import { Failure } from "../../../../config/failure";
 import type { Source } from "./apt";
 
 const codenames = new Map([

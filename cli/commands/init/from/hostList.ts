@@ -1,10 +1,10 @@
 import { existsSync } from "node:fs";
 import path from "node:path";
 
-import { Failure } from "../../../../config/failure";
+import { Failure } from "../../../../config/common/failure";
+import { isTree, type Tree } from "../../../../config/common/tree";
 import { machineAddress } from "../../../../config/schema/values";
 import { absolutePath } from "../../../../config/sources/readLocalFile";
-import { isTree, type Tree } from "../../../../config/tree";
 import { targetIn, type Target, type WantedHost } from "../../../shared/setup/target";
 
 /** What another tool's file says. */

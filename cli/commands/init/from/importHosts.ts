@@ -1,5 +1,5 @@
-import { Failure } from "../../../../config/failure";
-import { isTree } from "../../../../config/tree";
+import { Failure } from "../../../../config/common/failure";
+import { isTree } from "../../../../config/common/tree";
 import { parseYamlDocuments, readUsersFile } from "../../../shared/setup/usersFile";
 import type { HostList } from "./hostList";
 import { iniInventory } from "./iniInventory";

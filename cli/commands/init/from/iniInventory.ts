@@ -1,4 +1,4 @@
-import { Failure } from "../../../../config/failure";
+import { Failure } from "../../../../config/common/failure";
 import { wordsOf } from "../../../shared/setup/words";
 import { Inventory } from "./inventory";
 

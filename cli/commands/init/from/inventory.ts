@@ -1,5 +1,5 @@
-import { Failure } from "../../../../config/failure";
-import type { Tree } from "../../../../config/tree";
+import { Failure } from "../../../../config/common/failure";
+import type { Tree } from "../../../../config/common/tree";
 
 interface Group {
   readonly hosts: Set<string>;

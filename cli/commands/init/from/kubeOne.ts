@@ -1,4 +1,4 @@
-import { Failure } from "../../../../config/failure";
+import { Failure } from "../../../../config/common/failure";
 import type { WantedHost } from "../../../shared/setup/target";
 import { keyFileFrom, lineAbout, Section, type HostList } from "./hostList";
 

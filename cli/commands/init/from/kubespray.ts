@@ -1,9 +1,9 @@
 import { existsSync } from "node:fs";
 import path from "node:path";
 
-import { Failure, failureText } from "../../../../config/failure";
+import { Failure, failureText } from "../../../../config/common/failure";
+import type { Tree } from "../../../../config/common/tree";
 import { absolutePath } from "../../../../config/sources/readLocalFile";
-import type { Tree } from "../../../../config/tree";
 import { jumpInArguments } from "../../../shared/setup/jumpOption";
 import type { Target, WantedHost } from "../../../shared/setup/target";
 import { keyFileFrom, lineAbout, Section, type HostList } from "./hostList";

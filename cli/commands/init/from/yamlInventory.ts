@@ -1,5 +1,5 @@
-import { Failure } from "../../../../config/failure";
-import { isTree, type Tree } from "../../../../config/tree";
+import { Failure } from "../../../../config/common/failure";
+import { isTree, type Tree } from "../../../../config/common/tree";
 import { Inventory } from "./inventory";
 
 /** Reads an inventory in Ansible's YAML format. @param groups the file's content. */

@@ -1,7 +1,6 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
-import { Findings } from "../../../../cli/commands/adopt/findings";
 import {
   imageSettings,
   withRenderedImage,
@@ -19,7 +18,8 @@ import {
   type Component,
   type StaticPod,
 } from "../../../../cli/commands/adopt/controlPlanes/staticPod";
-import { kubeadmApi } from "../../../../config/facts/versions";
+import { Findings } from "../../../../cli/commands/adopt/findings";
+import { kubeadmApi } from "../../../../config/constants/versions";
 
 const api = "kube-apiserver";
 type Replacement = readonly [string | RegExp, string];

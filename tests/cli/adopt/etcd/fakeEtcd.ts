@@ -1,12 +1,12 @@
-import { describeEtcd } from "../../../../cli/commands/adopt/etcd/describe";
 import type { Description } from "../../../../cli/commands/adopt/description";
+import { describeEtcd } from "../../../../cli/commands/adopt/etcd/describe";
 import type {
   FoundCluster,
   FoundHost,
   FoundNode,
 } from "../../../../cli/commands/adopt/foundCluster";
-import { Failure } from "../../../../config/failure";
 import { Overrides } from "../../../../cli/shared/setup/overrides";
+import { Failure } from "../../../../config/common/failure";
 import { issue, type Issued } from "../../../support/companyPki";
 
 export const authority = issue("/CN=etcd");

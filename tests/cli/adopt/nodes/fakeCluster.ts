@@ -10,7 +10,7 @@ import type { FoundNode } from "../../../../cli/commands/adopt/foundCluster";
 import { describeNodes } from "../../../../cli/commands/adopt/nodes/describe";
 import { merge } from "../../../../components/text/merge";
 import { validate } from "../../../../config/checks/validate";
-import type { Tree } from "../../../../config/tree";
+import type { Tree } from "../../../../config/common/tree";
 import { stackFile } from "../../../support/stackFile";
 
 export const fixture = (name: string) => readFileSync(join(__dirname, "fixtures", name), "utf8");

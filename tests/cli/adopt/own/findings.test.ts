@@ -9,11 +9,11 @@ import {
 } from "../../../../cli/commands/adopt/own/owner";
 import { encryptionConfiguration } from "../../../../components/render/kubernetes/encryption";
 import { restoreId } from "../../../../components/state/restoreProgress";
-import { loginsOf } from "../../../../config/facts/logins";
 import { separateLostHosts } from "../../../../config/facts/lostHosts";
 import { hostEntriesOf } from "../../../../config/facts/topology";
 import type { SpecInput } from "../../../../config/schema/spec";
-import type { StackSettings } from "../../../../config/sources/stackSettings";
+import type { StackSettings } from "../../../../config/settings/stackSettings";
+import { loginsOf } from "../../../../config/sources/logins";
 import { ecdsaKey, entriesOf, issue, openssl } from "../../../support/companyPki";
 import { specOf } from "../../../support/spec";
 import { hosts, stackFile, type Shape } from "../../../support/stackFile";

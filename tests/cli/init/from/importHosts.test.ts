@@ -2,9 +2,9 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import path from "node:path";
 
-import { Failure } from "../../../../config/failure";
 import { importHosts } from "../../../../cli/commands/init/from/importHosts";
 import { targetText } from "../../../../cli/shared/setup/target";
+import { Failure } from "../../../../config/common/failure";
 
 const folder = mkdtempSync(path.join(tmpdir(), "from-"));
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 import { hookWarnings } from "../../../../config/checks/rules/hooks";
-import { loadYaml } from "../../../../config/yaml";
+import { loadYaml } from "../../../../config/common/yaml";
 import { specOf } from "../../../support/spec";
 import { stackFile } from "../../../support/stackFile";
 import { root } from "../../../support/stackFiles";

@@ -1,6 +1,6 @@
 import { ipvsProblems } from "../../../../config/checks/rules/versions";
 import { validate } from "../../../../config/checks/validate";
-import { supportedMinors, unknownMinor } from "../../../../config/facts/versions";
+import { supportedMinors, unknownMinor } from "../../../../config/constants/versions";
 import { specOf } from "../../../support/spec";
 import { stackFile } from "../../../support/stackFile";
 

@@ -6,7 +6,7 @@ import yaml from "js-yaml";
 import { minor, rsort } from "semver";
 
 import { kubernetesRepository } from "../../../../components/render/hosts/apt";
-import { kubeadmApi } from "../../../../config/facts/versions";
+import { kubeadmApi } from "../../../../config/constants/versions";
 import { allReleases } from "../../../../lab/build/versions";
 import { checkout } from "../../../../lab/lab";
 import { readStack, type Role } from "../../../../lab/stack";

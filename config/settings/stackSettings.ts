@@ -1,31 +1,31 @@
-import { chartsOf } from "../charts/chartsOf";
 import { apiServerFileProblems } from "../checks/apiServerFileProblems";
-import { expandShortForms } from "../checks/shortForms";
 import { withInvisibleNamed } from "../checks/invisibleProblems";
 import { layoutProblems } from "../checks/layoutProblems";
 import { lineFinder } from "../checks/lineNumbers";
 import { localFileProblems } from "../checks/localFileProblems";
-import type { Problem } from "../checks/problem";
 import { staticPodSecretProblems } from "../checks/rules/staticPods";
+import { expandShortForms } from "../checks/shortForms";
 import { sizeProblems } from "../checks/sizeProblems";
 import { sortProblems } from "../checks/sortProblems";
 import { tagProblems } from "../checks/tagProblems";
 import { validate } from "../checks/validate";
 import { validPartOf } from "../checks/validPart";
-import { loginsOf, type SshLogin } from "../facts/logins";
+import { Failure } from "../common/failure";
+import type { Problem } from "../common/problem";
+import { chartsOf } from "../facts/charts";
 import { separateLostHosts } from "../facts/lostHosts";
 import type { HostEntry } from "../facts/topology";
-import { Failure } from "../failure";
 import { specSchema, type NamedSpec } from "../schema/spec";
 import { dnsLabel } from "../schema/values";
-import { backupCredentialsProblems } from "./backupCredentials";
-import { chartSecretsProblems } from "./chartSecrets";
-import { controlPlaneFilesProblems, parseSecretFiles } from "./controlPlaneFiles";
-import { etcdAccessProblems } from "./etcdAccess";
-import { madeVisible } from "./invisibleCharacters";
-import { ownKeysProblems } from "./ownKeys";
-import { registryPasswordsProblems } from "./registryPasswords";
-import { secretKeys, type SecretKey, type StackFile } from "./stackFile";
+import { backupCredentialsProblems } from "../sources/backupCredentials";
+import { chartSecretsProblems } from "../sources/chartSecrets";
+import { controlPlaneFilesProblems, parseSecretFiles } from "../sources/controlPlaneFiles";
+import { etcdAccessProblems } from "../sources/etcdAccess";
+import { madeVisible } from "../sources/invisibleCharacters";
+import { loginsOf, type SshLogin } from "../sources/logins";
+import { ownKeysProblems } from "../sources/ownKeys";
+import { registryPasswordsProblems } from "../sources/registryPasswords";
+import { secretKeys, type SecretKey, type StackFile } from "../sources/stackFile";
 
 /** The validated settings of a cluster. They do not need Pulumi's library, which takes a second to load. */
 export interface StackSettings {

@@ -1,10 +1,9 @@
-import { findHostKeys, knownHostsName } from "../sources/knownHosts";
-import { readLocalFile, tooLarge, whyUnreadable } from "../sources/readLocalFile";
-import { shellPath } from "../sources/shellPath";
-import type { Settings } from "../checks/rules/rule";
+import type { Problem } from "../common/problem";
+import { hostsOf, type HostEntry } from "../facts/topology";
 import type { HostSpec, Spec } from "../schema/spec";
-import { hostsOf } from "./topology";
-import type { Problem } from "../checks/problem";
+import { findHostKeys, knownHostsName } from "./knownHosts";
+import { readLocalFile, tooLarge, whyUnreadable } from "./readLocalFile";
+import { shellPath } from "./shellPath";
 
 /** How to log in to a host by SSH. */
 export interface SshLogin {
@@ -35,7 +34,10 @@ export function loginsOf(spec: Spec): {
 }
 
 /** Reports hosts whose host key is unknown, each with the command that gets the key. */
-export function hostKeyProblems({ ssh, hosts }: Settings<"ssh" | "hosts">): Problem[] {
+export function hostKeyProblems({
+  ssh,
+  hosts,
+}: Pick<Spec, "ssh"> & { readonly hosts: readonly HostEntry[] }): Problem[] {
   if (!usesKnownHosts(ssh)) return [];
   // A file that is missing is like an empty one: the commands below create it.
   const unreadable = whyUnreadable(ssh.knownHosts);

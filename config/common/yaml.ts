@@ -2,7 +2,7 @@
 // returns them at once, as shared references, and whatever walks through them never ends.
 import { loadAll, YAMLException, type LoadOptions } from "js-yaml";
 
-import { limits } from "./facts/limits";
+import { limits } from "../constants/limits";
 
 /** YAML whose aliases contain themselves, or expand beyond the limit. It has no `mark`. */
 export class ExcessiveAliases extends YAMLException {

@@ -1,12 +1,12 @@
 // The settings `localStorage` and `ingress` become add-ons, which are planned, applied, compared and pruned like those of the user.
-import type { RenderedCharts } from "../charts/renderCharts";
-import { ingressAddon, storageAddon } from "../facts/builtInAddons";
-import type { Spec } from "../schema/spec";
-import { knownContents, type AddonContents } from "../sources/addonContents";
-import { addonsOf, type Addon } from "../sources/addons";
-import { ingressObjects } from "./ingress";
-import { localStorageObjects } from "./localStorage";
-import { nginxClass } from "./traefikNginx";
+import { ingressObjects } from "./addons/ingress";
+import { localStorageObjects } from "./addons/localStorage";
+import { nginxClass } from "./addons/traefikNginx";
+import type { RenderedCharts } from "./charts/renderCharts";
+import { ingressAddon, storageAddon } from "./constants/builtInAddons";
+import type { Spec } from "./schema/spec";
+import { knownContents, type AddonContents } from "./sources/addonContents";
+import { addonsOf, type Addon } from "./sources/addons";
 
 /**
  * All add-ons in the order in which they are applied. The user's add-ons may need volumes, and Traefik may need their CRDs and Secrets.

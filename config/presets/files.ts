@@ -1,7 +1,7 @@
 import { minor as minorOf } from "semver";
 
+import type { Tree } from "../common/tree";
 import type { Spec } from "../schema/spec";
-import type { Tree } from "../tree";
 
 /** The names of the profile's files on the control planes. */
 export const profileFiles = {

@@ -2,22 +2,16 @@ import { isDeepStrictEqual } from "node:util";
 
 import { minor as minorOf } from "semver";
 
-import {
-  hasEntries,
-  ownSettingsOf,
-  pathInEntry,
-  specOfHost,
-  type OwnSettings,
-} from "../facts/ownSettings";
+import { valueAt } from "../common/tree";
+import { hasEntries, ownSettingsOf, pathInEntry, specOfHost } from "../facts/ownSettings";
 import { poolEntriesOf, poolOf } from "../facts/pools";
 import {
   requestsServingCertificates,
   wantsServingCertificates,
 } from "../facts/servingCertificates";
 import { hostEntriesOf } from "../facts/topology";
-import type { Spec } from "../schema/spec";
+import type { OwnSettings, Spec } from "../schema/spec";
 import { controlPlaneFilesPath, type ControlPlaneFiles } from "../sources/controlPlaneFiles";
-import { valueAt } from "../tree";
 import { ownArguments } from "./arguments";
 import {
   argumentControls,

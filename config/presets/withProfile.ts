@@ -1,10 +1,10 @@
 import { dump } from "js-yaml";
 import { minor as minorOf } from "semver";
 
-import { argumentValues } from "../checks/rules/extraArgs";
+import { argumentValues } from "../common/extraArgs";
+import { valueAt, type Tree } from "../common/tree";
 import type { Spec } from "../schema/spec";
 import { controlPlaneFilesPath } from "../sources/controlPlaneFiles";
-import { valueAt, type Tree } from "../tree";
 import { ownArguments, withArguments, type Arguments } from "./arguments";
 import { argumentControls, kubeletControls, type Component } from "./controls";
 import {

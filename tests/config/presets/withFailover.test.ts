@@ -1,9 +1,9 @@
-import { argumentValues } from "../../../config/checks/rules/extraArgs";
-import { effectiveSettings } from "../../../config/profile/effectiveSettings";
-import { timersOf } from "../../../config/profile/timers";
-import { withProfile } from "../../../config/profile/withProfile";
+import { argumentValues } from "../../../config/common/extraArgs";
+import { valueAt } from "../../../config/common/tree";
+import { effectiveSettings } from "../../../config/presets/effectiveSettings";
+import { timersOf } from "../../../config/presets/timers";
+import { withProfile } from "../../../config/presets/withProfile";
 import type { Spec, SpecInput } from "../../../config/schema/spec";
-import { valueAt } from "../../../config/tree";
 import { specOf } from "../../support/spec";
 import { stackFile } from "../../support/stackFile";
 

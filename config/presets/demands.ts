@@ -1,6 +1,6 @@
+import { isTree, listAt, valueAt } from "../common/tree";
+import { loadYaml } from "../common/yaml";
 import { controlPlaneFilesPath, type ControlPlaneFiles } from "../sources/controlPlaneFiles";
-import { isTree, listAt, valueAt } from "../tree";
-import { loadYaml } from "../yaml";
 import { healthPaths } from "./files";
 
 /** What a control demands of a setting's value. */

@@ -1,9 +1,9 @@
 import yaml from "js-yaml";
 
-import { argumentValues } from "../../../config/checks/rules/extraArgs";
 import { validate } from "../../../config/checks/validate";
-import { podSecurityExemptions, withProfile } from "../../../config/profile/withProfile";
-import { valueAt } from "../../../config/tree";
+import { argumentValues } from "../../../config/common/extraArgs";
+import { valueAt } from "../../../config/common/tree";
+import { podSecurityExemptions, withProfile } from "../../../config/presets/withProfile";
 import type { Spec, SpecInput } from "../../../config/schema/spec";
 import { controlPlaneFilesProblems } from "../../../config/sources/controlPlaneFiles";
 import { specOf } from "../../support/spec";

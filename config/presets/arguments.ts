@@ -1,8 +1,8 @@
 // The arguments of the control plane's components, to which the profile and the fast failover add theirs.
-import { argumentsOf } from "../checks/rules/extraArgs";
-import { kubeadmApi } from "../facts/versions";
+import { argumentsOf } from "../common/extraArgs";
+import { asTree, valueAt, type Tree } from "../common/tree";
+import { kubeadmApi } from "../constants/versions";
 import type { Spec } from "../schema/spec";
-import { asTree, valueAt, type Tree } from "../tree";
 import type { Component } from "./controls";
 
 /** Arguments by their names, without dashes in front. */

@@ -1,7 +1,7 @@
+import { listAt, valueAt, type Tree } from "../common/tree";
+import { kubeadmApi } from "../constants/versions";
 import { clientEnvironmentOf, fastTimers, hasFastFailover } from "../facts/failover";
-import { kubeadmApi } from "../facts/versions";
 import type { Spec } from "../schema/spec";
-import { listAt, valueAt, type Tree } from "../tree";
 import { withArguments } from "./arguments";
 import { hasOwnElection } from "./timers";
 

@@ -1,8 +1,8 @@
 import { expandShortForms } from "../checks/shortForms";
 import { validate } from "../checks/validate";
-import type { SshLogin } from "../facts/logins";
 import { separateLostHosts } from "../facts/lostHosts";
 import { hasEtcd, hostEntriesOf } from "../facts/topology";
+import type { SshLogin } from "../sources/logins";
 import type { StackSettings } from "./stackSettings";
 
 /** The type of the resource whose output `settings` is a {@link SettingsRecord} in JSON. */

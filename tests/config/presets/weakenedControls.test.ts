@@ -1,9 +1,9 @@
 import { readFileSync } from "node:fs";
 
 import { warningsOf } from "../../../config/checks/warnings";
-import { argumentControls, kubeletControls, otherControls } from "../../../config/profile/controls";
-import { weakenedControls } from "../../../config/profile/weakenedControls";
-import { withProfile } from "../../../config/profile/withProfile";
+import { argumentControls, kubeletControls, otherControls } from "../../../config/presets/controls";
+import { weakenedControls } from "../../../config/presets/weakenedControls";
+import { withProfile } from "../../../config/presets/withProfile";
 import type { Spec, SpecInput } from "../../../config/schema/spec";
 import { stackFileOf } from "../../../config/sources/stackFile";
 import { specOf } from "../../support/spec";

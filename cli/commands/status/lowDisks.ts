@@ -1,0 +1,22 @@
+// Decides when a file system counts as nearly full.
+import type { DiskFacts, HostFacts } from "./facts";
+import { lowDisk } from "./limits";
+
+/** Whether the file system with a node's local volumes is low on space or inodes. */
+export function isVolumeDiskLow({ disks = [], volumeMount }: HostFacts): boolean {
+  return disks.some((disk) => disk.mount === volumeMount && lackOf(disk) !== undefined);
+}
+
+/** What is left of the space or the inodes that a file system lacks, and the option with which `du` counts them. */
+export function lackOf(
+  disk: DiskFacts,
+): { amount: string; share: number; option: string } | undefined {
+  const { usedKib, freeKib, inodes, freeInodes } = disk;
+  // As in the output of df, the blocks that are reserved for root do not count.
+  const share = freeKib / (usedKib + freeKib);
+  if (share < lowDisk.share && freeKib < lowDisk.kib)
+    return { amount: `${Math.floor(freeKib / 1024)} MiB`, share, option: "-t 10M" };
+  if (freeInodes < inodes * lowDisk.share && freeInodes < lowDisk.inodes)
+    return { amount: `${freeInodes} inodes`, share: freeInodes / inodes, option: "--inodes" };
+  return undefined;
+}
