@@ -56,6 +56,11 @@ const handWrittenFix = {
   message: "Give the fix as an argument of Failure or runError, which format it.",
 };
 
+const packedLiteral = {
+  selector: "SpreadElement > :matches(ObjectExpression, ArrayExpression)",
+  message: "Write the literal's elements in place. Spreading it only packs them into fewer lines.",
+};
+
 /** What the layers of docs/develop/architecture.md must not import. */
 const forbidden = {
   lab: {
@@ -148,11 +153,11 @@ export default tseslint.config(
   {
     files: ["index.ts", "{cli,components,config,library,tools}/**/*.ts"],
     ignores: ["config/common/yaml.ts", "config/common/yamlDocument.ts"],
-    rules: { "no-restricted-syntax": ["error", ...unboundedYaml] },
+    rules: { "no-restricted-syntax": ["error", ...unboundedYaml, packedLiteral] },
   },
   {
     files: ["{cli,components,config,library}/**/*.ts"],
     ignores: ["config/common/yaml.ts", "config/common/yamlDocument.ts"],
-    rules: { "no-restricted-syntax": ["error", ...unboundedYaml, handWrittenFix] },
+    rules: { "no-restricted-syntax": ["error", ...unboundedYaml, packedLiteral, handWrittenFix] },
   },
 );

@@ -151,7 +151,8 @@ function orRunError<T>(read: () => T): T {
  * variables are set, Pulumi uses the first one.
  */
 function warnOfEmptyPassphrase(): void {
-  const [variable, fileVariable] = ["PULUMI_CONFIG_PASSPHRASE", "PULUMI_CONFIG_PASSPHRASE_FILE"];
+  const variable = "PULUMI_CONFIG_PASSPHRASE";
+  const fileVariable = "PULUMI_CONFIG_PASSPHRASE_FILE";
   const passphrase = process.env[variable];
   const file = process.env[fileVariable];
   const fromFile = passphrase === undefined && file ? readLocalFile(file) : undefined;

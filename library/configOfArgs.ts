@@ -42,7 +42,10 @@ export async function configOfArgs(
   if (all.length > 0) throw new pulumi.RunError(problemsText(fileName, all));
 
   const config = resolved({
-    ...{ fileName, defaultName: pulumi.getStack(), values, encryptedKeys: secretKeys },
+    fileName,
+    defaultName: pulumi.getStack(),
+    values,
+    encryptedKeys: secretKeys,
     ...secrets.texts,
     unreadSecrets: secrets.unread,
   });

@@ -15,7 +15,8 @@ import type { StackSettings } from "../config/settings/stackSettings";
  * @throws RunError
  */
 export function refuseLossOfEtcd(name: string, state: StackState, settings: StackSettings): void {
-  const [before, now] = [state.settings, recordOf(settings)];
+  const before = state.settings;
+  const now = recordOf(settings);
   if (before === undefined || !state.has("init")) return;
   const restores = now.restore !== undefined && now.restore !== before.restore;
   if (restores) return;

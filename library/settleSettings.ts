@@ -31,7 +31,8 @@ export async function settleSettings(settings: object): Promise<SettledSettings>
   const problems: Problem[] = [];
   const network = unusedNetwork(known);
   const values = mapLeaves(settings, (value, path) => {
-    const [output, result] = [outputs.get(path), settled.get(path)?.known];
+    const output = outputs.get(path);
+    const result = settled.get(path)?.known;
     if (output === undefined) return cleaned(value, path);
     if (result !== undefined) return mapLeaves(result.value, cleaned, path);
     const placeholder = pulumi.runtime.isDryRun()

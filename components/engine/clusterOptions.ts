@@ -19,8 +19,12 @@ const mockedOutputs: Readonly<Record<string, object>> = {
 };
 
 const nothingVerified = {
-  ...{ nodes: 0, controlPlanes: 0, etcdMembers: 0, podNetwork: false },
-  ...{ verifiedAt: never, unavailable: [] },
+  nodes: 0,
+  controlPlanes: 0,
+  etcdMembers: 0,
+  podNetwork: false,
+  verifiedAt: never,
+  unavailable: [],
 };
 
 /** On mocks, gives a resource the outputs that others need. Pulumi takes an input as the output that a mock has left out. */

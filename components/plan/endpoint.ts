@@ -22,7 +22,8 @@ const page = "kubeadm-ha/docs/operate/endpoint.md";
 
 /** The endpoint that the cluster has, if the stack file asks for another one. */
 function leftEndpoint({ state, wanted }: Situation): string | undefined {
-  const [was, is] = [establishedEndpoint(state), wanted.kubeadm.endpoint];
+  const was = establishedEndpoint(state);
+  const is = wanted.kubeadm.endpoint;
   return was === is || wanted.isUnknown(is) ? undefined : was;
 }
 
@@ -173,7 +174,8 @@ function issuerAtEndpoint({ state, wanted }: Situation, was: string): Objection[
 export function endpointWarnings(situation: Situation): Objection[] {
   const { wanted } = situation;
   const { endpoint } = wanted.kubeadm;
-  const [left, dropped] = [leftEndpoint(situation), droppedEndpoint(situation)];
+  const left = leftEndpoint(situation);
+  const dropped = droppedEndpoint(situation);
   const former = left ?? formerEndpointText(wanted.spec) ?? dropped;
   if (former === undefined || !situation.exists) return [];
   const files = mentioningFiles(situation, mentionPattern(former, endpoint));

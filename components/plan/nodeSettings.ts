@@ -42,16 +42,22 @@ export function nodeSettings(parameters: NodeUpdate): Readonly<Record<NodeServic
 
 /** The keys of kubeadm's ClusterConfiguration that the plan reads, that cannot change, or that change no static pod. */
 const knownSettings = [
-  ...[
-    "apiVersion",
-    "kind",
-    "clusterName",
-    "kubernetesVersion",
-    "controlPlaneEndpoint",
-    "networking",
-  ],
-  ...["encryptionAlgorithm", "certificateValidityPeriod", "caCertificateValidityPeriod"],
-  ...["apiServer", "controllerManager", "scheduler", "etcd", "imageRepository", "dns", "proxy"],
+  "apiVersion",
+  "kind",
+  "clusterName",
+  "kubernetesVersion",
+  "controlPlaneEndpoint",
+  "networking",
+  "encryptionAlgorithm",
+  "certificateValidityPeriod",
+  "caCertificateValidityPeriod",
+  "apiServer",
+  "controllerManager",
+  "scheduler",
+  "etcd",
+  "imageRepository",
+  "dns",
+  "proxy",
 ];
 
 /** The other settings, such as `featureGates`. Only kubeadm knows which static pods they change. */
@@ -100,7 +106,9 @@ function staticPodSettings(
     value === undefined ? undefined : ` ${JSON.stringify(value)}`;
   return flattened({
     ...byName(extraArgs),
-    ...{ imageRepository: imageRepository ?? cluster["imageRepository"], imageTag, dataDir },
+    imageRepository: imageRepository ?? cluster["imageRepository"],
+    imageTag,
+    dataDir,
     extraVolumes: hidden(extraVolumes),
     extraEnvs: hidden(extraEnvs),
     patches: hidden(own.length === 0 ? undefined : own.map(([, patch]) => patch)),

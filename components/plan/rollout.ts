@@ -91,7 +91,8 @@ export function rolloutOf(
       .map((node) => ({
         name: node.name,
         labels: {
-          ...{ "kubernetes.io/hostname": node.name, "kubernetes.io/os": "linux" },
+          "kubernetes.io/hostname": node.name,
+          "kubernetes.io/os": "linux",
           ...nodeLabels(node),
         },
         taints: isDedicated(node) ? [...node.taints, controlPlaneTaint] : node.taints,

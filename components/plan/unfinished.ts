@@ -96,12 +96,20 @@ export function askedOf(wanted: Wanted): RunRecord["asked"] {
   const addresses = (hosts: readonly HostEntry["host"][]): string[] =>
     hosts.map(({ name, address }) => `${name} ${address}`);
   const ofHosts = {
-    ...{ ...ofCluster, restore: none, adopt: none, controlPlanes: none, workers: none },
+    ...ofCluster,
+    restore: none,
+    adopt: none,
+    controlPlanes: none,
+    workers: none,
     hostsFile: spec.network.hostsEntries && addresses(nodesOf(spec)),
   };
   const { version, cluster } = spec.kubernetes;
   const ofWorkers = digest({
-    ...{ ...ofHosts, loadBalancer: none, etcd: none, backup: none, staticPods: none },
+    ...ofHosts,
+    loadBalancer: none,
+    etcd: none,
+    backup: none,
+    staticPods: none,
     kubernetes: {
       ...spec.kubernetes,
       cluster: imagesConfiguration(version, cluster),

@@ -31,7 +31,8 @@ export function updateEffects(before: NodeUpdate, after: NodeUpdate): UpdateEffe
   const { CONTAINERD_PACKAGE: formerPackage = after.CONTAINERD_PACKAGE } = before;
   const drains = formerPackage !== after.CONTAINERD_PACKAGE || kubeletNeedsDrain(before, after);
   if (drains) return { kind: "drain" };
-  const [was, is] = [kubeletSettings(before), kubeletSettings(after)];
+  const was = kubeletSettings(before);
+  const is = kubeletSettings(after);
   if (!differ(was, is, limits)) return { kind: "restart" };
   const sysctlsIn = ({ allowedUnsafeSysctls: names }: Tree): string[] =>
     Array.isArray(names) ? names.map(String) : [];
@@ -45,7 +46,8 @@ export function updateEffects(before: NodeUpdate, after: NodeUpdate): UpdateEffe
  * pods it admits, which a turn does not predict.
  */
 export function kubeletNeedsDrain(before: NodeUpdate, after: NodeUpdate): boolean {
-  const [was, is] = [kubeletSettings(before), kubeletSettings(after)];
+  const was = kubeletSettings(before);
+  const is = kubeletSettings(after);
   const isStatic = (settings: Tree, policy: string): boolean =>
     /^static$/i.test(String(settings[policy]));
   const refuses = (policy: string, settings: readonly string[]): boolean =>

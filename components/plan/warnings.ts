@@ -80,7 +80,8 @@ export function untestedNetwork({ state, wanted: { spec } }: Situation): Objecti
  * `clusterIdentifier` stays the same. Pulumi then replaces all resources of that provider. This warns if the stack has such a provider.
  */
 export function providerWarnings({ state, wanted }: Situation): Objection[] {
-  const [was, is] = [establishedEndpoint(state), wanted.kubeadm.endpoint];
+  const was = establishedEndpoint(state);
+  const is = wanted.kubeadm.endpoint;
   const authorities = (keys: KeyState): string =>
     keysInUse(keys, "ca").trusted.map(certificateSuffix).join(" ");
   const changes = [

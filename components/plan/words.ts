@@ -37,7 +37,8 @@ export function flattened(value: unknown, path = ""): Flat {
 /** A phrase for each setting that differs, such as `event-ttl 1h → 2h`. */
 export function differences(before: Flat, after: Flat): string[] {
   return [...new Set([...Object.keys(after), ...Object.keys(before)])].flatMap((key) => {
-    const [was, is] = [before[key], after[key]];
+    const was = before[key];
+    const is = after[key];
     if (was === is) return [];
     if (![was, is].every((value) => isShown(key, value))) return [key];
     return [`${key} ${was ?? "default"} → ${is ?? "default"}`];

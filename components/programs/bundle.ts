@@ -72,8 +72,13 @@ export function preflightProgram(parameters: object): string {
 
 /** What every step that only reads can use. */
 const inspectionScripts = [
-  ...["sections", "services", "log-files", "etcd-service"],
-  ...["settings-digest", "containerd-version", "drop-ins"],
+  "sections",
+  "services",
+  "log-files",
+  "etcd-service",
+  "settings-digest",
+  "containerd-version",
+  "drop-ins",
 ];
 
 /**

@@ -2,14 +2,16 @@ import { withoutComments } from "./compact";
 
 /** The files of every preflight, in the order in which they are read. */
 const ownFiles = [
-  ...["lib", "peers", "sftp", "former-network", "former-installer"],
-  ...[
-    "preflight-servers",
-    "preflight-ipv6",
-    "preflight-firewall",
-    "preflight-warnings",
-    "preflight",
-  ],
+  "lib",
+  "peers",
+  "sftp",
+  "former-network",
+  "former-installer",
+  "preflight-servers",
+  "preflight-ipv6",
+  "preflight-firewall",
+  "preflight-warnings",
+  "preflight",
 ];
 /** Files that only run on a host with the parameter `ADOPT`. */
 const adoptionFiles = ["etcd-service", "settings-digest", "adoptee"];

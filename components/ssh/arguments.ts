@@ -23,15 +23,30 @@ export function sshArguments(access: SshAccess, login: SshLogin): string[] {
 
 function options({ knownHosts, key }: SshAccess, { user, port, hostKey }: SshLogin): string[] {
   return [
-    ...["-F", "none", "-o", "BatchMode=yes", "-o", "ConnectTimeout=10", "-o", "LogLevel=ERROR"],
+    "-F",
+    "none",
+    "-o",
+    "BatchMode=yes",
+    "-o",
+    "ConnectTimeout=10",
+    "-o",
+    "LogLevel=ERROR",
     // Steps are silent for minutes, and a host may go down without closing its connections.
-    ...["-o", "ServerAliveInterval=15"],
+    "-o",
+    "ServerAliveInterval=15",
     // This key exchange doubles the time of a login. Pulumi's own connections, which carry the cluster's keys, do not have it either.
-    ...["-o", "KexAlgorithms=-sntrup761*"],
-    ...["-o", `UserKnownHostsFile="${knownHosts}"`],
-    ...["-o", "GlobalKnownHostsFile=none"],
-    ...["-o", `StrictHostKeyChecking=${hostKey === undefined ? "no" : "yes"}`],
+    "-o",
+    "KexAlgorithms=-sntrup761*",
+    "-o",
+    `UserKnownHostsFile="${knownHosts}"`,
+    "-o",
+    "GlobalKnownHostsFile=none",
+    "-o",
+    `StrictHostKeyChecking=${hostKey === undefined ? "no" : "yes"}`,
     ...(key === undefined ? [] : ["-o", "IdentitiesOnly=yes", "-i", key]),
-    ...["-p", String(port), "-l", user],
+    "-p",
+    String(port),
+    "-l",
+    user,
   ];
 }

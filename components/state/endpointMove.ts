@@ -35,7 +35,8 @@ export function endpointMoveOf(
     .filter((one) => one !== undefined)
     .toSorted((one, other) => Number(one.MOVE) - Number(other.MOVE))
     .at(-1);
-  const [was, is] = [last?.ENDPOINT ?? establishedEndpoint(state), endpointText(spec)];
+  const was = last?.ENDPOINT ?? establishedEndpoint(state);
+  const is = endpointText(spec);
   const count = Number(last?.MOVE ?? 0);
   if (was !== undefined && was !== is && !isUnknown(is)) return { count: count + 1, from: was };
   if (last === undefined && formerEndpointText(spec) === undefined) return undefined;

@@ -64,7 +64,8 @@ export function isUnderWay(
 
 /** Which keys sign, and which are trusted, in the phase of this state. */
 export function keysInUse({ versions, replacement }: KeyState, name: OwnKeyName): KeysInUse {
-  const [old, next] = [versions[name], replacement?.next[name]];
+  const old = versions[name];
+  const next = replacement?.next[name];
   if (next === undefined) return { signer: old, newest: old, trusted: [old] };
   return replacement?.phase === "trust"
     ? { signer: old, newest: next, trusted: [old, next] }

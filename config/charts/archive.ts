@@ -84,7 +84,9 @@ function filesIn(helm: Helm, file: string): ReadonlyMap<string, string> {
   const chunks = new Map<string, Buffer[]>();
   try {
     list({
-      ...{ file, sync: true as const, strict: true },
+      file,
+      sync: true as const,
+      strict: true,
       onReadEntry: (entry) => {
         if (entry.type === "Directory") return;
         const own: Buffer[] = [];

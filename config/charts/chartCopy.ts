@@ -57,7 +57,10 @@ export class ChartCopy {
   render(isUpgrade: boolean): Rendering | string {
     const { helm, entry, call } = this.subject;
     const { stdout, error } = print(helm, entry, this.folder, {
-      ...{ ...call, isUpgrade, skipsSchema: true, includesCrds: false },
+      ...call,
+      isUpgrade,
+      skipsSchema: true,
+      includesCrds: false,
       values: this.rewritten(call.values),
       valuesFile: withActions(valuesFileOf(entry), this.rewrite),
     });

@@ -21,7 +21,8 @@ export function differing(
   read: (document: ChartDocument) => unknown,
 ): (readonly [ChartDocument, ChartDocument | undefined])[] {
   return (Object.keys(one) as (keyof Rendering)[]).flatMap((part) => {
-    const [own, others] = [one[part], other[part]];
+    const own = one[part];
+    const others = other[part];
     const pairs = own
       .map((document, index) => [document, others[index]] as const)
       .filter(([a, b]) => b === undefined || !isDeepStrictEqual(read(a), read(b)));
@@ -36,9 +37,11 @@ export function changesBetween(
   parts = Object.keys(one) as (keyof Rendering)[],
 ): Change[] {
   return parts.flatMap((part) => {
-    const [own, others] = [objectsIn(one[part]), objectsIn(other[part])];
+    const own = objectsIn(one[part]);
+    const others = objectsIn(other[part]);
     return [...new Map([...others, ...own])].flatMap(([key, { kind, name, source }]): Change[] => {
-      const [a, b] = [own.get(key)?.value, others.get(key)?.value];
+      const a = own.get(key)?.value;
+      const b = others.get(key)?.value;
       const place = { title: `the ${kind} ${name}`, source };
       if (!a || !b) return [{ ...place, verb: a ? "leave out" : "add", fields: [] }];
       const fields = fieldsThatDiffer(a, b);
@@ -56,7 +59,8 @@ export function placeOf({ title, source, fields }: Omit<Change, "verb">): string
 export function fieldsThatDiffer(a: unknown, b: unknown, path = ""): string[] {
   if (isDeepStrictEqual(a, b)) return [];
   if (typeof a !== "object" || typeof b !== "object" || a === null || b === null) return [path];
-  const [own, others] = [new Map(Object.entries(a)), new Map(Object.entries(b))];
+  const own = new Map(Object.entries(a));
+  const others = new Map(Object.entries(b));
   return [...new Set([...own.keys(), ...others.keys()])].flatMap((key) =>
     fieldsThatDiffer(own.get(key), others.get(key), path === "" ? key : `${path}.${key}`),
   );

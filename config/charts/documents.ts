@@ -86,7 +86,9 @@ function documentsIn(printed: string, running: RegExp): ChartDocument[] {
     const [, events = "install"] = /^ +"?helm\.sh\/hook"?: (.*)/m.exec(text) ?? [];
     if (objects.length === 0 && !running.test(events)) return [];
     return {
-      ...{ source, objects, faults: faults.map(({ message }) => message) },
+      source,
+      objects,
+      faults: faults.map(({ message }) => message),
       text: text.replace(/^(?!---)/, "---\n").replace(/(?<!\n)$/, "\n"),
     };
   });

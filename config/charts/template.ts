@@ -61,8 +61,18 @@ export function print(helm: Helm, entry: ChartEntry, path: string, call: PrintCa
   const file = helm.write("values.yaml", call.valuesFile ?? valuesFileOf(entry));
   const apis = new Set([...call.apis, ...(chart.apiVersions ?? [])]);
   const args = [
-    ...["template", release, path, "--namespace", namespace, "--skip-tests"],
-    ...["--kube-version", call.kubernetes, "--values", file, "--values", "-"],
+    "template",
+    release,
+    path,
+    "--namespace",
+    namespace,
+    "--skip-tests",
+    "--kube-version",
+    call.kubernetes,
+    "--values",
+    file,
+    "--values",
+    "-",
     ...[...apis].map((api) => `--api-versions=${api}`),
     ...(call.skipsSchema ? ["--skip-schema-validation"] : []),
     ...(call.includesCrds ? ["--include-crds"] : []),

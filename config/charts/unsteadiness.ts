@@ -95,7 +95,8 @@ function trial(settings: readonly Setting[], subject: Subject): Place[] | undefi
 
 function placesBetween(one: Rendering, other: Rendering): Place[] {
   return differing(one, other, ({ text }) => text).map(([a, b]) => ({
-    ...{ title: titleOf(a), source: a.source },
+    title: titleOf(a),
+    source: a.source,
     fields: b === undefined ? [] : fieldsThatDiffer(a.objects[0]?.value, b.objects[0]?.value),
   }));
 }

@@ -25,7 +25,8 @@ export function builtInAddonProblems(
 }
 
 function conflictOf(object: unknown, { ingress, localStorage }: Switches): string | undefined {
-  const [kind, name] = [valueAt(object, "kind"), String(valueAt(object, "metadata.name"))];
+  const kind = valueAt(object, "kind");
+  const name = String(valueAt(object, "metadata.name"));
   const isDefault = Object.entries(asTree(valueAt(object, "metadata.annotations"))).some(
     ([key, value]) => key.endsWith("/is-default-class") && value === "true",
   );

@@ -27,7 +27,8 @@ function placesIn(value: unknown, path: string): Problem[] {
   if (Array.isArray(value)) return value.flatMap((one, i) => placesIn(one, `${path}[${i}]`));
   if (typeof value !== "object" || value === null) return [];
   return Object.entries(value).flatMap(([key, inner]) => {
-    const [here, found] = [path === "" ? key : `${path}.${key}`, invisibleIn(key)];
+    const here = path === "" ? key : `${path}.${key}`;
+    const found = invisibleIn(key);
     if (found === undefined) return placesIn(inner, here);
     return [{ path: here, message: `this key has ${found}; ${retype}` }];
   });

@@ -10,7 +10,8 @@ export function nearestKey(key: string, known: readonly string[]): string | unde
 
 /** The Levenshtein distance, ignoring case. */
 function editDistance(a: string, b: string): number {
-  const [left, right] = [a.toLowerCase(), b.toLowerCase()];
+  const left = a.toLowerCase();
+  const right = b.toLowerCase();
   let row = Array.from({ length: right.length + 1 }, (_, i) => i);
   for (let i = 1; i <= left.length; i++) {
     const next = [i];

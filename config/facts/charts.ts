@@ -17,7 +17,10 @@ export function chartsOf({ network, addons = [] }: Partial<Spec>): ChartEntry[] 
   const cni = network?.cni.plugin === "chart" ? [network.cni] : [];
   return [
     ...cni.map(({ chart, namespace }) => ({
-      ...{ path: "network.cni.chart", addon: undefined, namespace, chart },
+      path: "network.cni.chart",
+      addon: undefined,
+      namespace,
+      chart,
       release: chart.release ?? "pod-network",
     })),
     ...addons.flatMap(({ name, namespace = "default", chart }, index) => {

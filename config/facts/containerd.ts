@@ -12,20 +12,30 @@ export const criPlugins = {
 
 /** The settings that containerd 2 has left with the server. Those that are in none of these lists belong to the runtime. */
 export const serverKeys: readonly string[] = [
-  ...["disable_tcp_service", "stream_server_address", "stream_server_port"],
-  ...["stream_idle_timeout", "enable_tls_streaming", "x509_key_pair_streaming"],
+  "disable_tcp_service",
+  "stream_server_address",
+  "stream_server_port",
+  "stream_idle_timeout",
+  "enable_tls_streaming",
+  "x509_key_pair_streaming",
 ];
 
 /** The settings that containerd 2 has moved to the plugin for images. */
 export const imageKeys: readonly string[] = [
-  ...["registry", "image_decryption", "max_concurrent_downloads"],
-  ...["image_pull_progress_timeout", "image_pull_with_sync_fs", "stats_collect_period"],
+  "registry",
+  "image_decryption",
+  "max_concurrent_downloads",
+  "image_pull_progress_timeout",
+  "image_pull_with_sync_fs",
+  "stats_collect_period",
 ];
 
 /** The settings of that plugin that containerd 1 does not have. */
 export const newImageKeys: readonly string[] = [
-  ...["use_local_image_pull", "concurrent_layer_fetch_buffer"],
-  ...["pinned_images", "runtime_platforms"],
+  "use_local_image_pull",
+  "concurrent_layer_fetch_buffer",
+  "pinned_images",
+  "runtime_platforms",
 ];
 
 /** The settings that have moved there from the table `containerd`. */

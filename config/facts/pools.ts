@@ -92,7 +92,8 @@ function withPool(worker: WorkerSpec, pool: PoolSpec | undefined): WorkerSpec & 
 function merged<T extends Tree>(ofPool: T | undefined, own: T | undefined): T {
   if (!hasEntries(ofPool) || !hasEntries(own)) return { ...ofPool, ...own } as T;
   const entries = Object.entries({ ...ofPool, ...own }).map(([key, value]) => {
-    const [below, above] = [ofPool[key], own[key]];
+    const below = ofPool[key];
+    const above = own[key];
     return [key, isTree(below) && isTree(above) ? merged(below, above) : value] as const;
   });
   return Object.fromEntries(entries.sort(([one], [other]) => (one < other ? -1 : 1))) as T;

@@ -66,7 +66,8 @@ export function loadBalancerOfRole(
 ): ManagedLoadBalancerSpec | undefined {
   const runs = (balancer: ManagedLoadBalancerSpec | undefined): boolean =>
     role === (balancer?.onControlPlanes ? "control-plane" : "load-balancer");
-  const [present, former] = [managedLoadBalancerOf(spec), managedFormerOf(spec)];
+  const present = managedLoadBalancerOf(spec);
+  const former = managedFormerOf(spec);
   if (present === undefined || !runs(present)) return runs(former) ? former : undefined;
   const virtualIp = present.virtualIp ?? sharedFormerOf(spec)?.virtualIp;
   return virtualIp === present.virtualIp ? present : { ...present, virtualIp };

@@ -98,7 +98,8 @@ export function listed(
   ignoredKeys: readonly string[] = [],
 ): ListedObject {
   const { kind, name, value } = object;
-  const [defined, annotations] = [kindDefinedBy(object), valueAt(value, "metadata.annotations")];
+  const defined = kindDefinedBy(object);
+  const annotations = valueAt(value, "metadata.annotations");
   const policy = isTree(annotations) ? annotations["helm.sh/resource-policy"] : undefined;
   const isClusterScoped = valueAt(value, "spec.scope") === "Cluster";
   const traits: ObjectTraits = {

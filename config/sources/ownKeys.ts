@@ -181,7 +181,8 @@ function read(files: Files): { readonly pairs: Pair[]; readonly problems: Proble
   const pairs: Pair[] = [];
   const problems: Problem[] = [];
   for (const name of ownKeyNames) {
-    const [keyFile, certificateFile] = [`${name}.key`, `${name}.crt`];
+    const keyFile = `${name}.key`;
+    const certificateFile = `${name}.crt`;
     if (filesOf(name).some((file) => files[file] === undefined)) continue;
     const key = privateKeyIn(files[keyFile] ?? "");
     if ("mistake" in key) problems.push({ path: pathOf(keyFile), message: key.mistake });

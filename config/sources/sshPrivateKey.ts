@@ -52,7 +52,8 @@ export function shortestKey(text: string): string {
   // Two numbers with which OpenSSH checks a passphrase come first. The pair is the private half and the public half.
   const [type, , pair] = fieldsIn(openSshFields(base64)[4] ?? Buffer.alloc(0), 8);
   if (type?.toString() !== "ssh-ed25519" || pair?.length !== 64) return text;
-  const [d, x] = [pair.toString("base64url", 0, 32), pair.toString("base64url", 32)];
+  const d = pair.toString("base64url", 0, 32);
+  const x = pair.toString("base64url", 32);
   const key = createPrivateKey({ format: "jwk", key: { kty: "OKP", crv: "Ed25519", d, x } });
   return key.export({ type: "pkcs8", format: "pem" }).toString();
 }

@@ -9,7 +9,11 @@ export const transcriptFile = path.join(__dirname, "transcript.txt");
 export const imageFile = path.join(__dirname, "..", "..", "docs", "images", "terminal.svg");
 
 /** The terminal's width in characters, and sizes in pixels. A monospace character is about 0.6 times as wide as its font is high. */
-const [columns, fontSize, lineHeight, margin, width] = [100, 13, 18, 18, 820];
+const columns = 100;
+const fontSize = 13;
+const lineHeight = 18;
+const margin = 18;
+const width = 820;
 
 /** How many steps of `pulumi up` are shown. */
 const shownSteps = 6;

@@ -35,10 +35,12 @@ export async function adopt(address: string | undefined, options: AdoptOptions):
     });
   }
   const overrides = overridesOf(options);
-  const [target, targets] = [parseTarget(address), parseTargets(options.ssh)];
+  const target = parseTarget(address);
+  const targets = parseTargets(options.ssh);
   const jump = options.jump === undefined ? undefined : parseTarget(options.jump);
   const project = findProject();
-  const [questions, connections] = [new Questions(options.yes === true), new Connections()];
+  const questions = new Questions(options.yes === true);
+  const connections = new Connections();
   const logins = await Logins.open(target, jump, targets, { connections, questions, overrides });
   const ownStack = await stackWithFile(logins, options);
   if (ownStack !== undefined) return adoptOwnCluster({ stack: ownStack });

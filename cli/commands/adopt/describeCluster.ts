@@ -81,7 +81,8 @@ export async function describeCluster(
   const all = <T extends Tree>(pick: (part: Description) => T | undefined): T =>
     parts.map((part) => pick(part) ?? {}).reduce(combined, {}) as T;
   return {
-    ...{ hosts, isComplete },
+    hosts,
+    isComplete,
     settings: all((part) => part.settings),
     entries: all((part) => part.entries),
     secrets: all((part) => part.secrets),

@@ -19,7 +19,9 @@ export class HostReader {
   as({ name, address, role }: Pick<FoundHost, "name" | "address" | "role">): FoundHost {
     const shell = { name, user: this.login.user, run: this.run };
     return {
-      ...{ name, address, role },
+      name,
+      address,
+      role,
       readFiles: (patterns) => this.readFiles(shell, patterns),
       inspect: (step, values) => runAsRoot(shell, step, values),
     };

@@ -34,10 +34,8 @@ export const describeLocalClients: Describer = async (cluster) => {
 };
 
 async function findingsOf(cluster: FoundCluster, daemons: unknown): Promise<Finding[]> {
-  const [namespace, pod] = [
-    textAt(daemons, "metadata.namespace"),
-    valueAt(daemons, "spec.template.spec"),
-  ];
+  const namespace = textAt(daemons, "metadata.namespace");
+  const pod = valueAt(daemons, "spec.template.spec");
   if (valueAt(pod, "hostNetwork") !== true || isForControlPlanes(pod)) return [];
   const containers = [...listAt(pod, "initContainers"), ...listAt(pod, "containers")];
   const sources = await Promise.all(containers.map((one) => sourceOf(cluster, namespace, one)));

@@ -58,7 +58,8 @@ export async function readCluster(logins: Logins, view: View = (host) => host): 
 
   const get = apiOf(view(logins.first));
   const [record, list] = await Promise.all([readRecord(get), get("/api/v1/nodes")]);
-  const [nodes, version] = [nodesIn(list), versionIn(record)];
+  const nodes = nodesIn(list);
+  const version = versionIn(record);
   const configuration = withImpliedEndpoint(withCanonicalSubnets(record), nodes);
   const fit = nodes.filter((node) => unfitNode(node).length === 0);
   const ofRecord = recordRefusals(configuration, nodes);
@@ -67,7 +68,9 @@ export async function readCluster(logins: Logins, view: View = (host) => host): 
     ...nodeRefusals(configuration, nodes),
   ];
   const findings = [
-    ...[...ofRecord, ...nodes.flatMap(unfitNode), ...ofNodes],
+    ...ofRecord,
+    ...nodes.flatMap(unfitNode),
+    ...ofNodes,
     ...versionDifferences(version, fit),
     ...fit.flatMap(pressureRefusals),
   ];
@@ -108,7 +111,9 @@ export async function readCluster(logins: Logins, view: View = (host) => host): 
   }
   const found = hosts.map((host, i) => ({ ...host, node: ordered[i]?.node ?? {} }));
   const cluster: FoundCluster = {
-    ...{ version, configuration, get },
+    version,
+    configuration,
+    get,
     controlPlanes: found.filter(({ role }) => role === "control-plane"),
     workers: found.filter(({ role }) => role === "worker"),
     reach: (others) => logins.reach(others),

@@ -36,7 +36,9 @@ export function stackFileText(
     hosts
       .filter((host) => host.role === role)
       .map((host) => ({
-        ...{ name: host.name, address: host.address, ssh: logins.loginOf(host) },
+        name: host.name,
+        address: host.address,
+        ssh: logins.loginOf(host),
         ...(Object.hasOwn(entries, host.name) && entries[host.name]),
       }));
   const members = listOf("etcd");

@@ -91,7 +91,10 @@ async function fill(folder: string, source: Source, options: CreateOptions): Pro
   const { repository, files: ofPackages } = await gatherPackages(
     folder,
     {
-      ...{ system: options.system, architectures, kubernetes, kubelets: needs.kubelets },
+      system: options.system,
+      architectures,
+      kubernetes,
+      kubelets: needs.kubelets,
       names: [...new Set([...needs.packages, ...servePackages, ...further.packages])],
       ...(options.archive !== undefined && { archive: options.archive }),
       ...(options.keyring !== undefined && { keyring: path.resolve(options.keyring) }),
@@ -114,8 +117,17 @@ async function fill(folder: string, source: Source, options: CreateOptions): Pro
   const pulumi = await gatherForPulumi(folder, chartsOf(spec).length > 0, previous);
 
   const contents = {
-    ...{ version: 1 as const, createdBy: packageVersion(), system: options.system, architectures },
-    ...{ kubernetes, further, apt: repository, images, archives, charts, pulumi },
+    version: 1 as const,
+    createdBy: packageVersion(),
+    system: options.system,
+    architectures,
+    kubernetes,
+    further,
+    apt: repository,
+    images,
+    archives,
+    charts,
+    pulumi,
   };
   const own = [...archives, ...charts, ...pulumi.plugins].map(({ file }) => file);
   const names = [...ofPackages, ...ofImages, ...own, pulumi.project];

@@ -56,9 +56,11 @@ export interface Cluster {
 
 /** Logs in to the control plane at this address. @throws Failure */
 export async function openCluster(address: string, options: ConvertOptions): Promise<Cluster> {
-  const [target, targets] = [parseTarget(address), parseTargets(options.ssh)];
+  const target = parseTarget(address);
+  const targets = parseTargets(options.ssh);
   const jump = options.jump === undefined ? undefined : parseTarget(options.jump);
-  const [questions, connections] = [new Questions(options.yes === true), new Connections()];
+  const questions = new Questions(options.yes === true);
+  const connections = new Connections();
   const overrides = overridesOf(options);
   const logins = await Logins.open(target, jump, targets, { connections, questions, overrides });
 

@@ -97,7 +97,11 @@ export async function planConversion(cluster: Cluster, options: ConvertOptions):
   const rank = (node: NodeFacts): number => (isUnderWay(node) ? 0 : node.role === "worker" ? 1 : 2);
   const endpoint = options.endpoint ?? "";
   const plan: Plan = {
-    ...{ nodes, keysFolder, endpoint, configuration, obstacles: [] },
+    nodes,
+    keysFolder,
+    endpoint,
+    configuration,
+    obstacles: [],
     controlPlanes: [first, ...others],
     turns: nodes
       .filter((node) => node.parts.length > 0 || node.begun !== undefined || isUnderWay(node))

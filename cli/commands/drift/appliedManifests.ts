@@ -40,7 +40,11 @@ export function appliedManifests(state: StackState): AppliedManifest[] {
     ...summaries
       .filter(({ bootstrap }) => !bootstrap)
       .map(({ name, namespace, objects }): AppliedManifest => ({
-        ...{ owner: "addons", addon: name, manager: "kubeadm-ha-addons", step, objects },
+        owner: "addons",
+        addon: name,
+        manager: "kubeadm-ha-addons",
+        step,
+        objects,
         manifest: inState.find((one) => one.name === name)?.manifest,
         ...(namespace !== undefined && { namespace }),
       })),

@@ -48,7 +48,8 @@ export function changedFields({ live, applied }: DryRun, manager: string): Chang
       return [{ path: path.replace(/^\./, ""), managers, isOmittedZero }];
     }
     return below.flatMap((key) => {
-      const [before, after] = [placeOf(found, key), placeOf(wanted, key)];
+      const before = placeOf(found, key);
+      const after = placeOf(wanted, key);
       const inner = [childOf(found, before), childOf(wanted, after)] as const;
       return visit(fields[key] as Tree, [...keys, key], path + suffixOf(before), ...inner);
     });

@@ -57,7 +57,10 @@ export async function compareObjects(
   ask: (parameter: string) => Promise<string>,
 ): Promise<CheckedObjects> {
   const parameter = manifests.map(({ manager, manifest, addon, namespace }) => ({
-    ...{ manager, manifest, addon, namespace },
+    manager,
+    manifest,
+    addon,
+    namespace,
   }));
   const printed = manifests.length === 0 ? "" : await ask(JSON.stringify(parameter));
   const answers = objectAnswersIn(printed);

@@ -53,7 +53,10 @@ export function repairCommand(
   resources: readonly string[],
 ): string {
   return shellLine([
-    ...["pulumi", "up", "--stack", stack],
+    "pulumi",
+    "up",
+    "--stack",
+    stack,
     ...(configFile === undefined ? [] : ["--config-file", configFile]),
     ...[...new Set(resources)].flatMap((name) => ["--replace", `**Command::${component}-${name}`]),
   ]);

@@ -42,7 +42,8 @@ export function membersIn(printed: string, hosts: readonly HostAddress[]): reado
   const alarms = [...printed.matchAll(/memberID:(\d+)\s+alarm:(\w+)/g)];
   const names = new Map(hosts.map(({ name, address }) => [address, name]));
   return [...new Set([...names.keys(), ...listed.keys()])].map((address): Member => {
-    const [entry, report] = [listed.get(address), reports.get(address)];
+    const entry = listed.get(address);
+    const report = reports.get(address);
     const field = (name: string): string | undefined => report?.fields.get(name);
     const id = entry?.id ?? hexadecimal(field("MemberID"));
     const own = alarms.filter(([, of]) => hexadecimal(of) === id).map(([, , name = ""]) => name);

@@ -43,7 +43,8 @@ export function settingsOf(
         ssh: host.login,
       };
     });
-  const [balancers, members] = [entriesOf("load-balancer"), entriesOf("etcd")];
+  const balancers = entriesOf("load-balancer");
+  const members = entriesOf("etcd");
   const kind = overrides.get("loadBalancer.kind", z.string());
   const place =
     kind === "existing" || kind === "none" ? {} : { onControlPlanes: true, port: sharedPort };

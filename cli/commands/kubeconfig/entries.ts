@@ -26,7 +26,8 @@ export function accessIn(kubeconfig: string): Access {
     clusters: [{ name: string; cluster: Fields }];
     users: [{ name: string; user: Fields }];
   };
-  const [[{ name: clusterName, cluster }], [{ name: userName, user }]] = [clusters, users];
+  const [{ name: clusterName, cluster }] = clusters;
+  const [{ name: userName, user }] = users;
   return { clusterName, cluster, userName, user };
 }
 

@@ -89,7 +89,8 @@ function namesFor(
   access: Access,
   find: (list: List, name: string) => Fields | undefined,
 ): { readonly cluster: string; readonly context: string } {
-  const [cas, own] = [authoritiesIn(access.cluster), certificateIn(access.user)];
+  const cas = authoritiesIn(access.cluster);
+  const own = certificateIn(access.user);
   // A CA keeps its key when it is extended, and stays beside its successor during a replacement.
   const isOurCluster = (fields: Fields): boolean =>
     authoritiesIn(fields).some(({ publicKey }) => cas.some((ca) => ca.publicKey.equals(publicKey)));

@@ -61,7 +61,10 @@ export async function previewMaintenance(
     }));
   return {
     hosts: due.map(({ host, needs: { reboot, updates, restarts = [] } }) => ({
-      ...{ name: host.name, reboot, updates, restarts: reboot ? [] : restarts },
+      name: host.name,
+      reboot,
+      updates,
+      restarts: reboot ? [] : restarts,
       apiAway: outageOf(spec, host) ?? null,
     })),
     ...(await turns.preview({ turns: drains })),

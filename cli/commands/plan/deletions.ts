@@ -50,7 +50,8 @@ function lossIn({ op, urn, oldState }: PreviewStep): Loss | undefined {
   if (type === "command:remote:Command" && name.endsWith("-teardown")) {
     // A claim keeps a replaced teardown from cleaning its host, and that of a lost host is dropped without running.
     if (op === "replace" || retainOnDelete === true) return undefined;
-    const [machine, { stdin }] = [nameIn(parent), inputs];
+    const machine = nameIn(parent);
+    const { stdin } = inputs;
     const { HOST_NAME: host } = readAssignments(typeof stdin === "string" ? stdin : "");
     if (host === undefined) return { component: machine, host: machine };
     return { component: machine.slice(0, -`-${host}`.length), host };

@@ -48,7 +48,11 @@ export async function preview({ stack, configFile }: StackOptions): Promise<Prev
     (readLocalFile(file)?.match(/.+/g) ?? []).map((line) => JSON.parse(line) as WrittenPlan);
   const args = [
     // Unlike an event log, this goes through a pipe, so the resources' inputs get into no file.
-    ...["preview", "--json", "--color", "never", "--suppress-outputs"],
+    "preview",
+    "--json",
+    "--color",
+    "never",
+    "--suppress-outputs",
     ...(stack === undefined ? [] : ["--stack", stack]),
     ...(configFile === undefined ? [] : ["--config-file", configFile]),
   ];

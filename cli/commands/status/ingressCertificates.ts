@@ -31,7 +31,8 @@ export function expiringCertificatesIn(
 function validityOf(pem: string): { readonly from: number; readonly to: number } | undefined {
   try {
     const { validFrom, validTo } = new X509Certificate(pem);
-    const [from, to] = [Date.parse(validFrom), Date.parse(validTo)];
+    const from = Date.parse(validFrom);
+    const to = Date.parse(validTo);
     return Number.isNaN(to - from) ? undefined : { from, to };
   } catch {
     return undefined;

@@ -114,10 +114,8 @@ export class Survey {
     const { probe, lines } = await this.first(this.spec.controlPlanes, (one) =>
       one.ask("host", []),
     );
-    const [[architecture = ""], has] = [
-      linesAfter("architecture", lines),
-      linesAfter("has", lines),
-    ];
+    const [architecture = ""] = linesAfter("architecture", lines);
+    const has = linesAfter("has", lines);
     const check = new ImageCheck(probe, architecture, this.spec, this.passwordsFor(probe.name));
     const findings = await check.ofImages(
       images.map(({ source }) => source).filter((image) => isAbsent(image, has)),

@@ -87,10 +87,8 @@ export async function findGaps(site: Site): Promise<Gap[]> {
 
   async function askHost(entry: HostEntry): Promise<void> {
     const { name } = entry.host;
-    const [probe, needs] = [
-      new HostProbe(name, spec, site.hosts),
-      needsOf(entry, spec, site.intermediate),
-    ];
+    const probe = new HostProbe(name, spec, site.hosts);
+    const needs = needsOf(entry, spec, site.intermediate);
     const isPrepared = prepared.includes(name);
     const lines = await probe.ask("host", isPrepared ? needs.packages : [], needs.sources);
     for (const finding of packageFindings(lines, spec)) add(finding, [name]);

@@ -161,7 +161,8 @@ export class ImageCheck {
     if (answer.status === 0 || answer.isDoubtful)
       return { ...unusable(splitUrl(root)[0], answer), stopsRun: isDirect && answer.isUntrusted };
     if (!isRefusal(answer)) return undefined;
-    const [[server], user] = [splitUrl(answer.url), this.userAt(answer.url)];
+    const [server] = splitUrl(answer.url);
+    const user = this.userAt(answer.url);
     // Some token services answer only for a repository.
     if (user === undefined && !/^basic/i.test(answer.header("www-authenticate") ?? "")) return;
     if (user === undefined)

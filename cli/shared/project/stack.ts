@@ -121,7 +121,8 @@ async function settingsOf(
   const isValid = !(own instanceof InvalidStackFile);
   const needsState = !isValid || own.spec.ssh.trustOnFirstUse || cluster !== undefined;
   const kept = keptIn(needsState ? await state() : undefined);
-  const [record, pins] = [recordIn(kept), pinsIn(kept)];
+  const record = recordIn(kept);
+  const pins = pinsIn(kept);
 
   if (record?.args === undefined) {
     if (isValid) return { settings: withPinnedKeys(own, pins), sshPrivateKey: file.sshPrivateKey };

@@ -75,10 +75,8 @@ export function appliedIn({ component, resources }: ClusterState): StackState {
 }
 
 /** An object that has this key with this value is a secret. */
-const [signature, secret] = [
-  "4dabf18193072939515e22adb298388d",
-  "1b47061264138c4ac30d75fd1eb44270",
-];
+const signature = "4dabf18193072939515e22adb298388d";
+const secret = "1b47061264138c4ac30d75fd1eb44270";
 
 /** A value of an exported state with its secrets as plain values. */
 export function revealed(value: unknown): unknown {

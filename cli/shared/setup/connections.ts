@@ -67,8 +67,10 @@ export class Connections {
     const file = this.knownHosts([]);
     // Of two values for an option, ssh takes the first.
     const options = [
-      ...[`UserKnownHostsFile="${file}"`, `HostKeyAlgorithms=${algorithms}`],
-      ...["PreferredAuthentications=none", "LogLevel=INFO"],
+      `UserKnownHostsFile="${file}"`,
+      `HostKeyAlgorithms=${algorithms}`,
+      "PreferredAuthentications=none",
+      "LogLevel=INFO",
     ].flatMap((option) => ["-o", option]);
     const args = [...options, ...this.arguments(access, { ...server, hostKey: undefined }), "true"];
     const { stderr } = await runSsh(args, "", AbortSignal.timeout(timeLimit));

@@ -40,7 +40,10 @@ export async function preflight(
     const ofRole = preflightParameters(role, specOfHost(settings.spec, entry));
     const parameters = {
       // A new cluster has no id yet, so a host of any cluster is one of another.
-      ...{ HOST_NAME: name, ADDRESS: address, ROLE: role, CLUSTER_ID: adopt?.clusterId ?? "new" },
+      HOST_NAME: name,
+      ADDRESS: address,
+      ROLE: role,
+      CLUSTER_ID: adopt?.clusterId ?? "new",
       ...ofRole,
       SUSPECTED: ofRole.SUSPECTED + suspected,
       IPV6_ADDRESS: ipv6AddressOf(entry),

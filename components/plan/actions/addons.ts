@@ -68,7 +68,8 @@ function objectActions(
   const wanted = manifestObjects(ordered, next.METRICS_SERVER);
   const written = wanted.filter(({ addon = "" }) => !bootstraps.includes(addon));
 
-  const [before, after] = [byTitle(applied), byTitle(wanted)];
+  const before = byTitle(applied);
+  const after = byTitle(wanted);
   const left = (fate: string): string[] =>
     applied
       .filter(

@@ -17,7 +17,8 @@ export function hookActions(situation: Situation): Action[] {
   const ofChanges = changedCharts(situation).flatMap(({ name, chart, change }) => {
     const hooksOf = (event: typeof change): ListedObject[] =>
       (["pre", "post"] as const).flatMap((when) => chart.contents.hooks[`${when}-${event}`] ?? []);
-    const [hooks, ofTakeover] = [hooksOf(change), change === "install" ? hooksOf("upgrade") : []];
+    const hooks = hooksOf(change);
+    const ofTakeover = change === "install" ? hooksOf("upgrade") : [];
     const text = `run the ${change} hooks of the chart ${name}: ${titlesOf(hooks)}`;
     const instead = `run the upgrade hooks of the chart ${name} if it takes over a release of Helm's: ${titlesOf(ofTakeover)}`;
     return [

@@ -23,11 +23,13 @@ function networkDaemons({ state, wanted, nodes }: Situation): Action[] {
   if (before === undefined) return [];
   const after = addonParameters(wanted, wanted, firstControlPlaneOf(wanted.spec));
   const { cni } = wanted.effective.network;
-  const [was, is] = [daemonSettings(before), daemonSettings(after)];
+  const was = daemonSettings(before);
+  const is = daemonSettings(after);
   const has = (addon: string): boolean =>
     valueAt(wanted.effective.kubernetes.cluster, `${addon}.disabled`) !== true;
   const hasProxy = has("proxy") && !(cni.plugin === "cilium" && cni.replaceKubeProxy);
-  const [proxy, dns] = [differences(was.proxy, is.proxy), differences(was.dns, is.dns)];
+  const proxy = differences(was.proxy, is.proxy);
+  const dns = differences(was.dns, is.dns);
   const hasNewNetwork =
     after.CNI_MANIFEST !== "" && reasonsFor("pod-network", "addons", before, after).length > 0;
   const restart = `restart kube-proxy on one node at a time: ${summarizeChanges(proxy)}`;
@@ -82,7 +84,8 @@ function nodeMetadata({ state, wanted: { spec }, nodes }: Situation): Action[] {
   });
   const [changed, evicting]: [string[], string[]] = [[], []];
   for (const name of nodes) {
-    const [was, is] = [before.get(name), after.get(name)];
+    const was = before.get(name);
+    const is = after.get(name);
     if (was === undefined || is === undefined || isDeepStrictEqual(was, is)) continue;
     const evicts = is.taints.some((one) => one.endsWith(":NoExecute") && !was.taints.includes(one));
     (evicts ? evicting : changed).push(name);

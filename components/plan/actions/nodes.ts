@@ -118,7 +118,8 @@ function isHeld({ before, after }: Update): boolean {
 function heldUpgrades(situation: Situation, updates: readonly Update[]): Action[] {
   const changes = (versionIn: (parameters: NodeUpdate) => string | undefined) =>
     grouped(updates, ({ before, after }) => {
-      const [from, to] = [versionIn(before), versionIn(after)];
+      const from = versionIn(before);
+      const to = versionIn(after);
       return from === undefined || from === to ? undefined : `${from} ${to}`;
     }).map(([versions, hosts]) => {
       const [from = "", to = ""] = versions.split(" ");
@@ -153,7 +154,8 @@ function heldUpgrades(situation: Situation, updates: readonly Update[]): Action[
 function containerdChanges(situation: Situation, updates: readonly Update[]): Action[] {
   const both = (hosts: readonly string[]) => onHosts(hosts, ["containerd", "kubelet"]);
   const packages = grouped(updates, ({ before, after }) => {
-    const [was, is] = [before.CONTAINERD_PACKAGE, after.CONTAINERD_PACKAGE];
+    const was = before.CONTAINERD_PACKAGE;
+    const is = after.CONTAINERD_PACKAGE;
     return was === undefined || was === is ? undefined : `${was} → ${is}`;
   });
   const unknown = updates.filter(({ before }) => !("OPEN_FILES" in before)).map(({ host }) => host);
@@ -202,8 +204,10 @@ function restarts(situation: Situation, updates: readonly Update[]): Action[] {
 }
 
 function changesOf({ before, after }: Update): (service: NodeService) => string[] {
-  const [was, is] = [nodeSettings(before), nodeSettings(after)];
-  const [from, to] = [before.PROFILE ?? "default", after.PROFILE ?? "default"];
+  const was = nodeSettings(before);
+  const is = nodeSettings(after);
+  const from = before.PROFILE ?? "default";
+  const to = after.PROFILE ?? "default";
   const step = "KUBEADM_CONFIG" in after ? "update-control-plane" : "update-worker";
   const limit = (openFiles: string | undefined): Flat =>
     before.OPEN_FILES === undefined || openFiles === undefined ? {} : { openFiles };

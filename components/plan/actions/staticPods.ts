@@ -63,7 +63,8 @@ function changesOf(
           .filter((line) => line.name === name && line.kind === "file")
           .map(({ value, details, isSecret }) => [value, isSecret && !knowsSecrets ? "" : details]),
       );
-    const [was, is] = [filesIn(before), filesIn(after)];
+    const was = filesIn(before);
+    const is = filesIn(after);
     const pod = `the static pod ${name}`;
     if (was.size === 0) return [{ host, kind: "create", text: `start ${pod} on %` }];
     if (is.size === 0) return [{ host, kind: "delete", text: `remove ${pod} from %` }];

@@ -27,7 +27,8 @@ export function withRenewals(state: KeyState, former: FormerKeys, asked: AskedKe
   const versions = { ...state.versions };
   for (const name of ownKeyNames.filter((one) => isManaged(one, asked))) {
     const newest = state.replacement?.next[name] ?? state.versions[name];
-    const [has, key] = [publicPartOf(name, newest, former), given.get(name)];
+    const has = publicPartOf(name, newest, former);
+    const key = given.get(name);
     const mistake = mistakeIn(name, key, newest, has);
     if (mistake) refusals.push(mistake);
     else if (name === "sa") continue;

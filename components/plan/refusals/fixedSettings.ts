@@ -55,7 +55,8 @@ function otherFamilies(
   was: ReadonlyMap<string, string>,
   is: ReadonlyMap<string, string>,
 ): Objection[] {
-  const [pods, services] = ["network.ipv6.podSubnet", "network.ipv6.serviceSubnet"];
+  const pods = "network.ipv6.podSubnet";
+  const services = "network.ipv6.serviceSubnet";
   if (!was.has("network.podSubnet") || was.has(pods) === is.has(pods)) return [];
   return [
     is.has(pods)

@@ -57,7 +57,10 @@ export const allRolePackages: readonly string[] = [
     ...Object.values(rolePackages).flat(),
     ...balancerPackages,
     ...Object.values(optionalPackages).flat(),
-    ...["haproxy", "nginx", "keepalived", exporter],
+    "haproxy",
+    "nginx",
+    "keepalived",
+    exporter,
   ]),
 ];
 

@@ -198,9 +198,13 @@ export function proxyExceptions(spec: Spec): string[] {
   const mirrors = [mirror.apt?.url, mirror.images, mirror.files].filter((url) => url !== undefined);
   return [
     ...new Set([
-      ...["localhost", "127.0.0.1", network.podSubnet, network.serviceSubnet],
+      "localhost",
+      "127.0.0.1",
+      network.podSubnet,
+      network.serviceSubnet,
       ...(network.ipv6 ? ["::1", network.ipv6.podSubnet, network.ipv6.serviceSubnet] : []),
-      ...[".svc", `.${network.dnsDomain}`],
+      ".svc",
+      `.${network.dnsDomain}`,
       endpointOf(spec).host,
       ...mirrors.map((url) => new URL(url).hostname),
     ]),

@@ -47,7 +47,8 @@ export function suspectedConflicts(hosts: readonly CheckedHost[]): ReadonlyMap<s
 
 /** A line for each host that this one has to reach and seems to have no route to. */
 function missingRoutes(host: Peer, all: readonly Peer[]): string[] {
-  const [routes, blocked] = [networksOf(host, "route"), networksOf(host, "no-route")];
+  const routes = networksOf(host, "route");
+  const blocked = networksOf(host, "no-route");
   if (routes.length + blocked.length === 0) return [];
   const holds = (networks: readonly Netmask[], number: number): boolean =>
     networks.some(({ maskLong, netLong }) => (number & maskLong) >>> 0 === netLong);

@@ -80,7 +80,13 @@ export async function beginRun(
   const lock = await lockForRun(parent, state, config, plan.hasWork);
   await passKeyGate(state, keys, parent);
   return {
-    ...{ name, parent, config, state, plan, lock, keys },
+    name,
+    parent,
+    config,
+    state,
+    plan,
+    lock,
+    keys,
     adoptedId: adopted,
     encryptsSecrets: encrypts,
     move: endpointMoveOf(state, config.spec, hasPlaceholder),
@@ -132,7 +138,15 @@ export function foundationOf(
   const settings = clusterSettings(config.spec, parts.pki.encryptsSecrets);
   const { effective: spec, kubeadm } = settings;
   return {
-    ...{ ...parts, name, parent, config, state, move, settings, spec, kubeadm },
+    ...parts,
+    name,
+    parent,
+    config,
+    state,
+    move,
+    settings,
+    spec,
+    kubeadm,
     restoreId: lastRestoreId(state, "check-members", spec.restore),
     beforeJoins: new Part("ClusterInitialization", name, {}, { parent }),
     afterJoins: new Part("ClusterVerification", name, {}, { parent }),

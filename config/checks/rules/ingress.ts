@@ -49,7 +49,8 @@ export function traefikProblems({ ingress }: Settings<"ingress">): Problem[] {
   }
   const { requests, limits } = traefikResources(ingress);
   for (const resource of ["cpu", "memory"] as const) {
-    const [request, limit] = [requests[resource], limits[resource]];
+    const request = requests[resource];
+    const limit = limits[resource];
     if (limit === undefined || numberOf(request) <= numberOf(limit)) continue;
     const message = `the request for ${resource}, ${request}, is above its limit, ${limit}; set both`;
     problems.push({ path: "ingress.resources", message });

@@ -6,7 +6,11 @@ import type { Settings } from "./rule";
 
 /** Arguments of a stacked etcd that the steps on hosts need as they are. */
 const fixedEtcdArguments: readonly string[] = [
-  ...["name", "data-dir", "wal-dir", "initial-cluster", "initial-cluster-state"],
+  "name",
+  "data-dir",
+  "wal-dir",
+  "initial-cluster",
+  "initial-cluster-state",
 ];
 
 /** A stacked etcd's settings are kubeadm's, and those of an external one are in `etcd`. */

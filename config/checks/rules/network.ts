@@ -15,7 +15,8 @@ export interface Conflict extends Problem {
 /** The subnets of pods and Services do not overlap. */
 export function subnetOverlapProblems({ network }: Settings<"network">): Conflict[] {
   return familiesOf(network).flatMap(({ section, podSubnet, serviceSubnet }) => {
-    const [pods, services] = [new Netmask(podSubnet), new Netmask(serviceSubnet)];
+    const pods = new Netmask(podSubnet);
+    const services = new Netmask(serviceSubnet);
     if (!pods.contains(services.base) && !services.contains(pods.base)) return [];
     const message = `${serviceSubnet} overlaps with ${section}.podSubnet ${podSubnet}; choose another network`;
     const warning = `${section}.serviceSubnet ${serviceSubnet} overlaps with ${section}.podSubnet ${podSubnet}. A pod that gets the address of a Service cannot be reached.\n  fix: see that your pod network gives pods no addresses of ${serviceSubnet}`;

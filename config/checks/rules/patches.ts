@@ -81,7 +81,8 @@ function containerProblems(
     args: `set ${instead} instead`,
   };
   return containersOf(patch).flatMap((container, i): Found[] => {
-    const [path, name] = [`.spec.containers[${i}]`, valueAt(container, "name")];
+    const path = `.spec.containers[${i}]`;
+    const name = valueAt(container, "name");
     if (!name) return [[`${path}.name`, `is missing; the component's container is ${pod}`]];
     if (name === pod) {
       return Object.entries(refused)

@@ -3,14 +3,23 @@ import { isQuantity } from "./scalars";
 /** Keys whose Go type is text, but which have only a few values. The empty text always selects the default. */
 export const choices: Readonly<Record<string, readonly string[]>> = {
   "kubernetes.cluster.encryptionAlgorithm": [
-    ...["RSA-2048", "RSA-3072", "RSA-4096", "ECDSA-P256", "ECDSA-P384"],
+    "RSA-2048",
+    "RSA-3072",
+    "RSA-4096",
+    "ECDSA-P256",
+    "ECDSA-P384",
   ],
   ...Object.fromEntries(
     ["apiServer", "controllerManager", "scheduler"].map((component) => [
       `kubernetes.cluster.${component}.extraVolumes.*.pathType`,
       [
-        ...["Directory", "DirectoryOrCreate", "File", "FileOrCreate"],
-        ...["Socket", "CharDevice", "BlockDevice"],
+        "Directory",
+        "DirectoryOrCreate",
+        "File",
+        "FileOrCreate",
+        "Socket",
+        "CharDevice",
+        "BlockDevice",
       ],
     ]),
   ),
@@ -18,7 +27,10 @@ export const choices: Readonly<Record<string, readonly string[]>> = {
   "kubernetes.kubelet.cpuManagerPolicy": ["none", "static"],
   "kubernetes.kubelet.memoryManagerPolicy": ["None", "Static"],
   "kubernetes.kubelet.topologyManagerPolicy": [
-    ...["none", "best-effort", "restricted", "single-numa-node"],
+    "none",
+    "best-effort",
+    "restricted",
+    "single-numa-node",
   ],
   "kubernetes.kubelet.topologyManagerScope": ["container", "pod"],
   "kubernetes.kubelet.hairpinMode": ["promiscuous-bridge", "hairpin-veth", "none"],
@@ -27,7 +39,9 @@ export const choices: Readonly<Record<string, readonly string[]>> = {
 
 /** Keys whose Go type is text, and which their program parses as a duration. */
 export const durations: readonly string[] = [
-  ...["stream_idle_timeout", "image_pull_progress_timeout", "drain_exec_sync_io_timeout"],
+  "stream_idle_timeout",
+  "image_pull_progress_timeout",
+  "drain_exec_sync_io_timeout",
 ].map((key) => `containerd.settings.${key}`);
 
 /** A map that has only a few keys. */
@@ -43,7 +57,9 @@ const resources: LimitedMap = {
 };
 
 const signals = [
-  ...["memory.available", "allocatableMemory.available", "pid.available"],
+  "memory.available",
+  "allocatableMemory.available",
+  "pid.available",
   ...["nodefs", "imagefs", "containerfs"].flatMap((one) => [
     `${one}.available`,
     `${one}.inodesFree`,
@@ -76,8 +92,17 @@ export const requiredKeys: Readonly<Record<string, readonly string[]>> = {
 
 /** The options of containerd's runc shim with their types. The CRI plugin passes them on as they are, and the shim ignores others. */
 export const runcOptions: Readonly<Record<string, string>> = {
-  ...{ SystemdCgroup: "boolean", NoPivotRoot: "boolean", NoNewKeyring: "boolean" },
-  ...{ BinaryName: "text", Root: "text", ShimCgroup: "text", TaskApiAddress: "text" },
-  ...{ CriuPath: "text", CriuImagePath: "text", CriuWorkPath: "text" },
-  ...{ IoUid: "integer", IoGid: "integer", TaskApiVersion: "integer" },
+  SystemdCgroup: "boolean",
+  NoPivotRoot: "boolean",
+  NoNewKeyring: "boolean",
+  BinaryName: "text",
+  Root: "text",
+  ShimCgroup: "text",
+  TaskApiAddress: "text",
+  CriuPath: "text",
+  CriuImagePath: "text",
+  CriuWorkPath: "text",
+  IoUid: "integer",
+  IoGid: "integer",
+  TaskApiVersion: "integer",
 };

@@ -20,7 +20,8 @@ const decided = [
     .concat("networking.podSubnet", "networking.serviceSubnet", "networking.dnsDomain")
     .concat("certificatesDir", "etcd.external", "etcd.local.dataDir")
     .map((path) => `cluster.${path}`),
-  ...["kubelet.cgroupDriver", "kubelet.staticPodPath"],
+  "kubelet.cgroupDriver",
+  "kubelet.staticPodPath",
 ];
 
 /**

@@ -18,9 +18,23 @@ export interface Context {
 
 /** What config.toml has outside the CRI plugin's section. */
 const containerdTopLevel = [
-  ...["version", "root", "state", "temp", "oom_score", "imports", "plugins", "proxy_plugins"],
-  ...["disabled_plugins", "required_plugins", "grpc", "ttrpc", "debug", "metrics", "cgroup"],
-  ...["timeouts", "stream_processors"],
+  "version",
+  "root",
+  "state",
+  "temp",
+  "oom_score",
+  "imports",
+  "plugins",
+  "proxy_plugins",
+  "disabled_plugins",
+  "required_plugins",
+  "grpc",
+  "ttrpc",
+  "debug",
+  "metrics",
+  "cgroup",
+  "timeouts",
+  "stream_processors",
 ];
 const onlyCriSection =
   "has no effect here: containerd.settings is only the CRI plugin's section of config.toml; put other settings into a file in /etc/containerd/conf.d/ on the nodes";
@@ -59,7 +73,8 @@ function read(input: unknown, key: Key, path: string, context: Context): unknown
 function readObject(input: Tree, key: Key, path: string, context: Context): Tree {
   const exists = ({ minors }: Key): boolean => !versionProblem(minors, context.version);
   const entries = Object.entries(input).flatMap(([name, value]): [string, unknown][] => {
-    const [child, inner] = [key.children.get(name), `${path}.${name}`];
+    const child = key.children.get(name);
+    const inner = `${path}.${name}`;
     if (child !== undefined && exists(child)) {
       // Without a value, a key is removed from the generated settings.
       if (value === null) return [[name, value]];
@@ -94,7 +109,8 @@ function readList(input: readonly unknown[], key: Key, path: string, context: Co
 }
 
 function readMap(input: Tree, key: Key, path: string, context: Context): Tree {
-  const [entry, limits] = [entryOf(key), limitedMaps[key.path]];
+  const entry = entryOf(key);
+  const limits = limitedMaps[key.path];
   const readEntry = (name: string, value: unknown, inner: string): unknown => {
     if (limits && !limits.keys.includes(name) && !isAllowed(inner, context)) {
       return void context.report(inner, unknownKey(name, value, limits.keys, path), "unknown-key");

@@ -8,8 +8,13 @@ export const commaAdvice = "if it belongs to a value with a comma, put the value
 const booleans = { true: /^(true|yes|on|y)$/i, false: /^(false|no|off|n)$/i };
 
 const secondsOfUnit: Readonly<Record<string, number>> = {
-  ...{ h: 3600, m: 60, s: 1 },
-  ...{ ms: 1e-3, us: 1e-6, µs: 1e-6, ns: 1e-9 },
+  h: 3600,
+  m: 60,
+  s: 1,
+  ms: 1e-3,
+  us: 1e-6,
+  µs: 1e-6,
+  ns: 1e-9,
 };
 const durationPart = /(\d+(?:\.\d*)?|\.\d+)(h|ms|m|s|us|µs|ns)/g;
 

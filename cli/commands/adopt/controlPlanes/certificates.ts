@@ -85,8 +85,12 @@ export function certificateNameSettings(
   };
   const service = "kubernetes.default.svc";
   const certSANs = further("apiserver.crt", "apiServer.certSANs", [
-    ...["kubernetes", "kubernetes.default", service, `${service}.${frame.dnsDomain}`],
-    ...[addressIn(frame.serviceSubnet, 1), endpointHostOf(frame)],
+    "kubernetes",
+    "kubernetes.default",
+    service,
+    `${service}.${frame.dnsDomain}`,
+    addressIn(frame.serviceSubnet, 1),
+    endpointHostOf(frame),
   ]);
   const ofEtcd = (kind: string): readonly string[] =>
     frame.etcdEndpoints

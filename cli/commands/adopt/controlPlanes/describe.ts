@@ -163,7 +163,8 @@ function followingKubeadm(
   { plain, report }: Plane,
   rendering: Rendering,
 ): Change {
-  const [usual, rendered] = [plain.of(intent.component), rendering.of(intent.component)];
+  const usual = plain.of(intent.component);
+  const rendered = rendering.of(intent.component);
   const derived = withDerivedProbes(withFilesVolume(intent, rendered), usual, rendered);
   return { running, intent: withRenderedImage(derived, rendered, report) };
 }

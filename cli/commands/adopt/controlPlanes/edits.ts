@@ -28,7 +28,8 @@ const silent = new Map<string, unknown>([
 /** A Pod in which those lists are objects, by that field. Fields that say nothing are left out. */
 export function keyed(value: unknown, name = ""): unknown {
   if (Array.isArray(value)) {
-    const [items, key] = [value.map((item) => keyed(item)), mergeKeys.get(name)];
+    const items = value.map((item) => keyed(item));
+    const key = mergeKeys.get(name);
     if (key === undefined || !items.every(isTree)) return items;
     return Object.fromEntries(items.map((item) => [String(item[key]), item]));
   }
@@ -44,7 +45,8 @@ export function keyed(value: unknown, name = ""): unknown {
 function listed(value: unknown, name = ""): unknown {
   if (Array.isArray(value)) return value.map((item) => listed(item));
   if (!isTree(value)) return value;
-  const [entries, key] = [Object.entries(value), mergeKeys.get(name)];
+  const entries = Object.entries(value);
+  const key = mergeKeys.get(name);
   if (key === undefined) return Object.fromEntries(entries.map(([k, v]) => [k, listed(v, k)]));
   return entries.map(([id, item]) => ({
     [key]: name === "ports" ? Number(id) : id,

@@ -155,7 +155,8 @@ async function replaced(
   mentions: readonly Mention[],
   replace: (path: string) => Promise<string>,
 ): Promise<string> {
-  let [result, done] = ["", 0];
+  let result = "";
+  let done = 0;
   for (const { path, start, end } of mentions) {
     const other = await replace(path);
     if (other === JSON.stringify(path)) continue;

@@ -30,8 +30,14 @@ const fixedFlags: Partial<Record<Component, readonly string[]>> = {
   "kube-controller-manager": ["secure-port"],
   "kube-scheduler": ["secure-port"],
   etcd: [
-    ...["name", "data-dir", "wal-dir", "config-file", "force-new-cluster"],
-    ...["initial-advertise-peer-urls", "trusted-ca-file", "peer-trusted-ca-file"],
+    "name",
+    "data-dir",
+    "wal-dir",
+    "config-file",
+    "force-new-cluster",
+    "initial-advertise-peer-urls",
+    "trusted-ca-file",
+    "peer-trusted-ca-file",
   ],
 };
 
@@ -72,7 +78,8 @@ export function intentOf(
   };
 
   for (const name of fixedFlags[component] ?? []) {
-    const [has, needs] = [flagOf(running, name), flagOf(plain, name)];
+    const has = flagOf(running, name);
+    const needs = flagOf(plain, name);
     if (has === needs || (needs === undefined && implied.includes(`${name}=${has}`))) continue;
     const what = `${component} has ${has === undefined ? `no --${name}` : `--${name}=${has}`}, and kubeadm-ha needs ${needs === undefined ? "it without this flag" : `--${name}=${needs}`}`;
     report("obstacle", what, fixOf(component, name));

@@ -14,9 +14,19 @@ const fileFlag =
 
 /** The keys with such a path in kubeconfigs, and in the configurations of admission, authorization, egress and the scheduler. */
 const fileKeys = [
-  ...["certificate-authority", "client-certificate", "client-key", "tokenFile"],
-  ...["path", "kubeConfigFile", "kubeconfig", "caBundle", "clientCert", "clientKey"],
-  ...["caFile", "certFile", "keyFile"],
+  "certificate-authority",
+  "client-certificate",
+  "client-key",
+  "tokenFile",
+  "path",
+  "kubeConfigFile",
+  "kubeconfig",
+  "caBundle",
+  "clientCert",
+  "clientKey",
+  "caFile",
+  "certFile",
+  "keyFile",
 ];
 
 /** The files that a flag makes its component read. */

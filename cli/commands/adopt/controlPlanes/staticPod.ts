@@ -33,9 +33,16 @@ export interface HostMount {
 
 /** Flags whose repetition continues a list. As one flag they also fit v1beta3, and kubeadm cannot change their order. */
 const lists = [
-  ...["enable-admission-plugins", "disable-admission-plugins", "authorization-mode"],
-  ...["feature-gates", "runtime-config", "api-audiences", "tls-cipher-suites", "controllers"],
-  ...["requestheader-allowed-names", "kubelet-preferred-address-types"],
+  "enable-admission-plugins",
+  "disable-admission-plugins",
+  "authorization-mode",
+  "feature-gates",
+  "runtime-config",
+  "api-audiences",
+  "tls-cipher-suites",
+  "controllers",
+  "requestheader-allowed-names",
+  "kubelet-preferred-address-types",
 ];
 
 /** The Pod in a manifest; `undefined` if the text has none. */
@@ -43,7 +50,9 @@ export function podIn(text: string): Tree | undefined {
   try {
     // Kubernetes reads YAML 1.1 without its dates, and takes the last of two equal keys.
     const pod: unknown = parseYamlValue(text, {
-      ...{ version: "1.1", uniqueKeys: false, logLevel: "error" },
+      version: "1.1",
+      uniqueKeys: false,
+      logLevel: "error",
       customTags: (tags) =>
         tags.filter((one) => valueAt(one, "tag") !== "tag:yaml.org,2002:timestamp"),
     });

@@ -83,10 +83,13 @@ async function asOurs(
   );
   const pause = members.length === 1 ? ", and the API is unavailable meanwhile" : "";
   return {
-    ...{ ...authority, hosts, settings: { etcd: settings } },
+    ...authority,
+    hosts,
+    settings: { etcd: settings },
     findings: [
       ...(overrides.has("etcd.checksumsFile") ? [] : [checksums]),
-      ...[...authority.findings, ...findings],
+      ...authority.findings,
+      ...findings,
       restart(
         `etcd, as our service${pause}`,
         hosts.map(({ name }) => name),
@@ -133,7 +136,8 @@ function asExisting(clients: readonly Client[], why: Finding): Description {
   };
   const others = clients.filter(({ certificate }) => certificate.text !== first.certificate.text);
   return {
-    ...{ settings: { etcd }, secrets: { pki } },
+    settings: { etcd },
+    secrets: { pki },
     findings: [
       why,
       note(

@@ -127,7 +127,9 @@ function entriesIn(list: string): Entry[] {
   const usual = new RegExp(`^https://([\\d.]+):${etcdPorts.peers}$`);
   return [...list.matchAll(/^[0-9a-f]+, (\w+), (.*), (\S*), \S*, (true|false)$/gm)].map(
     ([, status, name = "", peerUrls = "", learner]) => ({
-      ...{ name, peerUrls, address: usual.exec(peerUrls)?.[1] ?? "" },
+      name,
+      peerUrls,
+      address: usual.exec(peerUrls)?.[1] ?? "",
       isVoter: status === "started" && learner === "false",
     }),
   );

@@ -59,7 +59,9 @@ export function describeSettings(etcd: RunningEtcd): { settings: Tree; findings:
   });
   return {
     settings: {
-      ...{ topology: "external", version, ...Object.fromEntries(highest) },
+      topology: "external",
+      version,
+      ...Object.fromEntries(highest),
       ...(members.length === 1 && { allowSingle: true }),
       ...(Object.keys(service).length > 0 && { service }),
       ...(serverNames.length > 0 && { certificates: { serverNames } }),

@@ -137,7 +137,8 @@ function pauseImageOf({ version, configuration }: FoundCluster): string {
 
 /** Another tag of kubeadm's image is not kept, because it would stay through all upgrades. */
 function sandboxOf(now: Dump, defaults: Dump, cluster: FoundCluster): Reading {
-  const [image, wanted] = [String(valueIn(now.cri, "sandbox_image")), pauseImageOf(cluster)];
+  const image = String(valueIn(now.cri, "sandbox_image"));
+  const wanted = pauseImageOf(cluster);
   if (image === wanted) return { leaves: [], remarks: [] };
   const isUsual =
     image === valueIn(defaults.cri, "sandbox_image") ||

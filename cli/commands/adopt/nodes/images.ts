@@ -19,7 +19,8 @@ export function imageRemarks(
   cluster: FoundCluster,
   addons: readonly Tree[],
 ): Finding[] {
-  const [proxies, logins] = [inventory.facts("proxy"), inventory.facts("logins")];
+  const proxies = inventory.facts("proxy");
+  const logins = inventory.facts("logins");
   const unused = [
     ...(proxies.includes("containerd") && !proxies.includes("host")
       ? ["containerd's HTTP proxy"]

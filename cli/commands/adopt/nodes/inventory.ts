@@ -36,8 +36,11 @@ const files = [
   ownSourcesFile,
   ...resolverFiles,
   reservedPortsFile,
-  ...["/var/lib/kubelet/config.yaml", "/var/lib/kubelet/kubeadm-flags.env", "/etc/default/kubelet"],
-  ...["/etc/containerd/config.toml", "/etc/containerd/conf.d/*.toml"],
+  "/var/lib/kubelet/config.yaml",
+  "/var/lib/kubelet/kubeadm-flags.env",
+  "/etc/default/kubelet",
+  "/etc/containerd/config.toml",
+  "/etc/containerd/conf.d/*.toml",
   // These folders may also have a client's key, which is not needed.
   ...["containerd", "docker"].flatMap((one) =>
     ["hosts.toml", "*.crt", "*.cert"].map((name) => `/etc/${one}/certs.d/*/${name}`),

@@ -17,13 +17,23 @@ const file = "/var/lib/kubelet/config.yaml";
 
 /** The takeover cannot change these, or it has remarks of its own about them. */
 const decided = [
-  ...["apiVersion", "kind", "cgroupDriver", "containerRuntimeEndpoint", "staticPodPath"],
-  ...["rotateCertificates", "failSwapOn", "memorySwap", "staticPodURLHeader"],
+  "apiVersion",
+  "kind",
+  "cgroupDriver",
+  "containerRuntimeEndpoint",
+  "staticPodPath",
+  "rotateCertificates",
+  "failSwapOn",
+  "memorySwap",
+  "staticPodURLHeader",
 ];
 
 /** What kubeadm adds to a configuration that lacks it, and the kubelet does not. */
 const added = [
-  ...["staticPodPath", "clusterDNS", "clusterDomain", "rotateCertificates"],
+  "staticPodPath",
+  "clusterDNS",
+  "clusterDomain",
+  "rotateCertificates",
   "authentication.x509.clientCAFile",
 ];
 

@@ -23,8 +23,13 @@ const fixed: Readonly<Record<string, RegExp>> = {
 /** A stack file has these in other words. The takeover gives the first two to kubeadm's file (components/scripts/host/adopted-node.sh). */
 const identity = ["node-ip", "hostname-override"];
 const elsewhere = [
-  ...[...identity, "node-labels", "register-with-taints", "pod-infra-container-image"],
-  ...["cgroup-driver", "container-runtime-endpoint", "fail-swap-on"],
+  ...identity,
+  "node-labels",
+  "register-with-taints",
+  "pod-infra-container-image",
+  "cgroup-driver",
+  "container-runtime-endpoint",
+  "fail-swap-on",
 ];
 
 /** Their values have a `<`, which `kubeletArguments` does not take, so they go into the configuration. */

@@ -89,7 +89,7 @@ export async function describeRegistries(
   );
   return {
     ...settingsOf(common),
-    findings: [...findings, ...[...rewritten, ...limited]],
+    findings: [...findings, ...rewritten, ...limited],
   };
 }
 

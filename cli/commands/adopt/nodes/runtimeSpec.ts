@@ -13,8 +13,11 @@ const setting = "containerd.runtimes.runc.base_runtime_spec";
 
 /** The fields that differ between versions of containerd, or that the kubelet sets for each container. */
 const uncompared = [
-  ...["ociVersion", "process.rlimits"],
-  ...["linux.cgroupsPath", "linux.maskedPaths", "linux.readonlyPaths"],
+  "ociVersion",
+  "process.rlimits",
+  "linux.cgroupsPath",
+  "linux.maskedPaths",
+  "linux.readonlyPaths",
 ];
 
 /**
@@ -35,7 +38,8 @@ export async function withoutRuntimeSpec(
     `containerd.openFiles takes the place of containerd's base_runtime_spec ${path}, which only limits open files; keep that file until the takeover has ended`,
   );
   return {
-    ...{ ...found, openFiles },
+    ...found,
+    openFiles,
     leaves: found.leaves.filter((leaf) => pathOf(leaf) !== setting),
     remarks: [...found.remarks, replaced],
   };

@@ -124,7 +124,8 @@ function withAdopt(
 function report({ fileName }: LostStack, id: string, all: readonly Finding[]): void {
   const listOf = (kind: Finding["kind"]): string[] =>
     all.filter((one) => one.kind === kind).flatMap(linesOf);
-  const [restarts, notes] = [listOf("restart"), listOf("note")];
+  const restarts = listOf("restart");
+  const notes = listOf("note");
   say(`${fileName} now has the id and the keys of the cluster ${id}. No host was changed.`);
   say(
     `The first \`pulumi up\` restarts${restarts.length > 0 ? ":" : " nothing."}`,

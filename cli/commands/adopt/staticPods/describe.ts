@@ -29,7 +29,9 @@ interface Context {
 /** Describes the static pods that all control planes have besides kubeadm's, as the setting `staticPods`. */
 export const describeStaticPods: Describer = async (cluster) => {
   const hosts = cluster.controlPlanes;
-  const [findings, secrets, values] = [new Findings(), new PodSecrets(), new PodValues(hosts)];
+  const findings = new Findings();
+  const secrets = new PodSecrets();
+  const values = new PodValues(hosts);
   const context = { hosts, findings, secrets, values };
   const found = await Promise.all(hosts.map((host) => readPods(host, findings.about(host.name))));
   const shared = onAllHosts(context, found, "the static pod", ({ manifest }) => manifest.path);

@@ -58,7 +58,8 @@ function secretIn(
   // An image's digest looks like a key.
   const redacted = /\bimage"?:/.test(line) ? line : redact(line);
   if (redacted === line) return undefined;
-  let [start, rest] = [0, 0];
+  let start = 0;
+  let rest = 0;
   while (start < line.length && line[start] === redacted[start]) start++;
   while (start + rest < line.length && line.at(-1 - rest) === redacted.at(-1 - rest)) rest++;
   // The beginning of a key in hexadecimal is not redacted.

@@ -82,7 +82,8 @@ function split(lists: readonly (readonly string[])[]): {
   const [first = []] = lists;
   const shortest = Math.min(...lists.map(({ length }) => length));
   const areEqual = (at: number): boolean => lists.every((list) => list.at(at) === first.at(at));
-  let [start, rest] = [0, 0];
+  let start = 0;
+  let rest = 0;
   while (rest < shortest && areEqual(-1 - rest)) rest++;
   while (start + rest < shortest && areEqual(start)) start++;
   return {

@@ -67,6 +67,9 @@ function configurationOf(version: string, cluster: Tree): Tree {
     apiVersion: `kubeadm.k8s.io/${kubeadmApi(version)}`,
     kind: "ClusterConfiguration",
     kubernetesVersion: `v${version}`,
-    ...{ imageRepository, dns, proxy, etcd: { local } },
+    imageRepository,
+    dns,
+    proxy,
+    etcd: { local },
   };
 }

@@ -84,8 +84,18 @@ function idOf(key: string, packages: string): string {
 async function withGpg<T>(work: (gpg: Gpg) => Promise<T>): Promise<T> {
   const home = fs.mkdtempSync(path.join(tmpdir(), "kubeadm-ha-gpg-"));
   const options = [
-    ...["--homedir", home, "--batch", "--armor", "--pinentry-mode", "loopback", "--passphrase", ""],
-    ...["--faked-system-time", `${longAgo.getTime() / 1000}!`, "--digest-algo", "SHA512"],
+    "--homedir",
+    home,
+    "--batch",
+    "--armor",
+    "--pinentry-mode",
+    "loopback",
+    "--passphrase",
+    "",
+    "--faked-system-time",
+    `${longAgo.getTime() / 1000}!`,
+    "--digest-algo",
+    "SHA512",
   ];
   try {
     return await work((args, input = "") => run("gpg", [...options, ...args], { input }));

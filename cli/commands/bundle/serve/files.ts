@@ -21,7 +21,10 @@ export function serveFiles(manifest: Omit<Manifest, "files">): Record<string, st
     ["suite", apt.suite],
     ["packages", ...servePackages],
     ...images.map((image) => [
-      ...["image", image.folder, nameInMirror(image), image.digest],
+      "image",
+      image.folder,
+      nameInMirror(image),
+      image.digest,
       // A later bundle must keep these, but not others that an index happens to have.
       ...architectures.filter((one) => image.architectures.includes(one)),
     ]),

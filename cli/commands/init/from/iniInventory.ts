@@ -9,7 +9,8 @@ import { Inventory } from "./inventory";
  */
 export function iniInventory(text: string, file: string): Inventory {
   const inventory = new Inventory();
-  let [group, kind] = ["ungrouped", "hosts"];
+  let group = "ungrouped";
+  let kind = "hosts";
   for (const [i, whole] of text.split("\n").entries()) {
     const line = whole.trim();
     if (line === "" || /^[#;]/.test(line)) continue;
