@@ -17,7 +17,7 @@ const ofContainerd = [
   "containerd-service",
   "containerd-package",
 ];
-const clusterProof = ["cluster-proof", "network-proof"];
+const clusterSmokeTest = ["cluster-smoke-test", "network-smoke-test"];
 
 /** Shared scripts that read parameters of a single step. */
 const partsOf: Readonly<Record<string, readonly string[]>> = {
@@ -57,7 +57,7 @@ const partsOf: Readonly<Record<string, readonly string[]>> = {
   ],
   encrypt: ["static-pods"],
   "certify-endpoint": ["kubeadm-certificates"],
-  "update-static-pods": ["user-pods-proof"],
+  "update-static-pods": ["user-pods-smoke-test"],
   "certificates-control-plane": ["existing-etcd"],
   "take-over": ["existing-etcd"],
   init: ["existing-etcd"],
@@ -69,12 +69,12 @@ const partsOf: Readonly<Record<string, readonly string[]>> = {
     "drain",
     "served-ports",
   ],
-  addons: [...clusterProof, "node-dns"],
-  "watch-drill": clusterProof,
+  addons: [...clusterSmokeTest, "node-dns"],
+  "watch-drill": clusterSmokeTest,
   "use-load-balancer": ["failover-server"],
   "apply-manifests": ["prune", "ingress"],
-  verify: clusterProof,
-  probe: clusterProof,
+  verify: clusterSmokeTest,
+  probe: clusterSmokeTest,
   "reconcile-members": ["drain", "turn"],
   "begin-turn": ["turn"],
   "end-turn": ["turn"],

@@ -1,4 +1,4 @@
-# Verifies that Nodes, API servers and etcd members are those of the stack file, and that the cluster works (cluster-proof.sh). NODES lists
+# Verifies that Nodes, API servers and etcd members are those of the stack file, and that the cluster works (cluster-smoke-test.sh). NODES lists
 # the wanted nodes in the layout `joined-node`, and ETCD_MEMBERS those of an external etcd in the layout `etcd-report`. Nodes that are down
 # or in maintenance are left out: if this run had to change one, it has already failed. It prints a small summary in JSON, and warnings.
 : "${HOST_NAME:?}" "${NODES:?}" "${KUBERNETES_VERSION:?}" "${ENDPOINT:?}" "${DNS_ADDRESS:?}" "${DNS_DOMAIN:?}"

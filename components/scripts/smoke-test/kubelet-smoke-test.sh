@@ -15,7 +15,7 @@ kubelet_answers() {
 }
 
 # allow_node_proofs: lets each node read the logs of its test pod, which are empty. That is how a worker proves that an API server reaches
-# its kubelet (node-proof.sh).
+# its kubelet (node-smoke-test.sh).
 allow_node_proofs() {
   local rules
   rules=$(cluster_record members | pick member name | jq -Rn --arg pod "$NODE_PROBE" --argjson labels "{$PROBE_LABELS}" '

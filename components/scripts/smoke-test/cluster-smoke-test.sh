@@ -1,8 +1,8 @@
 # The proof that a cluster works: a write is accepted, a controller acts on it, and the scheduler places pods that start (test-pods.sh); API
-# servers reach the kubelets (kubelet-proof.sh); and pods reach each other, DNS and a new Service (network-proof.sh), with dual stack
-# also by IPv6 (ipv6-proof.sh); and a NetworkPolicy is enforced, where the pod network does that (policy-proof.sh).
+# servers reach the kubelets (kubelet-smoke-test.sh); and pods reach each other, DNS and a new Service (network-smoke-test.sh), with dual stack
+# also by IPv6 (ipv6-smoke-test.sh); and a NetworkPolicy is enforced, where the pod network does that (policy-smoke-test.sh).
 # This file has their order and what they share.
-# As in node-proof.sh, a proof that fails sets FAULT. FIX says what to do. A check that a policy of the user's prevents is left out
+# As in node-smoke-test.sh, a proof that fails sets FAULT. FIX says what to do. A check that a policy of the user's prevents is left out
 # (user-policies.sh).
 
 # How long each part of a proof may take. A new leader needs up to 20 s, and a component that has crashed waits before it starts again.

@@ -1,4 +1,4 @@
-# The proofs that a cluster with dual stack works by IPv6, too. They follow those of network-proof.sh, and use the same pods and Service.
+# The proofs that a cluster with dual stack works by IPv6, too. They follow those of network-smoke-test.sh, and use the same pods and Service.
 
 # verify_ipv6_nodes NAMES: a kubelet reports its IPv6 address only while its host has it.
 verify_ipv6_nodes() {

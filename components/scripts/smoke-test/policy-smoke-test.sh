@@ -1,5 +1,5 @@
 # The proof that the pod network enforces NetworkPolicy: one policy cuts the test pods off, and then lets everything through again. It
-# follows the proofs of network-proof.sh, so all that it blocks has just worked.
+# follows the proofs of network-smoke-test.sh, so all that it blocks has just worked.
 
 # prove_policy NAMES: the pod on this node tests the other nodes' rules for what comes in, and its own node's rules for what goes out.
 # shellcheck disable=SC2016 # The variable in the rules is jq's.
