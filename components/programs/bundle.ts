@@ -8,7 +8,7 @@ import { storedFormat } from "../state/format";
 import { steps, type PrepareStep, type Step } from "../steps/steps";
 import { assignments } from "../text/assignments";
 import { hostLines } from "../text/records";
-import { compact } from "./compact";
+import { compact, withoutUsesLines } from "./compact";
 import { networkVariables } from "./networkVariables";
 import { preflightText } from "./preflightText";
 import { scriptsOf } from "./sharedScripts";
@@ -34,7 +34,7 @@ function script(name: string): string {
   const file = files.get(basename(name));
   if (file === undefined) throw new Error(`${folder} has no script ${basename(name)}`);
   const text = readFileSync(file, "utf8");
-  if (!name.endsWith(".jq")) return text + networkVariables(name);
+  if (!name.endsWith(".jq")) return withoutUsesLines(text) + networkVariables(name);
   const variable = `JQ_${basename(name, ".jq").toUpperCase().replaceAll("-", "_")}`;
   return assignments({ [variable]: text });
 }

@@ -12,3 +12,11 @@ export function withoutComments(program: string): string {
 export function compact(program: string): string {
   return withoutComments(program).replace(/^\s+/gm, "");
 }
+
+/**
+ * Returns a script without the generated lines that say where its functions come from, such as `# Uses lib/lib.sh (die, note).` Their
+ * paths only exist in the repository. The lines are left empty, so that line numbers stay true.
+ */
+export function withoutUsesLines(script: string): string {
+  return script.replace(/^# Uses [\w/-]+\.sh \(.*$/gm, "");
+}

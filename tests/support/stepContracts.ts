@@ -1,4 +1,4 @@
-import { readFileSync, readdirSync } from "node:fs";
+import { readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 
 import { stepNames, steps } from "../../components/steps/steps";
@@ -24,11 +24,21 @@ export function scriptNames(...of: readonly Kind[]): string[] {
     .map((path) => basename(path, ".sh"));
 }
 
-/** A script's text, comments and all. */
-export function scriptText(name: string): string {
+/** A script's path below `components/scripts`, such as `lib/wait.sh`. */
+export function scriptPath(name: string): string {
   const path = paths.find((one) => basename(one, ".sh") === name);
   if (path === undefined) throw new Error(`there is no ${name}.sh`);
-  return readFileSync(join(scripts, path), "utf8");
+  return path;
+}
+
+/** A script's text, comments and all. */
+export function scriptText(name: string): string {
+  return readFileSync(join(scripts, scriptPath(name)), "utf8");
+}
+
+/** Replaces a script's text in the repository. */
+export function writeScript(name: string, text: string): void {
+  writeFileSync(join(scripts, scriptPath(name)), text);
 }
 
 /** The parameters that a script says it takes, by `: "${NAME:?}"`, or `"${NAME?}"` where they may be empty, or `"${NAME:=}"` where they may be missing. */

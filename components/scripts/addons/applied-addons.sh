@@ -1,6 +1,7 @@
 # What the cluster keeps of the applied add-ons, in Secrets of kube-system, so that every control plane has it and a restore takes it back
 # with the objects. A mark says which content of an add-on was applied last, and is `stale` while a run may change its objects. The
 # manifests are for `kubeadm-ha drift`. They are PACKED by gzip and base64, and may have secrets.
+# Uses addons/manifests.sh (without_secrets), lib/commands.sh (run_logged), lib/lib.sh (die), node/node.sh (kube).
 
 DELIVERY_FILE=/run/kubeadm-ha/addons
 MARKS_SECRET=kubeadm-ha-addons

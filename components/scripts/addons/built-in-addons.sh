@@ -1,4 +1,5 @@
 # What the add-ons of the settings `ingress` and `localStorage` need of the cluster.
+# Uses lib/lib.sh (die), node/node.sh (kube).
 
 # refuse_other_classes ADD-ON...: nobody else's classes may be in their place. The validation has checked those of the stack's add-ons.
 refuse_other_classes() {

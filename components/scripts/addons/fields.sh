@@ -1,5 +1,6 @@
 # Sends OBJECTS (manifests.sh) to the API, and removes the fields that their earlier manifest had. They are applied on the server, which
 # knows who has set each field. It refuses some objects that `kubectl apply` accepts, and these are applied on the client.
+# Uses addons/manifests.sh (installed_objects), node/node.sh (kube).
 
 # The server refuses a list with a key twice, a null in a custom resource, and a change that does not fit a field which it has not got from
 # the manifest, such as the default of `rollingUpdate` beside the strategy `Recreate`.

@@ -1,5 +1,8 @@
 # Takes over the release that Helm has installed under a chart's name and namespace. An ADDON is as in charts.sh. The objects only become
 # the owner's when the upgrade has succeeded. So whoever gives up after a failure, and deletes the chart's entry, loses none of them.
+# Uses addons/charts.sh (has_secrets, placed_objects, release_objects, release_record), addons/fields.sh (field_manager).
+# Uses addons/manifests.sh (apply_manifest, installed_objects, manifest_fails, objects_in, record_objects, without_fields).
+# Uses lib/commands.sh (run_logged), lib/lib.sh (die, warn), node/node.sh (kube).
 
 # Until then, this is their owner. It is also the revision of the record while Helm's Secrets are put aside.
 TAKING_OVER=helm

@@ -1,5 +1,7 @@
 # What the add-on of the setting `ingress` needs of the cluster, and does in it. INGRESS_RULES is `IngressRules` of
 # config/addons/ingressRules.ts, in JSON.
+# Uses addons/manifests.sh (apply_manifest), cluster/cluster.sh (nodes_down), cluster/readings.sh (read_lists).
+# Uses lib/commands.sh (run_logged), lib/lib.sh (die), lib/words.sh (last_words), node/node.sh (kube).
 
 # Takes a list of all Ingresses and IngressClasses, and gives a sentence for each thing that is wrong. An admission policy never looks at the
 # objects that exist already.

@@ -1,6 +1,8 @@
 # Applies manifests so that their objects can be pruned later (prune.sh). An OWNER is `pod-network`, `metrics-server` or `addons`. The
 # cluster's record lists the objects of each owner's manifests, and an annotation marks those that the owner has created. OBJECTS are in
 # JSON, a line each. They may be Secrets, so they never become an argument, and never go into a file or a log.
+# Uses addons/fields.sh (apply_fields, field_manager), cluster/cluster.sh (cluster_record, write_cluster_record), lib/lib.sh (die, warn).
+# Uses lib/wait.sh (waited), node/node.sh (kube).
 
 OWNER_ANNOTATION=kubeadm-ha/owner
 # How long a manifest may wait for a CRD or a webhook, whose pod may have to pull its image first.

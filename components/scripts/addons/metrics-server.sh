@@ -1,4 +1,6 @@
 # What metrics-server needs beside its manifest: a cluster without another one, and the proof that it serves metrics.
+# Uses addons/manifests.sh (installed_objects), cluster/cluster.sh (node_states), lib/lib.sh (die, warn), lib/records.sh (except, pick).
+# Uses lib/wait.sh (wait_until), node/node.sh (kube).
 
 METRICS_API=v1beta1.metrics.k8s.io
 # How long its pods may take to pull their image, and to read the kubelets twice.

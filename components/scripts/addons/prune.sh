@@ -1,4 +1,7 @@
 # Deletes the objects that have left an owner's manifests (manifests.sh).
+# Uses addons/manifests.sh (installed_objects, object_lines, recorded_objects), addons/uninstall.sh (records_among, run_uninstall_hooks).
+# Uses cluster/cluster.sh (write_cluster_record), lib/commands.sh (run_or_die), lib/lib.sh (die, note, warn).
+# Uses lib/records.sh (among, except, pick), lib/wait.sh (wait_until), node/node.sh (kube).
 
 # Objects of these kinds take data with them. They go last, in this order, and only if MAY_DELETE names them.
 DATA_KINDS='PersistentVolumeClaim PersistentVolume CustomResourceDefinition Namespace'

@@ -1,5 +1,7 @@
 # Runs the uninstall hooks of charts that have left the stack file. The step no longer gets such a chart, so the record of its release
 # (charts.sh) has the hooks, if the chart had `uninstallHooks`: a key for each event, with an ADDON that has only these hooks, compressed.
+# Uses addons/charts.sh (has_secrets, run_hooks, time_limit), addons/prune.sh (find_object), lib/commands.sh (run_logged), lib/lib.sh (die).
+# Uses node/node.sh (kube).
 
 # A Secret holds 1 MiB, which this is in base64, less some room for the revision.
 MOST_HOOK_BYTES=1390000

@@ -1,4 +1,6 @@
 # Waits for the workloads among an add-on's OBJECTS (manifests.sh). No message quotes a log, an event or a status, which may have secrets.
+# Uses addons/ingress.sh (crashing_traefik, refuse_crashing_traefik), addons/pod-security.sh (warn_of_refused_pods).
+# Uses cluster/cluster.sh (nodes_down), lib/lib.sh (die), lib/wait.sh (wait_until), node/node.sh (kube).
 
 # wait_for_workloads WHAT OBJECTS SECONDS: ends the step unless they get ready. A Job that is gone has been cleaned up after its end.
 wait_for_workloads() {

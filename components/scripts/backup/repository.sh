@@ -1,5 +1,7 @@
 # The backup repository, in which restic keeps encrypted copies of snapshots outside of the cluster. Its address, password and keys are in
 # the environment (load_backup_settings). All members use the same repository.
+# Uses backup/snapshots.sh (backup_warning), lib/commands.sh (run_or_die), lib/files.sh (write_if_changed), lib/lib.sh (die, note, owner).
+# Uses lib/proxy.sh (use_proxy), lib/records.sh (pick).
 
 REPOSITORY_HELP="check backup.repository and the secret backupCredentials in the stack file, and that this host reaches the repository"
 # restic keeps its cache here, which can be deleted at any time.

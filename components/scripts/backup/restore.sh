@@ -1,4 +1,9 @@
 # What the steps share that restore etcd: where the snapshot comes from, and where the data go.
+# Uses backup/repository.sh (cluster_id, has_repository, open_repository, read_copies, restic_to).
+# Uses backup/snapshots.sh (can_restore, is_whole, load_backup_settings, oldest_first, snapshot_file, snapshot_names, snapshot_revision).
+# Uses etcd/etcdctl.sh (etcd_record, find_healthy_member), lib/commands.sh (cannot_check, run_logged, run_or_die).
+# Uses lib/files.sh (contains, write_if_changed), lib/flush.sh (mark_done), lib/lib.sh (as_number, die, note), lib/records.sh (pick).
+# Uses lib/wait.sh (wait_until).
 
 # The data that restores have replaced are kept here, in a folder for each. Only the teardown deletes them.
 REPLACED_DATA=$STATE/replaced-etcd-data

@@ -1,4 +1,6 @@
 # Snapshots of etcd on this host: how they are created, verified and kept. A name has the time, the host and etcd's revision.
+# Uses etcd/etcdctl.sh (etcdctl_at, status_field), host/adoption.sh (was_adopted), lib/commands.sh (run_logged, run_or_die).
+# Uses lib/lib.sh (as_number, die, note, warn).
 
 SNAPSHOTS=$STATE/snapshots
 # This file has passwords, so it comes with the certificates. It is missing if backups are disabled.

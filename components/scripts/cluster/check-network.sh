@@ -1,5 +1,8 @@
 # The part of check-members that refuses another pod network than the cluster has, and changes of Cilium that would break it. Two pod
 # networks at once work on no node, and a former one leaves its interfaces and configuration on each.
+# Uses addons/manifests.sh (recorded_objects), cluster/cluster.sh (cluster_record), lib/commands.sh (cannot_check), lib/lib.sh (die).
+# Uses lib/records.sh (pick), lib/versions.sh (minor_of), network/cilium.sh (cilium_daemon).
+# Uses network/pod-networks.sh (is_left_to_user, network_daemons), node/node.sh (kube).
 
 check_network() {
   refuse_other_networks

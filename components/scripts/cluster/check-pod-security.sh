@@ -1,6 +1,7 @@
 # The check before the hardened profile makes a running cluster enforce Pod Security. Pods that run are not affected, so without it nobody
 # would notice until one of them has to be created again, perhaps when its node is drained. A restore repeats the check, because
 # the snapshot may be older than the namespaces' labels.
+# Uses cluster/check-upgrade.sh (ignored, problem, recorded_settings), lib/lib.sh (die, not_checked, warn), node/node.sh (kube).
 
 ENFORCING_LABEL=pod-security.kubernetes.io/enforce
 POD_SECURITY_HELP="make the pods meet the Pod Security Standard restricted, or give their namespace another level with\

@@ -1,5 +1,10 @@
 # The checks before an upgrade of Kubernetes. They report everything in the cluster that stands against it, in one list. The preflights have
 # already compared the versions.
+# Uses backup/snapshots.sh (snapshot_before), cluster/cluster.sh (find_stacked_etcd, node_states).
+# Uses etcd/etcd-upgrade.sh (make_etcd_ready_for, release_before_upgrade).
+# Uses etcd/etcdctl.sh (etcd_members, etcdctl_at, host_of, serves, status_field), lib/commands.sh (cannot_check, run_logged).
+# Uses lib/lib.sh (as_number, die, not_checked, note), lib/records.sh (among, index_by_name, pick).
+# Uses lib/versions.sh (later_minor, lowest_etcd_before, minor_of, older), node/node.sh (api_answers, kube, kubeadm_images, node_versions).
 
 # check_upgrade: ends the step if the cluster cannot be upgraded to KUBERNETES_VERSION. MEMBERS must be as the stack file has them.
 check_upgrade() {

@@ -1,5 +1,6 @@
 # The cluster's lock, which admits one disruptive operation at a time (docs/develop/design.md#the-clusters-lock). It is the Lease kube-system/kubeadm-ha.
 # These functions also run on control planes that no stack has prepared, so they use only kubectl and kubeadm's own credential.
+# Uses lib/lib.sh (as_number), lib/words.sh (last_words).
 
 LEASES=/apis/coordination.k8s.io/v1/namespaces/kube-system/leases
 LEASE_CREDENTIAL=/etc/kubernetes/admin.conf

@@ -1,4 +1,7 @@
 # What the steps of a control plane share beside node.sh: the cluster's record, its Nodes, the login user's kubeconfig, and the PKI.
+# Uses control-plane/control-plane-files.sh (install_files), etcd/etcdctl.sh (find_healthy_member), host/adoptee.sh (is_former_id).
+# Uses keys/key-digests.sh (shares_key), lib/commands.sh (run_logged), lib/files.sh (write_if_changed), lib/lib.sh (die, note).
+# Uses lib/records.sh (except, pick), lib/wait.sh (wait_until), node/node.sh (api_answers, kube, mode_of_copy).
 
 ADMIN_CONF=$STATE/admin.conf
 # This file names the login user who has got a kubeconfig.

@@ -1,4 +1,6 @@
 # What a release removes from the cluster and from etcd.
+# Uses cluster/cluster.sh (recorded_id), etcd/etcdctl.sh (etcdctl_at), host/adoption.sh (was_adopted).
+# Uses host/steps/hand-over.sh (is_released), lib/commands.sh (cannot_check, run_logged, run_or_die), lib/lib.sh (die), node/node.sh (kube).
 
 # It uses kubeadm's own credential, which is still there when a release runs again.
 ADMIN_CONF=/etc/kubernetes/admin.conf

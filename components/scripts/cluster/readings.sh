@@ -1,6 +1,8 @@
 # What `kubeadm-ha status` and the metrics read from the API server on this host. Each function prints a line of JSON (cli/commands/status/facts.ts):
 # the reading, or that it is slow if there is no answer within READ_SECONDS. After an error it prints nothing. They use curl, which starts
 # much faster than kubectl. Times are ages in seconds, by this host's clock.
+# Uses control-plane/serving-approval.sh (approves_kubelets), lib/ports.sh (tcp_open), network/pod-paths.sh (reach_pods, runs_flannel).
+# Uses node/node.sh (embedded).
 
 # read_lists READING FILTER PATH...: gives the items of all these lists to jq's FILTER.
 read_lists() {

@@ -1,4 +1,6 @@
 # What the dates of a control plane's certificates say, and whether this host's clock can judge them.
+# Uses endpoint/servers.sh (server_in), host/host-readings.sh (certificate_dates), keys/control-plane-keys.sh (certificate_in).
+# Uses lib/dates.sh (epoch_seconds), lib/lib.sh (as_number, die), lib/schedule.sh (clock_state), node/node.sh (kubelet_certificate_expired).
 
 # future_certificates: prints kubeadm's names for those that are not valid yet, and that this host can sign. kubeadm only lists when they end.
 future_certificates() {

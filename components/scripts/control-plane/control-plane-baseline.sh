@@ -1,4 +1,9 @@
 # A control plane's files in the baseline `update`: its static pods, the files that they read, and the cluster's keys.
+# Uses cluster/cluster.sh (cluster_record, key_copies), control-plane/control-plane-files.sh (reads_changed_files).
+# Uses control-plane/static-pods.sh (replace_static_pods, static_pods, without_kubelet, works).
+# Uses keys/control-plane-keys.sh (is_as_installed), lib/baseline.sh (diff_from, to_baseline), lib/commands.sh (run_logged).
+# Uses lib/files.sh (set_access, write_file), lib/lib.sh (die, note), lib/wait.sh (wait_until).
+# Uses node/node-baseline.sh (keep_proved, settings_to_baseline), node/node.sh (mode_of_copy).
 
 control_plane_to_baseline() {
   local name file

@@ -1,5 +1,6 @@
 # The files that arguments of the API server, the controller manager and the scheduler name, such as an audit policy. These components read
 # them only when they start.
+# Uses lib/commands.sh (run_logged).
 
 # This folder has the files as the stack file wants them.
 WANTED_FILES=$STATE/files

@@ -1,5 +1,10 @@
 # What it means that a control plane works with new static pods: they serve and stay up, and the cluster does its work through this API
 # server. A proof that fails sets FAILED to the component, and FAULT to its error.
+# Uses control-plane/static-pod-rollback.sh (failing_static_pod, last_error, wait_for_static_pods).
+# Uses control-plane/static-pods.sh (running_containers, static_pods, works), lib/wait.sh (wait_until).
+# Uses node/leases.sh (own_lease, wait_for_own_lease), node/node-smoke-test.sh (fault, kubelet_error).
+# Uses smoke-test/cluster-smoke-test.sh (hold_since, leave_out_pods, through_api_server), smoke-test/kubelet-smoke-test.sh (prove_kubelets).
+# Uses smoke-test/test-pods.sh (prove_controllers, remove_probes).
 
 # Whether the cluster did its work before the change. If it did not, the proof does not demand that: the change may be its repair, and one
 # repaired control plane may not be enough.

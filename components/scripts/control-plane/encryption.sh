@@ -1,5 +1,6 @@
 # The configuration with the generated key for Secrets (components/render/kubernetes/encryption.ts). No API server may write with the key
 # before all can read with it. So a running one first gets the file with another provider in front, which the step `encrypt` takes out.
+# Uses lib/lib.sh (die), node/node.sh (is_set_up).
 
 ENCRYPTION_FILE=kubeadm-ha-encryption.yaml
 ONLY_READING='# until all API servers have the key'

@@ -1,5 +1,13 @@
 # shellcheck disable=SC2153 # ADDRESS is a parameter of join.sh
 # How a control plane joins the cluster, and how it joins stacked etcd again after it has lost its member.
+# Uses backup/restore.sh (put_data_aside).
+# Uses cluster/cluster.sh (cluster_record, find_stacked_etcd, other_control_planes, require_api_server, set_apart).
+# Uses control-plane/static-pods.sh (start_static_pods, stop_stacked_etcd).
+# Uses etcd/etcdctl.sh (etcd_members, etcdctl_at, host_of, initial_cluster, learner_started, member_ids, own_entry, promote).
+# Uses etcd/etcdctl.sh (remove_members_at, serves), host/adoption.sh (was_adopted), lib/commands.sh (run_logged, run_or_die).
+# Uses lib/lib.sh (die, note), lib/ports.sh (tcp_open), lib/records.sh (pick), lib/wait.sh (wait_until).
+# Uses network/pod-range.sh (follow_pod_range), node/kubelet.sh (kubelet_version).
+# Uses node/node.sh (api_answers, is_set_up, joined_before, kube, kubeadm_images).
 
 # A join that was interrupted after its last step is complete all the same.
 is_complete_control_plane() {

@@ -1,4 +1,5 @@
 # What `kubeadm upgrade apply` does beside manifests, certificates, settings and addons. A test compares its phases with our steps.
+# Uses cluster/cluster.sh (cluster_record, write_cluster_record), lib/commands.sh (run_logged).
 
 # update_kubeadm_rbac: creates the roles and bindings that the installed kubeadm expects, such as the one that lets API servers reach
 # kubelets. It does so only once for each release, because a user may have removed some on purpose. The phase always creates a token, so

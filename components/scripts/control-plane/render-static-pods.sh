@@ -1,4 +1,5 @@
 # Lets kubeadm render the manifests that a control plane's update wants. Nothing that runs is changed.
+# Uses lib/commands.sh (run_or_die), lib/files.sh (write_if_changed), lib/lib.sh (note), node/patches.sh (write_patches).
 
 # kubeadm's configuration, while this step runs.
 SETTINGS_FILE=$STATE/kubeadm-settings.yaml

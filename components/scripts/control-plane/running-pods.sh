@@ -1,5 +1,7 @@
 # Whether a control plane node runs its static pods as their manifests say. The kubelet reads every file in the manifests' directory whose
 # name does not begin with a dot. If two files define the same pod, it may run either.
+# Uses addons/manifests.sh (parse_manifest), control-plane/static-pods.sh (running_containers, static_pods).
+# Uses control-plane/user-pods.sh (parts_in, pods_in), lib/lib.sh (die), lib/wait.sh (wait_until).
 
 # pod_in FILE: prints the manifest as JSON, and fails for a file that is no manifest. kubectl's errors may quote a secret.
 pod_in() {

@@ -1,5 +1,7 @@
 # Approves the kubelets' requests for serving certificates, as far as the cluster's record vouches for them. A Node's own status does not
 # count, because its kubelet writes it. No request is denied, so that another approver can still approve it.
+# Uses cluster/cluster.sh (cluster_record), host/ipv6.sh (ipv6_digits), lib/lib.sh (not_checked, note, warn).
+# Uses lib/members.sh (recorded_address), lib/records.sh (pick), node/node.sh (kube), node/serving-requests.sh (waiting_requests).
 
 # approves_kubelets: succeeds if the stack file has asked for that (prepare-node.sh).
 approves_kubelets() {

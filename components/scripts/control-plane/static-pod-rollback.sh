@@ -1,5 +1,9 @@
 # While an update replaces the static pods of a control plane, it keeps their last manifests that worked, with the files that they read. If
 # the new ones do not work, it returns to these.
+# Uses control-plane/static-pods.sh (replace_static_pods, static_pods, without_kubelet, works).
+# Uses failover/failover-server.sh (keep_controller_manager_home), lib/commands.sh (run_logged), lib/files.sh (write_file).
+# Uses lib/flush.sh (end_work, flush_to_disk), lib/lib.sh (die, note), lib/versions.sh (later_minor), lib/wait.sh (wait_until).
+# Uses node/node-baseline.sh (keep_proved).
 
 # keep_former_manifests NAME...: does not overwrite those that an interrupted run has kept, which are the last ones that worked.
 keep_former_manifests() {

@@ -1,4 +1,8 @@
 # Stops and starts single static pods of a control plane. Its other pods keep running.
+# Uses control-plane/control-plane-files.sh (install_files), control-plane/running-pods.sh (refuse_second_manifests).
+# Uses etcd/etcdctl.sh (serves), failover/failover-server.sh (end_blind_controller_manager, stand_in_for_kubelet).
+# Uses lib/commands.sh (run_logged), lib/lib.sh (die), lib/wait.sh (wait_until), node/node.sh (api_answers).
+# Uses node/restart-kubelet.sh (start_kubelet).
 
 MANIFESTS=/etc/kubernetes/manifests
 # The manifests of stopped static pods are kept here, so they also stay stopped after a reboot.

@@ -1,4 +1,6 @@
 # What teardown removes from a control plane beside what every node has.
+# Uses cluster/cluster.sh (is_of_this_cluster), control-plane/user-pods.sh (end_all_user_pods, remove_user_pods).
+# Uses guard/guards.sh (remove_guard), host/adoption.sh (was_adopted), host/teardown-limits.sh (within), lib/lib.sh (note).
 
 clean_control_plane() {
   within 60 "the guard of etcd" remove_guard etcd

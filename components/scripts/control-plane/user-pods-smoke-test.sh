@@ -1,4 +1,8 @@
 # Proves that the user's static pods work, and returns to their former files if a change has broken them or the endpoint.
+# Uses control-plane/static-pods.sh (running_containers, without_kubelet).
+# Uses control-plane/user-pods.sh (copy_below, install_user_pods, parts_in, pods_in, put_pod_file, replace_user_pods).
+# Uses lib/commands.sh (run_logged), lib/files.sh (write_if_changed), lib/flush.sh (end_work, flush_to_disk), lib/lib.sh (die, note).
+# Uses lib/wait.sh (wait_until), node/node.sh (api_answers, kube).
 
 # While pods change, this folder has what worked before: `names` of the pods, their `traces`, the `paths` that may change, and below `files`
 # those of them that existed. `served` says that the API has answered at the endpoint.

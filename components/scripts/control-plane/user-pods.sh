@@ -1,4 +1,7 @@
 # The user's static pods on a control plane (the setting staticPods): installing them, ending them, and giving their virtual IPs up.
+# Uses cluster/cluster.sh (cluster_record), control-plane/static-pods.sh (end_containers, running_containers, without_kubelet).
+# Uses lib/baseline.sh (access_of), lib/commands.sh (attempt, run_logged, run_or_die), lib/files.sh (set_access, write_if_changed).
+# Uses lib/lib.sh (note), lib/ports.sh (has_address), lib/wait.sh (wait_until).
 
 USER_PODS=$STATE/static-pods
 # This file has the pods as the stack file wants them. Each line begins with the name of a pod's entry:

@@ -1,4 +1,11 @@
 # What a control plane needs beside its update to go back to the previous minor version (docs/develop/design.md#rollbacks).
+# Uses control-plane/kubeadm-certificates.sh (issue_component_certificate).
+# Uses control-plane/render-static-pods.sh (delete_rendered_files, render_manifests).
+# Uses control-plane/running-pods.sh (refuse_second_manifests).
+# Uses control-plane/static-pods.sh (replace_static_pods, static_pods, without_kubelet), lib/commands.sh (run_logged).
+# Uses lib/files.sh (write_file), lib/flush.sh (end_work), lib/lib.sh (die, note), lib/wait.sh (wait_until), lib/words.sh (in_one_line).
+# Uses node/node.sh (is_set_up, joined_before, kube), node/rejoin.sh (rejoin_control_plane, replace_kubelet_in_place).
+# Uses os/debian.sh (has_downloads).
 
 # await_former_kube_proxy VERSION: waits until the DaemonSet has replaced its pods of this version.
 await_former_kube_proxy() {

@@ -1,5 +1,6 @@
 # What the steps of `kubeadm-ha convert` share. They run on nodes that no stack has yet.
 # shellcheck disable=SC2034 # The shared scripts and the steps use these variables.
+# Uses lib/lib.sh (die), lib/wait.sh (wait_until), node/node.sh (kube).
 
 RUN_AGAIN="run the same \`kubeadm-ha convert\` again"
 SEE_SOURCE="check that the host reaches its package sources, and that they have this version, then $RUN_AGAIN"

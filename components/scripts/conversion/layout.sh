@@ -1,4 +1,6 @@
 # Finds out where a node differs from one with packages and kubeadm's paths. Nothing here changes the node.
+# Uses conversion/conversion.sh (with_usual_keys), host/containerd-version.sh (containerd_version).
+# Uses inspection/services.sh (command_of, property), os/debian.sh (package_of).
 
 # parts_to_convert: prints `containerd`, `kubernetes` and `keys`, each on a line if the node needs that conversion.
 parts_to_convert() {

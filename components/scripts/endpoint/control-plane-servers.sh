@@ -1,4 +1,7 @@
 # The kubeconfigs that only a control plane can point at ENDPOINT: those of its components, and those in the cluster's ConfigMaps.
+# Uses control-plane/static-pods.sh (end_containers), endpoint/servers.sh (move_component, server_in, set_server).
+# Uses failover/failover-server.sh (record_server, uses_server), lib/commands.sh (run_logged), lib/files.sh (contains), lib/lib.sh (note).
+# Uses node/node.sh (kube).
 
 # The ConfigMap kube-proxy has this annotation from the change of its server until its pods are being replaced.
 RESTART_DUE=kubeadm-ha/restart

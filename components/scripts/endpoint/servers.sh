@@ -1,4 +1,7 @@
 # The `server` of a node's kubeconfigs. Nothing here changes their CAs or their credentials.
+# Uses lib/files.sh (write_if_changed), lib/flush.sh (end_work).
+# Uses node/node.sh (api_answers, is_set_up, joined_before, kubelet_certificate_expired).
+# Uses node/restart-kubelet.sh (remember_access, restart_with_new_access, start_kubelet).
 
 # This file names the components whose kubeconfig has got another server, until they have been restarted.
 MOVING=$STATE/moving-to-endpoint

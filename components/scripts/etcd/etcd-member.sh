@@ -1,4 +1,7 @@
 # What the steps of an external etcd's hosts share beside etcdctl.sh: our record in etcd, the certificates, and the service on this host.
+# Uses etcd/etcdctl.sh (etcd_members, etcd_record, etcdctl_at, find_healthy_member, has_data), etcd/former-etcd.sh (refuse_former_etcd).
+# Uses lib/commands.sh (cannot_check, run_logged, run_or_die), lib/files.sh (write_if_changed), lib/lib.sh (die), lib/records.sh (pick).
+# Uses lib/reload.sh (need_reload, write_unit), lib/wait.sh (wait_until).
 
 ETCD_PKI=/etc/etcd/pki
 ETCD_SETTINGS=/etc/etcd/etcd.env

@@ -1,4 +1,6 @@
 # Installs etcd's programs on a control plane.
+# Uses backup/snapshots.sh (can_restore), host/image-files.sh (unpack_from_image), host/images.sh (fetch_image).
+# Uses lib/commands.sh (run_logged, run_or_die), node/node.sh (kubeadm_images).
 
 # An image of etcd is unpacked here for a while.
 ETCD_IMAGE=$STATE/etcd-image

@@ -1,4 +1,5 @@
 # Downloads a release of an external etcd, and verifies its checksum.
+# Uses lib/commands.sh (run_logged, run_or_die), lib/lib.sh (die, note).
 
 RELEASES=/opt/etcd
 

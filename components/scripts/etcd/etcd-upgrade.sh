@@ -1,4 +1,7 @@
 # What a stacked and an external etcd need before their next minor version.
+# Uses etcd/etcdctl.sh (etcd_members, etcd_metric, etcdctl_at, host_of, serves, status_field).
+# Uses lib/lib.sh (as_number, die, not_checked, note), lib/ports.sh (tcp_open), lib/records.sh (pick), lib/versions.sh (older).
+# Uses lib/wait.sh (wait_until, waited).
 
 # running_versions: prints the versions of the members that answer, the oldest first.
 running_versions() {

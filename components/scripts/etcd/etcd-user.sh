@@ -1,4 +1,5 @@
 # The user etcd. An external etcd runs as this user, and with the hardened profile it owns the folder of a stacked one.
+# Uses lib/commands.sh (attempt, run_logged), lib/files.sh (write_if_changed).
 
 # create_etcd_user: the file that says so is written first, because only a user that we have created is removed again.
 create_etcd_user() {

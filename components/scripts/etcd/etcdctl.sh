@@ -1,5 +1,7 @@
 # Asks and changes etcd's members, stacked or external. etcdctl talks to them directly, so this works while the API server is down, and from
 # a host that is not a member yet. ETCD_HOSTS lists the hosts that may have a member, in the layout `host`.
+# Uses backup/snapshots.sh (snapshot_before), etcd/voters.sh (refuse_lost_voters, secure_checkpoint), lib/commands.sh (attempt).
+# Uses lib/lib.sh (die, note), lib/ports.sh (tcp_open), lib/records.sh (among, except, pick), lib/wait.sh (wait_until).
 
 ETCD_DATA=/var/lib/etcd
 # This file marks the data of a stacked member that has joined. Data alone prove nothing: on a new disk etcd may create useless ones.

@@ -1,5 +1,8 @@
 # An etcd that the user runs (`etcd.topology: existing`). Steps only read from it. Those that do get ETCD_ENDPOINTS, its URLs separated by
 # spaces, and ETCD_PREFIX, below which the API servers keep their keys.
+# Uses backup/snapshots.sh (is_whole, refuse_full_disk), control-plane/static-pods.sh (end_containers, without_kubelet, works).
+# Uses etcd/etcdctl.sh (etcdctl_at), lib/files.sh (contains, write_file, write_if_changed), lib/flush.sh (end_work).
+# Uses lib/lib.sh (die, note, warn), lib/wait.sh (wait_until), node/node.sh (mode_of_copy).
 
 # This file exists from a change of etcd's CAs until the API server has restarted: it reads them only when it starts.
 NEW_ETCD_CA=$STATE/new-etcd-ca

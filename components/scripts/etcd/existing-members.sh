@@ -1,5 +1,7 @@
 # Guards the majority of an existing etcd whose members run on the stack's hosts, as kubespray's do. Like existing-etcd.sh, it only reads.
 # etcd itself says where its members are: ETCD_ENDPOINTS may name only some of them, or a load balancer.
+# Uses etcd/etcdctl.sh (etcd_members, host_of), etcd/existing-etcd.sh (find_existing_member, first_key_at, last_etcd_error).
+# Uses lib/lib.sh (die), lib/ports.sh (has_address), lib/records.sh (pick), lib/wait.sh (wait_until).
 
 # existing_voters: prints a line `NAME CLIENT-URL PEER-HOST` for each voter, and fails if etcd does not serve. A member may advertise a
 # local client URL. If etcd does not show its members to the API servers' user, each endpoint counts as one.

@@ -1,5 +1,7 @@
 # The etcd service that a host had before its adoption, and the files that make it ours or the user's again. Each function can run again
 # after an interruption anywhere in itself or in another one (docs/develop/design.md#taking-over-an-external-etcd).
+# Uses etcd/etcd-member.sh (configure_member, install_certificates), inspection/etcd-service.sh (etcd_data_folder, find_etcd_service).
+# Uses lib/commands.sh (cannot_check, run_logged), lib/files.sh (write_if_changed), lib/flush.sh (flush_to_disk), lib/lib.sh (die).
 
 # This folder exists until the member runs as ours. Its file `service` has the user's unit, the owner of the data and their folder. Its
 # folder `files` has the originals, and exists while any of them may be replaced.

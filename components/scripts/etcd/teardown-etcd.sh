@@ -1,4 +1,5 @@
 # What teardown removes from an etcd host.
+# Uses etcd/etcd-user.sh (remove_etcd_user), host/teardown-folders.sh (empty), lib/commands.sh (attempt).
 
 # kubeadm never changes an external etcd: its data are deleted here, so that a later cluster is a new one.
 clean_etcd() {

@@ -1,5 +1,8 @@
 # Whether the member on this host counts the voters that `member list` shows. etcd 3.6 can save a checkpoint in which raft lacks a voter,
 # and then starts without that voter for good (docs/develop/design.md#lost-voters).
+# Uses etcd/etcd-upgrade.sh (reach_first_checkpoint, write_empty_entries).
+# Uses etcd/etcdctl.sh (etcd_members, etcdctl_at, host_of, status_field), lib/commands.sh (cannot_check), lib/lib.sh (die, note).
+# Uses lib/records.sh (pick), lib/wait.sh (wait_until, waited).
 
 # secure_checkpoint: lets the member save a checkpoint from which it starts with the voters that it counts now. The caller has set
 # HEALTHY_MEMBER. If that takes too long, lost_voters still names them.

@@ -1,5 +1,8 @@
 # Which server the kubelet and the controller manager of a control plane node use with `failover: fast`. Through the load balancer they
 # outlast their own API server, but neither may reach an API server that is older than itself (docs/develop/design.md#failover).
+# Uses control-plane/static-pods.sh (end_containers, replace_static_pods, running_containers).
+# Uses endpoint/servers.sh (server_in, set_server, trusted_api_answers), lib/files.sh (contains, write_if_changed).
+# Uses lib/versions.sh (minor_of), lib/wait.sh (wait_until), node/leases.sh (renew_own_lease), node/node.sh (kube).
 
 # This file exists while the node has `failover: fast`. It has the `host:port` that was last chosen.
 CHOSEN_SERVER=$STATE/failover-server

@@ -2,6 +2,7 @@
 # kube-proxy. kubeadm replaces its objects whole, so each run sets our fields again. They have a field manager of their own, which lets an
 # empty object take them back.
 # shellcheck disable=SC2016 # These variables are jq's.
+# Uses lib/commands.sh (run_logged), lib/lib.sh (die, warn), node/node.sh (kube), smoke-test/network-smoke-test.sh (dns_service).
 
 NODE_DNS_NAME=coredns-on-node
 NODE_DNS_LABEL=kubeadm-ha/dns

@@ -1,6 +1,7 @@
 # A guard asks the servers of one client program for their health, and has that client's connections to a sick server reset. The client
 # then uses the other servers by itself (docs/develop/design.md#the-guards). This is a program of its own, without the shared scripts:
 # `guardProgram` in bundle.ts puts its settings in front of it. It has no `set -e`, because it must outlive every failed command.
+# Uses guard/close-connections.sh (close_connections).
 : "${GUARD:?}" "${CLIENT_USER:?}" "${SERVERS:?}" "${PORT:?}" "${HEALTH_PATH:?}" "${TLS_OPTIONS:?}" "${TIMEOUT:?}" "${FALL:?}"
 : "${HOLD_FILE:=}" "${OWN_NAME:=}" "${OWN_ADDRESS:=}" "${ENDPOINT:=}" "${API_CA:=}"
 

@@ -1,5 +1,7 @@
 # Installs and removes the guards of this host (guard.sh), and reads what they do. The guard `etcd` runs beside an API server that has an
 # external etcd, the guard `api` runs beside nginx and some HAProxy, and the guard `nodes` (node-guard.sh) runs beside forwarded ports.
+# Uses lib/baseline.sh (service_to_baseline), lib/commands.sh (attempt, run_logged, unmask), lib/files.sh (write_file).
+# Uses lib/reload.sh (need_reload, reload_if_needed, write_unit).
 
 GUARDS=(etcd api nodes)
 # While this file has the line `NAME SECONDS`, and the host's uptime is below those seconds, the guard `etcd` keeps that member out.

@@ -1,5 +1,6 @@
 # Closes the load balancer's connections to a node that has died, so that their clients connect again, and get another node
 # (docs/develop/design.md#the-guards). Like guard.sh this is a program of its own, which must outlive every failed command.
+# Uses guard/close-connections.sh (close_connections).
 : "${CLIENT_USER:?}" "${SERVERS:?}" "${PORTS:?}" "${SILENT_SECONDS:?}"
 
 # Nothing listens on the port of the discard protocol, so a living node refuses it at once, and no application sees the question.

@@ -1,4 +1,6 @@
 # What the preparation does on a node of a running cluster, once the host has its marker (adoption.sh).
+# Uses host/adoption.sh (was_adopted), host/containerd-version.sh (toml_keys), host/kernel.sh (turn_swap_off).
+# Uses lib/files.sh (write_if_changed), node/node.sh (joined_before).
 
 # fit_adopted_node: gives a node that was taken over what our joins and preparations would have left on it.
 fit_adopted_node() {

@@ -1,4 +1,5 @@
 # Recognizes a host that the stack is to take over. ADOPT is the digest that the stack file has for it, and is empty for other hosts.
+# Uses inspection/etcd-service.sh (find_etcd_service), inspection/settings-digest.sh (settings_digest), lib/lib.sh (owner).
 
 # is_unowned: succeeds if no stack has this host. The stack that has released it may still have its ADOPT, and must not take it back.
 is_unowned() {

@@ -1,4 +1,6 @@
 # How the preparation takes over a host of a running cluster. It restarts nothing: that is left to the host's update, in its turn.
+# Uses host/adoptee.sh (has_first_format), host/first-format.sh (convert_first_format), host/hosts-file.sh (disown_hosts_entries).
+# Uses lib/commands.sh (run_logged), lib/files.sh (write_if_changed), lib/lib.sh (note, owner).
 
 # What the host had before. The folder exists on every host that was taken over.
 BEFORE_ADOPTION=$STATE/before-adoption

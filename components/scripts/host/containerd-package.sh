@@ -1,4 +1,9 @@
 # The change from one package of containerd to the other. The two cannot be installed side by side.
+# Uses host/containerd-version.sh (containerd_version), host/containerd.sh (restart_containerd).
+# Uses lib/baseline.sh (drop_from_baseline, to_baseline), lib/commands.sh (error_lines, run_logged, unmask).
+# Uses lib/files.sh (write_if_changed), lib/flush.sh (end_work, flush_to_disk), lib/lib.sh (die), lib/versions.sh (older).
+# Uses node/node-smoke-test.sh (fault), node/node.sh (joined_before).
+# Uses os/debian.sh (download_replacement, downloaded_names, missing_packages, packages_replaced_by, purge_removed, replace_with_downloads).
 
 # prepare-node downloads the wanted package into new/, and into former/ the packages that it replaces, as the way back. When both are
 # complete, it creates the file for-<package>.

@@ -1,4 +1,5 @@
 # Our drop-ins for containerd's systemd unit. A reload of systemd is slow, so the caller causes one for all of them.
+# Uses host/containerd-version.sh (toml_lines), lib/files.sh (write_file, write_if_changed), lib/lib.sh (as_number).
 
 CONTAINERD_UNIT=/etc/systemd/system/containerd.service.d
 # The limit has a file of its own, because a member only gets it when it is this node's turn to be updated (update-node.sh).

@@ -1,4 +1,10 @@
 # containerd's configuration on a node, and its restart.
+# Uses host/containerd-service.sh (configure_containerd_service, configure_containerd_start, limit_open_files).
+# Uses host/containerd-version.sh (config_in_version, config_version, toml_keys, toml_settings, versions_of).
+# Uses host/drop-ins.sh (drop_in_problem), host/registry-files.sh (is_of_registries).
+# Uses lib/baseline.sh (service_to_baseline, text_to_baseline, to_baseline), lib/commands.sh (run_logged, unmask).
+# Uses lib/files.sh (is_ours, keep_original, write_file, write_if_changed), lib/flush.sh (end_work), lib/lib.sh (die).
+# Uses lib/wait.sh (wait_until), node/node-smoke-test.sh (containerd_error), node/node.sh (joined_before, kubeadm_images).
 
 FORMER_CONFIG=$STATE/containerd-former.toml
 # A member's new configuration waits here until it is this node's turn to be updated (update-node.sh).

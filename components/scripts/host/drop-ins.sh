@@ -1,4 +1,5 @@
 # Checks the additions to containerd's configuration that the host's owner or other programs have put into DROP_INS.
+# Uses host/containerd-version.sh (containerd_version, toml_keys, toml_lines).
 
 # drop_in_problem TEXT: prints what is wrong with the drop-ins beside this configuration, or nothing. containerd 1.x replaces a plugin's
 # whole section with a drop-in's, and 2.x merges single settings.

@@ -1,4 +1,5 @@
 # The files of the setting `firewall`, and what the preparation, the teardown and `kubeadm-ha status` do with them.
+# Uses host/nftables.sh (drops_packets, unload_table), lib/commands.sh (attempt), lib/lib.sh (note).
 
 FIREWALL_TABLE='inet kubeadm-ha-firewall'
 FIREWALL_RULES=/etc/kubeadm-ha-firewall.nft

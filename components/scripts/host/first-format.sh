@@ -1,4 +1,5 @@
 # Converts what commit 07d14c2 has left on a host (format 1). The host then goes the way of any other that is taken over (adoption.sh).
+# Uses host/adoptee.sh (is_former_id), lib/files.sh (write_if_changed), lib/lib.sh (note).
 
 # keepalived runs this check until it has its new configuration.
 FORMER_CHECK=$LIBRARY/check-balancer

@@ -1,4 +1,5 @@
 # A preflight's search for what another installer, such as kubespray, has left on a new node. `kubeadm reset` removes none of it.
+# Uses host/steps/preflight.sh (finding).
 
 # Programs in /usr/local/bin and units in /etc/systemd/system come before those of our packages. Cilium's init containers run as root
 # without the right to write into a folder of another user.

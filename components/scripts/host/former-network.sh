@@ -1,5 +1,6 @@
 # A preflight's search for the pod network of a former cluster, whose interfaces hold addresses and ports, and whose rules and programs
 # drop or redirect packets. The arrays FORMER_* are appended to this file (components/programs/networkVariables.ts).
+# Uses host/steps/preflight.sh (finding).
 
 check_former_network() {
   local found configured pattern

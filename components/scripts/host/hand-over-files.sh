@@ -1,5 +1,7 @@
 # What a release removes from a host, and what it keeps because the cluster needs it. Running services have some of these paths in their
 # settings, so nothing is moved.
+# Uses lib/commands.sh (attempt, run_logged), lib/files.sh (write_if_changed), lib/lib.sh (as_number).
+# Uses os/debian-repositories.sh (publish_repositories), os/debian-updates.sh (allow_automatic_updates).
 
 # leave_host: what only our scripts have done is first written into the host's own settings.
 leave_host() {

@@ -1,4 +1,7 @@
 # The modes and owners that the hardened profile gives to a node's files.
+# Uses etcd/etcd-user.sh (create_etcd_user, remove_etcd_user), lib/baseline.sh (service_to_baseline, to_baseline).
+# Uses lib/commands.sh (attempt, run_logged), lib/files.sh (write_file).
+# Uses os/debian.sh (forget_mode, has_overridden_mode, override_mode, unit_files_of).
 
 CNI_MODES=kubeadm-ha-cni-modes
 # This file lists the packages' files whose mode we have overridden. It exists while the node has the profile.

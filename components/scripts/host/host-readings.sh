@@ -1,5 +1,6 @@
 # What `kubeadm-ha status` and the metrics read on a host itself. Each function read_* prints a line of JSON (cli/commands/status/facts.ts),
 # or nothing if this host has nothing to report.
+# Uses lib/dates.sh (epoch_seconds).
 
 read_time() {
   printf '{"time":%s}\n' "$EPOCHSECONDS"

@@ -1,4 +1,5 @@
 # The stack's names in /etc/hosts.
+# Uses lib/baseline.sh (text_to_baseline, to_baseline).
 
 # write_hosts_entries TEXT: keeps the lines in one marked block. An empty text removes the block.
 write_hosts_entries() {

@@ -1,5 +1,6 @@
 # Reads files out of an image that containerd has. This only asks ctr for the image's digest and its blobs, whose format the OCI defines:
 # ctr's commands that mount an image differ between releases, and fail in some (containerd#12549).
+# Uses os/debian.sh (decompress_zstd).
 
 # unpack_from_image IMAGE PATH FOLDER: unpacks what the image has below the path, which has no leading slash.
 unpack_from_image() {

@@ -1,4 +1,7 @@
 # Pulls a node's images in advance. All hosts do that at the same time, whereas control planes join one after the other.
+# Uses host/containerd-service.sh (containerd_root), host/containerd-version.sh (containerd_version).
+# Uses host/registry-client.sh (ask_registry, token_in_answer, token_service), host/registry-files.sh (is_of_registries).
+# Uses lib/commands.sh (run_or_die), lib/flush.sh (flush_to_disk), node/node.sh (kubeadm_images).
 
 pull_images() {
   local image have

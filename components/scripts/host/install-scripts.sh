@@ -1,4 +1,5 @@
 # Installing the scripts that a preparation has brought (launch/install.sh).
+# Uses lib/flush.sh (flush_to_disk).
 
 # install_scripts: replaces the whole folder, so that an interruption leaves no mixture, and no file of an earlier release stays.
 install_scripts() {

@@ -1,4 +1,6 @@
 # IPv6 on the nodes of a cluster with dual stack.
+# Uses host/adoption.sh (was_adopted), lib/baseline.sh (to_baseline), lib/commands.sh (attempt, run_logged).
+# Uses lib/files.sh (write_if_changed).
 
 IPV6_SYSCTLS=/etc/sysctl.d/99-zz-kubeadm-ha-ipv6.conf
 # The values that the settings of that file had before, a line `key=value` each, in the order in which the teardown sets them again.

@@ -1,4 +1,6 @@
 # What Kubernetes needs of a node's kernel: modules, settings, and no swap.
+# Uses host/inotify.sh (raise_inotify_limits), lib/baseline.sh (to_baseline), lib/commands.sh (attempt, run_logged, run_or_die).
+# Uses lib/files.sh (write_if_changed), lib/lib.sh (as_number, die).
 
 MODULES=(overlay br_netfilter)
 

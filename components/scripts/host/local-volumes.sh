@@ -1,4 +1,5 @@
 # The directory of the setting `localStorage` on a node. The kubelet's service loads this file alone.
+# Uses lib/lib.sh (warn).
 
 # The provisioner's scripts know this name, too (config/addons/localStorage.ts).
 DISK_IS_MISSING=.not-mounted

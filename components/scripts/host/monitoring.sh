@@ -1,4 +1,5 @@
 # What makes this host readable for Prometheus: an exporter, rules that keep everybody else out, and metrics that this host writes itself.
+# Uses host/nftables.sh (unload_table), lib/commands.sh (attempt), lib/schedule.sh (unschedule).
 
 EXPORTER=kubeadm-ha-exporter
 EXPORTER_UNIT_FILE=/etc/systemd/system/$EXPORTER.service

@@ -1,5 +1,6 @@
 # Keeps systemd-networkd from deleting what the cluster has set up. At each start it deletes the addresses, routes and routing rules
 # that it does not know. So does a reload once netplan has written its files again, which it does at every `systemctl daemon-reload`.
+# Uses lib/commands.sh (run_or_die), lib/files.sh (write_file), lib/lib.sh (note), lib/wait.sh (wait_until).
 
 # Its name sorts first, because the first file that matches an interface decides.
 NETWORKD_SETTINGS=/etc/systemd/network/00-kubeadm-ha.network

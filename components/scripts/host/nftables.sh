@@ -1,4 +1,5 @@
 # Keeps a table of ours loaded beside the host's own rules.
+# Uses lib/commands.sh (attempt), lib/reload.sh (write_unit).
 
 NFTABLES_DROP_INS=/etc/systemd/system/nftables.service.d
 

@@ -1,4 +1,6 @@
 # The packages, kernel modules and sysctls that the user wants on a node: the section `nodes` of the stack file, and the node's pool.
+# Uses host/kernel.sh (feature_present, read_sysctl), lib/baseline.sh (to_baseline), lib/commands.sh (run_or_die).
+# Uses lib/files.sh (write_if_changed), lib/lib.sh (die), os/debian.sh (install_by_exact_names, missing_packages).
 
 NODE_MODULES_FILE=/etc/modules-load.d/kubeadm-ha-nodes.conf
 # Its name sorts after that of SYSCTLS, because turning forwarding on resets other values.

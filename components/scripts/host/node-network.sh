@@ -1,4 +1,5 @@
 # Fits a node's own network services to pods.
+# Uses lib/commands.sh (run_logged), lib/files.sh (write_if_changed).
 
 # provide_resolv_conf: all kubelets read systemd-resolved's list of name servers, because it has no local address. Where
 # systemd-resolved does not run, its path becomes a link to /etc/resolv.conf.

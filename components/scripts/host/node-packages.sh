@@ -1,4 +1,8 @@
 # The packages of Kubernetes and containerd on a node.
+# Uses host/containerd-package.sh (prepare_containerd_change, present_containerd, refuse_old_containerd), lib/baseline.sh (to_baseline).
+# Uses node/node.sh (joined_before), os/debian-repositories.sh (add_repositories).
+# Uses os/debian.sh (download_packages, has_downloads, hold_packages, keep_dependencies, missing_packages, unhold_packages).
+# Uses os/packages.sh (install_without_start).
 
 KUBERNETES_PACKAGES=(kubelet kubeadm kubectl)
 # The CNI plugins come from the repository of Kubernetes too, but have versions of their own. A node's PACKAGES include this one.

@@ -1,4 +1,5 @@
 # What a preflight checks between this host and others: that it is no clone of them, and the routes to them.
+# Uses host/steps/preflight.sh (finding), lib/lib.sh (warn).
 
 # check_suspected < SUSPECTED: checks the conflicts that the comparison of all hosts suspects: clones of one machine have the same
 # identities, and a route to a peer may be missing. A virtual IP that no host has yet counts as a peer.

@@ -1,5 +1,6 @@
 # shellcheck disable=SC2153 # ADDRESS is a parameter
 # What a preflight checks of firewalls: the host's own, that of the setting `firewall`, and the lack of both.
+# Uses host/steps/preflight.sh (finding), lib/lib.sh (not_checked, warn).
 
 # report_firewall: prints `firewall KIND` if a new host has a firewall of its own, which may already allow the ports. The program then says
 # what to allow (components/render/hosts/firewallAdvice.ts).

@@ -1,4 +1,5 @@
 # What a preflight checks on the nodes of a cluster with dual stack.
+# Uses host/peers.sh (own_interface), host/steps/preflight.sh (finding, has_its_role), lib/lib.sh (warn).
 
 check_ipv6_address() {
   local found interface others

@@ -1,5 +1,6 @@
 # shellcheck disable=SC2153 # ADDRESS is a parameter of preflight.sh
 # What a preflight checks of the hosts whose address others depend on. Workers do not get this file.
+# Uses host/steps/preflight.sh (finding), lib/lib.sh (warn).
 
 # check_virtual_ip INTERFACE
 check_virtual_ip() {

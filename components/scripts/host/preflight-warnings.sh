@@ -1,4 +1,5 @@
 # What a preflight warns of: it may be intended, so it is no reason to refuse a host.
+# Uses host/peers.sh (in_container), host/steps/preflight.sh (has_its_role), lib/lib.sh (not_checked, warn), os/debian.sh (is_as_packaged).
 
 # The cluster's networks would hide another one that this host reaches. This is only a warning, because an existing cluster cannot
 # change its networks.

@@ -1,4 +1,8 @@
 # What the preparation of every host begins with: it takes the host for this cluster, and makes it ready to install packages.
+# Uses host/adoptee.sh (advice_for_changed_host, has_changed_since_adopt, is_adoptee), host/adoption.sh (adopt_host).
+# Uses host/firewall.sh (remove_firewall), host/hosts-file.sh (write_hosts_entries), host/install-scripts.sh (install_scripts).
+# Uses host/service-updates.sh (reserve_service_updates), lib/baseline.sh (digest_of, to_baseline), lib/flush.sh (mark_done).
+# Uses lib/lib.sh (die, owner), lib/proxy.sh (use_proxy), lib/wait.sh (waited), os/debian-repositories.sh (trust_mirror).
 
 prepare_base() {
   : "${HOST_NAME:?}" "${ROLE:?}" "${CLUSTER_ID:?}" "${HOSTS_ENTRIES?}" "${PROXY_EXCEPTIONS:?}"

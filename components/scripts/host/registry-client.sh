@@ -1,5 +1,6 @@
 # Asks a registry over HTTPS. This uses openssl, because a host that is not prepared yet may have no curl. A login is only ever on
 # standard input, and no redirect is followed.
+# Uses lib/lib.sh (as_number).
 
 # ask_registry URL CA [AUTHORIZATION [HEADER]]: sets ANSWER, and STATUS, which is empty if no server has answered. CA is certificates that
 # are trusted besides the host's own, and may be empty.

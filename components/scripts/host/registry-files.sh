@@ -1,4 +1,5 @@
 # The files of the setting `registries` on a node (components/render/hosts/registries.ts).
+# Uses lib/files.sh (return_original).
 
 CERTS_D=/etc/containerd/certs.d
 KUBELET_LOGINS=/.docker/config.json

@@ -1,5 +1,8 @@
 # shellcheck disable=SC2034,SC2153 # steps use what seems unused here, and SERVICES is a parameter
 # The cluster's services on this host, which only `kubeadm-ha maintenance` updates and restarts, and what is waiting for that command.
+# Uses host/networkd.sh (main_pid_of, networkd_has_former_settings, restart_networkd), lib/commands.sh (run_or_die).
+# Uses lib/files.sh (write_if_changed), lib/lib.sh (die, note).
+# Uses os/debian-updates.sh (allow_automatic_updates, exempt_from_automatic_updates, exempted_updates).
 
 # Their names, one a line, in the order in which they are restarted.
 CLUSTER_SERVICES=$STATE/services

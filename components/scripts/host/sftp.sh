@@ -1,5 +1,6 @@
 # Whether the preparation's program can be uploaded to this host. A wrong "no" only makes Pulumi's state larger, and a wrong "yes" would
 # fail the run, so whatever is unusual counts as "no".
+# Uses lib/lib.sh (as_number).
 
 # announce_sftp: prints a line if it can. It must be the first of the output: text that the login shell prints before it breaks SFTP.
 announce_sftp() {

@@ -1,5 +1,6 @@
 # Lets systemd-logind delay a shutdown for as long as the kubelet needs to end the pods. The kubelet writes that time into 99-kubelet.conf,
 # but logind takes the file whose name sorts last, and that of unattended-upgrades allows only 30 seconds.
+# Uses lib/commands.sh (attempt), lib/files.sh (write_file), lib/lib.sh (die).
 
 SHUTDOWN_DELAY=/etc/systemd/logind.conf.d/zz-kubeadm-ha.conf
 KUBELET_SHUTDOWN_DELAY=/etc/systemd/logind.conf.d/99-kubelet.conf

@@ -1,4 +1,5 @@
 # How the teardown of every role removes folders, which may be mount points.
+# Uses host/teardown-limits.sh (within), lib/commands.sh (attempt).
 
 # The cleanup of each role adds to these. They are removed at the end if they are empty then.
 FOLDERS=()

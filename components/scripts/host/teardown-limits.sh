@@ -1,4 +1,5 @@
 # Gives each part of a teardown or of a reset a time limit, and collects what had to stay on the host.
+# Uses lib/lib.sh (as_number, die, note).
 
 # What could not be removed, a line of text each.
 LEFTOVERS=()

@@ -1,4 +1,5 @@
 # What `kubeadm-ha adopt` writes into the stack file for each host, and the preflight compares. It needs etcd-service.sh.
+# Uses inspection/etcd-service.sh (etcd_service_settings, find_etcd_service).
 
 # settings_digest: prints a digest of the settings that a takeover replaces with those of the stack file.
 settings_digest() {

@@ -1,5 +1,6 @@
 # The ConfigMap from which aggregated API servers, such as metrics-server, get the CAs of their clients. The API servers add their CAs to it,
 # and remove only those that have expired. It is never deleted, because admission could keep it from being created again.
+# Uses lib/lib.sh (die), lib/wait.sh (wait_until), node/node.sh (kube), smoke-test/test-objects.sh (refusal_in).
 
 CLIENT_AUTHORITIES=extension-apiserver-authentication
 

@@ -1,4 +1,6 @@
 # The objects in the cluster that say which credentials and CAs are valid. A restore brings back former ones.
+# Uses keys/client-authorities.sh (publish_client_authorities), keys/key-files.sh (trusting), lib/commands.sh (run_logged).
+# Uses lib/lib.sh (as_number, die), node/node.sh (kube).
 
 # grant_access NUMBER BINDINGS: binds the groups of the stack's kubeconfig and of the join credential with this number, which takes the
 # rights of the former groups away. A stack whose kubeconfig cannot be revoked has no bindings.

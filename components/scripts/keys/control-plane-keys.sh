@@ -1,4 +1,6 @@
 # Brings the files of a running control plane to the keys that the step certificates-control-plane has put into our own folder.
+# Uses cluster/cluster.sh (key_copies), keys/key-files.sh (is_signed_by, trust_in_kubeconfigs), lib/baseline.sh (digest_of).
+# Uses lib/files.sh (write_file), lib/lib.sh (note), node/node.sh (embedded, mode_of_copy).
 
 # This file names the static pods that have not read the new keys yet, a line each. The update restarts them.
 NEW_KEYS=$STATE/new-keys

@@ -1,4 +1,5 @@
 # Recognizes keys by their digests, which are those of components/plan/keys/keyDigests.ts.
+# Uses lib/files.sh (write_if_changed), lib/lib.sh (die).
 
 # This file has the digests of the keys that replacements have dropped, a line each.
 DROPPED_KEYS_FILE=$STATE/dropped-keys

@@ -1,5 +1,6 @@
 # Reads and edits the files that have the cluster's CAs. During a replacement such a file has two certificates, and the first one is that
 # of the CA that signs (docs/develop/design.md#replacing-keys).
+# Uses lib/files.sh (contains, write_if_changed).
 
 KUBEADM_PKI=/etc/kubernetes/pki
 KUBELET_CONF=/etc/kubernetes/kubelet.conf

@@ -1,5 +1,8 @@
 # Brings a node's kubelet to the cluster's keys, when all control planes have them. A kubelet renews its certificates only by their dates,
 # whoever has signed them.
+# Uses keys/key-files.sh (is_signed_by, trust_in_kubeconfigs), lib/files.sh (contains, write_file, write_if_changed).
+# Uses lib/flush.sh (end_work, mark_done), lib/lib.sh (die, note), lib/wait.sh (wait_until), node/node.sh (kube).
+# Uses node/restart-kubelet.sh (remember_access, restart_with_new_access), node/serving-requests.sh (missing_certificate).
 
 KUBELET_SERVING_CERTIFICATE=/var/lib/kubelet/pki/kubelet-server-current.pem
 # This file says that the kubelet has to get a new serving certificate.

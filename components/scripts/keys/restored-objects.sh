@@ -1,6 +1,7 @@
 # Deletes the objects from restored data that would make a revoked credential or a former CA valid again. That must happen before any API
 # server reads the data: kubelets start the snapshot's pods at once, and those read their CAs only then. All these objects are created again,
 # by Kubernetes or by the restore.
+# Uses backup/restore.sh (disarm_former_alarm), lib/commands.sh (run_logged), lib/lib.sh (die, note), lib/wait.sh (wait_until).
 
 # A private etcd has its sockets in this folder, which only root can enter.
 PRIVATE_ETCD=/run/kubeadm-ha/private-etcd

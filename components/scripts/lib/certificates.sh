@@ -1,4 +1,5 @@
 # What the steps that install keys and certificates share.
+# Uses lib/dates.sh (epoch_seconds), lib/files.sh (write_if_changed), lib/lib.sh (as_number, die), lib/wait.sh (wait_until).
 
 # This file has the CAs that an external etcd had before its stack lost its state.
 REPLACED_ETCD_CAS=$STATE/replaced-etcd-cas

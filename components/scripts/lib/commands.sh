@@ -1,4 +1,5 @@
 # Running commands with their output in the step's log, and reporting their errors.
+# Uses lib/lib.sh (die, note), os/debian-repositories.sh (package_advice).
 
 # Most fixes end with these words. A command that runs a step sets them to its own name.
 RUN_AGAIN=${RUN_AGAIN:-"run \`pulumi up\` again"}

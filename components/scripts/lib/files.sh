@@ -1,4 +1,5 @@
 # Writing files so that an interruption leaves no half of one, and keeping the files that the host had before.
+# Uses lib/baseline.sh (written_to_baseline), lib/lib.sh (die).
 
 # write_file PATH MODE [COMMAND...] < TEXT: replaces the file as a whole or not at all, even if the power fails. Returns 1 if the file
 # already had this text. The command runs just before the old text is replaced. The file becomes part of the step's baseline.

@@ -1,5 +1,6 @@
 # Flushes what a step and its programs have written, so that a power failure cannot undo it. kubeadm, the kubelet and containerd leave
 # their files in the page cache. A marker must never reach the disk before the files that it vouches for, so it changes after a flush.
+# Uses lib/files.sh (write_file), lib/lib.sh (die).
 
 # Each of these directories may have its own disk. A plain `sync` would also wait for the pods' volumes, and for a dead NFS server.
 WRITTEN_DIRECTORIES=(/boot /etc{,/kubernetes} /opt/{cni,etcd} /usr "$LIBRARY" /var/lib/{dpkg,etcd,kubelet} "$STATE")

@@ -1,4 +1,5 @@
 # What every step shares: how it runs, its log and its messages. A step names its parameters (: "${NAME:?}") and defines main.
+# Uses lib/baseline.sh (begin_baseline, save_baseline), lib/flush.sh (flush_to_disk), lib/lock.sh (take_lock).
 
 set -Eeuo pipefail
 

@@ -1,4 +1,5 @@
 # The host's lock, which lets only one step at a time work on a host, even after a connection was lost.
+# Uses lib/lib.sh (die, note), lib/wait.sh (wait_until).
 
 HOST_LOCK=/run/kubeadm-ha/lock
 # A step that leaves the host's configuration alone may choose another lock.

@@ -1,5 +1,6 @@
 # Compares the members that the stack file wants (MEMBERS) with those that the cluster has recorded. Both are lists of the layout `member`.
 # An identity changes when the machine is replaced. In MEMBERS it is - for a host in maintenance.
+# Uses lib/records.sh (among, except, index_by_name, pick).
 
 # A machine that still runs also counts as replaced if only its identity has changed. Switched off, it would fail the next run.
 IF_SAME_MACHINE="if it was not replaced, leave it on, and revert its \`generation\`, \`address\` or /etc/machine-id"

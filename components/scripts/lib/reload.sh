@@ -1,4 +1,5 @@
 # Notes that a service must load its files again. The notes are kept in memory, because after a boot the services use the current files anyway.
+# Uses lib/commands.sh (run_logged), lib/files.sh (write_file).
 RELOAD_NEEDED=/run/kubeadm-ha/reload-needed
 
 # need_reload SERVICE...: call it before the change, so that the next run reloads the services if this one is interrupted.

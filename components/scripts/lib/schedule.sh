@@ -1,4 +1,6 @@
 # Steps that systemd runs at certain times, without Pulumi.
+# Uses lib/baseline.sh (service_to_baseline), lib/commands.sh (run_logged), lib/files.sh (write_file, write_if_changed).
+# Uses lib/lib.sh (as_number, note), lib/wait.sh (wait_until).
 
 UNITS=/etc/systemd/system
 # This folder has the parameters of each scheduled step, as shell assignments.

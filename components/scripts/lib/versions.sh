@@ -1,4 +1,5 @@
 # Comparing versions such as 1.37.2.
+# Uses lib/lib.sh (as_number).
 
 # older VERSION OTHER: succeeds if the first is older.
 older() {

@@ -1,4 +1,5 @@
 # Waiting with a time limit.
+# Uses lib/lib.sh (as_number, note, print_text).
 
 # wait_until SECONDS WHAT COMMAND...: repeats the command until it succeeds, and fails when the time is up.
 wait_until() {

@@ -1,4 +1,5 @@
 # What a load balancer can find out about the nodes behind its forwarded ports. Their sections in its configuration are called port-NAME.
+# Uses lib/ports.sh (tcp_open).
 
 # port_states: prints `NAME NODE up` or `NAME NODE down` for each node of each forwarded port.
 port_states() {

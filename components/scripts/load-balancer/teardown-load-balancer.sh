@@ -1,4 +1,6 @@
 # What teardown removes from a load balancer, and the preparation from a control plane that no longer is one.
+# Uses guard/guards.sh (remove_guard), lib/commands.sh (attempt), lib/files.sh (return_original), lib/lib.sh (note).
+# Uses os/packages.sh (brought).
 
 # On a control plane, this file says that this stack has set the load balancer up. After a release and a takeover, it is the user's.
 OWN_LOAD_BALANCER=$STATE/load-balancer

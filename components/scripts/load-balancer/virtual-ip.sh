@@ -1,4 +1,5 @@
 # keepalived's virtual IP: starting the service, and finding out which machine has the address.
+# Uses lib/commands.sh (run_logged), lib/ports.sh (has_address, tcp_open), lib/wait.sh (wait_until).
 
 # start_keepalived: fails, and stops keepalived again, if it takes the virtual IP from another load balancer. That happens when it does
 # not receive the other's VRRP packets.

@@ -1,4 +1,5 @@
 # What steps ask about the Cilium of `network.cni.plugin: cilium`.
+# Uses lib/lib.sh (as_number), lib/wait.sh (wait_until), node/node.sh (kube).
 
 # cilium_daemon: prints the DaemonSet of its agents in JSON, or nothing if there is none.
 cilium_daemon() {

@@ -1,5 +1,10 @@
 # Tries new settings of kube-proxy or the pod network on this node before the others get them. Kubernetes alone would take a DaemonSet from
 # node to node as soon as a pod has started, even if that pod breaks the network.
+# Uses addons/fields.sh (apply_fields), addons/manifests.sh (manifest_fails, parse_manifest, without_fields).
+# Uses lib/commands.sh (attempt, run_logged), lib/files.sh (write_if_changed), lib/lib.sh (die, not_checked, note), lib/records.sh (pick).
+# Uses lib/wait.sh (wait_until), node/node-smoke-test.sh (fault), node/node.sh (kube).
+# Uses smoke-test/cluster-smoke-test.sh (hold_since, prove_cluster), smoke-test/test-pods.sh (remove_probes).
+# Uses smoke-test/user-policies.sh (prevented_checks, warn_of_prevented).
 
 # try_on_this_node NAME SETTING MANIFEST: does so if the manifest changes existing DaemonSets or their ConfigMaps. The other nodes keep
 # their pods until the caller applies the manifest. If this node does not work, the former settings are put back, and the step ends.

@@ -1,5 +1,6 @@
 # Removes the firewall rules of Kubernetes and of pod networks, by name. Rules of other programs are never written back: iptables may not
 # understand those of another version, and would restore them with another meaning.
+# Uses lib/commands.sh (attempt), network/pod-networks.sh (any_of).
 
 # remove_chains: pods bring their own iptables, which may have chosen another back end than the host's.
 remove_chains() {

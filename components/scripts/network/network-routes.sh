@@ -1,5 +1,6 @@
 # Removes the routes and routing rules of pod networks that do not go with their interfaces. Each network is recognized by its folder in
 # /run, which lasts as long as its routes do: without it, whatever looks the same belongs to the host.
+# Uses lib/commands.sh (attempt).
 
 remove_routes() {
   local family

@@ -1,5 +1,8 @@
 # What pod networks and kube-proxy have in the cluster and on a node. The arrays NETWORK_* describe all pod networks that kubeadm-ha knows.
 # They are appended to this file when it is installed (components/programs/networkVariables.ts).
+# Uses host/teardown-folders.sh (unmount_below), lib/commands.sh (attempt), lib/lib.sh (die, note).
+# Uses network/network-firewall.sh (remove_chains, remove_sets, remove_tables), network/network-routes.sh (remove_routes).
+# Uses node/node.sh (kube).
 
 # Whether the spec of a pod belongs to a pod network, whoever has installed it. Calico, Cilium, Multus and their like all put their plugin or
 # its configuration on the host.

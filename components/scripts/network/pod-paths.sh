@@ -1,6 +1,7 @@
 # Whether this control plane reaches the pods of the other nodes, without test pods. It asks addresses that the pod network gives each node
 # for itself, because a node may have no pod, and a NetworkPolicy may forbid packets to those that it has. flannel with VXLAN and Cilium
 # have such addresses. The network is recognized by what it has on this host: a Node keeps the annotations of a former network.
+# Uses cluster/readings.sh (read_lists).
 
 runs_flannel() {
   [[ -f /run/flannel/subnet.env || -e /sys/class/net/flannel.1 ]]

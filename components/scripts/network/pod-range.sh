@@ -1,5 +1,7 @@
 # Moves a node's pods to the pod range of its Node. The two differ after the restore of a snapshot from before the node last joined.
 # flannel's bridge would keep the former range, and no pod would start. Cilium's agent replaces its address by itself.
+# Uses host/ipv6.sh (ipv6_digits), lib/commands.sh (attempt, run_logged), lib/lib.sh (as_number, note), lib/wait.sh (wait_until).
+# Uses node/node.sh (kube).
 
 FLANNEL_CNI_FILE=/etc/cni/net.d/10-flannel.conflist
 # flannel writes this file when it starts, and each new pod gets its range from there.

@@ -1,4 +1,5 @@
 # Requests to the API without kubectl, whose start takes several times as long as a whole request with curl. A node's turn has twenty requests.
+# Uses node/node.sh (embedded, kube).
 
 # curl_api PATH CURL-OPTION...: asks the server of `kube`, with its credential. The key reaches curl through a pipe, or as the kubelet's file.
 curl_api() {

@@ -1,4 +1,7 @@
 # The kubelet's packages and its arguments.
+# Uses lib/commands.sh (repair_advice, run_logged), lib/files.sh (is_ours, keep_original, write_if_changed), lib/lib.sh (die).
+# Uses lib/versions.sh (minor_of, older), node/node.sh (kube).
+# Uses os/debian.sh (has_downloads, hold_packages, install_downloads, missing_packages).
 
 KUBELET_CONFIG_FILE=/var/lib/kubelet/config.yaml
 # The kubelet's unit reads kubeadm's arguments from here, and the user's from KUBELET_ARGUMENTS_FILE.

@@ -1,4 +1,6 @@
 # Whether a node's kubelet runs, by its lease and its Node.
+# Uses lib/commands.sh (cannot_check), lib/lib.sh (as_number, die), lib/wait.sh (wait_until), node/api-requests.sh (quick_request).
+# Uses node/node.sh (kube).
 
 # lease_of NODE: prints when its kubelet last renewed its lease, and for how many seconds that holds. It prints nothing if there is no
 # lease.

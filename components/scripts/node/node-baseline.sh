@@ -1,4 +1,6 @@
 # The kubelet's files in the baseline `update`. kubeadm writes most of them, so write_file does not add them.
+# Uses host/hardened-files.sh (hardened_files_to_baseline), lib/baseline.sh (text_to_baseline, to_baseline).
+# Uses lib/files.sh (is_ours, set_access, write_file), lib/lib.sh (note), node/node-rollback.sh (keep_node_files).
 
 # The copies of the files with which the last update or join has succeeded.
 UPDATED_TEXTS=$BASELINES/update/texts

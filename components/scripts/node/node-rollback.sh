@@ -1,4 +1,6 @@
 # While an update changes a node, it keeps the last settings of the kubelet and containerd that worked, and in an upgrade the kubelet itself.
+# Uses host/containerd-service.sh (allows_open_files), lib/commands.sh (run_logged), lib/files.sh (write_if_changed).
+# Uses lib/flush.sh (end_work).
 
 FORMER_NODE_FILES=$STATE/former-kubelet
 # The program is kept because its package cannot be installed again: each minor version has its own repository.

@@ -1,6 +1,10 @@
 # What it means that a node works: its kubelet and containerd stay up, a new pod starts on it and has a network, and an API server reaches
 # its kubelet. A node proves that by itself, with a static pod, because a worker's credential may create no other pod.
 # Every proof returns 1 if it fails, and FAULT says why: its caller may have something to undo first.
+# Uses host/containerd-version.sh (toml_settings), lib/commands.sh (run_logged), lib/files.sh (is_ours, write_if_changed).
+# Uses lib/lib.sh (as_number, not_checked, note), lib/ports.sh (is_silent), lib/records.sh (among, pick), lib/wait.sh (wait_until).
+# Uses node/leases.sh (node_ready, own_lease, wait_for_own_lease), node/node.sh (kube), node/serving-requests.sh (missing_certificate).
+# Uses smoke-test/test-objects.sh (probe_labels, probe_pod, refusal_in), turns/turn-record.sh (read_turn).
 
 NODE_PROBE=kubeadm-ha-probe
 NODE_PROBE_FILE=/etc/kubernetes/manifests/$NODE_PROBE.yaml

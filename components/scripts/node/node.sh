@@ -1,4 +1,7 @@
 # What the steps of every node share: access to the API, kubeadm.
+# Uses host/teardown-limits.sh (within), host/unfinished-work.sh (forget_work_after_reset), lib/commands.sh (run_logged, run_or_die).
+# Uses lib/files.sh (contains), lib/lib.sh (die), lib/wait.sh (waited), network/pod-networks.sh (reset_network).
+# Uses node/teardown-node.sh (list_mounted_volumes, stop_kubelet_in_time, unmount_volumes).
 
 # The join credential; its path is also in kubeadm's configuration (components/render/kubernetes/kubeadm.ts).
 JOIN_CONF=$STATE/join.conf

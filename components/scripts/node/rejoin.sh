@@ -1,4 +1,7 @@
 # Sets a member's kubelet up again in place. Unlike `kubeadm reset`, that leaves the containers and their volumes alone.
+# Uses lib/commands.sh (error_lines, run_logged), lib/files.sh (write_file, write_if_changed), lib/flush.sh (end_work), lib/lib.sh (die).
+# Uses lib/wait.sh (wait_until), node/kubelet.sh (delete_checkpoints, write_kubelet_arguments), node/node-baseline.sh (keep_proved).
+# Uses node/node-rollback.sh (forget_former_node, run_installed_kubelet), os/debian.sh (has_downloads, hold_packages, install_downloads).
 
 # rejoin_worker JOIN-CONFIGURATION: lets kubeadm write the kubelet's files, and start it. It needs the join credential.
 rejoin_worker() {

@@ -1,5 +1,7 @@
 # The one way to restart the kubelet of a member, and to take a change back with which it does not work. Containers keep running. The
 # node's turn (turn.sh) has moved the pods away that the new kubelet would reject.
+# Uses lib/commands.sh (run_logged), lib/files.sh (write_if_changed), lib/flush.sh (end_work), lib/lib.sh (die, note).
+# Uses node/node-smoke-test.sh (prove_kubelet, remember_pods), turns/turn-record.sh (return_this_node).
 
 # A kubelet has admitted its pods again and probed them by then.
 SETTLES_SECONDS=10

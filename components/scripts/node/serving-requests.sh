@@ -1,4 +1,5 @@
 # The kubelets' requests for serving certificates, as every node may read them.
+# Uses node/node.sh (kube).
 
 SIGNING_REQUESTS=/apis/certificates.k8s.io/v1/certificatesigningrequests
 SERVING_REQUESTS="$SIGNING_REQUESTS?fieldSelector=spec.signerName%3Dkubernetes.io/kubelet-serving"

@@ -1,4 +1,9 @@
 # What teardown removes from a node: Kubernetes, its network, its containers.
+# Uses host/adoption.sh (was_adopted), host/hardened-files.sh (unharden_files), host/ipv6.sh (restore_ipv6).
+# Uses host/registry-files.sh (remove_registry_files), host/shutdown-delay.sh (remove_shutdown_delay).
+# Uses host/teardown-folders.sh (empty_in_time, has_mounts_below, mounts_below, unmount_below), host/teardown-limits.sh (within).
+# Uses lib/commands.sh (attempt), lib/files.sh (return_original), network/pod-networks.sh (remove_network), node/node.sh (reset_with).
+# Uses os/packages.sh (brought), turns/served-ports.sh (open_served_ports).
 
 clean_node() {
   local ours=(/etc/kubernetes /var/lib/{kubelet,cni/results} /var/log/{pods,containers})

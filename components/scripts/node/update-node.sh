@@ -1,5 +1,18 @@
 # Brings this node's kubelet and containerd to the version and the settings of the stack file, and proves that the node works with them. If
 # it does not, it gets the former ones back.
+# Uses endpoint/servers.sh (server_in, set_server).
+# Uses host/containerd-package.sh (changes_containerd, end_containerd_change, resume_containerd_change, use_containerd).
+# Uses host/containerd-service.sh (limit_open_files), host/containerd.sh (has_cri, has_loaded_containers, restart_containerd).
+# Uses lib/commands.sh (run_logged), lib/files.sh (write_if_changed), lib/flush.sh (end_work), lib/lib.sh (die, note).
+# Uses lib/versions.sh (later_minor), lib/wait.sh (wait_until).
+# Uses node/kubelet.sh (announce_cri_socket, delete_checkpoints, has_other_packages, install_kubelet, kubelet_version).
+# Uses node/kubelet.sh (remove_old_kubelet_flag, write_kubelet_arguments), node/leases.sh (renew_own_lease).
+# Uses node/node-baseline.sh (keep_proved, kubelet_to_baseline).
+# Uses node/node-rollback.sh (differs_from_former, forget_former_node, keep_former_kubelet, keep_node_files, return_former_node).
+# Uses node/node-rollback.sh (run_installed_kubelet), node/node-smoke-test.sh (containerd_error, fault, prove_node).
+# Uses node/patches.sh (has_kubelet_patch), node/restart-kubelet.sh (change_kubelet, restart_kubelet).
+# Uses turns/drain.sh (drain_this_node, is_drained), turns/served-ports.sh (close_served_ports, open_served_ports).
+# Uses turns/turn-record.sh (patch_turn, return_this_node).
 
 # The CPU and memory managers remember what they have given to containers, and refuse to start with other settings.
 CHECKPOINTS=(/var/lib/kubelet/{cpu,memory}_manager_state)

@@ -1,4 +1,5 @@
 # Finishes the work of a dpkg that was interrupted. The rules of debian.sh apply.
+# Uses lib/commands.sh (attempt, run_or_die), lib/lib.sh (die, note), lib/wait.sh (wait_until), os/debian.sh (apt_retry).
 
 # dpkg_interrupted: succeeds if dpkg was interrupted, by a power failure or because a step was ended. apt refuses to work until dpkg's
 # work is finished. It also succeeds while another installation runs, which looks the same.

@@ -1,5 +1,6 @@
 # apt's repositories and their keys. The rules and the variables of debian.sh apply.
 # shellcheck disable=SC2153 # debian.sh sets APT_SOURCES.
+# Uses lib/files.sh (write_if_changed), lib/lib.sh (die, note), lib/proxy.sh (use_proxy), os/debian.sh (install_packages, missing_packages).
 
 # trust_mirror: installs the mirror's key, if the stack has a mirror.
 trust_mirror() {

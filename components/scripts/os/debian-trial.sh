@@ -1,5 +1,7 @@
 # What apt would get from a package source, for the step read-route. The rules of debian.sh apply. All that apt writes goes into a
 # temporary folder. The step brings this file, so hosts do not have it.
+# Uses host/containerd-package.sh (present_containerd), os/debian-repositories.sh (apt_docker_repository, apt_write_sources).
+# Uses os/debian.sh (missing_packages).
 
 # open_sources FOLDER ENTRIES [own]: reads the lists of these entries of apt's source list, and with `own` those of the host's entries
 # as a preparation does. It prints apt's complaints, each after the word `source`. The mirror's entry is checked with APT_KEY, because

@@ -1,5 +1,8 @@
 # Updates of Debian and Ubuntu: what unattended-upgrades and needrestart leave alone, and what a maintenance installs. The rules of
 # debian.sh apply.
+# Uses lib/commands.sh (attempt, run_or_die), lib/files.sh (write_if_changed), lib/lib.sh (as_number), lib/proxy.sh (use_proxy).
+# Uses os/debian-dpkg.sh (dpkg_finish, dpkg_interrupted, dpkg_reinstall_half_unpacked, dpkg_unfinished).
+# Uses os/debian-repositories.sh (containerd_source), os/debian.sh (apt_retry).
 
 # Both programs read these files whenever they run, also if they are installed later. The names sort last, so that a file of the host
 # that assigns the whole list does not drop our entries.

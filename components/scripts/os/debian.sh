@@ -1,6 +1,9 @@
 # The packages and paths of Debian and Ubuntu. Only this file and debian-*.sh know apt and dpkg. Other scripts use only the variables up to
 # PACKAGE_NOISE and the functions whose names do not begin with apt_ or dpkg_, so another family of Linux has to define just these.
 # A package is given as NAME, or as NAME=VERSION with the version of its program, such as kubelet=1.37.2.
+# Uses lib/commands.sh (attempt, run_logged, run_or_die), lib/lib.sh (die, note).
+# Uses os/debian-dpkg.sh (dpkg_finish, dpkg_interrupted, dpkg_packages_in, dpkg_reinstall_half_unpacked, dpkg_resume_from, dpkg_unfinished).
+# Uses os/debian-repositories.sh (apt_write_sources).
 
 # The kubelet's unit reads the user's arguments from this file.
 KUBELET_ARGUMENTS_FILE=/etc/default/kubelet

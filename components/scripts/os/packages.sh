@@ -1,4 +1,5 @@
 # What is the same for packages on every family of Linux.
+# Uses lib/baseline.sh (to_baseline), lib/commands.sh (run_logged), os/debian.sh (install_packages, missing_packages).
 
 # The names of the packages that our steps have installed, one a line. The teardown removes them.
 OUR_PACKAGES=$STATE/packages

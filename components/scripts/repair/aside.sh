@@ -1,5 +1,6 @@
 # Puts damaged files aside instead of deleting them. They stay on their file system, in a directory beside them, so a repair needs no space
 # for a copy, and `mv` brings them back.
+# Uses lib/commands.sh (run_logged), lib/lib.sh (die, note), repair/diagnose-host.sh (used_directories).
 
 ASIDE='kubeadm-ha-aside'
 printf -v ASIDE_TIME '%(%Y%m%dT%H%M%S)T' -1

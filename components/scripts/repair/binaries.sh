@@ -1,4 +1,7 @@
 # Finds the corrupt binaries of the cluster's packages, and takes them from their packages again.
+# Uses lib/commands.sh (run_logged), lib/flush.sh (flush_to_disk), lib/proxy.sh (use_proxy), os/debian-repositories.sh (add_repositories).
+# Uses os/debian.sh (differs_from_package, package_of, unpack_installed_version), repair/aside.sh (put_aside).
+# Uses repair/findings.sh (report_cause, service_state).
 
 # damaged_binaries: prints a line `NAME FILE` for each binary that fails and differs from its package. A binary that works may differ, because
 # its owner may have patched it.

@@ -1,4 +1,7 @@
 # Examines what only a control plane node has: the certificates that kubeadm has issued there, and its static pods.
+# Uses control-plane/running-pods.sh (second_manifests), control-plane/static-pods.sh (running_containers, works).
+# Uses lib/baseline.sh (diff_from), node/node.sh (embedded), repair/diagnose-node.sh (certificate_problem).
+# Uses repair/findings.sh (own_error, pod_log, report_cause, service_log).
 
 # broken_certificates: prints a line for each certificate or kubeconfig that a component needs and cannot use: its path below
 # /etc/kubernetes without an ending, and the problem.

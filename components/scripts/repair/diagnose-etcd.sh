@@ -1,4 +1,8 @@
 # Examines the etcd member on this host, stacked or external. MEMBERS lists all hosts with a member.
+# Uses control-plane/static-pods.sh (running_containers), etcd/etcd-release.sh (release_works).
+# Uses etcd/etcdctl.sh (etcd_members, etcdctl_at, find_healthy_member, has_data, member_ids, own_entry, serves), lib/ports.sh (tcp_open).
+# Uses repair/diagnose-control-plane.sh (static_pod_finding), repair/diagnose-node.sh (certificate_problem).
+# Uses repair/findings.sh (own_error, pod_log, report_cause, service_finding, service_log, service_state).
 
 # How etcd reports data with which it cannot start. A member that was rolled back to a hypervisor's snapshot panics with `tocommit`.
 DAMAGED_MEMBER='^panic: |^unexpected fault address|"level":"panic"|wal: |walpb: |snap: |crc mismatch|invalid database|checksum error'

@@ -1,4 +1,6 @@
 # What all parts of a host need: the right machine, its disks and its clock. It also examines the host's load balancer.
+# Uses host/containerd-service.sh (containerd_root), host/host-readings.sh (keepalived_in_fault), lib/lib.sh (as_number, owner).
+# Uses repair/findings.sh (report_cause, service_finding, service_log, service_state).
 
 # The remedies that a repair has begun and not ended, one a line. The file exists from the beginning of a repair to its end.
 REPAIR=$STATE/repair

@@ -1,4 +1,6 @@
 # Examines what every node has: containerd, the kubelet, and the Node in the cluster.
+# Uses host/containerd-service.sh (containerd_root), host/containerd.sh (has_cri), lib/dates.sh (epoch_seconds).
+# Uses repair/findings.sh (own_error, report_cause, service_finding, service_log, service_state).
 
 # How bbolt, the database of containerd and etcd, reports a damaged file.
 DAMAGED_DATABASE='invalid database|checksum error|version mismatch|file size too small|invalid freelist|freepages|/bbolt[@/].*\.go:[0-9]+'

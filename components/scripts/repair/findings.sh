@@ -1,5 +1,6 @@
 # How a diagnosis reports a part that fails, and how it finds that part's own last error. The part's words also cover the causes that no
 # check knows.
+# Uses lib/lib.sh (as_number, print_text).
 
 # report_cause PART CODE TEXT [ERROR]: prints a line with tabs between these columns, and fails, so that the parts above this one are not
 # examined. cli/commands/status/diagnosis.ts explains the codes.

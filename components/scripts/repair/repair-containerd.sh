@@ -1,4 +1,8 @@
 # Gives containerd a new, empty store. The pods' volumes are in the kubelet's directory and elsewhere, and stay.
+# Uses etcd/etcdctl.sh (can_restart, member_ids, release_member, serves), host/containerd-service.sh (containerd_root).
+# Uses host/containerd.sh (restart_containerd), host/teardown-folders.sh (unmount_below), lib/commands.sh (attempt, run_logged).
+# Uses lib/flush.sh (flush_to_disk), lib/lib.sh (as_number, die, note, warn), lib/wait.sh (wait_until).
+# Uses network/pod-networks.sh (remove_network), repair/aside.sh (put_aside, refuse_mounts).
 
 # guard_containerd: the node's etcd member is a container, and ends with the others.
 guard_containerd() {

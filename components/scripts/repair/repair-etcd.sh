@@ -1,5 +1,11 @@
 # shellcheck disable=SC2153 # ADDRESS is a parameter of repair.sh
 # Replaces the data of the etcd member on this host with those of the others. That is only safe while the others are right.
+# Uses backup/snapshots.sh (member_revision), control-plane/join-control-plane.sh (return_to_etcd).
+# Uses control-plane/static-pods.sh (stop_stacked_etcd), etcd/etcd-member.sh (stop_external_etcd).
+# Uses etcd/etcdctl.sh (etcd_members, etcdctl_at, find_healthy_member, hand_over_leadership, host_of, leads, majority_without, member_ids).
+# Uses etcd/etcdctl.sh (own_entry, serves), lib/commands.sh (attempt, run_logged), lib/lib.sh (die), lib/ports.sh (tcp_open).
+# Uses lib/records.sh (pick), lib/wait.sh (wait_until), repair/aside.sh (put_aside, refuse_mounts).
+# Uses repair/diagnose-etcd.sh (is_reported_corrupt).
 
 # guard_etcd: ends the step unless the other members have quorum without this one, and agree on their data.
 guard_etcd() {

@@ -1,5 +1,14 @@
 # Repairs what the kubelet keeps on a node, and the node's place in the cluster. /var/lib/kubelet/pods, with the pods' volumes, is never
 # touched, and containers keep running.
+# Uses control-plane/certificate-dates.sh (refuse_wrong_clock), control-plane/join-control-plane.sh (mark_control_plane).
+# Uses control-plane/kubeadm-certificates.sh (restart_with_renewed_certificates), control-plane/kubeadm-upgrade.sh (use_own_api_server).
+# Uses failover/failover-server.sh (return_to_chosen_server), keys/key-files.sh (trust_in_kubeconfigs).
+# Uses keys/kubelet-certificates.sh (use_rotated_certificate), lib/commands.sh (run_logged), lib/files.sh (write_file, write_if_changed).
+# Uses lib/flush.sh (end_work), lib/lib.sh (die, note), lib/wait.sh (wait_until), network/pod-range.sh (follow_pod_range).
+# Uses node/node.sh (api_answers, embedded, kube), node/patches.sh (write_patches), node/rejoin.sh (rejoin_control_plane, rejoin_worker).
+# Uses repair/aside.sh (put_aside, refuse_mounts), repair/diagnose-control-plane.sh (broken_certificates).
+# Uses repair/diagnose-node.sh (credential_problem, damaged_checkpoints, lacks_kubelet_files, own_node).
+# Uses repair/findings.sh (own_error, service_log), repair/steps/repair.sh (restart_service).
 
 repair_checkpoints() {
   local files

@@ -4,6 +4,12 @@
 # This file has their order and what they share.
 # As in node-smoke-test.sh, a proof that fails sets FAULT. FIX says what to do. A check that a policy of the user's prevents is left out
 # (user-policies.sh).
+# Uses cluster/cluster.sh (nodes_down), lib/lib.sh (as_number, die, note), lib/records.sh (except), lib/wait.sh (wait_until).
+# Uses node/node-smoke-test.sh (fault), node/node.sh (api_answers, kube), smoke-test/ipv6-smoke-test.sh (prove_ipv6).
+# Uses smoke-test/kubelet-smoke-test.sh (prove_kubelets).
+# Uses smoke-test/network-smoke-test.sh (create_probe_service, find_own_probe, prove_dns, prove_pod_network, prove_services).
+# Uses smoke-test/policy-smoke-test.sh (prove_policy), smoke-test/test-pods.sh (prove_controllers, prove_pods, remove_probes).
+# Uses smoke-test/user-policies.sh (admission_fault, leave_out, let_probes_through, unless_blocked).
 
 # How long each part of a proof may take. A new leader needs up to 20 s, and a component that has crashed waits before it starts again.
 PATIENCE=120

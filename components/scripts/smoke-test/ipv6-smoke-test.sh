@@ -1,4 +1,7 @@
 # The proofs that a cluster with dual stack works by IPv6, too. They follow those of network-smoke-test.sh, and use the same pods and Service.
+# Uses lib/lib.sh (die), lib/records.sh (among, except, pick), lib/wait.sh (wait_until), node/node.sh (kube).
+# Uses smoke-test/cluster-smoke-test.sh (cluster_fault, proof_kube), smoke-test/network-smoke-test.sh (reach_probes, running_probes).
+# Uses smoke-test/user-policies.sh (leave_out, unless_blocked).
 
 # verify_ipv6_nodes NAMES: a kubelet reports its IPv6 address only while its host has it.
 verify_ipv6_nodes() {

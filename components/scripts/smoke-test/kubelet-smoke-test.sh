@@ -1,4 +1,6 @@
 # The proof that API servers reach kubelets, as `kubectl logs` and `kubectl exec` need it.
+# Uses cluster/cluster.sh (apply_objects, cluster_record), lib/records.sh (pick), node/serving-requests.sh (missing_certificate).
+# Uses smoke-test/cluster-smoke-test.sh (all_pass, cluster_fault, proof_kube).
 
 # prove_kubelets NAMES: proves that an API server reaches the kubelets of these nodes. Nodes that are down are left out.
 prove_kubelets() {

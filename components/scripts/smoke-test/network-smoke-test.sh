@@ -1,4 +1,7 @@
 # The proofs of the network: the test pods reach each other with full-size packets, DNS follows the API, and a new Service works.
+# Uses lib/lib.sh (as_number), lib/records.sh (among, pick), lib/wait.sh (wait_until), node/node-smoke-test.sh (pod_process).
+# Uses node/node.sh (kube), smoke-test/cluster-smoke-test.sh (all_pass, cluster_fault, write_fault).
+# Uses smoke-test/test-objects.sh (probe_labels), smoke-test/test-pods.sh (probes_are), smoke-test/user-policies.sh (leave_out).
 
 # dns_service: prints the Service of the cluster's DNS, if kube-system has one. kubeadm's is at DNS_ADDRESS; other installers choose
 # another address and name. The kubelets' clusterDNS does not tell, because it may be a cache on the node.

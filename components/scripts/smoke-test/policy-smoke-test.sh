@@ -1,5 +1,8 @@
 # The proof that the pod network enforces NetworkPolicy: one policy cuts the test pods off, and then lets everything through again. It
 # follows the proofs of network-smoke-test.sh, so all that it blocks has just worked.
+# Uses lib/commands.sh (attempt), lib/records.sh (among, except, pick), node/node.sh (kube).
+# Uses smoke-test/cluster-smoke-test.sh (all_pass, cluster_fault, write_fault), smoke-test/network-smoke-test.sh (pings, resolves).
+# Uses smoke-test/test-objects.sh (probe_labels), smoke-test/user-policies.sh (leave_out, policies_with).
 
 # prove_policy NAMES: the pod on this node tests the other nodes' rules for what comes in, and its own node's rules for what goes out.
 # shellcheck disable=SC2016 # The variable in the rules is jq's.

@@ -1,4 +1,8 @@
 # The proof that the control plane does its work: a DaemonSet of test pods is accepted, its pods are created and placed, and they start.
+# Uses lib/commands.sh (attempt), lib/lib.sh (warn), lib/records.sh (among, except, pick), lib/wait.sh (wait_until).
+# Uses node/node-smoke-test.sh (sandbox_image), node/node.sh (kube).
+# Uses smoke-test/cluster-smoke-test.sh (cluster_fault, drop_down_nodes, proof_kube, write_fault).
+# Uses smoke-test/test-objects.sh (probe_daemon, probe_pod, refusal_in), smoke-test/user-policies.sh (admission_fault, failed_creation).
 
 # shellcheck disable=SC2153 # test-objects.sh sets PROBE.
 # The nodes that have no room for a test pod.

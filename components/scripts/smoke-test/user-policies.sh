@@ -1,5 +1,7 @@
 # What the proofs of a cluster do when a policy of the user's prevents a check. The check is left out and reported as not checked. It must
 # not end the run, because the add-ons are applied afterwards, and that may be what corrects the policy.
+# Uses lib/lib.sh (not_checked, note), network/pod-networks.sh (network_daemons), node/node.sh (kube).
+# Uses smoke-test/policy-smoke-test.sh (apply_probe_policy), smoke-test/test-objects.sh (probe_labels, refusal_in).
 
 # The warning and the fix for each check that was left out, by its name in the output `health`.
 declare -gA PREVENTED=() PREVENTED_FIX=()

@@ -1,5 +1,8 @@
 # Evicting pods. `kubectl drain` cannot hold a pod back, gives up at some refusals, and fails with a kubelet's credential when a pod has
 # gone. `kube` has the rights of the administrator, or on a worker those of its kubelet.
+# Uses lib/commands.sh (cannot_check), lib/lib.sh (die, note), lib/wait.sh (awaiting, wait_until).
+# Uses lib/words.sh (first_lines, in_one_line, last_words), node/api-requests.sh (api_get), node/leases.sh (can_end_pods).
+# Uses node/node-smoke-test.sh (fault), node/node.sh (kube), turns/turn-record.sh (cordon_node, read_turn, return_this_node).
 
 # Where the user sets DRAIN_SECONDS.
 DRAIN_SETTING=kubernetes.rollout.drainSeconds

@@ -1,6 +1,8 @@
 # Takes this node out of the ports that the load balancers forward to it (docs/develop/design.md#forwarded-ports). The node refuses new
 # connections there, so a load balancer tries the next node at once, and open connections go on. SERVED_PORTS has a line for each port: this
 # node's address, the port, and the addresses of some other nodes that serve it.
+# Uses lib/commands.sh (attempt, run_logged), lib/files.sh (write_if_changed), lib/flush.sh (end_work), lib/lib.sh (note).
+# Uses lib/ports.sh (tcp_open), lib/wait.sh (wait_until).
 
 # These rules exist while the node is out. The drop-in loads them again after a reboot, before any pod starts.
 CLOSED_PORTS=$STATE/closed-ports.nft

@@ -1,6 +1,7 @@
 # Reads what the judgement of a turn needs into SURVEY: under each list's name, a line of JSON for each node, pod, volume, owner and budget. Lists come in pages,
 # and each page is cut down at once, because the pods of a large cluster have a hundred megabytes.
 # shellcheck disable=SC2016 # These variables are jq's.
+# Uses node/api-requests.sh (api_get).
 
 declare -gA SURVEY=()
 

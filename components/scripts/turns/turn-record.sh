@@ -10,6 +10,8 @@
 #   undrainable  the applications that a drain would interrupt or that would block it, if the turn is only for a restart
 # A kubelet can write its Node's annotations, so no field may reach the shell unchecked, and `turn` replaces control characters.
 # Messages tell the user to run `by` again, so it can only be one of our commands that take turns.
+# Uses lib/lib.sh (die), lib/wait.sh (awaiting), lib/words.sh (last_words), node/api-requests.sh (api_get, patch_node).
+# Uses turns/served-ports.sh (open_served_ports).
 TURN=kubeadm-ha/turn
 
 # jq's function `turn` reads the record of a Node. Earlier releases had an annotation for a removal, and another one for a conversion.

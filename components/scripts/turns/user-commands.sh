@@ -1,4 +1,5 @@
 # The user's own conditions for a turn: kubernetes.rollout.beforeNode and afterNode.
+# Uses lib/lib.sh (as_number, die, note), lib/wait.sh (awaiting), lib/words.sh (in_one_line).
 
 # parse_user_commands COMMANDS SETTING NODE: ends the step if bash cannot parse one of the commands. config/checks/rules/hooks.ts does the
 # same earlier, but the machine that runs Pulumi may have an old bash, or none.

@@ -1,4 +1,5 @@
 # The archive in which a volume travels between two nodes. A pod or a worker has chosen its contents, and root unpacks it.
+# Uses lib/lib.sh (die).
 
 # The extended attributes include the ACLs, with numeric ids.
 ARCHIVE_OPTIONS=(--blocking-factor=256 --numeric-owner --xattrs --xattrs-include='*')

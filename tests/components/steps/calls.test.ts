@@ -1,42 +1,12 @@
-import { execFileSync } from "node:child_process";
-
 import { preflightProgram, programOf } from "../../../components/programs/bundle";
+import { withoutUsesLines } from "../../../components/programs/compact";
 import { scriptsOf } from "../../../components/programs/sharedScripts";
 import type { Role } from "../../../config/facts/topology";
-import { scriptNames, scriptText } from "../../support/stepContracts";
-
-interface Syntax {
-  Type?: string;
-  Name?: { Value: string };
-  Args?: { Parts: { Value?: string }[] }[];
-}
-
-/** The functions that a text defines, and the words that it may call, by shfmt's parser. */
-function parse(input: string): { defines: string[]; calls: string[] } {
-  const defines: string[] = [];
-  const calls = new Set<string>();
-  const visit = (node: unknown): void => {
-    if (typeof node !== "object" || node === null) return;
-    const { Type, Name, Args = [] } = node as Syntax;
-    if (Type === "FuncDecl") defines.push(Name?.Value ?? "");
-    if (Type === "CallExpr") {
-      const words = Args.map(({ Parts }) => (Parts.length === 1 ? (Parts[0]?.Value ?? "") : ""));
-      // wait_until and others call one of their arguments. Unlike a program's argument, it has an underscore or follows a quoted text.
-      for (const [i, word] of words.entries()) {
-        // In `ip "$1" rule`, the last word is an argument all the same.
-        if (words[i - 2] === "ip") continue;
-        if (i === 0 || word.includes("_") || words[i - 1] === "") calls.add(word);
-      }
-    }
-    for (const key in node) visit(node[key as keyof object]);
-  };
-  const options = { input, encoding: "utf8", maxBuffer: 2 ** 26 } as const;
-  visit(JSON.parse(execFileSync("shfmt", ["--to-json"], options)));
-  return { defines, calls: [...calls] };
-}
+import { parseShell, usesLines, withUsesLines } from "../../support/shellCalls";
+import { scriptNames, scriptPath, scriptText, writeScript } from "../../support/stepContracts";
 
 const names = scriptNames("shared", "steps");
-const parsed = new Map(names.map((name) => [name, parse(scriptText(name))]));
+const parsed = new Map(names.map((name) => [name, parseShell(scriptText(name))]));
 const definedIn = (files: readonly string[]): string[] =>
   files.flatMap((name) => parsed.get(name)?.defines ?? []);
 const ours = new Set(definedIn(names));
@@ -51,6 +21,29 @@ function undefinedCalls(file: string, loaded: readonly string[]): string[] {
     .filter((name) => ours.has(name) && !known.has(name))
     .map((name) => `${file}: ${name}`);
 }
+
+describe("the `# Uses` lines below a script's header", () => {
+  const isUpdating = process.env["UPDATE_GOLDEN"] === "1" && process.env["CI"] !== "true";
+  const fileOf = new Map(names.flatMap((name) => definedIn([name]).map((fn) => [fn, name])));
+  // Every step has a main of its own.
+  fileOf.delete("main");
+
+  it("name the functions that it takes from other files (`npm run test:golden:update` writes them)", () => {
+    const outdated = names.filter((name) => {
+      const functionsByPath = new Map<string, string[]>();
+      for (const word of parsed.get(name)?.mayCall ?? []) {
+        const file = fileOf.get(word);
+        if (file === undefined || file === name) continue;
+        const path = scriptPath(file);
+        functionsByPath.set(path, [...(functionsByPath.get(path) ?? []), word]);
+      }
+      const wanted = withUsesLines(scriptText(name), usesLines(functionsByPath));
+      if (isUpdating && wanted !== scriptText(name)) writeScript(name, wanted);
+      return wanted !== scriptText(name);
+    });
+    expect(outdated).toEqual([]);
+  });
+});
 
 it("the file that the kubelet's service loads alone calls no other file's function", () => {
   expect(undefinedCalls("inotify", [])).toEqual([]);
@@ -103,7 +96,7 @@ it.each([
   { ADOPT: "d1", IPV6_ADDRESS: "2001:db8::1", LOWEST_CONTAINERD: "2.0" },
   { ADOPT: "d1", ROLE: "worker", KERNEL_NEEDS: "", SUSPECTED: "", REACH: "", VIRTUAL_IP: "" },
 ])("a preflight with %j brings every function that it calls, once", (parameters) => {
-  const { defines, calls } = parse(preflightProgram(parameters));
+  const { defines, calls } = parseShell(preflightProgram(parameters));
   // run_step takes no lock, writes no baseline and flushes nothing for a preflight.
   const unused = ["take_lock", "begin_baseline", "save_baseline", "flush_to_disk"];
   expect(calls.filter((name) => ours.has(name) && !defines.includes(name))).toEqual(unused);
@@ -129,23 +122,23 @@ it.each([
     ],
   ],
 ] as const)("%s brings every function that it calls", (step, unused) => {
-  const { defines, calls } = parse(programOf(step));
+  const { defines, calls } = parseShell(programOf(step));
   expect(calls.filter((name) => ours.has(name) && !defines.includes(name))).toEqual(unused);
 });
 
 it("a release brings a control plane every function that it calls", () => {
-  const { defines, calls } = parse(programOf("hand-over"));
+  const { defines, calls } = parseShell(programOf("hand-over"));
   expect(calls.filter((name) => ours.has(name) && !defines.includes(name))).toEqual([]);
 });
 
 it("the questions about downloads bring every function that they call, once", () => {
-  const { defines, calls } = parse(programOf("read-route"));
+  const { defines, calls } = parseShell(programOf("read-route"));
   expect(calls.filter((name) => ours.has(name) && !defines.includes(name))).toEqual([]);
   expect(twice(defines)).toEqual([]);
 });
 
 it("the comparison of objects brings every function that it calls, once", () => {
-  const { defines, calls } = parse(programOf("compare-objects"));
+  const { defines, calls } = parseShell(programOf("compare-objects"));
   expect(calls.filter((name) => ours.has(name) && !defines.includes(name))).toEqual([]);
   expect(twice(defines)).toEqual([]);
 });
@@ -154,7 +147,7 @@ it.each(["begin-turn", "end-turn", "preview-turns"] as const)(
   "a command brings %s every function that it calls",
   (step) => {
     const program = programOf(step);
-    const brought = names.filter((name) => program.includes(scriptText(name)));
+    const brought = names.filter((name) => program.includes(withoutUsesLines(scriptText(name))));
     expect(brought).toContain(step);
     expect(brought.flatMap((file) => undefinedCalls(file, brought))).toEqual([]);
   },
@@ -170,7 +163,7 @@ it.each([
   "convert-records",
 ] as const)("%s brings every function that it calls", (step) => {
   const program = programOf(step);
-  const brought = names.filter((name) => program.includes(scriptText(name)));
+  const brought = names.filter((name) => program.includes(withoutUsesLines(scriptText(name))));
   expect(brought).toContain(step);
   expect(brought.flatMap((file) => undefinedCalls(file, brought))).toEqual([]);
 });

@@ -2,6 +2,7 @@
 import { execFileSync } from "node:child_process";
 
 import { programOf } from "../../../components/programs/bundle";
+import { withoutUsesLines } from "../../../components/programs/compact";
 import { conversionSteps } from "../../../components/steps/conversion";
 import type { Step } from "../../../components/steps/steps";
 import { scriptNames, scriptText } from "../../support/stepContracts";
@@ -114,7 +115,10 @@ const changingSteps = (Object.keys(conversionSteps) as Step[]).filter(
 const scriptsOfStep = new Map(
   [...changingSteps, ...(Object.keys(readingSteps) as Step[])].map((step) => {
     const program = programOf(step);
-    return [step, scriptNames().filter((name) => program.includes(scriptText(name)))];
+    return [
+      step,
+      scriptNames().filter((name) => program.includes(withoutUsesLines(scriptText(name)))),
+    ];
   }),
 );
 const usedScripts = [...new Set([...scriptsOfStep.values()].flat())];

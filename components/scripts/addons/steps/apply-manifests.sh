@@ -1,6 +1,13 @@
 # Applies and prunes metrics-server and the user's add-ons. It is the last step of a run, so that a broken add-on holds up no other. ADDONS
 # is a list in JSON, of `AddonSummary` in components/state/addonSummaries.ts; DELIVERY_FILE has their manifests (`deliveryOf`).
 # MAY_DELETE has a line for each object with data that may be pruned.
+# Uses addons/applied-addons.sh (addon_marks, forget_manifests, store_manifest, unpacked, until_written, write_marks).
+# Uses addons/built-in-addons.sh (refuse_other_classes), addons/charts.sh (has_secrets, install_with, placed_objects, release_objects).
+# Uses addons/helm-release.sh (end_takeover), addons/ingress.sh (apply_ingress).
+# Uses addons/manifests.sh (apply_manifest, apply_part, installed_objects, object_lines, objects_in, record_objects, recorded_objects).
+# Uses addons/metrics-server.sh (prove_metrics, refuse_other_metrics_server), addons/pod-security.sh (warn_of_refused_pods).
+# Uses addons/prune.sh (prune_objects, without_lines), cluster/cluster.sh (write_cluster_record), lib/commands.sh (attempt).
+# Uses lib/lib.sh (die), node/node.sh (kube).
 : "${HOST_NAME:?}" "${METRICS_SERVER?}" "${ADDONS:?}" "${MAY_DELETE?}" "${INGRESS_RULES:=}"
 
 # No add-on can have this name.

@@ -3,6 +3,8 @@
 # of each, its `manifest` or the `addon` whose manifest the cluster keeps, and perhaps its `namespace`. It prints `unknown`, a tab and the
 # position of each manifest that the cluster has lost. For each object it prints `object`, a tab, and a line of JSON
 # (cli/commands/drift/objectAnswer.ts). That line may have the values of a Secret, so it must never be shown or logged.
+# Uses addons/applied-addons.sh (stored_manifest), addons/manifests.sh (installed_objects, objects_in), lib/lib.sh (die).
+# Uses node/node.sh (kube).
 : "${HOST_NAME:?}" "${APPLIED_MANIFESTS:?}"
 
 export WITHOUT_LOCK=yes FINAL_ERRORS='is invalid|denied'

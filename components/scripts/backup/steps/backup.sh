@@ -1,5 +1,8 @@
 # Creates a snapshot of etcd from the member on this host, and sends it to the backup repository if the stack has one. systemd runs it
 # (schedule-backups), and so does `kubeadm-ha backup`. Prints the snapshot's name.
+# Uses backup/repository.sh (forget_old_copies, has_repository, open_repository, send_to_repository).
+# Uses backup/snapshots.sh (backup_warning, can_restore, create_snapshot, load_backup_settings), etcd/etcdctl.sh (etcdctl_at, serves).
+# Uses lib/lib.sh (die), lib/schedule.sh (await_synchronized_clock), lib/wait.sh (wait_until).
 : "${HOST_NAME:?}" "${ADDRESS:?}"
 
 # A backup has its own lock, so that a long one does not delay other steps.

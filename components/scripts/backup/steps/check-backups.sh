@@ -2,6 +2,8 @@
 # Warns if the newest backup of etcd is older than three intervals, and repeats the warnings of this host's last backup. Every run that
 # verifies the cluster runs this step, so it also settles the snapshots of upgrades. MEMBERS lists the hosts with an etcd member,
 # in the layout `host`.
+# Uses backup/snapshots.sh (backup_records, newest_record), backup/upgrade-snapshots.sh (settle_upgrade_snapshots).
+# Uses etcd/etcdctl.sh (find_healthy_member), lib/lib.sh (as_number, not_checked, warn).
 : "${HOST_NAME:?}" "${MEMBERS:?}" "${INTERVAL_HOURS:?}"
 
 main() {

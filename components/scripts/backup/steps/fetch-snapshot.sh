@@ -3,6 +3,11 @@
 # proves that the source is intact and that no newer data are overlooked. It does not change etcd. MEMBERS lists the hosts with an etcd
 # member, in the layout `host`. RESTORE identifies the restore, in which each host takes part once. INSPECTED is what inspect-etcd-data has
 # printed on the other hosts.
+# Uses backup/etcd-data.sh (inspect_etcd_data, member_databases, newest_etcd_data).
+# Uses backup/restore.sh (get_snapshot, highest_revision, is_restored, require_etcdutl, require_space, require_space_for_old_data).
+# Uses backup/restore.sh (took_part), backup/snapshots.sh (member_revision), control-plane/running-pods.sh (refuse_second_manifests).
+# Uses lib/commands.sh (cannot_check), lib/files.sh (write_if_changed), lib/lib.sh (as_number, die, note, owner), lib/ports.sh (tcp_open).
+# Uses lib/records.sh (pick).
 : "${HOST_NAME:?}" "${MEMBERS:?}" "${FROM:?}" "${RESTORE:?}" "${EVEN_IF_HEALTHY:?}" "${INSPECTED:=}"
 
 # The data that all hosts have, in the layout `etcd-data`.

@@ -1,5 +1,7 @@
 # Sends what only Pulumi has to the backup repository: the stack's state and the stack file, which have their secrets encrypted.
 # `kubeadm-ha backup` runs it.
+# Uses backup/repository.sh (forget_old_copies, has_repository, open_repository, send_to_repository).
+# Uses backup/snapshots.sh (load_backup_settings), lib/files.sh (write_if_changed), lib/lib.sh (die).
 : "${HOST_NAME:?}" "${STACK:?}" "${STATE_EXPORT:?}" "${STACK_FILE:?}"
 
 export LOCK=/run/kubeadm-ha/backup-lock

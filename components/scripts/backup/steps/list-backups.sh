@@ -1,5 +1,7 @@
 # Prints the backups that this host can restore: a line `place name bytes` for each, where the place is the host's name or `repository`.
 # A snapshot that is kept from before an upgrade has a line that ends with the minor version of that upgrade.
+# Uses backup/repository.sh (has_repository, open_repository, read_copies), backup/snapshots.sh (load_backup_settings).
+# Uses lib/records.sh (pick).
 : "${HOST_NAME:?}"
 
 export WITHOUT_LOCK=yes

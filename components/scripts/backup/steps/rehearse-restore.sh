@@ -1,5 +1,7 @@
 # Restores a backup into a second etcd beside the running one, counts the objects in it, and deletes it again. `kubeadm-ha backup` runs it.
 # Prints the snapshot's revision, and a line for each kind of object: count name.
+# Uses backup/restore.sh (get_snapshot, require_etcdutl, require_space, unpack_snapshot), etcd/etcdctl.sh (etcdctl_at), lib/lib.sh (die).
+# Uses lib/wait.sh (wait_until).
 : "${HOST_NAME:?}" "${FROM:?}"
 
 export LOCK=/run/kubeadm-ha/rehearsal-lock

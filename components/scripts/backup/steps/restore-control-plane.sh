@@ -1,5 +1,13 @@
 # Restores one control plane, which the others then join. With stacked etcd its member becomes a cluster of one, and its API server is
 # started. An external etcd was restored before, and then a control plane is only started if none is left.
+# Uses backup/restore.sh (disarm_former_alarm, put_data_aside, replace_data, took_part), cluster/check-upgrade.sh (record_settings).
+# Uses cluster/cluster.sh (cluster_record, install_pki, record_adopted_cluster, write_cluster_record).
+# Uses control-plane/kubeadm-upgrade.sh (update_kubeadm_rbac), control-plane/static-pods.sh (start_static_pods, stop_stacked_etcd).
+# Uses control-plane/user-pods.sh (end_all_user_pods, install_user_pods), etcd/etcd-programs.sh (find_own_etcd).
+# Uses etcd/etcdctl.sh (etcdctl_at, serves), keys/cluster-keys.sh (grant_access), keys/restored-objects.sh (delete_outdated_objects).
+# Uses lib/commands.sh (cannot_check, run_logged), lib/files.sh (write_if_changed), lib/flush.sh (end_work, mark_done).
+# Uses lib/lib.sh (die, note), lib/members.sh (new_record, replaced_members, wanted_members), lib/records.sh (except, pick).
+# Uses lib/wait.sh (wait_until), node/node.sh (api_answers, delete_node, kube, reset_kubeadm), node/patches.sh (write_patches).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${ENDPOINT:?}" "${KUBEADM_CONFIG:?}" "${ETCD_TOPOLOGY:?}"
 : "${MEMBERS:?}" "${FROM:?}" "${RESTORE:?}" "${PATCHES:=}" "${CREDENTIALS:=}" "${ACCESS_RBAC:=}" "${CURRENT_CAS:=}" "${HAS_REVOKED:=}"
 : "${CURRENT_PROXY_CAS:=}"

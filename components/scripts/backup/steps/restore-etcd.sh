@@ -1,6 +1,12 @@
 # shellcheck disable=SC2034 # etcdctl.sh uses what seems unused here
 # Restores one member of an external etcd, which becomes a cluster of one that the others join. MEMBERS lists the wanted members in the
 # layout `member`. FROM is restore.from, and RESTORE identifies the restore.
+# Uses backup/restore.sh (disarm_former_alarm, is_restored, replace_data, took_part).
+# Uses etcd/etcd-member.sh (configure_member, install_certificates, last_errors, refuse_another_etcd, start_etcd, stop_external_etcd).
+# Uses etcd/etcd-member.sh (write_etcd_record), etcd/etcdctl.sh (etcd_record, etcdctl_at, member_ids, serves).
+# Uses host/adoptee.sh (is_former_id), keys/restored-objects.sh (delete_outdated_objects), lib/commands.sh (run_logged).
+# Uses lib/files.sh (write_if_changed), lib/flush.sh (flush_to_disk, mark_done), lib/lib.sh (die, note).
+# Uses lib/members.sh (new_record, wanted_members), lib/wait.sh (wait_until).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${CLUSTER_ID:?}" "${ETCD_VERSION:?}" "${ETCD_ENVIRONMENT:?}" "${ETCD_UNIT:?}"
 : "${MEMBERS:?}" "${FROM:?}" "${RESTORE:?}" "${ADOPTED:=}" "${CURRENT_CAS:=}" "${HAS_REVOKED:=}"
 : "${CURRENT_PROXY_CAS:=}"

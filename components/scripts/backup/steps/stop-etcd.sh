@@ -2,6 +2,9 @@
 # Runs during a restore on every etcd member but the one that is restored. It stops etcd, with stacked etcd also the API server, and puts
 # the data aside. The member's join starts them again. RESTORE identifies the restore. MEMBERS lists the hosts with an etcd member, in the
 # layout `host`.
+# Uses backup/restore.sh (is_restored, put_data_aside, require_space_for_old_data, took_part).
+# Uses control-plane/static-pods.sh (stop_stacked_etcd), control-plane/user-pods.sh (give_up_virtual_ips).
+# Uses etcd/etcd-member.sh (stop_external_etcd), lib/flush.sh (mark_done), lib/lib.sh (note, owner).
 : "${HOST_NAME:?}" "${RESTORE:?}" "${MEMBERS:?}"
 
 main() {

@@ -1,5 +1,14 @@
 # Runs before any join, on one control plane, which need not be a member yet. It refuses what would break the cluster, and removes what
 # replaced machines have left in it. MEMBERS lists the wanted nodes in the layout `member`. It prints the time.
+# Uses backup/snapshots.sh (snapshot_before), cluster/check-network.sh (check_network).
+# Uses cluster/check-pod-security.sh (check_pod_security, warn_of_pods_after_restore), cluster/check-upgrade.sh (check_upgrade).
+# Uses cluster/cluster.sh (cluster_record, find_stacked_etcd, unconfirmed_members, write_cluster_record).
+# Uses etcd/etcdctl.sh (etcd_members, leaving_ids, refuse_majority_loss, remove_members_at, serves).
+# Uses etcd/existing-members.sh (require_existing_majority), keys/cluster-keys.sh (grant_access), lib/lib.sh (as_number, die, note).
+# Uses lib/members.sh (new_record, recorded_address, removed_members, replaced_members, staying_members, superseded_members).
+# Uses lib/members.sh (wanted_members), lib/records.sh (among, except, index_by_name, pick), lib/wait.sh (wait_until).
+# Uses node/leases.sh (kubelet_runs, lease_of), node/node.sh (delete_node, kube), smoke-test/kubelet-smoke-test.sh (allow_node_proofs).
+# Uses turns/leaving-volumes.sh (check_volumes).
 : "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${SETTINGS:?}" "${MEMBERS:?}" "${ETCD_TOPOLOGY:?}"
 : "${KUBERNETES_VERSION:?}" "${KUBEADM_CONFIG:?}" "${IGNORED_CHECKS?}" "${NETWORK_PLUGIN:?}" "${OTHER_NETWORKS?}" "${CILIUM_SETTINGS?}"
 : "${EXEMPT_NAMESPACES:=}" "${ONLY_POD_SECURITY:=}" "${CREDENTIALS:=}" "${ACCESS_RBAC:=}" "${INTERMEDIATE_ETCD:=}"

@@ -1,5 +1,7 @@
 # Finds what the previous minor version of Kubernetes cannot carry, and changes nothing. It ends the run if something would be lost that the
 # stack file has not accepted. A finding is a `RollbackFinding` of cli/commands/plan/rollback.ts.
+# Uses lib/commands.sh (cannot_check), lib/lib.sh (die, not_checked, warn), lib/versions.sh (later_minor), lib/wait.sh (wait_until).
+# Uses lib/words.sh (first_lines, in_one_line), node/node.sh (api_answers, kube, node_versions).
 : "${HOST_NAME:?}" "${KUBERNETES_VERSION:?}" "${API_SERVERS:?}" "${SERVED_KINDS:?}" "${OWN_NODES:?}" "${ACCEPTED:=}" "${ONLY_LIST:=}"
 
 export WITHOUT_LOCK=yes

@@ -3,6 +3,7 @@
 # - `end` gives it up, and `leave` does so for an operation that has not finished;
 # - `look` prints what such an operation has left: `busy` while this host still works for it, and `out HOST COMMAND` for each host that is
 #   out of service. It also runs on load balancers and etcd's hosts.
+# Uses cluster/cluster-lock.sh (ask_own_api, end_cluster_lock, take_cluster_lock).
 : "${HOST_NAME:?}" "${ACTION:?}" "${HOLDER:?}" "${LEASE_SECONDS:?}"
 
 main() {

@@ -1,6 +1,12 @@
 # Runs after the joins, on one control plane. It makes Nodes and stacked etcd's members equal to the stack file. NODES lists the wanted
 # nodes in the layout `node-metadata`, CONTROL_PLANES has the layout `scheduling`, and POOLS the layout `pool`. NODES_IN_MAINTENANCE and
 # LOST_HOSTS have names. It prints warnings.
+# Uses cluster/cluster.sh (cluster_record, find_stacked_etcd, node_states, nodes_down, set_apart, unconfirmed_members).
+# Uses cluster/cluster.sh (write_cluster_record), etcd/etcdctl.sh (remove_members_at), lib/commands.sh (repair_advice, run_logged).
+# Uses lib/lib.sh (as_number, die, note), lib/members.sh (removed_members), lib/records.sh (among, except, index_by_name, pick).
+# Uses lib/wait.sh (wait_until), network/cilium.sh (has_own_cilium, wait_for_cilium), node/node.sh (delete_node, kube).
+# Uses turns/leaving-volumes.sh (check_volumes), turns/turn-record.sh (close_turn, cordon_node, return_node).
+# Uses turns/turn.sh (await_clearance, begin_turn, describe_turn, end_turn).
 : "${HOST_NAME:?}" "${NODES:?}" "${CONTROL_PLANES:?}" "${ETCD_TOPOLOGY:?}" "${DRAIN_SECONDS:?}"
 : "${WORKERS_AT_ONCE:=}" "${NODES_IN_MAINTENANCE:=}" "${POOLS:=}" "${LOST_HOSTS:=}" "${RULES:=}" "${BEFORE_NODE:=}" "${AFTER_NODE:=}"
 : "${ONLY_METADATA:=}"

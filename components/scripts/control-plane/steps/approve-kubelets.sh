@@ -1,5 +1,6 @@
 # Approves the kubelets' requests for serving certificates (serving-approval.sh). It watches them, because a worker that a run updates
 # cannot call a control plane, and is not reached until it has its certificate. systemd starts it again whenever it has ended.
+# Uses control-plane/serving-approval.sh (answer_requests), node/api-requests.sh (curl_api).
 : "${HOST_NAME:?}"
 
 # Requests are also answered while another step runs, which may be waiting for that.

@@ -1,5 +1,9 @@
 # Installs the cluster's keys and certificates on a control plane, and the files that the settings of its components name. They go into our
 # own folders, because `kubeadm reset` empties kubeadm's. The step runs again after a restore, because the host may have to join again.
+# Uses control-plane/encryption.sh (encryption_for_this_host, refuse_other_encryption_key).
+# Uses etcd/existing-etcd.sh (try_etcd_access, use_etcd_access), keys/key-digests.sh (refuse_dropped_keys).
+# Uses lib/certificates.sh (refuse_replaced_etcd_ca, wait_for_clock, write_or_remove), lib/files.sh (write_file, write_if_changed).
+# Uses lib/reload.sh (write_cluster_ca).
 : "${HOST_NAME:?}" "${CA_CERTIFICATE:?}" "${CA_KEY:?}" "${FRONT_PROXY_CA_CERTIFICATE:?}" "${FRONT_PROXY_CA_KEY:?}"
 : "${ETCD_CA_CERTIFICATE:?}" "${ETCD_CA_KEY?}" "${ETCD_CLIENT_CERTIFICATE:?}" "${ETCD_CLIENT_KEY:?}"
 : "${SERVICE_ACCOUNT_KEY:?}" "${SERVICE_ACCOUNT_PUBLIC_KEY:?}"

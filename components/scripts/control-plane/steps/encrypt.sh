@@ -1,5 +1,9 @@
 # Lets this control plane's API server write Secrets with the generated key. It runs on one control plane after the other, when all can read
 # with that key.
+# Uses cluster/cluster.sh (other_control_planes, require_api_server).
+# Uses control-plane/static-pod-rollback.sh (failing_static_pod, wait_for_static_pods).
+# Uses control-plane/static-pods.sh (end_containers, without_kubelet), lib/files.sh (write_if_changed), lib/lib.sh (die, note).
+# Uses node/update-node.sh (return_unharmed_node).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${ETCD_TOPOLOGY:?}"
 
 # shellcheck disable=SC2034 # die reads it.

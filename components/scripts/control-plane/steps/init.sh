@@ -1,5 +1,11 @@
 # Initializes the cluster, once: `kubeadm init` on the first control plane. This must never create a second cluster: the CA and the
 # cluster id show whether what answers at the endpoint is ours.
+# Uses cluster/cluster.sh (cluster_record, create_cluster_record, install_pki).
+# Uses control-plane/user-pods-smoke-test.sh (end_early_rights, has_user_pods, with_early_rights).
+# Uses control-plane/user-pods.sh (end_all_user_pods, install_user_pods), etcd/existing-etcd.sh (refuse_used_etcd).
+# Uses lib/commands.sh (run_logged, run_or_die), lib/files.sh (contains, write_if_changed), lib/flush.sh (flush_to_disk, mark_done).
+# Uses lib/lib.sh (die, note), lib/ports.sh (tcp_open), lib/wait.sh (wait_until).
+# Uses node/node.sh (api_answers, joined_before, kube, reset_kubeadm), node/patches.sh (write_patches).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${CLUSTER_ID:?}" "${ENDPOINT:?}" "${KUBEADM_CONFIG:?}" "${JOIN_RBAC:?}" "${SETTINGS:?}"
 : "${BALANCER:?}" "${EXISTS?}" "${ETCD_TOPOLOGY:?}" "${PATCHES:=}" "${ETCD_ENDPOINTS:=}" "${ETCD_PREFIX:=}"
 

@@ -1,5 +1,13 @@
 # Gives a stacked etcd member the patch release that it must run before the next minor version, one control plane after the other. Only
 # the image in its manifest changes, because the installed kubeadm would render the arguments of the next minor version.
+# Uses backup/snapshots.sh (snapshot_before), cluster/check-upgrade.sh (etcd_release_in).
+# Uses cluster/cluster.sh (cluster_record, find_stacked_etcd, other_control_planes, require_api_server).
+# Uses control-plane/running-pods.sh (refuse_second_manifests).
+# Uses control-plane/static-pod-rollback.sh (failing_static_pod, last_error, wait_for_static_pods).
+# Uses control-plane/static-pods.sh (replace_static_pods, without_kubelet), etcd/etcd-upgrade.sh (running_versions).
+# Uses etcd/etcdctl.sh (can_restart, release_member), host/images.sh (fetch_image), lib/commands.sh (cannot_check, run_logged).
+# Uses lib/flush.sh (end_work, flush_to_disk), lib/lib.sh (die, note), lib/proxy.sh (use_proxy), lib/versions.sh (older).
+# Uses lib/wait.sh (wait_until), node/node-baseline.sh (keep_proved), node/update-node.sh (return_unharmed_node).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${ETCD_TOPOLOGY:?}" "${INTERMEDIATE_ETCD:?}" "${IMAGE:?}" "${REGISTRY_MIRROR?}" "${PROXY_EXCEPTIONS:?}"
 
 # This folder has the manifest in `former/` and in `new/` until the new one works.

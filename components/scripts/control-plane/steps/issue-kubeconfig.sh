@@ -1,5 +1,6 @@
 # Prints a kubeconfig with a new key and a certificate for a person. It needs no API server, and leaves only a line in the journal.
 # PERSON_GROUPS are separated by commas.
+# Uses keys/key-files.sh (trusting), lib/commands.sh (error_lines), lib/lib.sh (die, note).
 : "${HOST_NAME:?}" "${PERSON:?}" "${PERSON_GROUPS?}" "${VALID_SECONDS:?}" "${KUBEADM_CONFIG:?}"
 
 export WITHOUT_LOCK=yes

@@ -1,6 +1,12 @@
 # Renews kubeadm's certificates on a control plane that expire within 30 days or are not valid yet, and the kubelet's if it is not valid.
 # It also restarts the components whose certificates somebody has renewed by hand. systemd runs it every week or at the next boot, and when
 # the clock is set: `pulumi up` renews certificates earlier, but nobody may have run it for a long time.
+# Uses cluster/cluster-lock.sh (end_cluster_lock, take_cluster_lock), cluster/cluster.sh (other_control_planes).
+# Uses control-plane/certificate-dates.sh (kubelet_certificate_invalid, stale_components).
+# Uses control-plane/kubeadm-certificates.sh (api_server_must_restart, certificates_due, loopback_certificate_ends, renew_certificates).
+# Uses control-plane/kubeadm-certificates.sh (renew_kubelet_certificate, restart_with_renewed_certificates).
+# Uses control-plane/static-pods.sh (end_containers), lib/lib.sh (as_number, note), lib/lock.sh (take_lock).
+# Uses lib/schedule.sh (await_synchronized_clock), lib/wait.sh (wait_until), node/node.sh (api_answers).
 : "${HOST_NAME:?}"
 
 # The host's lock follows the cluster's. Otherwise this step would keep the holder of the cluster's lock from this host while it waits.

@@ -1,5 +1,30 @@
 # Brings a control plane to the Kubernetes version and the settings of the stack file, one control plane after the other. kubeadm renders
 # the manifests of the static pods. Those that differ are replaced together, during one stop of the kubelet (docs/develop/design.md).
+# Uses backup/upgrade-snapshots.sh (snapshot_before_version).
+# Uses cluster/check-upgrade.sh (etcd_release_changes, record_settings, recorded_version).
+# Uses cluster/cluster.sh (cluster_record, find_stacked_etcd, key_copies, login_user_kubeconfig, other_control_planes, require_api_server).
+# Uses control-plane/control-plane-baseline.sh (control_plane_to_baseline, keep_proved_manifests, undo_manifest_edits).
+# Uses control-plane/control-plane-files.sh (install_files, reads_changed_files).
+# Uses control-plane/control-plane-smoke-test.sh (prove_control_plane, remember_control_plane).
+# Uses control-plane/join-control-plane.sh (is_complete_control_plane, return_to_etcd).
+# Uses control-plane/kubeadm-certificates.sh (add_certificate_names, api_server_must_restart, renew_certificates).
+# Uses control-plane/kubeadm-certificates.sh (renew_kubelet_certificate, restart_with_renewed_certificates).
+# Uses control-plane/kubeadm-upgrade.sh (update_kubeadm_rbac, use_own_api_server).
+# Uses control-plane/render-static-pods.sh (delete_rendered_files, render_manifests, verifies_kubelets).
+# Uses control-plane/running-pods.sh (refuse_second_manifests, require_running_as_written).
+# Uses control-plane/static-pod-rollback.sh (failing_static_pod, keep_former_manifests, replace_with_former_manifests).
+# Uses control-plane/static-pod-rollback.sh (return_to_former_manifests, wait_for_static_pods).
+# Uses control-plane/static-pods.sh (static_pods, without_kubelet, works).
+# Uses control-plane/teardown-control-plane.sh (remove_login_kubeconfig).
+# Uses control-plane/version-rollback.sh (await_former_kube_proxy, reissue_kubelet_client, roll_back_in_place).
+# Uses etcd/etcdctl.sh (can_restart, release_member), etcd/existing-etcd.sh (revive_with_new_etcd_ca).
+# Uses etcd/voters.sh (can_lose_voters, refuse_lost_voters, secure_checkpoint).
+# Uses failover/failover-server.sh (keep_controller_manager_home, replace_and_redirect, return_to_chosen_server, server_for_update).
+# Uses failover/failover-server.sh (uses_server), host/adoption.sh (was_adopted), host/hardened-files.sh (follow_profile).
+# Uses keys/control-plane-keys.sh (follow_keys, install_keys), lib/commands.sh (run_logged), lib/flush.sh (end_work).
+# Uses lib/lib.sh (die, note), lib/versions.sh (later_minor), lib/wait.sh (wait_until), network/pod-range.sh (follow_pod_range).
+# Uses node/kubelet.sh (kubelet_version), node/node-baseline.sh (undo_kubelet_edits), node/node.sh (is_set_up, joined_before, kube).
+# Uses node/update-node.sh (return_unharmed_node, start_node, update_node).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${CLUSTER_ID:?}" "${KUBERNETES_VERSION:?}" "${KUBEADM_CONFIG:?}" "${CERTIFICATE_NAMES:?}"
 : "${CERTIFICATES_UNTIL:?}" "${KUBECONFIG_USER?}" "${ETCD_TOPOLOGY:?}" "${KUBELET_ARGUMENTS?}" "${DRAIN_SECONDS:?}"
 : "${CONTAINERD_PACKAGE:?}" "${OPEN_FILES:?}" "${VERIFY_KUBELETS:=}" "${PROFILE:=}" "${PATCHES:=}" "${OWN_CONFIG:=}" "${KEYS_STAGE:=}"

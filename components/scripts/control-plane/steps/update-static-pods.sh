@@ -1,5 +1,10 @@
 # Gives a control plane the user's static pods, one control plane after the other. PODS has the lines of user-pods.sh. The step needs no API,
 # because these pods may be what serves the endpoint.
+# Uses control-plane/running-pods.sh (refuse_second_manifests).
+# Uses control-plane/user-pods-smoke-test.sh (endpoint_still_answers, keep_former_pods, return_to_former_pods, user_pods_work).
+# Uses control-plane/user-pods.sh (changed_user_pods, install_user_pods, wanted_pod_files), lib/baseline.sh (text_to_baseline, to_baseline).
+# Uses lib/files.sh (write_if_changed), lib/flush.sh (end_work), lib/lib.sh (die, note), node/node.sh (is_set_up, joined_before).
+# Uses node/update-node.sh (return_unharmed_node).
 : "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${ENDPOINT:?}" "${PODS?}"
 
 # shellcheck disable=SC2034 # die reads it.

@@ -1,4 +1,7 @@
 # One stage of a node's move from a proxy on localhost, or from any other address, to the cluster's new endpoint.
+# Uses control-plane/kubeadm-certificates.sh (await_api_server_certificate, certificate_has).
+# Uses endpoint/control-plane-servers.sh (move_control_plane), endpoint/servers.sh (move_node), lib/commands.sh (cannot_check).
+# Uses lib/files.sh (write_if_changed), lib/lib.sh (die), node/node.sh (kube, retry_api).
 : "${HOST_NAME:?}" "${ROLE:?}" "${ADDRESS:?}" "${ENDPOINT:?}" "${STAGE:?}"
 [[ $STAGE != check ]] || export WITHOUT_LOCK=yes
 

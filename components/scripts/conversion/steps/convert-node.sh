@@ -1,5 +1,9 @@
 # Gives a drained node what stage-conversion has prepared, and restarts its services and containers. If the node does not work then, it
 # gets its former programs and files back.
+# Uses control-plane/static-pods.sh (end_containers, end_tasks, running_tasks), conversion/layout.sh (without_packaged).
+# Uses lib/commands.sh (attempt, cannot_check, run_logged), lib/files.sh (write_if_changed), lib/flush.sh (flush_to_disk).
+# Uses lib/lib.sh (die, note), lib/proxy.sh (use_proxy), lib/wait.sh (wait_until), node/node-smoke-test.sh (fault), node/node.sh (kube).
+# Uses node/restart-kubelet.sh (restart_kubelet), os/debian.sh (has_downloads, hold_packages, install_downloads, is_installed).
 : "${HOST_NAME:?}"
 
 main() {

@@ -1,4 +1,6 @@
 # Writes the keys' folder and the endpoint into the cluster's ConfigMaps, when all nodes are converted. It runs on a control plane.
+# Uses conversion/conversion.sh (with_usual_keys), endpoint/control-plane-servers.sh (move_kube_proxy, set_server_in_map).
+# Uses lib/commands.sh (run_logged, run_or_die), lib/lib.sh (note, warn), node/node.sh (kube).
 : "${HOST_NAME:?}" "${KEYS_FOLDER?}" "${ENDPOINT?}" "${MOVES_CALICO:?}"
 # shellcheck disable=SC2034 # kube reads it.
 ADMIN_CONF=/etc/kubernetes/admin.conf

@@ -1,4 +1,6 @@
 # Ends the turn of a converted node (turn.sh). It runs on a control plane.
+# Uses conversion/conversion.sh (await_api_servers), lib/lib.sh (die), lib/wait.sh (wait_until), node/leases.sh (node_ready).
+# Uses turns/turn.sh (end_turn).
 : "${HOST_NAME:?}" "${NODE:?}" "${KIND:?}" "${API_SERVERS:?}" "${RULES:=}"
 # shellcheck disable=SC2034 # The shared scripts read them.
 ADMIN_CONF=/etc/kubernetes/admin.conf SHOWS_PROGRESS=yes

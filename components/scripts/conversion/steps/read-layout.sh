@@ -1,5 +1,9 @@
 # Prints what `kubeadm-ha convert` has to do on this node, and all that stands in its way, as `kind value` a line. It changes
 # nothing.
+# Uses conversion/layout.sh (arguments_of, containerd_too_old, kubelet_argument, missing_programs, parts_to_convert, programs_named).
+# Uses conversion/layout.sh (running_containerd_version), inspection/services.sh (has_renewal_timer), lib/lib.sh (die, owner).
+# Uses lib/versions.sh (older).
+# Uses os/debian.sh (distributions_containerd, is_installed, is_supported_system, newest_offered, package_of, supported_systems).
 : "${HOST_NAME:?}" "${KEYS_FOLDER?}"
 export WITHOUT_LOCK=yes
 

@@ -1,5 +1,11 @@
 # Installs the programs that the later steps need. Then it downloads the packages and writes the files that convert-node installs, and
 # copies the files that convert-node replaces. The node's services stay as they are.
+# Uses conversion/conversion.sh (with_usual_keys).
+# Uses conversion/layout.sh (arguments_of, containerd_too_old, files_with_keys_folder, kubelet_argument, loose_programs, loose_units).
+# Uses conversion/layout.sh (missing_programs, parts_to_convert, running_containerd_version).
+# Uses inspection/services.sh (has_renewal_timer, property), lib/files.sh (write_if_changed), lib/lib.sh (die), lib/proxy.sh (use_proxy).
+# Uses lib/versions.sh (older), os/debian-repositories.sh (add_repositories).
+# Uses os/debian.sh (download_packages, downloaded_version, install_packages, installed_version, is_mirrored, unhold_packages).
 : "${HOST_NAME:?}" "${KEYS_FOLDER?}" "${CONTAINERD_PACKAGE:?}" "${KUBERNETES_VERSION:?}" "${KUBERNETES_REPOSITORY:?}"
 
 main() {

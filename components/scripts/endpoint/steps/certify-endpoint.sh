@@ -1,4 +1,6 @@
 # Gives this API server a certificate for the new endpoint, beside the former one. It needs neither endpoint, and restarts nothing.
+# Uses control-plane/kubeadm-certificates.sh (add_certificate_names, certificate_has, issue_component_certificate).
+# Uses endpoint/servers.sh (trusted_api_answers), lib/files.sh (write_if_changed), node/node.sh (is_set_up, joined_before).
 : "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${ADDRESS:?}" "${KUBEADM_CONFIG:?}" "${CERTIFICATE_NAMES:?}"
 
 main() {

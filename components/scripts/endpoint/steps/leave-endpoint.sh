@@ -1,5 +1,7 @@
 # Ends a move: waits until kube-proxy and the pod network have new pods, and warns of what else still points to the former endpoint. The
 # next plan repeats these warnings, and refuses to give the former endpoint up while pods depend on it (components/plan/endpoint.ts).
+# Uses cluster/cluster.sh (nodes_down), lib/lib.sh (as_number, die, not_checked, warn), lib/wait.sh (wait_until).
+# Uses lib/words.sh (in_one_line), network/pod-networks.sh (network_daemons), node/node.sh (kube), turns/survey.sh (pages_of).
 : "${HOST_NAME:?}" "${ENDPOINT:?}" "${FORMER_ENDPOINT:?}" "${FORMER_PATTERN?}" "${FORMER_ADDRESSES?}"
 
 main() {

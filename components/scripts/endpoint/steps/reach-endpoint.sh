@@ -1,4 +1,6 @@
 # Proves that this node reaches its cluster at the new endpoint. It changes nothing, and no node moves before all have passed.
+# Uses endpoint/servers.sh (trusted_api_answers, uses_endpoint), lib/commands.sh (cannot_check), lib/lib.sh (die, note).
+# Uses lib/wait.sh (wait_until), node/node.sh (retry_api).
 : "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${ROLE:?}" "${ADDRESS:?}" "${ENDPOINT:?}"
 
 main() {

@@ -1,4 +1,7 @@
 # Installs a member's certificates and keys in a folder of ours. join-etcd passes them on to etcd, one member after the other.
+# Uses etcd/etcd-member.sh (install_certificates, start_etcd), etcd/etcdctl.sh (has_data), etcd/former-etcd.sh (awaits_takeover).
+# Uses keys/key-digests.sh (refuse_dropped_keys), lib/certificates.sh (refuse_replaced_etcd_ca, wait_for_clock, write_or_remove).
+# Uses lib/files.sh (write_if_changed).
 : "${HOST_NAME:?}" "${ETCD_CA_CERTIFICATE:?}" "${SERVER_CERTIFICATE:?}" "${SERVER_KEY:?}"
 : "${PEER_CERTIFICATE:?}" "${PEER_KEY:?}" "${CLIENT_CERTIFICATE:?}" "${CLIENT_KEY:?}"
 : "${BACKUP_SETTINGS?}" "${DROPPED_KEYS:=}"

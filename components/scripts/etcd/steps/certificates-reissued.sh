@@ -1,5 +1,6 @@
 # The second round in the replacement of an external etcd's CA (components/resources/etcd/caReplacement.ts): all hosts trust the new CA, and this one
 # begins to show its certificates. etcd and the API server read them at each handshake, so nothing restarts. A control plane is only a client.
+# Uses etcd/etcd-member.sh (install_certificates), lib/certificates.sh (wait_for_clock), lib/files.sh (write_if_changed), lib/lib.sh (note).
 : "${HOST_NAME:?}" "${ROLE:?}" "${ETCD_CA_CERTIFICATE:?}" "${CLIENT_CERTIFICATE:?}" "${CLIENT_KEY:?}"
 : "${SERVER_CERTIFICATE:=}" "${SERVER_KEY:=}" "${PEER_CERTIFICATE:=}" "${PEER_KEY:=}"
 

@@ -1,6 +1,12 @@
 # Runs before any member joins an external etcd, on one etcd host, which need not be a member yet. It refuses what would cost etcd its
 # majority, and removes what replaced machines have left in it. MEMBERS lists the wanted members in the layout `member`. It prints the time,
 # and the names of removed members.
+# Uses backup/upgrade-snapshots.sh (snapshot_before_version), etcd/etcd-member.sh (require_majority, write_etcd_record).
+# Uses etcd/etcd-upgrade.sh (make_etcd_ready_for, release_before_upgrade, running_versions).
+# Uses etcd/etcdctl.sh (etcd_members, etcd_record, host_of, refuse_majority_loss, remove_etcd_member, serves).
+# Uses lib/commands.sh (cannot_check), lib/lib.sh (die).
+# Uses lib/members.sh (new_record, recorded_address, removed_members, replaced_members, staying_members, wanted_members).
+# Uses lib/records.sh (except, pick), lib/versions.sh (lowest_etcd_before, minor_of, older).
 : "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${ETCD_VERSION:?}" "${KUBERNETES_VERSION:?}" "${MEMBERS:?}" "${INTERMEDIATE_ETCD:=}"
 
 main() {

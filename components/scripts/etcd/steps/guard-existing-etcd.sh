@@ -3,6 +3,7 @@
 # - `fault`: fails unless etcd keeps its majority without that host.
 # - `return`: waits until the member on that host serves again.
 # Each succeeds at once if that host has no member.
+# Uses etcd/existing-members.sh (existing_members_serve, require_existing_majority), lib/lib.sh (die), lib/wait.sh (wait_until).
 : "${HOST_NAME:?}" "${ACTION:?}" "${GUARDED_NAME:?}" "${GUARDED_ADDRESS:?}" "${ETCD_ENDPOINTS:?}" "${ETCD_PREFIX:?}"
 
 RUN_AGAIN="run this command again"

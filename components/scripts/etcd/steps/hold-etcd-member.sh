@@ -3,6 +3,7 @@
 #   hold     has the etcd guard take the member out, and prints `connections NUMBER`: how many the API server had to it
 #   release  ends that, and waits until the API server has its CONNECTIONS again
 # The defragmentation does not depend on either, so they only warn if they do not succeed.
+# Uses guard/guards.sh (taken_out), lib/lib.sh (as_number, warn), lib/wait.sh (wait_until).
 : "${HOST_NAME:?}" "${ACTION:?}" "${MEMBER_NAME:?}" "${MEMBER_ADDRESS:?}" "${CONNECTIONS:=}"
 
 # A release must not wait for another step.

@@ -1,5 +1,17 @@
 # Makes the host a member of the external etcd, where it is not one already, and keeps it as the stack file wants it; prints the
 # member's id. Members run this one after the other.
+# Uses backup/restore.sh (put_data_aside).
+# Uses etcd/etcd-member.sh (configure_member, delete_data, install_certificates, last_errors, member_id, refuse_another_etcd).
+# Uses etcd/etcd-member.sh (refuse_unknown_data, require_majority, start_etcd, start_once, stop_external_etcd).
+# Uses etcd/etcd-release.sh (install_release).
+# Uses etcd/etcdctl.sh (can_restart, etcd_members, etcdctl_at, find_healthy_member, has_data, initial_cluster, learner_started, member_ids).
+# Uses etcd/etcdctl.sh (own_entry, promote, release_member, remove_members_at, serves).
+# Uses etcd/former-etcd.sh (awaits_takeover, forget_former_etcd, is_being_replaced, keep_former_files, read_former_etcd).
+# Uses etcd/former-etcd.sh (remember_former_etcd, replace_former_files, return_former_files, start_former_etcd).
+# Uses host/first-format.sh (convert_etcd_member), lib/baseline.sh (service_to_baseline, to_baseline).
+# Uses lib/commands.sh (cannot_check, repair_advice, run_logged), lib/dates.sh (epoch_seconds), lib/files.sh (contains, write_if_changed).
+# Uses lib/lib.sh (as_number, die, note), lib/proxy.sh (use_proxy), lib/records.sh (pick), lib/versions.sh (older).
+# Uses lib/wait.sh (wait_until).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${CLUSTER_ID:?}" "${ETCD_VERSION:?}" "${MEMBERS:?}"
 : "${ETCD_ENVIRONMENT:?}" "${ETCD_UNIT:?}"
 : "${INTERMEDIATE_ETCD:=}" "${ETCD_SOURCE:=}" "${SHA256_AMD64:=}" "${SHA256_ARM64:=}" "${PROXY_EXCEPTIONS:=}"

@@ -1,5 +1,7 @@
 # Prints what etcd's members say of themselves, for `kubeadm-ha etcd members` (cli/commands/etcd/members.ts reads it). Without a majority etcd does
 # not list its members, but each still reports its status. MEMBERS has a line for each host with an etcd member: name address.
+# Uses etcd/etcdctl.sh (etcd_members, etcd_metric, etcdctl_at, find_healthy_member, quota_of, require_etcdctl, serves).
+# Uses lib/records.sh (pick).
 : "${HOST_NAME:?}" "${MEMBERS:?}"
 
 export WITHOUT_LOCK=yes ETCDCTL_SECONDS=5 ETCD_HOSTS=$MEMBERS

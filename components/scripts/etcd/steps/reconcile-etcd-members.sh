@@ -1,5 +1,9 @@
 # Runs after the joins, on one etcd host. It makes etcd's members equal to the stack file, verifies them, and prints them
 # (report_etcd_members). MEMBERS lists the wanted members in the layout `joined-etcd`.
+# Uses etcd/etcd-member.sh (refuse_alarms, require_majority, write_etcd_record).
+# Uses etcd/etcdctl.sh (etcd_members, etcd_record, etcdctl_at, peer_urls, remove_members_at), lib/commands.sh (repair_advice).
+# Uses lib/lib.sh (die), lib/members.sh (removed_members), lib/ports.sh (is_silent), lib/records.sh (except, pick).
+# Uses lib/wait.sh (wait_until).
 : "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${MEMBERS:?}"
 
 main() {

@@ -1,6 +1,10 @@
 # shellcheck disable=SC2034 # etcdctl.sh uses ETCD_HOSTS
 # Takes the place of init-etcd for an etcd that runs already: it takes a snapshot, and writes our record. It never starts or stops a
 # member; join-etcd takes each one over. MEMBERS lists the wanted members in the layout `host`.
+# Uses backup/snapshots.sh (snapshot_before_takeover).
+# Uses etcd/etcd-member.sh (die_without_majority, member_id, refuse_alarms, refuse_another_etcd, write_etcd_record).
+# Uses etcd/etcdctl.sh (etcd_members, etcd_record, find_healthy_member, peer_urls), host/adoptee.sh (is_former_id), lib/lib.sh (die, note).
+# Uses lib/records.sh (except, pick), lib/wait.sh (wait_until).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${CLUSTER_ID:?}" "${MEMBERS:?}"
 
 main() {

@@ -2,6 +2,11 @@
 # The first and the last round in the replacement of an external etcd's CA (components/resources/etcd/caReplacement.ts), on one member or control
 # plane after the other. With FORMER=keep the host trusts the new CA beside its former ones, and with FORMER=drop only the new one. GONE has
 # the addresses of the hosts that are lost for good.
+# Uses cluster/cluster.sh (other_control_planes, require_api_server).
+# Uses control-plane/static-pod-rollback.sh (failing_static_pod, wait_for_static_pods).
+# Uses control-plane/static-pods.sh (end_containers, without_kubelet, works), etcd/etcd-member.sh (install_file, last_errors).
+# Uses etcd/etcdctl.sh (can_restart, has_data, member_ids, release_member, serves), lib/commands.sh (run_logged).
+# Uses lib/files.sh (write_if_changed), lib/flush.sh (end_work), lib/lib.sh (die, note), lib/records.sh (except), lib/wait.sh (wait_until).
 : "${HOST_NAME:?}" "${ROLE:?}" "${ADDRESS:?}" "${ETCD_CA_CERTIFICATE:?}" "${FORMER:?}" "${GONE?}"
 
 # etcd and the API server only read their CAs when they start. This file says that they have not read the current ones.

@@ -2,6 +2,7 @@
 # deletes the node's pods without waiting for its kubelet, and detaches their volumes. ACTION is one of these:
 # - `check` prints the pods that the taint would free, as NAMESPACE/NAME.
 # - `begin` sets the taint, and `end` removes it.
+# Uses lib/lib.sh (die), lib/ports.sh (is_silent), node/leases.sh (readiness_of), node/node.sh (kube).
 : "${HOST_NAME:?}" "${ACTION:?}" "${NODE:?}" "${NODE_ADDRESS:?}"
 
 # A run that waits for one of these pods may have this host's lock.

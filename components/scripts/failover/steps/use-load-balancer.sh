@@ -1,5 +1,8 @@
 # Points this control plane node's kubelet and controller manager at FAILOVER_SERVER, when all control plane nodes have the stack's version.
 # Without that parameter they return to their own API server. It only restarts a component whose server changes.
+# Uses control-plane/static-pods.sh (end_containers), endpoint/servers.sh (move_component, move_node, trusted_api_answers).
+# Uses failover/failover-server.sh (allowed_server, record_server, uses_server), lib/flush.sh (end_work), lib/lib.sh (die).
+# Uses lib/wait.sh (wait_until), node/update-node.sh (return_unharmed_node).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${KUBERNETES_VERSION:?}" "${CONTROL_PLANES:?}" "${FAILOVER_SERVER:=}"
 
 # shellcheck disable=SC2034 # die reads it.

@@ -5,6 +5,9 @@
 # - `report` waits until the single replica is back, and prints each attempt of the clients: `KIND BEGIN END ok|failed`, in milliseconds.
 # - `end` ends the clients, and deletes the test pods.
 # INGRESS is the `host:port` of the ingress, and INGRESS_CONNECTIONS says how many open connections it gets.
+# Uses lib/lib.sh (as_number, die), lib/wait.sh (wait_until), node/node-smoke-test.sh (pod_process), node/node.sh (kube).
+# Uses smoke-test/network-smoke-test.sh (dns_service), smoke-test/test-objects.sh (probe_labels, probe_pod).
+# Uses turns/survey.sh (ask_survey, survey).
 : "${HOST_NAME:?}" "${ACTION:?}" "${NODE:=}" "${LIMIT_SECONDS:=}" "${DNS_ADDRESS:=}" "${DNS_DOMAIN:=}" "${INGRESS:=}" "${INGRESS_CONNECTIONS:=}"
 
 export WITHOUT_LOCK=yes

@@ -4,6 +4,7 @@
 # - `isolate`: this host and its PEERS (addresses, separated by commas) do not reach each other for DURATION seconds. TARGET is
 #   keepalived, if the host may have the virtual IP: an isolated host must not keep it.
 # - `remove`: the same, and no packet is forwarded to the host's pods or from them. To the other hosts, it has lost its power.
+# Uses control-plane/static-pods.sh (end_tasks, running_containers), lib/lib.sh (die).
 : "${HOST_NAME:?}" "${ACTION:?}" "${TARGET?}" "${DURATION:?}" "${PEERS?}"
 
 # With the lock this step might wait for another one, and the fault would begin minutes later.

@@ -4,6 +4,13 @@
 # `rebooting`. Otherwise it restarts the cluster's services that are outdated. verify-host and end-maintenance follow.
 # MEMBERS has a line for each host with an etcd member: name address; it is empty if this host has none. VIRTUAL_IP is empty if no other
 # load balancer can take it over.
+# Uses cluster/cluster.sh (other_control_planes, require_api_server), control-plane/static-pods.sh (end_containers).
+# Uses control-plane/user-pods.sh (end_all_user_pods), etcd/etcdctl.sh (find_healthy_member, release_member).
+# Uses etcd/existing-members.sh (require_existing_majority), host/maintenance.sh (going_down).
+# Uses host/service-updates.sh (find_held_updates, find_outdated_services, restart_one_by_one), lib/commands.sh (run_logged).
+# Uses lib/files.sh (write_if_changed), lib/flush.sh (flush_to_disk), lib/lib.sh (die), lib/ports.sh (tcp_open), lib/wait.sh (wait_until).
+# Uses os/debian-updates.sh (finish_interrupted_updates, install_updates, install_updates_of, reboot_needed).
+# Uses turns/drain.sh (drain_this_node), turns/served-ports.sh (close_served_ports).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${ROLE:?}" "${PACKAGES:?}" "${REBOOT:?}" "${DRAIN_SECONDS:?}" "${MEMBERS?}" "${VIRTUAL_IP?}"
 : "${PORT:?}" "${ETCD_ENDPOINTS:=}" "${ETCD_PREFIX:=}" "${SERVED_PORTS:=}"
 

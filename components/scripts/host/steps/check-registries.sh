@@ -1,5 +1,6 @@
 # Tries the CAs and the logins of `registries` from this node, and changes nothing. A server that does not answer only gets a warning,
 # because a mirror that is down must not keep a node from being replaced.
+# Uses host/registry-client.sh (ask_registry, token_in_answer, token_service), lib/lib.sh (as_number, die, warn), lib/proxy.sh (use_proxy).
 : "${HOST_NAME:?}" "${SERVERS?}" "${PROXY_EXCEPTIONS:?}"
 
 export WITHOUT_LOCK=yes

@@ -1,5 +1,7 @@
 # Loads the rules of the setting `firewall` in one transaction, now and at each boot. A host that was admitted and is not among HOSTS any
 # more stays admitted, because it has yet to be drained. At its end the run repeats this step with DISMISS, which ends that.
+# Uses host/nftables.sh (keep_loaded), lib/baseline.sh (to_baseline), lib/commands.sh (run_logged, run_or_die).
+# Uses lib/files.sh (write_if_changed), lib/reload.sh (write_unit).
 : "${HOST_NAME:?}" "${RULES:?}" "${HOSTS?}" "${DISMISS:=}"
 
 # Pulumi erases a removed host after all steps. Until then a removed load balancer may still forward connections.

@@ -1,4 +1,7 @@
 # Makes this host readable for Prometheus, and for nobody else. The firewall rules come first, because other steps open ports with metrics later.
+# Uses host/nftables.sh (keep_loaded), lib/baseline.sh (service_to_baseline, to_baseline), lib/commands.sh (run_logged, run_or_die).
+# Uses lib/files.sh (write_if_changed), lib/lib.sh (die), lib/reload.sh (reload_if_needed, write_unit), lib/schedule.sh (schedule).
+# Uses lib/wait.sh (wait_until), os/packages.sh (brought).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${EXPORTER_PORT:?}" "${METRICS_RULES:?}" "${EXPORTER_UNIT:?}"
 
 main() {

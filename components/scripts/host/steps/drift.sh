@@ -4,6 +4,10 @@
 # - `baseline NAME`, before the lines about it;
 # - `differs KIND NAME EXPECTED FOUND [DIFF]`, with the diff in Base64;
 # - `added-settings`, if the preparation would refuse to overwrite containerd's configuration.
+# Uses control-plane/running-pods.sh (second_manifests), host/containerd.sh (lost_settings), host/drop-ins.sh (drop_in_problem).
+# Uses host/kernel.sh (feature_present, read_sysctl), host/nftables.sh (drops_packets).
+# Uses lib/baseline.sh (access_of, diff_from, digest_of, is_public), lib/lib.sh (as_number, die, owner), lib/wait.sh (wait_until).
+# Uses node/node.sh (mode_of_copy), os/debian.sh (installed_version, is_held, missing_packages).
 : "${HOST_NAME:?}" "${CLUSTER_ID:?}"
 
 export WITHOUT_LOCK=yes

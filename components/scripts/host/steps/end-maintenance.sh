@@ -1,4 +1,5 @@
 # Ends the maintenance of this host, which works again: its node accepts pods, unless the user had made it unschedulable.
+# Uses lib/flush.sh (end_work), turns/turn-record.sh (return_this_node).
 : "${HOST_NAME:?}" "${ROLE:?}"
 
 main() {

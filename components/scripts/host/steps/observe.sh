@@ -8,6 +8,17 @@
 # BACKEND is the section of HAProxy's statistics; empty without one.
 # NODE_NAMES are the nodes whose kubelets are asked, and NETWORK_PODS further lists for read_system_pods, a line each.
 # The part `existing-etcd` is for any etcd that is not stacked. ETCD_ENDPOINTS are only given if the user runs that etcd.
+# Uses addons/ingress.sh (read_ingress_certificates, read_unsafe_ingresses), backup/snapshots.sh (backup_records, newest_record).
+# Uses cluster/readings.sh (read_key_replacement, read_kubelet_starts, read_kubelets, read_leases, read_nodes, read_system_pods).
+# Uses cluster/readings.sh (read_together, read_unapproved, read_unavailable_apis, read_volume_moves, read_waiting_pods).
+# Uses control-plane/certificate-dates.sh (stale_components), control-plane/running-pods.sh (second_manifests).
+# Uses etcd/etcdctl.sh (etcdctl_at, host_of), etcd/voters.sh (lost_voters), guard/guards.sh (stopped_guards, taken_out).
+# Uses host/drop-ins.sh (drop_in_problem), host/firewall.sh (firewall_is_missing).
+# Uses host/host-readings.sh (keepalived_in_fault, read_certificate_dates, read_disks, read_time).
+# Uses host/local-volumes.sh (read_largest_volumes, read_volume_disk), host/maintenance.sh (json_list, step_runs).
+# Uses host/service-updates.sh (outdated_services), lib/lib.sh (as_number, owner), lib/ports.sh (has_address, tcp_open).
+# Uses load-balancer/backends.sh (server_states), load-balancer/forwarded-ports.sh (read_ports), network/pod-paths.sh (read_pod_paths).
+# Uses node/node.sh (api_answers), os/debian-updates.sh (exempted_updates, reboot_needed).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${PARTS:?}" "${BACKEND?}" "${VIRTUAL_IP?}" "${NODE_NAMES?}" "${NETWORK_PODS?}"
 : "${READ_SECONDS:=}" "${INGRESS_RULES:=}" "${DEFAULT_CERTIFICATE:=}" "${ETCD_ENDPOINTS:=}" "${VOLUMES_DIRECTORY:=}"
 READ_SECONDS=${READ_SECONDS:-2}

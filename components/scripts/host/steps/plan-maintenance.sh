@@ -3,6 +3,8 @@
 # `always`, or `ask`: then the host remembers that `--reboot always` has to reboot it. With PACKAGES=yes the updates of the operating
 # system are counted, and the packages whose installation was interrupted. With PACKAGES=held only the updates are counted that the system
 # leaves to this command. ROUND tells the calls for different sets of hosts apart.
+# Uses host/maintenance.sh (json_list), host/service-updates.sh (find_held_updates, find_outdated_services).
+# Uses os/debian-updates.sh (pending_updates, reboot_needed, refresh_package_lists, unfinished_updates).
 : "${HOST_NAME:?}" "${PACKAGES:?}" "${REBOOT:?}" "${ROUND:=}"
 
 RUN_AGAIN=$RUN_MAINTENANCE_AGAIN

@@ -1,4 +1,13 @@
 # Makes a host ready for kubeadm: kernel settings, container runtime, packages, images.
+# Uses etcd/etcd-programs.sh (install_etcd_programs), host/adopted-node.sh (fit_adopted_node).
+# Uses host/containerd.sh (configure_containerd, refuse_lost_settings, write_registry_mirror), host/images.sh (pull_images).
+# Uses host/ipv6.sh (forward_ipv6), host/kernel.sh (load_modules, set_sysctls, turn_swap_off).
+# Uses host/local-volumes.sh (close_volumes, mark_below_disk), host/networkd.sh (fit_networkd), host/node-needs.sh (provide_node_needs).
+# Uses host/node-network.sh (provide_resolv_conf), host/node-packages.sh (install_kubernetes), host/prepare-base.sh (prepare_base).
+# Uses host/shutdown-delay.sh (allow_shutdown_delay), lib/baseline.sh (to_baseline), lib/commands.sh (attempt, run_logged, unmask).
+# Uses lib/files.sh (write_if_changed), lib/schedule.sh (schedule, unschedule).
+# Uses load-balancer/teardown-load-balancer.sh (give_up_load_balancer), node/kubelet.sh (write_kubelet_arguments).
+# Uses node/node.sh (joined_before, remember_images), os/debian-repositories.sh (record_containerd_source).
 : "${KUBERNETES_VERSION:?}" "${KUBERNETES_REPOSITORY?}" "${PACKAGES:?}" "${SERVICES?}" "${CONTAINERD_PACKAGE:?}"
 : "${CONTAINERD_CONFIG:?}" "${CONTAINERD_2_CONFIG:?}" "${OPEN_FILES:?}" "${LOWEST_CONTAINERD:=}"
 : "${REGISTRY_MIRROR?}" "${IMAGES?}" "${KUBEADM_IMAGES:?}" "${KUBEADM_CONFIG:?}" "${KUBELET_ARGUMENTS?}"

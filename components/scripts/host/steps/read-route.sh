@@ -6,6 +6,10 @@
 # - `http`: `URL CA AUTHORIZATION`, the last two in base64 or `-`. It prints the number of each line, and the answer in base64;
 # - `images`: `IMAGE any|own`. It prints those that containerd finds: with `own`, only by a file that the user has written;
 # - `apis`: a version of Kubernetes. It prints the APIs that clients have used and that version lacks.
+# Uses cluster/check-upgrade.sh (removed_apis), cluster/cluster.sh (cluster_record), host/containerd-package.sh (present_containerd).
+# Uses host/containerd-version.sh (containerd_version), host/registry-client.sh (add_proxy_options, ask_registry), lib/lib.sh (die).
+# Uses lib/proxy.sh (use_proxy), os/debian-trial.sh (offered_packages, open_sources, try_installation).
+# Uses os/debian-updates.sh (unfinished_updates), os/debian.sh (is_installed, missing_packages).
 : "${HOST_NAME:?}" "${QUESTION:?}" "${ITEMS?}" "${PROXY_EXCEPTIONS:?}"
 : "${APT_SOURCE:=}" "${APT_KEY:=}" "${SOURCES:=}" "${CONTAINERD_PACKAGE:=}"
 

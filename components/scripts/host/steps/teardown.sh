@@ -1,5 +1,12 @@
 # Removes from a host everything that kubeadm-ha put there. It never talks to the cluster, acts only on a host whose marker is this
 # very host's, and succeeds on a clean or a half-prepared one.
+# Uses control-plane/teardown-control-plane.sh (clean_control_plane), etcd/teardown-etcd.sh (clean_etcd).
+# Uses host/firewall.sh (remove_firewall), host/hosts-file.sh (write_hosts_entries), host/monitoring.sh (remove_monitoring).
+# Uses host/networkd.sh (remove_networkd_files), host/teardown-folders.sh (empty, has_mounts_below, remove_folders, unmount_below).
+# Uses host/teardown-limits.sh (report_leftovers, unreported_leftovers, within), lib/commands.sh (attempt), lib/flush.sh (flush_to_disk).
+# Uses lib/lib.sh (note, owner), lib/schedule.sh (unschedule), load-balancer/teardown-load-balancer.sh (clean_load_balancer).
+# Uses node/teardown-node.sh (clean_node), os/debian-repositories.sh (remove_repository_keys).
+# Uses os/debian-updates.sh (allow_automatic_updates), os/debian.sh (is_installed, remove_packages), os/packages.sh (brought).
 : "${HOST_NAME:?}" "${ROLE:?}" "${CLUSTER_ID:?}" "${LOGIN_USER:?}"
 
 # A step that still runs here would undo the teardown, so take_lock ends it.

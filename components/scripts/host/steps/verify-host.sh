@@ -1,5 +1,8 @@
 # After begin-maintenance: waits until what this host does for the cluster works again. Prints `rebooting` if it is still to go down.
 # MEMBERS and VIRTUAL_IP are those of begin-maintenance. verify-load-balancer verifies load balancers.
+# Uses control-plane/static-pods.sh (works), etcd/etcdctl.sh (serves), host/maintenance.sh (going_down), lib/commands.sh (run_logged).
+# Uses lib/lib.sh (die), lib/wait.sh (wait_until), node/leases.sh (lease_of, node_ready, renews_lease).
+# Uses node/node-smoke-test.sh (prove_kubelet, prove_node).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${ROLE:?}" "${MEMBERS?}" "${VIRTUAL_IP?}"
 
 main() {

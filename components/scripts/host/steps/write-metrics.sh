@@ -2,6 +2,11 @@
 # Writes metrics that no program has: what waits for `kubeadm-ha maintenance`, when this host's first certificate expires, when etcd's
 # newest backup was created, which nodes serve the forwarded ports, which servers the guards have taken out, and on a control plane the
 # state of the cluster's own pods, and whether the nodes take pods and can be reached. systemd runs it every two minutes.
+# Uses backup/snapshots.sh (backup_records, newest_record), cluster/readings.sh (read_nodes, read_system_pods, read_waiting_pods).
+# Uses guard/guards.sh (stopped_guards, taken_out), host/firewall.sh (firewall_is_missing), host/host-readings.sh (first_expiry).
+# Uses host/service-updates.sh (outdated_services), lib/files.sh (write_if_changed), lib/lib.sh (owner).
+# Uses load-balancer/forwarded-ports.sh (port_metrics), network/pod-paths.sh (read_pod_paths).
+# Uses os/debian-updates.sh (exempted_updates, reboot_needed).
 : "${HOST_NAME:?}" "${ADDRESS:?}"
 
 # Metrics are also written while another step runs.

@@ -1,6 +1,7 @@
 # Prints what `kubeadm-ha support` collects of a host. Only what is named here is read: no key, kubeconfig or secret file, and neither
 # the arguments nor the environment of processes. PARTS are load-balancer, node, control-plane and etcd, separated by spaces.
 # LOGS has a line for each log: `name journal OPTION...` or `name files PATTERN...`.
+# Uses inspection/sections.sh (section).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${PARTS:?}" "${LOGS:?}" "${LAST_LINES:?}"
 
 main() {

@@ -1,4 +1,5 @@
 # Prints the certificates that kubeadm has issued on a control plane, under the names of their files. The keys in kubeconfigs stay here.
+# Uses inspection/sections.sh (section).
 : "${HOST_NAME:?}"
 
 main() {

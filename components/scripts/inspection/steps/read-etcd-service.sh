@@ -1,5 +1,7 @@
 # shellcheck disable=SC2154 # find_etcd_service sets ETCD_PROCESS and ETCD_PROCESS_UNIT
 # Prints the etcd service of this host as it runs, for `kubeadm-ha adopt` (cli/commands/adopt/etcd/service.ts), or nothing if there is none.
+# Uses inspection/etcd-service.sh (etcd_configuration_file, etcd_data_folder, etcd_variables, find_etcd_service).
+# Uses inspection/sections.sh (part), os/debian.sh (is_supported_system, supported_systems).
 : "${HOST_NAME:?}"
 
 main() {

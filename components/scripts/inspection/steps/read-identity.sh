@@ -1,5 +1,6 @@
 # Prints what a stack needs of a host to manage its cluster again after its state was lost (cli/commands/adopt/own/hostIdentity.ts). FILES has
 # the names of the keys and certificates to print, separated by spaces. Only a control plane has them.
+# Uses inspection/sections.sh (section), inspection/settings-digest.sh (settings_digest).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${FILES?}"
 
 export KUBECONFIG=$STATE_FOLDER/admin.conf KUBECACHEDIR=/run/kubeadm-ha/kubectl

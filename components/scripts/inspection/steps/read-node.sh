@@ -1,5 +1,8 @@
 # Prints what `kubeadm-ha adopt` cannot read in a node's files: how its kubelet and containerd run, and what they come from. containerd's
 # settings may have passwords.
+# Uses host/containerd-version.sh (config_version), inspection/sections.sh (part).
+# Uses inspection/services.sh (command_of, has_renewal_timer, property), lib/dates.sh (epoch_seconds).
+# Uses os/debian.sh (is_installed, package_keys, package_origins, package_sources).
 : "${HOST_NAME:?}"
 
 main() {

@@ -1,5 +1,6 @@
 # Prints the manifests that this host's kubeadm renders from a configuration, and kubeadm's version. A dry run contacts nothing, and only
 # writes below the folder that it is given, which is in memory.
+# Uses inspection/sections.sh (section).
 : "${HOST_NAME:?}" "${KUBEADM_CONFIG:?}" "${PATCHES?}"
 
 main() {

@@ -1,5 +1,6 @@
 # Prints logs for `kubeadm-ha logs`. With FOLLOW=yes it goes on until its standard input ends, which shows that the connection is closed.
 # JOURNAL has options of journalctl, and LOG_FILES patterns, both separated by spaces. LAST_LINES is a number or `all`.
+# Uses inspection/log-files.sh (log_lines).
 : "${HOST_NAME:?}" "${JOURNAL?}" "${LOG_FILES?}" "${LAST_LINES:?}" "${SINCE_SECONDS?}" "${FOLLOW:?}"
 
 main() {

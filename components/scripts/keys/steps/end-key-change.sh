@@ -1,6 +1,9 @@
 # Ends a change of keys when all hosts have followed: it restarts the pod network and the pods that kubeadm-ha has installed, if they depend
 # on an old key, and records the phase for `kubeadm-ha status`. A pod network copies a token and the CA into its plugin's kubeconfig on each
 # host, and may keep them for hours or for good. No pod would start after the next phase, so this one does not end before its pods are new.
+# Uses cluster/cluster.sh (cluster_record, write_cluster_record), lib/commands.sh (run_logged), lib/lib.sh (die, not_checked, note, warn).
+# Uses lib/wait.sh (wait_until), lib/words.sh (in_one_line), network/pod-networks.sh (network_daemons), node/node.sh (kube).
+# Uses turns/survey.sh (ask_survey, survey), turns/turn.sh (pods_before).
 : "${HOST_NAME:?}" "${KEYS_STAGE:?}" "${PHASE:?}" "${REPLACED?}" "${PODS_DEPEND_ON?}"
 
 main() {

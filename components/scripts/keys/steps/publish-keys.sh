@@ -1,4 +1,6 @@
 # Tells the cluster's objects which CAs are trusted, when all control planes have them, and before a node joins.
+# Uses keys/cluster-keys.sh (publish_authorities), lib/lib.sh (die), lib/wait.sh (wait_until), node/node.sh (kube).
+# Uses smoke-test/test-objects.sh (refusal_in).
 : "${HOST_NAME:?}"
 
 main() {

@@ -1,4 +1,5 @@
 # Makes a host ready to be a load balancer.
+# Uses host/networkd.sh (fit_networkd), host/prepare-base.sh (prepare_base), os/packages.sh (install_without_start).
 : "${PACKAGES:?}" "${SERVICES:?}"
 
 main() {

@@ -1,4 +1,7 @@
 # Verifies that this load balancer reaches every API server whose host is up, and that the virtual IP leads to one.
+# Uses host/first-format.sh (remove_former_check), lib/commands.sh (cannot_check), lib/lib.sh (die, warn), lib/ports.sh (is_silent).
+# Uses lib/wait.sh (wait_until), load-balancer/backends.sh (ready, server_states).
+# Uses load-balancer/virtual-ip.sh (claims_virtual_ip, link_address, start_keepalived, vrrp_peers).
 : "${HOST_NAME:?}" "${KIND:?}" "${PORT:?}" "${BACKEND:?}" "${SERVERS:?}" "${VIRTUAL_IP?}"
 : "${VRRP_HOSTS?}" "${TAKEOVER_SECONDS?}"
 

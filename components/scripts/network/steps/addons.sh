@@ -1,5 +1,11 @@
 # Gives the pod network, kube-proxy and CoreDNS the version and the settings of the stack file, and lets kubelets drain and prove their own
 # nodes. It runs after the control planes are updated.
+# Uses addons/charts.sh (install_with, placed_objects, release_objects).
+# Uses addons/manifests.sh (apply_manifest, objects_in, record_objects, recorded_objects, with_owner), addons/prune.sh (prune_objects).
+# Uses cluster/cluster.sh (cluster_record, nodes_down, write_cluster_record), failover/node-dns.sh (apply_failover, take_failover_back).
+# Uses lib/commands.sh (run_logged), lib/files.sh (write_if_changed), lib/lib.sh (as_number, die), lib/versions.sh (older).
+# Uses network/daemon-trial.sh (try_on_this_node), network/pod-networks.sh (network_daemons).
+# Uses node/node.sh (kube, kubeadm_images, remember_images), smoke-test/kubelet-smoke-test.sh (allow_node_proofs).
 : "${HOST_NAME:?}" "${CNI_MANIFEST?}" "${KUBEADM_CONFIG:?}" "${KUBE_PROXY_CONFIG:?}" "${DRAIN_RBAC:?}"
 : "${DNS_ADDRESS:?}" "${DNS_DOMAIN:?}" "${POD_NETWORK_HELP:?}" "${DUAL_STACK:=}" "${CNI_CHART:=}"
 : "${CLIENT_ENVIRONMENT:=}" "${NODE_DNS:=}"

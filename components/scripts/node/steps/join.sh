@@ -1,5 +1,15 @@
 # Makes the host a member of the cluster, where it is not one already; prints the Node's UID. With ONLY_RETURN it only brings a
 # control plane back after a restore.
+# Uses cluster/cluster.sh (install_pki, login_user_kubeconfig), control-plane/control-plane-baseline.sh (control_plane_to_baseline).
+# Uses control-plane/join-control-plane.sh (clear_learners, is_complete_control_plane, mark_control_plane, require_another_control_plane).
+# Uses control-plane/join-control-plane.sh (return_after_restore, return_to_etcd).
+# Uses control-plane/user-pods-smoke-test.sh (has_user_pods, start_user_pods).
+# Uses control-plane/user-pods.sh (end_all_user_pods, install_user_pods), lib/baseline.sh (begin_baseline, save_baseline).
+# Uses lib/commands.sh (repair_advice, run_logged), lib/files.sh (write_if_changed), lib/flush.sh (mark_done).
+# Uses lib/lib.sh (as_number, die, note), lib/wait.sh (wait_until), network/pod-range.sh (follow_pod_range).
+# Uses node/node-baseline.sh (kubelet_to_baseline).
+# Uses node/node.sh (api_answers, delete_node, is_set_up, joined_before, kubelet_certificate_expired, reset_kubeadm, retry_api).
+# Uses node/patches.sh (write_patches), node/rejoin.sh (rejoin_worker, replace_kubelet_in_place), os/debian.sh (has_downloads).
 : "${HOST_NAME:?}" "${ROLE:?}" "${ADDRESS:?}" "${CLUSTER_ID:?}" "${ENDPOINT:?}" "${KUBEADM_CONFIG:?}"
 : "${KUBECONFIG_USER?}" "${ETCD_TOPOLOGY:?}" "${PATCHES:=}" "${ONLY_RETURN:=}" "${ROLLBACK_FROM:=}" "${KUBELET_ARGUMENTS:=}"
 : "${CLIENT_ENVIRONMENT:=}"

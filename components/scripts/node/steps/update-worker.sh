@@ -1,5 +1,8 @@
 # Brings a worker to the Kubernetes version and the settings of the stack file, after all control planes. The kubelet's
 # settings are in the cluster, and prepare-node has brought containerd's.
+# Uses host/hardened-files.sh (follow_profile), keys/kubelet-certificates.sh (follow_kubelet_keys), lib/commands.sh (repair_advice).
+# Uses lib/lib.sh (die), node/node-baseline.sh (undo_kubelet_edits), node/node.sh (kube), node/patches.sh (write_patches).
+# Uses node/update-node.sh (return_unharmed_node, start_node, update_node).
 : "${HOST_NAME:?}" "${KUBERNETES_VERSION:?}" "${KUBELET_ARGUMENTS?}" "${DRAIN_SECONDS:?}" "${CONTAINERD_PACKAGE:?}" "${OPEN_FILES:?}"
 : "${PROFILE:=}" "${PATCHES:=}" "${KEYS_STAGE:=}" "${NEW_TOKENS:=}" "${CLUSTER_VERSION:=}" "${SERVED_PORTS:=}"
 : "${CLIENT_ENVIRONMENT:=}"

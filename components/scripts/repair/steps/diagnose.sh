@@ -1,6 +1,11 @@
 # Finds out why a part of this host does not work, for `kubeadm-ha status` and `kubeadm-ha repair`, and changes nothing. It examines the
 # parts from the bottom up, and prints a finding (findings.sh) for the deepest one that fails. It prints nothing for a healthy host.
 # With WAIT_SECONDS it first gives the parts that long to start.
+# Uses lib/wait.sh (wait_until), repair/binaries.sh (examine_binaries).
+# Uses repair/diagnose-control-plane.sh (examine_certificates, examine_static_pods).
+# Uses repair/diagnose-etcd.sh (examine_etcd, examine_member_certificates).
+# Uses repair/diagnose-host.sh (examine_clock, examine_disks, examine_load_balancer, examine_machine).
+# Uses repair/diagnose-node.sh (examine_containerd, examine_kubelet, examine_node, report_empty_dirs), repair/findings.sh (report_cause).
 : "${HOST_NAME:?}" "${ROLE:?}" "${ADDRESS:?}" "${MEMBERS?}" "${NOW:?}" "${CLUSTER_ID:=}" "${WAIT_SECONDS:=}"
 
 export WITHOUT_LOCK=yes ETCDCTL_SECONDS=3 ETCD_TOPOLOGY=${MEMBERS:+stacked}

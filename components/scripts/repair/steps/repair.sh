@@ -1,6 +1,10 @@
 # Applies the remedies of `kubeadm-ha repair` that no step of a run has, in the order of REMEDIES. `restart:NAME` restarts a service or a
 # static pod unless it works. Each other remedy NAME has a function repair_NAME, and may have a guard guard_NAME. With ONLY_CHECK, only the
 # guards run. It prints a line `aside DIRECTORY` for the files that it has put aside.
+# Uses control-plane/static-pods.sh (end_containers, without_kubelet, works), etcd/etcdctl.sh (serves).
+# Uses host/host-readings.sh (keepalived_in_fault), lib/commands.sh (attempt, unmask), lib/files.sh (write_file, write_if_changed).
+# Uses lib/flush.sh (end_work, mark_done), lib/lib.sh (note), node/node-baseline.sh (undo_kubelet_edits), repair/aside.sh (report_aside).
+# Uses repair/diagnose-host.sh (load_balancer_works), repair/diagnose-node.sh (containerd_works).
 : "${HOST_NAME:?}" "${ROLE:?}" "${ADDRESS:?}" "${MEMBERS?}" "${REMEDIES?}" "${ONLY_CHECK:=}"
 : "${JOIN_KUBECONFIG:=}" "${JOIN_CONFIG:=}" "${PATCHES:=}" "${KUBEADM_CONFIG:=}"
 : "${APT_SOURCE:=}" "${KUBERNETES_REPOSITORY:=}" "${KUBELET_REPOSITORY:=}" "${PROXY_EXCEPTIONS:=}"

@@ -1,6 +1,16 @@
 # Verifies that Nodes, API servers and etcd members are those of the stack file, and that the cluster works (cluster-smoke-test.sh). NODES lists
 # the wanted nodes in the layout `joined-node`, and ETCD_MEMBERS those of an external etcd in the layout `etcd-report`. Nodes that are down
 # or in maintenance are left out: if this run had to change one, it has already failed. It prints a small summary in JSON, and warnings.
+# Uses cluster/cluster.sh (find_stacked_etcd, node_states, nodes_down).
+# Uses control-plane/serving-approval.sh (approve_waiting_requests, warn_of_objections).
+# Uses etcd/etcdctl.sh (etcd_members, etcdctl_at, peer_urls), lib/commands.sh (cannot_check, repair_advice, run_logged).
+# Uses lib/lib.sh (as_number, die, not_checked, warn), lib/records.sh (among, except, index_by_name, pick), lib/wait.sh (wait_until).
+# Uses network/cilium.sh (cilium_operator_runs, wait_for_cilium), network/pod-networks.sh (network_daemons).
+# Uses node/node.sh (api_answers, kube, node_versions).
+# Uses smoke-test/cluster-smoke-test.sh (none_is_behind, proof_kube, require_cluster_works, require_endpoint, through_api_server).
+# Uses smoke-test/ipv6-smoke-test.sh (verify_ipv6_nodes).
+# Uses smoke-test/kubelet-smoke-test.sh (allow_node_proofs, kubelet_answers, prove_kubelets), smoke-test/test-objects.sh (refusal_in).
+# Uses smoke-test/test-pods.sh (warn_of_full_nodes), smoke-test/user-policies.sh (failed_creation, prevented_checks, warn_of_prevented).
 : "${HOST_NAME:?}" "${NODES:?}" "${KUBERNETES_VERSION:?}" "${ENDPOINT:?}" "${DNS_ADDRESS:?}" "${DNS_DOMAIN:?}"
 : "${POD_NETWORK:?}" "${POD_NETWORK_HELP:?}" "${ETCD_MEMBERS?}" "${EXISTING_ETCD:=}" "${DUAL_STACK:=}" "${HELD_KUBELETS:=}"
 

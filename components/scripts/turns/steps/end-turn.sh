@@ -1,5 +1,6 @@
 # Ends the turn of NODE (turn.sh), on a control plane. TURN_BEGUN is `no` if begin-turn has left the node alone, or if a repair takes the place of
 # the turn's work: then a turn that is left is closed without any condition.
+# Uses node/leases.sh (readiness_of), turns/turn-record.sh (close_turn), turns/turn.sh (act_for_node, end_turn).
 : "${HOST_NAME:?}" "${NODE:?}" "${KIND:?}" "${CALLER:?}" "${TURN_BEGUN:?}" "${RULES:=}" "${AFTER_NODE:=}"
 
 act_for_node "$NODE"

@@ -1,5 +1,6 @@
 # Says what turns would do to the applications and volumes of the running cluster, and changes nothing. QUESTION is `TurnQuestion` of
 # cli/shared/turns/preview.ts in JSON, and the answer is `TurnPreview`. It brings its own program.
+# Uses lib/lib.sh (die), turns/survey.sh (ask_survey, survey), turns/turn.sh (pods_before).
 : "${HOST_NAME:?}" "${QUESTION:?}" "${RULES:=}"
 
 export WITHOUT_LOCK=yes

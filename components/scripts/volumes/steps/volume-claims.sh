@@ -1,6 +1,9 @@
 # What `kubeadm-ha volumes` does in the cluster, on a control plane node (docs/develop/design.md#moving-a-volume). ACTION names a function
 # below, and REQUEST is its argument in JSON. cli/commands/volumes/claims.ts has the types of both the requests and the answers.
 # shellcheck disable=SC2016 # These variables are jq's.
+# Uses lib/commands.sh (attempt, cannot_check, run_logged), lib/lib.sh (as_number, die, warn), lib/wait.sh (awaiting, wait_until).
+# Uses lib/words.sh (last_words), node/api-requests.sh (api_get), node/node.sh (kube), turns/drain.sh (drain_advice, evict_pods).
+# Uses turns/survey.sh (ask_survey, survey, survey_list), turns/turn.sh (rule).
 : "${HOST_NAME:?}" "${ACTION:?}" "${REQUEST:?}" "${DRAIN_SECONDS:?}" "${RULES:=}"
 
 RUN_AGAIN="run the command again"

@@ -5,6 +5,8 @@
 #   .pvc-1.incoming       on the target, while the data are copied
 #   .pvc-1.verified       on the target, once that copy is equal and on the disk, until the claim is bound there
 # ACTION names a function below, which runs for each path. Each action can be repeated.
+# Uses host/local-volumes.sh (close_volumes, lacks_volume_disk), lib/flush.sh (flush_to_disk), lib/lib.sh (die, note).
+# Uses lib/wait.sh (awaiting), volumes/volume-archive.sh (pack_volume, unpack_volume, volume_digest).
 : "${HOST_NAME:?}" "${ACTION:?}" "${PATHS:?}" "${TARGET:=}"
 
 RUN_AGAIN="run the command again"
