@@ -1,4 +1,13 @@
-import { clusterFromStackFile } from "./library/fromStackFile";
+// The program that Pulumi runs in a clone. components/createCluster.ts has the order of everything that it creates.
+import { shortenStackTracesOfProgram } from "./components/engine/stackTraces";
+import { StackFileCluster } from "./components/stackFileCluster";
+import { resolveConfig } from "./config/clusterConfig";
+import { readStackFile } from "./config/readStackFile";
+import { stackOutputsOf } from "./library/stackOutputs";
 
-// The outputs of the stack.
-export = clusterFromStackFile();
+shortenStackTracesOfProgram();
+
+const config = resolveConfig(readStackFile());
+const cluster = new StackFileCluster("cluster", config);
+
+export = stackOutputsOf(cluster);

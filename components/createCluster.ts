@@ -1,22 +1,35 @@
+// The order of a run. Every Command waits only for the Commands that it is given here, so these dependencies are the whole schedule.
+//
+// A first creation comes down to this: keys, hosts, LoadBalancer, EtcdCluster, `kubeadm init`, each ControlPlaneNode, the pod network,
+// each WorkerNode, and the smoke test. The other calls register nothing, or steps that find nothing to do, until a running cluster changes.
 import type { remote } from "@pulumi/command";
 import type * as pulumi from "@pulumi/pulumi";
 
 import type { ClusterConfig } from "../config/clusterConfig";
-import { ControlPlanes } from "./controlPlanes";
-import { createExternalEtcd } from "./etcdCluster";
-import { createLoadBalancers } from "./loadBalancer";
+import { specOfSeparateFormer } from "../config/facts/formerLoadBalancer";
+import { ControlPlaneNode } from "./controlPlaneNode";
+import { inBatches } from "./engine/batches";
+import { EtcdCluster } from "./etcdCluster";
+import { LoadBalancer } from "./loadBalancer";
+import { rolloutOrder } from "./render/turns/order";
 import { applyManifests } from "./resources/addons/manifests";
 import { scheduleBackups } from "./resources/etcd/etcdBackups";
 import { dismissFormerHosts } from "./resources/hosts/firewall";
 import { firstAvailable } from "./resources/hosts/host";
 import type { Cluster } from "./resources/kubernetes/cluster";
 import { installClusterNetwork } from "./resources/kubernetes/clusterNetwork";
+import { installControlPlaneSecrets } from "./resources/kubernetes/controlPlaneSecrets";
+import {
+  applyOwnSettings,
+  updateControlPlanes,
+  verifyKubelets,
+  type ControlPlaneUpdates,
+} from "./resources/kubernetes/controlPlaneUpdates";
 import { encryptOlderSecrets } from "./resources/kubernetes/encryption";
 import { leaveEndpoint, prepareEndpoint, publishEndpoint } from "./resources/kubernetes/endpoint";
 import { guardApiServers } from "./resources/kubernetes/etcdGuards";
 import { useLoadBalancer } from "./resources/kubernetes/failover";
 import { initializeCluster } from "./resources/kubernetes/initialize";
-import type { JoinedNode } from "./resources/kubernetes/join";
 import { endKeyChange, publishKeys } from "./resources/kubernetes/keys";
 import {
   checkMembers,
@@ -25,19 +38,21 @@ import {
   type Members,
 } from "./resources/kubernetes/members";
 import { restoreCluster } from "./resources/kubernetes/restore";
+import { rollBackKubelets } from "./resources/kubernetes/rollback";
 import { protectCluster, verifyCluster } from "./resources/kubernetes/verify";
-import { beginRun, createKeys, foundationOf, prepareHosts } from "./resources/run/beginRun";
+import { admitWorkers, type BeforeWorkers } from "./resources/kubernetes/waitingWorkers";
+import { beginRun, clusterContextOf, createKeys, prepareHosts } from "./resources/run/beginRun";
 import { endRun, type Created } from "./resources/run/endRun";
 import { rollbackMode } from "./state/rollbackProgress";
 import type { StackState } from "./state/state";
-import { addWorkers } from "./workerNode";
+import { WorkerNode } from "./workerNode";
 
 /**
- * The order of a run. Each phase waits for the Commands that it is given, and for nothing else.
+ * Registers all resources of a cluster.
  *
- * @param name that of the cluster's component. The names of all resources begin with it. They are their identity in every state, and
- *   must not change.
- * @param state see `readState`.
+ * @param name the name of the cluster's component. The names of all resources begin with it, and must never change.
+ * @param state what earlier runs have done.
+ * @param parent the cluster's component.
  */
 export async function createCluster(
   name: string,
@@ -45,93 +60,165 @@ export async function createCluster(
   state: StackState,
   parent: pulumi.Resource,
 ): Promise<Created> {
-  // Kubernetes needs keys, prepared hosts, etcd and an endpoint.
+  // The plan is printed, the cluster's keys are created, and all hosts are checked and get their packages.
   const run = await beginRun(name, config, state, parent);
+  const { spec, lostHosts } = run.config;
+  const { backupSettings } = run;
   const pki = createKeys(run);
   const hosts = await prepareHosts(run, pki);
-  const balancers = createLoadBalancers(run, pki, hosts);
-  const etcd = createExternalEtcd(run, pki, hosts, balancers.configured);
-  const foundation = foundationOf(run, { pki, hosts, etcd, endpointReady: balancers.configured });
-  const controlPlanes = new ControlPlanes(foundation, run);
-  const cluster = prepareEndpoint(controlPlanes.cluster);
 
-  // The cluster is created, taken over or restored. Then its nodes are updated, and new nodes join.
-  const initialized = initializeCluster(cluster);
-  const restored = restoreCluster(cluster, initialized, (after) =>
-    controlPlanes.rollBackInPlace(after),
+  // The load balancer gives the API its endpoint. While the endpoint moves, the former load balancer keeps working.
+  const shared = { spec, state, hosts, pki };
+  const loadBalancer = new LoadBalancer(`${name}-load-balancer`, shared, { parent });
+  const formerSpec = specOfSeparateFormer(spec);
+  const formerLoadBalancer =
+    formerSpec &&
+    new LoadBalancer(`${name}-former-load-balancer`, { ...shared, spec: formerSpec }, { parent });
+  const endpointReady = loadBalancer.configured;
+
+  // Only an external etcd has a component. A stacked etcd runs on the control plane nodes.
+  const etcd =
+    spec.etcd.topology === "external"
+      ? new EtcdCluster(
+          `${name}-etcd`,
+          { ...shared, etcd: spec.etcd, backupSettings, lostHosts, endpointReady },
+          { parent },
+        )
+      : undefined;
+
+  // The first control plane node creates, takes over or restores the cluster, and compares the cluster with the stack file.
+  const context = clusterContextOf(run, { pki, hosts, etcd, endpointReady });
+  const cluster = prepareEndpoint(
+    installControlPlaneSecrets(context, run.plan.rollout, backupSettings),
   );
-  const published = publishEndpoint(cluster, [initialized, restored]);
-  const checked = checkMembers(cluster, [initialized, restored, published]);
-  const changeNodes = rollbackMode(state, config.spec) === "in-turns" ? rollBackNodes : updateNodes;
-  const { trusted, joined, workers } = await changeNodes(cluster, controlPlanes, checked);
-  const members = { ...workers, nodes: [...joined, ...workers.nodes] };
+  const initialized = initializeCluster(cluster);
+  const restored = restoreCluster(cluster, initialized);
+  const endpointPublished = publishEndpoint(cluster, [initialized, restored]);
+  const membersChecked = checkMembers(cluster, [initialized, restored, endpointPublished]);
 
-  // Members that have left the stack file are removed. Those of etcd go when no API server uses them.
+  // Running nodes are updated, and new nodes join.
+  const { updates, keysPublished, controlPlanes, workers } =
+    rollbackMode(state, spec) === "in-turns"
+      ? await rollBackNodes(cluster, membersChecked)
+      : await updateAndJoinNodes(cluster, membersChecked);
+  const members = { ...workers, nodes: [...controlPlanes, ...workers.nodes] };
+
+  // Members that have left the stack file are removed. A member of etcd goes only when no API server uses that member any more.
   const reconciled = reconcileMembers(cluster, members);
-  const etcdReconciled = etcd?.reconcileMembers([trusted]);
-  const rekeyed = endKeyChange(cluster, joined, reconciled);
-  const settled = controlPlanes.applyOwnSettings(joined, rekeyed);
-  const kubelets = controlPlanes.verifyKubelets(settled);
+  const etcdReconciled = etcd?.reconcileMembers([keysPublished]);
+  const keysChanged = endKeyChange(cluster, controlPlanes, reconciled);
+  const ownSettingsApplied = applyOwnSettings(cluster, controlPlanes, keysChanged);
+  const kubeletsVerified = verifyKubelets(cluster, updates, ownSettingsApplied);
 
-  // The run proves that the cluster works, and that it has backups.
-  const verified = verifyCluster(cluster, members, [settled, kubelets], etcdReconciled);
-  const balancersVerified = balancers.verify(joined, verified);
-  const backups = scheduleBackups(cluster, etcd?.members ?? joined, verified);
-  const guarded = guardApiServers(cluster, verified);
-  const encrypted = encryptOlderSecrets(cluster, verified);
+  // The smoke test shows that the cluster works. The steps that need a working cluster follow.
+  const nodesDone = [ownSettingsApplied, kubeletsVerified];
+  const verified = verifyCluster(cluster, members, nodesDone, etcdReconciled);
+  const working = [
+    verified,
+    ...loadBalancer.verify(controlPlanes, verified),
+    ...(formerLoadBalancer?.verify(controlPlanes, verified) ?? []),
+    ...scheduleBackups(cluster, etcd?.members ?? controlPlanes, verified),
+    ...guardApiServers(cluster, verified),
+    encryptOlderSecrets(cluster, verified),
+  ];
   protectCluster(cluster, verified);
 
-  // Pulumi starts no step after a failure, so the user's manifests come last.
-  const working = [verified, ...balancersVerified, ...backups, ...guarded, encrypted];
-  const applied = applyManifests(cluster, working);
-  const left = leaveEndpoint(cluster, members, [...working, applied]);
-  checkRestoredPods(cluster, members, [...working, applied]);
-  const done = [...working, applied, left];
+  // Pulumi starts no step after a failure, so the user's manifests, which fail most easily, come last.
+  const manifestsApplied = applyManifests(cluster, working);
+  const endpointLeft = leaveEndpoint(cluster, members, [...working, manifestsApplied]);
+  checkRestoredPods(cluster, members, [...working, manifestsApplied]);
+  const done = [...working, manifestsApplied, endpointLeft];
   const dismissed = await dismissFormerHosts(members.hosts.machines, done);
   return endRun(run, pki, verified, [...done, ...dismissed]);
 }
 
 /** How far a run has come when all nodes are updated and have joined. */
 interface ChangedNodes {
-  /** The control planes are updated, and the cluster's objects have the present keys. */
-  readonly trusted: remote.Command;
-  /** The control planes. */
-  readonly joined: readonly JoinedNode[];
+  readonly updates: ControlPlaneUpdates;
+  /** After this Command, the control plane nodes are updated, and the cluster's objects have the present keys. */
+  readonly keysPublished: remote.Command;
+  readonly controlPlanes: readonly ControlPlaneNode[];
   readonly workers: Members;
 }
 
-/** The usual order: the control planes, then kube-proxy, then the workers. So nothing is newer than an API server. */
-async function updateNodes(
+/** The usual order: the control plane nodes, then kube-proxy, then the workers. So nothing is ever newer than an API server. */
+async function updateAndJoinNodes(
   cluster: Cluster,
-  controlPlanes: ControlPlanes,
-  checked: remote.Command,
+  membersChecked: remote.Command,
 ): Promise<ChangedNodes> {
-  // The steps of a rollback that has ended only stay in the state.
-  const updated = controlPlanes.update(controlPlanes.rollBackKubelets(checked));
-  const trusted = publishKeys(cluster, updated);
-  const joined = controlPlanes.join(trusted);
-  // A host runs one step at a time, and the network must not hold up the first join, for which the next control plane waits.
-  // In a restore it waits for all joins, so that its failure leaves no control plane behind.
-  const awaited = cluster.spec.restore ? joined : [firstAvailable(joined)];
-  const installed = installClusterNetwork(
-    cluster,
-    awaited.map((node) => node.joined),
-  );
-  const network = useLoadBalancer(cluster, joined, installed);
-  return { trusted, joined, workers: await addWorkers(cluster, { checked, trusted, network }) };
+  // This only keeps the steps of a rollback that has ended in the state.
+  const lastRollback = rollBackKubelets(cluster, membersChecked);
+  const updates = updateControlPlanes(cluster, lastRollback);
+  const keysPublished = publishKeys(cluster, updates.last);
+  const controlPlanes = joinControlPlanes(cluster, keysPublished);
+
+  // A host runs one step at a time, so the network waits for the first node's join, which the next node needs sooner. In a restore
+  // the network waits for all joins, so that its failure leaves no control plane node behind.
+  const awaited = cluster.spec.restore ? controlPlanes : [firstAvailable(controlPlanes)];
+  const joins = awaited.map((node) => node.joined);
+  const network = installClusterNetwork(cluster, joins);
+  const networkInstalled = useLoadBalancer(cluster, controlPlanes, network);
+
+  const before = { membersChecked, readyForJoins: keysPublished, networkInstalled };
+  return { updates, keysPublished, controlPlanes, workers: await joinWorkers(cluster, before) };
 }
 
-/** The same steps in reverse, for the same reason: kube-proxy, then all kubelets, then the control planes' static pods. */
+/** A rollback has the reverse order, for the same reason: kube-proxy, then all kubelets, then the control plane's static pods. */
 async function rollBackNodes(
   cluster: Cluster,
-  controlPlanes: ControlPlanes,
-  checked: remote.Command,
+  membersChecked: remote.Command,
 ): Promise<ChangedNodes> {
-  const network = installClusterNetwork(cluster, [checked, ...cluster.hosts.prepared]);
-  const kubelets = controlPlanes.rollBackKubelets(network);
-  const workers = await addWorkers(cluster, { checked, trusted: kubelets, network: kubelets });
-  const trusted = publishKeys(cluster, controlPlanes.update(kubelets, workers.updated));
-  const joined = controlPlanes.join(trusted);
-  const updated = [...workers.updated, useLoadBalancer(cluster, joined, trusted)];
-  return { trusted, joined, workers: { ...workers, updated } };
+  const network = installClusterNetwork(cluster, [membersChecked, ...cluster.hosts.prepared]);
+  const kubeletsBack = rollBackKubelets(cluster, network);
+  const before = { membersChecked, readyForJoins: kubeletsBack, networkInstalled: kubeletsBack };
+  const workers = await joinWorkers(cluster, before);
+
+  const updates = updateControlPlanes(cluster, kubeletsBack, workers.updated);
+  const keysPublished = publishKeys(cluster, updates.last);
+  const controlPlanes = joinControlPlanes(cluster, keysPublished);
+  const updated = [...workers.updated, useLoadBalancer(cluster, controlPlanes, keysPublished)];
+  return { updates, keysPublished, controlPlanes, workers: { ...workers, updated } };
+}
+
+/**
+ * With stacked etcd, each control plane node depends on the node before it, because etcd accepts only one new member at a time
+ * (docs/develop/design.md#one-learner-at-a-time). With another etcd, all nodes join at once.
+ */
+function joinControlPlanes(cluster: Cluster, after: remote.Command): ControlPlaneNode[] {
+  const nodes: ControlPlaneNode[] = [];
+  for (const node of cluster.controlPlanes) {
+    const previous = cluster.spec.etcd.topology === "stacked" ? nodes.at(-1) : undefined;
+    const dependsOn = previous ? [after, previous.joined] : [after];
+    const options = { parent: cluster.parent, dependsOn };
+    nodes.push(new ControlPlaneNode(node.host.resourceName, { cluster, ...node }, options));
+  }
+  return nodes;
+}
+
+/** All workers join at once. Their updates depend on each other, so that only `workersAtOnce` of them change at a time. */
+async function joinWorkers(withoutWorkers: Cluster, before: BeforeWorkers): Promise<Members> {
+  const { cluster, membersChecked, joinsAfter } = await admitWorkers(withoutWorkers, before);
+  const earlierWorkers = rolloutOrder(cluster.spec, cluster.spec.workers);
+  const updates = new Map<string, remote.Command>();
+  const nodes = await inBatches(
+    cluster.spec.workers,
+    (spec) => {
+      const host = cluster.hosts.get(spec);
+      const earlier = earlierWorkers.get(spec.name) ?? [];
+      const updatesAfter = [
+        before.networkInstalled,
+        ...earlier.flatMap((name) => updates.get(name) ?? []),
+      ];
+      const worker = new WorkerNode(
+        host.resourceName,
+        { cluster, spec, host, updatesAfter },
+        { parent: cluster.parent, dependsOn: [joinsAfter] },
+      );
+      updates.set(spec.name, worker.updated);
+      return worker;
+    },
+    (worker) => worker.updated,
+  );
+  const updated = [...updates.values(), before.networkInstalled];
+  return { hosts: cluster.hosts, nodes, checked: membersChecked, updated };
 }

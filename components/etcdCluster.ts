@@ -16,10 +16,9 @@ import { EtcdPki } from "./resources/etcd/etcdPki";
 import { prepareRestore } from "./resources/etcd/restore";
 import { firstAvailable, type Host, type HostWithSecrets } from "./resources/hosts/host";
 import type { Hosts } from "./resources/hosts/hosts";
-import type { ExternalEtcd } from "./resources/kubernetes/cluster";
+import type { ExternalEtcd } from "./resources/kubernetes/clusterContext";
 import type { Leaf } from "./resources/pki/certificates";
 import type { ClusterPki } from "./resources/pki/clusterPki";
-import type { Run } from "./resources/run/beginRun";
 import { intermediateEtcd, type IntermediateEtcd } from "./state/intermediateEtcd";
 import { lastRestoreId } from "./state/restoreProgress";
 import { yesIf } from "./steps/definition";
@@ -28,7 +27,7 @@ import { etcdMemberLines, joinedEtcdLines } from "./text/records";
 /** What an {@link EtcdCluster} needs. */
 export interface EtcdClusterArgs extends Pick<
   CaReplacementArgs,
-  "state" | "isAdopted" | "lostHosts" | "endpointReady"
+  "state" | "lostHosts" | "endpointReady"
 > {
   readonly spec: Spec;
   /** The stack file's `etcd`. */
@@ -76,6 +75,7 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
     this.restoreId = lastRestoreId(args.state, "etcd-check-members", spec.restore);
     this.caReplaced = replaceEtcdCa({
       ...args,
+      isAdopted: pki.isAdopted,
       authority: pki.etcdTrust.signer,
       pki: this.pki,
       hosts: [...this.hosts, ...hosts.of(spec.controlPlanes)],
@@ -256,18 +256,4 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
     const { spec, etcd, pki } = this.args;
     return memberParameters(spec, etcd, host, pki.clusterId);
   }
-}
-
-/** Registers the external etcd; `undefined` with another topology. */
-export function createExternalEtcd(
-  { name, parent, config, state, backupSettings }: Run,
-  pki: ClusterPki,
-  hosts: Hosts,
-  endpointReady: readonly pulumi.Resource[],
-): EtcdCluster | undefined {
-  const { spec, lostHosts } = config;
-  if (spec.etcd.topology !== "external") return undefined;
-  const running = { state, isAdopted: pki.isAdopted, lostHosts, endpointReady };
-  const args = { spec, etcd: spec.etcd, pki, hosts, backupSettings, ...running };
-  return new EtcdCluster(`${name}-etcd`, args, { parent });
 }

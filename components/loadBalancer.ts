@@ -1,7 +1,6 @@
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
-import { specOfSeparateFormer } from "../config/facts/formerLoadBalancer";
 import { loadBalancerHostsOf, loadBalancerOnControlPlanes } from "../config/facts/topology";
 import type { ManagedLoadBalancerSpec, Spec } from "../config/schema/spec";
 import { runStep } from "./engine/command";
@@ -14,7 +13,6 @@ import type { Host } from "./resources/hosts/host";
 import type { Hosts } from "./resources/hosts/hosts";
 import type { JoinedNode } from "./resources/kubernetes/join";
 import type { ClusterPki } from "./resources/pki/clusterPki";
-import type { Run } from "./resources/run/beginRun";
 import type { StackState } from "./state/state";
 
 /** What a {@link LoadBalancer} needs. */
@@ -84,21 +82,4 @@ export class LoadBalancer extends pulumi.ComponentResource {
     }
     return configured;
   }
-}
-
-/** Configures the load balancer, and keeps a former one on its own hosts working while the endpoint moves. */
-export function createLoadBalancers(
-  { name, parent, config, state }: Run,
-  pki: ClusterPki,
-  hosts: Hosts,
-): Pick<LoadBalancer, "configured" | "verify"> {
-  const create = (suffix: string, spec: Spec): LoadBalancer =>
-    new LoadBalancer(`${name}-${suffix}`, { spec, state, hosts, pki }, { parent });
-  const present = create("load-balancer", config.spec);
-  const formerSpec = specOfSeparateFormer(config.spec);
-  const all = formerSpec ? [present, create("former-load-balancer", formerSpec)] : [present];
-  return {
-    configured: present.configured,
-    verify: (joined, verified) => all.flatMap((balancer) => balancer.verify(joined, verified)),
-  };
 }

@@ -3,4 +3,4 @@ export * from "./args";
 export * from "../components/state/outputs";
 export { HighlyAvailableCluster } from "./cluster";
 export { clusterFromStackFile } from "./fromStackFile";
-export type { StackOutputs } from "./fromStackFile";
+export type { StackOutputs } from "./stackOutputs";

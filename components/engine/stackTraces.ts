@@ -1,3 +1,7 @@
+import * as pulumi from "@pulumi/pulumi";
+
+import { isMocked } from "./isMocked";
+
 const framesKept = 3;
 
 /**
@@ -16,4 +20,10 @@ export function shortenStackTraces(): void {
     !/[/\\]node_modules[/\\]/.test(frame.getFileName() ?? "");
   Error.prepareStackTrace = (error, frames): unknown =>
     format(error, frames.filter(isOwn).slice(0, framesKept));
+}
+
+/** Shortens the stack traces if Pulumi has started this process. A test, or an inline program of the Automation API, keeps its traces. */
+export function shortenStackTracesOfProgram(): void {
+  // The SDK of an inline program has no engine of its own.
+  if (!isMocked() && pulumi.runtime.hasEngine()) shortenStackTraces();
 }

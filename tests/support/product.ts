@@ -4,7 +4,7 @@ import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import { transformSync } from "@swc/core";
 
-import type { HighlyAvailableCluster } from "../../components/highlyAvailableCluster";
+import type { StackFileCluster } from "../../components/stackFileCluster";
 import type { SpecInput } from "../../config/schema/spec";
 import { fullName, shortName } from "../../lab/resourceNames";
 import { projectName, setConfig, stackName } from "./pulumiConfig";
@@ -17,7 +17,7 @@ jest.setTimeout(60_000);
 
 /** What `pulumi stack output` shows. */
 export type StackOutputs = Pick<
-  HighlyAvailableCluster,
+  StackFileCluster,
   "endpoint" | "kubeconfig" | "nodes" | "etcdEndpoints" | "health" | "inventory" | "monitoring"
 >;
 
@@ -31,8 +31,10 @@ export interface Plan {
   command(name: string): Registration;
   /** All remote Commands, by name. */
   readonly commands: ReadonlyMap<string, Registration>;
-  /** The names of the Commands (and of `hosts-ready`) that a Command depends on, sorted. */
+  /** The names of the Commands (and of `hosts-ready`) that a Command depends on directly, sorted. */
   edges(name: string): string[];
+  /** The names of all Commands that a Command waits for, directly or through other resources, sorted. */
+  waitsFor(name: string): string[];
 }
 
 /** The types of the product's resources. */
@@ -105,7 +107,12 @@ export async function plan(
       .filter((one) => one?.type === "command:remote:Command" || one?.name === "hosts-ready")
       .map((one) => one?.name ?? "")
       .sort();
-  return { resources, outputs: result, get, command, commands, edges };
+  const waitsFor = (name: string): string[] => {
+    const earlier = new Set(command(name).dependencies);
+    for (const urn of earlier) byUrn.get(urn)?.dependencies.forEach((next) => earlier.add(next));
+    return [...commands.values()].flatMap((one) => (earlier.has(one.urn) ? one.name : [])).sort();
+  };
+  return { resources, outputs: result, get, command, commands, edges, waitsFor };
 }
 
 /** The parameters at the beginning of a Command's standard input, and the program after them, if there is one. */

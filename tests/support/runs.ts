@@ -44,12 +44,9 @@ export async function up(before: State, file: object, failing?: string): Promise
 }
 
 /** Expects that each of these Commands waits for the one before, directly or not. */
-export function expectOrder(run: Run, ...names: string[]): void {
+export function expectOrder(run: Plan, ...names: string[]): void {
   for (const [i, name] of names.slice(1).entries()) {
-    const earlier = new Set([name]);
-    for (const known of earlier)
-      if (run.commands.has(known)) for (const edge of run.edges(known)) earlier.add(edge);
-    expect({ name, waitsFor: [...earlier] }).toEqual({
+    expect({ name, waitsFor: run.waitsFor(name) }).toEqual({
       name,
       waitsFor: expect.arrayContaining([names[i]]),
     });

@@ -178,7 +178,7 @@ describe("the library", () => {
       require("node:assert").throws(() => load("dist/cli/shared/project/stack.js"), { code: "ERR_PACKAGE_PATH_NOT_EXPORTED" });`;
     expect(node("-e", script)).toEqual({
       status: 0,
-      stdout: "HighlyAvailableCluster resolveConfig readStackFile object kubeadm-ha\n",
+      stdout: "StackFileCluster resolveConfig readStackFile object kubeadm-ha\n",
       stderr: "",
     });
   });

@@ -9,8 +9,8 @@ import { joinedAs } from "../../engine/printed";
 import { clientEnvironmentLines } from "../../render/kubernetes/failover";
 import { joinConfiguration, kubeletArguments } from "../../render/kubernetes/kubeadm";
 import { firstPatches, patchesParameter, withPatches } from "../../render/kubernetes/ownSettings";
-import type { Host } from "../hosts/host";
-import type { Foundation, NodeWithSecrets } from "./cluster";
+import type { Host, HostWithSecrets } from "../hosts/host";
+import type { ClusterContext } from "./clusterContext";
 
 /** A member of the cluster. */
 export interface JoinedNode {
@@ -26,16 +26,16 @@ export interface JoinedNode {
 export interface JoinOptions {
   readonly parent: pulumi.Resource;
   /** What must have ended before the join begins. */
-  readonly after: After;
+  readonly dependsOn: After;
   /** Changes when the join credential was written, which the join deletes. */
   readonly credential?: pulumi.Input<string>;
 }
 
 /** Runs `kubeadm join` on a control plane or a worker. */
 export function joinCluster(
-  cluster: Foundation,
-  { spec, host, secretsInstalled }: NodeWithSecrets,
-  { parent, after, credential = "" }: JoinOptions,
+  cluster: ClusterContext,
+  { spec, host, secretsInstalled }: HostWithSecrets & { readonly spec: NodeSpec },
+  { parent, dependsOn, credential = "" }: JoinOptions,
 ): JoinedNode {
   const { credentials } = cluster.pki.keys;
   const joined = runStep(host, "join", {
@@ -47,7 +47,7 @@ export function joinCluster(
       CREDENTIALS: credentials > 1 ? String(credentials) : undefined,
       AFTER_MAINTENANCE: afterMaintenance(cluster, host),
     },
-    dependsOn: [secretsInstalled, ...after],
+    dependsOn: [secretsInstalled, ...dependsOn],
     publicOutput: true,
   });
   return { spec, host, joined, uid: joinedAs(joined) };
@@ -55,7 +55,7 @@ export function joinCluster(
 
 /** What the step `join` needs to know of a node. */
 export function joinParameters(
-  cluster: Foundation,
+  cluster: ClusterContext,
   { spec, host }: Pick<JoinedNode, "spec" | "host">,
 ): StepInputs<"join"> {
   const role = host.role === "control-plane" ? "control-plane" : "worker";
@@ -83,7 +83,7 @@ export function joinParameters(
  *
  * @returns `undefined` for a node that has never been in maintenance.
  */
-export function afterMaintenance({ state }: Foundation, host: Host): string | undefined {
+export function afterMaintenance({ state }: ClusterContext, host: Host): string | undefined {
   const nodes = state.registered("verify")?.NODES ?? "";
   return new RegExp(`^${host.name.replaceAll(".", "\\.")} .* maintenance$`, "m").test(nodes)
     ? digestOf(JSON.stringify(state.printed("verify")))

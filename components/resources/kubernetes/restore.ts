@@ -1,6 +1,6 @@
 import type { remote } from "@pulumi/command";
 
-import { runStep, type After } from "../../engine/command";
+import { runStep } from "../../engine/command";
 import { accessParameters } from "../../render/keys/parameters";
 import { initConfiguration } from "../../render/kubernetes/kubeadm";
 import { firstPatches, patchesParameter, withPatches } from "../../render/kubernetes/ownSettings";
@@ -10,19 +10,18 @@ import type { Cluster } from "./cluster";
 import { recordParameters } from "./initialize";
 import { joinParameters } from "./join";
 import { wantedMembers } from "./members";
+import { rollBackInPlace } from "./rollback";
 
 /**
  * Brings one control plane back on restored data, if the stack file asks for a restore. The others that have survived then return to it,
  * with the settings that they had. Updates and new machines follow.
  *
  * @param initialized the initialization of the cluster, which a restore does not repeat.
- * @param rollBack registers the steps that give the control planes the previous minor version, once the source is accepted.
  * @returns the last Command.
  */
 export function restoreCluster(
   cluster: Cluster,
   initialized: remote.Command,
-  rollBack: (after: After) => After,
 ): remote.Command | undefined {
   const { name, spec, kubeadm, etcd, state, controlPlanes, beforeJoins: parent } = cluster;
   if (spec.restore === undefined) return undefined;
@@ -55,7 +54,7 @@ export function restoreCluster(
       secretsInstalled,
       ...cluster.endpointReady,
       ...etcdReady,
-      ...rollBack(etcdReady),
+      ...rollBackInPlace(cluster, etcdReady),
     ],
   });
   // They take turns, because etcd accepts one new member at a time.

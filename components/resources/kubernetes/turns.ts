@@ -9,7 +9,7 @@ import { hasBegun, rulesOf, rulesParameter, userCommandsOf } from "../../render/
 import type { DisturbingStep } from "../../steps/steps";
 import type { TurnKind } from "../../steps/turn";
 import type { Host, HostWithSecrets } from "../hosts/host";
-import type { Foundation } from "./cluster";
+import type { ClusterContext } from "./clusterContext";
 
 /** The turns of one run. A turn's steps only exist once a run has needed them, and only run when the plan has that turn. */
 export class Turns {
@@ -19,7 +19,7 @@ export class Turns {
 
   /** @param judge the control plane that runs these steps, and the Command after which it has the administrator's credential. */
   constructor(
-    private readonly cluster: Foundation,
+    private readonly cluster: ClusterContext,
     { turns, repaired }: Rollout,
     private readonly judge: HostWithSecrets,
   ) {

@@ -23,7 +23,7 @@ import { requireSshForAddons } from "../addons/send";
 import { withFormerKeys, withTrustedKeys } from "../hosts/hostKeys";
 import { Hosts } from "../hosts/hosts";
 import { Settings } from "../hosts/settings";
-import type { Foundation } from "../kubernetes/cluster";
+import type { ClusterContext } from "../kubernetes/clusterContext";
 import { encryptsSecrets } from "../kubernetes/encryption";
 import { ClusterPki } from "../pki/clusterPki";
 import { adoptedId, refuseOtherEncryptionKey, refuseOtherEtcdOwner } from "../pki/identity";
@@ -131,10 +131,10 @@ export async function prepareHosts(
 }
 
 /** Gathers what all steps of Kubernetes share. Nothing runs on a host for it. */
-export function foundationOf(
+export function clusterContextOf(
   { name, parent, config, state, move }: Run,
-  parts: Pick<Foundation, "pki" | "hosts" | "etcd" | "endpointReady">,
-): Foundation {
+  parts: Pick<ClusterContext, "pki" | "hosts" | "etcd" | "endpointReady">,
+): ClusterContext {
   const settings = clusterSettings(config.spec, parts.pki.encryptsSecrets);
   const { effective: spec, kubeadm } = settings;
   return {

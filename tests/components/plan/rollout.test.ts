@@ -3,6 +3,8 @@ import type { KeyState } from "../../../components/state/keyState";
 import { entriesOf, ecdsaKey, issue } from "../../support/companyPki";
 import { after, firstKeys } from "../../support/keyStates";
 import { beginRun, edited, stateAfter, type State } from "../../support/plans";
+import { plan as register } from "../../support/product";
+import { expectOrder } from "../../support/runs";
 import { agent, hostKey, hosts, stackFile } from "../../support/stackFile";
 import { keepalived, withPods } from "../../support/staticPods";
 
@@ -115,6 +117,20 @@ it.each<[string, Edit]>([
   ],
 ])("there are no turns for %s", async (_name, edit) => {
   expect(await turnsOf(state, edited(file, edit))).toEqual({});
+});
+
+it("the plan lists each node's turns in the order of the run's dependencies", async () => {
+  const wanted = edited(file, (one) => {
+    Object.assign(one, { profile: "hardened", failover: "fast" });
+    one.kubernetes.version = "1.37.2";
+  });
+  const { turns } = await rolloutOf(state, wanted);
+  const run = await register(wanted, { state });
+  expect(turns.filter(({ node }) => node === "cp1").length).toBeGreaterThan(3);
+  for (const name of all.split(" ")) {
+    const steps = turns.filter(({ node }) => node === name).map(({ step }) => `${name}-${step}`);
+    expectOrder(run, ...steps);
+  }
 });
 
 it("a new cluster has no turns, and no node joins a running one", async () => {

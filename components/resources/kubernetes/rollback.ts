@@ -1,0 +1,63 @@
+// Takes the control plane nodes back to the previous minor version of Kubernetes (docs/develop/design.md#rollbacks).
+//
+// A step of a rollback that has ended stays in the state, and does not run again, for as long as the stack file has the section
+// `rollback`. So these functions also register Commands in a run that rolls nothing back.
+import type { remote } from "@pulumi/command";
+
+import { onlyIfDue, runStep, type After } from "../../engine/command";
+import { rollbackMode, type RollbackMode } from "../../state/rollbackProgress";
+import type { Cluster, ControlPlaneWithSecrets } from "./cluster";
+import { updateInputsOf } from "./controlPlaneUpdates";
+
+/** What the names of the Commands end with, for each way to roll back. */
+const resourceOf = { "in-turns": "kubelet-rollback", "in-place": "rollback-in-place" } as const;
+
+/**
+ * Rolls one kubelet after the other back, while the API works. The static pods follow later, in the usual update.
+ *
+ * @returns the last Command, which is `after` without such a rollback.
+ */
+export function rollBackKubelets(cluster: Cluster, after: remote.Command): remote.Command {
+  let last = after;
+  for (const node of nodesWithRollback(cluster, "in-turns")) {
+    const turnAfter = [last, node.secretsInstalled];
+    last = cluster.turns.take(node.host, "kubelet-rollback", turnAfter, (dependsOn) =>
+      rollBack(cluster, node, "in-turns", dependsOn),
+    );
+  }
+  return last;
+}
+
+/** Rolls the kubelets and the static pods of all nodes back at once and without the API, if a restore comes with a rollback. */
+export function rollBackInPlace(cluster: Cluster, after: After): remote.Command[] {
+  return nodesWithRollback(cluster, "in-place").map((node) =>
+    rollBack(cluster, node, "in-place", [...after, node.secretsInstalled]),
+  );
+}
+
+function nodesWithRollback(
+  { state, spec, controlPlanes }: Cluster,
+  mode: RollbackMode,
+): readonly ControlPlaneWithSecrets[] {
+  if (spec.kubernetes.rollback === undefined) return [];
+  if (rollbackMode(state, spec) === mode) return controlPlanes;
+  return controlPlanes.filter(({ host }) => state.has(`${host.name}-${resourceOf[mode]}`));
+}
+
+/** The step's name `update-control-plane` and its parameter ROLLBACK are stored in users' states, so they stay. */
+function rollBack(
+  cluster: Cluster,
+  node: ControlPlaneWithSecrets,
+  mode: RollbackMode,
+  dependsOn: After,
+): remote.Command {
+  const { state, spec, beforeJoins, restoreId } = cluster;
+  return runStep(node.host, "update-control-plane", {
+    resource: resourceOf[mode],
+    parameters: { ...updateInputsOf(cluster, node).parameters, ROLLBACK: mode },
+    parent: beforeJoins,
+    runsAgainFor: { RESTORED: restoreId },
+    dependsOn,
+    options: onlyIfDue(rollbackMode(state, spec) === mode),
+  });
+}
