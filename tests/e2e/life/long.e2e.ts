@@ -19,6 +19,7 @@ import { visit } from "../support/applications/visitor";
 import { expectBenchmarkPasses } from "../support/cluster/benchmark";
 import { clientOf, statusesFor } from "../support/cluster/credentials";
 import { expectEndpoint } from "../support/cluster/endpoint";
+import { addStranger, answeringPorts, stranger } from "../support/cluster/firewall";
 import { nodes, readyNodes } from "../support/cluster/nodes";
 import { eventually } from "../support/eventually";
 import { damages } from "../support/faults/damage";
@@ -28,7 +29,13 @@ import { bootsOf } from "../support/faults/reboots";
 import { expectNeeds, poolNeeds } from "../support/hosts/nodeNeeds";
 import { publishSecurityUpdate } from "../support/hosts/securityUpdate";
 import { pausesText, withClients, type Clients, type Pauses } from "../support/life/clients";
-import { expectHardened, expectMetricsAndLogs, expectPolicy } from "../support/life/features";
+import {
+  expectFastFailover,
+  expectHardened,
+  expectMetricsAndLogs,
+  expectPolicy,
+} from "../support/life/features";
+import { expectLinesKept, startLineWriter } from "../support/life/lineWriter";
 import { say, Stages } from "../support/life/stages";
 import { Reader } from "../support/manual/reader";
 import { tasks } from "../support/manual/tasks";
@@ -117,6 +124,22 @@ async function expectFeatures(controlPlanes = machines): Promise<void> {
 }
 
 const published = "the first application is published";
+const safeguards = { firewall: { enabled: true }, failover: "fast" };
+const safeguarded = "the firewall and the fast failover";
+const volumeMoved = "the volume's move";
+
+/** The ports of etcd, the kubelet and Cilium's health check that answer a machine outside the cluster. */
+const innerPortsOf = (host: string): Promise<number[]> =>
+  answeringPorts(cluster, stranger, cluster.addressOf(host), [2379, 4240, 10250]);
+
+async function expectSafeguards(): Promise<void> {
+  for (const host of hosts)
+    expect({ host, open: await innerPortsOf(host) }).toEqual({ host, open: [] });
+  expect(await answeringPorts(cluster, stranger, cluster.addressOf("cp2"), [22, 8443])).toEqual([
+    22, 8443,
+  ]);
+  await expectFastFailover(cluster, hosts);
+}
 
 /** Expects the application of the manual at the virtual IP, the file in its volume, and what all nodes need. */
 async function expectFirstApplication(): Promise<void> {
@@ -124,7 +147,8 @@ async function expectFirstApplication(): Promise<void> {
   await eventually(120, async () =>
     expect((await visit(address, "hello.example.com")).failure).toBeUndefined(),
   );
-  expect(await cluster.outputOf("w1", "cat /var/lib/local-storage/*/greeting")).toBe("hello");
+  const volumeHost = stages.has(volumeMoved) ? "cp1" : "w1";
+  expect(await cluster.outputOf(volumeHost, "cat /var/lib/local-storage/*/greeting")).toBe("hello");
   for (const host of hosts) await expectNeeds(cluster, host);
 }
 
@@ -135,6 +159,7 @@ async function expectHealthy(): Promise<void> {
   expect(await readyNodes(cluster)).toEqual(hosts);
   await expectFeatures();
   if (stages.has(published)) await expectFirstApplication();
+  if (stages.has(safeguarded)) await expectSafeguards();
   // The chart's Secret was encrypted with the cluster's first key.
   const password = await cluster.kubectl("-n shop get secret login -o jsonpath={.data.password}");
   expect(atob(password)).toBe("the-shop-password");
@@ -255,6 +280,29 @@ stage("it gets an ingress, local storage, and a package for all nodes", async ()
     );
   });
   await expectSettled();
+});
+
+stage("it gets the firewall and the fast failover", async () => {
+  await stages.once("a stranger reaches the inner ports", async () => {
+    await addStranger(cluster);
+    expect(await innerPortsOf("cp1")).toEqual([2379, 4240, 10250]);
+  });
+  set(safeguards);
+  await change(safeguarded, up);
+  await expectSettled();
+});
+
+stage("a volume moves to another node while a pod writes to it", async () => {
+  await stages.once("a pod writes to the volume", async () => {
+    await cluster.kubectl("delete job hello");
+    await startLineWriter(cluster, "hello");
+  });
+  await change(volumeMoved, () =>
+    expectLinesKept(cluster, async () => {
+      say(await kubeadmHa("volumes", "move", "default/hello", "--to", "cp1", "--yes"));
+    }),
+  );
+  expect(await cluster.outputOf("w1", "ls -A /var/lib/local-storage")).not.toContain("hello");
 });
 
 stage("damaged nodes are repaired", async () => {
@@ -475,7 +523,7 @@ stage("the same stack adopts it again", async () => {
     project.write(reader.stackFile, file.toString());
     const login = `admin@${cluster.addressOf("cp1")}`;
     say(await kubeadmHa("adopt", login, "--stack", stack, "--yes", "--accept-losses"));
-    set({ nodes: poolNeeds });
+    set({ nodes: poolNeeds, ...safeguards });
   });
   await change("the takeover", up, clients);
   await stages.once("the takeover ends", () => Promise.resolve(reader.removeSetting("adopt")));

@@ -1,4 +1,5 @@
-// Checks that Cilium, metrics-server and the hardened profile do their work, on cp1, cp2, cp3 and w1.
+// Checks that Cilium, metrics-server, the hardened profile and the fast failover do their work, on cp1, cp2, cp3 and w1.
+import { fastTimers } from "../../../../config/facts/failover";
 import { auditLog, runPrivileged, storedSecret } from "../cluster/hardening";
 import { askServer } from "../cluster/podNetwork";
 import { eventually } from "../eventually";
@@ -75,4 +76,16 @@ export async function expectHardened(
   const search = `grep '"verb":"create".*"resource":"secrets".*"name":"${name}"' ${auditLog} || true`;
   const found = await Promise.all(controlPlanes.map((host) => suite.outputOf(host, search)));
   expect(found.filter(Boolean)).toHaveLength(1);
+}
+
+/** Expects what `failover: fast` gives each node: a short Lease, and a CoreDNS of its own. */
+export async function expectFastFailover(suite: Suite, nodes: readonly string[]): Promise<void> {
+  await eventually(180, async () => {
+    const leases = "-n kube-node-lease get leases -o jsonpath={..leaseDurationSeconds}";
+    const dns = "-n kube-system get daemonset coredns-on-node -o jsonpath={.status.numberReady}";
+    expect({ leases: await suite.kubectl(leases), readyDns: await suite.kubectl(dns) }).toEqual({
+      leases: nodes.map(() => fastTimers.lease).join(" "),
+      readyDns: String(nodes.length),
+    });
+  });
 }
