@@ -291,6 +291,10 @@ describe("Traefik", () => {
 
   it("tries the next pod as often as for its own class", async () => {
     const toThinned = (spec: any): void => void (pathOf(spec).backend.service.name = "thinned");
+    // One pod stays, beside four that are gone. Traefik takes each pod once in a round, but in an order that changes. So three tries
+    // must fail for some request, and no request needs more than nine.
+    const slices = "get endpointslices -l kubernetes.io/service-name=thinned -o name";
+    await api.kubectl(`delete ${(await api.kubectl(slices)).split("\n")[0]}`);
     await create(
       {
         apiVersion: "discovery.k8s.io/v1",
@@ -298,7 +302,7 @@ describe("Traefik", () => {
         metadata: { name: "gone", labels: { "kubernetes.io/service-name": "thinned" } },
         addressType: "FQDN",
         ports: [{ name: "web", port: await freePort() }],
-        endpoints: [1, 2, 3, 4, 5, 6, 7].map((i) => ({
+        endpoints: [1, 2, 3, 4].map((i) => ({
           addresses: [`127.0.1.${i}`],
           conditions: { ready: true },
         })),
