@@ -1,7 +1,11 @@
 /**
- * The tests that need no hosts. `scripts` runs the shell scripts with stubs in place of kubeadm, apt and others. `validation` lets
- * the real programs (kubeadm, etcd, HAProxy …) check the configuration that the product writes for them, and builds them first.
- * `engine` runs the packed package with the real Pulumi, against hosts that only pretend. Scenarios on real hosts: jest.e2e.config.mjs.
+ * The tests that need no hosts. The scenarios on the lab's hosts are configured in jest.e2e.config.mjs.
+ *
+ * - `unit` needs no root, and besides Node.js only bash, coreutils, grep, sed, gzip, tar, git, OpenSSL and OpenSSH's client.
+ * - `tools` has the unit tests that need another program, such as shfmt, jq or Helm. Their files end with `.tools.test.ts`.
+ * - `scripts` runs the shell scripts with stubs in place of kubeadm, apt and others.
+ * - `validation` builds the real programs (kubeadm, etcd, HAProxy …), and lets them check the configuration that the product writes.
+ * - `engine` runs the packed package with the real Pulumi, against hosts that only pretend.
  */
 export const common = {
   rootDir: import.meta.dirname,
@@ -19,24 +23,40 @@ export const common = {
 /** For the projects whose last tests CI leaves out on a slow machine. */
 const timed = { ...common, testEnvironment: "<rootDir>/tests/support/timedEnvironment.mjs" };
 
+const sourceDirectories = ["cli", "components", "config", "library"];
+
+/** Returns a project of the unit tests whose file names have this ending. */
+function unitTests(ending) {
+  return {
+    ...common,
+    testEnvironment: "<rootDir>/tests/support/unitEnvironment.mjs",
+    setupFiles: [
+      "<rootDir>/tests/support/leanPulumi.ts",
+      "<rootDir>/tests/support/asWithEngine.ts",
+      "<rootDir>/tests/support/withoutVersionWarnings.ts",
+    ],
+    testMatch: [
+      `<rootDir>/tests/{cli,components,config,docs,harness,library}/**/*${ending}`,
+      `<rootDir>/lab/tests/**/*${ending}`,
+    ],
+  };
+}
+
 export default {
   // By default Jest leaves one core free: on two cores, half of the machine.
   maxWorkers: "100%",
+  // These two settings are for `npm run test:coverage`, which writes its report to coverage/index.html.
+  collectCoverageFrom: sourceDirectories.map((directory) => `${directory}/**/*.ts`),
+  coverageReporters: ["text-summary", "html"],
   projects: [
     {
-      ...common,
+      ...unitTests(".test.ts"),
       displayName: "unit",
-      testEnvironment: "<rootDir>/tests/support/unitEnvironment.mjs",
-      setupFiles: [
-        "<rootDir>/tests/support/leanPulumi.ts",
-        "<rootDir>/tests/support/asWithEngine.ts",
-        "<rootDir>/tests/support/withoutVersionWarnings.ts",
-      ],
-      testMatch: [
-        "<rootDir>/tests/{cli,components,config,docs,harness,library}/**/*.test.ts",
-        "<rootDir>/lab/tests/**/*.test.ts",
-      ],
+      testPathIgnorePatterns: [String.raw`\.tools\.test\.ts$`],
+      // The coverage only counts a file that no test loads if that file is below a root.
+      roots: [...common.roots, ...sourceDirectories.map((directory) => `<rootDir>/${directory}`)],
     },
+    { ...unitTests(".tools.test.ts"), displayName: "tools" },
     {
       ...timed,
       displayName: "scripts",

@@ -13,6 +13,8 @@ export interface Layer {
   readonly slow?: true;
   /** It runs at the same time as the other such layers. So it prints nothing itself, and returns its output. */
   readonly concurrent?: true;
+  /** The layer needs only Node.js, the npm packages and the system's tools, so no Debian package is installed for it. */
+  readonly needsOnlyNode?: boolean;
   /**
    * @param wanted which end-to-end scenarios to run.
    * @param taken the seconds of the layers before, by name.
@@ -23,7 +25,8 @@ export interface Layer {
 /** All layers, in the order in which they run. */
 export const layers: readonly Layer[] = [
   ...staticChecks,
-  { name: "units", run: () => runJest(["--selectProjects", "unit"]) },
+  { name: "units", needsOnlyNode: true, run: () => runJest(["--selectProjects", "unit"]) },
+  { name: "tools", run: () => runJest(["--selectProjects", "tools"]) },
   { name: "builds", slow: true, run: buildOwed },
   { name: "scripts", slow: true, run: inTime("scripts") },
   { name: "uutils", slow: true, run: testWithUutils },

@@ -86,11 +86,11 @@ async function main(selection: Selection): Promise<void> {
   const bad: string[] = [];
   const recaps: string[] = [];
   let closing = "";
-  await ensureTestPackages(report);
+  const selected = chosen(selection);
+  if (!selected.every((layer) => layer.needsOnlyNode)) await ensureTestPackages(report);
   // A signal, such as Ctrl-C's, ends the program of the running layer.
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const)
     process.once(signal, () => (isStopped = true));
-  const selected = chosen(selection);
   const concurrent = selected.filter((layer) => layer.concurrent);
   const started = new Map(concurrent.map((layer) => [layer, timed(layer, wanted)]));
   for (const layer of selected) {
@@ -129,7 +129,7 @@ async function main(selection: Selection): Promise<void> {
 
 new Command("npm test --")
   .description("Runs the tests: each layer under its own heading, with the sum at the end")
-  .option("--unit", "only the unit tests")
+  .option("--unit", "only the unit tests, which need no root and install nothing")
   .option(
     "--e2e [scenario...]",
     "only the scenarios on the lab's hosts: all, or those that are named",

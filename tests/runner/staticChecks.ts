@@ -10,6 +10,9 @@ import type { Outcome } from "./recap";
 const bin = (name: string): string => path.join(checkout, "node_modules", ".bin", name);
 const scripts = (): Promise<string[]> => files("*.sh", ".ci/run", ":!tests/golden");
 
+/** The checks whose programs are npm packages. */
+const npmChecks = ["format", "lint", "types"];
+
 /** Formatters, linters and the type checker. Each counts as one test. Most use only one core, so they run side by side. */
 export const staticChecks: readonly Layer[] = Object.entries({
   format: () => program(bin("prettier"), ["--check", "."]),
@@ -19,7 +22,7 @@ export const staticChecks: readonly Layer[] = Object.entries({
   shfmt: async () => program("shfmt", ["-i", "2", "-ci", "-d", ...(await scripts())]),
   gofmt,
   govet: goVet,
-}).map(([name, run]) => ({ name, concurrent: true, run }));
+}).map(([name, run]) => ({ name, concurrent: true, needsOnlyNode: npmChecks.includes(name), run }));
 
 /** Runs a program whose exit status is the result. */
 async function program(command: string, args: readonly string[]): Promise<Outcome> {

@@ -260,10 +260,18 @@ describe("a manifest", () => {
   });
 });
 
+/** Puts empty files on the PATH in place of the programs that `create` looks for. No apt is left to download anything. */
+function pretendToHavePrograms(): void {
+  for (const program of [...packagePrograms, "curl", "skopeo", "tar"]) write(`bin/${program}`, "");
+  jest.replaceProperty(process, "env", { PATH: path.resolve("bin") });
+}
+
 describe("a bundle's folder", () => {
   it("is never one with other files", async () => {
-    write("site.yaml", "{}");
-    write("charts/own.tgz", "mine");
+    pretendToHavePrograms();
+    write("site/site.yaml", "{}");
+    write("site/charts/own.tgz", "mine");
+    process.chdir("site");
     await expect(create(".", { system: "debian-12", settings: ["site.yaml"] })).rejects.toThrow(
       /is no bundle, and has charts; nothing was changed/,
     );
@@ -272,10 +280,7 @@ describe("a bundle's folder", () => {
 
   it("gets nothing if --image is mistyped", async () => {
     write("site.yaml", "{}");
-    // No apt is left to download anything.
-    for (const program of [...packagePrograms, "curl", "skopeo", "tar"])
-      write(`bin/${program}`, "");
-    jest.replaceProperty(process, "env", { PATH: path.resolve("bin") });
+    pretendToHavePrograms();
     const options = { system: "debian-12", settings: ["site.yaml"], image: ["Nginx::1"] };
     await expect(create("bundle", options)).rejects.toThrow("Nginx::1: this is no reference");
     expect(fs.readdirSync("bundle")).toEqual(["CONTENTS.md"]);
