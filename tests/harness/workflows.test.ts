@@ -1,0 +1,36 @@
+// Checks what actionlint cannot know about the workflows in .github/.
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+
+import yaml from "js-yaml";
+
+import { scripts } from "../../package.json";
+import { layers } from "../runner/layers";
+import { root } from "../support/stackFiles";
+
+interface Workflow {
+  readonly permissions: unknown;
+  readonly jobs: Record<string, { readonly steps?: readonly { readonly run?: string }[] }>;
+}
+
+const directory = join(root, ".github/workflows");
+
+describe.each(readdirSync(directory))("%s", (file) => {
+  const workflow = yaml.load(readFileSync(join(directory, file), "utf8")) as Workflow;
+  const steps = Object.values(workflow.jobs).flatMap((job) => job.steps ?? []);
+  const commands = steps.map((step) => step.run ?? "").join("\n");
+
+  it("calls only scripts and layers that exist", () => {
+    const calledScripts = [...commands.matchAll(/npm run (\S+)/g)].map(([, name]) => name);
+    const calledLayers = [...commands.matchAll(/--layers (.+)/g)].flatMap(([, names]) =>
+      names.split(" "),
+    );
+    expect(Object.keys(scripts)).toEqual(expect.arrayContaining(calledScripts));
+    expect(layers.map((layer) => layer.name)).toEqual(expect.arrayContaining(calledLayers));
+  });
+
+  it("may only read by default, and pastes no expression into a command", () => {
+    expect(workflow.permissions).toEqual({ contents: "read" });
+    expect(commands).not.toContain("${{");
+  });
+});
