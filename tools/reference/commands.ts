@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import { Help, type Command, type Option } from "commander";
 
 import { createProgram } from "../../cli/program";
 import { commandsIn, pathOf } from "../../cli/shared/terminal/commandLine";
@@ -15,22 +15,66 @@ export function helpOf(command: Command): string {
   return text;
 }
 
-/** Options that most commands have, with their help. The page explains them once. */
-const commonOptions: ReadonlyMap<string, string> = new Map([
-  ["-s, --stack <name>", "the Pulumi stack (default: the selected one)"],
-  ["--config-file <file>", "the stack file (default: Pulumi.<stack>.yaml)"],
-  ["--cluster <name>", "the component's name, if the program has several clusters"],
-]);
+/** The options that choose a cluster. A command's section only mentions them if the command lacks some. */
+const clusterOptions = ["--stack", "--config-file", "--cluster"];
 
-/** A command's help, in which the common options are only named. This hides them in the command. */
-function shortHelpOf(command: Command): string {
-  const common = command.options.filter(
-    ({ flags, description }) => commonOptions.get(flags) === description,
+/** Further options that several commands have with the same help. A command's section only names them. */
+const sharedOptions = [
+  "--ssh-key",
+  "--ssh-agent",
+  "--jump",
+  "--set",
+  "--settings",
+  "--secrets-provider",
+  "--may-interrupt",
+  "--emergency",
+  "--yes",
+];
+
+/** Whether two commands describe an option in the same words. */
+function isSameOption(left: Option, right: Option): boolean {
+  return left.flags === right.flags && left.description === right.description;
+}
+
+/** The option of this name with the help that most commands give it. @throws if no command has the option. */
+function usualOption(commands: readonly Command[], name: string): Option {
+  const options = commands
+    .flatMap((command) => command.options)
+    .filter(({ long }) => long === name);
+  const count = (option: Option) => options.filter((other) => isSameOption(option, other)).length;
+  const [usual] = [...options].sort((left, right) => count(right) - count(left));
+  if (usual === undefined) throw new Error(`no command has the option ${name}`);
+  return usual;
+}
+
+/** A command's section, without the help of the common options. This function hides them in the command. */
+function sectionOf(command: Command, commonOptions: readonly Option[]): string {
+  const [, ...words] = pathOf(command).split(" ");
+  const heading = `${"#".repeat(words.length + 1)} ${words.join(" ")}`;
+  // The help of a group would repeat the summaries and the examples of its commands, which follow.
+  if (command.commands.length > 0) return `${heading}\n\n${describeGroup(command)}\n`;
+
+  const common = command.options.filter((option) =>
+    commonOptions.some((usual) => isSameOption(option, usual)),
   );
   for (const option of common) option.hideHelp();
-  const names = common.map(({ long }) => `\`${long ?? ""}\``).join(", ");
   const help = `\`\`\`\n${helpOf(command.helpOption(false))}\`\`\`\n`;
-  return common.length === 0 ? help : `${help}\nCommon options: ${names}.\n`;
+
+  const has = (name: string) => command.options.some(({ long }) => long === name);
+  const lacking = clusterOptions.filter((name) => !has(name));
+  const shared = common
+    .map(({ long }) => long ?? "")
+    .filter((name) => sharedOptions.includes(name));
+  const list = (names: readonly string[]) => names.map((name) => `\`${name}\``).join(", ");
+  const notes: string[] = [];
+  if (shared.length > 0) notes.push(`Also takes ${list(shared)}.`);
+  if (lacking.length > 0) notes.push(`Does not take ${list(lacking)}.`);
+  return `${heading}\n\n${help}${notes.length === 0 ? "" : `\n${notes.join(" ")}\n`}`;
+}
+
+function describeGroup(group: Command): string {
+  const description = group.description();
+  return description === group.summary() ? `These commands ${description}.` : description;
 }
 
 /** The text of docs/reference/commands.md. */
@@ -39,13 +83,18 @@ export function commandsMarkdown(): string {
   const list = program.commands.map(
     (command) => `- [\`${command.name()}\`](#${command.name()}): ${command.summary()}\n`,
   );
-  const sections = commandsIn(program)
-    .slice(1)
-    .map((command) => {
-      const [, ...words] = pathOf(command).split(" ");
-      const heading = `${"#".repeat(words.length + 1)} ${words.join(" ")}`;
-      return `${heading}\n\n${shortHelpOf(command)}`;
-    });
+  const commands = commandsIn(program).slice(1);
+  const usualOptions = (names: readonly string[]) =>
+    names.map((name) => usualOption(commands, name));
+  const describeOptions = (names: readonly string[]) =>
+    usualOptions(names)
+      .map(
+        (option) =>
+          `- \`${option.flags}\`: ${new Help().optionDescription(option).replaceAll("<stack>", "STACK")}\n`,
+      )
+      .join("");
+  const commonOptions = usualOptions([...clusterOptions, ...sharedOptions]);
+  const sections = commands.map((command) => sectionOf(command, commonOptions));
   return `# Commands
 
 <!-- Written by \`npm run docs:update\` from the commands' help. -->
@@ -55,8 +104,11 @@ Run them in the directory of your Pulumi project, as \`npx kubeadm-ha COMMAND\`.
 error. The exit code is 0 after success and 1 after an error, unless a command's help says more.
 
 ${list.join("")}
-Every command has \`--help\`, and most have these common options:
+Every command has \`--help\`, and these options unless its section says otherwise:
 
-${[...commonOptions].map(([flags, help]) => `- \`${flags}\`: ${help}\n`).join("")}
+${describeOptions(clusterOptions)}
+A command takes the following options if its section names them:
+
+${describeOptions(sharedOptions)}
 ${sections.join("\n")}`;
 }

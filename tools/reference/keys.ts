@@ -7,7 +7,7 @@ export interface Key {
   readonly path: string;
   readonly schema: JsonSchema;
   readonly isRequired: boolean;
-  /** The kinds that have the key, such as `kind: haproxy`; empty if all have it. Inner keys do not repeat it, because other settings may share them. */
+  /** The kinds that have the key, such as `kind: haproxy`; empty if all have it. Inner keys have those of their parent, too. */
   readonly onlyWith: readonly string[];
 }
 
@@ -18,7 +18,11 @@ export function keysBelow(path: string, schema: JsonSchema): readonly Key[] {
     const inner = object.items ?? object;
     const isEntry = isHost(inner) || isNode(inner);
     const below = isEntry ? [] : keysBelow(object.items ? `${full}[]` : full, inner);
-    return [{ path: full, schema: object, isRequired, onlyWith }, ...below];
+    const inherited = below.map((innerKey) => ({
+      ...innerKey,
+      onlyWith: [...onlyWith, ...innerKey.onlyWith],
+    }));
+    return [{ path: full, schema: object, isRequired, onlyWith }, ...inherited];
   });
 }
 

@@ -1,28 +1,24 @@
 import { limits } from "../../config/constants/limits";
-import { specJsonSchema } from "./jsonSchema";
+import { specJsonSchema, type JsonSchema } from "./jsonSchema";
 import { keysBelow, type Key } from "./keys";
-import { isNode, code, typeOf } from "./words";
+import { NamedTypes } from "./namedTypes";
+import { isHost, isNode, code, typeOf } from "./words";
 
 const introduction = `# Configuration
 
 <!-- Written by \`npm run docs:update\` from config/schema/spec.ts and config/schema/. Change the descriptions there. -->
 
 These are all settings of a stack file, \`Pulumi.<stack>.yaml\`. They are below \`config:\`, and \`etcd.hosts\` stands for \`etcd: { hosts: … }\`.
-A setting is optional unless it says "required". [examples/](../../examples/) has complete stack files.
+Each has its type and its default in parentheses, and is optional unless it says "required". A range such as "1 to 100" means a whole number. [examples/](../../examples/) has complete stack files.
 
-Six more keys are secrets, which Pulumi adds to the file encrypted:
+Six more keys are secrets, which [\`kubeadm-ha set-secret\`](commands.md#set-secret) adds to the file encrypted. The last four have named entries:
 
-- \`sshPrivateKey\`: the SSH private key. \`kubeadm-ha set-secret sshPrivateKey < FILE\`
-- \`backupCredentials\`: the password and the keys of the [backup repository](#backup).
-  \`kubeadm-ha set-secret backupCredentials < FILE\`
-- \`secretFiles\`: [files on the control plane nodes](#kubernetes) with secrets, such as encryption keys.
-  \`kubeadm-ha set-secret secretFiles encryption.yaml < FILE\`
-- \`registryPasswords\`: the passwords of [registries](#registries).
-  \`kubeadm-ha set-secret registryPasswords harbor.example.com\`
-- \`chartSecrets\`: [secret values of Helm charts](../configure/addons.md#secret-values).
-  \`kubeadm-ha set-secret chartSecrets NAME\`
-- \`pki\`: [your own CAs and service account key](../operate/certificates.md#your-own-cas-and-keys).
-  \`kubeadm-ha set-secret pki ca.key < FILE\`
+- \`sshPrivateKey\`: the SSH private key
+- \`backupCredentials\`: the password and the keys of the [backup repository](#backup)
+- \`secretFiles\`: secret [files on the control plane nodes](#kubernetes), such as \`encryption.yaml\`
+- \`registryPasswords\`: the passwords of [registries](#registries), by host
+- \`chartSecrets\`: [secret values of Helm charts](../configure/addons.md#secret-values)
+- \`pki\`: [your own CAs and service account key](../operate/certificates.md#your-own-cas-and-keys), such as \`ca.key\`
 
 \`pulumi config set\` rewrites the whole file: it removes comments, and adds the project's name to all keys. \`kubeadm-ha:etcd\` is
 the same as \`etcd\`, and a file that has both is refused. So is a setting in column 0, and a YAML tag that Pulumi would drop: put a
@@ -48,13 +44,17 @@ if it has only the cluster's hosts, in the order of the stack file.
 /** The text of docs/reference/configuration.md. */
 export function configurationMarkdown(): string {
   const { properties = {}, required = [] } = specJsonSchema();
-  const described: Described = new Map();
+  const page: Page = {
+    firstWithKeys: new Map(),
+    firstWithSchema: new Map(),
+    types: new NamedTypes(),
+  };
   const sections = Object.entries(properties).map(([name, schema]) => {
     const top: Key = { path: name, schema, isRequired: required.includes(name), onlyWith: [] };
     const { items } = schema;
-    if (items === undefined) return section(top, keysBelow(name, schema), described);
+    if (items === undefined) return section(top, keysBelow(name, schema), page);
     // The keys of nodes have their own section.
-    return section(top, isNode(items) ? [] : keysBelow(`${name}[]`, items), described);
+    return section(top, isNode(items) ? [] : keysBelow(`${name}[]`, items), page);
   });
   const host = properties["loadBalancer"]?.oneOf?.[0]?.properties?.["hosts"]?.items;
   const [controlPlane, worker] = ["controlPlanes", "workers"].map((key) => properties[key]?.items);
@@ -71,68 +71,109 @@ export function configurationMarkdown(): string {
     introduction,
     ...sections,
     hosts,
-    table(keysBelow("", host), described),
+    settingsList(keysBelow("", host), page),
     nodes,
-    table(ofNodes, described),
+    settingsList(ofNodes, page),
+    `## Types\n\nSeveral settings take these kinds of text:\n\n${page.types.list()}`,
   ].join("\n");
 }
 
-/** The path of the first setting that has each set of inner keys, by the JSON of those keys. */
-type Described = Map<string, string>;
+/** What the page has described so far. A later setting refers to it, and does not repeat it. */
+interface Page {
+  /** The path of the first setting that has each set of inner keys, by the JSON of those keys. */
+  readonly firstWithKeys: Map<string, string>;
+  /** The path of the first setting that has each description and type, by the JSON of its schema. */
+  readonly firstWithSchema: Map<string, string>;
+  readonly types: NamedTypes;
+}
 
-function section(top: Key, keys: readonly Key[], described: Described): string {
-  const value = valueOf(top);
+function section(top: Key, keys: readonly Key[], page: Page): string {
   return [
     `## ${top.path}\n`,
-    `${meaningOf(top)}\n`,
-    ...(value === "" ? [] : [`- ${value}\n`]),
-    ...(keys.length === 0 ? [] : [table(keys, described)]),
+    `${describeSetting(top, page)}\n`,
+    ...(keys.length === 0 ? [] : [settingsList(keys, page)]),
   ].join("\n");
 }
 
-/** A row for each key. Inner keys that an earlier setting has too, such as those of a chart, are only referred to. */
-function table(keys: readonly Key[], described: Described): string {
-  const repeated: string[] = [];
-  const rows = keys.flatMap((key) => {
-    const { path, schema } = key;
-    if (repeated.some((prefix) => path.startsWith(prefix))) return [];
-    const { properties, required } = schema.items ?? schema;
-    const prefix = schema.items === undefined ? `${path}.` : `${path}[].`;
-    if (!keys.some((one) => one.path.startsWith(prefix)) || properties === undefined)
-      return row(key, meaningOf(key));
-    const inner = JSON.stringify([properties, required]);
-    const first = described.get(inner);
-    if (first === undefined) {
-      described.set(inner, path);
-      return row(key, meaningOf(key));
-    }
-    repeated.push(prefix);
-    return row(key, `${meaningOf(key)} It has the same keys as \`${first}\`.`);
-  });
-  return `<!-- prettier-ignore -->\n| setting | meaning | value |\n| --- | --- | --- |\n${rows.join("\n")}\n`;
+/** An item for each key. The keys that only some kinds have, such as `kind: haproxy`, follow in lists of their own. */
+function settingsList(keys: readonly Key[], page: Page): string {
+  const itemsByKinds = new Map<string, string>([["", ""]]);
+  const alreadyDescribed: string[] = [];
+  for (const key of keys) {
+    if (alreadyDescribed.some((prefix) => key.path.startsWith(prefix))) continue;
+    const { text, isReference } = describeKey(key, keys, page);
+    if (isReference) alreadyDescribed.push(innerPrefix(key));
+    const kinds = key.onlyWith.join(" and ");
+    itemsByKinds.set(kinds, `${itemsByKinds.get(kinds) ?? ""}- ${text}\n`);
+  }
+  return [...itemsByKinds]
+    .map(([kinds, items]) => (kinds === "" ? items : `Only with ${kinds}:\n\n${items}`))
+    .join("\n");
 }
 
-function row(key: Key, meaning: string): string {
-  const cells = [`\`${key.path}\``, meaning, valueOf(key)];
-  return `| ${cells.map((cell) => cell.replaceAll("|", "\\|")).join(" | ")} |`;
+/** The text of a key's item. `isReference` says that the text names an earlier setting with the same inner keys. */
+function describeKey(
+  key: Key,
+  keys: readonly Key[],
+  page: Page,
+): { text: string; isReference: boolean } {
+  const { path, schema, isRequired } = key;
+  const twin = firstPath(page.firstWithSchema, [schema, isRequired], path);
+  if (twin !== path) return { text: `**\`${path}\`**: As \`${twin}\`.`, isReference: true };
+
+  const text = describeSetting(key, page);
+  const { properties, required } = schema.items ?? schema;
+  const hasInnerItems = keys.some((other) => other.path.startsWith(innerPrefix(key)));
+  const first =
+    hasInnerItems && properties
+      ? firstPath(page.firstWithKeys, [properties, required], path)
+      : path;
+  if (first === path) return { text, isReference: false };
+  return { text: `${text} It has the same keys as \`${first}\`.`, isReference: true };
 }
 
-function meaningOf({ schema, onlyWith }: Key): string {
-  return [schema.description ?? [], ...onlyWith.map((kinds) => `Only with ${kinds}.`)]
-    .flat()
-    .join(" ");
+/** The path of the first setting that had this content. That is `path` itself if the content is new. */
+function firstPath(paths: Map<string, string>, content: unknown, path: string): string {
+  const json = JSON.stringify(content);
+  if (!paths.has(json)) paths.set(json, path);
+  return paths.get(json) ?? path;
 }
 
-/** The type, the default and the examples, without what is evident. */
-function valueOf({ schema, isRequired }: Key): string {
-  // The keys of an object, which follow, have their own types and defaults.
+/** What the paths of a key's inner keys begin with. */
+function innerPrefix({ path, schema }: Key): string {
+  return schema.items === undefined ? `${path}.` : `${path}[].`;
+}
+
+/** The path, the type in parentheses, the meaning, and the examples. */
+function describeSetting(key: Key, page: Page): string {
+  const value = describeValue(key, page);
+  const label = value === "" ? `**\`${key.path}\`**:` : `**\`${key.path}\`** (${value}):`;
+  const examples = examplesOf(key.schema).map((example) => `Example: ${code(example)}.`);
+  return [label, describeMeaning(key), ...examples].join(" ");
+}
+
+/** The schema's description. That names pages by their paths, for editors, and here the paths become links. */
+function describeMeaning({ schema }: Key): string {
+  const pagePath = /kubeadm-ha\/docs\/(\w+\/([\w-]+\.md)(?:#[\w-]+)?)/g;
+  return (schema.description ?? "").replace(pagePath, "[$2](../$1)");
+}
+
+/** Whether the setting is required, its type, and its default. */
+function describeValue({ schema, isRequired }: Key, page: Page): string {
+  // The keys of an object have their own items, with their types and defaults.
   const isObject = schema.oneOf !== undefined || schema.properties !== undefined;
   const isEmpty = schema.default === undefined || ["`{}`", "`[]`"].includes(code(schema.default));
-  const needsExample = !["boolean", "integer"].includes(schema.type ?? "") && !schema.enum;
-  return [
-    ...(isRequired ? ["**required**"] : []),
-    ...(isObject ? [] : [typeOf(schema)]),
-    ...(isRequired || isEmpty || schema.properties ? [] : [`default: ${code(schema.default)}`]),
-    ...(needsExample ? (schema.examples ?? []).map((one) => `example: ${code(one)}`) : []),
-  ].join("; ");
+  const parts: string[] = [];
+  if (isRequired) parts.push("**required**");
+  if (!isObject) parts.push(typeOf(schema, page.types));
+  if (!isRequired && !isEmpty && !schema.properties) parts.push(`default: ${code(schema.default)}`);
+  return parts.join("; ");
+}
+
+/** The examples that tell more than the type. That of an object would repeat the examples of its required keys. */
+function examplesOf(schema: JsonSchema): readonly unknown[] {
+  const isEvident = ["boolean", "integer"].includes(schema.type ?? "") || schema.enum !== undefined;
+  const { required = [] } = schema.items ?? schema;
+  const isHostList = schema.items !== undefined && (isHost(schema.items) || isNode(schema.items));
+  return isEvident || (required.length > 0 && !isHostList) ? [] : (schema.examples ?? []);
 }

@@ -37,7 +37,7 @@ export const subjects: readonly Subject[] = [
     tested:
       "the CLI 3.259 and 3.280, and the SDK 3.270 and 3.280, with Node.js 22 on Linux and the lab's own `command` plugin and language host; the README's commands also with Node.js 26 and npm 12",
     untested:
-      "**the official `command` plugin**, which has created one cluster with an earlier version of kubeadm-ha; the official language host; other versions; macOS and Windows",
+      "**the official `command` plugin**; the official language host; other versions; macOS and Windows",
   },
   {
     subject: "Installation, and [your own program](../start/component.md)",
@@ -53,7 +53,7 @@ export const subjects: readonly Subject[] = [
     tested:
       "one release of each minor version, and of 1.38 only 1.38.0-rc.0; each minor upgrade from 1.30 to 1.35, and from 1.36 to 1.38; an interrupted upgrade, a patch upgrade, a held pool, and `allowUnknownMinor`",
     untested:
-      "1.38.0, and other patch releases, among them those that `init` proposes; the upgrade from 1.35 to 1.36, which has only passed with an earlier version of kubeadm-ha; upgrades between 1.31 and 1.35 with several control plane nodes, except from 1.33 to 1.34; going back to an older patch release",
+      "1.38.0, and other patch releases, among them those that `init` proposes; the upgrade from 1.35 to 1.36; upgrades between 1.31 and 1.35 with several control plane nodes, except from 1.33 to 1.34; going back to an older patch release",
   },
   {
     subject: "[Rollbacks](../operate/rollback.md)",
@@ -227,8 +227,7 @@ export const subjects: readonly Subject[] = [
     subject: "[Hardening](../configure/hardening.md)",
     groups: ["hardening"],
     tested: "new and running clusters; the CIS controls, with the project's own checks",
-    untested:
-      "kube-bench with this version; version 0.15.6 has found no failure with an earlier one",
+    untested: "kube-bench",
   },
   {
     subject: "[Key rotation](../operate/replacing-keys.md)",

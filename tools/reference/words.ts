@@ -1,23 +1,24 @@
 import type { JsonSchema } from "./jsonSchema";
+import type { NamedTypes } from "./namedTypes";
 
 /** The type of a value and its limits, as a text. */
-export function typeOf(schema: JsonSchema): string {
+export function typeOf(schema: JsonSchema, types: NamedTypes): string {
   if (schema.const !== undefined) return code(schema.const);
-  if (schema.enum !== undefined) return `one of ${schema.enum.map(code).join(", ")}`;
+  if (schema.enum !== undefined) return alternatives(schema.enum.map(code));
   if (isHost(schema)) return "[host](#hosts)";
   if (isNode(schema)) return "[node](#nodes)";
   switch (schema.type) {
     case "integer":
-      return ["whole number", ...rangeOf(schema)].join(", ");
+      return describeRange(schema);
     case "array":
-      return `list ${countOf(schema)}${typeOf(schema.items ?? {})}`;
+      return describeList(schema, types);
     case "object":
-      return schema.properties === undefined ? mapOf(schema) : "object";
+      return schema.properties === undefined ? describeMap(schema, types) : "object";
     case "string":
-      return textOf(schema);
+      return describeText(schema, types);
     case undefined:
     default:
-      return schema.type ?? schema.patternErrorMessage?.replace(/^must be /, "") ?? "anything";
+      return schema.type ?? (schema.patternErrorMessage ? describeText(schema, types) : "anything");
   }
 }
 
@@ -26,7 +27,7 @@ export function isHost({ properties }: JsonSchema): boolean {
   return properties?.["generation"] !== undefined && properties["taints"] === undefined;
 }
 
-/** Whether it is an entry of a control plane or a worker. */
+/** Whether it is an entry of a control plane node or a worker. */
 export function isNode({ properties }: JsonSchema): boolean {
   return properties?.["generation"] !== undefined && properties["taints"] !== undefined;
 }
@@ -49,32 +50,48 @@ function flow(value: unknown): string {
   return entries.length === 0 ? "{}" : `{ ${entries.join(", ")} }`;
 }
 
-function rangeOf({ minimum, maximum, multipleOf }: JsonSchema): string[] {
+/** Joins words as in "a, b or c". */
+function alternatives(words: readonly string[]): string {
+  return words.length < 2 ? words.join("") : `${words.slice(0, -1).join(", ")} or ${words.at(-1)}`;
+}
+
+function describeRange({ minimum = 0, maximum, multipleOf }: JsonSchema): string {
   const range =
     maximum === undefined
-      ? `${minimum ?? 0} or more`
-      : `${(minimum ?? 0).toLocaleString("en")} to ${maximum.toLocaleString("en")}`;
-  return [range, ...(multipleOf === undefined ? [] : [`a multiple of ${multipleOf}`])];
+      ? `${minimum} or more`
+      : `${minimum.toLocaleString("en")} to ${maximum.toLocaleString("en")}`;
+  return multipleOf === undefined ? range : `${range}, a multiple of ${multipleOf}`;
 }
 
-function countOf({ minItems, maxItems }: JsonSchema): string {
-  if (maxItems !== undefined) return `of ${minItems ?? 0} to ${maxItems} entries, each: `;
-  return minItems === undefined ? "of: " : `of ${minItems} or more entries, each: `;
+function describeList({ minItems, maxItems, items = {} }: JsonSchema, types: NamedTypes): string {
+  const entry = typeOf(items, types);
+  if (minItems === undefined && maxItems === undefined)
+    return entry === "object" ? "list" : `list of: ${entry}`;
+  const count = maxItems === undefined ? `${minItems} or more` : `${minItems ?? 0} to ${maxItems}`;
+  // The keys of an object have their own items.
+  return entry === "object" ? `list of ${count} entries` : `list of ${count}: ${entry}`;
 }
 
-function mapOf({ propertyNames, additionalProperties }: JsonSchema): string {
+function describeMap(
+  { propertyNames, additionalProperties }: JsonSchema,
+  types: NamedTypes,
+): string {
   const value = typeof additionalProperties === "object" ? additionalProperties : {};
   return Object.keys(value).length === 0
-    ? "any YAML object"
-    : `object; its keys: ${typeOf(propertyNames ?? {})}; its values: ${typeOf(value)}`;
+    ? "any object"
+    : `map with keys: ${typeOf(propertyNames ?? {}, types)}; values: ${typeOf(value, types)}`;
 }
 
-function textOf({ patternErrorMessage: message, maxLength }: JsonSchema): string {
+function describeText(schema: JsonSchema, types: NamedTypes): string {
+  const { patternErrorMessage: message, maxLength } = schema;
   const form = message?.startsWith("must be ") ? message.slice("must be ".length) : undefined;
-  const parts = [
-    ...(form === undefined ? ["text"] : [form]),
-    ...(form === undefined && message !== undefined ? [message] : []),
-    ...(maxLength === undefined ? [] : [`at most ${maxLength.toLocaleString("en")} characters`]),
-  ];
-  return parts.join(", ");
+  const parts = form === undefined ? ["text", message] : [form];
+  if (maxLength !== undefined) parts.push(`at most ${maxLength.toLocaleString("en")} characters`);
+  const description = parts.filter((part) => part !== undefined).join(", ");
+  return types.linkFor(description) ?? withoutExample(description);
+}
+
+/** Drops "such as X" from the end of a description, because the setting's own example or default follows. */
+function withoutExample(description: string): string {
+  return description.replace(/,? such as \S+$/, "");
 }
