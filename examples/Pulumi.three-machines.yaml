@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../docs/stack-file.schema.json
-# A complete cluster on three machines. Each is a control plane with etcd and a load balancer, and runs your pods too. The cluster
+# A complete cluster on three machines. Each is a control plane node with etcd and a load balancer, and runs your pods too. The cluster
 # tolerates the failure of any single machine.
 config:
   # A dead machine's pods are replaced within a minute.

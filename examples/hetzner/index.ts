@@ -1,4 +1,4 @@
-// Five servers of Hetzner Cloud in a private network, and the cloud's load balancer in front of the control planes.
+// Five servers of Hetzner Cloud in a private network, and the cloud's load balancer in front of the control plane nodes.
 //
 //   pulumi config set --secret hcloud:token
 //   pulumi config set sshFrom 203.0.113.7/32

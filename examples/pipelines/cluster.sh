@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# What a pipeline does with a cluster. Copy it to ci/cluster.sh, and run it in the project's folder. See docs/operate/teams.md#pipelines.
-# usage: cluster.sh plan | apply [APPROVED_PLAN] | check
+# What a pipeline does with a cluster. Copy it to ci/cluster.sh, and run it in the project's directory. See docs/operate/teams.md#pipelines.
+# usage: cluster.sh plan | apply [APPROVED_PLAN] | check | patch
 set -euo pipefail
 
 : "${PULUMI_STACK:?}" "${PULUMI_BACKEND_URL:?}"
@@ -38,7 +38,7 @@ apply() {
     printf 'This run %s, so it needs an approval; nothing was changed.\n  fix: read the plan above, and approve the plan %s\n' "$reasons" "$id" >&2
     return 3
   fi
-  # Pulumi's own exit status may be 3, too.
+  # Pulumi's own exit code may be 3, too.
   pulumi up --stack "$PULUMI_STACK" --yes --skip-preview --non-interactive || return 1
 }
 
@@ -59,12 +59,21 @@ check() {
   return "$status"
 }
 
+# Installs all updates of the operating system on one host at a time, and reboots where that is needed. It leaves an unhealthy cluster alone.
+# See docs/operate/maintenance.md#patch-the-hosts-each-month.
+patch() {
+  kubeadm_ha status --wait 5m
+  kubeadm_ha maintenance --packages --yes
+  kubeadm_ha status --wait 5m
+}
+
 case ${1:-} in
   plan) plan ;;
   apply) apply "${2:-}" ;;
   check) check ;;
+  patch) patch ;;
   *)
-    echo "usage: $0 plan | apply [APPROVED_PLAN] | check" >&2
+    echo "usage: $0 plan | apply [APPROVED_PLAN] | check | patch" >&2
     exit 2
     ;;
 esac

@@ -13,7 +13,9 @@ on:
         description: The id of the plan that you approve. Leave it empty to see the plan.
         type: string
   schedule:
+    # The jobs `check` and `patch` name these two lines. The times are in UTC: patch at a time when somebody is there.
     - cron: "17 3 * * *"
+    - cron: "17 9 15 * *"
 
 permissions:
   contents: read
@@ -77,7 +79,7 @@ jobs:
         env: *secrets
 
   check:
-    if: github.event_name == 'schedule'
+    if: github.event.schedule == '17 3 * * *'
     runs-on: self-hosted
     steps:
       - uses: actions/checkout@v6
@@ -85,4 +87,15 @@ jobs:
       - *pulumi
       - run: npm ci
       - run: bash ci/cluster.sh check
+        env: *secrets
+
+  patch:
+    if: github.event.schedule == '17 9 15 * *'
+    runs-on: self-hosted
+    steps:
+      - uses: actions/checkout@v6
+      - *node
+      - *pulumi
+      - run: npm ci
+      - run: bash ci/cluster.sh patch
         env: *secrets

@@ -55,7 +55,18 @@ approve:
 
 check:
   rules:
-    - if: $CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH && $CI_PIPELINE_SOURCE == "schedule"
+    - if: $CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH && $CI_PIPELINE_SOURCE == "schedule" && $TASK != "patch"
   tags: [cluster]
   script:
     - bash ci/cluster.sh check
+
+# It needs a monthly schedule with the variable TASK=patch. Choose a time when somebody is there.
+patch:
+  rules:
+    - if: $CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH && $CI_PIPELINE_SOURCE == "schedule" && $TASK == "patch"
+  tags: [cluster]
+  # It waits for a run, which would hold the cluster's lock.
+  resource_group: prod
+  timeout: 6h
+  script:
+    - bash ci/cluster.sh patch

@@ -1,4 +1,4 @@
-// Five virtual machines on three nodes of Proxmox VE. HAProxy and a virtual IP run on the control planes.
+// Five virtual machines on three nodes of Proxmox VE. HAProxy and a virtual IP run on the control plane nodes.
 //
 // The storage `local` must allow the content type `import`.
 //

@@ -160,6 +160,33 @@ describe.each(["github", "gitlab"] as const)("on %s", (platform) => {
       "reader: status --wait 5m --stack prod",
     ]);
   });
+
+  it("the monthly job installs all updates, and checks the cluster before and after", async () => {
+    expect(await runJob(site, "patch")).toMatchObject({ code: 0 });
+    expect(calls()).toEqual([
+      "reader: status --wait 5m --stack prod",
+      "reader: maintenance --packages --yes --stack prod",
+      "reader: status --wait 5m --stack prod",
+    ]);
+  });
+
+  it("the monthly job leaves a degraded cluster alone", async () => {
+    answer("status", "", 1);
+    expect(await runJob(site, "patch")).toMatchObject({ code: 1 });
+    expect(calls()).toEqual(["reader: status --wait 5m --stack prod"]);
+  });
+
+  it("the monthly job fails if the maintenance stops", async () => {
+    answer("maintenance", "", 1);
+    expect(await runJob(site, "patch")).toMatchObject({ code: 1 });
+  });
+});
+
+it("each schedule of GitHub's workflow starts one job", () => {
+  const { on, jobs } = parse(workflowOf("github"));
+  expect([jobs.check.if, jobs.patch.if]).toEqual(
+    on.schedule.map(({ cron }: { cron: string }) => `github.event.schedule == '${cron}'`),
+  );
 });
 
 it("no pipeline makes a plan for a fork, or puts an expression into a command", () => {

@@ -101,7 +101,7 @@ function gitLabSteps(site: Site, name: string, approved: string): Step[] {
  */
 export async function runJob(
   site: Site,
-  name: "plan" | "apply" | "check",
+  name: "plan" | "apply" | "check" | "patch",
   approved = "",
 ): Promise<JobResult> {
   const steps =
