@@ -142,7 +142,7 @@ export const tasks = {
     commands: { status, probe: status },
     texts: { passed: /^passed on / },
   }),
-  maintain: task("operate/maintenance.md", "Apply the waiting updates", {
+  maintain: task("operate/maintenance.md", "Patch the hosts each month", {
     commands: { before: status, maintain: /kubeadm-ha maintenance/, after: status },
     texts: { lastLine: /^the probe / },
   }),
