@@ -36,7 +36,8 @@ export interface LockOptions extends Listener {
 }
 
 /** A line of `take_cluster_lock` in cluster-lock.sh. */
-type Answer = (Held & { readonly state: "taken" | "held"; readonly renewed: string }) | Unavailable;
+type LockAnswer =
+  (Held & { readonly state: "taken" | "held"; readonly renewed: string }) | Unavailable;
 
 /** No control plane has taken the lock. */
 interface Unavailable {
@@ -55,7 +56,7 @@ export class ClusterLock {
   /** The control plane that has answered last, and is asked first. */
   private answering: string | undefined;
   private askedAt = 0;
-  private asking: Promise<Answer> | undefined;
+  private asking: Promise<LockAnswer> | undefined;
   private renewals: NodeJS.Timeout | undefined;
   private hasBegun = false;
   /** Who has taken the lock away, in words. */
@@ -125,21 +126,21 @@ export class ClusterLock {
   private readonly atExit = (code: number): void => this.close(code === 0);
 
   /** Only a renewal tells a living holder from one that was killed, whose Lease expires. */
-  private async askUntilDecided(): Promise<Answer> {
+  private async askUntilDecided(): Promise<LockAnswer> {
     const first = await this.ask();
     if (first.state !== "held") return first;
-    let seen = first;
+    let latest = first;
     const deadline = Date.now() + 2 * this.times.lease;
-    this.options.say(`waiting to see whether this is under way: ${holderText(seen)}`);
-    while (seen.renewed === first.renewed && Date.now() < deadline) {
+    this.options.say(`waiting to see whether this is under way: ${holderText(latest)}`);
+    while (latest.renewed === first.renewed && Date.now() < deadline) {
       await pause(this.times.pause);
       const answer = await this.ask();
       if (answer.state === "taken") return answer;
-      if (answer.state === "held") seen = answer;
+      if (answer.state === "held") latest = answer;
       else if (Date.now() >= deadline) return answer;
     }
     throw this.options.refusal(
-      `another operation is under way on this cluster: ${holderText(seen)}; nothing was changed\n` +
+      `another operation is under way on this cluster: ${holderText(latest)}; nothing was changed\n` +
         `  fix: wait until it has ended, or stop it; then run \`${this.options.operation}\` again (kubeadm-ha/docs/operate/teams.md)`,
     );
   }
@@ -169,7 +170,7 @@ export class ClusterLock {
     if (answer.state === "taken" && this.renewals === undefined) this.giveUp();
   }
 
-  private async ask(): Promise<Answer> {
+  private async ask(): Promise<LockAnswer> {
     const reasons: string[] = [];
     let hasAskedApi = false;
     for (const host of this.controlPlanes()) {
@@ -195,7 +196,7 @@ export class ClusterLock {
     return this.options
       .hosts()
       .filter(({ isControlPlane }) => isControlPlane)
-      .toSorted((one, other) => rank(one) - rank(other));
+      .toSorted((a, b) => rank(a) - rank(b));
   }
 
   private request(ACTION: "take" | "end" | "leave" | "look"): Parameters<LockHost["ask"]>[0] {
@@ -211,7 +212,7 @@ function withoutLock({ reasons, hasAskedApi }: Unavailable): string {
     ? "no API server stores it"
     : "no control plane can be asked with `ssh`";
   const cause = fault?.problem ?? `${failure}: ${reasons.join(", ")}`;
-  const care = "make sure yourself that nobody else works on this cluster";
-  const fix = fault === undefined ? care : `${fault.fix}; until then, ${care}`;
+  const precaution = "make sure yourself that nobody else works on this cluster";
+  const fix = fault === undefined ? precaution : `${fault.fix}; until then, ${precaution}`;
   return failureText(`going on without the cluster's lock, because ${cause}`, fix);
 }

@@ -10,10 +10,10 @@ export const holderVariable = "KUBEADM_HA_LOCK_HOLDER";
  */
 export function newHolder(operation: string, env: NodeJS.ProcessEnv = process.env): string {
   const { CI_JOB_URL, GITHUB_SERVER_URL, GITHUB_REPOSITORY, GITHUB_RUN_ID } = env;
-  const ofGitHub =
+  const gitHubRunUrl =
     GITHUB_RUN_ID && `${GITHUB_SERVER_URL}/${GITHUB_REPOSITORY}/actions/runs/${GITHUB_RUN_ID}`;
   const user = env["USER"] || userName();
-  const who = CI_JOB_URL || ofGitHub || `${user}@${hostname()}`;
+  const who = CI_JOB_URL || gitHubRunUrl || `${user}@${hostname()}`;
   return plain(
     `${operation} by ${who} (process ${process.pid}, ${randomBytes(4).toString("hex")})`,
   );

@@ -32,26 +32,26 @@ export async function awaitLeftWork(
   ask: (host: LockHost) => ReturnType<LockHost["ask"]>,
   { operation, former, patience, say, warn }: Look,
 ): Promise<readonly string[]> {
-  const out = new Map<string, string>();
+  const outOfService = new Map<string, string>();
   const busy = new Set<string>();
-  const look = async (host: LockHost): Promise<void> => {
+  const poll = async (host: LockHost): Promise<void> => {
     // A host that falls silent while it is busy is rebooting. One that is silent from the start may be dead, and must not delay its repair.
     const lines = await ask(host).catch(() => undefined);
     if (lines === undefined) return;
     if (lines.some(([word]) => word === "busy")) busy.add(host.name);
     else busy.delete(host.name);
     for (const [word, name = "", by = ""] of lines) {
-      if (word === "out" && by !== operation) out.set(plain(name), plain(by));
+      if (word === "out" && by !== operation) outOfService.set(plain(name), plain(by));
     }
   };
   const deadline = Date.now() + patience.limit;
-  await Promise.all(hosts.map(look));
+  await Promise.all(hosts.map(poll));
   if (busy.size > 0) say(`waiting for ${[...busy].join(", ")}, still at work for ${former}`);
   while (busy.size > 0 && Date.now() < deadline) {
     await pause(patience.pause);
-    await Promise.all(hosts.filter(({ name }) => busy.has(name)).map(look));
+    await Promise.all(hosts.filter(({ name }) => busy.has(name)).map(poll));
   }
-  for (const [name, by] of out) {
+  for (const [name, by] of outOfService) {
     warn(
       `${name} is still out of service, because \`${by}\` has not finished there\n  fix: run \`${by}\` again afterwards`,
     );

@@ -8,7 +8,7 @@ import { stepCall } from "../programs/stepCommand";
 import { StackAccess, type AccessSettings } from "../ssh/stackAccess";
 import type { Values } from "../steps/steps";
 
-type Request = Values<"lock-cluster">;
+type LockRequest = Values<"lock-cluster">;
 
 /** A host that the holder of the lock can ask. */
 export interface LockHost {
@@ -16,9 +16,9 @@ export interface LockHost {
   /** Only control planes can take the lock. */
   readonly isControlPlane: boolean;
   /** @returns the fields of each line that the step has printed. @throws Error with the reason why it has not run. */
-  ask(request: Request): Promise<readonly (readonly string[])[]>;
+  ask(request: LockRequest): Promise<readonly (readonly string[])[]>;
   /** Asks while the process ends, when nothing can be awaited any more. @returns whether the step has succeeded. */
-  askAtOnce(request: Request): boolean;
+  askAtOnce(request: LockRequest): boolean;
 }
 
 /** How long a host may take, in milliseconds. A holder must reach a second control plane before its Lease expires. */
@@ -33,7 +33,7 @@ export function lockHost(
   user: string,
   login: Login,
 ): LockHost {
-  const callOf = (request: Request) => stepCall({ name, user }, "lock-cluster", request);
+  const callOf = (request: LockRequest) => stepCall({ name, user }, "lock-cluster", request);
   return {
     name,
     isControlPlane,
@@ -69,7 +69,7 @@ export function lockHostsOf(settings: AccessSettings, privateKey: string | undef
   const hosts = [...spec.controlPlanes, ...etcdMembersOf(spec), ...loadBalancerHostsOf(spec)];
   const names = new Set(hosts.flatMap(({ name, maintenance }) => (maintenance ? [] : name)));
   return [...names].map((name) => {
-    const isControlPlane = spec.controlPlanes.some((one) => one.name === name);
+    const isControlPlane = spec.controlPlanes.some((node) => node.name === name);
     // A copy of the key lasts for one question, because Ctrl-C ends Pulumi's program before it can delete anything.
     return lockHost({ name, isControlPlane }, loginOf(settings, name).user, () => {
       const access = new StackAccess(settings, privateKey);

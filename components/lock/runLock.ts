@@ -20,7 +20,7 @@ export interface RunLock {
 }
 
 /** The steps that change nothing. */
-const checks: readonly Dialling["step"][] = ["host-key", "preflight", "check-registries"];
+const readOnlySteps: readonly Dialling["step"][] = ["host-key", "preflight", "check-registries"];
 
 /**
  * Takes the cluster's lock, now or before the first step that runs. A preview has no lock, and neither has a cluster that is still to be created.
@@ -53,23 +53,24 @@ export async function lockForRun(
   });
   let taken: Promise<boolean> | undefined;
   const take = (): Promise<boolean> =>
-    (taken ??= lock.take().finally(() => whenGone(engine, () => lock.close(false))));
+    (taken ??= lock.take().finally(() => whenEngineEnds(engine, () => lock.close(false))));
   beforeEachStep(component, async (step) => {
     const hasLock = await take();
     // A repair of a cluster that is down, and a restore, are not stopped halfway.
-    if (!checks.includes(step)) await lock.confirm(hasLock && config.spec.restore === undefined);
+    if (!readOnlySteps.includes(step))
+      await lock.confirm(hasLock && config.spec.restore === undefined);
   });
   if (hasWork) await take();
   return { endsWith: ({ urn }) => void urn.apply(() => lock.close(true)) };
 }
 
 /** The process of an inline program outlives a run that has failed. Only the connection to the engine shows that the run is over. */
-function whenGone(engine: object, act: () => void): void {
+function whenEngineEnds(engine: object, act: () => void): void {
   const client = engine as { getChannel(): { getConnectivityState(connects: boolean): number } };
   // gRPC's states TRANSIENT_FAILURE and SHUTDOWN.
-  const gone = [3, 4];
+  const closedStates = [3, 4];
   const timer = setInterval(() => {
-    if (!gone.includes(client.getChannel().getConnectivityState(true))) return;
+    if (!closedStates.includes(client.getChannel().getConnectivityState(true))) return;
     clearInterval(timer);
     act();
   }, 500).unref();

@@ -100,13 +100,13 @@ function configurationOf(cilium: CiliumSpec, spec: Spec): Tree {
 function containersOf(object: ChartObject, image: string, spec: Spec): Tree {
   const { host, port } = endpointOf(spec);
   const endpoint: Tree = { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: String(port) };
-  const changed = (container: Container): Tree => ({
+  const configure = (container: Container): Tree => ({
     ...container,
     image,
     ...(container.env && {
       env: [
-        ...container.env.map((one) =>
-          one.name in endpoint ? { ...one, value: endpoint[one.name] } : one,
+        ...container.env.map((variable) =>
+          variable.name in endpoint ? { ...variable, value: endpoint[variable.name] } : variable,
         ),
         ...clientEnvironmentOf(spec),
       ],
@@ -114,8 +114,8 @@ function containersOf(object: ChartObject, image: string, spec: Spec): Tree {
   });
   const { containers = [], initContainers } = object.spec?.template.spec ?? {};
   return {
-    containers: containers.map(changed),
-    ...(initContainers && { initContainers: initContainers.map(changed) }),
+    containers: containers.map(configure),
+    ...(initContainers && { initContainers: initContainers.map(configure) }),
   };
 }
 
@@ -124,12 +124,12 @@ function containersOf(object: ChartObject, image: string, spec: Spec): Tree {
  * tolerates their taints. Its two replicas need two nodes.
  */
 function placementOf(operator: ChartObject, spec: Spec): Tree {
-  const ofChart = operator.spec?.template.spec.tolerations ?? [];
-  const tolerations = [...ofChart, ...ownTaintTolerations(spec)];
-  const alone = { replicas: 1, strategy: { rollingUpdate: { maxUnavailable: "100%" } } };
+  const chartTolerations = operator.spec?.template.spec.tolerations ?? [];
+  const tolerations = [...chartTolerations, ...ownTaintTolerations(spec)];
+  const singleReplica = { replicas: 1, strategy: { rollingUpdate: { maxUnavailable: "100%" } } };
   return {
     spec: {
-      ...(spec.controlPlanes.length === 1 && alone),
+      ...(spec.controlPlanes.length === 1 && singleReplica),
       template: { spec: { affinity: controlPlaneAffinity, tolerations } },
     },
   };

@@ -33,9 +33,9 @@ export function flannelManifest(
   flannel: Extract<CniSpec, { plugin: "flannel" }>,
   cluster: FlannelCluster,
 ): string {
-  const isDual = cluster.ipv6PodSubnet !== undefined;
+  const isDualStack = cluster.ipv6PodSubnet !== undefined;
   // flannel takes the 50 bytes of VXLAN over IPv4 off its MTU, also where it sends over IPv6, whose header has 20 more.
-  const mtu = isDual && flannel.mtu !== undefined ? flannel.mtu - 20 : flannel.mtu;
+  const mtu = isDualStack && flannel.mtu !== undefined ? flannel.mtu - 20 : flannel.mtu;
   const configuration = {
     // The oldest flannel CNI plugin in use supports this version too.
     "cni-conf.json": json({
@@ -48,7 +48,7 @@ export function flannelManifest(
     }),
     "net-conf.json": json({
       Network: cluster.podSubnet,
-      ...(isDual && { EnableIPv6: true, IPv6Network: cluster.ipv6PodSubnet }),
+      ...(isDualStack && { EnableIPv6: true, IPv6Network: cluster.ipv6PodSubnet }),
       EnableNFTables: false,
       // JSON leaves out an MTU that is not set.
       Backend: { Type: flannel.backend, MTU: mtu },
@@ -64,7 +64,7 @@ export function flannelManifest(
       },
     },
     { apiVersion: "v1", kind: "ServiceAccount", metadata: { name: "flannel", namespace } },
-    ...accessRules(),
+    ...rbacObjects(),
     ...nodePolicy(),
     {
       apiVersion: "v1",
@@ -76,7 +76,7 @@ export function flannelManifest(
   ]);
 }
 
-function accessRules(): object[] {
+function rbacObjects(): object[] {
   const apiGroup = "rbac.authorization.k8s.io";
   const apiVersion = `${apiGroup}/v1`;
   const subjects = [{ kind: "ServiceAccount", name: "flannel", namespace }];
@@ -135,7 +135,7 @@ function daemonSet(
   cluster: FlannelCluster,
   configuration: string,
 ): object {
-  const isDual = cluster.ipv6PodSubnet !== undefined;
+  const isDualStack = cluster.ipv6PodSubnet !== undefined;
   return {
     apiVersion: "apps/v1",
     kind: "DaemonSet",
@@ -155,7 +155,7 @@ function daemonSet(
           nodeSelector: { "kubernetes.io/os": "linux" },
           serviceAccountName: "flannel",
           initContainers: [
-            copy(
+            copyContainer(
               "install-cni-plugin",
               flannel.cniPluginImage,
               ["/flannel", "/opt/cni/bin/flannel"],
@@ -163,7 +163,7 @@ function daemonSet(
                 "cni-plugin": "/opt/cni/bin",
               },
             ),
-            copy(
+            copyContainer(
               "install-cni",
               flannel.image,
               ["/etc/kube-flannel/cni-conf.json", "/etc/cni/net.d/10-flannel.conflist"],
@@ -174,7 +174,7 @@ function daemonSet(
             {
               name: "kube-flannel",
               image: flannel.image,
-              command: isDual ? withNodeIpv6 : [flanneld],
+              command: isDualStack ? withNodeIpv6 : [flanneld],
               args: ["--ip-masq", "--kube-subnet-mgr"],
               resources: { requests: { cpu: "100m", memory: "50Mi" } },
               // The CNI plugin needs this file. Without the probe, a pod that starts earlier fails, and is retried only
@@ -194,7 +194,7 @@ function daemonSet(
                 // The node's address. By default flannel uses the interface with the default route, which may be in
                 // another network than the other nodes, or not exist.
                 fieldRef("FLANNELD_IFACE", "status.hostIP"),
-                ...(isDual ? [fieldRef("HOST_IPS", "status.hostIPs")] : []),
+                ...(isDualStack ? [fieldRef("HOST_IPS", "status.hostIPs")] : []),
                 { name: "EVENT_QUEUE_DEPTH", value: "5000" },
                 { name: "KUBERNETES_SERVICE_HOST", value: cluster.endpoint.host },
                 { name: "KUBERNETES_SERVICE_PORT", value: String(cluster.endpoint.port) },
@@ -219,7 +219,7 @@ function daemonSet(
   };
 }
 
-function copy(
+function copyContainer(
   name: string,
   image: string,
   [from, to]: readonly [string, string],

@@ -39,11 +39,11 @@ export interface PodNetwork {
 }
 
 type Plugin = CniSpec["plugin"];
-type Settings = { readonly [Cni in CniSpec as Cni["plugin"]]: Cni };
+type SettingsByPlugin = { readonly [Cni in CniSpec as Cni["plugin"]]: Cni };
 
 /** All about one value of `network.cni.plugin`. */
 interface PluginRecord<P extends Plugin> {
-  readonly network: (cni: Settings[P], spec: Spec) => PodNetwork;
+  readonly network: (cni: SettingsByPlugin[P], spec: Spec) => PodNetwork;
 }
 
 const vxlanPort = 8472;
@@ -55,7 +55,7 @@ const ciliumNeeds =
   "tunnel by UDP 8472; native in one layer-2 network that forwards pods' addresses; wireguard by UDP 51871. `kubectl -n kube-system exec ds/cilium -- cilium-health status` shows what an agent reaches";
 
 /** kubeadm-ha assumes nothing about a network that the user brings. */
-const usersOwn = {
+const userProvided = {
   enforcesPolicies: false,
   images: [],
   ports: [],
@@ -112,14 +112,14 @@ const plugins: { readonly [P in Plugin]: PluginRecord<P> } = {
       help: `check that the hosts reach each other as Cilium needs it: ${ciliumNeeds}`,
     }),
   },
-  manifest: { network: () => ({ ...usersOwn, manifest: (own) => own, isVerified: true }) },
-  chart: { network: () => ({ ...usersOwn, manifest: (own) => own, isVerified: true }) },
-  none: { network: () => ({ ...usersOwn, manifest: () => undefined, isVerified: false }) },
+  manifest: { network: () => ({ ...userProvided, manifest: (own) => own, isVerified: true }) },
+  chart: { network: () => ({ ...userProvided, manifest: (own) => own, isVerified: true }) },
+  none: { network: () => ({ ...userProvided, manifest: () => undefined, isVerified: false }) },
 };
 
 /** The pod network of a stack file. */
 export function podNetworkOf(spec: Spec): PodNetwork {
-  const networkOf = <P extends Plugin>(plugin: P, cni: Settings[P]): PodNetwork =>
+  const networkOf = <P extends Plugin>(plugin: P, cni: SettingsByPlugin[P]): PodNetwork =>
     plugins[plugin].network(cni, spec);
   return networkOf(spec.network.cni.plugin, spec.network.cni);
 }

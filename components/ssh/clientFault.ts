@@ -18,8 +18,8 @@ export function sshClientFault(): Objection | undefined {
   if (error !== undefined && "code" in error && error.code === "ENOENT") {
     return { problem: "this machine has no program `ssh`", fix: "install OpenSSH's client" };
   }
-  const said = error?.message ?? stderr.trim().split(/\r?\n/).join("; ");
-  const [, uid] = /No user exists for uid (\d+)/.exec(said) ?? [];
+  const message = error?.message ?? stderr.trim().split(/\r?\n/).join("; ");
+  const [, uid] = /No user exists for uid (\d+)/.exec(message) ?? [];
   if (uid !== undefined) {
     return {
       problem: `\`ssh\` does not start on this machine, because the uid ${uid} has no user name`,
@@ -27,7 +27,7 @@ export function sshClientFault(): Objection | undefined {
     };
   }
   return {
-    problem: `\`ssh\` does not work on this machine: ${said || "it fails without a message"}`,
+    problem: `\`ssh\` does not work on this machine: ${message || "it fails without a message"}`,
     fix: "install a current release of OpenSSH's client",
   };
 }

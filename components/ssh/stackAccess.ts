@@ -25,11 +25,13 @@ export class StackAccess {
     privateKey: string | undefined,
   ) {
     const { logins, bastion, spec } = settings;
-    const known = [...logins.values(), ...(bastion === undefined ? [] : [bastion])].flatMap(
-      ({ host, port, hostKey }) =>
-        hostKey === undefined ? [] : [`${knownHostsName(host, port)} ${hostKey}\n`],
+    const knownHostLines = [
+      ...logins.values(),
+      ...(bastion === undefined ? [] : [bastion]),
+    ].flatMap(({ host, port, hostKey }) =>
+      hostKey === undefined ? [] : [`${knownHostsName(host, port)} ${hostKey}\n`],
     );
-    writeFileSync(this.knownHosts, known.join(""));
+    writeFileSync(this.knownHosts, knownHostLines.join(""));
     this.key = spec.ssh.agent ? undefined : this.keyFile(privateKey);
   }
 
@@ -46,12 +48,14 @@ export class StackAccess {
 
   /** `ssh` refuses key files that Pulumi accepts: one that others can read, or one that is not written as it writes them. It gets a copy then. */
   private keyFile(privateKey: string | undefined): string {
-    const own = absolutePath(this.settings.spec.ssh.privateKeyFile ?? "");
-    const text = inOpenSshFormat(keyForOpenSsh(privateKey ?? readLocalFile(own) ?? ""));
-    const found = statSync(own, { throwIfNoEntry: false });
+    const userFile = absolutePath(this.settings.spec.ssh.privateKeyFile ?? "");
+    const text = inOpenSshFormat(keyForOpenSsh(privateKey ?? readLocalFile(userFile) ?? ""));
+    const stats = statSync(userFile, { throwIfNoEntry: false });
     const isUsable =
-      found?.isFile() === true && (found.mode & 0o077) === 0 && readFileSync(own, "utf8") === text;
-    if (isUsable) return own;
+      stats?.isFile() === true &&
+      (stats.mode & 0o077) === 0 &&
+      readFileSync(userFile, "utf8") === text;
+    if (isUsable) return userFile;
     const copy = path.join(this.folder, "key");
     writeFileSync(copy, text, { mode: 0o600 });
     return copy;

@@ -16,8 +16,8 @@ export function assignments(parameters: Readonly<Record<string, string | undefin
 
 /** The parameters in the assignments at the beginning of a text, as {@link assignments} has written them. */
 export function readAssignments(text: string): Record<string, string> {
-  const found = text.matchAll(/([A-Z0-9_]+)='([^']*(?:'\\''[^']*)*)'\n/gy);
+  const matches = text.matchAll(/([A-Z0-9_]+)='([^']*(?:'\\''[^']*)*)'\n/gy);
   return Object.fromEntries(
-    [...found].map(([, name = "", value = ""]) => [name, value.replaceAll(`'\\''`, "'")]),
+    [...matches].map(([, name = "", value = ""]) => [name, value.replaceAll(`'\\''`, "'")]),
   );
 }
