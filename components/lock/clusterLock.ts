@@ -1,4 +1,5 @@
-// Lets one disruptive operation at a time work on a cluster (docs/develop/design.md#the-clusters-lock). It does not load Pulumi's library.
+// Lets one disruptive operation at a time work on a cluster (docs/develop/design.md#the-clusters-lock). The lock is a Kubernetes Lease,
+// which this class takes and renews over SSH on a control plane node. The CLI uses it too, so it must not load Pulumi's library.
 import { setTimeout as pause } from "node:timers/promises";
 
 import { failureText } from "../../config/common/failure";
@@ -10,13 +11,13 @@ import type { LockHost } from "./lockHosts";
 
 /** The times of a lock, in milliseconds. */
 export interface LockTimes {
-  /** After which the Lease of a killed holder expires. */
+  /** How long the Lease of a killed holder lasts. */
   readonly lease: number;
-  /** Between two renewals. */
+  /** The interval between two renewals. */
   readonly renewal: number;
-  /** Between two questions while something is awaited. */
+  /** The interval between two polls while the lock waits. */
   readonly pause: number;
-  /** For hosts that still work for a former holder. */
+  /** How long to wait for hosts that still run a step of the previous holder. */
   readonly work: number;
 }
 
@@ -26,11 +27,11 @@ const usualTimes: LockTimes = { lease: 45_000, renewal: 10_000, pause: 2_000, wo
 export interface LockOptions extends Listener {
   /** The command that wants the lock, such as `kubeadm-ha maintenance`. */
   readonly operation: string;
-  /** Is called for each question, because a caller may get to know more hosts. */
+  /** Returns the hosts to ask. It is called for each request, because the caller may learn of more hosts. */
   readonly hosts: () => readonly LockHost[];
   /** Makes the error that ends the caller. */
   readonly refusal: (text: string) => Error;
-  /** The holder of a command that has started this process. That command gives the lock up. */
+  /** The holder's name, if a parent process has the lock already. That process also releases the lock. */
   readonly inherited?: string | undefined;
   readonly times?: LockTimes;
 }
@@ -39,27 +40,28 @@ export interface LockOptions extends Listener {
 type LockAnswer =
   (Held & { readonly state: "taken" | "held"; readonly renewed: string }) | Unavailable;
 
-/** No control plane has taken the lock. */
+/** No control plane node could take the lock. */
 interface Unavailable {
   readonly state: "unavailable";
   readonly reasons: readonly string[];
-  /** Whether any control plane has run the step, so that `ssh` works. */
+  /** Whether any node has run the step. If so, `ssh` works, and the API is what has failed. */
   readonly hasAskedApi: boolean;
 }
 
 /** The lock of one cluster. It is renewed in the background from {@link take} until {@link close}, or until the process ends. */
 export class ClusterLock {
-  /** Who does what, as other callers hear it. */
+  /** Who holds the lock for which command, as other callers read it in their refusals. */
   readonly holder: string;
 
   private readonly times: LockTimes;
-  /** The control plane that has answered last, and is asked first. */
+  /** The control plane node that answered last. It is asked first. */
   private answering: string | undefined;
   private askedAt = 0;
   private asking: Promise<LockAnswer> | undefined;
   private renewals: NodeJS.Timeout | undefined;
+  /** Whether hosts may be in the middle of something, so that the next holder must check them. */
   private hasBegun = false;
-  /** Who has taken the lock away, in words. */
+  /** A description of the operation that has taken the lock away from this one. */
   private successor: string | undefined;
 
   constructor(private readonly options: LockOptions) {
@@ -68,7 +70,8 @@ export class ClusterLock {
   }
 
   /**
-   * Takes the lock, and waits for what an unfinished operation has left. Without the API or `ssh` there is no lock, and the caller goes on.
+   * Takes the lock, and waits for the steps that an unfinished operation has left running. If the API or `ssh` does not work, there is no
+   * lock, and the caller continues with a warning.
    *
    * @returns whether the caller has the lock.
    * @throws the refusal if another operation is under way.
@@ -76,7 +79,7 @@ export class ClusterLock {
   async take(): Promise<boolean> {
     const answer = await this.askUntilDecided();
     this.renewals = setInterval(() => void this.renew(), this.times.renewal).unref();
-    // The listeners of the hosts' owner delete the files that `ssh` needs.
+    // This listener must be first: other exit listeners delete the files that `ssh` needs.
     process.prependOnceListener("exit", this.atExit);
     if (answer.state === "unavailable") {
       this.options.warn(withoutLock(answer));
@@ -87,7 +90,7 @@ export class ClusterLock {
   }
 
   /**
-   * Must precede each step that disturbs the cluster.
+   * Checks that the caller still has the lock. Call it before each step that disturbs the cluster.
    *
    * @param givesWay whether the caller stops for another holder.
    * @throws the refusal if another operation has taken the lock meanwhile.
@@ -104,7 +107,7 @@ export class ClusterLock {
     );
   }
 
-  /** Gives the lock up. @param hasFinished if not, the next holder looks for what this operation has left. */
+  /** Releases the lock. Unless `hasFinished`, the next holder checks the hosts for what this operation has left. */
   close(hasFinished: boolean): void {
     if (this.renewals === undefined) return;
     clearInterval(this.renewals);
@@ -117,7 +120,7 @@ export class ClusterLock {
   private giveUp(): void {
     if (this.answering === undefined || this.options.inherited !== undefined) return;
     const request = this.request(this.hasBegun ? "leave" : "end");
-    // If neither answers, the Lease expires.
+    // If neither node answers, the Lease expires by itself.
     this.controlPlanes()
       .slice(0, 2)
       .some((host) => host.askAtOnce(request));
@@ -125,7 +128,7 @@ export class ClusterLock {
 
   private readonly atExit = (code: number): void => this.close(code === 0);
 
-  /** Only a renewal tells a living holder from one that was killed, whose Lease expires. */
+  /** Waits while another operation has the Lease: a living holder renews it, and the Lease of a killed holder expires. */
   private async askUntilDecided(): Promise<LockAnswer> {
     const first = await this.ask();
     if (first.state !== "held") return first;
@@ -145,12 +148,13 @@ export class ClusterLock {
     );
   }
 
+  /** Waits for the steps of the previous holder, which did not finish. */
   private async follow(held: Held): Promise<void> {
     const { hosts, refusal } = this.options;
     const former = holderText(held);
     const patience = { limit: this.times.work, pause: this.times.pause };
     const ask = (host: LockHost): ReturnType<LockHost["ask"]> => host.ask(this.request("look"));
-    // Until the look has ended, the next holder must look too.
+    // If this process dies during the wait, the next holder must wait too.
     this.hasBegun = true;
     const busy = await awaitLeftWork(hosts(), ask, { ...this.options, former, patience });
     if (busy.length > 0) {
@@ -166,7 +170,7 @@ export class ClusterLock {
     if (this.renewals === undefined || this.successor !== undefined) return;
     const answer = await (this.asking ??= this.ask().finally(() => (this.asking = undefined)));
     if (answer.state === "held") this.successor = holderText(answer);
-    // A renewal that was under way at the end may have taken the lock again.
+    // A renewal that was in flight during `close` may have taken the lock again.
     if (answer.state === "taken" && this.renewals === undefined) this.giveUp();
   }
 

@@ -1,12 +1,13 @@
+// Names the holder of a cluster's lock, so that whoever is refused the lock can tell who has it.
 import { randomBytes } from "node:crypto";
 import { hostname, userInfo } from "node:os";
 
-/** In this environment variable, a command that has the cluster's lock names its holder to the runs of Pulumi that it starts. */
+/** A command that has the lock passes its holder's name in this environment variable to the Pulumi runs that it starts. */
 export const holderVariable = "KUBEADM_HA_LOCK_HOLDER";
 
 /**
- * Who does what, in words that no other holder has, such as `kubeadm-ha drill by ada@laptop (process 4711, 5f3a09c2)`. A pipeline is
- * named by its job's address.
+ * Builds a unique name for a holder, such as `kubeadm-ha drill by ada@laptop (process 4711, 5f3a09c2)`. In a CI pipeline, the job's URL
+ * replaces the user.
  */
 export function newHolder(operation: string, env: NodeJS.ProcessEnv = process.env): string {
   const { CI_JOB_URL, GITHUB_SERVER_URL, GITHUB_REPOSITORY, GITHUB_RUN_ID } = env;
@@ -19,7 +20,7 @@ export function newHolder(operation: string, env: NodeJS.ProcessEnv = process.en
   );
 }
 
-/** A container may run with an id that has no name. */
+/** A container may run with a user id that has no name. */
 function userName(): string {
   try {
     return userInfo().username;
@@ -37,7 +38,7 @@ export function plain(text: string): string {
 export interface Held {
   /** See {@link newHolder}. */
   readonly holder: string;
-  /** ISO 8601. */
+  /** When the holder took the lock, in ISO 8601. */
   readonly since: string;
 }
 

@@ -1,29 +1,30 @@
-// A step continues on its host when its caller is killed, so a free lock does not mean that the cluster is at rest.
+// A step continues on its host when its caller is killed, so a free lock does not mean that the cluster is at rest. The next holder of
+// the lock therefore asks all hosts whether they are still busy.
 import { setTimeout as pause } from "node:timers/promises";
 
 import { plain } from "./holder";
 import type { LockHost } from "./lockHosts";
 
-/** Whom the lock tells what it waits for, and what it finds. */
+/** Where the lock reports progress and warnings. */
 export interface Listener {
   readonly say: (line: string) => void;
-  /** Gets a problem, and a second line with its fix. */
+  /** Receives a problem, with its fix on a second line. */
   readonly warn: (text: string) => void;
 }
 
 /** What {@link awaitLeftWork} needs. */
 export interface Look extends Listener {
-  /** The command that looks. It returns the hosts of its own earlier calls to service. */
+  /** The command that now has the lock. It gets no warning about hosts that it took out of service itself, because it will return them. */
   readonly operation: string;
-  /** The operation that has not finished, in words. */
+  /** A description of the operation that has not finished. */
   readonly former: string;
   /** How long hosts may stay busy, and the pause between two questions, in milliseconds. */
   readonly patience: { readonly limit: number; readonly pause: number };
 }
 
 /**
- * Waits until no host works for an operation that has not finished, and names the hosts that are still out of service. These stop
- * nothing, because the caller may be their repair; each step that restarts a part of the API checks that the others serve.
+ * Waits until no host works for an operation that has not finished, and warns of hosts that are still out of service. Such hosts do not
+ * stop the caller, which may be their repair. Each step that restarts a part of the API checks for itself that the other parts serve.
  *
  * @returns the hosts that are still busy when the time is over.
  */
@@ -35,7 +36,7 @@ export async function awaitLeftWork(
   const outOfService = new Map<string, string>();
   const busy = new Set<string>();
   const poll = async (host: LockHost): Promise<void> => {
-    // A host that falls silent while it is busy is rebooting. One that is silent from the start may be dead, and must not delay its repair.
+    // A busy host that stops answering is rebooting, and stays busy. A host that never answered may be dead, and must not delay its repair.
     const lines = await ask(host).catch(() => undefined);
     if (lines === undefined) return;
     if (lines.some(([word]) => word === "busy")) busy.add(host.name);

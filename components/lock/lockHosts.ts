@@ -1,4 +1,4 @@
-// Runs the step `lock-cluster` with the program `ssh`, in the commands and in Pulumi's program alike.
+// Connects the cluster's lock to hosts: runs the step `lock-cluster` there with the program `ssh`. The CLI and the Pulumi program share it.
 import { execFile, spawnSync } from "node:child_process";
 
 import { etcdMembersOf, loadBalancerHostsOf } from "../../config/facts/topology";
@@ -13,21 +13,21 @@ type LockRequest = Values<"lock-cluster">;
 /** A host that the holder of the lock can ask. */
 export interface LockHost {
   readonly name: string;
-  /** Only control planes can take the lock. */
+  /** Only control plane nodes can take the lock. Other hosts are only asked whether they are busy. */
   readonly isControlPlane: boolean;
-  /** @returns the fields of each line that the step has printed. @throws Error with the reason why it has not run. */
+  /** Runs the step, and returns the fields of each line that it has printed. Rejects with the reason if the step fails. */
   ask(request: LockRequest): Promise<readonly (readonly string[])[]>;
-  /** Asks while the process ends, when nothing can be awaited any more. @returns whether the step has succeeded. */
+  /** Runs the step synchronously, and returns whether it succeeded. An exit listener needs this, because it cannot await. */
   askAtOnce(request: LockRequest): boolean;
 }
 
-/** How long a host may take, in milliseconds. A holder must reach a second control plane before its Lease expires. */
+/** How long a host may take, in milliseconds. A holder must reach a second control plane node before its Lease expires. */
 const timeout = 15_000;
 
-/** The arguments of `ssh` for a host up to the command, and what deletes the files that they name. */
+/** Returns the arguments of `ssh` that precede the remote command, and a function that deletes the temporary files they name. */
 export type Login = () => { readonly args: readonly string[]; readonly remove?: () => void };
 
-/** A host with this login user. */
+/** Creates a {@link LockHost} that logs in as `user`. */
 export function lockHost(
   { name, isControlPlane }: Pick<LockHost, "name" | "isControlPlane">,
   user: string,
@@ -60,9 +60,9 @@ export function lockHost(
 }
 
 /**
- * The hosts of a stack that serve the API and may be contacted. What is left on a worker shows in its Node.
+ * Returns the hosts that serve the API and are not in maintenance. Workers need no request: their Nodes show what was left unfinished.
  *
- * @param privateKey see `StackAccess`.
+ * @param privateKey the text of the SSH key. Default: the contents of `ssh.privateKeyFile`.
  */
 export function lockHostsOf(settings: AccessSettings, privateKey: string | undefined): LockHost[] {
   const { spec } = settings;
@@ -70,7 +70,7 @@ export function lockHostsOf(settings: AccessSettings, privateKey: string | undef
   const names = new Set(hosts.flatMap(({ name, maintenance }) => (maintenance ? [] : name)));
   return [...names].map((name) => {
     const isControlPlane = spec.controlPlanes.some((node) => node.name === name);
-    // A copy of the key lasts for one question, because Ctrl-C ends Pulumi's program before it can delete anything.
+    // A copy of the key exists only during one request, because Ctrl-C ends the Pulumi program before it can delete anything.
     return lockHost({ name, isControlPlane }, loginOf(settings, name).user, () => {
       const access = new StackAccess(settings, privateKey);
       return { args: access.arguments(name), remove: () => access.remove() };

@@ -1,4 +1,4 @@
-// The cluster's lock for a run of Pulumi (docs/develop/design.md#the-clusters-lock).
+// Makes `pulumi up` hold the cluster's lock while it changes hosts (docs/develop/design.md#the-clusters-lock).
 import { AsyncResource } from "node:async_hooks";
 
 import * as pulumi from "@pulumi/pulumi";
@@ -15,7 +15,7 @@ import { lockHostsOf } from "./lockHosts";
 
 /** The lock of a run. */
 export interface RunLock {
-  /** Gives the lock up when Pulumi has registered this resource, which follows all steps that change a host. */
+  /** Releases the lock when Pulumi has registered `last`, which must depend on all steps that change a host. */
   endsWith(last: pulumi.Resource): void;
 }
 
@@ -23,10 +23,10 @@ export interface RunLock {
 const readOnlySteps: readonly Dialling["step"][] = ["host-key", "preflight", "check-registries"];
 
 /**
- * Takes the cluster's lock, now or before the first step that runs. A preview has no lock, and neither has a cluster that is still to be created.
+ * Takes the cluster's lock, now or before the first step that runs. A preview takes no lock, and neither does the creation of a cluster.
  *
- * @param component the cluster's.
- * @param hasWork whether the plan has any action. A refusal then comes before the state records that a run has begun.
+ * @param component the cluster's component.
+ * @param hasWork whether the plan has any action. If so, the lock is taken now, so a refusal comes before the state records a run.
  * @throws RunError if another operation is under way, or if the login for the lock needs an SSH agent and there is none.
  */
 export async function lockForRun(
@@ -47,7 +47,7 @@ export async function lockForRun(
     hosts: () => hosts,
     inherited: process.env[holderVariable] || undefined,
     refusal: (text) => new pulumi.RunError(text),
-    // In a hook, `pulumi.log` only finds the engine in the context that has created the cluster.
+    // Inside a hook, `pulumi.log` only finds the engine if it is bound to the async context that created the cluster.
     say: AsyncResource.bind((line: string) => void pulumi.log.info(line)),
     warn: AsyncResource.bind((text: string) => void pulumi.log.warn(text)),
   });
@@ -56,7 +56,7 @@ export async function lockForRun(
     (taken ??= lock.take().finally(() => whenEngineEnds(engine, () => lock.close(false))));
   beforeEachStep(component, async (step) => {
     const hasLock = await take();
-    // A repair of a cluster that is down, and a restore, are not stopped halfway.
+    // A run that began without the lock repairs a cluster that is down. Neither such a run nor a restore may be stopped halfway.
     if (!readOnlySteps.includes(step))
       await lock.confirm(hasLock && config.spec.restore === undefined);
   });
@@ -64,7 +64,7 @@ export async function lockForRun(
   return { endsWith: ({ urn }) => void urn.apply(() => lock.close(true)) };
 }
 
-/** The process of an inline program outlives a run that has failed. Only the connection to the engine shows that the run is over. */
+/** Calls `act` when the connection to Pulumi's engine ends. An inline program's process outlives a failed run, and gets no other sign. */
 function whenEngineEnds(engine: object, act: () => void): void {
   const client = engine as { getChannel(): { getConnectivityState(connects: boolean): number } };
   // gRPC's states TRANSIENT_FAILURE and SHUTDOWN.

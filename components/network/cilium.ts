@@ -1,3 +1,5 @@
+// Builds Cilium's manifest without Helm. ciliumChart.json has the chart's objects, rendered once by `npm run cilium:update`, and this
+// file applies the stack's settings to them.
 import { controlPlaneAffinity, ownTaintTolerations } from "../../config/addons/onControlPlanes";
 import type { Tree } from "../../config/common/tree";
 import { clientEnvironmentOf, hasFastFailover } from "../../config/facts/failover";
@@ -18,7 +20,7 @@ interface Container {
   readonly env?: readonly { readonly name: string }[];
 }
 
-/** What is needed of an object of the chart. */
+/** The fields of a chart's object that this file reads. */
 interface ChartObject extends Tree {
   readonly kind: string;
   readonly data?: Tree;
@@ -65,7 +67,7 @@ export function ciliumManifest(cilium: CiliumSpec, spec: Spec): string {
   );
 }
 
-/** The keys of the ConfigMap that differ from the chart's. `null` removes one. */
+/** Returns the keys of Cilium's ConfigMap that differ from the chart's. The value `null` removes a key. */
 function configurationOf(cilium: CiliumSpec, spec: Spec): Tree {
   const { network } = spec;
   return {
@@ -96,7 +98,7 @@ function configurationOf(cilium: CiliumSpec, spec: Spec): Tree {
   };
 }
 
-/** The containers of an object's pods, with this image and the cluster's endpoint. */
+/** Returns the containers of a workload, with this image and with the cluster's endpoint as the API's address. */
 function containersOf(object: ChartObject, image: string, spec: Spec): Tree {
   const { host, port } = endpointOf(spec);
   const endpoint: Tree = { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: String(port) };
@@ -120,8 +122,8 @@ function containersOf(object: ChartObject, image: string, spec: Spec): Tree {
 }
 
 /**
- * The operator may create DaemonSets and read all Secrets, so it runs only on control plane nodes. No agent starts without it, so it
- * tolerates their taints. Its two replicas need two nodes.
+ * Places Cilium's operator. It may create DaemonSets and read all Secrets, so it runs only on control plane nodes. No agent starts without
+ * the operator, so it tolerates those nodes' taints. Its two replicas need two nodes.
  */
 function placementOf(operator: ChartObject, spec: Spec): Tree {
   const chartTolerations = operator.spec?.template.spec.tolerations ?? [];

@@ -3,15 +3,15 @@ import { ciliumDaemonSet } from "./cilium";
 import { flannelDaemonSet } from "./flannel";
 
 /**
- * What a pod network that kubeadm-ha renders has in a cluster. It is looked for whatever the stack file says, because the cluster may
- * have had another network before.
+ * How steps recognize flannel or Cilium in a cluster. They look for both whatever the stack file says, because the cluster may have had
+ * another pod network before.
  */
 export interface NetworkDaemon {
-  /** Its value of `network.cni.plugin`. */
+  /** The network's value of `network.cni.plugin`. */
   readonly name: string;
   /** A text that only this network's manifests contain. */
   readonly mark: string;
-  /** Its DaemonSet, and the label selector of that one's pods. kubeadm-ha gives these the annotation `kubeadm-ha/configuration`. */
+  /** The network's DaemonSet, and the label selector of its pods. kubeadm-ha gives those pods the annotation `kubeadm-ha/configuration`. */
   readonly daemonSet: {
     readonly namespace: string;
     readonly name: string;
@@ -22,11 +22,11 @@ export interface NetworkDaemon {
    * on top of another network.
    */
   readonly leftToUser: boolean;
-  /** How a user removes it from a cluster, in one line. */
+  /** How a user removes the network from a cluster, in one line. */
   readonly removal: string;
 }
 
-/** One for each network that kubeadm-ha renders. */
+/** The pod networks that kubeadm-ha can install itself. */
 export const networkDaemons: readonly NetworkDaemon[] = [
   {
     name: "flannel",
@@ -47,7 +47,7 @@ export const networkDaemons: readonly NetworkDaemon[] = [
   },
 ];
 
-/** The pod networks that must not run beside the one of this manifest, which is empty if the stack file has none. */
+/** Lists the pod networks that must not run beside the network in `manifest`. The manifest is empty if the stack file has no network. */
 export function otherNetworks(manifest: string): string {
   return podNetworkLines(
     networkDaemons

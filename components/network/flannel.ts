@@ -1,3 +1,4 @@
+// Builds the manifest of flannel, one of the pod networks that the step `addons` can install.
 import { admissionPolicy } from "../../config/addons/admission";
 import type { CniSpec } from "../../config/schema/spec";
 import { yamlDocuments } from "../text/yaml";
@@ -8,8 +9,8 @@ const labels = { app: "flannel", tier: "node" };
 const flanneld = "/opt/bin/flanneld";
 
 /**
- * Starts flannel with the Node's IPv6 address, which a pod only gets in a list with the IPv4 address. By itself flannel chooses any
- * address of the interface, even a link-local one.
+ * Starts flannel with the Node's IPv6 address. A pod only gets that address in the list `IPV4,IPV6`, so a shell cuts it out. By itself,
+ * flannel would choose any address of the interface, even a link-local one.
  */
 const withNodeIpv6 = ["sh", "-c", 'exec "$0" --public-ipv6="${HOST_IPS#*,}" "$@"', flanneld];
 
@@ -21,7 +22,7 @@ export interface FlannelCluster {
   readonly podSubnet: string;
   /** Only with dual stack. */
   readonly ipv6PodSubnet?: string | undefined;
-  /** The control-plane endpoint's host and port. */
+  /** The host and the port at which the Kubernetes API is reached. */
   readonly endpoint: { readonly host: string; readonly port: number };
 }
 
@@ -34,7 +35,7 @@ export function flannelManifest(
   cluster: FlannelCluster,
 ): string {
   const isDualStack = cluster.ipv6PodSubnet !== undefined;
-  // flannel takes the 50 bytes of VXLAN over IPv4 off its MTU, also where it sends over IPv6, whose header has 20 more.
+  // flannel subtracts 50 bytes for VXLAN over IPv4 from its MTU, even where it sends over IPv6, whose header has 20 bytes more.
   const mtu = isDualStack && flannel.mtu !== undefined ? flannel.mtu - 20 : flannel.mtu;
   const configuration = {
     // The oldest flannel CNI plugin in use supports this version too.

@@ -1,30 +1,32 @@
 /**
- * What a pod network leaves on a node. It is looked for whatever the stack file says: the user may have installed the network, and a
- * host may have had it before. Routes have no names, so `network-routes.sh` knows those of each network.
+ * What a pod network leaves on a node, so that a reset or a teardown can remove it. Both look for all known networks whatever the stack
+ * file says: the user may have installed one, or the host may have had one before. Routes have no names, so they are in `network-routes.sh`.
+ *
+ * A reset of a node removes `links` to `addressFolders`. Only a teardown removes `folders` and what follows.
  */
 export interface Footprint {
-  /** Its interfaces, as extended regular expressions for the whole name. A reset of a node removes these, and the next four. */
+  /** The network's interfaces, as extended regular expressions for the whole name. */
   readonly links: readonly string[];
-  /** What the names of its tc filters on the host's own interfaces begin with. */
+  /** The prefixes of its tc filters on the host's own interfaces. */
   readonly filterPrefixes?: readonly string[];
-  /** Patterns of its BPF pins, in the order of removal: those that attach programs, then the maps that the programs need. */
+  /** Patterns of its BPF pins, in the order of removal: first the pins that attach programs, then the maps that the programs need. */
   readonly pins?: readonly string[];
-  /** Its folder below /run, which exists from its start until the next boot. Other file systems may be mounted in it. */
+  /** Its directory below /run, which exists from its start until the next boot. Other file systems may be mounted there. */
   readonly runFolder: string;
-  /** Other folders in which it keeps a node's pod addresses. */
+  /** Other directories in which it keeps a node's pod addresses. */
   readonly addressFolders?: readonly string[];
-  /** Its other folders. Only a teardown removes these, and all that follows. */
+  /** Its remaining directories. */
   readonly folders?: readonly string[];
   readonly files: readonly string[];
-  /** What the names of its iptables chains begin with. */
+  /** The prefixes of its iptables chains. */
   readonly chainPrefixes: readonly string[];
-  /** What the comments of its rules begin with, if it has rules in other chains that do not lead to its own. */
+  /** The prefixes of its rules' comments. They identify rules in other chains that do not jump to the network's own chains. */
   readonly commentPrefixes?: readonly string[];
-  /** What the names of its IP sets begin with. */
+  /** The prefixes of its IP sets. */
   readonly setPrefixes?: readonly string[];
-  /** Its tables of nftables, each as `family name`. */
+  /** Its nftables tables, each as `family name`. */
   readonly tables?: readonly string[];
-  /** Patterns of BPF pins that stay until the next boot, because their programs cannot be detached, and need them. */
+  /** Patterns of BPF pins that stay until the next boot, because programs that cannot be detached need them. */
   readonly lastingPins?: readonly string[];
 }
 
@@ -39,9 +41,9 @@ const flannel: Footprint = {
 };
 
 const cilium: Footprint = {
-  // LXC's own bridge is lxcbr0.
+  // A plain `lxc.*` would also match lxcbr0, the bridge of LXC itself.
   links: ["cilium_(host|net|vxlan|geneve|wg0|ipip[46])", "lxc_health", "lxc[0-9a-f]{12}"],
-  // Before Linux 6.6. Later kernels attach these programs by a pin, as all do with those of XDP and of the socket load balancer.
+  // Cilium uses tc filters before Linux 6.6. Later kernels attach these programs by a pin, as all kernels do for XDP and socket programs.
   filterPrefixes: ["cil_"],
   pins: ["/sys/fs/bpf/cilium", "/sys/fs/bpf/tc/globals/cilium_*"],
   runFolder: "/run/cilium",
@@ -50,7 +52,7 @@ const cilium: Footprint = {
   setPrefixes: ["cilium_node_set_"],
 };
 
-/** kubeadm-ha does not render Calico, but it is the network that users bring most often. */
+/** kubeadm-ha does not install Calico, but it is the network that users install most often. */
 const calico: Footprint = {
   links: ["cali[0-9a-f]{11}", "vxlan(-v6)?\\.calico", "(wireguard|wg-v6|bpfin|bpfout)\\.cali"],
   pins: ["/sys/fs/bpf/calico"],
@@ -67,9 +69,9 @@ const calico: Footprint = {
   commentPrefixes: ["cali:"],
   setPrefixes: ["cali40", "cali60"],
   tables: ["ip calico", "ip6 calico"],
-  // Only its eBPF data plane has these.
+  // Only Calico's eBPF data plane has these pins.
   lastingPins: ["/sys/fs/bpf/tc/globals/cali_*"],
 };
 
-/** Of all pod networks that kubeadm-ha knows. */
+/** The footprints of all pod networks that kubeadm-ha knows. */
 export const footprints: readonly Footprint[] = [flannel, cilium, calico];

@@ -1,3 +1,4 @@
+// Describes each value of `network.cni.plugin` in one form, so that the preflight, the firewall and the smoke test need not know plugins.
 import { ciliumKernel, ciliumPorts } from "../../config/constants/cilium";
 import { endpointOf } from "../../config/facts/topology";
 import type { CniSpec, Spec } from "../../config/schema/spec";
@@ -7,16 +8,16 @@ import { flannelDaemonSet, flannelManifest } from "./flannel";
 /** What the rest of kubeadm-ha knows of a stack's pod network. */
 export interface PodNetwork {
   /**
-   * Its manifest; `undefined` if the user installs the network later.
+   * Returns the network's manifest; `undefined` if the user installs the network later.
    *
    * @param own the text of `network.cni.file`, or the objects of `network.cni.chart`.
    */
   readonly manifest: (own: string | undefined) => string | undefined;
-  /** Whether the proofs start pods, and test the network between them. */
+  /** Whether the smoke test starts pods, and tests the network between them. */
   readonly isVerified: boolean;
-  /** Whether they also test that a NetworkPolicy is enforced. */
+  /** Whether the smoke test also checks that a NetworkPolicy is enforced. */
   readonly enforcesPolicies: boolean;
-  /** What a node pulls while it is prepared. */
+  /** The images that a node pulls while it is prepared. */
   readonly images: readonly string[];
   /** TCP ports that must be free on a node. */
   readonly ports: readonly number[];
@@ -24,13 +25,13 @@ export interface PodNetwork {
   readonly kernelNeeds: readonly string[];
   /** The TCP ports at which other nodes must reach a node. */
   readonly innerPorts: readonly number[];
-  /** The UDP ports of its tunnels. */
+  /** The UDP ports of the network's tunnels. */
   readonly overlayPorts: readonly number[];
   /** The interfaces by which the packets of all pods reach a node, as nftables' patterns. Empty if they may come by a network card. */
   readonly podInterfaces: readonly string[];
   /** Whether the preflight refuses a node whose address is on the loopback interface. */
   readonly needsNetworkCard: boolean;
-  /** Whether status and the alerts expect kube-proxy even where they find none of its pods. */
+  /** Whether `kubeadm-ha status` and the alerts expect kube-proxy even where they find none of its pods. */
   readonly needsKubeProxy: boolean;
   /** The names of the DaemonSets that status and the alerts expect on every node. */
   readonly daemonSets: readonly string[];
@@ -54,7 +55,7 @@ const flannelNeeds =
 const ciliumNeeds =
   "tunnel by UDP 8472; native in one layer-2 network that forwards pods' addresses; wireguard by UDP 51871. `kubectl -n kube-system exec ds/cilium -- cilium-health status` shows what an agent reaches";
 
-/** kubeadm-ha assumes nothing about a network that the user brings. */
+/** kubeadm-ha assumes nothing about a network that the user provides. */
 const userProvided = {
   enforcesPolicies: false,
   images: [],
@@ -117,7 +118,7 @@ const plugins: { readonly [P in Plugin]: PluginRecord<P> } = {
   none: { network: () => ({ ...userProvided, manifest: () => undefined, isVerified: false }) },
 };
 
-/** The pod network of a stack file. */
+/** Returns the pod network of a stack file. */
 export function podNetworkOf(spec: Spec): PodNetwork {
   const networkOf = <P extends Plugin>(plugin: P, cni: SettingsByPlugin[P]): PodNetwork =>
     plugins[plugin].network(cni, spec);

@@ -1,16 +1,17 @@
+// Builds the command line of OpenSSH's client, for the CLI and for the cluster's lock. Pulumi's own steps use another client.
 import type { SshLogin } from "../../config/sources/logins";
 import { shellQuote } from "../text/assignments";
 
-/** What `ssh` needs besides a login. It does not read the user's configuration, because Pulumi does not either. */
+/** What `ssh` needs besides a login. The user's ~/.ssh/config is not read, because Pulumi does not read it either. */
 export interface SshAccess {
-  /** The file with the keys of the hosts. */
+  /** The path of a known_hosts file. */
   readonly knownHosts: string;
   /** The file with the private key; `undefined` with an SSH agent. */
   readonly key: string | undefined;
   readonly bastion: SshLogin | undefined;
 }
 
-/** The arguments of `ssh` for a login, up to the command. */
+/** Returns the arguments of `ssh` that precede the remote command. */
 export function sshArguments(access: SshAccess, login: SshLogin): string[] {
   const { bastion } = access;
   const jump = bastion && ["ssh", ...options(access, bastion), "-W", "[%h]:%p", bastion.host];
@@ -34,7 +35,7 @@ function options({ knownHosts, key }: SshAccess, { user, port, hostKey }: SshLog
     // Steps are silent for minutes, and a host may go down without closing its connections.
     "-o",
     "ServerAliveInterval=15",
-    // This key exchange doubles the time of a login. Pulumi's own connections, which carry the cluster's keys, do not have it either.
+    // sntrup761 doubles the time of a login. Pulumi's own connections, which carry the cluster's keys, do not use it either.
     "-o",
     "KexAlgorithms=-sntrup761*",
     "-o",

@@ -4,7 +4,7 @@ import type { Objection } from "../../config/common/failure";
 import { sshArguments } from "./arguments";
 
 /**
- * Why the program `ssh` cannot work on this machine, whatever the host. Pulumi has an SSH client of its own, so its steps may work anyway.
+ * Finds out why the program `ssh` cannot work on this machine for any host. Pulumi has its own SSH client, so its steps may work anyway.
  *
  * @returns `undefined` if `ssh` starts, and accepts the options that it gets for a login.
  */

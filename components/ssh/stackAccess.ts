@@ -9,17 +9,17 @@ import { absolutePath, readLocalFile } from "../../config/sources/readLocalFile"
 import { inOpenSshFormat, keyForOpenSsh } from "../../config/sources/sshPrivateKey";
 import { sshArguments } from "./arguments";
 
-/** What says how to reach the hosts of a stack. */
+/** The settings that say how to reach the hosts of a stack. */
 export type AccessSettings = Pick<StackSettings, "spec" | "logins" | "bastion">;
 
-/** The files with which `ssh` logs in to a stack's hosts: the stack's key, and the host keys that the stack knows. */
+/** Writes the temporary files with which `ssh` logs in to a stack's hosts: a known_hosts file, and if necessary a copy of the key. */
 export class StackAccess {
   private readonly folder = mkdtempSync(path.join(tmpdir(), "kubeadm-ha-"));
   private readonly knownHosts = path.join(this.folder, "known_hosts");
   /** The file with the private key; `undefined` with an SSH agent. */
   private readonly key: string | undefined;
 
-  /** @param privateKey the key's text. Default: that of the file `ssh.privateKeyFile`. */
+  /** @param privateKey the text of the SSH key. Default: the contents of `ssh.privateKeyFile`. */
   constructor(
     private readonly settings: AccessSettings,
     privateKey: string | undefined,
@@ -35,7 +35,7 @@ export class StackAccess {
     this.key = spec.ssh.agent ? undefined : this.keyFile(privateKey);
   }
 
-  /** The arguments of `ssh` for a host, up to the command. */
+  /** Returns the arguments of `ssh` for a host, without the remote command. */
   arguments(host: string): string[] {
     const { knownHosts, key, settings } = this;
     return sshArguments({ knownHosts, key, bastion: settings.bastion }, loginOf(settings, host));
@@ -46,7 +46,7 @@ export class StackAccess {
     rmSync(this.folder, { recursive: true, force: true });
   }
 
-  /** `ssh` refuses key files that Pulumi accepts: one that others can read, or one that is not written as it writes them. It gets a copy then. */
+  /** Returns the user's key file, or a copy if `ssh` would refuse it. Unlike Pulumi, `ssh` refuses loose permissions and other formats. */
   private keyFile(privateKey: string | undefined): string {
     const userFile = absolutePath(this.settings.spec.ssh.privateKeyFile ?? "");
     const text = inOpenSshFormat(keyForOpenSsh(privateKey ?? readLocalFile(userFile) ?? ""));

@@ -1,12 +1,12 @@
-// Keeps texts from the cluster, from hosts and from hooks from controlling a terminal. `print_text` in scripts/lib/lib.sh does that for
-// the messages that Pulumi shows.
+// Escapes text from the cluster, from hosts and from hooks, so that it cannot control the user's terminal. For the messages that Pulumi
+// shows, `print_text` in scripts/lib/lib.sh does the same.
 
-/** Control characters but tabs and line breaks, Unicode's own line breaks, and the marks that reorder a line. */
+/** Matches control characters except tab and line feed, Unicode's line and paragraph separators, and the marks that reorder a line. */
 const unprintable = /(?![\t\n])[\p{Cc}\p{Zl}\p{Zp}\p{Bidi_Control}]/gu;
 
 /**
- * Writes each character that a terminal would act on as an escape, such as `\x1b`. JSON keeps its value, because it never contains
- * the characters below the space, and the others get JSON's own escapes.
+ * Writes each character that a terminal would act on as an escape, such as `\x1b`. A JSON text keeps its value: it never contains raw
+ * characters below the space, and all others are written as `\uXXXX`, which JSON understands.
  */
 export function printable(text: string): string {
   return text.replaceAll(unprintable, (character) => {
@@ -20,7 +20,7 @@ export function printableLine(text: string): string {
   return printable(text.replaceAll(/\r?\n\s*/g, " "));
 }
 
-/** A copy of JSON data whose strings are {@link printable}, for a report that adds colors to them. */
+/** Copies JSON data, and makes its strings {@link printable}. A report does this first, because its own colors must not be escaped. */
 export function withPrintableTexts<T>(data: T): T {
   return JSON.parse(JSON.stringify(data), (_, value: unknown) =>
     typeof value === "string" ? printable(value) : value,

@@ -1,23 +1,23 @@
 import type { Role } from "../../config/facts/topology";
 import type { HostAddress } from "../../config/schema/spec";
 
-// The lists that steps get as parameters: a line for each entry, with spaces between its columns. The shell reads them by the same names
-// (components/scripts/lib/records.sh). A layout's text must not change: the cluster stores its members in one, hosts may still have the
-// scripts of an earlier release, and a step runs again when its parameters change.
+// Writes the lists that steps get as parameters: one line for each entry, with spaces between its columns, such as `cp1 10.0.0.1`. A layout
+// is a named order of columns, and components/scripts/lib/records.sh reads the lists by the same names. A layout must not change: the
+// cluster stores its members in one, hosts may still have the scripts of an earlier release, and a changed parameter runs its step again.
 
 /** `maintenance` for a host that no step may contact now. */
 type Mode = "normal" | "maintenance";
 
-/** A wanted member of an external etcd. */
+/** A member of an external etcd, as the stack file wants it. */
 export interface EtcdMemberRecord extends HostAddress {
-  /** Changes when the machine is replaced; `-` for a host in maintenance. */
+  /** A value that changes when the machine is replaced; `-` for a host in maintenance. */
   readonly identity: string;
 }
 
-/** A wanted node. */
+/** A node, as the stack file wants it. */
 export interface MemberRecord extends EtcdMemberRecord {
   readonly role: Role;
-  /** Only with dual stack. Without it, the line has no such column. */
+  /** The node's IPv6 address. Without dual stack, the line has no such column. */
   readonly ipv6?: string | undefined;
 }
 
@@ -38,13 +38,13 @@ export interface JoinedNodeRecord extends HostAddress {
 
 /** What the stack file sets on a Node. */
 export interface NodeMetadataRecord extends Pick<JoinedNodeRecord, "name" | "uid"> {
-  /** See `labelsOf`. */
+  /** The labels as `key=value,…`; `-` for none. */
   readonly labels: string;
-  /** See `taintsOf`. */
+  /** The taints as `key=value:effect,…`; `-` for none. */
   readonly taints: string;
 }
 
-/** Whether a control plane takes the users' pods. */
+/** Whether a control plane node runs the users' pods. */
 export interface SchedulingRecord {
   readonly name: string;
   readonly scheduling: "schedulable" | "dedicated";
@@ -53,7 +53,7 @@ export interface SchedulingRecord {
 /** A pool of workers. */
 export interface PoolRecord {
   readonly name: string;
-  /** Its `workersAtOnce`; `-` if it has none. */
+  /** The pool's `workersAtOnce`; `-` if it has none. */
   readonly limit: string;
   /** The names of its workers, separated by spaces. */
   readonly workers: string;
@@ -62,22 +62,22 @@ export interface PoolRecord {
 /** The version of a node's kubelet. */
 export interface NodeVersionRecord {
   readonly name: string;
-  /** With a leading v, as its Node has it. */
+  /** The version with a leading v, as the Node reports it. */
   readonly version: string;
 }
 
 /** A pod network that may be installed in a cluster. */
 export interface PodNetworkRecord {
   readonly name: string;
-  /** Of its DaemonSet. */
+  /** The namespace of the network's DaemonSet. */
   readonly namespace: string;
   /** The name of its DaemonSet. */
   readonly daemon: string;
-  /** How a user removes it. This column may contain spaces. */
+  /** How a user removes the network. This column may contain spaces. */
   readonly removal: string;
 }
 
-/** Replaces all that no id has, so that what a host has printed cannot begin another column or another line. */
+/** Replaces each character that no id contains, so that a host's output cannot begin another column or another line. */
 export function asWord(printed: string): string {
   return printed.replaceAll(/[^\w.-]/g, "_");
 }
