@@ -36,9 +36,9 @@ export function summariesOf({ addons, charts }: WantedAddons): AddonSummary[] {
     const { name, namespace, bootstrap, wait, release } = addon;
     const { objects, hooks } = contentsOf(addon, charts);
     // Uninstall hooks that are asked for go into the release's record.
-    const ofRemoval = uninstallEvents.map((event) => hooks[event]);
-    const stored = release?.uninstallHooks && [ofRemoval, addon.timeoutSeconds];
-    const content = [namespace, wait, release?.name, release?.revision, stored];
+    const removalHooks = uninstallEvents.map((event) => hooks[event]);
+    const storedHooks = release?.uninstallHooks && [removalHooks, addon.timeoutSeconds];
+    const content = [namespace, wait, release?.name, release?.revision, storedHooks];
     return {
       name,
       ...(namespace !== undefined && { namespace }),
@@ -57,18 +57,18 @@ export interface AppliedAddons {
   readonly inState: readonly Addon[];
 }
 
-const applied = new WeakMap<StackState, AppliedAddons>();
+const cache = new WeakMap<StackState, AppliedAddons>();
 
 /** Reads the add-ons of a state of any format. */
 export function appliedAddons(state: StackState): AppliedAddons {
-  const found = applied.get(state) ?? addonsIn(state.applied("apply-manifests")?.ADDONS);
-  applied.set(state, found);
-  return found;
+  const addons = cache.get(state) ?? addonsIn(state.applied("apply-manifests")?.ADDONS);
+  cache.set(state, addons);
+  return addons;
 }
 
 function addonsIn(parameter = "[]"): AppliedAddons {
   const stored = JSON.parse(parameter) as readonly (Addon | AddonSummary)[];
-  const inState = stored.filter((one) => "manifest" in one);
-  const summaries = stored.filter((one) => "digest" in one);
+  const inState = stored.filter((addon) => "manifest" in addon);
+  const summaries = stored.filter((addon) => "digest" in addon);
   return { summaries: [...summaries, ...summariesOf({ addons: inState })], inState };
 }

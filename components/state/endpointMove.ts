@@ -32,13 +32,14 @@ export function endpointMoveOf(
   // Nothing is moved before this step has succeeded on a control plane.
   const last = state.hosts
     .map(({ name }) => state.applied(`${name}-certify-endpoint`))
-    .filter((one) => one !== undefined)
-    .toSorted((one, other) => Number(one.MOVE) - Number(other.MOVE))
+    .filter((parameters) => parameters !== undefined)
+    .toSorted((a, b) => Number(a.MOVE) - Number(b.MOVE))
     .at(-1);
-  const was = last?.ENDPOINT ?? establishedEndpoint(state);
-  const is = endpointText(spec);
+  const previous = last?.ENDPOINT ?? establishedEndpoint(state);
+  const wanted = endpointText(spec);
   const count = Number(last?.MOVE ?? 0);
-  if (was !== undefined && was !== is && !isUnknown(is)) return { count: count + 1, from: was };
+  if (previous !== undefined && previous !== wanted && !isUnknown(wanted))
+    return { count: count + 1, from: previous };
   if (last === undefined && formerEndpointText(spec) === undefined) return undefined;
   return { count, from: last?.MOVED_FROM ?? "" };
 }
@@ -58,6 +59,6 @@ export function partsOf(endpoint: string): readonly [host: string, port: string]
 export function mentionPattern(former: string, present: string): string {
   if (former === present) return "";
   const [host, port] = partsOf(former);
-  const alone = host === partsOf(present)[0] ? "" : String.raw`|(?![\w:-]|\.\w)`;
-  return String.raw`(?<![\w.-])${host.replaceAll(".", "\\.")}(:${port}(?!\d)${alone})`;
+  const withoutPort = host === partsOf(present)[0] ? "" : String.raw`|(?![\w:-]|\.\w)`;
+  return String.raw`(?<![\w.-])${host.replaceAll(".", "\\.")}(:${port}(?!\d)${withoutPort})`;
 }

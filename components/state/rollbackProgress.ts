@@ -50,9 +50,9 @@ export function rolledBackTo(state: StackState, { kubernetes }: Spec): string | 
  * rollback. Upgrades skip no minor version, so the cluster has had every one since.
  */
 export function oldestVersion(state: StackState): string | undefined {
-  const created = state.applied("init")?.KUBEADM_CONFIG ?? "";
+  const initialConfig = state.applied("init")?.KUBEADM_CONFIG ?? "";
   return (
     state.registered("check-members")?.ROLLED_BACK_TO ??
-    /^kubernetesVersion: v(.+)$/m.exec(created)?.[1]
+    /^kubernetesVersion: v(.+)$/m.exec(initialConfig)?.[1]
   );
 }

@@ -20,7 +20,9 @@ export type Applied<S extends Step> = Readonly<Partial<Record<ParameterName<S>, 
 export type NodeUpdate = Applied<"update-control-plane" | "update-worker">;
 
 /** Reads the parameters of a Command. Its name decides which parameters the result can have. */
-type Read = <Name extends CommandName>(command: Name) => Applied<StepNamed<Name>> | undefined;
+type ParameterReader = <Name extends CommandName>(
+  command: Name,
+) => Applied<StepNamed<Name>> | undefined;
 
 /** The outputs of a resource. */
 export type Outputs = Readonly<Record<string, unknown>>;
@@ -90,9 +92,9 @@ export interface StackState {
   /** Whether the state has this resource, of a type that {@link isRemembered}. */
   has(resource: string): boolean;
   /** The parameters with which a step last succeeded; `undefined` if it never has. */
-  readonly applied: Read;
+  readonly applied: ParameterReader;
   /** The parameters that the state has of a step, also if it waits for the end of its host's maintenance. */
-  readonly registered: Read;
+  readonly registered: ParameterReader;
   /** What a step with a public output printed at its last success; empty if it never has succeeded. */
   printed(step: CommandName): string;
   /** How a step logged in. */
@@ -127,11 +129,11 @@ export function stackState(cluster: string, resources: Resources): StackState {
     const value = outputs(resource)?.[output];
     return typeof value === "string" ? value : undefined;
   };
-  const read = new Map<string, Applied<Step>>();
+  const parsedSteps = new Map<string, Applied<Step>>();
   const registered = (step: string): Applied<Step> | undefined => {
     const stdin = text(step, "stdin");
-    if (stdin !== undefined && !read.has(step)) read.set(step, parametersIn(stdin));
-    return read.get(step);
+    if (stdin !== undefined && !parsedSteps.has(step)) parsedSteps.set(step, parametersIn(stdin));
+    return parsedSteps.get(step);
   };
   const run = (point: keyof Runs): RunRecord | undefined => {
     const record = text(`run-${point}`, "record");
@@ -140,7 +142,7 @@ export function stackState(cluster: string, resources: Resources): StackState {
   const connection = (step: string): Connection | undefined =>
     outputs(step)?.["connection"] as Connection | undefined;
   const id = outputs("id");
-  const steps: Steps = {
+  const steps: StepReader = {
     has: (resource) => outputs(resource) !== undefined,
     registered,
     // The Commands of a host in maintenance are registered without `create`, and have not run.
@@ -148,11 +150,13 @@ export function stackState(cluster: string, resources: Resources): StackState {
     login: (step) => loginIn(connection(step)),
   };
   const names = [...resources.keys()];
-  const own = names.flatMap((name) =>
+  const ownNames = names.flatMap((name) =>
     name.startsWith(`${cluster}-`) ? name.slice(`${cluster}-`.length) : [],
   );
-  const hosts = found(own, /^(.+)-teardown$/).flatMap((name) => hostIn(steps, name) ?? []);
-  const credentials = found(own, /^kubeconfig-(\d+)$/).map(Number);
+  const hosts = firstGroups(ownNames, /^(.+)-teardown$/).flatMap(
+    (name) => hostIn(steps, name) ?? [],
+  );
+  const credentials = firstGroups(ownNames, /^kubeconfig-(\d+)$/).map(Number);
   const bastion = hosts[0] && loginIn(connection(`${hosts[0].name}-preflight`)?.proxy);
   const settings =
     recordIn(outputs) ??
@@ -174,13 +178,13 @@ export function stackState(cluster: string, resources: Resources): StackState {
     printed: (step) => text(step, "stdout") ?? "",
     publicPart: (resource) => text(resource, "certPem") ?? text(resource, "publicKeyPem"),
     otherClusters: () =>
-      found(names, /^(.+)-pki$/)
+      firstGroups(names, /^(.+)-pki$/)
         .filter((name) => name !== cluster)
         .map((name) => stackState(name, resources)),
   };
 }
 
-type Steps = Pick<StackState, "has" | "registered" | "applied" | "login">;
+type StepReader = Pick<StackState, "has" | "registered" | "applied" | "login">;
 
 /** A Command's connection, which also has the private key. */
 type Connection = SshLogin & { readonly proxy?: SshLogin; readonly privateKey?: string };
@@ -192,7 +196,7 @@ function loginIn(connection: SshLogin | undefined): SshLogin | undefined {
 }
 
 /** The pattern's first group in each name that matches. */
-function found(names: readonly string[], pattern: RegExp): string[] {
+function firstGroups(names: readonly string[], pattern: RegExp): string[] {
   return names.flatMap((name) => pattern.exec(name)?.[1] ?? []);
 }
 
@@ -201,7 +205,7 @@ function parametersIn(stdin: string): Applied<Step> {
   return readAssignments(stdin.slice(Math.max(0, stdin.search(/^[A-Z0-9_]+='/m))));
 }
 
-function hostIn(steps: Steps, name: string): StackHost | undefined {
+function hostIn(steps: StepReader, name: string): StackHost | undefined {
   const { HOST_NAME, ROLE } = steps.registered(`${name}-teardown`) ?? {};
   // The name of another cluster in the same stack may begin with this one's.
   if (HOST_NAME !== name) return undefined;
@@ -219,7 +223,7 @@ function hostIn(steps: Steps, name: string): StackHost | undefined {
 }
 
 /** The machines as their last preflights have found them. */
-function machinesIn(steps: Steps, hosts: readonly StackHost[]): RecordedMachine[] {
+function machinesIn(steps: StepReader, hosts: readonly StackHost[]): RecordedMachine[] {
   const isExisting = steps.registered("init")?.ETCD_TOPOLOGY === "existing";
   const isStacked = !isExisting && !hosts.some(({ role }) => role === "etcd");
   return hosts.flatMap(({ name, role }) => {
