@@ -1,5 +1,5 @@
-// What the state has of the add-ons: enough for a plan, and none of their text (docs/develop/design.md#add-ons).
-// The commands read it too, so this file must not load Pulumi's library.
+// Pulumi's state keeps only a summary of each add-on: enough for a plan, but not the manifest's text (docs/develop/design.md#add-ons).
+// The CLI reads these summaries too, so this file must not load Pulumi's library.
 import type { RenderedCharts } from "../../config/charts/renderCharts";
 import {
   digestOf,
@@ -12,7 +12,7 @@ import type { StackState } from "./state";
 
 /** An add-on in the parameter `ADDONS` of the step `apply-manifests`. */
 export interface AddonSummary extends Pick<Addon, "name" | "namespace" | "bootstrap"> {
-  /** Add-ons with the same digest do the same to a cluster, whatever their names. Secret values could be guessed from it. */
+  /** Add-ons with the same digest do the same to a cluster, whatever their names. Never show it: secret values could be guessed from it. */
   readonly digest: string;
   readonly objects: readonly ListedObject[];
   readonly release?: Omit<Release, "hooks"> & Pick<AddonContents, "hooks">;
@@ -21,21 +21,21 @@ export interface AddonSummary extends Pick<Addon, "name" | "namespace" | "bootst
 /** The add-ons of a stack file. */
 export interface WantedAddons {
   readonly addons: readonly Addon[];
-  /** Default: none. */
+  /** The rendered Helm charts among the add-ons. Default: none. */
   readonly charts?: RenderedCharts;
 }
 
-/** The objects of one of the add-ons. Each manifest is read once, and that of a chart only when it is rendered. */
+/** Returns the objects of an add-on. A manifest is parsed only once, and a chart's manifest only when the chart is rendered. */
 export function contentsOf(addon: Addon, charts?: RenderedCharts): AddonContents {
   return charts?.addons.get(addon.name)?.contents ?? knownContents(addon);
 }
 
-/** The summaries of the add-ons of a stack file. */
+/** Summarizes the add-ons of a stack file. */
 export function summariesOf({ addons, charts }: WantedAddons): AddonSummary[] {
   return addons.map((addon) => {
     const { name, namespace, bootstrap, wait, release } = addon;
     const { objects, hooks } = contentsOf(addon, charts);
-    // Uninstall hooks that are asked for go into the release's record.
+    // With `uninstallHooks`, the cluster stores those hooks for the removal, so a change of them must change the digest.
     const removalHooks = uninstallEvents.map((event) => hooks[event]);
     const storedHooks = release?.uninstallHooks && [removalHooks, addon.timeoutSeconds];
     const content = [namespace, wait, release?.name, release?.revision, storedHooks];
@@ -50,10 +50,10 @@ export function summariesOf({ addons, charts }: WantedAddons): AddonSummary[] {
   });
 }
 
-/** The add-ons of the last run in which the step has succeeded. */
+/** The add-ons of the last run in which the step `apply-manifests` succeeded. */
 export interface AppliedAddons {
   readonly summaries: readonly AddonSummary[];
-  /** Up to format 12 the state has the add-ons' whole text, and the cluster has none of it. Empty for a later state. */
+  /** The complete add-ons of a state up to format 12, which kept their text in Pulumi instead of the cluster. Empty for a later state. */
   readonly inState: readonly Addon[];
 }
 

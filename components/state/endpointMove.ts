@@ -1,4 +1,5 @@
-// What the state says of changes of the endpoint. The plan and the steps both read it here.
+// The endpoint is the `host:port` at which the Kubernetes API is reached. This file reads from Pulumi's state whether a cluster moves, or
+// has moved, to another endpoint. The plan and the resources both use it.
 import { formerEndpointText } from "../../config/facts/formerLoadBalancer";
 import { endpointText } from "../../config/facts/topology";
 import type { Spec } from "../../config/schema/spec";
@@ -6,20 +7,20 @@ import type { StackState } from "./state";
 
 /** The last move of a cluster to another endpoint, which this run may begin. */
 export interface EndpointMove {
-  /** Counts the moves. A stack file that is set back after a failure begins another one, so all steps run again. */
+  /** The number of moves so far. Reverting the stack file after a failed move counts as another move, so all steps run again. */
   readonly count: number;
-  /** The endpoint before it, `host:port`; empty if there has been no move yet. */
+  /** The endpoint before the move, `host:port`; empty if there has been no move yet. */
   readonly from: string;
 }
 
-/** The endpoint with which the cluster last worked, or else the one with which it was created; `undefined` without a cluster. */
+/** Returns the endpoint with which the cluster was last verified, or else created; `undefined` without a cluster. */
 export function establishedEndpoint(state: StackState): string | undefined {
   return (state.applied("verify") ?? state.applied("init"))?.ENDPOINT;
 }
 
 /**
- * Finds out whether the stack has the steps of a move. It keeps them afterwards, for nodes that were in maintenance, and for snapshots
- * that have the former endpoint.
+ * Returns the cluster's last move. The stack keeps the steps of a move afterwards, for nodes that were in maintenance, and for snapshots
+ * that have the previous endpoint.
  *
  * @param isUnknown whether a text contains a value that a preview does not know.
  * @returns `undefined` for a cluster that has never moved.
@@ -29,7 +30,7 @@ export function endpointMoveOf(
   spec: Spec,
   isUnknown: (text: string) => boolean,
 ): EndpointMove | undefined {
-  // Nothing is moved before this step has succeeded on a control plane.
+  // A move counts from the moment when this step, its first, has succeeded on a control plane node.
   const last = state.hosts
     .map(({ name }) => state.applied(`${name}-certify-endpoint`))
     .filter((parameters) => parameters !== undefined)
@@ -44,17 +45,17 @@ export function endpointMoveOf(
   return { count, from: last?.MOVED_FROM ?? "" };
 }
 
-/** The host and the port of `host:port`. */
+/** Splits `host:port`. */
 export function partsOf(endpoint: string): readonly [host: string, port: string] {
   const [host = "", port = ""] = endpoint.split(":");
   return [host, port];
 }
 
 /**
- * A regular expression, for JavaScript and for jq, that finds the former endpoint in a text. Its host also counts without a port, unless
- * the present endpoint has the same one.
+ * Builds a regular expression, for JavaScript and for jq, that finds the former endpoint in a text. The former host also matches without a
+ * port, unless the present endpoint has the same host.
  *
- * @returns an empty text if both are the same.
+ * @returns an empty text if both endpoints are the same.
  */
 export function mentionPattern(former: string, present: string): string {
   if (former === present) return "";

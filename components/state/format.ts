@@ -1,4 +1,5 @@
-// The commands check the format too, so this file must not load Pulumi's library.
+// Keeps an older kubeadm-ha from working on a state that a newer release has written. The CLI checks that too, so this file must not load
+// Pulumi's library.
 import { failureText } from "../../config/common/failure";
 
 /**
@@ -7,16 +8,16 @@ import { failureText } from "../../config/common/failure";
  */
 export const storedFormat = 16;
 
-/** The type of the resource whose output `format` is the state's format. Every later release must keep both, or this one cannot refuse. */
+/** The type of the resource whose output `format` is the state's format. Later releases must keep both names, or this release cannot refuse. */
 export const formatType = "kubeadm-ha:index:Format";
 
-/** A resource in a state, of which only these parts are the same in all formats. */
+/** The fields of a resource in a state that are the same in all formats. */
 export interface StoredResource {
   readonly type: string;
   readonly outputs?: Readonly<Record<string, unknown>> | undefined;
 }
 
-/** The refusal of a state that a later release has written; `undefined` if this release can use the state. */
+/** Returns the refusal of a state that a later release has written; `undefined` if this release can use the state. */
 export function newerStateRefusal(resources: readonly StoredResource[]): string | undefined {
   const formats = resources.flatMap(({ type, outputs }) =>
     type === formatType && typeof outputs?.["format"] === "number" ? outputs["format"] : [],

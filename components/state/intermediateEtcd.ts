@@ -1,5 +1,5 @@
-// Finds the members of etcd that must run a later patch release before they get the next minor version
-// (docs/develop/design.md#etcd-between-minor-versions).
+// Some minor versions of etcd can only be reached from a late patch release of the version before. This file finds the members that must
+// run such an intermediate release first (docs/develop/design.md#etcd-between-minor-versions).
 import { isTree } from "../../config/common/tree";
 import { loadYamlDocuments } from "../../config/common/yaml";
 import { intermediateBefore, intermediateBetween } from "../../config/facts/etcdReleases";
@@ -13,11 +13,11 @@ export interface IntermediateEtcd {
   readonly release: string;
   /** The members that still need the release. */
   readonly waiting: readonly string[];
-  /** Also those whose step has run. They keep it, so that the run after an upgrade has no changes. */
+  /** All members with the step `intermediate-etcd`. They keep it after it has run, so that the run after an upgrade has no changes. */
   readonly hosts: readonly string[];
 }
 
-/** The release of etcd that a stack file asks for; `undefined` for an existing etcd, and for an image whose tag is no version. */
+/** Returns the etcd release that a stack file asks for; `undefined` for an existing etcd, and for an image whose tag is not a version. */
 export function wantedEtcdRelease(spec: Spec): string | undefined {
   const { etcd, kubernetes } = spec;
   if (etcd.topology === "existing") return undefined;
@@ -26,7 +26,7 @@ export function wantedEtcdRelease(spec: Spec): string | undefined {
     : stackedEtcdRelease(kubernetes.version, kubernetes.cluster);
 }
 
-/** @returns `undefined` if no member has such a step. */
+/** Finds the members that need an intermediate release, or have had it; `undefined` if there are none. */
 export function intermediateEtcd(state: StackState, spec: Spec): IntermediateEtcd | undefined {
   const wanted = wantedEtcdRelease(spec);
   const release = wanted === undefined ? undefined : intermediateBefore(wanted);
@@ -43,13 +43,13 @@ export function intermediateEtcd(state: StackState, spec: Spec): IntermediateEtc
   return { release, hosts, waiting: hosts.filter((host) => !hasRun(host)) };
 }
 
-/** The intermediate release of etcd that the next run with these settings installs; `undefined` if there is none. */
+/** Returns the intermediate release that the next run with these settings installs; `undefined` if there is none. */
 export function pendingIntermediate(state: StackState, spec: Spec): string | undefined {
   const { release, waiting = [] } = intermediateEtcd(state, spec) ?? {};
   return waiting.length > 0 ? release : undefined;
 }
 
-/** The release that a member's last update or join has given it. */
+/** Returns the etcd release that a member got in its last update or join. */
 export function appliedRelease(
   state: StackState,
   { etcd }: Spec,

@@ -1,22 +1,23 @@
-// Which keys a cluster has, and how far a change of them has come (docs/develop/design.md#replacing-keys).
+// Describes which CAs and keys a cluster has, and how far their rotation has come (docs/develop/design.md#replacing-keys). A rotation takes
+// three runs: in the phase `trust` hosts accept both keys, in `switch` they sign with the new key, and `drop` removes the old key.
 import type { GivenKey } from "../../config/clusterConfig";
 import type { ReplaceableKey, ReplacementPhase } from "../../config/constants/keys";
 import type { OwnKeyName } from "../../config/sources/ownKeys";
 
 /** A CA with its certificate, or a key of the service accounts. */
 export interface KeyVersion {
-  /** Tells its resources from those of other keys for the same purpose. The first key has 1, and later ones any higher number. */
+  /** Distinguishes this key's resources from those of earlier keys. The first key has 1, and a later key any higher number. */
   readonly generation: number;
-  /** Tells the resources of a later certificate of this key from those of earlier certificates. */
+  /** Distinguishes the resources of a renewed certificate from those of this key's earlier certificates. */
   readonly renewal?: number;
   /** The key, if it comes from the secret `pki`. The secret has only the newest key, so this may be the only copy in the stack. */
   readonly given?: GivenKey;
 }
 
-/** A replacement of keys. After the phase `drop` it stays until the next one begins. */
+/** A rotation of keys. After the phase `drop`, the state keeps it until the next rotation begins. */
 export interface Replacement {
   readonly keys: readonly ReplaceableKey[];
-  /** `none` if it was called off. */
+  /** The current phase; `none` if the rotation was called off. */
   readonly phase: ReplacementPhase | "none";
   /** The phase that all hosts had before this one began. */
   readonly from: ReplacementPhase | "none";
@@ -26,32 +27,32 @@ export interface Replacement {
 
 /** What a run wants of a cluster's keys. The state keeps it for the next run. */
 export interface KeyState {
-  /** Grows with each change that the hosts must follow. It is 0 as long as the cluster has its first keys. */
+  /** A counter that grows with each change that the hosts must follow. It is 0 as long as the cluster has its first keys. */
   readonly stage: number;
-  /** During a replacement, these are the old keys. */
+  /** The cluster's keys. During a rotation, these are the old keys. */
   readonly versions: Readonly<Record<OwnKeyName, KeyVersion>>;
   readonly replacement?: Replacement;
   /**
-   * How many keys for Secrets replacements have added, and which of these is written with, counted from 1. With 0 it is the key that the
-   * stack began with. None is ever removed, because backups need them.
+   * The keys that encrypt Secrets. `added` counts the keys that rotations have added. `writer` is the number of the key that encrypts new
+   * data, where 0 is the stack's first key. No key is ever removed, because backups need them.
    */
   readonly secretKeys: { readonly added: number; readonly writer: number };
-  /** The settings of these names. */
+  /** The settings `keys.credentials` and `keys.extensions`. */
   readonly credentials: number;
   readonly extensions: number;
-  /** The stack's kubeconfig has the certificate of the hosts' steps, as before version 0.8.0, and so cannot be revoked. */
+  /** Whether the stack's kubeconfig has the same certificate as the hosts' steps, as before version 0.8.0. It cannot be revoked then. */
   readonly sharesKubeconfig: boolean;
-  /** The digests of the keys that replacements have dropped: see `publicKeyDigest`. */
+  /** The digests of the keys that rotations have dropped: see `publicKeyDigest`. */
   readonly dropped: readonly string[];
 }
 
 /** The keys for one purpose that the hosts have now. */
 export interface KeysInUse {
-  /** Signs what the hosts use. */
+  /** The key that signs the hosts' certificates. */
   readonly signer: KeyVersion;
-  /** Signs what people get. In the phase `trust` that is the new key already. */
+  /** The key that signs people's kubeconfigs. In the phase `trust`, that is the new key already. */
   readonly newest: KeyVersion;
-  /** All that the hosts accept. The signer is first, as kubeadm requires. */
+  /** All keys that the hosts accept. The signer is first, as kubeadm requires. */
   readonly trusted: readonly KeyVersion[];
 }
 
@@ -62,7 +63,7 @@ export function isUnderWay(
   return replacement?.phase === "trust" || replacement?.phase === "switch";
 }
 
-/** Which keys sign, and which are trusted, in the phase of this state. */
+/** Returns which keys sign, and which are trusted, in the current phase. */
 export function keysInUse({ versions, replacement }: KeyState, name: OwnKeyName): KeysInUse {
   const old = versions[name];
   const next = replacement?.next[name];
@@ -72,12 +73,12 @@ export function keysInUse({ versions, replacement }: KeyState, name: OwnKeyName)
     : { signer: next, newest: next, trusted: [next, old] };
 }
 
-/** Whether a Kubernetes CA that the hosts trust was given, and so may be an intermediate one. */
+/** Whether the hosts trust a Kubernetes CA that the user has provided. Such a CA may be an intermediate CA. */
 export function hasOwnCa(state: KeyState): boolean {
   return keysInUse(state, "ca").trusted.some(({ given }) => given !== undefined);
 }
 
-/** The names of the resources that generate each key, after the cluster's. */
+/** The name of the resource that generates each key, without the cluster's prefix. */
 export const generatedNames = {
   ca: "ca",
   "front-proxy-ca": "front-proxy-ca",
@@ -85,12 +86,12 @@ export const generatedNames = {
   sa: "service-account",
 } as const satisfies Record<OwnKeyName, string>;
 
-/** What the names of a key's resources end with; nothing for a cluster's first key. */
+/** Returns the suffix of a key's resource names, such as `-3`; empty for a cluster's first key. */
 export function keySuffix({ generation }: KeyVersion): string {
   return generation === 1 ? "" : `-${generation}`;
 }
 
-/** What the resources' names end with for a key's certificate, and for the certificates that live as long as it does. */
+/** Returns the suffix, such as `-3-renewal-5`, for the resources of a CA's certificate and of the certificates that live as long. */
 export function certificateSuffix(version: KeyVersion): string {
   return keySuffix(version) + (version.renewal === undefined ? "" : `-renewal-${version.renewal}`);
 }

@@ -1,6 +1,6 @@
-// The package's users compile against these types, so this file imports nothing.
+// The types of the cluster's outputs. The package's users compile against them, so this file imports nothing.
 
-/** A control plane or a worker. */
+/** A control plane node or a worker. */
 export interface NodeAddress {
   readonly name: string;
   /** The address that other hosts use. */
@@ -13,11 +13,11 @@ export interface Health {
   readonly controlPlanes: number;
   readonly etcdMembers: number;
   readonly podNetwork: boolean;
-  /** By the clock of the host that verified: it runs only when something has changed. */
+  /** When the cluster was verified, by the clock of the verifying host. A run only verifies it when something has changed. */
   readonly verifiedAt: string;
-  /** Hosts of nodes and of etcd's members that were down or in maintenance, and so were not verified. */
+  /** The nodes and etcd hosts that were down or in maintenance, and so were not verified. */
   readonly unavailable: readonly string[];
-  /** The checks that a policy in the cluster has prevented. Only there when there are any. */
+  /** The checks that a policy in the cluster has prevented. The field is missing if there are none. */
   readonly notChecked?: readonly string[];
 }
 
@@ -27,17 +27,17 @@ export interface InventoryHost {
   readonly role: "load-balancer" | "etcd" | "control-plane" | "worker";
   /** The address that other hosts use. */
   readonly address: string;
-  /** Its SSH login, `user@host:port`. */
+  /** The host's SSH login, `user@host:port`. */
   readonly ssh: string;
-  /** Only there when it is true. */
+  /** Whether the host is in maintenance. The field is missing if it is not. */
   readonly maintenance?: true;
 }
 
-/** What the cluster consists of, for other programs: no secret is in it. */
+/** A description of the cluster for other programs. It contains no secret. */
 export interface Inventory {
   readonly name: string;
   readonly kubernetesVersion: string;
-  /** Of an external etcd. */
+  /** The version of an external etcd. */
   readonly etcdVersion?: string;
   /** Where the Kubernetes API is reached, `host:port`. */
   readonly endpoint: string;

@@ -1,4 +1,4 @@
-// What the state says of rollbacks to the previous minor version (docs/develop/design.md#rollbacks).
+// Reads from Pulumi's state whether a run rolls Kubernetes back to the previous minor version (docs/develop/design.md#rollbacks).
 import { minor } from "semver";
 
 import { nodesOf } from "../../config/facts/topology";
@@ -9,12 +9,12 @@ import type { StackState } from "./state";
 /**
  * How a run takes nodes back to the previous minor version.
  *
- * - `in-turns`: as an upgrade in reverse, while the API works.
- * - `in-place`: all control planes at once and without the API, as the first part of a restore.
+ * - `in-turns`: one node after the other, like an upgrade in reverse, while the API works.
+ * - `in-place`: all control plane nodes at once and without the API, as the first part of a restore.
  */
 export type RollbackMode = "in-turns" | "in-place";
 
-/** @returns `undefined` if the run has the usual order, as the rest of a restore has. */
+/** Returns how this run rolls back; `undefined` if it has the usual order of steps. The rest of a restore has the usual order too. */
 export function rollbackMode(state: StackState, spec: Spec): RollbackMode | undefined {
   if (spec.kubernetes.rollback === undefined || !mayBeNewer(state, spec)) return undefined;
   const restore = restoreId(spec.restore);
@@ -27,7 +27,7 @@ function mayBeNewer(state: StackState, spec: Spec): boolean {
   const { version } = spec.kubernetes;
   const isNewer = (step: "check-members" | `${string}-update`): boolean =>
     minor(state.applied(step)?.KUBERNETES_VERSION ?? version) > minor(version);
-  // An upgrade may have failed halfway through the first control plane. Then only its check shows it, and later the rollback's check.
+  // If an upgrade has failed halfway through the first node, no update shows it: only `check-members`, and later `rollback-check`, do.
   const hasBegun = (node: string): boolean =>
     state.has(`${node}-rollback-check`) &&
     !state.has(`${node}-kubelet-rollback`) &&
@@ -39,15 +39,15 @@ function mayBeNewer(state: StackState, spec: Spec): boolean {
   );
 }
 
-/** The version to which the last rollback has gone. It outlasts the section `rollback`; `undefined` if there has been none. */
+/** Returns the target version of the last rollback, even after the section `rollback` is gone; `undefined` if there has been none. */
 export function rolledBackTo(state: StackState, { kubernetes }: Spec): string | undefined {
   if (kubernetes.rollback !== undefined) return kubernetes.version;
   return state.registered("check-members")?.ROLLED_BACK_TO;
 }
 
 /**
- * The version below which no rollback can go: the one with which the stack has created or adopted the cluster, or that of an earlier
- * rollback. Upgrades skip no minor version, so the cluster has had every one since.
+ * Returns the version below which no rollback can go: the target of an earlier rollback, or else the version with which the stack created
+ * or adopted the cluster. Upgrades skip no minor version, so the cluster has had every minor version since.
  */
 export function oldestVersion(state: StackState): string | undefined {
   const initialConfig = state.applied("init")?.KUBEADM_CONFIG ?? "";

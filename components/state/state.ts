@@ -1,6 +1,6 @@
-// What a stack has. A Command's outputs repeat the input of its last run that succeeded, so the state tells what was applied, step by
-// step, and not what was only asked for. That also holds for the state of an earlier release.
-// The commands read states too, so this file must not load Pulumi's library.
+// Reads from Pulumi's state what earlier runs have done to a cluster. Each step is a remote Command, whose outputs repeat the input of its
+// last success. So `state.applied("cp1-update")?.KUBERNETES_VERSION` is the version that cp1 has really got, even after a failed run or a
+// run of an earlier release. The CLI reads states too, so this file must not load Pulumi's library.
 import type { Role } from "../../config/facts/topology";
 import {
   pinsIn,
@@ -16,7 +16,7 @@ import type { Surroundings } from "./surroundings";
 /** The parameters of these steps in a state. Any may be missing, because an earlier release may have run the step. */
 export type Applied<S extends Step> = Readonly<Partial<Record<ParameterName<S>, string>>>;
 
-/** The parameters of a control plane's or a worker's update. */
+/** The parameters of a node's update. */
 export type NodeUpdate = Applied<"update-control-plane" | "update-worker">;
 
 /** Reads the parameters of a Command. Its name decides which parameters the result can have. */
@@ -30,13 +30,13 @@ export type Outputs = Readonly<Record<string, unknown>>;
 /** The outputs of a stack's resources, by their logical names. */
 export type Resources = ReadonlyMap<string, Outputs>;
 
-/** What a run has asked of each part: of each host by its name, of the cluster as a whole, and of the add-ons. */
+/** What a run has asked of each part. A part is a host (by its name), the cluster as a whole, or the add-ons. */
 export interface RunRecord {
-  /** A digest of the settings that concern the part. */
+  /** For each part, a digest of the settings that concern it. */
   readonly asked: Readonly<Record<string, string>>;
-  /** The steps of these parts have this number as a parameter. A new number makes them run again. */
+  /** For each part that had to be repeated, a number that its steps get as a parameter. A new number makes them run again. */
   readonly repeats: Readonly<Record<string, number>>;
-  /** The highest number so far. */
+  /** The highest number in `repeats` so far. */
   readonly count: number;
 }
 
@@ -50,13 +50,13 @@ export interface Runs {
 export interface StackHost {
   readonly name: string;
   readonly role: Role;
-  /** Whether it has joined Kubernetes or etcd, or serves as a load balancer. */
+  /** Whether the host has joined Kubernetes or etcd, or serves as a load balancer. */
   readonly isMember: boolean;
   /** The machine that has joined under this name; `undefined` if none has. */
   readonly machine: KnownMachine | undefined;
 }
 
-/** What tells a machine from another one under the same name. */
+/** What distinguishes a machine from another machine under the same host name. */
 export interface KnownMachine {
   readonly address: string | undefined;
   readonly generation: number;
@@ -64,20 +64,20 @@ export interface KnownMachine {
   readonly hostKey: string | undefined;
 }
 
-/** What the resource of a cluster's id keeps: the digests of given keys by their files' names, `clusterId` and `etcd`. */
+/** The `keepers` of the cluster's random id: `clusterId`, `etcd`, and the digest of each key that the user has provided, by file name. */
 export type Identity = Readonly<Record<string, string>>;
 
 /**
- * What the runs so far have done to one cluster. Resources and steps go by their logical names without the cluster's, such as
+ * What the runs so far have done to one cluster. Resources and steps go by their logical names without the cluster's prefix, such as
  * `cp1-update`.
  */
 export interface StackState {
   /** The name of the cluster's component. */
   readonly cluster: string;
   readonly hosts: readonly StackHost[];
-  /** `undefined` for a stack that has no cluster yet. */
+  /** The cluster's identity; `undefined` for a stack that has no cluster yet. */
   readonly identity: Identity | undefined;
-  /** The machines and settings of the last run. If that record is missing, the machines are those that the steps have. */
+  /** The machines and settings of the last run. If the state lacks that record, the machines are read from the steps' parameters. */
   readonly settings: SettingsRecord | undefined;
   /** The record that pins the host keys. */
   readonly pins: SettingsRecord | undefined;
@@ -93,7 +93,7 @@ export interface StackState {
   has(resource: string): boolean;
   /** The parameters with which a step last succeeded; `undefined` if it never has. */
   readonly applied: ParameterReader;
-  /** The parameters that the state has of a step, also if it waits for the end of its host's maintenance. */
+  /** Like `applied`, but also for a step that is registered and has not run, because its host is in maintenance. */
   readonly registered: ParameterReader;
   /** What a step with a public output printed at its last success; empty if it never has succeeded. */
   printed(step: CommandName): string;
@@ -108,7 +108,7 @@ export interface StackState {
 const rememberedTypes =
   /^(command:remote:\w+|kubeadm-ha:index:(Settings|Manifests|Run|ClusterPki))$|:(RandomId|RandomPassword|SelfSignedCert)$/;
 
-/** Whether later runs read such a resource of a cluster. Others, such as a CA's key, may have the same logical name as one of these. */
+/** Whether later runs read this resource. Only these may be passed on, because others, such as a CA's key, can have the same logical name. */
 export function isRemembered({ type, name }: { type: string; name: string }): boolean {
   return (
     rememberedTypes.test(type) ||
@@ -120,7 +120,7 @@ export function isRemembered({ type, name }: { type: string; name: string }): bo
  * Reads a cluster's part of a state.
  *
  * @param cluster the name of the cluster's component.
- * @param resources those that {@link isRemembered}. They may include those of other clusters.
+ * @param resources the resources that pass {@link isRemembered}. They may include resources of other clusters.
  */
 export function stackState(cluster: string, resources: Resources): StackState {
   const outputs = (resource: string): Outputs | undefined =>
@@ -195,12 +195,12 @@ function loginIn(connection: SshLogin | undefined): SshLogin | undefined {
   return { host, port, user, hostKey };
 }
 
-/** The pattern's first group in each name that matches. */
+/** Returns the pattern's first group for each name that matches. */
 function firstGroups(names: readonly string[], pattern: RegExp): string[] {
   return names.flatMap((name) => pattern.exec(name)?.[1] ?? []);
 }
 
-/** A preflight's parameters follow the lines that call sudo. */
+/** Parses a Command's standard input from its first assignment on. In a preflight, lines that call sudo come before. */
 function parametersIn(stdin: string): Applied<Step> {
   return readAssignments(stdin.slice(Math.max(0, stdin.search(/^[A-Z0-9_]+='/m))));
 }
@@ -222,7 +222,7 @@ function hostIn(steps: StepReader, name: string): StackHost | undefined {
   return { name, role: ROLE as Role, isMember: joined !== undefined, machine };
 }
 
-/** The machines as their last preflights have found them. */
+/** Describes the machines as their last preflights found them. */
 function machinesIn(steps: StepReader, hosts: readonly StackHost[]): RecordedMachine[] {
   const isExisting = steps.registered("init")?.ETCD_TOPOLOGY === "existing";
   const isStacked = !isExisting && !hosts.some(({ role }) => role === "etcd");

@@ -1,7 +1,7 @@
 import type { HostEntry } from "../../config/facts/topology";
 import type { StackState } from "./state";
 
-/** A host whose entry was deleted, and whose address another entry has got. */
+/** A host that was deleted from the stack file, while another entry has got its address. */
 export interface SupersededHost {
   readonly name: string;
   /** The entry that has its address now. */
@@ -9,10 +9,10 @@ export interface SupersededHost {
 }
 
 /**
- * The hosts that count as `gone` without an entry: their teardown would reach the successor's machine, or fail at its host key. They are
- * found by their preflights, which stay in the state until a run has succeeded.
+ * Finds the hosts that count as `gone` although they have no entry: their teardown would reach the successor's machine, or fail at its host
+ * key. Their addresses come from their preflights, which stay in the state until a run has succeeded.
  *
- * @param entries those of the stack file, with the lost hosts.
+ * @param entries the hosts of the stack file, including those with `gone: true`.
  */
 export function supersededHosts(
   state: StackState,

@@ -1,19 +1,19 @@
-// What a stack's state has besides the cluster itself, as far as the cluster's plan needs it.
+// Describes the resources of a stack that are not part of the cluster, as far as the plan needs them for its warnings and refusals.
 import { nameIn, typeIn } from "./urns";
 
 /** A provider of `@pulumi/kubernetes`. */
 export interface KubernetesProvider {
   readonly name: string;
-  /** Secret. It is empty if the provider finds its kubeconfig by itself. */
+  /** The provider's kubeconfig, which is secret. It is empty if the provider finds a kubeconfig by itself. */
   readonly kubeconfig: string;
-  /** Whether it has a `clusterIdentifier`. */
+  /** Whether the provider has a `clusterIdentifier`, without which a new kubeconfig can replace all its resources. */
   readonly hasIdentifier: boolean;
 }
 
 /** The rest of a stack. */
 export interface Surroundings {
   readonly kubernetesProviders: readonly KubernetesProvider[];
-  /** The URN that the state has of the cluster, if its component has another parent now, and no alias. */
+  /** The cluster's URN in the state. It is only set if the component now has another parent and no alias. */
   readonly unaliasedUrn?: string | undefined;
 }
 

@@ -1,4 +1,5 @@
-// The commands read URNs too, so this file must not load Pulumi's library, which takes a second.
+// Takes Pulumi's URNs apart: `urn:pulumi:STACK::PROJECT::PARENT_TYPE$TYPE::NAME`. The CLI reads URNs too, so this file must not load
+// Pulumi's library, which takes a second.
 
 /** The type of a cluster's component. It is in the URN of each of its resources. */
 export const clusterType = "kubeadm-ha:index:HighlyAvailableCluster";
@@ -13,7 +14,7 @@ export function typeIn(urn: string): string {
   return typesIn(urn).at(-1) ?? "";
 }
 
-/** Whether a cluster's component is above the resource with this URN. */
+/** Whether the resource with this URN is a descendant of a cluster's component. */
 export function isInCluster(urn: string): boolean {
   return typesIn(urn).slice(0, -1).includes(clusterType);
 }
@@ -23,7 +24,7 @@ function typesIn(urn: string): string[] {
   return (urn.split("::")[2] ?? "").split("$");
 }
 
-/** Whether a resource is one of format 1 (version 0.1.0), whose keys and hosts had no cluster's component above them. */
+/** Whether a resource belongs to a state of format 1 (version 0.1.0), where keys and hosts had no cluster's component as their parent. */
 export function isOfFirstFormat(urn: string): boolean {
   return /^kubeadm-ha:index:(ClusterPki|Host)(\$|$)/.test(urn.split("::")[2] ?? "");
 }
