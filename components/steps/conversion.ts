@@ -3,7 +3,7 @@ import { turnRules } from "./common";
 import { defineSteps, required } from "./definition";
 
 /** The cluster's `certificatesDir`; empty if that is kubeadm's usual folder. */
-const keysFolder = { KEYS_FOLDER: required() };
+const keysDirectory = { KEYS_FOLDER: required() };
 
 /** What the two steps of a node's turn get. They run on a control plane. */
 const turn = {
@@ -18,12 +18,12 @@ const program = "conversion";
 
 /** The steps of `kubeadm-ha convert`, for nodes that no stack has yet. */
 export const conversionSteps = defineSteps({
-  "read-layout": { program, parameters: keysFolder },
+  "read-layout": { program, parameters: keysDirectory },
   "stage-conversion": {
     program,
     isLong: true,
     parameters: {
-      ...keysFolder,
+      ...keysDirectory,
       CONTAINERD_PACKAGE: required(),
       /** The version of the node's kubelet. */
       KUBERNETES_VERSION: required(),
@@ -51,7 +51,7 @@ export const conversionSteps = defineSteps({
     program,
     isLong: true,
     parameters: {
-      ...keysFolder,
+      ...keysDirectory,
       /** `host:port`; empty if the endpoint stays. */
       ENDPOINT: required(),
       /** Whether Calico's ConfigMap gets the endpoint. */

@@ -10,7 +10,7 @@ const host = {
   MEMBERS: required(),
 };
 
-const diagnosis = [
+const diagnosisScripts = [
   "findings",
   "diagnose-host",
   "binaries",
@@ -26,7 +26,7 @@ const diagnosis = [
 export const repairSteps = defineSteps({
   diagnose: {
     program: "role",
-    needs: diagnosis,
+    needs: diagnosisScripts,
     parameters: {
       ...host,
       /** The caller's time, in seconds since 1970. */
@@ -39,7 +39,7 @@ export const repairSteps = defineSteps({
   },
   repair: {
     program: "role",
-    needs: [...diagnosis, "aside", "repair-containerd", "repair-kubelet", "repair-etcd"],
+    needs: [...diagnosisScripts, "aside", "repair-containerd", "repair-kubelet", "repair-etcd"],
     isLong: true,
     disturbs: true,
     parameters: {

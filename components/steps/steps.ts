@@ -94,7 +94,7 @@ export type ParameterName<S extends Step> = S extends Step
   ? keyof StepParameters[S] | TriggerName<S> | "GENERATION" | "MACHINE" | "BASELINE" | "REPEATED"
   : never;
 
-type EndingOf<S extends Step> = Definitions[S] extends { resources: readonly string[] }
+type SuffixOf<S extends Step> = Definitions[S] extends { resources: readonly string[] }
   ? Definitions[S]["resources"][number]
   : S;
 
@@ -102,7 +102,7 @@ type EndingOf<S extends Step> = Definitions[S] extends { resources: readonly str
 export type CommandName<S extends Step = Step> =
   S extends `${infer Point extends "begin" | "end"}-turn`
     ? `${Point}-${string}`
-    : EndingOf<S> | `${string}-${EndingOf<S>}`;
+    : SuffixOf<S> | `${string}-${SuffixOf<S>}`;
 
 /** The steps that a Command with this name can run. */
 export type StepNamed<Name> = { [S in Step]: Name extends CommandName<S> ? S : never }[Step];
