@@ -1,3 +1,4 @@
+// Defines the steps that back etcd up and restore it. A step is a script that runs on a host; definition.ts explains the fields.
 import type { EtcdTopology } from "../../config/schema/spec";
 import {
   access,
@@ -10,13 +11,13 @@ import {
 } from "./common";
 import { defineSteps, ifGiven, optional, required } from "./definition";
 
-/** The hosts with an etcd member, by `hostLines`. */
+/** The hosts with an etcd member, as `hostLines` writes them. */
 const members = { MEMBERS: required() };
 
 /** `FROM` is a snapshot, as in `restore.from`. `RESTORE` identifies the restore. */
 const source = { FROM: required(), RESTORE: required() };
 
-/** What a restore needs to keep a snapshot from making former credentials and CAs valid again. */
+/** What a restore needs to keep a snapshot from making revoked credentials and old CAs valid again. */
 const restoredKeys = {
   /** The Kubernetes CAs that the hosts trust. Only given once the cluster's keys have changed. */
   CURRENT_CAS: optional(),
@@ -25,7 +26,7 @@ const restoredKeys = {
   HAS_REVOKED: optional<"yes">(),
 };
 
-/** Backups of etcd, and restores. */
+/** The steps for backups and restores of etcd. */
 export const backupSteps = defineSteps({
   "schedule-backups": {
     roles: etcdMembers,
@@ -79,7 +80,7 @@ export const backupSteps = defineSteps({
     roles: etcdHosts,
     isLong: true,
     resources: ["etcd-restore"],
-    /** `MEMBERS` is by `etcdMemberLines` here. `ADOPTED` is only given for a cluster that was taken over. */
+    /** Here `etcdMemberLines` writes `MEMBERS`. `ADOPTED` is only given for a cluster that was taken over. */
     parameters: { ...etcdMember, ...source, ...restoredKeys, ADOPTED: optional<"yes">() },
   },
   "restore-control-plane": {
@@ -89,16 +90,16 @@ export const backupSteps = defineSteps({
     parameters: {
       ADDRESS: required(),
       ENDPOINT: required(),
-      /** kubeadm's InitConfiguration of this host and the cluster's configuration: for a machine that has never joined. */
+      /** kubeadm's configuration for this host and the cluster. A machine that has never joined needs it. */
       KUBEADM_CONFIG: required(),
       ...patches,
       ETCD_TOPOLOGY: required<EtcdTopology>(),
-      /** As in `check-members`. */
+      /** The wanted nodes, as `memberLines` writes them. */
       MEMBERS: required(),
       ...source,
       ...access,
       ...restoredKeys,
-      /** These three are as in `take-over`, and only given for a cluster that was taken over. */
+      /** The next three parameters are those of `take-over`. They are only given for a cluster that was taken over. */
       CLUSTER_ID: optional(),
       SETTINGS: optional(),
       JOIN_RBAC: optional(),

@@ -1,3 +1,4 @@
+// Defines the steps that concern the whole cluster. A step is a script that runs on a host; definition.ts explains the fields.
 import type { CniSpec, EtcdTopology } from "../../config/schema/spec";
 import {
   access,
@@ -26,7 +27,7 @@ const smokeTest = {
   /** Where kubeadm puts the DNS. If the cluster has its DNS elsewhere, the smoke test finds that Service. */
   DNS_ADDRESS: required(),
   DNS_DOMAIN: required(),
-  /** `none` if the stack file has no pod network: then pods are not started. `enforcing` if it enforces NetworkPolicy. */
+  /** `none` if the stack file has no pod network: then no pods are started. `enforcing` if the network enforces NetworkPolicy. */
   POD_NETWORK: required<"verify" | "enforcing" | "none">(),
   /** What to check if pods do not reach each other. */
   POD_NETWORK_HELP: required(),
@@ -34,7 +35,7 @@ const smokeTest = {
   DUAL_STACK: optional<"yes">(),
 };
 
-/** The steps for the whole cluster, which run on one control plane: its members, its lock, its network, add-ons, and the smoke test. */
+/** The steps for the cluster's members, lock, network, add-ons and smoke test. Each runs on one control plane node. */
 export const clusterSteps = defineSteps({
   "take-over": {
     roles: controlPlanes,
@@ -42,19 +43,19 @@ export const clusterSteps = defineSteps({
     parameters: {
       ADDRESS: required(),
       CLUSTER_ID: required(),
-      /** As for `init`. */
+      /** The settings that cannot change later, one `key=value` per line. */
       SETTINGS: required(),
       JOIN_RBAC: required(),
       /** The setting `keys.credentials`. */
       CREDENTIALS: optional(),
       ETCD_TOPOLOGY: required<EtcdTopology>(),
-      // The step only gets these if backups are enabled.
+      // The step only gets the parameters of an existing etcd if backups are enabled.
       ...existingEtcd,
-      /** Only given for a host that was ours before the state was lost. */
+      /** Only given for a host that belonged to this stack before its state was lost. */
       RESTORE_FOLLOWS: optional<"yes">(),
     },
   },
-  /** The steps that follow this one run again whenever it has. */
+  /** Checks the cluster against the stack file. Whenever this step has run, the steps that follow it run again. */
   "check-members": {
     roles: controlPlanes,
     resources: ["check-members", "check-workers", "check-pod-security"],
@@ -62,7 +63,7 @@ export const clusterSteps = defineSteps({
     parameters: {
       CLUSTER_ID: required(),
       SETTINGS: required(),
-      /** The wanted nodes, by `memberLines`. */
+      /** The wanted nodes, as `memberLines` writes them. */
       MEMBERS: required(),
       KUBERNETES_VERSION: required(),
       /** kubeadm's ClusterConfiguration, as far as it names images. */
@@ -79,16 +80,16 @@ export const clusterSteps = defineSteps({
       /** Given if `intermediate-etcd` follows with this release. */
       INTERMEDIATE_ETCD: optional(),
       NETWORK_PLUGIN: required<CniSpec["plugin"]>(),
-      /** See `otherNetworks`. */
+      /** The pod networks that must not run beside the wanted one: see `otherNetworks`. */
       OTHER_NETWORKS: required(),
       /** Cilium's version, `routing`, `replaceKubeProxy` and `encryption`, separated by spaces; empty with another pod network. */
       CILIUM_SETTINGS: required(),
       ...rollbackFrom,
     },
-    /** For `ROLLED_BACK_TO`, see `rolledBackTo`. */
+    /** `ROLLED_BACK_TO` is the target version of the last rollback. */
     runsAgainFor: { ...afterRestore, ROLLED_BACK_TO: optional() },
   },
-  /** It comes before the preparations, so it brings its program. */
+  /** This step runs before the preparation has installed any script, so it brings its own program. */
   "check-rollback": {
     program: "short",
     needs: ["lib", "commands", "wait", "words", "versions", "node"],
@@ -97,11 +98,11 @@ export const clusterSteps = defineSteps({
     parameters: {
       /** The version to which the cluster goes back. */
       KUBERNETES_VERSION: required(),
-      /** The control planes' addresses. */
+      /** The addresses of the control plane nodes. */
       API_SERVERS: required(),
-      /** See `servedKinds`. */
+      /** The kinds of objects that the older version serves: see `servedKinds`. */
       SERVED_KINDS: required(),
-      /** The names of the hosts that the run takes back, or removes. */
+      /** The names of the hosts that the run rolls back or removes. */
       OWN_NODES: required(),
       /** The setting `kubernetes.rollback.accept`. */
       ACCEPTED: optional(),
@@ -120,7 +121,7 @@ export const clusterSteps = defineSteps({
       DRAIN_SECONDS: required(),
       /** How many removed workers are drained at a time. Default: 1. */
       WORKERS_AT_ONCE: optional(),
-      /** By `poolLines`. */
+      /** The pools of workers, as `poolLines` writes them. */
       POOLS: optional(),
       /** The names of the nodes in maintenance, separated by spaces. */
       NODES_IN_MAINTENANCE: optional(),
@@ -128,9 +129,9 @@ export const clusterSteps = defineSteps({
       LOST_HOSTS: optional(),
       ...turnRules,
       ...userCommands,
-      /** By `nodeMetadataLines`. */
+      /** Each Node's labels and taints, as `nodeMetadataLines` writes them. */
       NODES: required(),
-      /** By `schedulingLines`. */
+      /** Which control plane nodes run the users' pods, as `schedulingLines` writes it. */
       CONTROL_PLANES: required(),
       /** Given by `kubeadm-ha repair`, with a single node: the step removes no node. */
       ONLY_METADATA: optional<"yes">(),
@@ -142,7 +143,7 @@ export const clusterSteps = defineSteps({
     needs: ["lib", "words", "lock", "maintenance", "turn-record", "cluster-lock"],
     parameters: {
       ACTION: required<"take" | "end" | "leave" | "look">(),
-      /** See `newHolder`. */
+      /** Who holds the lock for which command: see `newHolder`. */
       HOLDER: required(),
       LEASE_SECONDS: required(),
     },
@@ -152,13 +153,13 @@ export const clusterSteps = defineSteps({
     roles: controlPlanes,
     isRepeatedWith: "the cluster",
     parameters: {
-      /** Empty if the user installs a pod network. */
+      /** The pod network's manifest; empty if the user installs the network. */
       CNI_MANIFEST: restarts("pod-network", "its manifest", required()),
-      /** Only if that is a chart: its `Addon` of config/sources/addons.ts in JSON, without the `manifest`. */
+      /** Only given if the pod network is a chart: its `Addon` (config/sources/addons.ts) in JSON, without the `manifest`. */
       CNI_CHART: readByPlan(optional()),
       /** kubeadm's complete configuration. */
       KUBEADM_CONFIG: readByPlan(required()),
-      /** The part of it that is for kube-proxy. */
+      /** The part of kubeadm's configuration that is for kube-proxy. */
       KUBE_PROXY_CONFIG: readByPlan(required()),
       DRAIN_RBAC: harmless(required()),
       DNS_ADDRESS: harmless(required()),
@@ -178,22 +179,22 @@ export const clusterSteps = defineSteps({
     isLong: true,
     isRepeatedWith: "the add-ons",
     parameters: {
-      /** Its manifest; empty if the stack file does not want it. */
+      /** The manifest of metrics-server; empty if the stack file does not want it. */
       METRICS_SERVER: readByPlan(required()),
-      /** A list in JSON, of `AddonSummary`. */
+      /** A list of `AddonSummary` in JSON. */
       ADDONS: readByPlan(required()),
-      /** The setting `addonsMayDelete`, an entry a line. */
+      /** The setting `addonsMayDelete`, one entry per line. */
       MAY_DELETE: readByPlan(required()),
       /** `IngressRules` in JSON. Only given with the setting `ingress`, whose add-on changes with it. */
       INGRESS_RULES: harmless(optional()),
     } satisfies WithEffects,
     runsAgainFor: { ...afterRestore, KUBERNETES_VERSION: harmless(required()) },
   },
-  /** What it prints may have secrets. */
+  /** Compares the cluster's objects with their manifests. Its output may contain secrets. */
   "compare-objects": {
     program: "role",
     parameters: {
-      /** A list in JSON, with the `manager` of each, its `manifest` or its `addon`, and perhaps its `namespace`. It may have secrets. */
+      /** A list in JSON that may contain secrets. Each entry has a `manager`, a `manifest` or an `addon`, and perhaps a `namespace`. */
       APPLIED_MANIFESTS: required(),
     },
   },
@@ -202,9 +203,9 @@ export const clusterSteps = defineSteps({
     parameters: {
       KUBERNETES_VERSION: required(),
       ...smokeTest,
-      /** By `joinedNodeLines`. */
+      /** The nodes, as `joinedNodeLines` writes them. */
       NODES: required(),
-      /** The workers that are held at another version, by `nodeVersionLines`. */
+      /** The workers that are held at another version, as `nodeVersionLines` writes them. */
       HELD_KUBELETS: optional(),
       /** What `reconcile-etcd-members` printed; empty unless etcd is external. */
       ETCD_MEMBERS: required(),
@@ -212,6 +213,6 @@ export const clusterSteps = defineSteps({
     },
     runsAgainFor: { CHECKED: required(), ...afterRestore, ...keysStage, CONFIGURATION: required() },
   },
-  /** `NODE_NAMES` has a line for each node that is not in maintenance. */
+  /** Runs the smoke test alone. `NODE_NAMES` has a line for each node that is not in maintenance. */
   probe: { roles: controlPlanes, parameters: { ...smokeTest, NODE_NAMES: required() } },
 });

@@ -1,4 +1,5 @@
-// The groups of roles and of parameters that the definitions of several subjects share.
+// The groups of host roles and of parameters that the definitions of several steps share. definition.ts explains `harmless`, `readByPlan`
+// and `restarts`, which say what the change of a parameter does.
 import type { Role } from "../../config/facts/topology";
 import { harmless, optional, readByPlan, required, restarts } from "./definition";
 
@@ -15,25 +16,25 @@ export const etcdMembers: readonly Role[] = ["etcd", "control-plane"];
 /** The id of the last restore; empty for none. */
 export const afterRestore = { RESTORED: required() };
 
-/** The host's digest in `adopt.hosts`, if it has one. Steps recognize a host that the stack takes over by that digest. */
+/** The host's digest in `adopt.hosts`. By that digest, steps recognize an adoptee: a host of a running cluster that the stack takes over. */
 export const adoptee = { ADOPT: harmless(optional()) };
 
 /** The versions of Kubernetes on a node. */
 export const nodeVersions = {
   /** The version of the node's kubelet. */
   KUBERNETES_VERSION: readByPlan(required()),
-  /** The version of the control planes, which the node's kubeadm and kubectl have too. Only given to a worker that is held back. */
+  /** The cluster's version, which the node's kubeadm and kubectl have too. Only given to a worker whose kubelet is held at an older one. */
   CLUSTER_VERSION: readByPlan(optional()),
 };
 
 /** The setting `kubernetes.rollback.from`. */
 export const rollbackFrom = { ROLLBACK_FROM: optional() };
 
-/** Only given with an existing etcd. */
+/** The parameters for an etcd that the user runs (`etcd.topology: existing`). They are not given with another topology. */
 export const existingEtcd = {
-  /** Its client URLs, separated by spaces. */
+  /** etcd's client URLs, separated by spaces. */
   ETCD_ENDPOINTS: optional(),
-  /** What the API servers' keys begin with. */
+  /** The prefix of the API servers' keys in etcd. */
   ETCD_PREFIX: optional(),
 };
 
@@ -45,37 +46,37 @@ export const etcdMember = {
   /** The member's settings: /etc/etcd/etcd.env. */
   ETCD_ENVIRONMENT: readByPlan(required()),
   ETCD_UNIT: restarts("etcd", "etcd.service", required()),
-  /** The wanted members, by `hostLines`. */
+  /** The wanted members, as `hostLines` writes them. */
   MEMBERS: harmless(required()),
 };
 
-/** See `KeyState.stage`. Only given once the cluster's keys have changed. */
+/** A counter of the changes of keys (`KeyState.stage`). Only given once the cluster's keys have changed. */
 export const keysStage = { KEYS_STAGE: readByPlan(optional()) };
 
 /** Given if another key has begun to sign the tokens of service accounts. It only changes with `KEYS_STAGE`. */
 export const newTokens = { NEW_TOKENS: harmless(optional<"yes">()) };
 
-/** See `KeyState.dropped`; a line each. Only given once a replacement has dropped a key. */
+/** The digests of dropped keys, one per line. Only given once a rotation has dropped a key. */
 export const droppedKeys = { DROPPED_KEYS: harmless(optional()) };
 
-/** Only given if the stack's kubeconfig can be revoked. */
+/** The parameters that grant the current credentials their rights. Only given if the stack's kubeconfig can be revoked. */
 export const access = {
   /** The setting `keys.credentials`. */
   CREDENTIALS: optional(),
-  /** See `accessRbac`. */
+  /** The role bindings of those credentials: see `accessRbac`. */
   ACCESS_RBAC: optional(),
 };
 
-/** See `patchesParameter`. */
+/** kubeadm's patches, as an object in JSON with the patch of each file. */
 export const patches = { PATCHES: readByPlan(optional()) };
 
 /** `TurnRules` in JSON. Only given if a rule does not have its default. */
 export const turnRules = { RULES: optional() };
 
-/** See `servedPortsParameter`. */
+/** The ports that the load balancers forward to this node: see `servedPortsParameter`. */
 export const servedPorts = { SERVED_PORTS: harmless(optional()) };
 
-/** The user's commands for the beginning and the end of a turn, a line of JSON each. */
+/** The user's commands that run before and after a node is disturbed, one line of JSON each. */
 export const userCommands = { BEFORE_NODE: optional(), AFTER_NODE: optional() };
 
 /** The settings of a node's services. A new node gets them with its preparation, and a member with its update. */

@@ -1,3 +1,4 @@
+// Defines the steps that only control plane nodes run. A step is a script that runs on a host; definition.ts explains the fields.
 import type { ReplacementPhase } from "../../config/constants/keys";
 import type { EtcdTopology } from "../../config/schema/spec";
 import { afterRestore, controlPlanes, existingEtcd, keysStage, newTokens, patches } from "./common";
@@ -10,7 +11,7 @@ import {
   type WithEffects,
 } from "./definition";
 
-/** What only control planes do, besides the steps of all nodes. */
+/** The steps of control plane nodes, besides those in node.ts. */
 export const controlPlaneSteps = defineSteps({
   init: {
     roles: controlPlanes,
@@ -18,14 +19,14 @@ export const controlPlaneSteps = defineSteps({
       ADDRESS: required(),
       CLUSTER_ID: required(),
       ENDPOINT: required(),
-      /** What cannot change after the initialization, `key=value` a line. */
+      /** The settings that cannot change after the initialization, one `key=value` per line. */
       SETTINGS: required(),
       KUBEADM_CONFIG: required(),
       ...patches,
       JOIN_RBAC: required(),
       /** Whether this stack sets up the load balancer. */
       BALANCER: required<"built" | "existing">(),
-      /** Not empty if it is given again (`pulumi up --replace`): then the cluster must answer. */
+      /** Not empty if the step is repeated (`pulumi up --replace`). The cluster must answer then. */
       EXISTS: required(),
       ETCD_TOPOLOGY: required<EtcdTopology>(),
       ...existingEtcd,
@@ -39,10 +40,10 @@ export const controlPlaneSteps = defineSteps({
     parameters: {
       ADDRESS: required(),
       ETCD_TOPOLOGY: required<"stacked">(),
-      /** The release, and its image. */
+      /** The etcd release that the member must run before the next minor version, and that release's image. */
       INTERMEDIATE_ETCD: required(),
       IMAGE: required(),
-      /** These two are as in `prepare-node`. */
+      /** The next two parameters are as in `prepare-node`. */
       REGISTRY_MIRROR: required(),
       PROXY_EXCEPTIONS: required(),
     },
@@ -55,7 +56,7 @@ export const controlPlaneSteps = defineSteps({
     parameters: {
       CLUSTER_ID: harmless(required()),
       ENDPOINT: harmless(required()),
-      /** By `podLines`; empty for none. */
+      /** The user's static pods, as `podLines` writes them; empty for none. */
       PODS: readByPlan(required()),
     } satisfies WithEffects,
   },
@@ -76,12 +77,12 @@ export const controlPlaneSteps = defineSteps({
     parameters: {
       ADDRESS: required(),
       KUBERNETES_VERSION: required(),
-      /** Their names, separated by spaces. A node that leaves still has its Node, but the load balancer no longer leads there. */
+      /** The wanted nodes' names, separated by spaces. A leaving node still has its Node, but the load balancer no longer leads there. */
       CONTROL_PLANES: required(),
       /** See `failoverServerOf`. */
       FAILOVER_SERVER: optional(),
     },
-    /** For `IN_MAINTENANCE`, see `controlPlanesAway`. */
+    /** `IN_MAINTENANCE` has the names of the control plane nodes in maintenance. */
     runsAgainFor: { JOINED_AS: required(), ...afterRestore, IN_MAINTENANCE: optional() },
   },
   "encrypt-secrets": {
@@ -97,7 +98,7 @@ export const controlPlaneSteps = defineSteps({
     parameters: {
       /** The user's name in the cluster. */
       PERSON: required(),
-      /** Separated by commas; may be empty. */
+      /** The user's groups, separated by commas; may be empty. */
       PERSON_GROUPS: required(),
       VALID_SECONDS: required(),
       /** kubeadm's configuration with the cluster's name and endpoint. */
@@ -120,9 +121,9 @@ export const controlPlaneSteps = defineSteps({
     resources: ["keys-changed"],
     parameters: {
       KEYS_STAGE: required(),
-      /** The phase of the last replacement. */
+      /** The phase of the last key rotation. */
       PHASE: required<ReplacementPhase | "none">(),
-      /** Its keys, separated by spaces. */
+      /** The keys of that rotation, separated by spaces. */
       REPLACED: required(),
       /** The key whose old version running pods may depend on; empty for none. */
       PODS_DEPEND_ON: required<"ca" | "sa" | "">(),

@@ -1,15 +1,17 @@
+// Defines the steps of `kubeadm-ha convert`, which changes a cluster from another installer so that a stack can take it over. A step is a
+// script that runs on a host; definition.ts explains the fields.
 import type { Role } from "../../config/facts/topology";
 import { turnRules } from "./common";
 import { defineSteps, required } from "./definition";
 
-/** The cluster's `certificatesDir`; empty if that is kubeadm's usual folder. */
+/** The cluster's `certificatesDir`; empty if that is kubeadm's usual directory. */
 const keysDirectory = { KEYS_FOLDER: required() };
 
-/** What the two steps of a node's turn get. They run on a control plane. */
+/** The parameters of the steps before and after a node is disturbed (its turn). Both steps run on a control plane node. */
 const turn = {
   NODE: required(),
   KIND: required<"drain" | "restart">(),
-  /** The addresses of the control planes that must serve, separated by spaces. */
+  /** The addresses of the API servers that must serve, separated by spaces. */
   API_SERVERS: required(),
   ...turnRules,
 };

@@ -1,4 +1,5 @@
-// What the definition of a step consists of. The other files of this folder have the definitions, by subject.
+// A step is a script that Pulumi or the CLI runs on a host over SSH. This file says what the definition of a step consists of. The other
+// files of this directory have the definitions, by subject.
 import type { Role } from "../../config/facts/topology";
 
 /** What can restart on a host. */
@@ -109,7 +110,7 @@ export interface StepDefinition {
   readonly disturbs?: true;
   /** What the names of the step's Commands end with, such as `update` in `cluster-cp1-update`. The first is the usual one. Default: the step's name. */
   readonly resources?: readonly string[];
-  /** Those of its Commands that can restart a member's kubelet, and therefore run in the node's turn. */
+  /** The step's Commands that can restart a member's kubelet. They run in the node's turn, between `begin-turn` and `end-turn`. */
   readonly turns?: readonly string[];
   /**
    * The step puts something on its host, and can put it there again. It records that in a baseline (`scripts/lib/baseline.sh`) with the

@@ -1,7 +1,9 @@
+// Defines the steps that move a running cluster to another API endpoint. A step is a script that runs on a host; definition.ts explains
+// the fields.
 import { afterRestore, controlPlanes, nodes } from "./common";
 import { defineSteps, optional, required } from "./definition";
 
-/** See `EndpointMove.count`. */
+/** The number of moves so far, which makes the steps run again for each move. */
 const move = { MOVE: required() };
 
 const moveNode = {
@@ -10,20 +12,20 @@ const moveNode = {
     CLUSTER_ID: required(),
     ROLE: required<"control-plane" | "worker">(),
     ADDRESS: required(),
-    /** The new one, `host:port`. */
+    /** The new endpoint, `host:port`. */
     ENDPOINT: required(),
   },
   runsAgainFor: move,
 };
 
-/** The move of a running cluster to another endpoint. */
+/** The steps of a move, in the order in which they run. */
 export const endpointSteps = defineSteps({
   "certify-endpoint": {
     roles: controlPlanes,
     parameters: {
       CLUSTER_ID: required(),
       ADDRESS: required(),
-      /** This and the next one: as for `update-control-plane`. */
+      /** The next two parameters are as in `update-control-plane`. */
       KUBEADM_CONFIG: required(),
       CERTIFICATE_NAMES: required(),
     },
@@ -43,7 +45,7 @@ export const endpointSteps = defineSteps({
       ENDPOINT: required(),
       /** `host:port`. */
       FORMER_ENDPOINT: required(),
-      /** See `mentionPattern`; empty if only the load balancers have moved. */
+      /** A regular expression that finds the former endpoint in a text; empty if only the load balancers have moved. */
       FORMER_PATTERN: required(),
       /** The addresses at which only the former load balancers answer, separated by spaces. */
       FORMER_ADDRESSES: required(),

@@ -1,3 +1,4 @@
+// Defines the steps for etcd. A step is a script that runs on a host; definition.ts explains the fields.
 import {
   afterRestore,
   controlPlanes,
@@ -19,10 +20,10 @@ import {
 
 type EtcdUser = "etcd" | "control-plane";
 
-/** The hosts with an etcd member, by `hostLines`. */
+/** The hosts with an etcd member, as `hostLines` writes them. */
 const members = { MEMBERS: required() };
 
-/** etcd: the certificates and the members of an external etcd, and what commands ask of any etcd. */
+/** The steps for the certificates and the members of an external etcd, and the steps with which the CLI works on any etcd. */
 export const etcdSteps = defineSteps({
   "certificates-etcd": {
     roles: etcdHosts,
@@ -60,7 +61,7 @@ export const etcdSteps = defineSteps({
     resources: ["reissued-certificates"],
     parameters: {
       ETCD_CA_CERTIFICATE: required(),
-      /** Only a member gets these four. */
+      /** Only a host with an etcd member gets the server's and the peer's certificate and key. */
       SERVER_CERTIFICATE: optional(),
       SERVER_KEY: optional(),
       PEER_CERTIFICATE: optional(),
@@ -83,9 +84,9 @@ export const etcdSteps = defineSteps({
     parameters: {
       CLUSTER_ID: required(),
       ETCD_VERSION: required(),
-      /** A new version makes a snapshot. */
+      /** A new version of Kubernetes makes the step take a snapshot. */
       KUBERNETES_VERSION: required(),
-      /** The wanted members, by `etcdMemberLines`. */
+      /** The wanted members, as `etcdMemberLines` writes them. */
       MEMBERS: required(),
       /** Given if the members get this release first. */
       INTERMEDIATE_ETCD: optional(),
@@ -98,7 +99,7 @@ export const etcdSteps = defineSteps({
     hasBaseline: true,
     parameters: {
       ...etcdMember,
-      /** If it is given, the step only brings a member to this release. The others are for its download, as in `prepare-etcd`. */
+      /** If this release is given, the step only upgrades a member to it. The next four parameters are for its download. */
       INTERMEDIATE_ETCD: readByPlan(optional()),
       ETCD_SOURCE: harmless(optional()),
       SHA256_AMD64: harmless(ifGiven()),
@@ -110,7 +111,7 @@ export const etcdSteps = defineSteps({
   "reconcile-etcd-members": {
     roles: etcdHosts,
     resources: ["etcd-reconcile-members"],
-    /** `MEMBERS` has the wanted members, by `joinedEtcdLines`. */
+    /** `MEMBERS` has the wanted members, as `joinedEtcdLines` writes them. */
     parameters: { CLUSTER_ID: required(), MEMBERS: required() },
     runsAgainFor: { CHECKED: required(), ...afterRestore },
   },
@@ -118,11 +119,11 @@ export const etcdSteps = defineSteps({
     roles: controlPlanes,
     resources: ["etcd-guard"],
     hasBaseline: true,
-    /** See `etcdGuard`. */
+    /** The program keeps the node's API server away from unhealthy members: see `etcdGuard`. */
     parameters: { GUARD_PROGRAM: required() },
   },
   "list-etcd-members": { roles: etcdMembers, parameters: members },
-  /** It brings its program, because the installed script of version 1.1.0 would defragment all members at each call. */
+  /** This step brings its own program, because the installed script of version 1.1.0 would defragment all members at each call. */
   "defragment-etcd": {
     program: "role",
     isLong: true,
@@ -130,12 +131,12 @@ export const etcdSteps = defineSteps({
     parameters: {
       ...members,
       ACTION: required<"begin" | "member" | "end">(),
-      /** These two are only for the action `member`. */
+      /** The next two parameters are only for the action `member`. */
       MEMBER_ID: optional(),
       STACKED: optional<"yes">(),
     },
   },
-  /** It runs on the control plane nodes of an external etcd. */
+  /** This step runs on the control plane nodes of a cluster with an external etcd. */
   "hold-etcd-member": {
     program: "role",
     parameters: {
@@ -154,7 +155,7 @@ export const etcdSteps = defineSteps({
       /** The host that leaves service or returns. */
       GUARDED_NAME: required(),
       GUARDED_ADDRESS: required(),
-      /** See `existingEtcd`. */
+      /** etcd's client URLs, separated by spaces, and the prefix of the API servers' keys. */
       ETCD_ENDPOINTS: required(),
       ETCD_PREFIX: required(),
     },

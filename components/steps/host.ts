@@ -1,3 +1,4 @@
+// Defines the steps that hosts of any role run. A step is a script that runs on a host; definition.ts explains the fields.
 import type { Role } from "../../config/facts/topology";
 import {
   adoptee,
@@ -27,7 +28,7 @@ const preparation = {
   APT_SOURCE: harmless(required()),
   /** The mirror's key. */
   APT_KEY: harmless(required()),
-  /** From the distribution, separated by spaces. */
+  /** The packages to install from the distribution, separated by spaces. */
   PACKAGES: harmless(required()),
   /** Services that must not start at their packages' installation, separated by spaces; empty for none. */
   SERVICES: harmless(required()),
@@ -37,7 +38,7 @@ const preparation = {
   PROXY_EXCEPTIONS: restarts("containerd", "the addresses that bypass it change", required()),
   /** Lines for /etc/hosts; may be empty. */
   HOSTS_ENTRIES: harmless(required()),
-  /** Without it, the preparation removes the firewall that the host may have. */
+  /** If this is not given, the preparation removes the firewall that an earlier run may have set up. */
   HAS_FIREWALL: harmless(optional<"yes">()),
 };
 
@@ -50,7 +51,7 @@ const prepare = {
 
 /** What any host goes through, whatever its role: it is checked, prepared and, when it leaves the cluster, cleaned. */
 export const hostSteps = defineSteps({
-  /** Its program is `preflightProgram`. */
+  /** Checks a host before anything changes there. `preflightProgram` builds this step's program. */
   preflight: {
     resources: ["preflight", "recheck"],
     parameters: {
@@ -75,27 +76,27 @@ export const hostSteps = defineSteps({
       POD_RESOLV_CONF: required(),
       /** The pod network's name, if it cannot send from the loopback interface. */
       NETWORK_CARD_FOR: required(),
-      /** See `PodNetwork.kernelNeeds`; separated by spaces. */
+      /** The oldest kernel version, `btf` and the modules that the pod network needs, separated by spaces. */
       KERNEL_NEEDS: required(),
       /** `address port` of the API's endpoint; empty where nobody would answer. */
       REACH: required(),
       /**
-       * Suspected conflicts with other hosts, `kind value host` a line: an identity that must differ from that host's, or `peer`
-       * and an address that there must be a route to. In the preflight a virtual IP only, in the recheck what the comparison of
-       * all preflights has found.
+       * Suspected conflicts with other hosts, one `kind value host` per line. A line has an identity that must differ from that host's, or
+       * the kind `peer` and an address that this host must have a route to. The first preflight only gets a virtual IP here. The recheck
+       * gets what the comparison of all preflights has found.
        */
       SUSPECTED: required(),
-      /** Empty where the host is no load balancer with one. */
+      /** Empty unless the host is a load balancer with a virtual IP. */
       VIRTUAL_IP: required(),
-      /** The API's, `host:port`, on control planes; empty on other hosts. */
+      /** The API's endpoint, `host:port`, on control plane nodes; empty on other hosts. */
       ENDPOINT: required(),
-      /** See `lowestContainerdFor`; only given to nodes, if Kubernetes has such a limit. */
+      /** The oldest containerd that the version of Kubernetes supports. Only given to nodes, and only if there is such a limit. */
       LOWEST_CONTAINERD: optional(),
-      /** The paths of the user's static pods and their files, which a new control plane may have already; separated by spaces. */
+      /** The paths of the user's static pods and their files, separated by spaces. A new control plane node may have them already. */
       POD_FILES: optional(),
       IPV6_ADDRESS: optional(),
       ...adoptee,
-      /** Given if steps move the cluster to that endpoint, so a control plane may still have another one. */
+      /** Given if the cluster is moving to `ENDPOINT`, so a control plane node may still have another endpoint. */
       ENDPOINT_MOVES: optional<"yes">(),
       ...rollbackFrom,
       /** Only given if the stack file has the section `firewall`. */
@@ -147,13 +148,13 @@ export const hostSteps = defineSteps({
       SHA256_ARM64: required(),
     },
   },
-  /** A member gets its new packages and settings with its update. */
+  /** A node that has joined already gets its new packages and settings only with its update. */
   "prepare-node": {
     ...prepare,
     roles: nodes,
     parameters: {
       ...preparation,
-      /** These two are as in `update-worker`. */
+      /** The next two parameters are as in `update-worker`. */
       KUBERNETES_VERSION: harmless(required()),
       CLUSTER_VERSION: harmless(optional()),
       /** The repository of a kubelet that is held at another minor version; not given with a mirror. */
@@ -163,7 +164,7 @@ export const hostSteps = defineSteps({
       /** Kubernetes' apt repository, with a slash at its end; empty with a mirror. */
       KUBERNETES_REPOSITORY: harmless(required()),
       ...allHarmless(nodeServices),
-      /** As in the preflight. */
+      /** The oldest containerd that the version of Kubernetes supports. */
       LOWEST_CONTAINERD: harmless(optional()),
       /** `hosts.toml` for all registries; empty without a mirror, and if `configure-registries` writes it. */
       REGISTRY_MIRROR: harmless(required()),
@@ -186,7 +187,7 @@ export const hostSteps = defineSteps({
       EXISTING_ETCD: harmless(optional<"yes">()),
       /** Whether the node is a load balancer, too. */
       HAS_LOAD_BALANCER: harmless(required<"yes" | "no">()),
-      /** Only given to control planes, if kubelets request serving certificates. */
+      /** Only given to control plane nodes, if kubelets request serving certificates. */
       APPROVES_KUBELETS: harmless(optional<"yes">()),
       /** Only given with `ADOPT`. */
       ADDRESS: harmless(optional()),
@@ -205,14 +206,14 @@ export const hostSteps = defineSteps({
     isStartedOnHost: true,
     parameters: { ROLE: required<Role>(), CLUSTER_ID: required(), LOGIN_USER: required() },
   },
-  /** Its program is `claimProgram`. It is the only step that gets no `HOST_NAME`. */
+  /** Marks a host as this cluster's. `claimProgram` builds the program. This is the only step that gets no `HOST_NAME`. */
   claim: { parameters: { CLUSTER_ID: required() } },
   "configure-firewall": {
     roles: everyHost,
     resources: ["firewall", "admit-hosts", "dismiss-hosts"],
     hasBaseline: true,
     parameters: {
-      /** See `firewallRules`. */
+      /** The host's nftables table: see `firewallRules`. */
       RULES: required(),
       /** The addresses to admit, separated by spaces. It is empty if all hosts are in trusted networks. */
       HOSTS: required(),
@@ -228,9 +229,9 @@ export const hostSteps = defineSteps({
     parameters: {
       ADDRESS: required(),
       EXPORTER_PORT: required(),
-      /** See `metricsRules`. */
+      /** The nftables rules that limit who may read metrics. */
       METRICS_RULES: required(),
-      /** See `exporterUnit`. */
+      /** The systemd unit of the host's exporter. */
       EXPORTER_UNIT: required(),
     },
   },

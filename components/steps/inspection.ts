@@ -1,3 +1,4 @@
+// Defines the steps with which the CLI inspects a host. A step is a script that runs on a host; definition.ts explains the fields.
 import { defineSteps, required } from "./definition";
 
 const program = "inspection";
@@ -32,7 +33,7 @@ export const inspectionSteps = defineSteps({
   "render-manifests": {
     program,
     parameters: {
-      /** Its folder of patches is the relative path `patches`. */
+      /** kubeadm's configuration, whose directory of patches is the relative path `patches`. */
       KUBEADM_CONFIG: required(),
       /** A line for each of kubeadm's patches: the name of its file, and its text in JSON. */
       PATCHES: required(),

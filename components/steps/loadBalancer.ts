@@ -1,3 +1,5 @@
+// Defines the steps for the load balancers in front of the API servers. A step is a script that runs on a host; definition.ts explains
+// the fields.
 import type { ManagedLoadBalancerSpec } from "../../config/schema/spec";
 import { droppedKeys, loadBalancers } from "./common";
 import {
@@ -12,7 +14,7 @@ import {
 
 type Kind = ManagedLoadBalancerSpec["kind"];
 
-/** How the load balancers share a virtual IP. All three are empty without one, and keepalived's configuration changes with them. */
+/** How the load balancers share a virtual IP. All three values are empty without one, and keepalived's configuration changes with them. */
 const virtualIp = {
   VIRTUAL_IP: harmless(required()),
   /** `name address`, a line for each load balancer, this one included. */
@@ -21,7 +23,7 @@ const virtualIp = {
   TAKEOVER_SECONDS: harmless(required()),
 };
 
-/** The load balancer in front of the API servers. */
+/** The steps that configure and verify a load balancer. */
 export const loadBalancerSteps = defineSteps({
   "configure-load-balancer": {
     roles: loadBalancers,
@@ -30,22 +32,22 @@ export const loadBalancerSteps = defineSteps({
     parameters: {
       ADDRESS: harmless(required()),
       KIND: readByPlan(required<Kind>()),
-      /** `BALANCER_CONFIG` changes with it. */
+      /** The port is `harmless` by itself, because `BALANCER_CONFIG` changes with it. */
       PORT: harmless(required()),
-      /** It follows a change of keys, which has its own line in the plan. */
+      /** The certificate only changes with the cluster's keys, which have their own line in the plan. */
       CA_CERTIFICATE: harmless(required()),
       ...droppedKeys,
       BALANCER_CONFIG: restarts("load-balancer", "its settings", required()),
-      /** A program whose exit status says whether the load balancer on its host answers. */
+      /** A program whose exit code says whether the load balancer on its host answers. */
       BALANCER_CHECK: harmless(required()),
       ...virtualIp,
       /** Empty without a virtual IP; `@INTERFACE@` stands for the interface with the host's address. */
       KEEPALIVED_CONFIG: restarts("load-balancer", "the virtual IP", required()),
-      /** A line for each: its name, its port, and the names of its nodes. `BALANCER_CONFIG` changes with them. */
+      /** A line for each forwarded port: its name, its number, and the names of its nodes. `BALANCER_CONFIG` changes with them. */
       FORWARDED_PORTS: readByPlan(optional()),
-      /** See `hasApiGuard`. */
+      /** The program that keeps connections away from unhealthy API servers. Only given if `hasApiGuard`. */
       GUARD_PROGRAM: restarts("load-balancer", "its guard", optional()),
-      /** See `nodeGuard`. `BALANCER_CONFIG` changes with its nodes and ports. */
+      /** The program that closes the connections to a dead node. `BALANCER_CONFIG` changes with its nodes and ports. */
       NODE_GUARD_PROGRAM: harmless(optional()),
     } satisfies WithEffects<"load-balancer">,
   },

@@ -1,3 +1,4 @@
+// Defines the steps that Kubernetes nodes run. A step is a script that runs on a host; definition.ts explains the fields.
 import type { Role } from "../../config/facts/topology";
 import type { EtcdTopology } from "../../config/schema/spec";
 import {
@@ -32,7 +33,7 @@ export type NodeService = Exclude<
   "load-balancer" | "static-pod" | "kube-proxy" | "pod-network"
 >;
 
-/** What the updates of control planes and workers share. `nodeUpdateParameters` builds the values. */
+/** The parameters that the updates of control plane nodes and workers share. `nodeUpdateParameters` builds the values. */
 export const nodeUpdate = {
   /** The user's arguments of the kubelet, separated by spaces. */
   KUBELET_ARGUMENTS: readByPlan(required()),
@@ -43,7 +44,7 @@ export const nodeUpdate = {
   ...servedPorts,
 };
 
-/** The steps with which control planes and workers get their secrets, join, and follow the stack file. */
+/** The steps with which nodes get their secrets, join, and follow later changes of the stack file. */
 export const nodeSteps = defineSteps({
   "certificates-control-plane": {
     roles: controlPlanes,
@@ -51,28 +52,28 @@ export const nodeSteps = defineSteps({
     hasBaseline: true,
     parameters: {
       CA_CERTIFICATE: required(),
-      /** With the join credential. */
+      /** A kubeconfig with the credential for `kubeadm join`. */
       JOIN_KUBECONFIG: required(),
       CA_KEY: required(),
       FRONT_PROXY_CA_CERTIFICATE: required(),
       FRONT_PROXY_CA_KEY: required(),
       ETCD_CA_CERTIFICATE: required(),
-      /** Only with stacked etcd: otherwise no control plane may issue its certificates. */
+      /** Empty unless etcd is stacked: otherwise no control plane node may issue etcd's certificates. */
       ETCD_CA_KEY: required(),
-      /** For etcdctl; with external or existing etcd also for the API server, whose certificate kubeadm issues with stacked etcd. */
+      /** etcdctl uses this certificate. So does the API server, except with stacked etcd, where kubeadm issues one for it. */
       ETCD_CLIENT_CERTIFICATE: required(),
       ETCD_CLIENT_KEY: required(),
       SERVICE_ACCOUNT_KEY: required(),
       SERVICE_ACCOUNT_PUBLIC_KEY: required(),
       ADMIN_KUBECONFIG: required(),
-      /** The CA for people's kubeconfigs. Only given while it differs from the one that signs for the hosts. */
+      /** The CA for people's kubeconfigs. Only given while it differs from the CA that signs for the hosts. */
       NEXT_CA_CERTIFICATE: optional(),
       NEXT_CA_KEY: optional(),
       ...droppedKeys,
       /** See `backupSettings`; empty unless etcd is stacked, and if backups are disabled. */
       BACKUP_SETTINGS: required(),
       ...existingEtcd,
-      /** The control planes' files, secret ones too: an object in JSON with the text of each. */
+      /** The user's files for control plane nodes, including secret files: an object in JSON with the text of each. */
       FILES: required(),
     },
     runsAgainFor: { ...afterRestore, AFTER_MAINTENANCE: optional() },
@@ -93,14 +94,14 @@ export const nodeSteps = defineSteps({
       ADDRESS: required(),
       CLUSTER_ID: required(),
       ENDPOINT: required(),
-      /** Whose ~/.kube/config is written; empty for nobody's. */
+      /** The user whose ~/.kube/config is written; empty for none. */
       KUBECONFIG_USER: required(),
       KUBEADM_CONFIG: required(),
       ...patches,
       ETCD_TOPOLOGY: required<EtcdTopology>(),
-      /** Given in a restore: a control plane that was a member returns to the restored cluster, and any other host is left alone. */
+      /** Given in a restore: a control plane node that was a member returns to the restored cluster, and any other host is left alone. */
       ONLY_RETURN: optional<"yes">(),
-      /** These three are only given to the workers of a cluster that is both restored and rolled back. */
+      /** The next three parameters are only given to the workers of a cluster that is both restored and rolled back. */
       ...rollbackFrom,
       KUBELET_ARGUMENTS: optional(),
       CLIENT_ENVIRONMENT: optional(),
@@ -134,17 +135,17 @@ export const nodeSteps = defineSteps({
       CERTIFICATE_NAMES: harmless(required()),
       /** kubeadm's certificates that expire before this time are renewed. */
       CERTIFICATES_UNTIL: readByPlan(required()),
-      /** Whose ~/.kube/config is written; empty for nobody's. */
+      /** The user whose ~/.kube/config is written; empty for none. */
       KUBECONFIG_USER: harmless(required()),
       ETCD_TOPOLOGY: harmless(required<EtcdTopology>()),
       ...nodeUpdate,
       ...keysStage,
-      /** The configuration for the manifests, if it is not the shared one: with own settings or patches. */
+      /** The configuration for the static pods' manifests. Only given if own settings or patches make it differ from the shared one. */
       OWN_CONFIG: readByPlan(optional()),
       ...patches,
-      /** See `failoverServerOf`. `serverMoveActions` has the line in the plan. */
+      /** See `failoverServerOf`. The plan gets its line about a change from `serverMoveActions`. */
       FAILOVER_SERVER: harmless(optional()),
-      /** When an API server begins to verify kubelets. Only given if they request serving certificates, which `KUBEADM_CONFIG` says. */
+      /** When the API server begins to verify kubelets. Only given if `KUBEADM_CONFIG` makes them request serving certificates. */
       VERIFY_KUBELETS: harmless(optional<"later" | "now">()),
       /** Makes the step do only what a rollback needs before the update: see `RollbackMode`. */
       ROLLBACK: harmless(optional<"in-turns" | "in-place">()),

@@ -1,3 +1,4 @@
+// Defines the steps with which the CLI operates a running cluster. A step is a script that runs on a host; definition.ts explains the fields.
 import type { Role } from "../../config/facts/topology";
 import { adoptee, controlPlanes, everyHost, existingEtcd, servedPorts } from "./common";
 import { defineSteps, optional, required } from "./definition";
@@ -6,26 +7,29 @@ import { defineSteps, optional, required } from "./definition";
 const duties = {
   ADDRESS: required(),
   ROLE: required<Role>(),
-  /** The hosts with an etcd member, by `hostLines`; empty if this host has none. */
+  /** The hosts with an etcd member, as `hostLines` writes them; empty if this host has no member. */
   MEMBERS: required(),
-  /** Empty if the host is no load balancer, or if no other one can take the address over. */
+  /** Empty if the host is not a load balancer, or if no other load balancer can take the address over. */
   VIRTUAL_IP: required(),
 };
 
-/** Whether the updates of the operating system count; `held`: only those that the system leaves to the maintenance. */
+/** Whether the operating system's updates count. With `held`, only the packages count that automatic updates leave to the maintenance. */
 const packages = { PACKAGES: required<"yes" | "held" | "no">() };
 
-/** What the commands do on any host of a running cluster: status, drift, drills, maintenance, and its release. */
+/** The steps for the status, drift, drills, maintenance, and the release of a cluster from its stack. */
 export const operationSteps = defineSteps({
   observe: {
     roles: everyHost,
     parameters: {
       ADDRESS: required(),
-      /** What the host has: `load-balancer`, `forwarded-ports`, `control-plane`, `etcd`, `existing-etcd`, `key-replacement` and `waiting`, separated by spaces. Or only `kubelet`, or only `volumes`. */
+      /**
+       * What to observe, separated by spaces: `load-balancer`, `forwarded-ports`, `control-plane`, `etcd`, `existing-etcd`,
+       * `key-replacement` and `waiting`. `kubelet` and `volumes` each stand alone.
+       */
       PARTS: required(),
       /** The section of HAProxy's statistics; empty without HAProxy. */
       BACKEND: required(),
-      /** Empty without one. */
+      /** Empty without a virtual IP. */
       VIRTUAL_IP: required(),
       /** The nodes whose kubelets the API server on this host asks, a line each. */
       NODE_NAMES: required(),
@@ -62,10 +66,10 @@ export const operationSteps = defineSteps({
     isLong: true,
     parameters: {
       ACTION: required<"list" | "begin" | "report" | "end">(),
-      /** The node that the drill takes away. This and the following ones are only given where the action needs them. */
+      /** The node that the drill takes down. This parameter and the following ones are only given if the action needs them. */
       NODE: optional(),
       LIMIT_SECONDS: optional(),
-      /** These two are as in `verify`. */
+      /** The next two parameters are as in `verify`. */
       DNS_ADDRESS: optional(),
       DNS_DOMAIN: optional(),
       /** `host:port`, and the number of connections to open there. Only given with the setting `ingress`. */
@@ -85,7 +89,7 @@ export const operationSteps = defineSteps({
     roles: everyHost,
     parameters: {
       ...packages,
-      /** When to reboot the host. After `ask` it remembers until its next boot that it always has to be. */
+      /** When to reboot the host. After `ask`, the host remembers until its next boot that a reboot was requested. */
       REBOOT: required<"needed" | "always" | "ask">(),
       /** A digest of the wanted hosts' names. A host that was asked in a call for other hosts does not count as asked. */
       ROUND: optional(),
@@ -101,7 +105,7 @@ export const operationSteps = defineSteps({
       /** Whether to reboot the host in any case. Otherwise it is only rebooted if it needs that. */
       REBOOT: required<"yes" | "no">(),
       DRAIN_SECONDS: required(),
-      /** The load balancer's. */
+      /** The load balancer's port. */
       PORT: required(),
       ...existingEtcd,
       ...servedPorts,
@@ -109,15 +113,15 @@ export const operationSteps = defineSteps({
   },
   "verify-host": { roles: everyHost, isLong: true, parameters: duties },
   "end-maintenance": { roles: everyHost, parameters: { ROLE: required<Role>() } },
-  /** Says what a host can download. A host of any role gets the scripts of a control plane for it. */
+  /** Checks what a host can download. For this step, a host of any role gets the shared scripts of a control plane node. */
   "read-route": {
     program: "role",
     needs: ["debian-trial"],
     parameters: {
       QUESTION: required<"host" | "packages" | "http" | "images" | "apis">(),
-      /** What is asked about, one a line. It may have the logins of registries. */
+      /** The items to check, one per line. They may contain the logins of registries. */
       ITEMS: required(),
-      /** These four are as in `prepare-node`. */
+      /** The next four parameters are as in `prepare-node`. */
       PROXY_EXCEPTIONS: required(),
       APT_SOURCE: optional(),
       APT_KEY: optional(),
@@ -137,7 +141,7 @@ export const operationSteps = defineSteps({
       ACTION: required<
         "check" | "check-cluster" | "hold" | "mark" | "clean-cluster" | "clean-etcd" | "clean-host"
       >(),
-      /** These two are as in `prepare-node`. */
+      /** The next two parameters are as in `prepare-node`. */
       APT_SOURCE: required(),
       KUBERNETES_REPOSITORY: required(),
     },

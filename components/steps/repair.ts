@@ -1,3 +1,4 @@
+// Defines the steps of `kubeadm-ha repair`. A step is a script that runs on a host; definition.ts explains the fields.
 import type { Role } from "../../config/facts/topology";
 import { patches } from "./common";
 import { defineSteps, optional, required } from "./definition";
@@ -6,7 +7,7 @@ import { defineSteps, optional, required } from "./definition";
 const host = {
   ROLE: required<Role>(),
   ADDRESS: required(),
-  /** The hosts with an etcd member, by `hostLines`; empty if this host has none. */
+  /** The hosts with an etcd member, as `hostLines` writes them; empty if this host has no member. */
   MEMBERS: required(),
 };
 
@@ -31,7 +32,7 @@ export const repairSteps = defineSteps({
       ...host,
       /** The caller's time, in seconds since 1970. */
       NOW: required(),
-      /** Default: any cluster's. */
+      /** The cluster that the host must belong to. Default: any cluster. */
       CLUSTER_ID: optional(),
       /** For how long a part may take to start. Default: 0. */
       WAIT_SECONDS: optional(),
@@ -44,14 +45,14 @@ export const repairSteps = defineSteps({
     disturbs: true,
     parameters: {
       ...host,
-      /** Separated by spaces; empty to only mark the beginning of a repair. */
+      /** The remedies to apply, separated by spaces; empty to only mark the beginning of a repair. */
       REMEDIES: required(),
       ONLY_CHECK: optional<"yes">(),
       /** A worker that joins again gets the join credential, and the configuration and the patches of its join. */
       JOIN_KUBECONFIG: optional(),
       JOIN_CONFIG: optional(),
       ...patches,
-      /** A control plane that issues certificates gets the configuration of its update. */
+      /** A control plane node that issues certificates gets the configuration of its update. */
       KUBEADM_CONFIG: optional(),
       /** A host with a corrupt binary gets the package sources of its preparation. */
       APT_SOURCE: optional(),

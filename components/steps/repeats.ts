@@ -1,16 +1,20 @@
+// Pulumi only runs a step again when its input changes. This file adds the parameters that force that: for a part of the cluster that a
+// failed run may have left half changed, and for a step that has not written its baseline yet.
 import { steps, type Step } from "./steps";
 
-/** Besides each host, the cluster and the add-ons are the parts whose steps can run once more. No host's name has a space. */
+/** A part whose steps can be repeated is a host, the cluster or the add-ons. No host's name has a space, so these names cannot collide. */
 export const clusterPart = "the cluster";
-/** See {@link clusterPart}. */
+/** The name of the part that consists of all add-ons. */
 export const addonsPart = "the add-ons";
 
 /**
- * The parameters with which a Command of a run begins. `BASELINE` makes the step write its baseline. Being an input, it also runs the steps
- * once more that ran before there were baselines: taking the files as they are would make earlier manual changes the baseline.
- * `REPEATED` makes the step run once more after a run that did not finish, and is left out if that never was necessary.
+ * Returns the parameters that precede a Command's own.
  *
- * @param repeats see `RunRecord.repeats`.
+ * - `BASELINE` makes the step record what it has put on the host, for `kubeadm-ha drift`. As a new input, it also repeats steps that ran
+ *   before there were baselines. Recording their files as they are would make earlier manual changes the baseline.
+ * - `REPEATED` makes the step run again after a run that did not finish. It is left out if that has never been necessary.
+ *
+ * @param repeats the number of each part's last repetition: see `RunRecord.repeats`.
  */
 export function runParameters(
   step: Step,

@@ -1,4 +1,5 @@
-// All steps, and the types that follow from their definitions.
+// Collects the definitions of all steps (scripts that run on hosts), and derives types from them. With these types, the compiler checks
+// that a caller passes a step exactly its parameters.
 import { backupSteps } from "./backup";
 import { clusterSteps } from "./cluster";
 import { controlPlaneSteps } from "./controlPlane";
@@ -33,7 +34,7 @@ const definitions = {
 };
 type Definitions = typeof definitions;
 
-/** The name of a step, which is also that of its script. */
+/** The name of a step, which is also the name of its script. */
 export type Step = keyof Definitions;
 
 /** The definition of each step. */
@@ -59,10 +60,10 @@ export type InspectionStep = StepWith<{ program: "inspection" }>;
 /** Steps of `kubeadm-ha convert`. */
 export type ConversionStep = StepWith<{ program: "conversion" }>;
 
-/** What the names of those Commands end with that can restart a member's kubelet. */
+/** The suffixes of the Commands that can restart a member's kubelet, such as `update` in `cp1-update`. */
 export type DisturbingStep = Definitions[StepWith<{ turns: unknown }>]["turns"][number];
 
-/** The values of a table of parameters. */
+/** Turns a table of parameters into the type of their values: `{ A: required(), B: optional<"yes">() }` gives `{ A: string; B?: "yes" }`. */
 export type ValuesOf<Table extends ParameterTable> = {
   -readonly [K in keyof Table as Table[K]["isOptional"] extends true ? never : K]: NonNullable<
     Table[K]["value"]
@@ -79,7 +80,7 @@ export type Values<S extends Step> = Omit<ValuesOf<Definitions[S]["parameters"]>
 /** The values that each step's script reads. */
 export type StepParameters = { [S in Step]: Values<S> & { HOST_NAME: string } };
 
-/** The values of a step that a builder sets for the run and for the plan alike. Those in `Late` have the type `T`. */
+/** The values of a step, built by the same function for the run and for the plan. Those named in `Late` have the type `T`, such as an Output. */
 export type BuiltParameters<S extends Step, T = string, Late extends string = never> = {
   readonly [K in keyof Values<S>]: K extends Late ? T : Values<S>[K];
 };
@@ -107,7 +108,7 @@ export type CommandName<S extends Step = Step> =
 /** The steps that a Command with this name can run. */
 export type StepNamed<Name> = { [S in Step]: Name extends CommandName<S> ? S : never }[Step];
 
-/** A step's parameters and the values that make it run again, in the order of its standard input. */
+/** Returns a step's parameters and the values that make it run again, in the order of its standard input. */
 export function tableOf(step: Step): ParameterTable {
   const { parameters, runsAgainFor } = steps[step];
   const hostName: ParameterTable =
@@ -115,7 +116,7 @@ export function tableOf(step: Step): ParameterTable {
   return { ...hostName, ...parameters, ...runsAgainFor };
 }
 
-/** The values as a step gets them: in the order of its definition, and without those that it leaves out. */
+/** Returns the values as a step gets them: in the order of its definition, and without missing values and empty optional ones. */
 export function writtenValues(step: Step, values: object): Record<string, string> {
   const given = values as Readonly<Record<string, string | undefined>>;
   const written: Record<string, string> = {};

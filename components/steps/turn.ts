@@ -1,3 +1,5 @@
+// A turn is the time in which a node may be disturbed. `begin-turn` checks that the applications can stand it, and drains the node if
+// necessary. `end-turn` returns the node to service. definition.ts explains the fields of these steps.
 import { controlPlanes, turnRules, userCommands } from "./common";
 import { defineSteps, optional, required } from "./definition";
 
@@ -21,7 +23,7 @@ const turnStep = {
   runsAgainFor: { TURN_NUMBER: required() },
 } as const;
 
-/** The steps around each disturbance of a node. They run on a control plane. */
+/** The steps around each disturbance of a node. They run on a control plane node. */
 export const turnSteps = defineSteps({
   "begin-turn": {
     ...turnStep,
@@ -29,17 +31,17 @@ export const turnSteps = defineSteps({
     parameters: {
       ...turn,
       DRAIN_SECONDS: required(),
-      /** `KubeletLimits` in JSON, if the kubelet gets other ones. */
+      /** `KubeletLimits` in JSON. Only given if the kubelet's limits change. */
       KUBELET: optional(),
       /** Set if the host may go down after its drain, and with it the pods of DaemonSets. */
       REBOOTS: optional<"true">(),
-      // This step only parses the commands for the end.
+      // This step runs `BEFORE_NODE`, and only checks that it can parse `AFTER_NODE`.
       ...userCommands,
     },
   },
   "end-turn": {
     ...turnStep,
-    /** For `TURN_BEGUN`, see `hasBegun`. */
+    /** `TURN_BEGUN` says whether `begin-turn` has done anything that this step must end. */
     parameters: { ...turn, TURN_BEGUN: required<"yes" | "no">(), AFTER_NODE: optional() },
   },
   /** `QUESTION` is a `TurnQuestion` in JSON. */

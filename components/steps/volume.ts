@@ -1,3 +1,5 @@
+// Defines the steps that list local volumes and move them between nodes. A step is a script that runs on a host; definition.ts explains
+// the fields.
 import { controlPlanes, turnRules } from "./common";
 import { defineSteps, optional, required } from "./definition";
 
@@ -39,7 +41,7 @@ export const volumeSteps = defineSteps({
     disturbs: true,
     parameters: {
       ACTION: required<DirectoryAction>(),
-      /** The path of each volume on this node, a line each. */
+      /** The path of each volume on this node, one per line. */
       PATHS: required(),
       /** The node to which the volumes move. */
       TARGET: optional(),
