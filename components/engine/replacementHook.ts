@@ -25,14 +25,14 @@ export function replacementHook(
   return new pulumi.ResourceHook(
     `kubeadm-ha-keep-${reason}-${cluster}`,
     ({ urn }) => {
-      if (existing.has(urn)) throw new Error(refusal(urn, reason));
+      if (existing.has(urn)) throw new Error(refusal(urn, reason, cluster));
     },
     { onDryRun: true },
   );
 }
 
 /** The message for a resource that is about to be replaced. */
-export function refusal(urn: string, reason: KeptFor): string {
+export function refusal(urn: string, reason: KeptFor, cluster: string): string {
   const name = nameIn(urn);
   const explained = {
     identity:
@@ -43,7 +43,7 @@ export function refusal(urn: string, reason: KeptFor): string {
       "  fix: to run all steps again, only replace Commands: pulumi up --replace '**Command::*'",
     maintenance:
       "belongs to a host with `maintenance: true` or `gone: true`, whose steps cannot run again; nothing was changed\n" +
-      "  fix: if the host is back, remove `maintenance: true`; or replace the Commands of other hosts only: pulumi up --replace '**Command::*-HOST-*'",
+      `  fix: if the host is back, remove \`maintenance: true\`; or replace Commands of other hosts only, each by its whole name: pulumi up --replace '**Command::${cluster}-HOST-STEP'`,
   };
   return `${name} ${explained[reason]}\n  (if it was marked by \`pulumi state taint\`: pulumi state untaint '${urn}')`;
 }

@@ -11,9 +11,15 @@ it("the replacement of a key is refused with its name and a fix", () => {
   const text = refusal(
     "urn:pulumi:prod::kubeadm-ha::a$tls:index/privateKey:PrivateKey::cluster-ca",
     "identity",
+    "cluster",
   );
   expect(text).toMatch(/^cluster-ca is part of the cluster's identity and cannot be replaced/);
   expect(text).toContain("pulumi up --replace '**Command::*'");
+});
+
+it("the refusal for a host in maintenance advises whole names, which select no other host", () => {
+  const urn = "urn:pulumi:prod::infra::a$command:remote:Command::prod-gpu-w1-claim";
+  expect(refusal(urn, "maintenance", "prod")).toContain("--replace '**Command::prod-HOST-STEP'");
 });
 
 it("a Pulumi that cannot list a stack's resources stops the run, with a version that can", async () => {

@@ -96,8 +96,26 @@ describe("a worker", () => {
     const { code, stderr } = host.join(worker);
     expect(code).toBe(1);
     expect(stderr).toContain("has no credential to join the cluster; nothing was changed");
-    expect(stderr).toContain("--replace '**Command::*-w1-*'");
     expect(host.kubeadmCalls()).toEqual([]);
+  });
+
+  it("without a credential is advised to replace only its own steps", () => {
+    host.join(worker);
+    host.cluster.deleteNode("w1");
+    host.forget();
+    // Pulumi matches a glob against the whole URN: `**` stands for any text, and `*` for any text without a colon.
+    const globs = [...host.join(worker).stderr.matchAll(/--replace '([^']+)'/g)].map(
+      ([, glob = ""]) =>
+        new RegExp(`^${glob.replaceAll(/\*+/g, (stars) => (stars === "*" ? "[^:]*" : ".*"))}$`),
+    );
+    const names = ["w1", "gpu-w1", "w1-b"].flatMap((name) => [
+      `cluster-${name}-certificates`,
+      `cluster-${name}-join`,
+    ]);
+    const selected = names.filter((name) =>
+      globs.some((glob) => glob.test(`urn:pulumi:prod::infra::command:remote:Command::${name}`)),
+    );
+    expect(selected).toEqual(["cluster-w1-certificates", "cluster-w1-join"]);
   });
 
   it("whose Node was deleted joins again, without the old interfaces of the pod network", () => {

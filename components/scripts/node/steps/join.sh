@@ -116,8 +116,10 @@ clear_interrupted_join() {
 # connection. It also tries again while the old Node of a worker that was down still counts as Ready.
 join_cluster() {
   local said
+  # The fix names both steps in full, because any wildcard beside the name w1 would also select a host such as gpu-w1 or w1-b.
+  local both_steps="--replace '**Command::cluster-$HOST_NAME-certificates' --replace '**Command::cluster-$HOST_NAME-join'"
   [[ -f $JOIN_CONF ]] || die "this host has no credential to join the cluster; nothing was changed" \
-    "run \`pulumi up --replace '**Command::*-$HOST_NAME-*'\`, which resets the host and lets it join"
+    "run \`pulumi up $both_steps\`, which resets the host and lets it join; in your own program, write the component's name in place of \`cluster\`"
   clear_interrupted_join
   [[ $ROLE == worker ]] || install_pki
   write_if_changed "$STATE/kubeadm-join.yaml" 0600 "$KUBEADM_CONFIG"
