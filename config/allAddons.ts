@@ -20,7 +20,7 @@ export function allAddonsOf(
 ): Addon[] {
   const { localStorage, ingress, network } = spec;
   const addons = [...addonsOf(spec, (name) => charts?.addons.get(name)?.[rendering])];
-  const addon = (name: string, objects: readonly object[]): Addon => ({
+  const builtInAddon = (name: string, objects: readonly object[]): Addon => ({
     name,
     manifest: objects.map((object) => `---\n${JSON.stringify(object)}\n`).join(""),
     // Without a pod network no pod starts.
@@ -37,9 +37,9 @@ export function allAddonsOf(
       );
     const settings = { ...ingress, gatewayApi: ingress.gatewayApi ?? addons.some(hasGateways) };
     const hasClass = ingress.nginxClass !== undefined && addons.some(hasNginxClass);
-    addons.push(addon(ingressAddon, ingressObjects(spec, settings, hasClass)));
+    addons.push(builtInAddon(ingressAddon, ingressObjects(spec, settings, hasClass)));
   }
   if (localStorage?.enabled)
-    addons.unshift(addon(storageAddon, localStorageObjects(spec, localStorage.directory)));
+    addons.unshift(builtInAddon(storageAddon, localStorageObjects(spec, localStorage.directory)));
   return addons;
 }

@@ -95,8 +95,8 @@ export function resolveConfig(file: StackFile): ClusterConfig {
   const { cni } = spec.network;
   const etcdAccess = parseEtcdAccess(file.pki);
   const passwords = parseRegistryPasswords(file.registryPasswords);
-  const isUnread = file.unreadSecrets?.includes("chartSecrets") === true;
-  const secrets = isUnread ? undefined : parseChartSecrets(file.chartSecrets);
+  const lacksChartSecrets = file.unreadSecrets?.includes("chartSecrets") === true;
+  const secrets = lacksChartSecrets ? undefined : parseChartSecrets(file.chartSecrets);
   const charts = orRunError(() =>
     renderCharts(spec, { fileName: file.fileName, passwords, secrets }),
   );

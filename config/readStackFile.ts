@@ -13,8 +13,8 @@ import type { StackTag } from "./sources/yamlTags";
 /** Reads the stack file. The only place that reads Pulumi's configuration. */
 export function readStackFile(): StackFile {
   const prefix = `${pulumi.getProject()}:`;
-  const isOwn = (key: string): boolean => key.startsWith(prefix);
-  const texts = Object.entries(pulumi.runtime.allConfig()).filter(([key]) => isOwn(key));
+  const isOfProject = (key: string): boolean => key.startsWith(prefix);
+  const texts = Object.entries(pulumi.runtime.allConfig()).filter(([key]) => isOfProject(key));
   const encrypted = texts.map(([key]) => key).filter(isEncrypted);
   const file = stackFileOf(
     {
@@ -24,7 +24,7 @@ export function readStackFile(): StackFile {
     },
     Object.fromEntries(texts.map(([key, text]) => [key.slice(prefix.length), text])),
   );
-  return { ...file, ...asWritten(file) };
+  return { ...file, ...textAndTagsOf(file) };
 }
 
 /**
@@ -38,7 +38,7 @@ function isEncrypted(key: string): boolean {
 }
 
 /** What only the text of `Pulumi.<stack>.yaml` shows. Pulumi may have read another file, or added settings from elsewhere. */
-function asWritten(file: StackFile): Pick<StackFile, "text" | "tags"> {
+function textAndTagsOf(file: StackFile): Pick<StackFile, "text" | "tags"> {
   const written = readLocalFile(stackFilePath()) ?? "";
   const text = parseStackText(written, pulumi.getProject());
   const tags = stackTagsIn(written, pulumi.getProject());
@@ -58,7 +58,7 @@ function asWritten(file: StackFile): Pick<StackFile, "text" | "tags"> {
 function stackFilePath(): string {
   const root = pulumi.getRootDirectory();
   const extension =
-    [".yaml", ".yml"].find((one) => existsSync(join(root, `Pulumi${one}`))) ?? ".yaml";
+    [".yaml", ".yml"].find((candidate) => existsSync(join(root, `Pulumi${candidate}`))) ?? ".yaml";
   const project = parseStackText(readLocalFile(join(root, `Pulumi${extension}`)) ?? "", "");
   const directory = project?.top["stackConfigDir"];
   const name = `Pulumi.${pulumi.getStack()}${extension}`;

@@ -9,9 +9,9 @@ export function argumentValues(component: unknown, argument: string): readonly u
 export function argumentsOf(component: unknown): readonly (readonly [unknown, unknown])[] {
   const extraArgs = (component as { extraArgs?: unknown } | null | undefined)?.extraArgs ?? {};
   return Array.isArray(extraArgs)
-    ? (extraArgs as ({ name?: unknown; value?: unknown } | null)[]).map((one) => [
-        one?.name,
-        one?.value,
+    ? (extraArgs as ({ name?: unknown; value?: unknown } | null)[]).map((argument) => [
+        argument?.name,
+        argument?.value,
       ])
     : Object.entries(extraArgs);
 }

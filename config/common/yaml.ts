@@ -38,7 +38,7 @@ export function publicReason(error: YAMLException): string {
 const bytesPerValue = 4;
 
 /** Deeper values would overflow the stack of the functions that walk through them. */
-const mostLevels = 1000;
+const maxDepth = 1000;
 
 /** Whether values of this {@link expandedSize} are too large for the text that they come from. Without aliases they never are. */
 export function exceedsAliasLimit(size: number, textLength: number): boolean {
@@ -55,7 +55,7 @@ export function expandedSize(root: unknown): number {
     }
     const seen = known.get(value);
     if (seen !== undefined) return seen;
-    if (level > mostLevels) return endless;
+    if (level > maxDepth) return endless;
     // A value that contains itself finds this entry.
     known.set(value, endless);
     const total = { size: bytesPerValue, levels: 1 };
@@ -68,5 +68,5 @@ export function expandedSize(root: unknown): number {
     return total;
   };
   const { size, levels } = measure(root, 0);
-  return levels > mostLevels ? Infinity : size;
+  return levels > maxDepth ? Infinity : size;
 }

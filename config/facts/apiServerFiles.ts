@@ -33,14 +33,14 @@ export interface ApiServerFile {
   readonly hasOtherForm?: (content: Tree) => boolean;
 }
 
-const always = (names: string): FirstMinors =>
+const inAllVersions = (names: string): FirstMinors =>
   Object.fromEntries(names.split(/\s+/).map((name) => [name, 0]));
 
-const config = "apiserver.config.k8s.io";
+const configGroup = "apiserver.config.k8s.io";
 
 const stableFrom = (minor: number): FirstMinors => ({
-  [`${config}/v1`]: minor,
-  ...always(`${config}/v1beta1 ${config}/v1alpha1`),
+  [`${configGroup}/v1`]: minor,
+  ...inAllVersions(`${configGroup}/v1beta1 ${configGroup}/v1alpha1`),
 });
 
 /** By the name of the argument. */
@@ -50,7 +50,7 @@ export const apiServerFiles: Readonly<Record<string, ApiServerFile>> = {
     apiVersions: stableFrom(34),
     strictFrom: 0,
     fields: {
-      ...always(`jwt issuer url discoveryURL certificateAuthority audiences audienceMatchPolicy
+      ...inAllVersions(`jwt issuer url discoveryURL certificateAuthority audiences audienceMatchPolicy
         claimValidationRules claim requiredValue expression message claimMappings username groups
         uid prefix extra key valueExpression userValidationRules enabled conditions path`),
       anonymous: 32,
@@ -65,7 +65,7 @@ export const apiServerFiles: Readonly<Record<string, ApiServerFile>> = {
     apiVersions: stableFrom(32),
     strictFrom: 0,
     fields: {
-      ...always(`authorizers type name webhook authorizedTTL unauthorizedTTL timeout failurePolicy
+      ...inAllVersions(`authorizers type name webhook authorizedTTL unauthorizedTTL timeout failurePolicy
         subjectAccessReviewVersion matchConditionSubjectAccessReviewVersion connectionInfo
         kubeConfigFile matchConditions expression`),
       cacheAuthorizedRequests: 34,
@@ -78,34 +78,34 @@ export const apiServerFiles: Readonly<Record<string, ApiServerFile>> = {
   },
   "admission-control-config-file": {
     kind: "AdmissionConfiguration",
-    apiVersions: always(`${config}/v1 apiserver.k8s.io/v1alpha1`),
+    apiVersions: inAllVersions(`${configGroup}/v1 apiserver.k8s.io/v1alpha1`),
     strictFrom: 32,
-    fields: always("plugins name path configuration"),
+    fields: inAllVersions("plugins name path configuration"),
     opaque: "configuration",
     hasOtherForm: (content) => "imagePolicy" in content || "podNodeSelectorPluginConfig" in content,
   },
   "audit-policy-file": {
     kind: "Policy",
-    apiVersions: always("audit.k8s.io/v1"),
+    apiVersions: inAllVersions("audit.k8s.io/v1"),
     list: "rules",
     hasOtherForm: ({ apiVersion, kind }) => apiVersion === "audit.k8s.io/v1" && !kind,
   },
   "encryption-provider-config": {
     kind: "EncryptionConfiguration",
-    apiVersions: always(`${config}/v1`),
+    apiVersions: inAllVersions(`${configGroup}/v1`),
     strictFrom: 31,
-    fields: always(`resources providers aesgcm aescbc secretbox identity kms keys name secret
+    fields: inAllVersions(`resources providers aesgcm aescbc secretbox identity kms keys name secret
       cachesize endpoint timeout`),
     list: "resources",
     hasOtherForm: ({ apiVersion, kind }) => apiVersion === "v1" && kind === "EncryptionConfig",
   },
   "egress-selector-config-file": {
     kind: "EgressSelectorConfiguration",
-    apiVersions: always("apiserver.k8s.io/v1beta1 apiserver.k8s.io/v1alpha1"),
+    apiVersions: inAllVersions("apiserver.k8s.io/v1beta1 apiserver.k8s.io/v1alpha1"),
     versionedFrom: 32,
     strictFrom: 32,
     fields: {
-      ...always(`egressSelections name connection proxyProtocol transport tcp uds url udsName
+      ...inAllVersions(`egressSelections name connection proxyProtocol transport tcp uds url udsName
         tlsConfig caBundle clientKey clientCert`),
       tlsServerName: 36,
     },
@@ -114,7 +114,7 @@ export const apiServerFiles: Readonly<Record<string, ApiServerFile>> = {
     kind: "TracingConfiguration",
     apiVersions: stableFrom(34),
     strictFrom: 32,
-    fields: always("endpoint samplingRatePerMillion"),
+    fields: inAllVersions("endpoint samplingRatePerMillion"),
     hasOtherForm: ({ apiVersion, kind }) => !apiVersion || !kind,
   },
   "storage-compression-config": {},

@@ -20,8 +20,8 @@ export function defaultEtcdVersion(kubernetesVersion: string): string {
 export function lowestEtcdVersion(kubernetesVersion: string): string {
   const minor = minorOf(kubernetesVersion);
   if (minor <= 30) return "3.5.0";
-  const raised = { 31: "1.31.14", 32: "1.32.10", 33: "1.33.6", 34: "1.34.2" }[minor];
-  if (raised === undefined || !lt(kubernetesVersion, raised)) return "3.5.24";
+  const raisedIn = { 31: "1.31.14", 32: "1.32.10", 33: "1.33.6", 34: "1.34.2" }[minor];
+  if (raisedIn === undefined || !lt(kubernetesVersion, raisedIn)) return "3.5.24";
   return minor === 34 ? "3.5.21" : "3.5.11";
 }
 
@@ -77,14 +77,14 @@ export function parseChecksums(
   sha256sums: string,
   version: string,
 ): Partial<Record<Architecture, string>> {
-  const found: Partial<Record<Architecture, string>> = {};
+  const checksums: Partial<Record<Architecture, string>> = {};
   for (const line of sha256sums.split("\n")) {
     const [, sum, file] = /^([0-9a-fA-F]{64})\s+\*?(?:\.\/)?(\S+)\s*$/.exec(line) ?? [];
     for (const architecture of ["amd64", "arm64"] as const) {
       if (sum !== undefined && file === `etcd-v${version}-linux-${architecture}.tar.gz`) {
-        found[architecture] = sum.toLowerCase();
+        checksums[architecture] = sum.toLowerCase();
       }
     }
   }
-  return found;
+  return checksums;
 }

@@ -1,10 +1,12 @@
 // The setting `formerLoadBalancer`: the way to the API that the cluster is leaving, which keeps working while the section is there.
 import type { ManagedLoadBalancerSpec, Spec } from "../schema/spec";
 
-type Both = Pick<Spec, "loadBalancer" | "formerLoadBalancer">;
+type LoadBalancers = Pick<Spec, "loadBalancer" | "formerLoadBalancer">;
 
 /** The former endpoint as `host:port`; `undefined` without the setting. */
-export function formerEndpointText({ formerLoadBalancer: former }: Both): string | undefined {
+export function formerEndpointText({
+  formerLoadBalancer: former,
+}: LoadBalancers): string | undefined {
   return former && `${former.endpoint}:${former.port}`;
 }
 
@@ -16,7 +18,7 @@ export function managedFormerOf({
 }
 
 /** The former load balancer, if it has run on the hosts of the present one. These then also serve its port and its virtual IP. */
-export function sharedFormerOf(spec: Both): ManagedLoadBalancerSpec | undefined {
+export function sharedFormerOf(spec: LoadBalancers): ManagedLoadBalancerSpec | undefined {
   const former = managedFormerOf(spec);
   if (former === undefined || former.hosts.length > 0) return undefined;
   const { loadBalancer } = spec;
@@ -26,7 +28,7 @@ export function sharedFormerOf(spec: Both): ManagedLoadBalancerSpec | undefined 
 }
 
 /** The settings as they were for a former load balancer on other hosts than the present one; `undefined` if there is no such one. */
-export function specOfSeparateFormer<S extends Both>(
+export function specOfSeparateFormer<S extends LoadBalancers>(
   spec: S,
 ): (S & Pick<Spec, "endpoint">) | undefined {
   const loadBalancer = managedFormerOf(spec);

@@ -64,7 +64,7 @@ export const clusterScopedKinds: readonly string[] = [
 
 /** Whether something other than Kubernetes defines the kind. Only Kubernetes has groups without a dot. */
 export function isCustom({ group }: GroupKind): boolean {
-  return group.includes(".") && !builtInGroups.some((own) => group === `${own}.k8s.io`);
+  return group.includes(".") && !builtInGroups.some((builtIn) => group === `${builtIn}.k8s.io`);
 }
 
 /** The API group of an `apiVersion`; empty for the core group. */

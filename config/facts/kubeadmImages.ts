@@ -69,8 +69,8 @@ export function withEtcdKept(spec: Spec): Spec {
   )
     return spec;
   const [, tag] = tagsOf(rollback.from);
-  const kept = withValue(cluster, etcdTagSetting.split("."), tag);
-  return { ...spec, kubernetes: { ...spec.kubernetes, cluster: kept } };
+  const pinnedCluster = withValue(cluster, etcdTagSetting.split("."), tag);
+  return { ...spec, kubernetes: { ...spec.kubernetes, cluster: pinnedCluster } };
 }
 
 /** The settings for a later version. The next minor version ends a rollback, and undoes {@link withEtcdKept}. */
@@ -80,8 +80,8 @@ export function withVersion(spec: Spec, version: string): Spec {
   if (rollback === undefined || minor(version) < minor(rollback.from))
     return { ...spec, kubernetes };
   const isKept = valueAt(cluster, etcdTagSetting) === tagsOf(rollback.from)[1];
-  const own = isKept ? without(cluster, etcdTagSetting) : cluster;
-  return { ...spec, kubernetes: { ...kubernetes, rollback: undefined, cluster: own } };
+  const usersCluster = isKept ? without(cluster, etcdTagSetting) : cluster;
+  return { ...spec, kubernetes: { ...kubernetes, rollback: undefined, cluster: usersCluster } };
 }
 
 /** The image of the pods' sandboxes that belongs to a version. */
@@ -108,15 +108,15 @@ export function kubeadmImages(
   withEtcd: boolean,
 ): readonly string[] {
   const [, etcd, coredns, pause] = tagsOf(version);
-  const setting = (path: string, otherwise: string): string => {
+  const settingOr = (path: string, otherwise: string): string => {
     const value = valueAt(cluster, path);
     return typeof value === "string" && value !== "" ? value : otherwise;
   };
   const isUsed = (addon: string): boolean => valueAt(cluster, `${addon}.disabled`) !== true;
-  const registry = setting("imageRepository", upstream);
-  const dnsRegistry = setting("dns.imageRepository", registry);
+  const registry = settingOr("imageRepository", upstream);
+  const dnsRegistry = settingOr("dns.imageRepository", registry);
   const dnsImage = `${dnsRegistry === upstream ? `${upstream}/coredns` : dnsRegistry}/coredns`;
-  const etcdImage = `${setting("etcd.local.imageRepository", registry)}/etcd`;
+  const etcdImage = `${settingOr("etcd.local.imageRepository", registry)}/etcd`;
   const components = [
     "apiserver",
     "controller-manager",
@@ -125,8 +125,8 @@ export function kubeadmImages(
   ];
   return [
     ...components.map((name) => `${registry}/kube-${name}:v${version}`),
-    ...(isUsed("dns") ? [`${dnsImage}:${setting("dns.imageTag", coredns)}`] : []),
+    ...(isUsed("dns") ? [`${dnsImage}:${settingOr("dns.imageTag", coredns)}`] : []),
     `${registry}/pause:${pause}`,
-    ...(withEtcd ? [`${etcdImage}:${setting(etcdTagSetting, etcd)}`] : []),
+    ...(withEtcd ? [`${etcdImage}:${settingOr(etcdTagSetting, etcd)}`] : []),
   ];
 }

@@ -13,7 +13,9 @@ export function separateLostHosts<S extends Spec>(
         "hosts" in loadBalancer
           ? { ...loadBalancer, hosts: loadBalancer.hosts.filter(isKept) }
           : loadBalancer,
-      ...(spec.formerLoadBalancer && { formerLoadBalancer: keptFormer(spec.formerLoadBalancer) }),
+      ...(spec.formerLoadBalancer && {
+        formerLoadBalancer: formerWithoutLostHosts(spec.formerLoadBalancer),
+      }),
       etcd: etcd.topology === "external" ? { ...etcd, hosts: etcd.hosts.filter(isKept) } : etcd,
       controlPlanes: controlPlanes.filter(isKept),
       workers: workers.filter(isKept),
@@ -23,7 +25,9 @@ export function separateLostHosts<S extends Spec>(
 }
 
 /** If all its hosts are lost, nothing of the stack serves the former endpoint. An empty list would mean the present load balancers. */
-function keptFormer(former: NonNullable<Spec["formerLoadBalancer"]>): Spec["formerLoadBalancer"] {
+function formerWithoutLostHosts(
+  former: NonNullable<Spec["formerLoadBalancer"]>,
+): Spec["formerLoadBalancer"] {
   if (former.kind === "existing" || former.hosts.length === 0) return former;
   const { endpoint, port } = former;
   const hosts = former.hosts.filter(isKept);

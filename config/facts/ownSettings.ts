@@ -32,7 +32,8 @@ const sharedPaths = {
 /** Where an entry has what is at this path of the shared settings; `undefined` if no entry can have it. */
 export function pathInEntry(entryPath: string, path: string): string | undefined {
   const [key, shared] =
-    Object.entries(sharedPaths).find(([, one]) => `${path}.`.startsWith(`${one}.`)) ?? [];
+    Object.entries(sharedPaths).find(([, sharedPath]) => `${path}.`.startsWith(`${sharedPath}.`)) ??
+    [];
   return shared && `${entryPath}.${key}${path.slice(shared.length)}`;
 }
 
@@ -74,8 +75,11 @@ export function specOfHost<S extends Pick<Spec, "kubernetes" | "containerd">>(
 /** Maps are merged key by key, and everything else is replaced. An empty value stays, because it also removes a generated key. */
 function overlay(shared: Tree, own: Tree): Tree {
   const merged = Object.entries(own).map(([key, value]) => {
-    const below = shared[key];
-    return [key, isTree(below) && isTree(value) ? overlay(below, value) : value] as const;
+    const sharedValue = shared[key];
+    return [
+      key,
+      isTree(sharedValue) && isTree(value) ? overlay(sharedValue, value) : value,
+    ] as const;
   });
   return { ...shared, ...Object.fromEntries(merged) };
 }
@@ -91,16 +95,18 @@ function mergedCluster(shared: Tree, own: Tree): Tree {
 /** The order of the items is kept, because a variable can refer to an earlier one. */
 function mergedByName(path: string, shared: unknown, own: unknown): unknown {
   // Kubernetes reads an underscore in an argument's name as a dash.
-  const plain = (name: unknown): string =>
+  const normalized = (name: unknown): string =>
     path.endsWith(".extraArgs") ? String(name).replaceAll("_", "-") : String(name);
   // v1beta3 has the arguments in a map.
   if (isTree(own)) {
-    const taken = Object.keys(own).map(plain);
-    const kept = argumentsOf({ extraArgs: shared }).filter(([one]) => !taken.includes(plain(one)));
+    const overridden = Object.keys(own).map(normalized);
+    const kept = argumentsOf({ extraArgs: shared }).filter(
+      ([name]) => !overridden.includes(normalized(name)),
+    );
     return { ...Object.fromEntries(kept.map(([name, value]) => [String(name), value])), ...own };
   }
   const byName = new Map<string, readonly unknown[]>();
-  const nameOf = (item: unknown): string => plain(valueAt(item, "name"));
+  const nameOf = (item: unknown): string => normalized(valueAt(item, "name"));
   for (const list of [shared, own]) {
     const items: readonly unknown[] = Array.isArray(list) ? list : [];
     for (const name of items.map(nameOf)) {

@@ -7,18 +7,18 @@ import { hasEntries } from "./ownSettings";
 type Pools = Pick<Spec, "pools">;
 
 /** The entry of any host. Only those of workers can name a pool. */
-type Member = HostAddress & Pick<WorkerSpec, "pool">;
+type PoolCandidate = HostAddress & Pick<WorkerSpec, "pool">;
 
 /** The label that a Node gets for the `zone` in its entry. */
 export const zoneLabel = "topology.kubernetes.io/zone";
 
 /** The name of the pool in an entry; `undefined` if it has none. */
-export function poolNameOf({ pool }: Member): string | undefined {
+export function poolNameOf({ pool }: PoolCandidate): string | undefined {
   return pool;
 }
 
 /** The pool that an entry names; `undefined` if it names none, or one that does not exist. */
-export function poolOf({ pools }: Pools, entry: Member): PoolSpec | undefined {
+export function poolOf({ pools }: Pools, entry: PoolCandidate): PoolSpec | undefined {
   return pools?.find(({ name }) => name === entry.pool);
 }
 
@@ -62,16 +62,16 @@ function withPool(worker: WorkerSpec, pool: PoolSpec | undefined): WorkerSpec & 
   if (pool === undefined) return worker;
   const { labels, taints, kubelet, kubeletArguments, containerdSettings, ...host } = worker;
   // A label wins over `zone`, but the pool's label must not win over the worker's own zone.
-  const inherited = Object.entries(pool.labels).filter(
+  const inheritedLabels = Object.entries(pool.labels).filter(
     ([key]) => key !== zoneLabel || host.zone === undefined,
   );
-  const kept = pool.taints.filter(
+  const inheritedTaints = pool.taints.filter(
     ({ key, effect }) => !taints.some((own) => own.key === key && own.effect === effect),
   );
   return {
     ...host,
-    labels: merged(Object.fromEntries(inherited), labels),
-    taints: [...kept, ...taints],
+    labels: merged(Object.fromEntries(inheritedLabels), labels),
+    taints: [...inheritedTaints, ...taints],
     ...((pool.kubelet ?? kubelet) && { kubelet: merged(pool.kubelet, kubelet) }),
     ...((pool.kubeletArguments ?? kubeletArguments) && {
       kubeletArguments: merged(pool.kubeletArguments, kubeletArguments),
@@ -92,20 +92,23 @@ function withPool(worker: WorkerSpec, pool: PoolSpec | undefined): WorkerSpec & 
 function merged<T extends Tree>(ofPool: T | undefined, own: T | undefined): T {
   if (!hasEntries(ofPool) || !hasEntries(own)) return { ...ofPool, ...own } as T;
   const entries = Object.entries({ ...ofPool, ...own }).map(([key, value]) => {
-    const below = ofPool[key];
-    const above = own[key];
-    return [key, isTree(below) && isTree(above) ? merged(below, above) : value] as const;
+    const poolValue = ofPool[key];
+    const ownValue = own[key];
+    return [
+      key,
+      isTree(poolValue) && isTree(ownValue) ? merged(poolValue, ownValue) : value,
+    ] as const;
   });
-  return Object.fromEntries(entries.sort(([one], [other]) => (one < other ? -1 : 1))) as T;
+  return Object.fromEntries(entries.sort(([left], [right]) => (left < right ? -1 : 1))) as T;
 }
 
 /** The pools whose `workersAtOnce` is lower than the limit for all workers, each with that number and the names of its workers. */
 export function limitingPoolsOf(
   spec: Spec,
 ): { readonly name: string; readonly limit: number; readonly workers: readonly string[] }[] {
-  const ofAll = spec.kubernetes.rollout.workersAtOnce;
-  return (spec.pools ?? []).flatMap(({ name, workersAtOnce: limit = ofAll }) =>
-    limit < ofAll ? [{ name, limit, workers: workersIn(spec, name) }] : [],
+  const sharedLimit = spec.kubernetes.rollout.workersAtOnce;
+  return (spec.pools ?? []).flatMap(({ name, workersAtOnce: limit = sharedLimit }) =>
+    limit < sharedLimit ? [{ name, limit, workers: workersIn(spec, name) }] : [],
   );
 }
 

@@ -45,54 +45,62 @@ export function isPodFilePath(path: string): boolean {
   return usualPlaces.test(path) && !reservedPlaces.test(path);
 }
 
-function replaced(text: string, kind: string, valueOf: (name: string) => unknown): string {
-  return text.replace(placeholders, (whole, found: string, name: string) => {
-    const value = found === kind ? valueOf(name) : undefined;
+function fillPlaceholders(text: string, kind: string, valueOf: (name: string) => unknown): string {
+  return text.replace(placeholders, (whole, foundKind: string, name: string) => {
+    const value = foundKind === kind ? valueOf(name) : undefined;
     return typeof value === "string" ? value : whole;
   });
 }
 
 /** The names in a text's placeholders of one kind. */
 export function placeholdersIn(text: string, kind: string): string[] {
-  return [...text.matchAll(placeholders)].flatMap(([, found, name = ""]) =>
-    found === kind ? name : [],
+  return [...text.matchAll(placeholders)].flatMap(([, foundKind, name = ""]) =>
+    foundKind === kind ? name : [],
   );
 }
 
 /**
  * A text for one control plane. The placeholders of secrets stay, and so do those that nothing fills.
  *
- * @param all the control planes. Their lines are sorted by name, so that another order of the stack file restarts nothing.
+ * @param controlPlanes the control planes. Their lines are sorted by name, so that another order of the stack file restarts nothing.
  */
 export function textFor(
   text: string,
   values: StaticPodSpec["values"],
   host: PodHost,
-  all: readonly HostAddress[],
+  controlPlanes: readonly HostAddress[],
 ): string {
-  const own = new Map(Object.entries({ ...values, ...host.staticPodValues }));
-  const about = (line: string, kind: string, { name, address }: HostAddress): string =>
-    replaced(line, kind, (key) => ({ name, address })[key]);
-  const each = all.toSorted((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
+  const hostValues = new Map(Object.entries({ ...values, ...host.staticPodValues }));
+  const fillHost = (line: string, kind: string, { name, address }: HostAddress): string =>
+    fillPlaceholders(line, kind, (key) => ({ name, address })[key]);
+  const each = controlPlanes.toSorted((a, b) =>
+    a.name.localeCompare(b.name, "en", { numeric: true }),
+  );
   const lists = { each, peer: each.filter(({ name }) => name !== host.name) };
-  const lines = replaced(text, "values", (name) => own.get(name))
+  const lines = fillPlaceholders(text, "values", (name) => hostValues.get(name))
     .split("\n")
     .flatMap((line) => {
-      const kind = (["each", "peer"] as const).find((one) => placeholdersIn(line, one).length > 0);
-      return kind === undefined ? line : lists[kind].map((one) => about(line, kind, one));
+      const kind = (["each", "peer"] as const).find(
+        (candidate) => placeholdersIn(line, candidate).length > 0,
+      );
+      return kind === undefined ? line : lists[kind].map((node) => fillHost(line, kind, node));
     });
-  return about(lines.join("\n"), "host", host);
+  return fillHost(lines.join("\n"), "host", host);
 }
 
 /** A text with the entries of `secretFiles` that it names. */
 export function withSecrets(text: string, secrets: Readonly<Record<string, string>>): string {
-  return replaced(text, "secret", (name) => secrets[name]);
+  return fillPlaceholders(text, "secret", (name) => secrets[name]);
 }
 
-/** A static pod for one control plane. @param all the control planes. */
-export function podFor(pod: StaticPodSpec, host: PodHost, all: readonly HostAddress[]): HostPod {
+/** A static pod for one control plane. @param controlPlanes the control planes. */
+export function podFor(
+  pod: StaticPodSpec,
+  host: PodHost,
+  controlPlanes: readonly HostAddress[],
+): HostPod {
   const fileOf = (path: string, template: string, mode?: string): PodFile => {
-    const text = textFor(template, pod.values, host, all);
+    const text = textFor(template, pod.values, host, controlPlanes);
     const hasSecret = placeholdersIn(text, "secret").length > 0;
     return { path, text, mode: mode ?? (hasSecret ? "0600" : "0644") };
   };
@@ -109,7 +117,7 @@ export function podsOf(
   { staticPods = [], controlPlanes }: Pick<Spec, "staticPods" | "controlPlanes">,
   { name }: Pick<HostAddress, "name">,
 ): HostPod[] {
-  const host = controlPlanes.find((one) => one.name === name);
+  const host = controlPlanes.find((node) => node.name === name);
   return host === undefined ? [] : staticPods.map((pod) => podFor(pod, host, controlPlanes));
 }
 
@@ -122,7 +130,7 @@ export function allPodsOf(spec: Pick<Spec, "staticPods" | "controlPlanes">): Hos
 export function objectIn(manifest: string): unknown {
   // Like the kubelet, this accepts a key that is there twice.
   return loadYaml(
-    replaced(manifest, "secret", () => "SECRET"),
+    fillPlaceholders(manifest, "secret", () => "SECRET"),
     { json: true },
   );
 }
@@ -162,7 +170,7 @@ export function imagesOf(pods: readonly HostPod[]): string[] {
 
 /** The TCP ports of their host that these pods declare. */
 export function portsOf(pods: readonly HostPod[]): number[] {
-  const all = pods
+  const hostPorts = pods
     .map(({ manifest }) => objectIn(manifest.text))
     .flatMap((pod) => {
       const key = valueAt(pod, "spec.hostNetwork") === true ? "containerPort" : "hostPort";
@@ -172,5 +180,5 @@ export function portsOf(pods: readonly HostPod[]): number[] {
         .map((port) => port[key]);
     })
     .filter((port) => typeof port === "number");
-  return [...new Set(all)];
+  return [...new Set(hostPorts)];
 }

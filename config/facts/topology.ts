@@ -64,11 +64,11 @@ export function loadBalancerOfRole(
   role: Role,
   spec: Pick<Spec, "loadBalancer" | "formerLoadBalancer">,
 ): ManagedLoadBalancerSpec | undefined {
-  const runs = (balancer: ManagedLoadBalancerSpec | undefined): boolean =>
+  const runsOnRole = (balancer: ManagedLoadBalancerSpec | undefined): boolean =>
     role === (balancer?.onControlPlanes ? "control-plane" : "load-balancer");
   const present = managedLoadBalancerOf(spec);
   const former = managedFormerOf(spec);
-  if (present === undefined || !runs(present)) return runs(former) ? former : undefined;
+  if (present === undefined || !runsOnRole(present)) return runsOnRole(former) ? former : undefined;
   const virtualIp = present.virtualIp ?? sharedFormerOf(spec)?.virtualIp;
   return virtualIp === present.virtualIp ? present : { ...present, virtualIp };
 }
@@ -122,7 +122,9 @@ export function isAtEndpoint(
   { name, address }: Pick<HostSpec, "name" | "address">,
   { endpoints }: ExistingEtcdSpec,
 ): boolean {
-  return endpoints.some((url) => [name, address].some((one) => url.startsWith(`https://${one}:`)));
+  return endpoints.some((url) =>
+    [name, address].some((host) => url.startsWith(`https://${host}:`)),
+  );
 }
 
 /** Whether hosts of a role are nodes of Kubernetes. */
@@ -211,14 +213,14 @@ export interface HostEntry {
 
 /** All hosts with their roles: load balancers and etcd hosts first, then the nodes. */
 export function hostEntriesOf(spec: Spec): readonly HostEntry[] {
-  const under = (path: string, role: Role, hosts: readonly HostSpec[]): HostEntry[] =>
+  const entriesAt = (path: string, role: Role, hosts: readonly HostSpec[]): HostEntry[] =>
     hosts.map((host, i) => ({ role, path: `${path}[${i}]`, host }));
   return [
-    ...under("loadBalancer.hosts", "load-balancer", dedicatedLoadBalancersOf(spec)),
-    ...under("formerLoadBalancer.hosts", "load-balancer", managedFormerOf(spec)?.hosts ?? []),
-    ...under("etcd.hosts", "etcd", etcdHostsOf(spec)),
-    ...under("controlPlanes", "control-plane", spec.controlPlanes),
-    ...under("workers", "worker", spec.workers),
+    ...entriesAt("loadBalancer.hosts", "load-balancer", dedicatedLoadBalancersOf(spec)),
+    ...entriesAt("formerLoadBalancer.hosts", "load-balancer", managedFormerOf(spec)?.hosts ?? []),
+    ...entriesAt("etcd.hosts", "etcd", etcdHostsOf(spec)),
+    ...entriesAt("controlPlanes", "control-plane", spec.controlPlanes),
+    ...entriesAt("workers", "worker", spec.workers),
   ];
 }
 
