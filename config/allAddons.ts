@@ -11,7 +11,7 @@ import { addonsOf, type Addon } from "./sources/addons";
 /**
  * All add-ons in the order in which they are applied. The user's add-ons may need volumes, and Traefik may need their CRDs and Secrets.
  *
- * @param rendering which rendering of the charts to take.
+ * @param rendering which rendering of the charts to take: `applied` has the charts' secrets, and `shown` has stand-ins for them.
  */
 export function allAddonsOf(
   spec: Spec,

@@ -1,3 +1,5 @@
+// Turns a stack file into the ClusterConfig from which the components build the cluster: validated settings, the local files that they
+// name, rendered charts, and secrets wrapped as Pulumi secrets. The Pulumi program does this once, at the start of every run.
 import * as pulumi from "@pulumi/pulumi";
 
 import { allAddonsOf } from "./allAddons";
@@ -19,11 +21,11 @@ import { readLocalFile } from "./sources/readLocalFile";
 import { parseRegistryPasswords, type RegistryPasswords } from "./sources/registryPasswords";
 import type { StackFile } from "./sources/stackFile";
 
-/** A key of the secret `pki`. */
+/** A private key that the user supplies in the secret `pki`. */
 export interface GivenKey {
-  /** As a secret. */
+  /** The private key, as a secret. */
   readonly privateKey: pulumi.Output<string>;
-  /** A CA's certificate, or the public key of the service accounts. An Output only if its value is not known. */
+  /** A CA's certificate, or the public key of the service accounts. It is an Output only while its value is unknown. */
   readonly publicPart: string | pulumi.Output<string>;
 }
 
@@ -32,9 +34,9 @@ export type GivenKeys = ReadonlyMap<OwnKeyName, GivenKey>;
 
 /** The key for Secrets in the secret `pki`. */
 export interface GivenEncryptionKey {
-  /** As a secret: see `encryptionKeyIn`. */
+  /** The key, as a secret: see `encryptionKeyIn`. */
   readonly key: pulumi.Output<string>;
-  /** Its SHA-256; `undefined` if the key is not known. */
+  /** The key's SHA-256; `undefined` if the key is not known. */
   readonly digest?: string;
 }
 
@@ -42,21 +44,21 @@ export interface GivenEncryptionKey {
 export interface ClusterConfig extends StackSettings {
   /** The SSH private key as a secret; `undefined` if an SSH agent is used. */
   readonly sshPrivateKey: pulumi.Output<string> | undefined;
-  /** Whether the steps get that key in its shortest format: see `StackState.hasOpenSshKey`. Default: false. */
+  /** Whether the steps get the SSH key in its shortest format: see `StackState.hasOpenSshKey`. Default: false. */
   readonly shortensKey?: boolean;
   /** The public key of the mirror's apt repository, ASCII-armored. */
   readonly aptKey: string | undefined;
   /** The user's own CNI manifest (`network.cni.plugin: manifest`), or the objects of the pod network's chart. */
   readonly cniManifest: string | undefined;
-  /** The text of each add-on, with those of `ingress` and `localStorage`. It may have Secrets. */
+  /** The manifest of each add-on, including `ingress` and `localStorage`. A manifest may contain Secrets. */
   readonly addons: readonly Addon[];
-  /** The charts among them, and that of the pod network. Default: none. */
+  /** The rendered charts of the add-ons and of the pod network. Default: none. */
   readonly charts?: RenderedCharts;
   /** SHA-256 of an external etcd's release archives, by architecture. */
   readonly etcdChecksums: Partial<Record<Architecture, string>>;
   /** The password and the keys of the backup repository, as a secret. */
   readonly backupCredentials: pulumi.Output<BackupCredentials>;
-  /** Files on the control planes that nobody else may read, as a secret. */
+  /** Files on the control plane nodes that nobody else may read, as a secret. */
   readonly secretFiles: pulumi.Output<ControlPlaneFiles>;
   /** The certificates of the CAs in `registries`, by host. */
   readonly registryCas: ReadonlyMap<string, string>;
@@ -64,11 +66,11 @@ export interface ClusterConfig extends StackSettings {
   readonly registryPasswords: pulumi.Output<RegistryPasswords>;
   /** The CAs and the service account key that the stack does not generate. Default: none. */
   readonly pki?: GivenKeys;
-  /** Default: the stack generates one if it needs one. */
+  /** The user's key for encrypting Secrets. Default: the stack generates a key if it needs one. */
   readonly encryptionKey?: GivenEncryptionKey;
   /** The files for an existing etcd, as a secret; none with another topology. */
   readonly etcdAccess?: pulumi.Output<EtcdAccess>;
-  /** Whether there is a list of workers, which may be empty. */
+  /** Whether the stack file has the key `workers`, even with an empty list. */
   readonly listsWorkers: boolean;
   /** Makes steps run once more after a run that did not finish: see `RunRecord.repeats`. */
   readonly repeats?: Readonly<Record<string, number>>;

@@ -10,7 +10,7 @@ import { secretKeys, stackFileOf, type StackFile } from "./sources/stackFile";
 import { isSourceOf, parseStackText } from "./sources/stackText";
 import type { StackTag } from "./sources/yamlTags";
 
-/** Reads the stack file. The only place that reads Pulumi's configuration. */
+/** Reads the stack file (`Pulumi.<stack>.yaml`) inside a Pulumi program. No other code reads Pulumi's configuration. */
 export function readStackFile(): StackFile {
   const prefix = `${pulumi.getProject()}:`;
   const isOfProject = (key: string): boolean => key.startsWith(prefix);
@@ -37,16 +37,19 @@ function isEncrypted(key: string): boolean {
   return listed.includes(key) || runtime.isConfigSecret?.(key) === true;
 }
 
-/** What only the text of `Pulumi.<stack>.yaml` shows. Pulumi may have read another file, or added settings from elsewhere. */
+/**
+ * Returns what only the text of `Pulumi.<stack>.yaml` shows: line numbers and YAML tags. Pulumi may have read another file, or added
+ * settings from elsewhere, so the text is only returned if it matches the settings that Pulumi has passed.
+ */
 function textAndTagsOf(file: StackFile): Pick<StackFile, "text" | "tags"> {
   const written = readLocalFile(stackFilePath()) ?? "";
   const text = parseStackText(written, pulumi.getProject());
   const tags = stackTagsIn(written, pulumi.getProject());
-  // That a secret is there is enough: the file has it encrypted.
+  // The file has the secrets encrypted, so only their presence can be compared.
   const secrets = secretKeys.filter((key) => file[key] !== undefined).map((key) => [key, null]);
   const passed = { ...file.values, ...(Object.fromEntries(secrets) as object) };
   if (written !== "" && text && isSourceOf(text, passed)) return { text, tags };
-  // A tag still counts if its setting has arrived with the value that remains without it.
+  // A tag still counts if Pulumi has passed its setting with the value that remains when the tag is dropped.
   const hasArrived = ({ setting, value }: StackTag): boolean =>
     value !== undefined &&
     value ===

@@ -1,3 +1,5 @@
+// Reads the `extraArgs` of a component in kubeadm's ClusterConfiguration, such as `apiServer`.
+
 /** All values of a component's argument. */
 export function argumentValues(component: unknown, argument: string): readonly unknown[] {
   return argumentsOf(component)

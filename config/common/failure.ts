@@ -1,16 +1,18 @@
+// The errors and warnings that users see. Each names a problem and its fix.
+
 /** A warning, or a reason why a run must not begin. */
 export interface Objection {
   readonly problem: string;
   readonly fix: string;
 }
 
-/** What a caller can tell failures apart by. Nothing decides by their words. */
+/** The kinds of failure that callers can tell apart. Code decides by these codes, and never by the wording of a message. */
 export type FailureCode =
   /** There is no connection to a host, or it broke during a step, which then continues on the host. */
   | "unreachable"
   /** A host has not accepted the login within the caller's time limit. */
   | "silent"
-  /** A host has accepted the login, but its step has not ended within that limit. */
+  /** A host has accepted the login, but its step has not ended within the caller's time limit. */
   | "slow"
   /** Another machine answers at a host's address. */
   | "wrong-machine"
@@ -38,7 +40,7 @@ export class Failure extends Error {
   readonly code: FailureCode | undefined;
   readonly printed: string;
 
-  /** @param details a text is the fix. */
+  /** @param details a plain string stands for `{ fix }`. */
   constructor(
     readonly problem: string,
     details: string | FailureDetails = {},
@@ -64,7 +66,7 @@ export class Failure extends Error {
 
 const fixLabel = "\n  fix: ";
 
-/** How every failure and every warning is shown: `host: problem`, and below that the fix. */
+/** Formats a failure or a warning: `host: problem`, and on the next line the fix. */
 export function failureText(problem: string, fix?: string, host?: string): string {
   return (
     (host === undefined ? "" : `${host}: `) + problem + (fix === undefined ? "" : fixLabel + fix)
@@ -91,13 +93,13 @@ export function joinFailures(failures: readonly Failure[]): Failure {
   return new Failure([...earlier, failureText(problem, undefined, host)].join("\n"), { fix });
 }
 
-/** For a `catch` that expects a failure. @throws every other error again. */
+/** Returns a caught error if it is a Failure. @throws every other error again. */
 export function asFailure(error: unknown): Failure {
   if (error instanceof Failure) return error;
   throw error;
 }
 
-/** For a `catch` that can do without the result. @throws every error that is no failure again. */
+/** Swallows a caught Failure, for a caller that can do without the result. @throws every other error again. */
 export function ignoreFailure(error: unknown): undefined {
   asFailure(error);
 }

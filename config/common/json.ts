@@ -1,4 +1,4 @@
-/** The value in a text; `undefined` if it is no JSON. The parser's message would quote the text. */
+/** Parses JSON; `undefined` if the text is not JSON. The parser's error is dropped, because its message would quote the text. */
 export function jsonIn(text: string): unknown {
   try {
     return JSON.parse(text);

@@ -1,4 +1,4 @@
-/** The known key that an unknown one is probably a misspelling of. */
+/** Returns the known key that is closest to a misspelled key, for "did you mean"; `undefined` if none is close enough. */
 export function nearestKey(key: string, known: readonly string[]): string | undefined {
   const limit = Math.max(2, key.length / 3);
   const nearest = known

@@ -1,3 +1,5 @@
+// Reads and copies untyped data, such as parsed YAML. A path is a list of keys with dots between them, such as `etcd.local.imageTag`.
+
 /** Configuration as nested objects. */
 export type Tree = Readonly<Record<string, unknown>>;
 
@@ -22,7 +24,7 @@ export function listAt(root: unknown, path: string): readonly unknown[] {
   return Array.isArray(value) ? value : [];
 }
 
-/** A copy in which the place that these keys lead to has the value. Missing objects are added. */
+/** Returns a copy with the value set at the path that the keys form. Missing objects on the way are added. */
 export function withValue(
   tree: unknown,
   [key = "", ...rest]: readonly string[],
@@ -32,7 +34,7 @@ export function withValue(
   return { ...parent, [key]: rest.length === 0 ? value : withValue(parent[key], rest, value) };
 }
 
-/** A copy without the key at a path with dots, and without the objects that had nothing else. */
+/** Returns a copy without the key at a path with dots. Parent objects that become empty are removed, too. */
 export function without(tree: Tree, path: string): Tree {
   if (valueAt(tree, path) === undefined) return tree;
   const [first = "", ...rest] = path.split(".");

@@ -1,10 +1,10 @@
-// The only reader of YAML with the library js-yaml. A few hundred bytes of nested aliases can stand for billions of values. The library
-// returns them at once, as shared references, and whatever walks through them never ends.
+// Parses YAML with js-yaml, and refuses a "billion laughs" text. No other file may call that library's parser. A few hundred bytes of
+// nested aliases can stand for billions of values: js-yaml returns them at once, as shared references, and a walk through them never ends.
 import { loadAll, YAMLException, type LoadOptions } from "js-yaml";
 
 import { limits } from "../constants/limits";
 
-/** YAML whose aliases contain themselves, or expand beyond the limit. It has no `mark`. */
+/** The error for aliases that contain themselves, or expand beyond the limit. Unlike other YAML errors, it has no position (`mark`). */
 export class ExcessiveAliases extends YAMLException {
   constructor() {
     super(`its aliases have no end, or expand to more than ${limits.aliasBytes / 1024 ** 2} MiB`);
@@ -34,7 +34,7 @@ export function publicReason(error: YAMLException): string {
   return error.reason.replace(/\s*("|!<|: ).*/s, "");
 }
 
-/** What a value counts besides its text: about its quotes and separators in JSON. */
+/** The size of a value besides its text: about that of its quotes and separators in JSON. */
 const bytesPerValue = 4;
 
 /** Deeper values would overflow the stack of the functions that walk through them. */

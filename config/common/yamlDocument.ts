@@ -1,4 +1,5 @@
-// The only place that expands aliases with the library yaml, which keeps comments and positions. Parsing a document expands none.
+// Turns documents of the library `yaml`, which keeps comments and positions, into plain values, with the alias limit of ./yaml.ts.
+// Parsing a document expands no aliases. Only `toJS` does, so no other file may call it.
 import { parseDocument, type Document } from "yaml";
 
 import { exceedsAliasLimit, ExcessiveAliases, expandedSize } from "./yaml";

@@ -1,7 +1,9 @@
+// Names and images of the two add-ons that kubeadm-ha ships: Traefik (`ingress`) and local-path-provisioner (`localStorage`).
+
 /** The name of the add-on that the setting `ingress` makes. The names of the user's add-ons have no dot. */
 export const ingressAddon = "kubeadm-ha.ingress";
 
-/** The same for `localStorage`. */
+/** The name of the add-on that the setting `localStorage` makes. */
 export const storageAddon = "kubeadm-ha.local-storage";
 
 /** The `controller` of Traefik's IngressClasses. */
@@ -10,8 +12,11 @@ export const traefikController = "traefik.io/ingress-controller";
 /** The name of Traefik's IngressClass, and of its GatewayClass. */
 export const traefikClass = "traefik";
 
-/** The name of the Ingress that the load balancers' health checks ask. */
+/** The name of the Ingress that answers the load balancers' health checks. */
 export const healthIngress = "traefik-health";
+
+/** The prefix of ingress-nginx's annotations, which Traefik also reads with `ingress.nginxClass`. */
+export const nginxAnnotationPrefix = "nginx.ingress.kubernetes.io/";
 
 /** The `provisioner` of local-path-provisioner's StorageClasses. */
 export const localPathProvisioner = "rancher.io/local-path";

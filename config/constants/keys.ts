@@ -1,4 +1,4 @@
-// The keys of a cluster that can be replaced, and the phases of a replacement (docs/operate/replacing-keys.md).
+// The keys of a cluster that can be rotated, and the phases of a rotation (docs/operate/replacing-keys.md).
 
 /** The three CAs and the key of the service accounts, by kubeadm's names, and the generated key for Secrets. */
 export const replaceableKeys = ["ca", "front-proxy-ca", "etcd/ca", "sa", "encryption"] as const;
@@ -6,7 +6,7 @@ export const replaceableKeys = ["ca", "front-proxy-ca", "etcd/ca", "sa", "encryp
 /** One of {@link replaceableKeys}. */
 export type ReplaceableKey = (typeof replaceableKeys)[number];
 
-/** In their order. Each takes one run. */
+/** The phases of a rotation, in their order. Each phase takes one `pulumi up`. */
 export const replacementPhases = ["trust", "switch", "drop"] as const;
 
 /** One of {@link replacementPhases}. */

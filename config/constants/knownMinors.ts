@@ -6,17 +6,17 @@ export const knownAsOf = "2027-01-01";
 
 /** What is known of one minor version. */
 export interface KnownMinor {
-  /** Its newest known release. */
+  /** The newest known release of the minor version. */
   readonly newest: string;
-  /** The day from which it gets no fixes. */
+  /** The day from which the minor version gets no fixes. */
   readonly endOfLife: string;
-  /** Its newest release whose sources were compared with the tags in kubeadmImages.ts. */
+  /** The newest release whose sources were compared with the image tags in config/facts/kubeadmImages.ts. */
   readonly compared: string;
   /** The default of an external etcd: the newest known release of the minor version that kubeadm uses for stacked etcd. */
   readonly etcd: string;
 }
 
-/** From the oldest to the newest, without gaps. A row makes its minor version supported. */
+/** The supported minor versions, from the oldest to the newest, without gaps. Adding a row makes its version supported. */
 export const knownMinors: readonly [KnownMinor, ...KnownMinor[]] = [
   { newest: "1.30.14", endOfLife: "2025-07-15", compared: "1.30.14", etcd: "3.5.35" },
   { newest: "1.31.14", endOfLife: "2025-11-11", compared: "1.31.14", etcd: "3.5.35" },
@@ -46,7 +46,7 @@ export function daysToEndOfLife({ endOfLife }: KnownMinor, now: Date): number {
 export interface FaultyReleases {
   readonly first: string;
   readonly fixed: string;
-  /** Continues the sentence "Kubernetes 1.2.3". */
+  /** What goes wrong, as the rest of a sentence that begins with "Kubernetes 1.2.3". */
   readonly harm: string;
 }
 

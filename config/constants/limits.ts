@@ -6,7 +6,7 @@ export const limits = {
   settingsWarningBytes: 100 * 1024,
   /** Kubernetes itself supports no larger cluster. */
   workers: 5000,
-  /** From this number on, every run warns: the work of Pulumi's engine grows with its square. */
+  /** From this number of workers on, every run warns: the work of Pulumi's engine grows with the square of the number. */
   workersWarning: 1000,
   /** Levels of objects and lists in one setting. The deepest settings of kubeadm, the kubelet and containerd have about ten. */
   nesting: 32,

@@ -1,5 +1,6 @@
-// The files that kube-apiserver parses when it starts. The facts are from the module k8s.io/apiserver of each minor version
-// (pkg/apis/apiserver/), and tests/validation/apiServerFiles.test.ts compares them with real API servers.
+// Describes the files that kube-apiserver parses when it starts, so that config/checks/apiServerFileProblems.ts can refuse a file that
+// would stop it. The descriptions are from the module k8s.io/apiserver of each minor version (pkg/apis/apiserver/), and
+// tests/validation/apiServerFiles.test.ts compares them with real API servers.
 import type { Tree } from "../common/tree";
 
 /** The last minor version whose sources were read. A later one may accept more. */
@@ -12,7 +13,7 @@ export type FirstMinors = Readonly<Record<string, number>>;
 export interface ApiServerFile {
   readonly kind?: string;
   readonly apiVersions?: FirstMinors;
-  /** The first minor version that looks at the `apiVersion`. Default: all do. */
+  /** The first minor version that checks the `apiVersion`. Default: all versions check it. */
   readonly versionedFrom?: number;
   /** The fields at any level. From the minor version `strictFrom` on, the API server refuses all others. */
   readonly fields?: FirstMinors;
@@ -23,9 +24,9 @@ export interface ApiServerFile {
   readonly list?: string;
   /** The paths, without indexes, of URLs that must have HTTPS. */
   readonly httpsUrls?: readonly string[];
-  /** Arguments beside which the API server does not start. */
+  /** The API server does not start if it gets this file together with one of these arguments. */
   readonly excludes?: RegExp;
-  /** Arguments beside which it does not start if the file has the field. */
+  /** Maps a field to an argument. The API server does not start if the file has the field and the argument is set, too. */
   readonly excludesWith?: Readonly<Record<string, string>>;
   /** The argument without which the file is not read. */
   readonly readWith?: string;
@@ -43,7 +44,7 @@ const stableFrom = (minor: number): FirstMinors => ({
   ...inAllVersions(`${configGroup}/v1beta1 ${configGroup}/v1alpha1`),
 });
 
-/** By the name of the argument. */
+/** The files, by the name of the API server's argument that points to each. */
 export const apiServerFiles: Readonly<Record<string, ApiServerFile>> = {
   "authentication-config": {
     kind: "AuthenticationConfiguration",

@@ -3,9 +3,9 @@ import type { Spec } from "../schema/spec";
 
 /** A chart of the stack file, with what its entry says about it. */
 export interface ChartEntry {
-  /** Where the chart is in the stack file, such as `addons[1].chart`. */
+  /** The chart's path in the stack file, such as `addons[1].chart`. */
   readonly path: string;
-  /** The name of its add-on; `undefined` for the pod network. */
+  /** The name of the chart's add-on; `undefined` for the pod network. */
   readonly addon: string | undefined;
   readonly release: string;
   readonly namespace: string;

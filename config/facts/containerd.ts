@@ -1,3 +1,5 @@
+// How containerd 1 and 2 differ. Users write `containerd.settings` with the keys of containerd 1, and these lists say to which plugin
+// each key belongs in containerd 2.
 import { minor as minorOf } from "semver";
 
 /**
@@ -10,7 +12,7 @@ export const criPlugins = {
   images: "io.containerd.cri.v1.images",
 } as const;
 
-/** The settings that containerd 2 has left with the server. Those that are in none of these lists belong to the runtime. */
+/** The settings that containerd 2 has left with the server plugin. A setting in none of these lists belongs to the runtime plugin. */
 export const serverKeys: readonly string[] = [
   "disable_tcp_service",
   "stream_server_address",
@@ -30,7 +32,7 @@ export const imageKeys: readonly string[] = [
   "stats_collect_period",
 ];
 
-/** The settings of that plugin that containerd 1 does not have. */
+/** The settings of the plugin for images that containerd 1 does not have. */
 export const newImageKeys: readonly string[] = [
   "use_local_image_pull",
   "concurrent_layer_fetch_buffer",
@@ -38,21 +40,24 @@ export const newImageKeys: readonly string[] = [
   "runtime_platforms",
 ];
 
-/** The settings that have moved there from the table `containerd`. */
+/** The settings that have moved from the table `containerd` to the plugin for images. */
 export const snapshotKeys: readonly string[] = [
   "snapshotter",
   "disable_snapshot_annotations",
   "discard_unpacked_layers",
 ];
 
-/** The oldest containerd that a version of Kubernetes works with; undefined for any. From 1.38 on, Kubernetes only supports runtimes with the CRI call RuntimeConfig. */
+/**
+ * The oldest containerd that a version of Kubernetes works with; `undefined` if any will do. From 1.38 on, Kubernetes only supports
+ * runtimes with the CRI call RuntimeConfig.
+ */
 export function lowestContainerdFor(kubernetesVersion: string): string | undefined {
   return minorOf(kubernetesVersion) >= 38 ? "2.0" : undefined;
 }
 
 /**
- * The version of the package `containerd` by "ID VERSION_ID" of /etc/os-release, where updates do not change that. The hosts have the same
- * in `distributions_containerd`.
+ * The version of the package `containerd`, by "ID VERSION_ID" of /etc/os-release, for the distributions whose updates keep that version.
+ * The hosts' scripts have the same table in `distributions_containerd`.
  */
 export const distributionsContainerd: ReadonlyMap<string, string> = new Map([
   ["debian 12", "1.6"],

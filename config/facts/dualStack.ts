@@ -1,3 +1,4 @@
+// Lets other code treat the networks of an IPv4 cluster and of a dual-stack cluster (`network.ipv6`) alike.
 import type { HostAddress, NodeSpec, Spec } from "../schema/spec";
 
 /** The networks of pods and Services in one IP family. */
@@ -20,7 +21,7 @@ export function familiesOf({
   ];
 }
 
-/** A network as kubeadm takes it: that of each family, with a comma between them. */
+/** A subnet setting as kubeadm takes it, with a comma between the IP families: `10.244.0.0/16,fd12:3456:789a::/56`. */
 export function subnetList(networks: Networks, key: keyof Subnets): string {
   return familiesOf(networks)
     .map((family) => family[key])

@@ -1,3 +1,4 @@
+// What kubeadm-ha knows of etcd's releases: which is the default, which are too old or unsafe, and which an upgrade must pass through.
 import { lt, minor as minorOf } from "semver";
 
 import { highestKnownMinor, knownMinorOf } from "../constants/knownMinors";
@@ -40,7 +41,7 @@ export function intermediateBetween(running: string, wanted: string): string | u
   return isNeeded && lt(running, release) ? release : undefined;
 }
 
-/** The command that adds a release's checksums to the user's file. @param file as a word of the shell. */
+/** The command that adds a release's checksums to the user's file. @param file the file's path, already quoted for the shell. */
 export function addChecksumsCommand(release: string, file: string): string {
   return `curl -fL https://github.com/etcd-io/etcd/releases/download/v${release}/SHA256SUMS >> ${file}`;
 }

@@ -16,7 +16,7 @@ export interface Timers {
   readonly toleration: number;
   /** Another controller manager takes over this long after the leader has died. */
   readonly leaderLease: number;
-  /** The leader ends when it could not renew its lease for this time. */
+  /** The leading controller manager exits when it could not renew its lease for this time. */
   readonly renewDeadline: number;
 }
 
@@ -67,7 +67,7 @@ export function clientEnvironmentOf(
   ];
 }
 
-/** The `host:port` that a control plane node's kubelet and controller manager use; `undefined` without `failover: fast`. */
+/** The API's `host:port` for a control plane node's kubelet and controller manager; `undefined` without `failover: fast`. */
 export function failoverServerOf(spec: Spec, { address }: HostAddress): string | undefined {
   if (!hasFastFailover(spec)) return undefined;
   return spec.loadBalancer.kind === "none" ? `${address}:${apiServerPort}` : endpointText(spec);

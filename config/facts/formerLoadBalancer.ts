@@ -1,4 +1,5 @@
-// The setting `formerLoadBalancer`: the way to the API that the cluster is leaving, which keeps working while the section is there.
+// To move a running cluster to another API endpoint, the user describes the old load balancer in `formerLoadBalancer`. The old endpoint
+// keeps working while that section is there. It is either "shared" (on the hosts of the present load balancer) or "separate".
 import type { ManagedLoadBalancerSpec, Spec } from "../schema/spec";
 
 type LoadBalancers = Pick<Spec, "loadBalancer" | "formerLoadBalancer">;
@@ -10,14 +11,14 @@ export function formerEndpointText({
   return former && `${former.endpoint}:${former.port}`;
 }
 
-/** The former load balancer, if the product has installed it. */
+/** The former load balancer, if kubeadm-ha has installed it. */
 export function managedFormerOf({
   formerLoadBalancer: former,
 }: Pick<Spec, "formerLoadBalancer">): ManagedLoadBalancerSpec | undefined {
   return former?.kind === "existing" ? undefined : former;
 }
 
-/** The former load balancer, if it has run on the hosts of the present one. These then also serve its port and its virtual IP. */
+/** The former load balancer, if it shares the hosts of the present one. Those hosts then also serve its port and its virtual IP. */
 export function sharedFormerOf(spec: LoadBalancers): ManagedLoadBalancerSpec | undefined {
   const former = managedFormerOf(spec);
   if (former === undefined || former.hosts.length > 0) return undefined;
@@ -27,7 +28,7 @@ export function sharedFormerOf(spec: LoadBalancers): ManagedLoadBalancerSpec | u
   return isInSamePlace ? former : undefined;
 }
 
-/** The settings as they were for a former load balancer on other hosts than the present one; `undefined` if there is no such one. */
+/** The settings as they were before the move, if the former load balancer has separate hosts; otherwise `undefined`. */
 export function specOfSeparateFormer<S extends LoadBalancers>(
   spec: S,
 ): (S & Pick<Spec, "endpoint">) | undefined {
@@ -42,7 +43,7 @@ export function isOfFormerLoadBalancer({ path }: { readonly path: string }): boo
   return path.startsWith("formerLoadBalancer.");
 }
 
-/** The settings that a host gets. The hosts of a former load balancer keep theirs, so the move to another one does not even contact them. */
+/** The configuration that a host gets. The hosts of a former load balancer keep the old settings, so a move does not even contact them. */
 export function configOfHost<C extends { readonly spec: Spec }>(
   config: C,
   entry: { readonly path: string },

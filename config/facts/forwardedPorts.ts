@@ -6,7 +6,7 @@ import { managedLoadBalancerOf, nodesForPods } from "./topology";
 /** The settings of a forwarded port. */
 export type PortSpec = NonNullable<ManagedLoadBalancerSpec["ports"]>[number];
 
-/** What keeps single clients from using up the connections of a port whose clients speak first, as those of HTTP and TLS do. */
+/** Limits that keep a single client from using up a port's connections. They suit protocols whose client speaks first: HTTP and TLS. */
 export interface ClientLimits {
   /** The most connections from one address. */
   readonly connections: number;
@@ -16,7 +16,7 @@ export interface ClientLimits {
   readonly silentSeconds: number;
 }
 
-/** The settings of a forwarded port, with what only the ports of `ingress` have. */
+/** The settings of a forwarded port. Only the ports of `ingress` have `clients`. */
 interface PortEntry extends PortSpec {
   readonly clients?: ClientLimits;
 }
@@ -59,7 +59,7 @@ function portsOfIngress({ ingress }: Pick<Spec, "ingress">): PortEntry[] {
   ];
 }
 
-/** All forwarded ports. Nodes in maintenance stay among their nodes, where the health checks find them down. */
+/** All forwarded ports. A node in maintenance stays in each port's list, and the health checks find that it is down. */
 export function forwardedPortsOf(spec: Spec): ForwardedPort[] {
   return portEntriesOf(spec).map(({ entry }) => ({
     ...entry,

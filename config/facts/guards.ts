@@ -1,4 +1,5 @@
-// Which guards the load balancers have (docs/develop/design.md#the-guards).
+// Decides which guards a cluster needs. A guard is a small service of ours that checks the servers behind a load balancer or a client,
+// and cuts the connections to a server that has failed (docs/develop/design.md#the-guards).
 import type { ManagedLoadBalancerSpec, Spec } from "../schema/spec";
 import { hasFastFailover } from "./failover";
 import { portEntriesOf } from "./forwardedPorts";
@@ -21,7 +22,7 @@ export function hasNodeGuard(spec: Spec): boolean {
   return portEntriesOf(spec).length > 0;
 }
 
-/** Whether any host has a guard. The API servers of an external etcd have one each. */
+/** Whether any host has a guard. With an external etcd, each API server has a guard that watches the etcd members. */
 export function hasGuards(spec: Spec): boolean {
   return (
     spec.etcd.topology === "external" ||

@@ -6,7 +6,7 @@ import { valueAt, type Tree } from "../common/tree";
  */
 export const ipvsEnd = { disabled: 40, removed: 43 } as const;
 
-/** Whether the cluster has a kube-proxy in that mode. */
+/** Whether the cluster runs kube-proxy in the mode `ipvs`. */
 export function usesIpvs({ kubeProxy, cluster }: Record<"kubeProxy" | "cluster", Tree>): boolean {
   return kubeProxy["mode"] === "ipvs" && valueAt(cluster, "proxy.disabled") !== true;
 }

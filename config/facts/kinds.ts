@@ -1,3 +1,5 @@
+// Tells Kubernetes' built-in kinds from custom resources without asking a cluster, for the checks and plans of add-ons.
+
 /** The kind of an object of Kubernetes. */
 export interface GroupKind {
   readonly kind: string;

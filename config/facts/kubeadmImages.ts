@@ -1,3 +1,4 @@
+// Predicts which images a release of kubeadm uses, without running kubeadm. It also pins etcd's image tag during a rollback.
 import { gte, lte, minor } from "semver";
 
 import { valueAt, without, withValue, type Tree } from "../common/tree";
@@ -59,7 +60,7 @@ export function stackedEtcdRelease(version: string, cluster: Tree): string | und
   return /\/etcd:v?(\d+\.\d+\.\d+)/.exec(kubeadmImages(version, cluster, true).at(-1) ?? "")?.[1];
 }
 
-/** The settings with which a stacked etcd keeps its release in a rollback, and on control planes that join afterwards. */
+/** Returns the settings with etcd's image tag pinned, so that a stacked etcd keeps its release in a rollback, also on nodes that join. */
 export function withEtcdKept(spec: Spec): Spec {
   const { rollback, cluster } = spec.kubernetes;
   if (
@@ -73,7 +74,7 @@ export function withEtcdKept(spec: Spec): Spec {
   return { ...spec, kubernetes: { ...spec.kubernetes, cluster: pinnedCluster } };
 }
 
-/** The settings for a later version. The next minor version ends a rollback, and undoes {@link withEtcdKept}. */
+/** Returns the settings for a later version. Reaching the minor version of `rollback.from` again undoes {@link withEtcdKept}. */
 export function withVersion(spec: Spec, version: string): Spec {
   const kubernetes = { ...spec.kubernetes, version };
   const { rollback, cluster } = kubernetes;
@@ -89,7 +90,10 @@ export function sandboxImageOf(version: string, cluster: Tree): string {
   return kubeadmImages(version, cluster, false).at(-1) ?? "";
 }
 
-/** The image of another release of etcd, in the same repository as the cluster's. etcd's own repositories have tags like v3.6.8, and Kubernetes' like 3.6.8-0. */
+/**
+ * The image of another release of etcd, in the same repository as the cluster's image. etcd's own repositories have tags like v3.6.8,
+ * and Kubernetes' repository has tags like 3.6.8-0.
+ */
 export function etcdImageOf(release: string, version: string, cluster: Tree): string {
   const image = kubeadmImages(version, cluster, true).at(-1) ?? "";
   const tag = image.includes("/etcd:v") ? `v${release}` : `${release}-0`;
@@ -97,10 +101,10 @@ export function etcdImageOf(release: string, version: string, cluster: Tree): st
 }
 
 /**
- * What `kubeadm config images list` prints. Hosts ask their kubeadm; this is for a machine that has none.
+ * The images that `kubeadm config images list` prints. Hosts ask their kubeadm; this function is for a machine without kubeadm.
  *
  * @param cluster the user's part of the ClusterConfiguration.
- * @param withEtcd whether control planes need etcd's image: for a member, or for its etcdctl.
+ * @param withEtcd whether the control plane nodes need etcd's image: for a member, or for its etcdctl. That image comes last.
  */
 export function kubeadmImages(
   version: string,
@@ -117,16 +121,11 @@ export function kubeadmImages(
   const dnsRegistry = settingOr("dns.imageRepository", registry);
   const dnsImage = `${dnsRegistry === upstream ? `${upstream}/coredns` : dnsRegistry}/coredns`;
   const etcdImage = `${settingOr("etcd.local.imageRepository", registry)}/etcd`;
-  const components = [
-    "apiserver",
-    "controller-manager",
-    "scheduler",
-    ...(isUsed("proxy") ? ["proxy"] : []),
-  ];
-  return [
-    ...components.map((name) => `${registry}/kube-${name}:v${version}`),
-    ...(isUsed("dns") ? [`${dnsImage}:${settingOr("dns.imageTag", coredns)}`] : []),
-    `${registry}/pause:${pause}`,
-    ...(withEtcd ? [`${etcdImage}:${settingOr(etcdTagSetting, etcd)}`] : []),
-  ];
+  const components = ["apiserver", "controller-manager", "scheduler"];
+  if (isUsed("proxy")) components.push("proxy");
+  const images = components.map((name) => `${registry}/kube-${name}:v${version}`);
+  if (isUsed("dns")) images.push(`${dnsImage}:${settingOr("dns.imageTag", coredns)}`);
+  images.push(`${registry}/pause:${pause}`);
+  if (withEtcd) images.push(`${etcdImage}:${settingOr(etcdTagSetting, etcd)}`);
+  return images;
 }

@@ -1,7 +1,7 @@
 import type { HostSpec, Spec } from "../schema/spec";
 import { hostEntriesOf, type HostEntry } from "./topology";
 
-/** Separates the hosts with `gone: true` from the others. */
+/** Takes the hosts with `gone: true`, which are lost for good, out of the settings, and returns them as a list of their own. */
 export function separateLostHosts<S extends Spec>(
   spec: S,
 ): { readonly spec: S; readonly lostHosts: readonly HostEntry[] } {
@@ -24,7 +24,10 @@ export function separateLostHosts<S extends Spec>(
   };
 }
 
-/** If all its hosts are lost, nothing of the stack serves the former endpoint. An empty list would mean the present load balancers. */
+/**
+ * If all hosts of the former load balancer are lost, it becomes `existing`, because nothing of the stack serves its endpoint. An empty
+ * list of hosts would mean that the present load balancers serve it.
+ */
 function formerWithoutLostHosts(
   former: NonNullable<Spec["formerLoadBalancer"]>,
 ): Spec["formerLoadBalancer"] {

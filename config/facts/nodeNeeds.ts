@@ -3,8 +3,8 @@ import type { NodeNeeds } from "../schema/nodeNeeds";
 import type { HostAddress, Spec } from "../schema/spec";
 
 /**
- * What one node gets: the section `nodes`, and then what its entry has of its pool. The lists are sorted, so that moving an item
- * changes no step.
+ * What one node gets: the section `nodes`, and over that the values that its entry has inherited from its pool. The lists are sorted,
+ * so that moving an item in the stack file runs no step again.
  */
 export function needsOfNode(
   { nodes = {} }: Pick<Spec, "nodes">,
@@ -12,7 +12,7 @@ export function needsOfNode(
 ): { packages: string[]; kernelModules: string[]; sysctls: [name: string, value: string][] } {
   const values = { ...nodes.sysctls, ...entry.sysctls };
   const names = Object.keys(values).sort();
-  // Every running node has this module, so its absence would only show at a boot or on a new node.
+  // Every running node has loaded nf_conntrack, so a missing entry for it would only show at a boot or on a new node.
   const needsConntrack = names.some((name) => name.includes(".nf_conntrack_"));
   const implied = needsConntrack ? ["nf_conntrack"] : [];
   return {
@@ -22,7 +22,7 @@ export function needsOfNode(
   };
 }
 
-/** The packages of `nodes` and of all pools, also of those that have no worker yet. */
+/** The packages of `nodes` and of all pools, including pools without a worker. */
 export function userPackagesOf({ nodes, pools = [] }: Pick<Spec, "nodes" | "pools">): string[] {
   return sortedUnion([nodes, ...pools].map((needs) => needs?.packages));
 }

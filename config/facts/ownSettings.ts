@@ -1,11 +1,13 @@
+// A node's entry in the stack file can override the settings that all nodes share, such as `workers[0].kubelet` over
+// `kubernetes.kubelet`. Those overrides are the node's "own settings", and this file merges them over the shared ones.
 import { argumentsOf } from "../common/extraArgs";
 import { isTree, valueAt, withValue, type Tree } from "../common/tree";
 import type { HostAddress, OwnSettings, Spec } from "../schema/spec";
 
-/** The entry of any host. Only those of nodes have own settings. */
+/** The entry of any host. Only the entries of nodes have own settings. */
 export type Entry = HostAddress & OwnSettings;
 
-/** The static pods of a control plane, each with its path in kubeadm's ClusterConfiguration. */
+/** The static pods of a control plane node, each with its path in kubeadm's ClusterConfiguration. */
 export const staticPods = {
   "kube-apiserver": "apiServer",
   "kube-controller-manager": "controllerManager",
@@ -13,15 +15,15 @@ export const staticPods = {
   etcd: "etcd.local",
 } as const;
 
-/** The keys of a component that a control plane's `cluster` can have. */
+/** The keys of a component that `cluster` can have in a control plane node's entry. */
 export const ownComponentKeys = ["extraArgs", "extraVolumes", "extraEnvs"] as const;
 
-/** The paths that a control plane's `cluster` can have. */
+/** The paths that `cluster` can have in a control plane node's entry, such as `apiServer.extraArgs`. */
 export const ownClusterPaths: readonly string[] = Object.values(staticPods).flatMap((component) =>
   ownComponentKeys.map((key) => `${component}.${key}`),
 );
 
-/** The settings that a node's own are merged over, by their keys in its entry. */
+/** For each key of a node's entry, the path of the shared setting that the key overrides. */
 const sharedPaths = {
   kubelet: "kubernetes.kubelet",
   kubeletArguments: "kubernetes.kubeletArguments",
@@ -29,7 +31,10 @@ const sharedPaths = {
   cluster: "kubernetes.cluster",
 } as const;
 
-/** Where an entry has what is at this path of the shared settings; `undefined` if no entry can have it. */
+/**
+ * Translates the path of a shared setting into its path in an entry: `kubernetes.kubelet.maxPods` becomes `workers[0].kubelet.maxPods`.
+ * Returns `undefined` if no entry can override the setting.
+ */
 export function pathInEntry(entryPath: string, path: string): string | undefined {
   const [key, shared] =
     Object.entries(sharedPaths).find(([, sharedPath]) => `${path}.`.startsWith(`${sharedPath}.`)) ??
@@ -50,8 +55,8 @@ export function ownSettingsOf(entry: Entry): OwnSettings {
 }
 
 /**
- * The settings as they hold on one host: its own over the shared ones. `kubernetes.version` is that of its kubelet. Patches are not merged,
- * because kubeadm applies one after the other.
+ * Returns the settings as they hold on one host, with its own settings merged in. `kubernetes.version` becomes the version of its kubelet.
+ * Patches are not merged, because kubeadm applies one after the other.
  */
 export function specOfHost<S extends Pick<Spec, "kubernetes" | "containerd">>(
   spec: S,
@@ -92,7 +97,7 @@ function mergedCluster(shared: Tree, own: Tree): Tree {
   }, shared);
 }
 
-/** The order of the items is kept, because a variable can refer to an earlier one. */
+/** Own items replace the shared items of the same name. The order is kept, because a variable can refer to an earlier variable. */
 function mergedByName(path: string, shared: unknown, own: unknown): unknown {
   // Kubernetes reads an underscore in an argument's name as a dash.
   const normalized = (name: unknown): string =>

@@ -6,7 +6,7 @@ import { hasEntries } from "./ownSettings";
 
 type Pools = Pick<Spec, "pools">;
 
-/** The entry of any host. Only those of workers can name a pool. */
+/** The entry of any host. Only a worker's entry can name a pool. */
 type PoolCandidate = HostAddress & Pick<WorkerSpec, "pool">;
 
 /** The label that a Node gets for the `zone` in its entry. */
@@ -27,15 +27,15 @@ export function poolEntriesOf({ pools = [] }: Pools): { path: string; pool: Pool
   return pools.map((pool, i) => ({ path: `pools[${i}]`, pool }));
 }
 
-/** A pool whose kubelets are older than the control planes. Plans print it, so its fields must keep their meaning. */
+/** A pool whose kubelets are held at an older version than the cluster's. Plans print these fields, so they must keep their meaning. */
 export interface HeldPool {
   readonly pool: string;
   readonly kubeletVersion: string;
-  /** The names of its workers. */
+  /** The names of the pool's workers. */
   readonly hosts: readonly string[];
 }
 
-/** The pools that hold workers back. One whose `kubeletVersion` is the cluster's version holds nobody back yet. */
+/** The pools that hold workers back. A pool whose `kubeletVersion` equals the cluster's version does not count yet. */
 export function heldPoolsOf(spec: Pick<Spec, "pools" | "workers" | "kubernetes">): HeldPool[] {
   const { version } = spec.kubernetes;
   return (spec.pools ?? []).flatMap(({ name: pool, kubeletVersion = version }) => {
@@ -44,7 +44,7 @@ export function heldPoolsOf(spec: Pick<Spec, "pools" | "workers" | "kubernetes">
   });
 }
 
-/** The settings in which each worker's entry also has the settings of its pool. It has `kubeletVersion` only while it is held back. */
+/** Merges each pool's settings into its workers' entries. A worker only gets `kubeletVersion` while it is held back. */
 export function withPoolsApplied(spec: Spec): Spec {
   const held = heldPoolsOf(spec);
   const workers = spec.workers.map((worker) => {
@@ -55,8 +55,8 @@ export function withPoolsApplied(spec: Spec): Spec {
 }
 
 /**
- * A worker's entry as it would be if the user had written the pool's settings into it. The order of its keys is part of that, because
- * steps and digests get them as text.
+ * A worker's entry as it would be if the user had written the pool's settings into it. Even the order of the keys must match, because
+ * steps and digests get the entry as text.
  */
 function withPool(worker: WorkerSpec, pool: PoolSpec | undefined): WorkerSpec & NodeNeeds {
   if (pool === undefined) return worker;
@@ -87,7 +87,7 @@ function withPool(worker: WorkerSpec, pool: PoolSpec | undefined): WorkerSpec & 
 
 /**
  * Maps are merged key by key, and everything else is replaced. A map with keys from both sides is sorted, as Pulumi sorts every map of a
- * stack file. Any other keeps its order, as a program has written it.
+ * stack file. Any other map keeps the order in which a program has written it.
  */
 function merged<T extends Tree>(ofPool: T | undefined, own: T | undefined): T {
   if (!hasEntries(ofPool) || !hasEntries(own)) return { ...ofPool, ...own } as T;
@@ -118,9 +118,10 @@ export function workersIn({ workers }: Pick<Spec, "workers">, pool: string): str
 }
 
 /**
- * For each worker that has to wait for its pool's limit, the name of the earlier worker whose turn must have ended.
+ * Maps each worker that must wait for its pool's `workersAtOnce` to the earlier worker whose update (its "turn") must have ended. With
+ * the limit 2 and the workers a, b, c and d, c waits for a, and d waits for b.
  *
- * @param hosts those that take turns.
+ * @param hosts the hosts that are updated in turn.
  */
 export function turnsInPools(
   spec: Spec,

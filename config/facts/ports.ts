@@ -1,4 +1,4 @@
-/** The port of the API server on every control plane. */
+/** The port of the API server on every control plane node. */
 export const apiServerPort = 6443;
 
 /** The port of nginx's health check on the loopback address of a load balancer host (components/render/loadBalancer/nginx.ts). */
@@ -17,7 +17,7 @@ export const metricsPorts = {
   kubelet: 10250,
 } as const;
 
-/** Where the kubelet and kube-proxy answer for their health, on every node. */
+/** The health ports of the kubelet and of kube-proxy, on every node. */
 export const nodeHealthPorts = [10248, 10256] as const;
 
 /** The host ports of the ingress controller. They are not 80 and 443, because a load balancer may run on the same machine. */

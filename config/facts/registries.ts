@@ -1,10 +1,11 @@
+// Works out at which URLs nodes look for images, from the settings `registries` and `mirror.images`.
 import type { RegistrySpec } from "../schema/registries";
 import type { Spec } from "../schema/spec";
 
 /** The settings that decide where images come from. */
 export type ImageSources = Pick<Spec, "registries" | "mirror">;
 
-/** The URL of a registry itself. Docker Hub has another name there than in the names of images. */
+/** The URL of a registry itself. Docker Hub is `docker.io` in the names of images, but answers at another name. */
 export function originOf(host: string): string {
   return `https://${host === "docker.io" ? "registry-1.docker.io" : host}`;
 }
@@ -15,13 +16,13 @@ export function splitUrl(url: string): readonly [server: string, path: string] {
   return [server, path];
 }
 
-/** A URL's host in a form that can be compared: in lowercase, and without the scheme's own port. */
+/** A URL's host in a form that can be compared: in lowercase, and without the scheme's default port. */
 export function hostOf(url: string): string {
   const [server] = splitUrl(url.toLowerCase());
   return server.replace(server.startsWith("https:") ? /:443$/ : /:80$/, "").replace(/^\w+:../, "");
 }
 
-/** The entry with the CA and the login for a URL. Plain HTTP has neither. */
+/** The entry of `registries` with the CA and the login for a URL. Plain HTTP has neither. */
 export function entryFor(
   url: string,
   registries: readonly RegistrySpec[],
@@ -30,15 +31,15 @@ export function entryFor(
   return registries.find(({ host }) => hostOf(originOf(host)) === hostOf(url));
 }
 
-/** The root of a mirror's API. A path with `v2` in it is that root already, and any other is a prefix of the images' paths. */
+/** The root of a mirror's API: `https://harbor/hub` gives `https://harbor/v2/hub`. A URL with `v2` in its path is the root already. */
 export function apiOf(url: string): string {
   const [server, path] = splitUrl(url);
   return /\/v2(\/|$)/.test(path) ? url : `${server}/v2${path}`;
 }
 
 /**
- * The roots of the API of `mirror.images`. Its path may also be where a server has a whole registry, as in `/repository/docker/v2`,
- * which is how containerd reads it.
+ * The possible API roots of `mirror.images`. Its path may be a prefix of the images' paths (`/v2/PATH`), or the place where a server
+ * has a whole registry (`/repository/docker/v2`), which is how containerd reads it.
  */
 export function defaultMirrorApis(url: string | undefined): readonly string[] {
   if (url === undefined) return [];
@@ -56,14 +57,14 @@ export function mirrorApisOf(
     : [...new Set(mirrors.map(apiOf))];
 }
 
-/** Whether a host is Docker Hub under another name than `docker.io`, by which containerd looks for the settings of its images. */
+/** Whether a host is another name of Docker Hub. containerd only looks for the settings of Docker Hub's images under `docker.io`. */
 export function isDockerHubAlias(host: string): boolean {
   return /^((registry(-1)?|index)\.docker\.io|(registry\.)?hub\.docker\.com|docker\.io(?=:))(:443)?$/.test(
     host,
   );
 }
 
-/** What is known about a login whose password is a token that soon expires; `undefined` for any other login. */
+/** Says when a login's password expires, if the password is a short-lived token of a cloud; `undefined` for any other login. */
 export function shortLivedLogin({ host, username }: RegistrySpec): string | undefined {
   if (username === undefined) return undefined;
   if (

@@ -3,7 +3,7 @@ import { minor } from "semver";
 
 import { stableApis } from "./stableApis";
 
-/** The kinds beyond {@link stableApis}, after the first minor version that serves them. */
+/** The kinds beyond {@link stableApis}. Each row begins with the first minor version that serves its kinds. */
 const laterKinds: readonly (readonly [since: number, group: string, kinds: string])[] = [
   [33, "networking.k8s.io", "IPAddress ServiceCIDR"],
   [34, "resource.k8s.io", "DeviceClass ResourceClaim ResourceClaimTemplate ResourceSlice"],
@@ -27,7 +27,7 @@ export function servedKinds(version: string): string[] {
   return [...served].sort();
 }
 
-/** Whether only later minor versions than this one have a kind in this version of its API. */
+/** Whether this `apiVersion` of a kind is only served by later minor versions of Kubernetes than `version`. */
 export function needsLaterVersion(version: string, apiVersion: string, kind: string): boolean {
   return laterKinds.some(
     ([since, group, kinds]) =>

@@ -1,6 +1,6 @@
+// Decides whether the kubelets get their HTTPS serving certificates from the cluster's CA, instead of signing their own.
 import type { Spec } from "../schema/spec";
 
-/** The settings that decide about the kubelets' serving certificates. */
 type ServingSettings = Pick<Spec, "kubernetes" | "metricsServer" | "profile">;
 
 /** Whether the stack file wants the kubelets to serve with certificates of the cluster's CA. */
@@ -13,8 +13,8 @@ export function wantsServingCertificates({
 }
 
 /**
- * Whether the kubelets request these certificates, control planes approve them, and API servers verify them. None of that happens if the
- * user's own settings keep the kubelets from asking, or give them another certificate.
+ * Whether the kubelets really request these certificates, so that control plane nodes approve them and API servers verify them. None of
+ * that happens if the user's kubelet settings turn the requests off, or name another certificate.
  */
 export function requestsServingCertificates(spec: ServingSettings): boolean {
   if (!wantsServingCertificates(spec)) return false;

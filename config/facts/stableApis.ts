@@ -23,7 +23,7 @@ const stableKinds: Readonly<Record<string, string>> = {
 };
 
 /**
- * The stable kinds as `GROUP/VERSION` and `GROUP/VERSION/KIND`. Without a cluster Helm knows no kinds, so a chart that asks for
+ * The stable kinds as `GROUP/VERSION` and `GROUP/VERSION/KIND`, for Helm. Without a cluster it knows no kinds, so a chart that asks for
  * `policy/v1/PodDisruptionBudget` would fall back to a version that is no longer served.
  */
 export const stableApis: readonly string[] = Object.entries(stableKinds).flatMap(([api, kinds]) => [

@@ -1,4 +1,7 @@
-// The user's static pods as one control plane gets them.
+// Renders the user's `staticPods` for each control plane node, and reads images, ports and paths out of their manifests.
+// Manifests and files can have placeholders: `{{host.address}}` is the node's address, `{{values.NAME}}` a value from the stack file,
+// and `{{secret.NAME}}` an entry of `secretFiles`. A line with `{{each.name}}` is repeated for every control plane node, and a line with
+// `{{peer.name}}` for every other control plane node.
 import { isTree, valueAt, type Tree } from "../common/tree";
 import { loadYaml } from "../common/yaml";
 import type { ControlPlaneSpec, HostAddress, Spec } from "../schema/spec";
@@ -7,10 +10,10 @@ import type { StaticPodSpec } from "../schema/staticPods";
 /** Where the kubelet looks for static pods. */
 export const manifestsFolder = "/etc/kubernetes/manifests";
 
-/** Whatever is meant as a placeholder. Other text in double braces, such as a Go template, stays as it is. */
+/** Matches a placeholder, even with a wrong name. Other text in double braces, such as a Go template, stays as it is. */
 export const placeholders = /\{\{ *(host|each|peer|values|secret)\.([^{}\s]*) *\}\}/g;
 
-/** A control plane, as far as its static pods depend on it. */
+/** A control plane node, as far as its static pods depend on it. */
 export type PodHost = HostAddress & Pick<ControlPlaneSpec, "staticPodValues">;
 
 /** A file of a static pod on one host. Its text still has the placeholders of secrets. */
@@ -31,7 +34,7 @@ export function manifestPathOf(name: string): string {
   return `${manifestsFolder}/${name}${/\.(ya?ml|json)$/.test(name) ? "" : ".yaml"}`;
 }
 
-/** Where a static pod can have files, and among these paths those of the system, of kubeadm and of kubeadm-ha. */
+/** A static pod's file must be below one of the usual places, and not in a place of the system, of kubeadm or of kubeadm-ha. */
 const usualPlaces = /^\/(etc|opt|srv|usr\/local|home|root)\/./;
 const reservedPlaces = new RegExp(
   "^/(etc/(hosts|hostname|resolv\\.conf|localtime|timezone|machine-id|os-release|fstab|passwd|group|shadow|sudoers(\\.d)?|" +
@@ -60,9 +63,9 @@ export function placeholdersIn(text: string, kind: string): string[] {
 }
 
 /**
- * A text for one control plane. The placeholders of secrets stay, and so do those that nothing fills.
+ * Fills a text's placeholders for one control plane node. Placeholders of secrets stay, and so do placeholders without a value.
  *
- * @param controlPlanes the control planes. Their lines are sorted by name, so that another order of the stack file restarts nothing.
+ * Repeated lines are sorted by the nodes' names, so that another order in the stack file restarts nothing.
  */
 export function textFor(
   text: string,
@@ -88,12 +91,12 @@ export function textFor(
   return fillHost(lines.join("\n"), "host", host);
 }
 
-/** A text with the entries of `secretFiles` that it names. */
+/** Fills a text's `{{secret.NAME}}` placeholders from `secretFiles`. */
 export function withSecrets(text: string, secrets: Readonly<Record<string, string>>): string {
   return fillPlaceholders(text, "secret", (name) => secrets[name]);
 }
 
-/** A static pod for one control plane. @param controlPlanes the control planes. */
+/** Renders a static pod for one control plane node. */
 export function podFor(
   pod: StaticPodSpec,
   host: PodHost,
@@ -112,7 +115,7 @@ export function podFor(
   };
 }
 
-/** The static pods of a control plane. Any other host has none. */
+/** The static pods of a control plane node. Any other host has none. */
 export function podsOf(
   { staticPods = [], controlPlanes }: Pick<Spec, "staticPods" | "controlPlanes">,
   { name }: Pick<HostAddress, "name">,
@@ -121,12 +124,12 @@ export function podsOf(
   return host === undefined ? [] : staticPods.map((pod) => podFor(pod, host, controlPlanes));
 }
 
-/** The static pods of all control planes. */
+/** The static pods of all control plane nodes. */
 export function allPodsOf(spec: Pick<Spec, "staticPods" | "controlPlanes">): HostPod[] {
   return spec.controlPlanes.flatMap((host) => podsOf(spec, host));
 }
 
-/** What a manifest has, with a word in place of each secret. @throws YAMLException */
+/** Parses a manifest, with the word SECRET in place of each secret. @throws YAMLException */
 export function objectIn(manifest: string): unknown {
   // Like the kubelet, this accepts a key that is there twice.
   return loadYaml(
@@ -149,7 +152,8 @@ export function hostPathsIn(pod: unknown): string[] {
 
 /** A Pod's `namespace/name`, as its manifest has them. */
 export function fullNameOf(pod: unknown): string {
-  const [namespace, name] = ["namespace", "name"].map((key) => valueAt(pod, `metadata.${key}`));
+  const namespace = valueAt(pod, "metadata.namespace");
+  const name = valueAt(pod, "metadata.name");
   return `${typeof namespace === "string" && namespace !== "" ? namespace : "default"}/${String(name)}`;
 }
 

@@ -1,4 +1,4 @@
-// The sysctls that the cluster's own programs set or rely on.
+// The sysctls that the cluster's own programs set or rely on. Validation compares the user's `sysctls` with these.
 import { valueAt } from "../common/tree";
 import type { Spec } from "../schema/spec";
 import { usesIpvs } from "./ipvs";
@@ -12,7 +12,7 @@ export const lowestSysctls: Values = {
   "fs.inotify.max_user_watches": 524_288,
 };
 
-/** The kubelet sets these. With `protectKernelDefaults` it does not start if one differs. */
+/** The kubelet sets these sysctls. With `protectKernelDefaults` it does not start if one differs. */
 const ofKubelet = {
   "vm.overcommit_memory": 1,
   "vm.panic_on_oom": 0,
@@ -47,7 +47,7 @@ const ofIpvs = {
   "net.ipv4.vs.expire_quiescent_template": 1,
 };
 
-/** The values that a cluster with these settings needs, by who needs them. */
+/** The sysctls that a cluster with these settings needs, by the component that needs them. */
 export function requiredSysctlsOf({ kubernetes, network }: Cluster): Map<string, Values> {
   const required = new Map<string, Values>([
     ["the kubelet", ofKubelet],

@@ -1,3 +1,5 @@
+// Answers questions about a cluster's layout from its validated settings: where the API endpoint is, and which hosts run the load
+// balancers, etcd and Kubernetes. The components and the CLI both ask here.
 import { defaultEtcdVersion } from "./etcdReleases";
 import { managedFormerOf, sharedFormerOf } from "./formerLoadBalancer";
 import { apiServerPort, etcdPorts } from "./ports";
@@ -21,8 +23,8 @@ export interface Endpoint {
 }
 
 /**
- * The cluster's control-plane endpoint. With an existing load balancer it is that one's; otherwise the setting `endpoint`, the
- * virtual IP or the address of the only load balancer, in this order. Without a load balancer, the only control plane takes its place.
+ * The cluster's control plane endpoint. An existing load balancer names it. Otherwise it is the setting `endpoint`, the virtual IP or
+ * the address of the only load balancer, in this order. Without a load balancer, the only control plane node takes that place.
  */
 export function endpointOf(
   spec: Pick<Spec, "endpoint" | "loadBalancer" | "controlPlanes">,
@@ -44,21 +46,21 @@ export function endpointText(spec: Spec): string {
   return `${host}:${port}`;
 }
 
-/** The load balancer that the product installs; `undefined` with an existing one, and without any. */
+/** The load balancer that kubeadm-ha installs; `undefined` for the kinds `existing` and `none`. */
 export function managedLoadBalancerOf({
   loadBalancer,
 }: Pick<Spec, "loadBalancer">): ManagedLoadBalancerSpec | undefined {
   return "hosts" in loadBalancer ? loadBalancer : undefined;
 }
 
-/** Whether the load balancer runs on the control planes. */
+/** Whether the load balancer runs on the control plane nodes. */
 export function loadBalancerOnControlPlanes(spec: Pick<Spec, "loadBalancer">): boolean {
   return managedLoadBalancerOf(spec)?.onControlPlanes === true;
 }
 
 /**
- * The load balancer that the product runs on hosts of a role; `undefined` where there is none. It is the former one where only that is
- * left. Hosts that serve both keep the former virtual IP if the present load balancer has none.
+ * The load balancer that kubeadm-ha runs on hosts of a role; `undefined` if there is none. During a move to another endpoint, this can be
+ * the former load balancer. Hosts that serve both keep the former virtual IP if the present load balancer has none.
  */
 export function loadBalancerOfRole(
   role: Role,
@@ -73,7 +75,7 @@ export function loadBalancerOfRole(
   return virtualIp === present.virtualIp ? present : { ...present, virtualIp };
 }
 
-/** The hosts that run the load balancer: dedicated hosts or the control planes. */
+/** The hosts that run the load balancer: dedicated hosts or the control plane nodes. */
 export function loadBalancerHostsOf(
   spec: Pick<Spec, "loadBalancer" | "controlPlanes">,
 ): readonly HostSpec[] {
@@ -90,7 +92,7 @@ export function etcdHostsOf({ etcd }: Pick<Spec, "etcd">): readonly HostSpec[] {
   return etcd.topology === "external" ? etcd.hosts : [];
 }
 
-/** The hosts with an etcd member: the dedicated ones, or the control planes with stacked etcd. The stack manages no member of an existing etcd. */
+/** The hosts with an etcd member that the stack manages: the dedicated etcd hosts, or the control plane nodes with stacked etcd. */
 export function etcdMembersOf(spec: Pick<Spec, "etcd" | "controlPlanes">): readonly HostSpec[] {
   return spec.etcd.topology === "stacked" ? spec.controlPlanes : etcdHostsOf(spec);
 }
@@ -104,8 +106,8 @@ export interface EtcdPlacement {
 }
 
 /**
- * Where the stack file shows etcd's members. Each endpoint of an existing etcd counts as a member, which is on the node with that address
- * or name. Steps ask etcd itself, and so find the others, too (`components/scripts/etcd/existing-members.sh`).
+ * Where the stack file shows etcd's members. Each endpoint of an existing etcd counts as a member on the node with that address or name.
+ * Steps ask etcd itself, and so also find members that are not listed (`components/scripts/etcd/existing-members.sh`).
  */
 export function etcdPlacementOf(
   spec: Pick<Spec, "etcd" | "controlPlanes" | "workers">,
@@ -137,18 +139,18 @@ export function hasEtcd(role: Role, { etcd }: Pick<Spec, "etcd">): boolean {
   return role === (etcd.topology === "stacked" ? "control-plane" : "etcd");
 }
 
-/** How many of an etcd's members must work. */
+/** The quorum of an etcd with this many members. */
 export function majorityOf(members: number): number {
   return Math.floor(members / 2) + 1;
 }
 
-/** The client URLs of an etcd that is not stacked, sorted: API servers restart when the list changes, but not for another order in the stack file. */
+/** The client URLs of an etcd that is not stacked. They are sorted, so that another order in the stack file restarts no API server. */
 export function etcdEndpointsOf(etcd: ExternalEtcdSpec | ExistingEtcdSpec): readonly string[] {
   if (etcd.topology === "existing") return etcd.endpoints.toSorted();
   return etcd.hosts.map(({ address }) => `https://${address}:${etcdPorts.clients}`).sort();
 }
 
-/** The files on control planes with which the API servers log in to an etcd that is not stacked, by kubeadm's keys. */
+/** The files on control plane nodes with which the API servers log in to an etcd that is not stacked, by kubeadm's keys. */
 export const externalEtcdFiles = {
   caFile: "/etc/kubernetes/pki/etcd/ca.crt",
   certFile: "/etc/kubernetes/pki/apiserver-etcd-client.crt",
@@ -170,12 +172,12 @@ export function etcdVersionOf(
   return version ?? defaultEtcdVersion(kubernetes.rollback?.from ?? kubernetes.version);
 }
 
-/** All Kubernetes nodes, control planes first. */
+/** All Kubernetes nodes, the control plane nodes first. */
 export function nodesOf(spec: Spec): readonly NodeSpec[] {
   return [...spec.controlPlanes, ...spec.workers];
 }
 
-/** The first control plane that is not in maintenance. Steps for the whole cluster run on it, such as `kubeadm init`. */
+/** The first control plane node that is not in maintenance. Steps for the whole cluster run on it, such as `kubeadm init`. */
 export function firstControlPlaneOf(spec: Spec): NodeSpec {
   const first = spec.controlPlanes.find(({ maintenance }) => !maintenance);
   if (first === undefined)
@@ -190,23 +192,21 @@ export function firstControlPlaneOf(spec: Spec): NodeSpec {
 export function certificateNamesOf(spec: Spec): readonly string[] {
   const loadBalancers = loadBalancerHostsOf(spec).flatMap(({ name, address }) => [name, address]);
   const virtualIp = managedLoadBalancerOf(spec)?.virtualIp;
-  return [
-    ...new Set([
-      endpointOf(spec).host,
-      ...(virtualIp === undefined ? [] : [virtualIp]),
-      ...loadBalancers,
-      ...[spec.formerLoadBalancer?.endpoint, managedFormerOf(spec)?.virtualIp].filter(
-        (name) => name !== undefined,
-      ),
-      "127.0.0.1",
-    ]),
+  const names = [
+    endpointOf(spec).host,
+    virtualIp,
+    ...loadBalancers,
+    spec.formerLoadBalancer?.endpoint,
+    managedFormerOf(spec)?.virtualIp,
+    "127.0.0.1",
   ];
+  return [...new Set(names.filter((name) => name !== undefined))];
 }
 
 /** A host as the stack file has it. */
 export interface HostEntry {
   readonly role: Role;
-  /** Where it is in the stack file, such as `controlPlanes[1]`. */
+  /** The host's path in the stack file, such as `controlPlanes[1]`. */
   readonly path: string;
   readonly host: HostSpec;
 }
