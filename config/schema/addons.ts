@@ -64,7 +64,7 @@ const addon = z
   })
   .refine(
     ({ file, manifest, chart }) =>
-      [file, manifest, chart].filter((one) => one !== undefined).length === 1,
+      [file, manifest, chart].filter((source) => source !== undefined).length === 1,
     "must have exactly one of `file`, `manifest` and `chart`",
   );
 

@@ -90,7 +90,7 @@ export const restore = z.strictObject({
 });
 
 /** What restic can use after each kind of store, and how to write it. Other tools' addresses, such as gs://bucket, are not among them. */
-const forms: Readonly<Record<string, readonly [form: RegExp, advice: string]>> = {
+const repositoryForms: Readonly<Record<string, readonly [form: RegExp, advice: string]>> = {
   s3: [
     // After `s3://` restic expects the server, where other tools have the bucket. So it needs a dot or a port there.
     /^(https?:\/\/[^/]+|\/\/[^/]*[.:][^/]*|[^/]+)\/[^/]/,
@@ -110,6 +110,7 @@ const forms: Readonly<Record<string, readonly [form: RegExp, advice: string]>> =
 /** Why restic would refuse the address of a repository, or take it for another place; `undefined` if it would not. */
 function repositoryMistake(repository: string): string | undefined {
   const [, kind = "", place = ""] = /^(\w+):(.*)$/.exec(repository) ?? [];
-  const [form, advice] = (Object.hasOwn(forms, kind) ? forms[kind] : undefined) ?? [];
+  const [form, advice] =
+    (Object.hasOwn(repositoryForms, kind) ? repositoryForms[kind] : undefined) ?? [];
   return form === undefined || form.test(place) ? undefined : `must name ${advice}`;
 }

@@ -121,12 +121,12 @@ export const node = z.strictObject({
   taints: z
     .array(taint)
     .check(({ value: taints, issues }) => {
-      const all = taints.map(({ key, effect }) => `${key}:${effect}`);
-      for (const [i, one] of all.entries()) {
-        const first = all.indexOf(one);
+      const identities = taints.map(({ key, effect }) => `${key}:${effect}`);
+      for (const [i, identity] of identities.entries()) {
+        const first = identities.indexOf(identity);
         if (first === i) continue;
         // kubectl refuses it too, but only after all nodes have joined.
-        const message = `${one} is already in taints[${first}]; a Node can have only one taint with the same key and effect`;
+        const message = `${identity} is already in taints[${first}]; a Node can have only one taint with the same key and effect`;
         issues.push({ code: "custom", path: [i], message, input: taints });
       }
     })

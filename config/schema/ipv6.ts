@@ -43,7 +43,7 @@ export function canonicalAddress(text: string): string {
 export function canonicalList(text: string): string {
   return text
     .split(",")
-    .map((one) => one.trim().replace(/^[^/]+/, canonicalAddress))
+    .map((item) => item.trim().replace(/^[^/]+/, canonicalAddress))
     .join(",");
 }
 

@@ -56,18 +56,18 @@ const resources: LimitedMap = {
   values: ["an amount such as 500m or 1Gi", isQuantity],
 };
 
-const signals = [
+const evictionSignals = [
   "memory.available",
   "allocatableMemory.available",
   "pid.available",
-  ...["nodefs", "imagefs", "containerfs"].flatMap((one) => [
-    `${one}.available`,
-    `${one}.inodesFree`,
+  ...["nodefs", "imagefs", "containerfs"].flatMap((filesystem) => [
+    `${filesystem}.available`,
+    `${filesystem}.inodesFree`,
   ]),
 ];
 
 const thresholds: LimitedMap = {
-  keys: signals,
+  keys: evictionSignals,
   values: [
     "an amount such as 1Gi or 10%",
     (value: string): boolean => isQuantity(value) || /^[\d.]+%$/.test(value),
@@ -81,7 +81,7 @@ export const limitedMaps: Readonly<Record<string, LimitedMap>> = {
   "kubernetes.kubelet.evictionHard": thresholds,
   "kubernetes.kubelet.evictionSoft": thresholds,
   "kubernetes.kubelet.evictionMinimumReclaim": thresholds,
-  "kubernetes.kubelet.evictionSoftGracePeriod": { keys: signals },
+  "kubernetes.kubelet.evictionSoftGracePeriod": { keys: evictionSignals },
 };
 
 /** The keys that an entry of a list cannot do without, by the name of the list. */

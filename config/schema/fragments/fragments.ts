@@ -8,14 +8,17 @@ import { readFragment, withoutIndexes } from "./readFragment";
 import { secondsOf } from "./scalars";
 
 /** Settings as their programs read them, and what they would not understand. */
-interface Read<T> {
+interface SettingsAndProblems<T> {
   readonly settings: T;
   readonly problems: readonly Problem[];
 }
 
 /** What the product decides. A fragment may repeat it (config/checks/rules/decidedSettings.ts), which changes nothing. */
-const decided = [
-  ...["cluster", "kubelet", "kubeProxy"].flatMap((one) => [`${one}.apiVersion`, `${one}.kind`]),
+const decidedPaths = [
+  ...["cluster", "kubelet", "kubeProxy"].flatMap((fragment) => [
+    `${fragment}.apiVersion`,
+    `${fragment}.kind`,
+  ]),
   ...["clusterName", "kubernetesVersion", "controlPlaneEndpoint", "certificateValidityPeriod"]
     .concat("networking.podSubnet", "networking.serviceSubnet", "networking.dnsDomain")
     .concat("certificatesDir", "etcd.external", "etcd.local.dataDir")
@@ -37,34 +40,38 @@ export function isPlaceholder(kubernetes: Spec["kubernetes"], path: string): boo
 }
 
 /** Reads the parts of the configurations of kubeadm, the kubelet and kube-proxy. */
-export function readKubernetes(kubernetes: Spec["kubernetes"]): Read<Spec["kubernetes"]> {
+export function readKubernetes(
+  kubernetes: Spec["kubernetes"],
+): SettingsAndProblems<Spec["kubernetes"]> {
   const { version, allowUnknownKeys } = kubernetes;
   const timeout = "cluster.apiServer.timeoutForControlPlane";
   const dropped = [
-    ...decided.filter((path) => !isPlaceholder(kubernetes, path)),
+    ...decidedPaths.filter((path) => !isPlaceholder(kubernetes, path)),
     // v1beta3 files have it. v1beta4 has no such key, and waits as long.
     ...(kubeadmApi(version) === "v1beta4" && secondsOf(valueAt(kubernetes, timeout)) === 240
       ? [timeout]
       : []),
   ];
   const rest = dropped.reduce<Tree>(without, kubernetes);
-  const { read, problems } = reader(version, allowUnknownKeys);
-  const own = (fragment: Fragment): Tree => read(fragment, (rest[fragment] ?? {}) as Tree);
-  const cluster = own("cluster");
+  const { read, problems } = fragmentReader(version, allowUnknownKeys);
+  const readSection = (fragment: Fragment): Tree => read(fragment, (rest[fragment] ?? {}) as Tree);
+  const cluster = readSection("cluster");
   const settings = {
     ...kubernetes,
     // Whatever it had is dropped or refused by now.
     cluster: without(cluster, "networking"),
-    kubelet: own("kubelet"),
-    kubeProxy: own("kubeProxy"),
+    kubelet: readSection("kubelet"),
+    kubeProxy: readSection("kubeProxy"),
   };
   return { settings, problems };
 }
 
 /** Reads the part of containerd's configuration. */
-export function readContainerd(containerd: Spec["containerd"]): Read<Spec["containerd"]> {
+export function readContainerd(
+  containerd: Spec["containerd"],
+): SettingsAndProblems<Spec["containerd"]> {
   // No key of containerd depends on the version of Kubernetes.
-  const { read, problems } = reader("1.0.0", containerd.allowUnknownKeys);
+  const { read, problems } = fragmentReader("1.0.0", containerd.allowUnknownKeys);
   const settings = { ...containerd, settings: read("containerd", containerd.settings) };
   return { settings, problems };
 }
@@ -100,7 +107,7 @@ function withReadSettings<N extends OwnSettings>({ kubernetes, containerd }: Spe
   };
 }
 
-function reader(
+function fragmentReader(
   version: string,
   allowed: readonly string[] = [],
 ): { read: (fragment: Fragment, input: Tree) => Tree; problems: readonly Problem[] } {

@@ -29,9 +29,9 @@ export function keyTable(fragment: Fragment): Key {
   const root = fragmentPaths[fragment];
   const known = byPath.get(root);
   if (known !== undefined) return known;
-  const table = add(root, "object");
+  const table = addKey(root, "object");
   // The file is sorted, so a key comes after its parent.
-  for (const [path, text] of Object.entries(keys[fragment])) add(`${root}.${path}`, text);
+  for (const [path, text] of Object.entries(keys[fragment])) addKey(`${root}.${path}`, text);
   return table;
 }
 
@@ -41,7 +41,7 @@ export function placesOf(name: string): readonly string[] {
   return [...byPath.values()].filter(({ children }) => children.has(name)).map(({ path }) => path);
 }
 
-function add(path: string, text: string): Key {
+function addKey(path: string, text: string): Key {
   const [type = "", ...versions] = text.split(" ");
   const key: Key = { path, type, minors: minorsOf(versions), children: new Map() };
   const dot = path.lastIndexOf(".");

@@ -39,17 +39,17 @@ export function nameProblem(
 ): Problem | undefined {
   if (allowed.includes(path)) return undefined;
   const known: Readonly<Record<string, string>> = names[list];
-  const problemOf = (one: string): string | undefined =>
-    versionProblem(minorsOf(known[one]?.split(" ") ?? []), version);
+  const versionProblemOf = (candidate: string): string | undefined =>
+    versionProblem(minorsOf(known[candidate]?.split(" ") ?? []), version);
   // Kubernetes' components read an underscore in an argument's name as a dash.
-  const plain = list === "etcd" || list === "featureGates" ? name : name.replaceAll("_", "-");
-  if (Object.hasOwn(known, plain)) {
-    const problem = problemOf(plain);
+  const normalized = list === "etcd" || list === "featureGates" ? name : name.replaceAll("_", "-");
+  if (Object.hasOwn(known, normalized)) {
+    const problem = versionProblemOf(normalized);
     return problem === undefined ? undefined : { path, message: `Kubernetes has this ${problem}` };
   }
   const nearest = nearestKey(
     name,
-    Object.keys(known).filter((one) => problemOf(one) === undefined),
+    Object.keys(known).filter((candidate) => versionProblemOf(candidate) === undefined),
   );
   const advice = nearest
     ? `did you mean ${nearest}?`

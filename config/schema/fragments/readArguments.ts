@@ -83,8 +83,8 @@ function readArgument(
     return [];
   }
   // The version 1.30 arrives as the number 1.3.
-  const isCut = name.endsWith("version") && typeof input === "number";
-  const reading = isCut ? { problem: "put the value in quotes" } : readText(input);
+  const mayHaveLostDigits = name.endsWith("version") && typeof input === "number";
+  const reading = mayHaveLostDigits ? { problem: "put the value in quotes" } : readText(input);
   if ("value" in reading) return [{ name, value: reading.value as string }];
   report(valuePath, reading.problem);
   return [];

@@ -48,8 +48,8 @@ export function readFragment(fragment: Fragment, input: Tree, context: Context):
   return readObject(input, table, table.path, context);
 }
 
-function read(input: unknown, key: Key, path: string, context: Context): unknown {
-  const result = (reading: Reading): unknown => valueOf(reading, path, context);
+function readValue(input: unknown, key: Key, path: string, context: Context): unknown {
+  const result = (reading: Reading): unknown => valueOrReport(reading, path, context);
   if (key.type === "arguments") {
     return readArguments(input, path, kubeadmApi(context.version), context.report);
   }
@@ -71,24 +71,27 @@ function read(input: unknown, key: Key, path: string, context: Context): unknown
 }
 
 function readObject(input: Tree, key: Key, path: string, context: Context): Tree {
-  const exists = ({ minors }: Key): boolean => !versionProblem(minors, context.version);
+  const existsInVersion = ({ minors }: Key): boolean => !versionProblem(minors, context.version);
   const entries = Object.entries(input).flatMap(([name, value]): [string, unknown][] => {
     const child = key.children.get(name);
-    const inner = `${path}.${name}`;
-    if (child !== undefined && exists(child)) {
+    const childPath = `${path}.${name}`;
+    if (child !== undefined && existsInVersion(child)) {
       // Without a value, a key is removed from the generated settings.
       if (value === null) return [[name, value]];
       const isRunc = name === "options" && isRuncRuntime(input, key, path);
-      return [[name, read(value, isRunc ? runcOptionsKey : child, inner, context)]];
+      return [[name, readValue(value, isRunc ? runcOptionsKey : child, childPath, context)]];
     }
-    if (isAllowed(inner, context)) return [[name, value]];
+    if (isAllowed(childPath, context)) return [[name, value]];
     if (child === undefined) {
-      const known = [...key.children].filter(([, one]) => exists(one)).map(([one]) => one);
+      const known = [...key.children].filter(([, one]) => existsInVersion(one)).map(([one]) => one);
       const isTopLevel = path === "containerd.settings" && containerdTopLevel.includes(name);
-      if (isTopLevel) context.report(inner, onlyCriSection);
-      else context.report(inner, unknownKey(name, value, known, path), "unknown-key");
+      if (isTopLevel) context.report(childPath, onlyCriSection);
+      else context.report(childPath, unknownKeyMessage(name, value, known, path), "unknown-key");
     } else if (value !== null && !(isTree(value) && Object.keys(value).length === 0)) {
-      context.report(inner, `Kubernetes has this ${versionProblem(child.minors, context.version)}`);
+      context.report(
+        childPath,
+        `Kubernetes has this ${versionProblem(child.minors, context.version)}`,
+      );
     }
     return [];
   });
@@ -98,36 +101,46 @@ function readObject(input: Tree, key: Key, path: string, context: Context): Tree
 function readList(input: readonly unknown[], key: Key, path: string, context: Context): unknown[] {
   const required = requiredKeys[key.path.slice(key.path.lastIndexOf(".") + 1)] ?? [];
   return input.map((item, i) => {
-    const inner = `${path}[${i}]`;
-    if (item === null) return valueOf({ problem: "is empty; remove the item" }, inner, context);
+    const childPath = `${path}[${i}]`;
+    if (item === null)
+      return valueOrReport({ problem: "is empty; remove the item" }, childPath, context);
     for (const name of required) {
       if (isTree(item) && (item[name] ?? "") === "")
-        context.report(`${inner}.${name}`, "is missing");
+        context.report(`${childPath}.${name}`, "is missing");
     }
-    return read(item, entryOf(key), inner, context);
+    return readValue(item, itemKeyOf(key), childPath, context);
   });
 }
 
 function readMap(input: Tree, key: Key, path: string, context: Context): Tree {
-  const entry = entryOf(key);
+  const entry = itemKeyOf(key);
   const limits = limitedMaps[key.path];
-  const readEntry = (name: string, value: unknown, inner: string): unknown => {
-    if (limits && !limits.keys.includes(name) && !isAllowed(inner, context)) {
-      return void context.report(inner, unknownKey(name, value, limits.keys, path), "unknown-key");
+  const readEntry = (name: string, value: unknown, childPath: string): unknown => {
+    if (limits && !limits.keys.includes(name) && !isAllowed(childPath, context)) {
+      return void context.report(
+        childPath,
+        unknownKeyMessage(name, value, limits.keys, path),
+        "unknown-key",
+      );
     }
     if (value === null && ["object", "any"].includes(entry.type)) return value;
-    if (entry.type !== "text") return read(value, entry, inner, context);
-    const text = valueOf(readText(value), inner, context);
-    const [wanted, isRight] = limits?.values ?? [];
-    if (typeof text !== "string" || (isRight?.(text) ?? true)) return text;
-    return valueOf({ problem: `must be ${wanted}` }, inner, context);
+    if (entry.type !== "text") return readValue(value, entry, childPath, context);
+    const text = valueOrReport(readText(value), childPath, context);
+    const [wanted, isValid] = limits?.values ?? [];
+    if (typeof text !== "string" || (isValid?.(text) ?? true)) return text;
+    return valueOrReport({ problem: `must be ${wanted}` }, childPath, context);
   };
   return Object.fromEntries(
     Object.entries(input).map(([name, value]) => [name, readEntry(name, value, `${path}.${name}`)]),
   );
 }
 
-function unknownKey(name: string, value: unknown, known: readonly string[], path: string): string {
+function unknownKeyMessage(
+  name: string,
+  value: unknown,
+  known: readonly string[],
+  path: string,
+): string {
   const [place, ...otherPlaces] = placesOf(name);
   const nearest = nearestKey(name, known);
   if (place && otherPlaces.length === 0 && nearest?.toLowerCase() !== name.toLowerCase()) {
@@ -160,7 +173,7 @@ function isRuncRuntime(runtime: Tree, key: Key, path: string): boolean {
   return key.path.endsWith(".runtimes.*") && type === runc;
 }
 
-function entryOf(key: Key): Key {
+function itemKeyOf(key: Key): Key {
   return key.children.get("*") ?? leaf("any");
 }
 
@@ -173,7 +186,7 @@ export function withoutIndexes(path: string): string {
   return path.replace(/\[\d+\]/g, "");
 }
 
-function valueOf(reading: Reading, path: string, { report }: Context): unknown {
+function valueOrReport(reading: Reading, path: string, { report }: Context): unknown {
   if ("value" in reading) return reading.value;
   report(path, reading.problem);
   return undefined;

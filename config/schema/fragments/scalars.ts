@@ -25,7 +25,7 @@ export function secondsOf(value: unknown): number | undefined {
   const parts = [...value.matchAll(durationPart)];
   if (parts.length === 0 || !/^[+-]?$/.test(value.replace(durationPart, ""))) return undefined;
   const seconds = parts.map(([, count, unit = ""]) => Number(count) * (secondsOfUnit[unit] ?? 0));
-  return seconds.reduce((sum, one) => sum + one) * (value.startsWith("-") ? -1 : 1);
+  return seconds.reduce((sum, part) => sum + part) * (value.startsWith("-") ? -1 : 1);
 }
 
 /** Whether a value is an amount of a resource in Kubernetes' notation, such as `500m` or `1Gi`. */
