@@ -1,3 +1,4 @@
+// The schema of the stack file's sections `addons` and `addonsMayDelete`.
 import { z } from "zod";
 
 import { chart } from "./chart";
@@ -68,7 +69,7 @@ const addon = z
     "must have exactly one of `file`, `manifest` and `chart`",
   );
 
-/** The user's manifests. */
+/** The user's add-ons: manifests and Helm charts. */
 export const addons = z.array(addon).default([]);
 
 /** Objects that hold data, and that may be pruned all the same. */

@@ -1,3 +1,4 @@
+// The schema of the stack file's sections `backup` and `restore`.
 import { z } from "zod";
 
 import { dottedName } from "./values";
@@ -89,7 +90,7 @@ export const restore = z.strictObject({
     .describe("Restore although etcd works. All changes since the snapshot are undone."),
 });
 
-/** What restic can use after each kind of store, and how to write it. Other tools' addresses, such as gs://bucket, are not among them. */
+/** For each kind of store, the form that restic accepts after the colon, and advice. Other tools' forms, such as gs://bucket, fail. */
 const repositoryForms: Readonly<Record<string, readonly [form: RegExp, advice: string]>> = {
   s3: [
     // After `s3://` restic expects the server, where other tools have the bucket. So it needs a dot or a port there.

@@ -1,3 +1,4 @@
+// The schema of the stack file's sections `ingress` and `localStorage`, the two add-ons that kubeadm-ha ships.
 import { z } from "zod";
 
 import { traefikImage } from "../constants/builtInAddons";
@@ -121,11 +122,11 @@ export const ingress = z.strictObject({
   idleSeconds,
 });
 
-/** What the system or a teardown empties, or what must not hold anybody's volumes. */
+/** Directories that the system or a teardown empties, or that must not hold volumes for another reason. */
 const unsafeDirectories =
   /^\/(bin|boot|dev|etc|lib(32|64|x32)?|proc|run|sbin|sys|tmp|usr|opt\/(cni|containerd)|var\/(cache|lock|log|run|spool|tmp|lib\/(apt|calico|cilium|cni|containerd|dpkg|etcd|kubeadm-ha|kubelet|systemd)))(\/|$)/;
 
-/** Volumes may be below these, but not directly in them: the provisioner's helper pods get the whole directory, and close it to other accounts. */
+/** `directory` may be below these, but not one of them: the provisioner's helper pods get all of it, and close it to other accounts. */
 const sharedDirectories = ["/home", "/opt", "/root", "/var", "/var/lib"];
 
 /** Volumes on the nodes' own disks. */

@@ -1,9 +1,10 @@
+// The schema of the stack file's section `etcd`.
 import { z } from "zod";
 
 import { host } from "./hosts";
 import { dnsName, exactVersion, httpsAddress, ipv4, localPath } from "./values";
 
-/** The key that selects the kind. */
+/** The key `topology`, whose value selects one of the three forms of the section. */
 function topology<T extends string>(name: T): z.ZodLiteral<T> {
   return z
     .literal(name)
@@ -20,7 +21,7 @@ const wildcardName = z
   .string()
   .refine((text) => text.startsWith("*.") && dnsName.safeParse(text.slice(2)).success);
 
-/** What a server certificate can be for. */
+/** A name or an address in a server certificate. */
 export const serverName = z.union(
   [ipv4, dnsName, wildcardName],
   "must be an IPv4 address, or a DNS name in lowercase",
@@ -47,7 +48,7 @@ export const externalEtcd = z.strictObject({
       "The exact etcd version. Default: the newest one known to work with the Kubernetes version. kubeadm refuses versions that are too old: kubeadm 1.37 requires 3.5.24 or later.",
     )
     .meta({ examples: ["3.6.16"] }),
-  // Required, but checked in config/checks/localFileProblems.ts: its message has the command that downloads the file.
+  // This key is required. config/checks/localFileProblems.ts checks that, with a message that has the command to download the file.
   checksumsFile: localPath
     .optional()
     .describe(

@@ -10,7 +10,7 @@ const networks = z.array(
   }),
 );
 
-/** Who may connect to the cluster's ports. */
+/** The stack file's section `firewall`: who may connect to the cluster's ports. */
 export const firewall = z.strictObject({
   enabled: z
     .boolean()

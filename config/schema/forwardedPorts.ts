@@ -1,8 +1,9 @@
+// The schema of `loadBalancer.ports`. The section `ingress` shares its two limits.
 import { z } from "zod";
 
 import { dnsLabel, port } from "./values";
 
-/** The limit of a forwarded port. */
+/** The most connections that a forwarded port takes at a time. */
 export const maxConnections = z
   .int()
   .min(1)

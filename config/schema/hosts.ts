@@ -1,3 +1,4 @@
+// The schema of a host's entry in the stack file: a load balancer or etcd host, a worker, or a control plane node.
 import { z } from "zod";
 
 import { ipv6Address } from "./ipv6";
@@ -104,7 +105,7 @@ const taint = z.strictObject(
   },
 );
 
-/** A control plane or a worker. */
+/** What the entries of control plane nodes and workers have in common. */
 export const node = z.strictObject({
   ...hostShape,
   ipv6Address: ipv6Address
@@ -149,7 +150,7 @@ export const worker = z.strictObject({
     .meta({ examples: ["database"] }),
 });
 
-/** A control plane. */
+/** A control plane node. */
 export const controlPlane = z.strictObject({
   ...node.shape,
   schedulable: z

@@ -2,7 +2,7 @@ import { z } from "zod";
 
 import { replaceableKeys, replacementPhases } from "../constants/keys";
 
-/** Changes of a running cluster's credentials and keys. */
+/** The stack file's section `keys`, which revokes credentials, extends the CAs and rotates keys in a running cluster. */
 export const keys = z.strictObject({
   credentials: z
     .int()

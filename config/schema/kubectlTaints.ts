@@ -4,7 +4,7 @@ import { isTree, type Tree } from "../common/tree";
 /** `key=value:effect`, or `key:effect`. */
 export const kubectlTaint = /^([^=:]+)(?:=([^=:]*))?:([^=:]+)$/;
 
-/** The settings with each such taint as an object. */
+/** Returns the settings with each taint in kubectl's notation converted to an object. */
 export function withTaintObjects(settings: Tree): Tree {
   const result = { ...settings };
   for (const name of ["controlPlanes", "workers", "pools"]) {

@@ -1,3 +1,4 @@
+// The schema of the stack file's sections `kubernetes` and `containerd`.
 import { z } from "zod";
 
 import { kubeadmValidityHours, supportedMinors, unknownMinor } from "../constants/versions";
@@ -32,7 +33,7 @@ export const kubeletArguments = z.record(
   kubeletArgumentValue,
 );
 
-/** Paths in a section whose keys are passed on unchecked. */
+/** A section's `allowUnknownKeys`: the paths of keys that are passed on unchecked. */
 function unknownKeys(pattern: RegExp, example: string): z.ZodOptional<z.ZodArray<z.ZodString>> {
   return z
     .array(z.string().regex(pattern, `must be the path of a key, such as ${example}`))

@@ -1,3 +1,4 @@
+// The schema of the stack file's sections `loadBalancer` and `formerLoadBalancer`.
 import { z } from "zod";
 
 import { forwardedPorts } from "./forwardedPorts";
@@ -26,7 +27,7 @@ const vrrp = z
   })
   .prefault({});
 
-/** The key that selects the kind. */
+/** The key `kind`, whose value selects the form of the section. */
 function kind<K extends string>(name: K): z.ZodLiteral<K> {
   return z
     .literal(name)
@@ -35,7 +36,7 @@ function kind<K extends string>(name: K): z.ZodLiteral<K> {
     );
 }
 
-/** What the load balancers that the product installs have in common. */
+/** The keys that HAProxy and nginx have in common. */
 const installedLoadBalancer = {
   hosts: z
     .array(host)
@@ -134,7 +135,7 @@ export const loadBalancer = z.discriminatedUnion(
   },
 );
 
-/** The keys of a former load balancer that mean something else than those of the present one. */
+/** The keys that need another description in `formerLoadBalancer` than in `loadBalancer`. */
 function formerKeys<K extends string>(name: K) {
   return {
     kind: z

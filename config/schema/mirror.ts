@@ -10,7 +10,7 @@ const aptWord = z
     "must be letters, digits, dots, slashes, underscores and dashes, not starting with a dash",
   );
 
-/** Where packages, images and release archives come from, if not from upstream. */
+/** The stack file's section `mirror`: where packages, images and release archives come from, if not from upstream. */
 export const mirror = z.strictObject({
   apt: z
     .strictObject({

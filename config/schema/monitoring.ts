@@ -2,7 +2,7 @@ import { z } from "zod";
 
 import { cidr, ipv4 } from "./values";
 
-/** What makes the cluster readable for Prometheus. */
+/** The stack file's section `monitoring`, which lets Prometheus read the cluster's metrics. */
 export const monitoring = z.strictObject({
   scrapers: z
     .array(

@@ -1,3 +1,4 @@
+// The schema of the stack file's section `network`: the subnets and the pod network (CNI).
 import { z } from "zod";
 
 import { ciliumVersion } from "../constants/cilium";
@@ -5,7 +6,7 @@ import { chart } from "./chart";
 import { ipv6Cidr } from "./ipv6";
 import { cidr, dnsLabel, dnsName, imageReference, localPath } from "./values";
 
-/** The key that selects the kind. */
+/** The key `plugin`, whose value selects the form of `network.cni`. */
 function plugin<P extends string>(name: P): z.ZodLiteral<P> {
   return z
     .literal(name)
@@ -47,7 +48,7 @@ const flannel = z
 
 const ciliumMinor = ciliumVersion.replace(/\.\d+$/, "");
 
-/** The manifest only fits the programs of its own minor version. A tag that is no version says nothing about that. */
+/** Our manifest of Cilium only fits images of its own minor version. A tag that is not a version cannot be checked, and passes. */
 function ciliumImage(name: string): z.ZodDefault<z.ZodString> {
   return imageReference
     .refine(

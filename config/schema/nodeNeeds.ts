@@ -1,3 +1,4 @@
+// The schema of the stack file's section `nodes`: packages, kernel modules and sysctls. A pool has the same keys.
 import { z } from "zod";
 
 // apt would take a dash at the end for the order to remove the package.

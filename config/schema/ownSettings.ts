@@ -1,8 +1,9 @@
+// The schema of a node's "own settings": the keys in its entry that override the settings which all nodes share.
 import { kubeletArguments } from "./kubernetes";
 import { staticPodValues } from "./staticPods";
 import { fragment } from "./values";
 
-/** The settings that a node's entry can have over those of all nodes. */
+/** The overrides that every node's entry can have. */
 export const nodeSettings = {
   kubelet: fragment
     .optional()
@@ -18,7 +19,7 @@ export const nodeSettings = {
     .meta({ examples: [{ enable_cdi: true }] }),
 };
 
-/** The settings that a control plane's entry can have over those of all control planes. */
+/** The overrides that only a control plane node's entry can have. */
 export const controlPlaneSettings = {
   cluster: fragment
     .optional()

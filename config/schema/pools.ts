@@ -8,7 +8,7 @@ import { dnsLabel, exactVersion } from "./values";
 const { labels, taints, kubelet, kubeletArguments, containerdSettings } = node.shape;
 const { packages, kernelModules, sysctls } = nodeNeeds.shape;
 
-/** The settings that several workers share. */
+/** An entry of the stack file's section `pools`: settings that several workers share. */
 export const pool = z.strictObject({
   name: dnsLabel
     .describe("The pool's name, which the entries of its workers have as `pool`.")

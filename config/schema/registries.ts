@@ -1,3 +1,4 @@
+// The schema of the stack file's section `registries`.
 import { z } from "zod";
 
 import { httpUrl, localPath } from "./values";

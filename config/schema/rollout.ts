@@ -1,3 +1,4 @@
+// The schema of the stack file's section `kubernetes.rollout`.
 import { z } from "zod";
 
 import { dnsLabel } from "./values";
@@ -10,7 +11,7 @@ export const namespacedName = z
     "must be a namespace and a name, such as default/shop",
   );
 
-/** A step on a host ends after an hour. */
+/** A time limit. The maximum leaves room within the hour after which a step on a host is stopped. */
 const seconds = z.int().min(30).max(3000);
 
 const nodeCommands = z

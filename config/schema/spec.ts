@@ -205,34 +205,34 @@ export const specSchema = z.strictObject({
 export type SpecInput = z.input<typeof specSchema>;
 /** The validated settings with all defaults applied. */
 export type Spec = z.output<typeof specSchema>;
-/** Settings with the cluster's name: if the stack file has none, it is that of the Pulumi stack. */
+/** Settings with the cluster's name. If the stack file has none, the cluster takes the name of the Pulumi stack. */
 export type NamedSpec = Spec & { readonly name: string };
 /** What the entries of all hosts have in common. */
 export type HostSpec = z.output<typeof host>;
 /** How other hosts know a host. */
 export type HostAddress = Pick<HostSpec, "name" | "address">;
-/** A control plane or a worker. */
+/** A control plane node or a worker. */
 export type NodeSpec = z.output<typeof node>;
 /** A worker. In validated settings, it has the settings of its pool too. */
 export type WorkerSpec = z.output<typeof worker>;
 /** A pool of workers. */
 export type PoolSpec = z.output<typeof pool>;
-/** A control plane. */
+/** A control plane node. */
 export type ControlPlaneSpec = z.output<typeof controlPlane>;
 /** The pod network. */
 export type CniSpec = Spec["network"]["cni"];
 /** Where packages and images come from, if not from upstream. */
 export type MirrorSpec = Spec["mirror"];
-/** A load balancer that the product installs: `haproxy` or `nginx`. */
+/** A load balancer that kubeadm-ha installs: `haproxy` or `nginx`. */
 export type ManagedLoadBalancerSpec = Extract<Spec["loadBalancer"], { readonly hosts: unknown }>;
 /** etcd on dedicated hosts. */
 export type ExternalEtcdSpec = Extract<Spec["etcd"], { readonly topology: "external" }>;
 /** An etcd that the user runs. */
 export type ExistingEtcdSpec = Extract<Spec["etcd"], { readonly topology: "existing" }>;
-/** Whether etcd runs on the control planes, on dedicated hosts, or outside of the stack. */
+/** Whether etcd runs on the control plane nodes, on dedicated hosts, or outside of the stack. */
 export type EtcdTopology = Spec["etcd"]["topology"];
 
-/** The settings in a node's entry that differ from those of all nodes. */
+/** The settings in a node's entry that override the settings which all nodes share. */
 export type OwnSettings = Pick<
   ControlPlaneSpec,
   "kubelet" | "kubeletArguments" | "containerdSettings" | "cluster" | "patches"

@@ -1,3 +1,4 @@
+// The schema of the stack file's section `staticPods`. config/facts/staticPods.ts fills the placeholders.
 import { z } from "zod";
 
 import { machineAddress } from "./values";
@@ -74,7 +75,7 @@ const staticPod = z.strictObject({
     .meta({ examples: ["192.168.1.9"] }),
 });
 
-/** The user's static pods on the control planes. */
+/** The user's static pods on the control plane nodes. */
 export const staticPods = z.array(staticPod).optional();
 
 /** An entry of {@link staticPods}. */

@@ -1,7 +1,8 @@
+// The schemas of simple values that many sections of the stack file share: names, addresses, ports, paths and versions.
 import { ip2long, long2ip, Netmask } from "netmask";
 import { z } from "zod";
 
-/** A DNS label (RFC 1123). It is safe in every shell command, configuration file and file name that the product writes. */
+/** A DNS label (RFC 1123). It is safe in every shell command, configuration file and file name that kubeadm-ha writes. */
 export const dnsLabel = z
   .string()
   .regex(
@@ -32,7 +33,7 @@ export const dnsName = z
     "must be a DNS name in lowercase",
   );
 
-/** The name of a user account: a local one, or one of a directory, such as `jdoe@corp.example`. Programs take a number for a user id. */
+/** The name of a local account, or of one from a directory service, such as `jdoe@corp.example`. Digits alone would be read as a user id. */
 export const linuxUser = z
   .string()
   .regex(
@@ -40,7 +41,7 @@ export const linuxUser = z
     "must be a Linux user name such as admin or jdoe@corp.example: letters, digits and _.@-, starting with a letter, digit or underscore",
   );
 
-/** An exact version. YAML reads `1.30` as the number 1.3, so a number gets the same advice as a text, and is not repeated in it. */
+/** An exact version. YAML reads `1.30` as the number 1.3, so a number gets the same message as a wrong text, which does not quote it. */
 export function exactVersion(major: number, example: string): z.ZodString {
   const message = `must be an exact version such as ${example}, without leading zeros`;
   const pattern = new RegExp(String.raw`^v?${major}\.(0|[1-9]\d{0,2})\.(0|[1-9]\d{0,2})$`);
@@ -103,7 +104,7 @@ export const httpsAddress = z.string().refine((text) => {
   return hostOrAddress.safeParse(host).success && port.safeParse(Number(number)).success;
 }, "must be https:// with an IPv4 address or a DNS name in lowercase, and a port, such as https://192.168.1.31:2379");
 
-/** A path on the machine that runs Pulumi: relative to the program's folder, absolute, or with a leading `~/`. */
+/** A path on the machine that runs Pulumi: relative to the program's directory, absolute, or with a leading `~/`. */
 export const localPath = z
   .string()
   .min(1)

@@ -1,3 +1,5 @@
+// Restrictions on the settings of kubeadm, the kubelet, kube-proxy and containerd that their Go types do not show, and that the generated
+// keys.json therefore lacks. readFragment.ts applies them to the user's settings.
 import { isQuantity } from "./scalars";
 
 /** Keys whose Go type is text, but which have only a few values. The empty text always selects the default. */
@@ -47,7 +49,7 @@ export const durations: readonly string[] = [
 /** A map that has only a few keys. */
 interface LimitedMap {
   readonly keys: readonly string[];
-  /** What the values must be, and whether one is. */
+  /** A description of the valid values for messages, and a test for them. */
   readonly values?: readonly [wanted: string, isRight: (value: string) => boolean];
 }
 

@@ -1,3 +1,5 @@
+// A "fragment" is a part of another program's configuration in the stack file, such as `kubernetes.kubelet`. This file checks each
+// fragment against its program's keys, and converts it to the form that the program reads: for example, `maxPods: "50"` becomes 50.
 import type { Problem } from "../../common/problem";
 import { valueAt, without, type Tree } from "../../common/tree";
 import { kubeadmApi } from "../../constants/versions";
@@ -13,16 +15,22 @@ interface SettingsAndProblems<T> {
   readonly problems: readonly Problem[];
 }
 
-/** What the product decides. A fragment may repeat it (config/checks/rules/decidedSettings.ts), which changes nothing. */
+/** The settings that kubeadm-ha decides. A fragment may repeat their values (config/checks/rules/decidedSettings.ts), to no effect. */
 const decidedPaths = [
   ...["cluster", "kubelet", "kubeProxy"].flatMap((fragment) => [
     `${fragment}.apiVersion`,
     `${fragment}.kind`,
   ]),
-  ...["clusterName", "kubernetesVersion", "controlPlaneEndpoint", "certificateValidityPeriod"]
-    .concat("networking.podSubnet", "networking.serviceSubnet", "networking.dnsDomain")
-    .concat("certificatesDir", "etcd.external", "etcd.local.dataDir")
-    .map((path) => `cluster.${path}`),
+  "cluster.clusterName",
+  "cluster.kubernetesVersion",
+  "cluster.controlPlaneEndpoint",
+  "cluster.certificateValidityPeriod",
+  "cluster.networking.podSubnet",
+  "cluster.networking.serviceSubnet",
+  "cluster.networking.dnsDomain",
+  "cluster.certificatesDir",
+  "cluster.etcd.external",
+  "cluster.etcd.local.dataDir",
   "kubelet.cgroupDriver",
   "kubelet.staticPodPath",
 ];
@@ -39,26 +47,24 @@ export function isPlaceholder(kubernetes: Spec["kubernetes"], path: string): boo
   return path in placeholders && valueAt(kubernetes, path) === placeholders[path];
 }
 
-/** Reads the parts of the configurations of kubeadm, the kubelet and kube-proxy. */
+/** Reads the fragments for kubeadm, the kubelet and kube-proxy. */
 export function readKubernetes(
   kubernetes: Spec["kubernetes"],
 ): SettingsAndProblems<Spec["kubernetes"]> {
   const { version, allowUnknownKeys } = kubernetes;
   const timeout = "cluster.apiServer.timeoutForControlPlane";
-  const dropped = [
-    ...decidedPaths.filter((path) => !isPlaceholder(kubernetes, path)),
-    // v1beta3 files have it. v1beta4 has no such key, and waits as long.
-    ...(kubeadmApi(version) === "v1beta4" && secondsOf(valueAt(kubernetes, timeout)) === 240
-      ? [timeout]
-      : []),
-  ];
+  const dropped = decidedPaths.filter((path) => !isPlaceholder(kubernetes, path));
+  // Files from v1beta3 have this timeout. v1beta4 has no such key, and waits just as long.
+  if (kubeadmApi(version) === "v1beta4" && secondsOf(valueAt(kubernetes, timeout)) === 240) {
+    dropped.push(timeout);
+  }
   const rest = dropped.reduce<Tree>(without, kubernetes);
   const { read, problems } = fragmentReader(version, allowUnknownKeys);
   const readSection = (fragment: Fragment): Tree => read(fragment, (rest[fragment] ?? {}) as Tree);
   const cluster = readSection("cluster");
   const settings = {
     ...kubernetes,
-    // Whatever it had is dropped or refused by now.
+    // Every key of `networking` has been dropped or refused by now.
     cluster: without(cluster, "networking"),
     kubelet: readSection("kubelet"),
     kubeProxy: readSection("kubeProxy"),
@@ -66,7 +72,7 @@ export function readKubernetes(
   return { settings, problems };
 }
 
-/** Reads the part of containerd's configuration. */
+/** Reads the fragment for containerd. */
 export function readContainerd(
   containerd: Spec["containerd"],
 ): SettingsAndProblems<Spec["containerd"]> {
@@ -76,7 +82,7 @@ export function readContainerd(
   return { settings, problems };
 }
 
-/** Valid settings, with all fragments as their programs read them. A Cilium that replaces kube-proxy disables kubeadm's. */
+/** Returns valid settings with all fragments converted. If Cilium replaces kube-proxy, kubeadm is told not to install kube-proxy. */
 export function withReadFragments(spec: Spec): Spec {
   const { cni } = spec.network;
   const kubernetes = readKubernetes(spec.kubernetes).settings;

@@ -1,10 +1,12 @@
+// The keys that kubeadm, the kubelet, kube-proxy and containerd accept, as a tree. They come from keys.json, which tools/fragmentKeys
+// generates from the programs' Go types. The user's settings for these programs are checked against the tree.
 import keys from "./keys.json";
 import { minorsOf, type Minors } from "./knownNames";
 
 /** A configuration of another program, of which the stack file has a part. */
 export type Fragment = "cluster" | "kubelet" | "kubeProxy" | "containerd";
 
-/** Where each of them is in the stack file. */
+/** The path of each fragment in the stack file. */
 export const fragmentPaths: Readonly<Record<Fragment, string>> = {
   cluster: "kubernetes.cluster",
   kubelet: "kubernetes.kubelet",
@@ -14,9 +16,9 @@ export const fragmentPaths: Readonly<Record<Fragment, string>> = {
 
 /** What a program reads at one key of its configuration. */
 export interface Key {
-  /** Such as `kubernetes.kubelet.maxPods`. `*` stands for the entries of a list or a map. */
+  /** The key's path, such as `kubernetes.kubelet.maxPods`. `*` stands for the entries of a list or a map. */
   readonly path: string;
-  /** `object` has fixed keys, `map` has any. The others are in tools/fragmentKeys/main.go. */
+  /** An `object` has fixed keys, and a `map` has any keys. tools/fragmentKeys/main.go lists the other types. */
   readonly type: string;
   readonly minors: Minors;
   readonly children: Map<string, Key>;
@@ -24,7 +26,7 @@ export interface Key {
 
 const byPath = new Map<string, Key>();
 
-/** The keys of a configuration. */
+/** The root of a fragment's keys. The tree is built at the first call. */
 export function keyTable(fragment: Fragment): Key {
   const root = fragmentPaths[fragment];
   const known = byPath.get(root);
@@ -35,12 +37,13 @@ export function keyTable(fragment: Fragment): Key {
   return table;
 }
 
-/** The objects that have a key of this name, in all configurations. */
+/** The paths of the objects that have a key of this name, in all fragments. They tell the user where a misplaced key belongs. */
 export function placesOf(name: string): readonly string[] {
   for (const fragment of Object.keys(fragmentPaths)) keyTable(fragment as Fragment);
   return [...byPath.values()].filter(({ children }) => children.has(name)).map(({ path }) => path);
 }
 
+/** @param text the key's value in keys.json: its type, then optionally its first and its last minor version. */
 function addKey(path: string, text: string): Key {
   const [type = "", ...versions] = text.split(" ");
   const key: Key = { path, type, minors: minorsOf(versions), children: new Map() };

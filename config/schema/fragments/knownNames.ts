@@ -1,3 +1,4 @@
+// Checks the names of command-line arguments and feature gates against names.json, a generated table of what each version knows.
 import { minor as minorOf } from "semver";
 
 import { nearestKey } from "../../common/nearestKey";
@@ -11,13 +12,13 @@ export type NameList = Exclude<keyof typeof names, "$comment">;
 /** The first and the last minor version of Kubernetes that have a key or a name. */
 export type Minors = readonly [first: number, last: number];
 
-/** The versions in a line of the generated tables. Without them, all versions have it. */
+/** Parses the first and the last minor version in a row of the generated tables. A missing number means that there is no such limit. */
 export function minorsOf(words: readonly string[]): Minors {
   const [first = 0, last = Infinity] = words.filter(Boolean).map(Number);
   return [first, last];
 }
 
-/** Why a version cannot use something; `undefined` if it can. An unsupported version counts as the nearest supported one. */
+/** Why a version lacks a key or a name; `undefined` if it has it. An unsupported version counts as the nearest supported version. */
 export function versionProblem([first, last]: Minors, version: string): string | undefined {
   const { lowest, highest } = supportedMinors;
   const minor = Math.min(Math.max(minorOf(version), lowest), highest);
@@ -29,7 +30,7 @@ export function versionProblem([first, last]: Minors, version: string): string |
 /**
  * Why a program would not start with an argument or a feature gate; `undefined` if it knows the name.
  *
- * @param path what `kubernetes.allowUnknownKeys` must have to pass the name on unchecked.
+ * @param path the name's path in the stack file. If `kubernetes.allowUnknownKeys` lists that path, the name is not checked.
  */
 export function nameProblem(
   list: NameList,

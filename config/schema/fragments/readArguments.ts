@@ -1,3 +1,4 @@
+// Checks and converts the `extraArgs` of a component in the stack file's `kubernetes.cluster`.
 import { isTree } from "../../common/tree";
 import type { KubeadmApi } from "../../constants/versions";
 import { commaAdvice, readText, wrong } from "./scalars";
@@ -66,7 +67,7 @@ function readItem(item: unknown, path: string, report: Report): Argument[] {
     return [];
   }
   const [argument] = readArgument(name, value, `${path}.name`, `${path}.value`, report);
-  // The keys keep their order.
+  // Spreading the item first keeps the order of its keys.
   return argument === undefined ? [] : [{ ...item, ...argument }];
 }
 
@@ -82,7 +83,7 @@ function readArgument(
     report(namePath, `must be the name of an argument, without dashes in front${advice}`);
     return [];
   }
-  // The version 1.30 arrives as the number 1.3.
+  // YAML reads the version 1.30 as the number 1.3.
   const mayHaveLostDigits = name.endsWith("version") && typeof input === "number";
   const reading = mayHaveLostDigits ? { problem: "put the value in quotes" } : readText(input);
   if ("value" in reading) return [{ name, value: reading.value as string }];

@@ -1,3 +1,5 @@
+// Walks a "fragment" (the user's part of another program's configuration, such as `kubernetes.kubelet`) along that program's key table.
+// It reports unknown keys and wrong types, and converts each value to the type that the program expects.
 import { nearestKey } from "../../common/nearestKey";
 import { isTree, type Tree } from "../../common/tree";
 import { kubeadmApi } from "../../constants/versions";
@@ -83,7 +85,9 @@ function readObject(input: Tree, key: Key, path: string, context: Context): Tree
     }
     if (isAllowed(childPath, context)) return [[name, value]];
     if (child === undefined) {
-      const known = [...key.children].filter(([, one]) => existsInVersion(one)).map(([one]) => one);
+      const known = [...key.children]
+        .filter(([, sibling]) => existsInVersion(sibling))
+        .map(([siblingName]) => siblingName);
       const isTopLevel = path === "containerd.settings" && containerdTopLevel.includes(name);
       if (isTopLevel) context.report(childPath, onlyCriSection);
       else context.report(childPath, unknownKeyMessage(name, value, known, path), "unknown-key");
@@ -181,7 +185,7 @@ function isAllowed(path: string, { allowed }: Context): boolean {
   return allowed.includes(withoutIndexes(path));
 }
 
-/** A path that stands for all entries of its lists. */
+/** Removes the indexes from a path, so that it stands for all entries of its lists: `a[0].b` becomes `a.b`. */
 export function withoutIndexes(path: string): string {
   return path.replace(/\[\d+\]/g, "");
 }

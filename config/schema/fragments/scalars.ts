@@ -1,4 +1,6 @@
-/** A value as its program reads it, or why it cannot. */
+// Converts single values of the user's settings for kubeadm, the kubelet, kube-proxy and containerd to the types that these programs expect.
+
+/** A converted value, or the reason why it cannot be converted. */
 export type Reading = { readonly value: unknown } | { readonly problem: string };
 
 /** In `{ a: x,y }`, YAML ends the value at the comma, and `y` becomes a key without a value. */
@@ -34,23 +36,23 @@ export function isQuantity(value: unknown): boolean {
   return typeof value === "number" || (typeof value === "string" && quantity.test(value));
 }
 
-/** Text, also from a number, true or false: for values that programs take as text and parse themselves. */
+/** Reads a value that a program takes as text and parses itself. A number, true or false is converted to text. */
 export function readText(value: unknown): Reading {
   if (typeof value === "string") return { value };
   if (value === null) return { problem: `has no value; ${commaAdvice}` };
   if (typeof value !== "number" && typeof value !== "boolean") return wrong("text", value);
-  // Digits of such a number are lost already, or it would be written with an exponent.
+  // Such a number has already lost digits, or would be written with an exponent.
   const isInexact =
     typeof value === "number" &&
     (Math.abs(value) > Number.MAX_SAFE_INTEGER || /e/.test(`${value}`));
   return isInexact ? { problem: "put the value in quotes" } : { value: String(value) };
 }
 
-/** A single value of a type of the key table. Another spelling of the same value is converted. */
+/** Reads a value of a type from keyTable.ts. Another spelling of the same value is converted, such as "yes" to true. */
 export function readScalar(type: string, value: unknown): Reading {
   switch (type) {
     case "text":
-      // 3.10 arrives as 3.1, and True as true.
+      // YAML reads 3.10 as 3.1, and True as true, so the user's spelling is lost.
       if (typeof value === "boolean" || (typeof value === "number" && !Number.isInteger(value))) {
         return { problem: "must be text; put the value in quotes" };
       }
