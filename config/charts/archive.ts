@@ -30,28 +30,29 @@ export interface Archive {
 export function archiveOf(helm: Helm, chart: ChartSpec, logins: Logins): Archive {
   const { file, name, version, digest: wanted } = chart;
   const bytes = file === undefined ? cachedOrDownloaded(helm, chart, logins) : readLocalBytes(file);
-  const what = file ?? `${name ?? ""} ${version ?? ""}`;
-  if (bytes === undefined) throw new ChartFault(whyUnreadable(what) ?? "cannot be read", "file");
+  const chartLabel = file ?? `${name ?? ""} ${version ?? ""}`;
+  if (bytes === undefined)
+    throw new ChartFault(whyUnreadable(chartLabel) ?? "cannot be read", "file");
   const path = helm.write("chart.tgz", bytes);
-  const files = filesIn(helm, path);
-  const found = versionIn(files);
-  if (found === undefined) {
+  const files = unpack(helm, path);
+  const archiveVersion = versionIn(files);
+  if (archiveVersion === undefined) {
     const fix = "`helm pull` and `helm package` write one";
-    throw new ChartFault(`${what} is not the archive of a chart; ${fix}`);
+    throw new ChartFault(`${chartLabel} is not the archive of a chart; ${fix}`);
   }
-  if (version !== undefined && found.replace(/^v/, "") !== version.replace(/^v/, "")) {
+  if (version !== undefined && archiveVersion.replace(/^v/, "") !== version.replace(/^v/, "")) {
     throw new ChartFault(
-      `the archive of ${what} has the version ${found}; set that, or take another archive`,
+      `the archive of ${chartLabel} has the version ${archiveVersion}; set that, or take another archive`,
       "version",
     );
   }
   const digest = ociDigestOf(bytes);
   if (wanted === undefined) {
-    const message = `is missing; to pin the archive that ${what} has now, set \`digest: ${digest}\``;
+    const message = `is missing; to pin the archive that ${chartLabel} has now, set \`digest: ${digest}\``;
     throw new ChartFault(message, "digest");
   }
   if (wanted !== digest) {
-    const message = `${what} has another digest. If you have chosen another chart or version, set \`digest: ${digest}\`. If not, the chart has changed under its version: find out why before you trust it`;
+    const message = `${chartLabel} has another digest. If you have chosen another chart or version, set \`digest: ${digest}\`. If not, the chart has changed under its version: find out why before you trust it`;
     throw new ChartFault(message, "digest");
   }
   return { path, files };
@@ -80,7 +81,7 @@ function cachedOrDownloaded(helm: Helm, chart: ChartSpec, logins: Logins): Buffe
 }
 
 /** A damaged archive has no files. */
-function filesIn(helm: Helm, file: string): ReadonlyMap<string, string> {
+function unpack(helm: Helm, file: string): ReadonlyMap<string, string> {
   const chunks = new Map<string, Buffer[]>();
   try {
     list({
@@ -89,18 +90,18 @@ function filesIn(helm: Helm, file: string): ReadonlyMap<string, string> {
       strict: true,
       onReadEntry: (entry) => {
         if (entry.type === "Directory") return;
-        const own: Buffer[] = [];
-        chunks.set(entry.path.replace(/^[^/]*\//, ""), own);
-        entry.on("data", (chunk: Buffer) => own.push(chunk));
+        const fileChunks: Buffer[] = [];
+        chunks.set(entry.path.replace(/^[^/]*\//, ""), fileChunks);
+        entry.on("data", (chunk: Buffer) => fileChunks.push(chunk));
       },
     });
   } catch {
     return new Map();
   }
-  const entries = [...chunks].flatMap(([path, own]): [string, string][] => {
-    const bytes = Buffer.concat(own);
+  const entries = [...chunks].flatMap(([path, fileChunks]): [string, string][] => {
+    const bytes = Buffer.concat(fileChunks);
     if (!/^(charts\/[^/]+\/)*charts\/[^/]+\.tgz$/.test(path)) return [[path, bytes.toString()]];
-    const inner = filesIn(helm, helm.write("subchart.tgz", bytes));
+    const inner = unpack(helm, helm.write("subchart.tgz", bytes));
     return [...inner].map(([name, text]) => [`${path}/${name}`, text]);
   });
   return new Map(entries);

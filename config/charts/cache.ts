@@ -7,14 +7,14 @@ import { dirname, join, resolve } from "node:path";
 import { gunzipSync, gzipSync } from "node:zlib";
 
 /** A rendering is deleted when no run has used it for this long, in milliseconds. */
-const lifetime = 30 * 24 * 3600 * 1000;
+const lifetimeMs = 30 * 24 * 3600 * 1000;
 
 const [cipher, nonceBytes, tagBytes] = ["aes-256-gcm", 12, 16] as const;
 
 /** The folder with the downloaded and the rendered charts. */
 export function chartCache(): string {
-  const { KUBEADM_HA_CHART_CACHE: own, XDG_CACHE_HOME: caches } = process.env;
-  return resolve(own || join(caches || join(homedir(), ".cache"), "kubeadm-ha-charts"));
+  const { KUBEADM_HA_CHART_CACHE: configured, XDG_CACHE_HOME: caches } = process.env;
+  return resolve(configured || join(caches || join(homedir(), ".cache"), "kubeadm-ha-charts"));
 }
 
 /** Writes a file of the cache whole or not at all, and for its owner alone. */
@@ -34,21 +34,23 @@ export function writeToCache(file: string, bytes: Buffer): void {
  * @param render its result must be JSON.
  */
 export function remembered<T>(inputs: unknown, secrets: readonly string[], render: () => T): T {
-  const plain = sha256(JSON.stringify([ownCode(), inputs]));
+  const inputsDigest = sha256(JSON.stringify([digestOfRenderingCode(), inputs]));
   const cost = { N: 2 ** 15, maxmem: 2 ** 26 };
   const key =
-    secrets.length === 0 ? plain : crypto.scryptSync(JSON.stringify(secrets), plain, 32, cost);
+    secrets.length === 0
+      ? inputsDigest
+      : crypto.scryptSync(JSON.stringify(secrets), inputsDigest, 32, cost);
   const file = join(chartCache(), "rendered", sha256(key).toString("hex"));
-  const found = orNothing(() => JSON.parse(decrypted(fs.readFileSync(file), key)) as T);
-  if (found !== undefined) {
-    orNothing(() => fs.utimesSync(file, new Date(), new Date()));
-    return found;
+  const cached = ignoringErrors(() => JSON.parse(decrypted(fs.readFileSync(file), key)) as T);
+  if (cached !== undefined) {
+    ignoringErrors(() => fs.utimesSync(file, new Date(), new Date()));
+    return cached;
   }
   const rendered = render();
-  orNothing(() => {
+  ignoringErrors(() => {
     writeToCache(file, encrypted(JSON.stringify(rendered), key));
     for (const other of filesIn(dirname(file))) {
-      if (Date.now() - fs.statSync(other).mtimeMs > lifetime) fs.rmSync(other);
+      if (Date.now() - fs.statSync(other).mtimeMs > lifetimeMs) fs.rmSync(other);
     }
   });
   return rendered;
@@ -56,38 +58,43 @@ export function remembered<T>(inputs: unknown, secrets: readonly string[], rende
 
 function encrypted(text: string, key: Buffer): Buffer {
   const nonce = crypto.randomBytes(nonceBytes);
-  const own = crypto.createCipheriv(cipher, key, nonce);
-  const body = Buffer.concat([own.update(gzipSync(text, { level: 1 })), own.final()]);
-  return Buffer.concat([nonce, own.getAuthTag(), body]);
+  const encryptor = crypto.createCipheriv(cipher, key, nonce);
+  const body = Buffer.concat([encryptor.update(gzipSync(text, { level: 1 })), encryptor.final()]);
+  return Buffer.concat([nonce, encryptor.getAuthTag(), body]);
 }
 
 function decrypted(bytes: Buffer, key: Buffer): string {
-  const own = crypto.createDecipheriv(cipher, key, bytes.subarray(0, nonceBytes));
-  own.setAuthTag(bytes.subarray(nonceBytes, nonceBytes + tagBytes));
-  const body = Buffer.concat([own.update(bytes.subarray(nonceBytes + tagBytes)), own.final()]);
+  const decryptor = crypto.createDecipheriv(cipher, key, bytes.subarray(0, nonceBytes));
+  decryptor.setAuthTag(bytes.subarray(nonceBytes, nonceBytes + tagBytes));
+  const body = Buffer.concat([
+    decryptor.update(bytes.subarray(nonceBytes + tagBytes)),
+    decryptor.final(),
+  ]);
   return gunzipSync(body).toString();
 }
 
-let code: string | undefined;
+let codeDigest: string | undefined;
 
 /** A digest of the code that renders and reads charts. Another version of kubeadm-ha may do that in another way. */
-function ownCode(): string {
-  return (code ??= [__dirname, join(__dirname, "../sources")]
+function digestOfRenderingCode(): string {
+  return (codeDigest ??= [__dirname, join(__dirname, "../sources")]
     .flatMap(filesIn)
     .reduce((hash, file) => hash.update(fs.readFileSync(file)), crypto.createHash("sha256"))
     .digest("hex"));
 }
 
-function filesIn(folder: string): string[] {
-  const entries = fs.readdirSync(folder, { withFileTypes: true });
-  return entries.flatMap((one) => (one.isDirectory() ? [] : join(folder, one.name))).sort();
+function filesIn(directory: string): string[] {
+  const entries = fs.readdirSync(directory, { withFileTypes: true });
+  return entries
+    .flatMap((entry) => (entry.isDirectory() ? [] : join(directory, entry.name)))
+    .sort();
 }
 
 function sha256(data: string | Buffer): Buffer {
   return crypto.createHash("sha256").update(data).digest();
 }
 
-function orNothing<T>(act: () => T): T | undefined {
+function ignoringErrors<T>(act: () => T): T | undefined {
   try {
     return act();
   } catch {

@@ -20,7 +20,7 @@ const generators =
   /^(rand[A-Z]\w*|uuidv4|now|shuffle|htpasswd|bcrypt|encryptAES|gen(CA|PrivateKey|SelfSignedCert|SignedCert)\w*)$/;
 
 /** How charts usually call their values. A switch such as `auth.enabled` is left out: it would remove the protection with the password. */
-const usual = {
+const usualNames = {
   secret: /(pass\w*|secret|key|token|cert\w*|crt|pem|cookie|salt|\bca\w*)$/i,
   name: /(existing\w*secret|secret\.?name|existing\w*\.name)$/i,
   choice: /(method|type|source|provider)$/i,
@@ -39,26 +39,28 @@ export function candidatesOf(subject: Subject): (sources: readonly string[]) => 
       .map(([path, text]) => [path, actionsIn(text).map(tokensOf)]),
   );
   const helpers = helpersIn([...actions.values()]);
-  const given = [subject.call.values, yamlIn(valuesFileOf(subject.entry))];
+  const usersValues = [subject.call.values, yamlIn(valuesFileOf(subject.entry))];
   const comparisons = [...actions.values()].flat().map((tokens) => tokens.join(""));
 
   const settingsOf = (source: string): (readonly [Setting, number])[] => {
     const { file, charts } = originOf(source, files);
     const { keys } = charts.at(-1) as ChartFolder;
-    const defaults = charts.map((one) => yamlIn(files.get(`${one.folder}values.yaml`)));
-    const known = pathsIn(defaults.at(-1));
-    return mentionsIn(actions.get(file) ?? [], helpers, known).flatMap(([own, distance]) => {
-      const isGlobal = own.startsWith("global.");
-      const below = (depth: number): string =>
-        [...(isGlobal ? [] : keys.slice(depth)), own].join(".");
-      const present = [
-        ...given.map((values) => valueAt(values, below(0))),
-        ...defaults.map((values, depth) => valueAt(values, below(depth))),
-      ].find((value) => value !== undefined);
-      return guessesFor(own, present, distance, comparisons).map(
-        (guess) => [{ ...guess, path: below(0) }, distance + Number(isGlobal) / 2] as const,
-      );
-    });
+    const defaults = charts.map((chart) => yamlIn(files.get(`${chart.folder}values.yaml`)));
+    const knownPaths = leafPathsIn(defaults.at(-1));
+    return mentionsIn(actions.get(file) ?? [], helpers, knownPaths).flatMap(
+      ([ownPath, distance]) => {
+        const isGlobal = ownPath.startsWith("global.");
+        const pathFrom = (depth: number): string =>
+          [...(isGlobal ? [] : keys.slice(depth)), ownPath].join(".");
+        const present = [
+          ...usersValues.map((values) => valueAt(values, pathFrom(0))),
+          ...defaults.map((values, depth) => valueAt(values, pathFrom(depth))),
+        ].find((value) => value !== undefined);
+        return guessesFor(ownPath, present, distance, comparisons).map(
+          (guess) => [{ ...guess, path: pathFrom(0) }, distance + Number(isGlobal) / 2] as const,
+        );
+      },
+    );
   };
 
   return (sources) => {
@@ -96,12 +98,13 @@ function guessesFor(
   distance: number,
   actions: readonly string[],
 ): Omit<Setting, "path">[] {
-  if (present === true) return usual.switch.test(path) ? [{ kind: "choice", value: false }] : [];
+  if (present === true)
+    return usualNames.switch.test(path) ? [{ kind: "choice", value: false }] : [];
   if (present === undefined || present === null || present === "") {
-    if (usual.name.test(path)) return [{ kind: "name" }];
-    return distance === 0 || usual.secret.test(path) ? [{ kind: "secret" }] : [];
+    if (usualNames.name.test(path)) return [{ kind: "name" }];
+    return distance === 0 || usualNames.secret.test(path) ? [{ kind: "secret" }] : [];
   }
-  if (typeof present !== "string" || !usual.choice.test(path)) return [];
+  if (typeof present !== "string" || !usualNames.choice.test(path)) return [];
   const compared = new RegExp(`\\.Values\\.${path.replace(/\W/g, "\\$&")} +"([\\w-]+)"`, "g");
   return actions
     .flatMap((action) => [...action.matchAll(compared)].map(([, value = ""]) => value))
@@ -115,10 +118,10 @@ type Actions = readonly (readonly string[])[];
 function helpersIn(templates: readonly Actions[]): Map<string, Actions> {
   const helpers = new Map<string, Actions>();
   for (const actions of templates) {
-    let own: (readonly string[])[] = [];
+    let helperActions: (readonly string[])[] = [];
     for (const tokens of actions) {
-      if (tokens[0] === "define") helpers.set(tokens.at(-1) ?? "", (own = []));
-      else own.push(tokens);
+      if (tokens[0] === "define") helpers.set(tokens.at(-1) ?? "", (helperActions = []));
+      else helperActions.push(tokens);
     }
   }
   return helpers;
@@ -128,40 +131,47 @@ function helpersIn(templates: readonly Actions[]): Map<string, Actions> {
 function mentionsIn(
   template: Actions,
   helpers: ReadonlyMap<string, Actions>,
-  known: readonly string[],
+  knownPaths: readonly string[],
 ): Mention[] {
-  const reached = (actions: Actions): Actions[] => {
-    const all = new Set([actions]);
-    for (const one of all) for (const word of one.flat()) all.add(helpers.get(word) ?? actions);
-    return [...all];
+  const withHelpers = (actions: Actions): Actions[] => {
+    const bodies = new Set([actions]);
+    for (const body of bodies)
+      for (const word of body.flat()) bodies.add(helpers.get(word) ?? actions);
+    return [...bodies];
   };
   const generates = (actions: Actions): boolean =>
-    reached(actions).some((one) => one.flat().some((word) => generators.test(word)));
-  return reached(template)
+    withHelpers(actions).some((body) => body.flat().some((word) => generators.test(word)));
+  return withHelpers(template)
     .filter(generates)
     .flatMap((actions) => {
-      const places = actions.flatMap((tokens, index) => (generates([tokens]) ? index : []));
+      const generatorIndexes = actions.flatMap((tokens, index) =>
+        generates([tokens]) ? index : [],
+      );
       return actions.flatMap((tokens, index) => {
-        const distance = Math.min(...places.map((place) => Math.abs(place - index)));
+        const distance = Math.min(
+          ...generatorIndexes.map((generatorIndex) => Math.abs(generatorIndex - index)),
+        );
         // A condition is often a helper of its own.
-        const words = tokens[0] === "if" && distance > 0 ? reached([tokens]).flat(2) : tokens;
+        const words = tokens[0] === "if" && distance > 0 ? withHelpers([tokens]).flat(2) : tokens;
         return words
-          .flatMap((word) => valuesOf(word, known))
+          .flatMap((word) => valuePathsOf(word, knownPaths))
           .map((path): Mention => [path, distance]);
       });
     });
 }
 
 /** A word names a value in full, in quotes as Bitnami's helpers want it, or by its end, as inside of `with`. */
-function valuesOf(word: string, known: readonly string[]): string[] {
+function valuePathsOf(word: string, knownPaths: readonly string[]): string[] {
   const [, full] = /^[\w$.]*\.Values\.([\w.]+)$/.exec(word) ?? [];
   if (full !== undefined) return [full];
   const [, end] = /^(?:\$\w*)?(\.[a-z][\w.]*)$/.exec(word) ?? [];
-  return known.filter((path) => word === `"${path}"` || (end !== undefined && path.endsWith(end)));
+  return knownPaths.filter(
+    (path) => word === `"${path}"` || (end !== undefined && path.endsWith(end)),
+  );
 }
 
-function pathsIn(values: unknown): string[] {
+function leafPathsIn(values: unknown): string[] {
   return Object.entries(asTree(values)).flatMap(([key, value]) =>
-    isTree(value) ? pathsIn(value).map((path) => `${key}.${path}`) : key,
+    isTree(value) ? leafPathsIn(value).map((path) => `${key}.${path}`) : key,
   );
 }

@@ -8,8 +8,8 @@ import { originOf } from "./subcharts";
 import { print } from "./template";
 
 const revision = /\.Release\.Revision\b/;
-const check = "check these objects in `pulumi preview --diff`";
-const withHelm = "or install the chart with Helm itself";
+const checkAdvice = "check these objects in `pulumi preview --diff`";
+const helmAdvice = "or install the chart with Helm itself";
 
 /**
  * The warnings for the plan, each with its fix. A chart whose actions have none of the words is not rendered again.
@@ -19,7 +19,7 @@ const withHelm = "or install the chart with Helm itself";
 export function cautionsOf(subject: Subject, shown: Rendering): string[] {
   const templates = templatesOf(subject);
   const asks = usesWord(templates, /\bIs(Upgrade|Install)\b/);
-  const upgraded = asks ? upgradeOf(subject) : shown;
+  const upgraded = asks ? renderUpgrade(subject) : shown;
   const isUpgrade = asks && typeof upgraded !== "string";
   const { addon } = subject.entry;
   return [
@@ -36,7 +36,7 @@ export function cautionsOf(subject: Subject, shown: Rendering): string[] {
       ? upgradeCautions(
           "is always rendered with `.Release.Revision` 1",
           // A copy lacks some of the archive's files, so it is compared with another copy.
-          orElse(new ChartCopy(subject, (action) => action).render(isUpgrade), shown),
+          renderingOr(new ChartCopy(subject, (action) => action).render(isUpgrade), shown),
           new ChartCopy(subject, withSecondRevision).render(isUpgrade),
           "if one must change with each upgrade, change it through the chart's values",
         )
@@ -44,13 +44,13 @@ export function cautionsOf(subject: Subject, shown: Rendering): string[] {
   ].map((text) => `The chart of the ${addon ? `add-on ${addon}` : "pod network"} ${text}`);
 }
 
-function upgradeOf({ helm, entry, archive, call }: Subject): Rendering | string {
+function renderUpgrade({ helm, entry, archive, call }: Subject): Rendering | string {
   const { stdout, error } = print(helm, entry, archive.path, { ...call, isUpgrade: true });
   return error ?? renderingOf(stdout, stdout);
 }
 
-function orElse(rendering: Rendering | string, other: Rendering): Rendering {
-  return typeof rendering === "string" ? other : rendering;
+function renderingOr(rendering: Rendering | string, fallback: Rendering): Rendering {
+  return typeof rendering === "string" ? fallback : rendering;
 }
 
 function withSecondRevision(action: string): string {
@@ -60,42 +60,46 @@ function withSecondRevision(action: string): string {
 }
 
 function upgradeCautions(
-  fact: string,
-  ours: Rendering,
-  helms: Rendering | string,
+  limitation: string,
+  ourRendering: Rendering,
+  helmsRendering: Rendering | string,
   fix: string,
 ): string[] {
-  if (typeof helms === "string") {
+  if (typeof helmsRendering === "string") {
     return [
-      `${fact}. Helm's upgrade may have other objects and hooks, and cannot be rendered without the cluster: ${helms}\n  fix: ${fix}, ${withHelm}`,
+      `${limitation}. Helm's upgrade may have other objects and hooks, and cannot be rendered without the cluster: ${helmsRendering}\n  fix: ${fix}, ${helmAdvice}`,
     ];
   }
-  const changes = changesBetween(ours, helms, ["objects", "pre-upgrade", "post-upgrade"]);
+  const changes = changesBetween(ourRendering, helmsRendering, [
+    "objects",
+    "pre-upgrade",
+    "post-upgrade",
+  ]);
   if (changes.length === 0) return [];
   return [
-    `${fact}. In an upgrade, Helm would ${listOf(changes)}.\n  fix: ${check}; ${fix}, ${withHelm}`,
+    `${limitation}. In an upgrade, Helm would ${describeChanges(changes)}.\n  fix: ${checkAdvice}; ${fix}, ${helmAdvice}`,
   ];
 }
 
 function lookupCautions(subject: Subject, shown: Rendering, modes: readonly boolean[]): string[] {
   const { foreign, kept, gap } = lookupsOf(subject, shown, modes);
-  const places = foreign.flatMap((lookup) => placesOf(lookup, subject, shown));
+  const places = foreign.flatMap((lookup) => effectsOfLookup(lookup, subject, shown));
   const sentences = [
     ...places,
     ...(kept.length > 0
       ? [
-          `If the chart's own Secrets or ConfigMaps exist with other contents, Helm would ${listOf(kept)}.`,
+          `If the chart's own Secrets or ConfigMaps exist with other contents, Helm would ${describeChanges(kept)}.`,
         ]
       : []),
     ...(gap === undefined ? [] : [`Not all of its calls were checked: ${gap}.`]),
   ];
   if (sentences.length === 0) return [];
   return [
-    `reads the cluster with \`lookup\`, which finds nothing here. ${sentences.join(" ")}\n  fix: ${check}; give the chart what it looks for in its values, ${withHelm}`,
+    `reads the cluster with \`lookup\`, which finds nothing here. ${sentences.join(" ")}\n  fix: ${checkAdvice}; give the chart what it looks for in its values, ${helmAdvice}`,
   ];
 }
 
-function placesOf(
+function effectsOfLookup(
   { source, wanted }: Lookup,
   { archive, entry }: Subject,
   shown: Rendering,
@@ -104,25 +108,25 @@ function placesOf(
   // A subchart can be there under several aliases.
   const titles = Object.values(withRunningHooks(shown, entry))
     .flat()
-    .filter((one) => one.source.endsWith(source.replace(/^(charts\/[^/]+\/)*/, "")))
-    .filter((one) => originOf(one.source, archive.files).file === file)
+    .filter((document) => document.source.endsWith(source.replace(/^(charts\/[^/]+\/)*/, "")))
+    .filter((document) => originOf(document.source, archive.files).file === file)
     .map(titleOf);
   const looks = `${source} looks for ${wanted}, so Helm could`;
   if (titles.length > 0) return [`${looks} change ${firstOf([...new Set(titles)], 8).join(", ")}.`];
   const text = archive.files.get(file) ?? "";
   const [, events = "install"] = /helm\.sh\/hook"?: (.*)/.exec(text) ?? [];
-  const running = entry.chart.uninstallHooks
+  const runningEvents = entry.chart.uninstallHooks
     ? /install|upgrade|delete|\{\{/
     : /install|upgrade|\{\{/;
   // A file with several documents may also have an object that is no hook.
-  if (!running.test(events) && (text.match(/^kind:/gm) ?? []).length <= 1) return [];
+  if (!runningEvents.test(events) && (text.match(/^kind:/gm) ?? []).length <= 1) return [];
   const kinds = new Set([...text.matchAll(/^kind: *(\w+)/gm)].map(([, kind]) => kind));
   return [
     `${looks} ${kinds.size > 0 ? `add its ${[...kinds].join(" and ")}` : "add an object or fail"}.`,
   ];
 }
 
-function listOf(changes: readonly Change[]): string {
+function describeChanges(changes: readonly Change[]): string {
   const texts = changes.map((change) => `${change.verb} ${placeOf(change)}`);
   return firstOf([...new Set(texts)], 8).join(", ");
 }

@@ -71,9 +71,11 @@ export class ChartCopy {
 
   private rewritten(value: unknown): unknown {
     if (typeof value === "string") return withActions(value, this.rewrite);
-    if (Array.isArray(value)) return value.map((one) => this.rewritten(one));
+    if (Array.isArray(value)) return value.map((item) => this.rewritten(item));
     if (!isTree(value)) return value;
-    return Object.fromEntries(Object.entries(value).map(([k, one]) => [k, this.rewritten(one)]));
+    return Object.fromEntries(
+      Object.entries(value).map(([key, item]) => [key, this.rewritten(item)]),
+    );
   }
 }
 

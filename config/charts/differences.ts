@@ -16,37 +16,43 @@ export interface Change {
 
 /** The documents of a rendering that the other one does not have in the same place, by a comparison of their own. */
 export function differing(
-  one: Rendering,
-  other: Rendering,
+  first: Rendering,
+  second: Rendering,
   read: (document: ChartDocument) => unknown,
 ): (readonly [ChartDocument, ChartDocument | undefined])[] {
-  return (Object.keys(one) as (keyof Rendering)[]).flatMap((part) => {
-    const own = one[part];
-    const others = other[part];
-    const pairs = own
-      .map((document, index) => [document, others[index]] as const)
+  return (Object.keys(first) as (keyof Rendering)[]).flatMap((part) => {
+    const firstDocuments = first[part];
+    const secondDocuments = second[part];
+    const pairs = firstDocuments
+      .map((document, index) => [document, secondDocuments[index]] as const)
       .filter(([a, b]) => b === undefined || !isDeepStrictEqual(read(a), read(b)));
-    return [...pairs, ...others.slice(own.length).map((more) => [more, undefined] as const)];
+    return [
+      ...pairs,
+      ...secondDocuments.slice(firstDocuments.length).map((extra) => [extra, undefined] as const),
+    ];
   });
 }
 
 /** How the objects of templates differ, whatever their order and their comments. @param parts default: all. */
 export function changesBetween(
-  one: Rendering,
-  other: Rendering,
-  parts = Object.keys(one) as (keyof Rendering)[],
+  before: Rendering,
+  after: Rendering,
+  parts = Object.keys(before) as (keyof Rendering)[],
 ): Change[] {
   return parts.flatMap((part) => {
-    const own = objectsIn(one[part]);
-    const others = objectsIn(other[part]);
-    return [...new Map([...others, ...own])].flatMap(([key, { kind, name, source }]): Change[] => {
-      const a = own.get(key)?.value;
-      const b = others.get(key)?.value;
-      const place = { title: `the ${kind} ${name}`, source };
-      if (!a || !b) return [{ ...place, verb: a ? "leave out" : "add", fields: [] }];
-      const fields = fieldsThatDiffer(a, b);
-      return fields.length === 0 ? [] : [{ ...place, verb: "change", fields }];
-    });
+    const objectsBefore = objectsIn(before[part]);
+    const objectsAfter = objectsIn(after[part]);
+    return [...new Map([...objectsAfter, ...objectsBefore])].flatMap(
+      ([key, { kind, name, source }]): Change[] => {
+        const valueBefore = objectsBefore.get(key)?.value;
+        const valueAfter = objectsAfter.get(key)?.value;
+        const place = { title: `the ${kind} ${name}`, source };
+        if (!valueBefore || !valueAfter)
+          return [{ ...place, verb: valueBefore ? "leave out" : "add", fields: [] }];
+        const fields = fieldsThatDiffer(valueBefore, valueAfter);
+        return fields.length === 0 ? [] : [{ ...place, verb: "change", fields }];
+      },
+    );
   });
 }
 
@@ -59,10 +65,10 @@ export function placeOf({ title, source, fields }: Omit<Change, "verb">): string
 export function fieldsThatDiffer(a: unknown, b: unknown, path = ""): string[] {
   if (isDeepStrictEqual(a, b)) return [];
   if (typeof a !== "object" || typeof b !== "object" || a === null || b === null) return [path];
-  const own = new Map(Object.entries(a));
-  const others = new Map(Object.entries(b));
-  return [...new Set([...own.keys(), ...others.keys()])].flatMap((key) =>
-    fieldsThatDiffer(own.get(key), others.get(key), path === "" ? key : `${path}.${key}`),
+  const fieldsOfA = new Map(Object.entries(a));
+  const fieldsOfB = new Map(Object.entries(b));
+  return [...new Set([...fieldsOfA.keys(), ...fieldsOfB.keys()])].flatMap((key) =>
+    fieldsThatDiffer(fieldsOfA.get(key), fieldsOfB.get(key), path === "" ? key : `${path}.${key}`),
   );
 }
 
@@ -79,7 +85,10 @@ function objectsIn(
   return new Map(
     documents
       .filter((document) => !isFromCrds(document))
-      .flatMap(({ source, objects }) => objects.map((one) => ({ ...one, source })))
-      .map((one) => [[one.group, one.kind, one.namespace, one.name].join("/"), one]),
+      .flatMap(({ source, objects }) => objects.map((object) => ({ ...object, source })))
+      .map((object) => [
+        [object.group, object.kind, object.namespace, object.name].join("/"),
+        object,
+      ]),
   );
 }

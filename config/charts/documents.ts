@@ -22,17 +22,23 @@ export type Rendering = Readonly<Record<"objects" | HookEvent, readonly ChartDoc
 /**
  * @param installed what Helm prints for an installation.
  * @param upgraded what it prints for an upgrade. Only hooks are taken from it.
- * @param uninstalls whether the uninstall hooks will run. If not, they have only their kinds and names, and cannot be faulty.
+ * @param runsUninstallHooks whether the uninstall hooks will run. If not, they have only their kinds and names, and cannot be faulty.
  */
-export function renderingOf(installed: string, upgraded: string, uninstalls = false): Rendering {
-  const running = uninstalls ? /install|upgrade|delete/i : /install|upgrade/i;
-  const documents = documentsIn(installed, running);
-  const ofUpgrade = upgraded === installed ? documents : documentsIn(upgraded, running);
+export function renderingOf(
+  installed: string,
+  upgraded: string,
+  runsUninstallHooks = false,
+): Rendering {
+  const runningEvents = runsUninstallHooks ? /install|upgrade|delete/i : /install|upgrade/i;
+  const documents = documentsIn(installed, runningEvents);
+  const ofUpgrade = upgraded === installed ? documents : documentsIn(upgraded, runningEvents);
   const ofUninstall = (event: HookEvent): ChartDocument[] =>
-    hooksOf(event, documents).map((one) => (uninstalls ? one : outlineOf(one)));
+    hooksOf(event, documents).map((hook) => (runsUninstallHooks ? hook : outlineOf(hook)));
   // Helm's order of the subcharts' folders crds/ can change from one call to the next.
   const definitions = documents.filter(isFromCrds).sort((a, b) => compare(a.source, b.source));
-  const others = documents.filter((one) => !isFromCrds(one) && eventsOf(one).length === 0);
+  const others = documents.filter(
+    (document) => !isFromCrds(document) && eventsOf(document).length === 0,
+  );
   return {
     objects: [...definitions, ...others],
     "pre-install": hooksOf("pre-install", documents),
@@ -48,19 +54,19 @@ export function renderingOf(installed: string, upgraded: string, uninstalls = fa
  * The uninstall hooks of a chart that does not run them, as they are in every run. A hook whose name is random gets that of its template,
  * so that it is no reason to refuse the chart.
  *
- * @param one a rendering without secret values.
- * @param other a second rendering with the same values.
+ * @param first a rendering without secret values.
+ * @param second a second rendering with the same values.
  */
-export function skippedHooksOf(one: Rendering, other: Rendering): Partial<Rendering> {
-  const steady = (event: HookEvent): ChartDocument[] =>
-    one[event]
+export function skippedHooksOf(first: Rendering, second: Rendering): Partial<Rendering> {
+  const withStableNames = (event: HookEvent): ChartDocument[] =>
+    first[event]
       .map((hook) =>
-        other[event].some(({ text }) => text === hook.text)
+        second[event].some(({ text }) => text === hook.text)
           ? hook
           : outlineOf(hook, parse(hook.source).name),
       )
       .sort((a, b) => compare(a.text, b.text));
-  return Object.fromEntries(uninstallEvents.map((event) => [event, steady(event)]));
+  return Object.fromEntries(uninstallEvents.map((event) => [event, withStableNames(event)]));
 }
 
 /** Whether the document is in a folder `crds/`, which is no template, and which Helm installs before it renders the chart. */
@@ -73,18 +79,18 @@ export function titleOf({ objects }: ChartDocument): string {
   return objects.map(({ kind, name }) => `the ${kind} ${name}`).join(" and ");
 }
 
-/** @param running matches the events whose hooks run. */
-function documentsIn(printed: string, running: RegExp): ChartDocument[] {
+/** @param runningEvents matches the events whose hooks run. */
+function documentsIn(printed: string, runningEvents: RegExp): ChartDocument[] {
   let source = "";
-  return printed.split(/(?<=\n)(?=---)/).flatMap((given) => {
-    const text = withName(given);
+  return printed.split(/(?<=\n)(?=---)/).flatMap((chunk) => {
+    const text = withName(chunk);
     // Of a file in crds/, only the first document has this comment.
     source = /^---\n# Source: [^/\n]*\/(.*)/.exec(text)?.[1] ?? source;
     const { objects, faults } = readManifest(text);
     if (objects.length + faults.length === 0) return [];
     // The faults of a hook that never runs do not matter.
     const [, events = "install"] = /^ +"?helm\.sh\/hook"?: (.*)/m.exec(text) ?? [];
-    if (objects.length === 0 && !running.test(events)) return [];
+    if (objects.length === 0 && !runningEvents.test(events)) return [];
     return {
       source,
       objects,
@@ -105,8 +111,8 @@ function withName(text: string): string {
 /** @param name default: each object's own. */
 function outlineOf({ source, objects }: ChartDocument, name?: string): ChartDocument {
   const text = objects
-    .map(({ kind, value: { apiVersion }, name: own }) => {
-      return `---\n${JSON.stringify({ apiVersion, kind, metadata: { name: name ?? own } })}\n`;
+    .map(({ kind, value: { apiVersion }, name: objectName }) => {
+      return `---\n${JSON.stringify({ apiVersion, kind, metadata: { name: name ?? objectName } })}\n`;
     })
     .join("");
   return { source, text, objects: readManifest(text).objects, faults: [] };
@@ -122,7 +128,7 @@ function eventsOf(document: ChartDocument): string[] {
 function hooksOf(event: HookEvent, documents: readonly ChartDocument[]): ChartDocument[] {
   const nameOf = ({ objects }: ChartDocument): string => objects[0]?.name ?? "";
   return documents
-    .filter((one) => eventsOf(one).includes(event))
+    .filter((document) => eventsOf(document).includes(event))
     .sort((a, b) => weightOf(a) - weightOf(b) || compare(nameOf(a), nameOf(b)));
 }
 

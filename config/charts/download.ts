@@ -33,38 +33,42 @@ export function download(helm: Helm, chart: ChartSpec, { registries, passwords }
   const login =
     username !== undefined && password !== undefined ? { username, password } : undefined;
   const auth = login && Buffer.from(`${login.username}:${login.password}`).toString("base64");
-  const ca = caFile === undefined ? [] : ["--ca-file", helm.write("ca", readCaFile(caFile) ?? "")];
+  const caArguments =
+    caFile === undefined ? [] : ["--ca-file", helm.write("ca", readCaFile(caFile) ?? "")];
 
   const run = (args: readonly string[], input?: string): void => {
     const { error } = helm.run(args, input);
     if (error === undefined) return;
     // A server's answer may repeat what it was sent.
-    const said = [auth, password].reduce<string>(
+    const redactedError = [auth, password].reduce<string>(
       (text, secret) => (secret === undefined ? text : text.replaceAll(secret, "[secret]")),
       error,
     );
     throw new ChartFault(
-      `${name} ${version} is not in this machine's cache, and cannot be downloaded from ${repository}: ${said}; check the chart's \`repository\`, \`name\` and \`version\`, and the CA and the login of ${hostOf(url)} in \`registries\`; without a network, use \`file\``,
+      `${name} ${version} is not in this machine's cache, and cannot be downloaded from ${repository}: ${redactedError}; check the chart's \`repository\`, \`name\` and \`version\`, and the CA and the login of ${hostOf(url)} in \`registries\`; without a network, use \`file\``,
     );
   };
-  const folder = mkdtempSync(helm.path("download-"));
-  const pull = ["pull", "--version", version, "--destination", folder];
+  const directory = mkdtempSync(helm.path("download-"));
+  const pull = ["pull", "--version", version, "--destination", directory];
   if (repository.startsWith("oci:")) {
     const server = host === "docker.io" ? dockerHub : (repository.split("/")[2] ?? "");
     const logins = JSON.stringify({ auths: auth === undefined ? {} : { [server]: { auth } } });
     run([
       ...pull,
-      ...ca,
+      ...caArguments,
       "--registry-config",
       helm.write("logins", logins),
       `${repository}/${name}`,
     ]);
   } else {
-    const user = login ? [`--username=${login.username}`, "--password-stdin"] : [];
-    run(["repo", "add", "--force-update", ...ca, ...user, "source", repository], login?.password);
+    const userArguments = login ? [`--username=${login.username}`, "--password-stdin"] : [];
+    run(
+      ["repo", "add", "--force-update", ...caArguments, ...userArguments, "source", repository],
+      login?.password,
+    );
     run([...pull, `source/${name}`]);
   }
-  return readFileSync(join(folder, readdirSync(folder)[0] ?? ""));
+  return readFileSync(join(directory, readdirSync(directory)[0] ?? ""));
 }
 
 /** `oci://docker.io` has the name that Docker Hub has in `registries`, and not that of its server. */

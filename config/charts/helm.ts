@@ -12,9 +12,9 @@ export interface HelmResult {
   readonly error: string | undefined;
 }
 
-const seconds = 300;
+const timeoutSeconds = 300;
 
-const installation =
+const installAdvice =
   "install Helm 4 (https://helm.sh/docs/intro/install/), and check that `helm version` works";
 
 /** The program `helm`, with a private folder in place of the user's repositories, logins, plugins and kubeconfig. */
@@ -28,12 +28,12 @@ export class Helm {
   requireVersion(): void {
     const { stdout, error } = this.run(["version", "--template", "{{.Version}}"]);
     if (error !== undefined) {
-      throw new ChartFault(`a chart needs Helm on this machine, but ${error}; ${installation}`);
+      throw new ChartFault(`a chart needs Helm on this machine, but ${error}; ${installAdvice}`);
     }
     this.version = stdout.trim();
     if (Number(/\d+/.exec(stdout)?.[0]) >= 4) return;
     throw new ChartFault(
-      `this machine has Helm ${this.version}, which is too old; ${installation}`,
+      `this machine has Helm ${this.version}, which is too old; ${installAdvice}`,
     );
   }
 
@@ -67,16 +67,16 @@ export class Helm {
       KUBECONFIG: this.path("no-kubeconfig"),
       TZ: zone,
     };
-    const limits = { timeout: seconds * 1000, maxBuffer: 256 * 1024 ** 2 };
-    const ended = spawnSync("helm", args, { env, input, encoding: "utf8", ...limits });
-    const { code } = (ended.error ?? {}) as NodeJS.ErrnoException;
+    const limits = { timeout: timeoutSeconds * 1000, maxBuffer: 256 * 1024 ** 2 };
+    const result = spawnSync("helm", args, { env, input, encoding: "utf8", ...limits });
+    const { code } = (result.error ?? {}) as NodeJS.ErrnoException;
     const failure = (error: string): HelmResult => ({ stdout: "", error });
-    if (ended.status === 0) return { stdout: ended.stdout, error: undefined };
+    if (result.status === 0) return { stdout: result.stdout, error: undefined };
     if (code === "ENOENT") return failure("there is no program helm on the PATH");
-    if (code === "ETIMEDOUT") return failure(`helm did not end within ${seconds} s`);
+    if (code === "ETIMEDOUT") return failure(`helm did not end within ${timeoutSeconds} s`);
     // A Helm that ends before it has read its input has said why.
     if (code !== undefined && code !== "EPIPE") return failure(`helm cannot run (${code})`);
-    return failure(`helm says: ${errorIn(ended.stderr)}`);
+    return failure(`helm says: ${errorIn(result.stderr)}`);
   }
 
   /** Deletes the private folder. */

@@ -28,7 +28,7 @@ export interface Lookups {
 const probe = "kubeadm-ha.lookup";
 
 /** Each of them costs a rendering. */
-const mostTemplates = 12;
+const maxTemplates = 12;
 
 /**
  * A helper may have no access to the chart's context, so the probe can only report by failing. Helm's error names the template, which
@@ -37,60 +37,61 @@ const mostTemplates = 12;
  * @param modes whether to render an upgrade, for each kind of rendering that can take other branches.
  */
 export function lookupsOf(subject: Subject, shown: Rendering, modes: readonly boolean[]): Lookups {
-  const copy = new ChartCopy(subject, probed);
-  const own = ownObjects(shown, subject.entry.namespace);
+  const copy = new ChartCopy(subject, redirectToProbe);
+  const ownByArguments = ownObjects(shown, subject.entry.namespace);
   const render = (isUpgrade: boolean, findsOwn: boolean): Rendering | string => {
-    copy.write(`templates/_${probe}.tpl`, probeText(own, findsOwn));
+    copy.write(`templates/_${probe}.tpl`, probeText(ownByArguments, findsOwn));
     return copy.render(isUpgrade);
   };
   const foreign: Lookup[] = [];
   const kept: Change[] = [];
   for (const isUpgrade of modes) {
-    let plain = render(isUpgrade, false);
-    for (; typeof plain === "string"; plain = render(isUpgrade, false)) {
-      const lookup = lookupIn(plain);
-      if (lookup === undefined) return { foreign, kept, gap: plain };
-      if (foreign.length === mostTemplates) {
-        return { foreign, kept, gap: `the search ends after ${mostTemplates} templates` };
+    let withNothingFound = render(isUpgrade, false);
+    for (; typeof withNothingFound === "string"; withNothingFound = render(isUpgrade, false)) {
+      const lookup = lookupIn(withNothingFound);
+      if (lookup === undefined) return { foreign, kept, gap: withNothingFound };
+      if (foreign.length === maxTemplates) {
+        return { foreign, kept, gap: `the search ends after ${maxTemplates} templates` };
       }
       foreign.push(lookup);
-      silence(lookup.source, copy, subject);
+      silenceProbeIn(lookup.source, copy, subject);
     }
-    const found = Object.keys(own).length === 0 ? plain : render(isUpgrade, true);
-    if (typeof found !== "string") {
-      kept.push(...changesBetween(plain, found));
+    const withOwnFound =
+      Object.keys(ownByArguments).length === 0 ? withNothingFound : render(isUpgrade, true);
+    if (typeof withOwnFound !== "string") {
+      kept.push(...changesBetween(withNothingFound, withOwnFound));
       continue;
     }
     // The template has parsed the other contents, or they have led it to another call.
-    const source = failedTemplateIn(found);
-    if (source === undefined) return { foreign, kept, gap: found };
-    foreign.push(lookupIn(found) ?? { source, wanted: "an object of the chart itself" });
+    const source = failedTemplateIn(withOwnFound);
+    if (source === undefined) return { foreign, kept, gap: withOwnFound };
+    foreign.push(lookupIn(withOwnFound) ?? { source, wanted: "an object of the chart itself" });
     return { foreign, kept, gap: `${source} ends the search` };
   }
   return { foreign, kept };
 }
 
 /** Turns `lookup A B C D` into `list A B C D | include PROBE | fromJson`. */
-function probed(action: string): string {
+function redirectToProbe(action: string): string {
   // Helm's error only names the outermost template if all calls on the way are `include`.
   const [, name, context] = /^\s*template\s+("[^"]*")(.*)$/s.exec(action) ?? [];
   const text = name === undefined ? action : `include ${name} (${context?.trim() || '""'})`;
   const ending = ` | include \`${probe}\` | fromJson `;
-  const open: number[] = [];
+  const openCallDepths: number[] = [];
   let depth = 0;
   const tokens = tokensOf(text).map((token) => {
-    const ends = (token === ")" || token === "|") && open.at(-1) === depth;
-    if (ends) open.pop();
+    const endsCall = (token === ")" || token === "|") && openCallDepths.at(-1) === depth;
+    if (endsCall) openCallDepths.pop();
     depth += Number(token === "(") - Number(token === ")");
-    if (token !== "lookup") return ends ? ending + token : token;
-    open.push(depth);
+    if (token !== "lookup") return endsCall ? ending + token : token;
+    openCallDepths.push(depth);
     return "list";
   });
-  return tokens.join("") + ending.repeat(open.length);
+  return tokens.join("") + ending.repeat(openCallDepths.length);
 }
 
-function probeText(own: Readonly<Record<string, unknown>>, findsOwn: boolean): string {
-  const table = Buffer.from(JSON.stringify(own)).toString("base64");
+function probeText(ownByArguments: Readonly<Record<string, unknown>>, findsOwn: boolean): string {
+  const table = Buffer.from(JSON.stringify(ownByArguments)).toString("base64");
   return `{{ define "${probe}" }}
     {{- $own := get (b64dec "${table}" | fromJson) (join "/" .) }}
     {{- if not $own }}{{ fail (print "${probe} " (toJson . | b64enc)) }}{{ end }}
@@ -100,16 +101,21 @@ function probeText(own: Readonly<Record<string, unknown>>, findsOwn: boolean): s
 
 /** The chart's Secrets and ConfigMaps with other values, by the arguments with which `lookup` finds them. */
 function ownObjects({ objects }: Rendering, namespace: string): Record<string, unknown> {
-  const other = Buffer.from("other").toString("base64");
+  const otherValue = Buffer.from("other").toString("base64");
   const entries = objects
     .flatMap((document) => document.objects)
     .filter(({ group, kind }) => group === "" && ["Secret", "ConfigMap"].includes(kind))
-    .map((one): [string, unknown] => {
-      const { data, stringData, ...rest } = one.value;
+    .map((object): [string, unknown] => {
+      const { data, stringData, ...rest } = object.value;
       const keys = [data, stringData].filter(isTree).flatMap((values) => Object.keys(values));
       return [
-        ["v1", one.kind, namesNamespace(one) ? one.namespace : namespace, one.name].join("/"),
-        { ...rest, data: Object.fromEntries(keys.map((key) => [key, other])) },
+        [
+          "v1",
+          object.kind,
+          namesNamespace(object) ? object.namespace : namespace,
+          object.name,
+        ].join("/"),
+        { ...rest, data: Object.fromEntries(keys.map((key) => [key, otherValue])) },
       ];
     });
   return Object.fromEntries(entries);
@@ -129,11 +135,11 @@ function lookupIn(error: string): Lookup | undefined {
 }
 
 /** What a text of `tpl` defines only holds for that text and for what it includes. */
-function silence(source: string, copy: ChartCopy, { archive: { files } }: Subject): void {
+function silenceProbeIn(source: string, copy: ChartCopy, { archive: { files } }: Subject): void {
   const { file } = originOf(source, files);
-  const text = withActions(files.get(file) ?? "", probed);
-  const moved = (path: string): string => path.replace(/[^/]*$/, `_${probe}.$&`);
-  const name = `${String(valueAt(yamlIn(files.get("Chart.yaml")), "name"))}/${moved(source)}`;
-  copy.write(moved(file), text);
+  const text = withActions(files.get(file) ?? "", redirectToProbe);
+  const helperPathOf = (path: string): string => path.replace(/[^/]*$/, `_${probe}.$&`);
+  const name = `${String(valueAt(yamlIn(files.get("Chart.yaml")), "name"))}/${helperPathOf(source)}`;
+  copy.write(helperPathOf(file), text);
   copy.write(file, `{{ tpl \`{{ define "${probe}" }}{}{{ end }}{{ include "${name}" . }}\` . }}`);
 }

@@ -30,7 +30,7 @@ export interface RenderedChart {
   readonly cautions: readonly string[];
 }
 
-const ownSecret =
+const ownSecretAdvice =
   "put the value into a Secret in the `file` of an earlier add-on, and let the chart use that Secret";
 
 /**
@@ -46,46 +46,51 @@ export function renderChart(
 ): RenderedChart {
   const { values } = entry.chart;
   const names = secretNamesIn(values);
-  const named = names.map((name) => `{{secret.${name}}}`).join(", ");
-  const standIns = valuesWith(values, Object.fromEntries(names.map((name) => [name, standIn])));
-  const real = secrets && names.length > 0 ? valuesWith(values, secrets) : undefined;
-  let call: TemplateCall = { ...cluster, values: standIns, skipsSchema: names.length > 0 };
-  const render = (more: Partial<TemplateCall> = {}): Rendering | string =>
-    template(helm, entry, archive, { ...call, zone: firstZone, ...more });
+  const placeholders = names.map((name) => `{{secret.${name}}}`).join(", ");
+  const standInValues = valuesWith(
+    values,
+    Object.fromEntries(names.map((name) => [name, standIn])),
+  );
+  const realValues = secrets && names.length > 0 ? valuesWith(values, secrets) : undefined;
+  let call: TemplateCall = { ...cluster, values: standInValues, skipsSchema: names.length > 0 };
+  const render = (overrides: Partial<TemplateCall> = {}): Rendering | string =>
+    template(helm, entry, archive, { ...call, zone: firstZone, ...overrides });
   const renderShown = (zone = firstZone): Rendering => {
     const rendering = render({ zone });
-    if (typeof rendering !== "string") return checked(rendering);
-    if (real === undefined || typeof render({ values: real }) === "string") {
+    if (typeof rendering !== "string") return requireApplicable(rendering);
+    if (realValues === undefined || typeof render({ values: realValues }) === "string") {
       throw new ChartFault(`cannot be rendered: ${rendering}`);
     }
-    const message = `the chart refuses a stand-in for ${named}, so a preview could not hide the secret: ${rendering}; ${ownSecret}`;
+    const message = `the chart refuses a stand-in for ${placeholders}, so a preview could not hide the secret: ${rendering}; ${ownSecretAdvice}`;
     throw new ChartFault(message, "values");
   };
 
   let shown = renderShown();
-  const ownApis = apisDefinedBy(shown.objects.filter(isFromCrds).flatMap((one) => one.objects));
+  const ownApis = apisDefinedBy(
+    shown.objects.filter(isFromCrds).flatMap((document) => document.objects),
+  );
   if (ownApis.some((api) => !call.apis.includes(api))) {
     call = { ...call, apis: [...call.apis, ...ownApis] };
     shown = renderShown();
   }
   const subject = { helm, entry, archive, call: { ...call, zone: firstZone } };
   awaitNextSecond(subject);
-  const again = renderShown(secondZone);
-  const skipped = entry.chart.uninstallHooks === true ? {} : skippedHooksOf(shown, again);
-  shown = { ...shown, ...skipped };
-  const unsteady = unsteadiness(shown, { ...again, ...skipped }, subject);
-  if (unsteady !== undefined) throw new ChartFault(unsteady, "values");
+  const shownAgain = renderShown(secondZone);
+  const skippedHooks = entry.chart.uninstallHooks === true ? {} : skippedHooksOf(shown, shownAgain);
+  shown = { ...shown, ...skippedHooks };
+  const refusal = unsteadiness(shown, { ...shownAgain, ...skippedHooks }, subject);
+  if (refusal !== undefined) throw new ChartFault(refusal, "values");
   const visible = { shown: addonOf(entry, shown), cautions: cautionsOf(subject, shown) };
-  if (real === undefined) return { applied: visible.shown, ...visible };
+  if (realValues === undefined) return { applied: visible.shown, ...visible };
 
   const renderReal = (zone: string): Rendering => {
-    const rendering = render({ values: real, skipsSchema: false, zone });
+    const rendering = render({ values: realValues, skipsSchema: false, zone });
     if (typeof rendering !== "string" && faultsOf(rendering).length === 0)
-      return { ...rendering, ...skipped };
+      return { ...rendering, ...skippedHooks };
     const ofStandIns = render({ skipsSchema: false });
     const hint =
       typeof ofStandIns === "string" ? `; with ${standIn} as each secret, ${ofStandIns}` : "";
-    const message = `cannot be rendered with ${named}. The error may quote a secret, so it is not shown; check that the chart accepts these values, and that it quotes them${hint}`;
+    const message = `cannot be rendered with ${placeholders}. The error may quote a secret, so it is not shown; check that the chart accepts these values, and that it quotes them${hint}`;
     throw new ChartFault(message, "values");
   };
   const applied = renderReal(firstZone);
@@ -94,19 +99,19 @@ export function renderChart(
     // Names are in the plan, in logs and in the cluster's record. An object that only the secrets bring about has no name to show.
     const isShown = Object.values(shown).flat().includes(renamed[0]);
     const what = isShown ? `${titleOf(renamed[0])} (${renamed[0].source})` : "an object";
-    const message = `the name or the existence of ${what} depends on ${named}, and names cannot be hidden; ${ownSecret}`;
+    const message = `the name or the existence of ${what} depends on ${placeholders}, and names cannot be hidden; ${ownSecretAdvice}`;
     throw new ChartFault(message, "values");
   }
   const [changing] = differing(applied, renderReal(secondZone), ({ text }) => text);
   if (changing !== undefined) {
-    const message = `renders differently each time with ${named}, in ${changing[0].source}; ${ownSecret}`;
+    const message = `renders differently each time with ${placeholders}, in ${changing[0].source}; ${ownSecretAdvice}`;
     throw new ChartFault(message, "values");
   }
-  const used = names.flatMap((name) => secrets?.[name] ?? []);
-  return { applied: addonOf(entry, applied, used), ...visible };
+  const usedSecrets = names.flatMap((name) => secrets?.[name] ?? []);
+  return { applied: addonOf(entry, applied, usedSecrets), ...visible };
 }
 
-function checked(rendering: Rendering): Rendering {
+function requireApplicable(rendering: Rendering): Rendering {
   const [fault] = faultsOf(rendering);
   if (fault !== undefined) throw new ChartFault(`renders what cannot be applied: ${fault}`);
   if (rendering.objects.length > 0) return rendering;

@@ -52,7 +52,9 @@ export function renderCharts(spec: Spec, access: ChartAccess): RenderedCharts {
   if (problems.length > 0) {
     throw new InvalidStackFile(problemsText(access.fileName, problems), problems);
   }
-  const addons = [...rendered].filter((one): one is [string, KnownChart] => one[0] !== undefined);
+  const addons = [...rendered].filter(
+    (pair): pair is [string, KnownChart] => pair[0] !== undefined,
+  );
   return { network: rendered.get(undefined), addons: new Map(addons) };
 }
 
@@ -66,24 +68,24 @@ function renderAll(
   const { cni } = spec.network;
   const network = cni.plugin === "manifest" ? readLocalFile(cni.file) : undefined;
   // The pod network and the add-ons, in the order in which they are applied.
-  const all: Addon[] = [{ name: "", manifest: network ?? "" }, ...addonsOf(spec)];
+  const manifests: Addon[] = [{ name: "", manifest: network ?? "" }, ...addonsOf(spec)];
   const contents: AddonContents[] = [];
   const helm = new Helm();
   try {
-    const missing = problemsOf(entries[0]?.path ?? "", () => helm.requireVersion());
-    if (missing.length > 0) return missing;
-    const problems = all.flatMap((addon) => {
-      const entry = entries.find((one) => (one.addon ?? "") === addon.name);
+    const helmProblems = catchChartFault(entries[0]?.path ?? "", () => helm.requireVersion());
+    if (helmProblems.length > 0) return helmProblems;
+    const problems = manifests.flatMap((addon) => {
+      const entry = entries.find((chartEntry) => (chartEntry.addon ?? "") === addon.name);
       const apis = [...stableApis, ...contents.flatMap((earlier) => earlier.apis)];
       const cluster = { kubernetes: spec.kubernetes.version, apis };
-      return problemsOf(entry?.path ?? "", () => {
+      return catchChartFault(entry?.path ?? "", () => {
         const chart = entry && knownChart(helm, entry, cluster, spec, access);
         if (chart) rendered.set(entry.addon, chart);
         contents.push(chart?.contents ?? knownContents(addon));
       });
     });
-    const addons = all.slice(1).map((one) => rendered.get(one.name)?.shown ?? one);
-    const objects = contents.slice(1).map((one) => one.objects);
+    const addons = manifests.slice(1).map((addon) => rendered.get(addon.name)?.shown ?? addon);
+    const objects = contents.slice(1).map((addonContents) => addonContents.objects);
     if (problems.length > 0) return problems;
     return [
       ...renderedChartProblems(spec, addons, objects),
@@ -103,23 +105,27 @@ function knownChart(
   { passwords, secrets }: ChartAccess,
 ): KnownChart {
   const { chart } = entry;
-  const files = [chart.file, chart.valuesFile].map((file) => {
+  const fileDigests = [chart.file, chart.valuesFile].map((file) => {
     const bytes = file === undefined ? undefined : readLocalBytes(file);
     return bytes && ociDigestOf(bytes);
   });
-  const used = secretNamesIn(chart.values).flatMap((name) => secrets?.[name] ?? []);
-  const inputs = [helm.version, { ...entry, path: undefined }, files, cluster];
-  const known = remembered(inputs, used, () => {
+  const usedSecrets = secretNamesIn(chart.values).flatMap((name) => secrets?.[name] ?? []);
+  const inputs = [helm.version, { ...entry, path: undefined }, fileDigests, cluster];
+  const known = remembered(inputs, usedSecrets, () => {
     const archive = archiveOf(helm, chart, { registries, passwords });
     const { shown, ...rest } = renderChart(helm, entry, archive, cluster, secrets);
     // Without secrets both renderings are the same, and the cache needs only one.
-    const other = used.length > 0 ? shown : undefined;
-    return { ...rest, ...(other && { shown: other }), contents: readContents(rest.applied, other) };
+    const shownToCache = usedSecrets.length > 0 ? shown : undefined;
+    return {
+      ...rest,
+      ...(shownToCache && { shown: shownToCache }),
+      contents: readContents(rest.applied, shownToCache),
+    };
   });
   return { shown: known.applied, ...known };
 }
 
-function problemsOf(path: string, act: () => void): Problem[] {
+function catchChartFault(path: string, act: () => void): Problem[] {
   try {
     act();
     return [];

@@ -22,13 +22,16 @@ export interface Origin {
 /** @param source a template as Helm names it, such as `charts/database/templates/secret.yaml`. */
 export function originOf(source: string, files: Archive["files"]): Origin {
   const [prefix = ""] = /^(charts\/[^/]+\/)*/.exec(source) ?? [];
-  let own: ChartFolder = { folder: "", keys: [] };
-  const charts = [own];
+  let current: ChartFolder = { folder: "", keys: [] };
+  const charts = [current];
   for (const [, key = ""] of prefix.matchAll(/charts\/([^/]+)\//g)) {
-    own = { folder: folderOf(key, own.folder, files), keys: [...own.keys, key] };
-    charts.push(own);
+    current = {
+      folder: subchartDirectoryOf(key, current.folder, files),
+      keys: [...current.keys, key],
+    };
+    charts.push(current);
   }
-  return { file: own.folder + source.slice(prefix.length), charts };
+  return { file: current.folder + source.slice(prefix.length), charts };
 }
 
 /** The contents of a file that Helm has accepted; `undefined` if it is missing, or if only Helm can read it. */
@@ -40,15 +43,15 @@ export function yamlIn(text: string | undefined): unknown {
   }
 }
 
-function folderOf(key: string, parent: string, files: Archive["files"]): string {
+function subchartDirectoryOf(key: string, parent: string, files: Archive["files"]): string {
   const read = (file: string, path: string): unknown => valueAt(yamlIn(files.get(file)), path);
   const dependency = ["Chart.yaml", "requirements.yaml"]
     .flatMap((file) => read(parent + file, "dependencies"))
-    .find((one) => valueAt(one, "alias") === key);
+    .find((candidate) => valueAt(candidate, "alias") === key);
   const name = valueAt(dependency, "name") ?? key;
-  const found = [...files.keys()]
+  const chartFile = [...files.keys()]
     .filter((file) => file.startsWith(parent))
     .filter((file) => /^charts\/[^/]+\/Chart\.yaml$/.test(file.slice(parent.length)))
     .find((file) => read(file, "name") === name);
-  return found?.replace(/Chart\.yaml$/, "") ?? `${parent}charts/${key}/`;
+  return chartFile?.replace(/Chart\.yaml$/, "") ?? `${parent}charts/${key}/`;
 }

@@ -38,16 +38,16 @@ export function template(
   archive: Archive,
   call: TemplateCall,
 ): Rendering | string {
-  const run = (more: Partial<PrintCall>): HelmResult =>
-    print(helm, entry, archive.path, { ...call, ...more });
+  const run = (overrides: Partial<PrintCall>): HelmResult =>
+    print(helm, entry, archive.path, { ...call, ...overrides });
   const installed = run({ includesCrds: entry.chart.skipCrds !== true });
   if (installed.error !== undefined) return installed.error;
   // Some charts have their upgrade hooks only in an upgrade. Others refuse an upgrade in which `lookup` does not find their Secret.
   // To look into packed subcharts, too, could change the revision of an installed release. The plan warns of such a hook instead.
-  const asks = [...archive.files].some(
+  const asksForUpgrade = [...archive.files].some(
     ([path, text]) => !path.includes(".tgz/") && /\bIs(Upgrade|Install)\b/.test(text),
   );
-  const upgraded = asks ? run({ isUpgrade: true }) : installed;
+  const upgraded = asksForUpgrade ? run({ isUpgrade: true }) : installed;
   return renderingOf(
     installed.stdout,
     (upgraded.error === undefined ? upgraded : installed).stdout,

@@ -12,9 +12,9 @@ import { template } from "./template";
 export const [firstZone, secondZone] = ["Etc/GMT+12", "Etc/GMT-14"];
 
 /** Each trial renders the chart twice. After a success, three more look for alternatives. */
-const mostTrials = 24;
+const maxTrials = 24;
 
-type Place = Omit<Change, "verb">;
+type ChangingObject = Omit<Change, "verb">;
 
 /** Two renderings within one second would agree on a timestamp. Only a chart that can read the clock needs the wait. */
 export function awaitNextSecond(subject: Subject): void {
@@ -29,52 +29,61 @@ export function awaitNextSecond(subject: Subject): void {
  * @returns `undefined` if they are the same.
  */
 export function unsteadiness(
-  one: Rendering,
-  other: Rendering,
+  first: Rendering,
+  second: Rendering,
   subject: Subject,
 ): string | undefined {
-  const places = placesBetween(one, other);
-  if (places.length === 0) return undefined;
-  return `renders differently each time, so every run would change ${listOf(places)}; ${adviceFor(places, subject)}`;
+  const changing = changingBetween(first, second);
+  if (changing.length === 0) return undefined;
+  return `renders differently each time, so every run would change ${describeObjects(changing)}; ${adviceFor(changing, subject)}`;
 }
 
 /** Keeps each guess that leaves fewer fields changing, until none is left. */
-function adviceFor(places: readonly Place[], subject: Subject): string {
+function adviceFor(changing: readonly ChangingObject[], subject: Subject): string {
   const guess = candidatesOf(subject);
-  const guessesFor = (some: readonly Place[]): Setting[][] => guess(some.map((one) => one.source));
+  const guessesFor = (some: readonly ChangingObject[]): Setting[][] =>
+    guess(some.map((one) => one.source));
   const tried = new Set<string>();
-  let [cure, left]: [Setting[], readonly Place[]] = [[], places];
+  let [cure, left]: [Setting[], readonly ChangingObject[]] = [[], changing];
   let guesses = guessesFor(left);
-  while (left.length > 0 && tried.size < mostTrials) {
+  while (left.length > 0 && tried.size < maxTrials) {
     const isNew = ({ path }: Setting): boolean => !cure.some((one) => one.path === path);
     const next = guesses
       .map((set) => set.filter(isNew))
-      .find((set) => set.length > 0 && !tried.has(textOf(set)));
+      .find((set) => set.length > 0 && !tried.has(describeValues(set)));
     if (next === undefined) break;
-    tried.add(textOf(next));
-    const after = trial([...cure, ...next], subject);
-    if (after === undefined || countOf(after) >= countOf(left)) continue;
+    tried.add(describeValues(next));
+    const after = changingWith([...cure, ...next], subject);
+    if (after === undefined || countFields(after) >= countFields(left)) continue;
     [cure, left, guesses] = [[...cure, ...next], after, guessesFor(after)];
   }
   if (left.length > 0) {
-    const helps = cure.length > 0 ? `set ${textOf(cure)}, which leaves ${listOf(left)}; ` : "";
+    const helps =
+      cure.length > 0 ? `set ${describeValues(cure)}, which leaves ${describeObjects(left)}; ` : "";
     return `${helps}no value was found that stops this: look for one in \`helm show values\`, such as a password or an existing Secret, or install the chart with Helm itself`;
   }
   // An existing Secret, or another of the chart's ways to a certificate, may suit the user better.
-  const others = guessesFor(places)
+  const others = guessesFor(changing)
     .filter(([one]) => one?.kind === "name" || typeof one?.value === "string")
-    .filter((set) => !tried.has(textOf(set)))
+    .filter((set) => !tried.has(describeValues(set)))
     .slice(0, 3)
-    .filter((set) => trial(set, subject)?.length === 0);
-  return `it renders the same each time if you set ${[cure, ...others].map(textOf).join(", or else ")}`;
+    .filter((set) => changingWith(set, subject)?.length === 0);
+  return `it renders the same each time if you set ${[cure, ...others].map(describeValues).join(", or else ")}`;
 }
 
 /** @returns what still changes with these values, or `undefined` if the chart does not accept them. */
-function trial(settings: readonly Setting[], subject: Subject): Place[] | undefined {
+function changingWith(
+  settings: readonly Setting[],
+  subject: Subject,
+): ChangingObject[] | undefined {
   const { helm, entry, archive, call } = subject;
   const values = settings.reduce(
-    (all, { path, kind, value }) =>
-      withValue(all, path.split("."), { secret: standIn, name: "existing", choice: value }[kind]),
+    (merged, { path, kind, value }) =>
+      withValue(
+        merged,
+        path.split("."),
+        { secret: standIn, name: "existing", choice: value }[kind],
+      ),
     call.values,
   );
   const skipsSchema = call.skipsSchema === true || settings.some(({ kind }) => kind === "secret");
@@ -84,39 +93,41 @@ function trial(settings: readonly Setting[], subject: Subject): Place[] | undefi
   if (typeof first === "string" || first.objects.length === 0) return undefined;
   const documents = Object.values(first).flat();
   // A name must not depend on a secret.
-  if (documents.some((one) => one.faults.length > 0 || titleOf(one).includes(standIn))) {
+  if (
+    documents.some((document) => document.faults.length > 0 || titleOf(document).includes(standIn))
+  ) {
     return undefined;
   }
   awaitNextSecond(subject);
   const second = render(secondZone);
   if (typeof second === "string") return undefined;
-  return placesBetween(withRunningHooks(first, entry), withRunningHooks(second, entry));
+  return changingBetween(withRunningHooks(first, entry), withRunningHooks(second, entry));
 }
 
-function placesBetween(one: Rendering, other: Rendering): Place[] {
-  return differing(one, other, ({ text }) => text).map(([a, b]) => ({
+function changingBetween(first: Rendering, second: Rendering): ChangingObject[] {
+  return differing(first, second, ({ text }) => text).map(([a, b]) => ({
     title: titleOf(a),
     source: a.source,
     fields: b === undefined ? [] : fieldsThatDiffer(a.objects[0]?.value, b.objects[0]?.value),
   }));
 }
 
-function countOf(places: readonly Place[]): number {
-  return places.reduce((sum, { fields }) => sum + Math.max(fields.length, 1), 0);
+function countFields(changing: readonly ChangingObject[]): number {
+  return changing.reduce((sum, { fields }) => sum + Math.max(fields.length, 1), 0);
 }
 
-function listOf(places: readonly Place[]): string {
-  return firstOf([...new Set(places.map(placeOf))], 3).join(", ");
+function describeObjects(changing: readonly ChangingObject[]): string {
+  return firstOf([...new Set(changing.map(placeOf))], 3).join(", ");
 }
 
-function textOf(settings: readonly Setting[]): string {
+function describeValues(settings: readonly Setting[]): string {
   const texts = settings.map(({ path, kind, value }) => {
-    const to = {
+    const wordsByKind = {
       secret: '"{{secret.NAME}}"',
       name: "the name of an existing Secret",
       choice: value,
     };
-    return `${path} to ${String(to[kind])}`;
+    return `${path} to ${String(wordsByKind[kind])}`;
   });
   return texts.join(" and ");
 }
