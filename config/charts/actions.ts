@@ -1,6 +1,7 @@
-// Finds the actions of Go's templates, the parts between `{{` and `}}`. A word in a comment or in plain text is in no action.
+// Finds and rewrites the "actions" in a Helm chart's templates, which is Go's word for the parts between `{{` and `}}`. Other files of this
+// directory use that to see whether a chart really calls a function such as `lookup`, or only has the word in a comment or in plain text.
 
-/** A text in quotes. An escaped quote begins none, so an action can also be read inside of a quoted value of YAML. */
+/** A quoted text. An escaped quote does not begin one, so that an action can also be read inside a quoted YAML value. */
 const quoted = /\\.|"(?:\\.|[^"\\\n])*"|`[^`]*`/.source;
 const comment = /\{\{(?:-\s)?\/\*[^]*?\*\/(?:\s-)?\}\}/.source;
 const actionPattern = new RegExp(
@@ -14,21 +15,21 @@ export function actionsIn(template: string): string[] {
   return [...template.matchAll(actionPattern)].flatMap(([, , text]) => text?.trim() ?? []);
 }
 
-/** An action's words, quoted texts and other characters. A word has its dots and its `$`, such as `$.Values.a`. */
+/** Splits an action into words, quoted texts and single characters. A word includes its dots and its `$`, such as `$.Values.a`. */
 export function tokensOf(text: string): string[] {
   return text.match(tokenPattern) ?? [];
 }
 
 /** Whether an action of one of the templates has a word that matches. */
 export function usesWord(templates: Iterable<string>, word: RegExp): boolean {
-  const isWord = (token_: string): boolean => /^[\w$.]/.test(token_) && word.test(token_);
+  const isWord = (token: string): boolean => /^[\w$.]/.test(token) && word.test(token);
   return [...templates].some(
     (text) =>
       word.test(text) && actionsIn(text).some((actionText) => tokensOf(actionText).some(isWord)),
   );
 }
 
-/** A copy of a template with another text in each action, except in those that only write into a comment of YAML. */
+/** Returns the template with each action's text rewritten. An action that only prints into a YAML comment stays as it is. */
 export function withActions(template: string, rewrite: (text: string) => string): string {
   const rewriteMatch = (
     wholeAction: string,

@@ -1,3 +1,4 @@
+// Gets a Helm chart's .tgz archive, checks its version and digest against the stack file, and unpacks its files into memory.
 import { dirname, join } from "node:path";
 
 import { FAILSAFE_SCHEMA } from "js-yaml";
@@ -15,9 +16,9 @@ import type { Helm } from "./helm";
 
 /** A chart's archive whose digest is that of the stack file. */
 export interface Archive {
-  /** Its copy in Helm's private folder. */
+  /** The path of the archive's copy in Helm's private directory. */
   readonly path: string;
-  /** The texts of its files, by their paths below the chart's folder. A packed subchart is a folder, such as `charts/a-1.0.0.tgz/`. */
+  /** The texts of the files, by their paths in the chart. A packed subchart appears as a directory, such as `charts/a-1.0.0.tgz/`. */
   readonly files: ReadonlyMap<string, string>;
 }
 
@@ -58,7 +59,7 @@ export function archiveOf(helm: Helm, chart: ChartSpec, logins: Logins): Archive
   return { path, files };
 }
 
-/** An archive's file in the cache. It also has the chart's name and version, so a new version with the former digest does not find the former archive. */
+/** An archive's path in the cache. It includes the version, so a user who changes the version but not the digest gets no old archive. */
 export function cachedArchive({ name, version, digest = "" }: ChartSpec): string {
   return join(chartCache(), `${name ?? ""}-${version ?? ""}-${digest.replace("sha256:", "")}.tgz`);
 }

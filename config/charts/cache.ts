@@ -1,5 +1,5 @@
-// Keeps what is known of a rendered chart between runs. A rendering may have secrets, so each file is encrypted with a key that is derived
-// from all that the chart was rendered from: only somebody who could render the chart can read the file.
+// Caches rendered Helm charts on this machine between runs. A rendering may contain secrets, so each file is encrypted with a key that is
+// derived from all inputs of the rendering: only somebody who could render the chart can read the file.
 import * as crypto from "node:crypto";
 import * as fs from "node:fs";
 import { homedir } from "node:os";
@@ -9,15 +9,17 @@ import { gunzipSync, gzipSync } from "node:zlib";
 /** A rendering is deleted when no run has used it for this long, in milliseconds. */
 const lifetimeMs = 30 * 24 * 3600 * 1000;
 
-const [cipher, nonceBytes, tagBytes] = ["aes-256-gcm", 12, 16] as const;
+const cipher = "aes-256-gcm";
+const nonceBytes = 12;
+const tagBytes = 16;
 
-/** The folder with the downloaded and the rendered charts. */
+/** The directory with the downloaded and the rendered charts. */
 export function chartCache(): string {
   const { KUBEADM_HA_CHART_CACHE: configured, XDG_CACHE_HOME: caches } = process.env;
   return resolve(configured || join(caches || join(homedir(), ".cache"), "kubeadm-ha-charts"));
 }
 
-/** Writes a file of the cache whole or not at all, and for its owner alone. */
+/** Writes a file of the cache atomically, readable only by its owner. */
 export function writeToCache(file: string, bytes: Buffer): void {
   const unfinished = `${file}.${crypto.randomUUID()}`;
   fs.mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
@@ -29,9 +31,9 @@ export function writeToCache(file: string, bytes: Buffer): void {
  * Returns what `render` has returned for the same inputs in an earlier run, or else calls it. A cache that is damaged or cannot be
  * written only costs time.
  *
- * @param inputs all that the result depends on, but for the secrets.
- * @param secrets with any, deriving the key is slow on purpose, so that a password is hard to guess from the file.
- * @param render its result must be JSON.
+ * @param inputs everything that the result depends on, except for the secrets.
+ * @param secrets the secret values that the result depends on. They go through scrypt, so that the file does not help to guess them.
+ * @param render returns a value that JSON can represent.
  */
 export function remembered<T>(inputs: unknown, secrets: readonly string[], render: () => T): T {
   const inputsDigest = sha256(JSON.stringify([digestOfRenderingCode(), inputs]));

@@ -1,17 +1,19 @@
-// Guesses from a template's text which values keep it from generating something. Only a rendering tells whether a guess is right.
+// A chart that generates a password or a certificate renders differently each time, and is refused. This file guesses from the templates
+// which values would stop that, such as `auth.password` beside a call of `randAlphaNum`. The closer a value is to such a call, the better
+// its rank. unsteadiness.ts then tests the guesses by rendering the chart with them.
 import { asTree, isTree, valueAt } from "../common/tree";
 import { actionsIn, tokensOf } from "./actions";
 import type { Subject } from "./chartCopy";
 import { originOf, yamlIn, type ChartFolder } from "./subcharts";
 import { valuesFileOf } from "./template";
 
-/** A value to try. */
+/** A chart's value that may stop the chart from generating something. */
 export interface Setting {
-  /** With dots, from the top of `values`. */
+  /** The value's path from the top of `values`, such as `auth.password`. */
   readonly path: string;
-  /** A secret value, the name of an existing Secret, or one of the chart's own choices. */
+  /** What to set there: a secret value, the name of an existing Secret, or one of the chart's own choices. */
   readonly kind: "secret" | "name" | "choice";
-  /** Only for a choice. */
+  /** The value of a choice. The other kinds have none. */
   readonly value?: string | boolean;
 }
 
@@ -19,7 +21,7 @@ export interface Setting {
 const generators =
   /^(rand[A-Z]\w*|uuidv4|now|shuffle|htpasswd|bcrypt|encryptAES|gen(CA|PrivateKey|SelfSignedCert|SignedCert)\w*)$/;
 
-/** How charts usually call their values. A switch such as `auth.enabled` is left out: it would remove the protection with the password. */
+/** How charts usually name their values. A switch such as `auth.enabled` is left out: turning it off would remove the protection, too. */
 const usualNames = {
   secret: /(pass\w*|secret|key|token|cert\w*|crt|pem|cookie|salt|\bca\w*)$/i,
   name: /(existing\w*secret|secret\.?name|existing\w*\.name)$/i,
@@ -27,10 +29,10 @@ const usualNames = {
   switch: /(\bauto\w*(?<!scaling)|generate\w*)(\.enabled)?$|(secret|cert\w*)\.create$/i,
 };
 
-/** A value that a template reads, and how many actions lie between it and the next one that generates something. */
+/** A value that a template reads, and its distance, counted in `{{ }}` actions, from the nearest action that generates something. */
 type Mention = readonly [path: string, distance: number];
 
-/** @returns for the sources of some templates, the sets of values to try, the likeliest first. */
+/** Returns a function that takes the paths of templates, and gives the sets of values to try for them, the likeliest set first. */
 export function candidatesOf(subject: Subject): (sources: readonly string[]) => Setting[][] {
   const { files } = subject.archive;
   const actions = new Map(
@@ -65,33 +67,32 @@ export function candidatesOf(subject: Subject): (sources: readonly string[]) => 
 
   return (sources) => {
     const ranked = [...new Set(sources)].flatMap(settingsOf).sort(([, a], [, b]) => a - b);
-    const once = (some: typeof ranked, kind: Setting["kind"]): Setting[] =>
-      [...new Map(some.map(([one]) => [JSON.stringify(one), one])).values()].filter(
-        (one) => one.kind === kind,
-      );
-    const secrets = once(ranked, "secret");
+    const uniqueOfKind = (candidates: typeof ranked, kind: Setting["kind"]): Setting[] => {
+      const unique = new Map(candidates.map(([guess]) => [JSON.stringify(guess), guess]));
+      return [...unique.values()].filter((guess) => guess.kind === kind);
+    };
+    const secrets = uniqueOfKind(ranked, "secret");
+    const choices = uniqueOfKind(ranked, "choice");
+    // Some values only help together: a certificate needs its key, and one field may contain several passwords.
     const parentOf = ({ path }: Setting): string => path.replace(/[^.]*$/, "");
-    // A certificate only counts with its key, and one field may have several passwords.
-    const sets = [
-      ...secrets.map((one) => secrets.filter((other) => parentOf(other) === parentOf(one))),
-      once(
-        ranked.filter(([, distance]) => distance === 0),
-        "secret",
-      ),
-    ].filter((set) => set.length > 1);
-    const alone = (some: readonly Setting[]): Setting[][] => some.map((one) => [one]);
-    const choices = once(ranked, "choice");
+    const siblingSets = secrets.map((secret) =>
+      secrets.filter((other) => parentOf(other) === parentOf(secret)),
+    );
+    const inGeneratingActions = ranked.filter(([, distance]) => distance === 0);
+    const sets = [...siblingSets, uniqueOfKind(inGeneratingActions, "secret")];
+    const eachAlone = (guesses: readonly Setting[]): Setting[][] => guesses.map((guess) => [guess]);
     return [
-      ...alone(secrets.slice(0, 8)),
-      ...sets,
-      ...alone(once(ranked, "name")),
-      ...alone(choices.filter(({ value }) => value !== false)),
-      ...alone(choices.filter(({ value }) => value === false)),
-      ...alone(secrets.slice(8)),
+      ...eachAlone(secrets.slice(0, 8)),
+      ...sets.filter((set) => set.length > 1),
+      ...eachAlone(uniqueOfKind(ranked, "name")),
+      ...eachAlone(choices.filter(({ value }) => value !== false)),
+      ...eachAlone(choices.filter(({ value }) => value === false)),
+      ...eachAlone(secrets.slice(8)),
     ];
   };
 }
 
+/** What to try for a value, given its present setting: turn a switch off, fill an empty value, or pick another choice. */
 function guessesFor(
   path: string,
   present: unknown,
@@ -112,9 +113,10 @@ function guessesFor(
     .map((value) => ({ kind: "choice", value }));
 }
 
+/** The actions of a template or a helper, each as its tokens. */
 type Actions = readonly (readonly string[])[];
 
-/** The actions of each `define`, by its name in quotes. They end at the next `define`, which is near enough for a guess. */
+/** The actions of each helper (`define`), by its quoted name. A helper is taken to end at the next `define`, which will do for a guess. */
 function helpersIn(templates: readonly Actions[]): Map<string, Actions> {
   const helpers = new Map<string, Actions>();
   for (const actions of templates) {
@@ -127,7 +129,7 @@ function helpersIn(templates: readonly Actions[]): Map<string, Actions> {
   return helpers;
 }
 
-/** Follows the helpers. An action that includes a helper which generates something counts as generating, too. */
+/** The values that a template and its helpers read. An action that includes a generating helper counts as generating, too. */
 function mentionsIn(
   template: Actions,
   helpers: ReadonlyMap<string, Actions>,
@@ -160,7 +162,7 @@ function mentionsIn(
     });
 }
 
-/** A word names a value in full, in quotes as Bitnami's helpers want it, or by its end, as inside of `with`. */
+/** The values that a word may name: by the full path, by a quoted path as in Bitnami's helpers, or by a path's end as inside `with`. */
 function valuePathsOf(word: string, knownPaths: readonly string[]): string[] {
   const [, full] = /^[\w$.]*\.Values\.([\w.]+)$/.exec(word) ?? [];
   if (full !== undefined) return [full];

@@ -1,4 +1,6 @@
-// Warns where Helm, which knows the cluster and the release's history, could render a chart differently.
+// kubeadm-ha renders a chart with `helm template`, which knows neither the cluster nor the release's history. `helm upgrade` knows both, so
+// it can give other objects if a chart uses `lookup`, `.Release.IsUpgrade` or `.Release.Revision`. This file renders such a chart again
+// as Helm would see it, and turns the differences into warnings ("cautions") for the plan.
 import { tokensOf, usesWord } from "./actions";
 import { ChartCopy, templatesOf, withRunningHooks, type Subject } from "./chartCopy";
 import { changesBetween, firstOf, placeOf, type Change } from "./differences";
@@ -12,36 +14,47 @@ const checkAdvice = "check these objects in `pulumi preview --diff`";
 const helmAdvice = "or install the chart with Helm itself";
 
 /**
- * The warnings for the plan, each with its fix. A chart whose actions have none of the words is not rendered again.
+ * Returns the warnings for a chart, each with its fix. A chart that uses none of the three features is not rendered again.
  *
- * @param shown the subject's rendering, which is the same each time.
+ * @param shown the chart's rendering with stand-ins for its secrets, which is known to be the same each time.
  */
 export function cautionsOf(subject: Subject, shown: Rendering): string[] {
   const templates = templatesOf(subject);
-  const asks = usesWord(templates, /\bIs(Upgrade|Install)\b/);
-  const upgraded = asks ? renderUpgrade(subject) : shown;
-  const isUpgrade = asks && typeof upgraded !== "string";
-  const { addon } = subject.entry;
-  return [
-    ...(usesWord(templates, /(?<![\w$.])lookup\b/)
-      ? lookupCautions(subject, shown, isUpgrade ? [false, true] : [false])
-      : []),
+  const asksForUpgrade = usesWord(templates, /\bIs(Upgrade|Install)\b/);
+  // Here and below, a string in place of a rendering is Helm's error.
+  const upgraded = asksForUpgrade ? renderUpgrade(subject) : shown;
+  const isUpgrade = asksForUpgrade && typeof upgraded !== "string";
+
+  const cautions: string[] = [];
+  if (usesWord(templates, /(?<![\w$.])lookup\b/)) {
+    cautions.push(...lookupCautions(subject, shown, isUpgrade ? [false, true] : [false]));
+  }
+  cautions.push(
     ...upgradeCautions(
       "is always rendered as for an installation",
       shown,
       upgraded,
       "set values with which the chart does not ask for `.Release.IsUpgrade` or `.Release.IsInstall`",
     ),
-    ...(usesWord(templates, revision)
-      ? upgradeCautions(
-          "is always rendered with `.Release.Revision` 1",
-          // A copy lacks some of the archive's files, so it is compared with another copy.
-          renderingOr(new ChartCopy(subject, (action) => action).render(isUpgrade), shown),
-          new ChartCopy(subject, withSecondRevision).render(isUpgrade),
-          "if one must change with each upgrade, change it through the chart's values",
-        )
-      : []),
-  ].map((text) => `The chart of the ${addon ? `add-on ${addon}` : "pod network"} ${text}`);
+  );
+  if (usesWord(templates, revision)) cautions.push(...revisionCautions(subject, shown, isUpgrade));
+
+  const { addon } = subject.entry;
+  const owner = addon ? `add-on ${addon}` : "pod network";
+  return cautions.map((caution) => `The chart of the ${owner} ${caution}`);
+}
+
+/** Warns of the objects that change if `.Release.Revision` is 2 instead of 1. */
+function revisionCautions(subject: Subject, shown: Rendering, isUpgrade: boolean): string[] {
+  // A copy lacks some of the archive's files, so the changed copy is compared with an unchanged copy.
+  const firstRevision = new ChartCopy(subject, (action) => action).render(isUpgrade);
+  const secondRevision = new ChartCopy(subject, withSecondRevision).render(isUpgrade);
+  return upgradeCautions(
+    "is always rendered with `.Release.Revision` 1",
+    renderingOr(firstRevision, shown),
+    secondRevision,
+    "if one must change with each upgrade, change it through the chart's values",
+  );
 }
 
 function renderUpgrade({ helm, entry, archive, call }: Subject): Rendering | string {
@@ -53,12 +66,14 @@ function renderingOr(rendering: Rendering | string, fallback: Rendering): Render
   return typeof rendering === "string" ? fallback : rendering;
 }
 
+/** Replaces `.Release.Revision` with 2 in the text of one `{{ }}` action. */
 function withSecondRevision(action: string): string {
   return tokensOf(action)
     .map((token) => (/^[\w$.]/.test(token) && revision.test(token) ? "2" : token))
     .join("");
 }
 
+/** Warns if Helm's upgrade would differ from our rendering. @param limitation continues the words "The chart of the add-on X". */
 function upgradeCautions(
   limitation: string,
   ourRendering: Rendering,
@@ -81,31 +96,30 @@ function upgradeCautions(
   ];
 }
 
+/** Warns of calls of `lookup` whose result could matter. @param modes the values of `.Release.IsUpgrade` to try. */
 function lookupCautions(subject: Subject, shown: Rendering, modes: readonly boolean[]): string[] {
   const { foreign, kept, gap } = lookupsOf(subject, shown, modes);
-  const places = foreign.flatMap((lookup) => effectsOfLookup(lookup, subject, shown));
-  const sentences = [
-    ...places,
-    ...(kept.length > 0
-      ? [
-          `If the chart's own Secrets or ConfigMaps exist with other contents, Helm would ${describeChanges(kept)}.`,
-        ]
-      : []),
-    ...(gap === undefined ? [] : [`Not all of its calls were checked: ${gap}.`]),
-  ];
+  const sentences = foreign.flatMap((lookup) => effectsOfLookup(lookup, subject, shown));
+  if (kept.length > 0) {
+    sentences.push(
+      `If the chart's own Secrets or ConfigMaps exist with other contents, Helm would ${describeChanges(kept)}.`,
+    );
+  }
+  if (gap !== undefined) sentences.push(`Not all of its calls were checked: ${gap}.`);
   if (sentences.length === 0) return [];
   return [
     `reads the cluster with \`lookup\`, which finds nothing here. ${sentences.join(" ")}\n  fix: ${checkAdvice}; give the chart what it looks for in its values, ${helmAdvice}`,
   ];
 }
 
+/** Says which objects a template could change or add if its `lookup` found something. Returns no sentence for a hook that never runs. */
 function effectsOfLookup(
   { source, wanted }: Lookup,
   { archive, entry }: Subject,
   shown: Rendering,
 ): string[] {
   const { file } = originOf(source, archive.files);
-  // A subchart can be there under several aliases.
+  // A subchart can appear under several aliases, so documents are matched by their file in the archive.
   const titles = Object.values(withRunningHooks(shown, entry))
     .flat()
     .filter((document) => document.source.endsWith(source.replace(/^(charts\/[^/]+\/)*/, "")))
@@ -113,12 +127,13 @@ function effectsOfLookup(
     .map(titleOf);
   const looks = `${source} looks for ${wanted}, so Helm could`;
   if (titles.length > 0) return [`${looks} change ${firstOf([...new Set(titles)], 8).join(", ")}.`];
+  // The template has rendered no object, so only its text shows what it could add.
   const text = archive.files.get(file) ?? "";
   const [, events = "install"] = /helm\.sh\/hook"?: (.*)/.exec(text) ?? [];
   const runningEvents = entry.chart.uninstallHooks
     ? /install|upgrade|delete|\{\{/
     : /install|upgrade|\{\{/;
-  // A file with several documents may also have an object that is no hook.
+  // A file with several documents may also have an object that is not a hook.
   if (!runningEvents.test(events) && (text.match(/^kind:/gm) ?? []).length <= 1) return [];
   const kinds = new Set([...text.matchAll(/^kind: *(\w+)/gm)].map(([, kind]) => kind));
   return [

@@ -1,4 +1,5 @@
-// Renders a chart with changed templates, to learn what they do. Nothing of such a rendering reaches the cluster.
+// Renders a copy of a Helm chart in which the `{{ }}` actions are rewritten, to learn what they do: for example, what changes if
+// `.Release.Revision` is 2. Only warnings come from such a rendering, and none of its objects reaches the cluster.
 import { mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 
@@ -15,31 +16,31 @@ export interface Subject {
   readonly helm: Helm;
   readonly entry: ChartEntry;
   readonly archive: Archive;
-  /** With stand-ins for the secrets. */
+  /** The input for Helm, with stand-ins for the secrets. */
   readonly call: TemplateCall;
 }
 
-/** The texts whose actions can reach an object. With `tpl`, a chart also runs its other files and its values. */
+/** All texts whose actions can affect an object. With Helm's `tpl`, a chart can also run its other files and its values as templates. */
 export function templatesOf({ entry, archive, call }: Subject): string[] {
   const files = [...archive.files].filter(([path]) => canReachObjects(path));
   return [...files.map(([, text]) => text), valuesFileOf(entry), JSON.stringify(call.values ?? {})];
 }
 
-/** A rendering without the uninstall hooks, unless they will run. */
+/** Returns a rendering without the uninstall hooks, unless the stack file lets them run. */
 export function withRunningHooks(rendering: Rendering, { chart }: ChartEntry): Rendering {
   return chart.uninstallHooks ? rendering : { ...rendering, "pre-delete": [], "post-delete": [] };
 }
 
-/** A chart's files in Helm's private folder. */
+/** A rewritten copy of a chart's files, in Helm's private directory. */
 export class ChartCopy {
-  private readonly folder: string;
+  private readonly directory: string;
 
   /** @param rewrite gives the new text of each action, in the files and in the values. */
   constructor(
     private readonly subject: Subject,
     private readonly rewrite: (action: string) => string,
   ) {
-    this.folder = mkdtempSync(subject.helm.path("copy-"));
+    this.directory = mkdtempSync(subject.helm.path("copy-"));
     for (const [path, text] of subject.archive.files) {
       if (canReachObjects(path)) this.write(path, withActions(text, rewrite));
     }
@@ -47,16 +48,16 @@ export class ChartCopy {
 
   /** Adds or replaces a file. @param path as in {@link Archive.files}. */
   write(path: string, text: string): void {
-    // Helm would take a folder with the name of an archive for an archive.
-    const file = join(this.folder, join("/", path.replaceAll(".tgz/", "/")));
+    // Helm would try to unpack a directory whose name ends with .tgz.
+    const file = join(this.directory, join("/", path.replaceAll(".tgz/", "/")));
     mkdirSync(dirname(file), { recursive: true });
     writeFileSync(file, text);
   }
 
-  /** @returns the documents without the folder `crds/`, or Helm's error. */
+  /** Renders the copy. @returns the documents without the directory `crds/`, or Helm's error. */
   render(isUpgrade: boolean): Rendering | string {
     const { helm, entry, call } = this.subject;
-    const { stdout, error } = print(helm, entry, this.folder, {
+    const { stdout, error } = print(helm, entry, this.directory, {
       ...call,
       isUpgrade,
       skipsSchema: true,
@@ -79,7 +80,7 @@ export class ChartCopy {
   }
 }
 
-/** Helm would also apply a `.helmignore` to the copy, which it does not do to an archive. */
+/** Notes and READMEs affect no object. A `.helmignore` is left out because Helm would apply it to the copy, but not to an archive. */
 function canReachObjects(path: string): boolean {
   return !/(^|\/)(templates\/NOTES\.txt|README\.md|\.helmignore)$/.test(path);
 }

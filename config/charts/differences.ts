@@ -1,20 +1,24 @@
-// Compares two renderings of a chart.
+// Compares two renderings of a Helm chart, for messages that name the objects and fields that differ.
 import { isDeepStrictEqual } from "node:util";
 
 import type { ManifestObject } from "../sources/manifest";
 import { isFromCrds, type ChartDocument, type Rendering } from "./documents";
 
-/** What one rendering does to an object of another. It quotes no value of a field. */
+/** How an object differs between two renderings. It has no field's value, which could be secret. */
 export interface Change {
   readonly verb: "add" | "change" | "leave out";
-  /** Such as `the Secret login`. */
+  /** The object's kind and name, such as `the Secret login`. */
   readonly title: string;
   readonly source: string;
   /** The paths of the fields that differ. */
   readonly fields: readonly string[];
 }
 
-/** The documents of a rendering that the other one does not have in the same place, by a comparison of their own. */
+/**
+ * Pairs the documents of two renderings by their positions, and returns the pairs that differ. A surplus document has no partner.
+ *
+ * @param read gives the part of a document that is compared.
+ */
 export function differing(
   first: Rendering,
   second: Rendering,
@@ -33,7 +37,7 @@ export function differing(
   });
 }
 
-/** How the objects of templates differ, whatever their order and their comments. @param parts default: all. */
+/** How the objects of templates differ, whatever their order and comments. @param parts the objects and hook events to compare. */
 export function changesBetween(
   before: Rendering,
   after: Rendering,
@@ -56,7 +60,7 @@ export function changesBetween(
   });
 }
 
-/** Such as `the Secret login (templates/secret.yaml, data.password)`. */
+/** Names an object, its template and its fields, such as `the Secret login (templates/secret.yaml, data.password)`. */
 export function placeOf({ title, source, fields }: Omit<Change, "verb">): string {
   return `${title} (${[source, ...firstOf(fields, 3)].join(", ")})`;
 }
@@ -72,7 +76,7 @@ export function fieldsThatDiffer(a: unknown, b: unknown, path = ""): string[] {
   );
 }
 
-/** The beginning of a list, and how many more it has. */
+/** Shortens a list for a message: the first `count` items, followed by "and N more". */
 export function firstOf(all: readonly string[], count: number): string[] {
   return all.length <= count
     ? [...all]

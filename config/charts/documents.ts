@@ -7,12 +7,12 @@ import { readManifest, type ManifestObject } from "../sources/manifest";
 
 /** A YAML document that has objects. Hosts get its text, so that kubectl decides what a value such as `0644` means. */
 export interface ChartDocument {
-  /** Its file below the chart's folder, such as `templates/secret.yaml`. */
+  /** The document's file in the chart, such as `templates/secret.yaml`. */
   readonly source: string;
   /** The document, which begins with `---`, and ends with a line break. */
   readonly text: string;
   readonly objects: readonly ManifestObject[];
-  /** What is wrong with it. That may quote an object's name. */
+  /** The messages about what is wrong with the document. They may quote an object's name. */
   readonly faults: readonly string[];
 }
 
@@ -20,9 +20,11 @@ export interface ChartDocument {
 export type Rendering = Readonly<Record<"objects" | HookEvent, readonly ChartDocument[]>>;
 
 /**
+ * Splits Helm's output into objects and hooks.
+ *
  * @param installed what Helm prints for an installation.
- * @param upgraded what it prints for an upgrade. Only hooks are taken from it.
- * @param runsUninstallHooks whether the uninstall hooks will run. If not, they have only their kinds and names, and cannot be faulty.
+ * @param upgraded what Helm prints for an upgrade. Only the upgrade hooks are taken from it.
+ * @param runsUninstallHooks whether the uninstall hooks will run. If not, they keep only their kinds and names, and cannot be faulty.
  */
 export function renderingOf(
   installed: string,
@@ -34,7 +36,7 @@ export function renderingOf(
   const ofUpgrade = upgraded === installed ? documents : documentsIn(upgraded, runningEvents);
   const ofUninstall = (event: HookEvent): ChartDocument[] =>
     hooksOf(event, documents).map((hook) => (runsUninstallHooks ? hook : outlineOf(hook)));
-  // Helm's order of the subcharts' folders crds/ can change from one call to the next.
+  // Helm's order of the subcharts' directories crds/ can change from one call to the next.
   const definitions = documents.filter(isFromCrds).sort((a, b) => compare(a.source, b.source));
   const others = documents.filter(
     (document) => !isFromCrds(document) && eventsOf(document).length === 0,
@@ -51,11 +53,11 @@ export function renderingOf(
 }
 
 /**
- * The uninstall hooks of a chart that does not run them, as they are in every run. A hook whose name is random gets that of its template,
- * so that it is no reason to refuse the chart.
+ * For a chart whose uninstall hooks do not run, returns those hooks in a form that is the same in every run. A hook with a random name
+ * is named after its template instead, so that it is no reason to refuse the chart.
  *
  * @param first a rendering without secret values.
- * @param second a second rendering with the same values.
+ * @param second another rendering with the same values.
  */
 export function skippedHooksOf(first: Rendering, second: Rendering): Partial<Rendering> {
   const withStableNames = (event: HookEvent): ChartDocument[] =>
@@ -69,7 +71,7 @@ export function skippedHooksOf(first: Rendering, second: Rendering): Partial<Ren
   return Object.fromEntries(uninstallEvents.map((event) => [event, withStableNames(event)]));
 }
 
-/** Whether the document is in a folder `crds/`, which is no template, and which Helm installs before it renders the chart. */
+/** Whether the document is in a directory `crds/`, whose files are not templates, and which Helm installs before it renders the chart. */
 export function isFromCrds({ source }: ChartDocument): boolean {
   return /^(charts\/[^/]+\/)*crds\//.test(source);
 }
@@ -100,7 +102,7 @@ function documentsIn(printed: string, runningEvents: RegExp): ChartDocument[] {
   });
 }
 
-/** Gives a hook that has only a `generateName` a fixed name, by which a later run finds what it has left. */
+/** Gives a hook that has only a `generateName` a fixed name, by which a later run finds the object that the hook has left behind. */
 function withName(text: string): string {
   if (!text.includes("generateName") || !text.includes("helm.sh/hook")) return text;
   if (readManifest(text).objects.length > 0) return text;
@@ -108,7 +110,7 @@ function withName(text: string): string {
   return text.replace(prefix, "$1name$2$3hook");
 }
 
-/** @param name default: each object's own. */
+/** Reduces a document to the kinds and names of its objects. @param name replaces the objects' own names. */
 function outlineOf({ source, objects }: ChartDocument, name?: string): ChartDocument {
   const text = objects
     .map(({ kind, value: { apiVersion }, name: objectName }) => {
@@ -124,7 +126,7 @@ function eventsOf(document: ChartDocument): string[] {
   return events.toLowerCase().match(/[^,\s]+/g) ?? [];
 }
 
-/** As in Helm's pkg/action/hooks.go: by weight, then by name, and then in the order of kinds in which Helm prints them. */
+/** An event's hooks in the order of Helm's pkg/action/hooks.go: by weight, then by name, then in the order in which Helm prints them. */
 function hooksOf(event: HookEvent, documents: readonly ChartDocument[]): ChartDocument[] {
   const nameOf = ({ objects }: ChartDocument): string => objects[0]?.name ?? "";
   return documents

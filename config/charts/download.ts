@@ -9,7 +9,7 @@ import type { RegistryPasswords } from "../sources/registryPasswords";
 import { ChartFault } from "./fault";
 import type { Helm } from "./helm";
 
-/** Where the CA and the login of a chart's host are. */
+/** The stack file's `registries` and their passwords, which have the CA and the login for a chart's server. */
 export interface Logins {
   readonly registries: readonly RegistrySpec[];
   readonly passwords: RegistryPasswords;
@@ -71,7 +71,7 @@ export function download(helm: Helm, chart: ChartSpec, { registries, passwords }
   return readFileSync(join(directory, readdirSync(directory)[0] ?? ""));
 }
 
-/** `oci://docker.io` has the name that Docker Hub has in `registries`, and not that of its server. */
+/** Matches a URL by the host's name in `registries`. `oci://docker.io` needs this, because Docker Hub's server has another name. */
 function isAt(url: string, host: string): boolean {
   return url.startsWith("https:") && hostOf(url) === host;
 }

@@ -1,6 +1,6 @@
 import { Failure } from "../common/failure";
 
-/** Why a chart cannot be used, with the fix. The message has no secret. */
+/** The error that says why a Helm chart cannot be used, and how to fix that. Its message contains no secret. */
 export class ChartFault extends Failure {
   /** @param key the chart's setting that is at fault. Default: the whole chart. */
   constructor(

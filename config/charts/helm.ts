@@ -8,7 +8,7 @@ import { ChartFault } from "./fault";
 /** What a call of Helm has printed. */
 export interface HelmResult {
   readonly stdout: string;
-  /** Why it has failed; `undefined` if it has succeeded. The text may quote what Helm was given. */
+  /** Why Helm has failed; `undefined` if it has succeeded. The text may quote what Helm was given. */
   readonly error: string | undefined;
 }
 
@@ -17,9 +17,9 @@ const timeoutSeconds = 300;
 const installAdvice =
   "install Helm 4 (https://helm.sh/docs/intro/install/), and check that `helm version` works";
 
-/** The program `helm`, with a private folder in place of the user's repositories, logins, plugins and kubeconfig. */
+/** Runs the program `helm` with a private temporary directory in place of the user's repositories, logins, plugins and kubeconfig. */
 export class Helm {
-  private readonly folder = mkdtempSync(join(tmpdir(), "kubeadm-ha-helm-"));
+  private readonly directory = mkdtempSync(join(tmpdir(), "kubeadm-ha-helm-"));
 
   /** Helm's version, once {@link requireVersion} has found it out. */
   version = "";
@@ -37,12 +37,12 @@ export class Helm {
     );
   }
 
-  /** The path of a file or folder in the private folder. */
+  /** The path of a name in the private directory. */
   path(name: string): string {
-    return join(this.folder, name);
+    return join(this.directory, name);
   }
 
-  /** Writes a file into the private folder. @returns its path. */
+  /** Writes a file into the private directory. @returns its path. */
   write(name: string, content: string | Buffer): string {
     writeFileSync(this.path(name), content, { mode: 0o600 });
     return this.path(name);
@@ -54,7 +54,7 @@ export class Helm {
    * @param zone the time zone in which a chart sees the present time.
    */
   run(args: readonly string[], input = "", zone = "UTC"): HelmResult {
-    // Pulumi's variables have the stack's secrets. Those for a proxy and for the system's CAs stay.
+    // Pulumi's variables contain the stack's secrets. The variables for a proxy and for the system's CAs stay.
     const inherited = Object.entries(process.env).filter(
       ([name]) => !/^(HELM_|KUBE|PULUMI_)/i.test(name),
     );
@@ -74,14 +74,14 @@ export class Helm {
     if (result.status === 0) return { stdout: result.stdout, error: undefined };
     if (code === "ENOENT") return failure("there is no program helm on the PATH");
     if (code === "ETIMEDOUT") return failure(`helm did not end within ${timeoutSeconds} s`);
-    // A Helm that ends before it has read its input has said why.
+    // EPIPE means that Helm has exited before it read its input, and then its standard error says why.
     if (code !== undefined && code !== "EPIPE") return failure(`helm cannot run (${code})`);
     return failure(`helm says: ${errorIn(result.stderr)}`);
   }
 
-  /** Deletes the private folder. */
+  /** Deletes the private directory. */
   remove(): void {
-    rmSync(this.folder, { recursive: true, force: true });
+    rmSync(this.directory, { recursive: true, force: true });
   }
 }
 

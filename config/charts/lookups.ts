@@ -1,4 +1,6 @@
-// Finds the calls of `lookup` that really run. In a copy of the chart, each call goes to a template of ours, the probe.
+// Finds out which calls of Helm's `lookup` really run in a chart, so that cautions.ts can warn of them: `lookup` reads the cluster, and
+// finds nothing under `helm template`. In a copy of the chart, each call is redirected to a template of ours, the "probe". The probe
+// answers a call for one of the chart's own Secrets or ConfigMaps. For any other object it fails, with the call's arguments in its error.
 import { isTree, valueAt } from "../common/tree";
 import { namesNamespace } from "../sources/addons";
 import { tokensOf, withActions } from "./actions";
@@ -8,33 +10,34 @@ import type { Rendering } from "./documents";
 import { originOf, yamlIn } from "./subcharts";
 import { failedTemplateIn } from "./template";
 
-/** The first call of `lookup` that a template makes for something else than the chart's own Secrets and ConfigMaps. */
+/** A template's first call of `lookup` for something other than the chart's own Secrets and ConfigMaps. */
 export interface Lookup {
   /** The template, as Helm names it. */
   readonly source: string;
-  /** What it looks for, such as `the Secret shop/login`. */
+  /** The object that the call looks for, such as `the Secret shop/login`. */
   readonly wanted: string;
 }
 
 /** What `lookup` does in a chart. */
 export interface Lookups {
+  /** The calls for objects that are not the chart's own. */
   readonly foreign: readonly Lookup[];
   /** What changes if the chart finds its own Secrets and ConfigMaps with other contents. */
   readonly kept: readonly Change[];
-  /** Why there may be more. */
+  /** Why the search is incomplete; `undefined` if it is complete. */
   readonly gap?: string;
 }
 
 const probe = "kubeadm-ha.lookup";
 
-/** Each of them costs a rendering. */
+/** Each template with a `lookup` costs one more rendering. */
 const maxTemplates = 12;
 
 /**
- * A helper may have no access to the chart's context, so the probe can only report by failing. Helm's error names the template, which
- * then gets a silent probe, and the next rendering finds the next template.
+ * Searches a chart for calls of `lookup`. A helper may have no access to the chart's context, so the probe can only report by failing.
+ * Helm's error names the template, in which the probe is then silenced, and the next rendering finds the next template.
  *
- * @param modes whether to render an upgrade, for each kind of rendering that can take other branches.
+ * @param modes the values of `.Release.IsUpgrade` to try, because an upgrade can take other branches.
  */
 export function lookupsOf(subject: Subject, shown: Rendering, modes: readonly boolean[]): Lookups {
   const copy = new ChartCopy(subject, redirectToProbe);
@@ -62,7 +65,7 @@ export function lookupsOf(subject: Subject, shown: Rendering, modes: readonly bo
       kept.push(...changesBetween(withNothingFound, withOwnFound));
       continue;
     }
-    // The template has parsed the other contents, or they have led it to another call.
+    // The template has failed to parse the made-up contents, or they have led it to another call.
     const source = failedTemplateIn(withOwnFound);
     if (source === undefined) return { foreign, kept, gap: withOwnFound };
     foreign.push(lookupIn(withOwnFound) ?? { source, wanted: "an object of the chart itself" });
@@ -90,6 +93,7 @@ function redirectToProbe(action: string): string {
   return tokens.join("") + ending.repeat(openCallDepths.length);
 }
 
+/** The probe's template. @param findsOwn whether it returns the chart's own objects, or an empty result as on a new cluster. */
 function probeText(ownByArguments: Readonly<Record<string, unknown>>, findsOwn: boolean): string {
   const table = Buffer.from(JSON.stringify(ownByArguments)).toString("base64");
   return `{{ define "${probe}" }}
@@ -99,7 +103,7 @@ function probeText(ownByArguments: Readonly<Record<string, unknown>>, findsOwn: 
   {{- end }}`;
 }
 
-/** The chart's Secrets and ConfigMaps with other values, by the arguments with which `lookup` finds them. */
+/** The chart's Secrets and ConfigMaps with made-up values, by the arguments with which `lookup` finds them. */
 function ownObjects({ objects }: Rendering, namespace: string): Record<string, unknown> {
   const otherValue = Buffer.from("other").toString("base64");
   const entries = objects
@@ -121,6 +125,7 @@ function ownObjects({ objects }: Rendering, namespace: string): Record<string, u
   return Object.fromEntries(entries);
 }
 
+/** Decodes the call that the probe has reported in Helm's error; `undefined` if the error has another cause. */
 function lookupIn(error: string): Lookup | undefined {
   const source = failedTemplateIn(error);
   const [, encoded] = new RegExp(`${probe} ([\\w+/=]+)`).exec(error) ?? [];
@@ -134,7 +139,10 @@ function lookupIn(error: string): Lookup | undefined {
   return { source, wanted };
 }
 
-/** What a text of `tpl` defines only holds for that text and for what it includes. */
+/**
+ * Lets the probe return an empty result in one template. The template moves into a helper file, and is included through `tpl` with a
+ * second definition of the probe. A definition in a text of `tpl` only holds for that text and for what it includes.
+ */
 function silenceProbeIn(source: string, copy: ChartCopy, { archive: { files } }: Subject): void {
   const { file } = originOf(source, files);
   const text = withActions(files.get(file) ?? "", redirectToProbe);

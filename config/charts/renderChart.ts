@@ -1,5 +1,6 @@
-// Renders one chart. A template can put a secret value anywhere, and can encode or hash it, so no search finds all its traces. Everything
-// that is shown therefore comes from a second rendering, in which Helm has got stand-ins for the secrets.
+// Renders one Helm chart into an add-on, and refuses a chart that renders differently each time. A template can put a secret value
+// anywhere, and can encode or hash it, so no search finds all its traces. Everything that users see ("shown") therefore comes from a
+// separate rendering, in which Helm has got stand-ins for the secrets. Only the hosts get the rendering with the real values ("applied").
 import { sha256Of } from "../common/sha256";
 import type { ChartEntry } from "../facts/charts";
 import { apisDefinedBy, changeEvents, hookEvents, type Addon } from "../sources/addons";
@@ -22,7 +23,7 @@ import { awaitNextSecond, firstZone, secondZone, unsteadiness } from "./unsteadi
 
 /** A chart as an add-on. */
 export interface RenderedChart {
-  /** What the hosts get. It may have secrets in any object. */
+  /** The add-on as the hosts get it. Any of its objects may contain secrets. */
   readonly applied: Addon;
   /** The add-on with {@link standIn} for each entry of `chartSecrets`. */
   readonly shown: Addon;
@@ -34,7 +35,9 @@ const ownSecretAdvice =
   "put the value into a Secret in the `file` of an earlier add-on, and let the chart use that Secret";
 
 /**
- * @param secrets `undefined` if they are not known. Then the hosts' form has stand-ins, too.
+ * Renders a chart with stand-ins for its secrets, and then with the real values.
+ *
+ * @param secrets `undefined` if they are not known. Then the applied add-on has stand-ins, too.
  * @throws ChartFault
  */
 export function renderChart(
@@ -66,6 +69,7 @@ export function renderChart(
   };
 
   let shown = renderShown();
+  // Helm installs `crds/` before it renders the templates, so the templates must see the APIs of those CRDs.
   const ownApis = apisDefinedBy(
     shown.objects.filter(isFromCrds).flatMap((document) => document.objects),
   );
@@ -73,6 +77,7 @@ export function renderChart(
     call = { ...call, apis: [...call.apis, ...ownApis] };
     shown = renderShown();
   }
+  // A second rendering, at a later time and in another time zone, shows random values and timestamps.
   const subject = { helm, entry, archive, call: { ...call, zone: firstZone } };
   awaitNextSecond(subject);
   const shownAgain = renderShown(secondZone);
@@ -137,7 +142,7 @@ function addonOf(
   const textOf = (documents: readonly ChartDocument[]): string =>
     documents.map(({ text }) => text).join("");
   const events = hookEvents.filter((event) => rendering[event].length > 0);
-  // Of the objects and not of their text, in which another release of Helm may have other white space.
+  // The revision is a digest of the objects and not of their text, in which another release of Helm may have other white space.
   const contents = (["objects", ...changeEvents] as const).map((part) =>
     rendering[part].flatMap(({ text }) => valuesInYaml12(text)),
   );

@@ -1,3 +1,5 @@
+// The entry point of this directory: renders the Helm charts of the pod network and of the add-ons on this machine. The hosts get plain
+// manifests, and never run Helm.
 import { builtInAddonProblems } from "../checks/builtInAddonProblems";
 import { renderedChartProblems } from "../checks/chartProblems";
 import type { Problem } from "../common/problem";
@@ -25,9 +27,9 @@ export interface KnownChart extends RenderedChart {
 
 /** The charts of a stack file. */
 export interface RenderedCharts {
-  /** `undefined` unless the pod network is a chart. */
+  /** The pod network's chart; `undefined` if the pod network is not a chart. */
   readonly network: KnownChart | undefined;
-  /** By the names of their add-ons. */
+  /** The add-ons' charts, by the names of the add-ons. */
   readonly addons: ReadonlyMap<string, KnownChart>;
 }
 
@@ -36,12 +38,13 @@ export interface ChartAccess {
   /** The stack file's name, for messages. */
   readonly fileName: string;
   readonly passwords: RegistryPasswords;
-  /** `undefined` if they are not known, or not needed. */
+  /** The secret `chartSecrets`; `undefined` if it is not known, or not needed. */
   readonly secrets: ChartSecrets | undefined;
 }
 
 /**
- * Renders all charts of a valid stack file. A chart is only rendered if the cache does not have it. Without a chart it needs no Helm, and with all charts in the cache no network.
+ * Renders all charts of a valid stack file, or takes them from the cache. A stack without charts needs no Helm, and a stack whose charts
+ * are all in the cache needs no network.
  *
  * @throws InvalidStackFile with the problem of each chart.
  */
@@ -58,7 +61,7 @@ export function renderCharts(spec: Spec, access: ChartAccess): RenderedCharts {
   return { network: rendered.get(undefined), addons: new Map(addons) };
 }
 
-/** Fills `rendered`, in which the pod network has no name. */
+/** Fills `rendered`, in which the pod network's key is `undefined`. Each chart sees the CRDs of everything that is applied before it. */
 function renderAll(
   entries: readonly ChartEntry[],
   spec: Spec,

@@ -1,25 +1,26 @@
-// Finds a rendered template in its archive. Helm calls a subchart by its alias or its name, and not by its folder.
+// Finds the file in a chart's archive from which Helm has rendered a template. Helm's output names a subchart by its alias or its name,
+// and not by its directory.
 import { valueAt } from "../common/tree";
 import { loadYaml } from "../common/yaml";
 import type { Archive } from "./archive";
 
 /** The chart itself, or one of its subcharts. */
 export interface ChartFolder {
-  /** Its path in the archive, with a slash at the end; empty for the chart itself. */
+  /** The chart's path in the archive, with a slash at the end; empty for the outermost chart. */
   readonly folder: string;
-  /** The keys below which its values are. */
+  /** The keys below which the chart's values are, from the top of the outermost chart's values. */
   readonly keys: readonly string[];
 }
 
 /** Where a template is. */
 export interface Origin {
-  /** Its path in the archive. */
+  /** The template's path in the archive. */
   readonly file: string;
-  /** From the outermost chart to the template's own. */
+  /** The nested charts, from the outermost chart to the one with the template. */
   readonly charts: readonly ChartFolder[];
 }
 
-/** @param source a template as Helm names it, such as `charts/database/templates/secret.yaml`. */
+/** Locates a template. @param source the template as Helm names it, such as `charts/database/templates/secret.yaml`. */
 export function originOf(source: string, files: Archive["files"]): Origin {
   const [prefix = ""] = /^(charts\/[^/]+\/)*/.exec(source) ?? [];
   let current: ChartFolder = { folder: "", keys: [] };

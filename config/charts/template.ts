@@ -1,3 +1,4 @@
+// Calls `helm template` for one chart.
 import type { ChartEntry } from "../facts/charts";
 import { readLocalFile } from "../sources/readLocalFile";
 import type { Archive } from "./archive";
@@ -7,11 +8,11 @@ import type { Helm, HelmResult } from "./helm";
 /** What a chart learns of its cluster. */
 export interface Capabilities {
   readonly kubernetes: string;
-  /** `GROUP/VERSION` and `GROUP/VERSION/KIND`. */
+  /** The APIs that the cluster serves, as `GROUP/VERSION` and `GROUP/VERSION/KIND`. */
   readonly apis: readonly string[];
 }
 
-/** One rendering of a chart. */
+/** The input for one rendering of a chart. */
 export interface TemplateCall extends Capabilities {
   /** The chart's values, which go to Helm's standard input. */
   readonly values: unknown;
@@ -21,13 +22,13 @@ export interface TemplateCall extends Capabilities {
   readonly zone?: string;
 }
 
-/** One run of Helm. */
+/** The input for one run of Helm. A rendering can take two runs: an installation and an upgrade. */
 export interface PrintCall extends TemplateCall {
-  /** Default: false. */
+  /** The value of `.Release.IsUpgrade`. Default: false. */
   readonly isUpgrade?: boolean;
-  /** Whether it also prints the folders `crds/`. Default: false. */
+  /** Whether Helm also prints the directories `crds/`. Default: false. */
   readonly includesCrds?: boolean;
-  /** A text in place of that of the chart's `valuesFile`. */
+  /** A text that replaces the contents of the chart's `valuesFile`. */
   readonly valuesFile?: string;
 }
 
@@ -43,7 +44,7 @@ export function template(
   const installed = run({ includesCrds: entry.chart.skipCrds !== true });
   if (installed.error !== undefined) return installed.error;
   // Some charts have their upgrade hooks only in an upgrade. Others refuse an upgrade in which `lookup` does not find their Secret.
-  // To look into packed subcharts, too, could change the revision of an installed release. The plan warns of such a hook instead.
+  // Searching packed subcharts, too, could change the revision of an installed release. The plan warns of their hooks instead.
   const asksForUpgrade = [...archive.files].some(
     ([path, text]) => !path.includes(".tgz/") && /\bIs(Upgrade|Install)\b/.test(text),
   );
@@ -55,7 +56,7 @@ export function template(
   );
 }
 
-/** Runs `helm template`. @param path the chart's archive or folder. */
+/** Runs `helm template`. @param path the chart's archive or directory. */
 export function print(helm: Helm, entry: ChartEntry, path: string, call: PrintCall): HelmResult {
   const { release, namespace, chart } = entry;
   const file = helm.write("values.yaml", call.valuesFile ?? valuesFileOf(entry));
@@ -74,10 +75,10 @@ export function print(helm: Helm, entry: ChartEntry, path: string, call: PrintCa
     "--values",
     "-",
     ...[...apis].map((api) => `--api-versions=${api}`),
-    ...(call.skipsSchema ? ["--skip-schema-validation"] : []),
-    ...(call.includesCrds ? ["--include-crds"] : []),
-    ...(call.isUpgrade ? ["--is-upgrade"] : []),
   ];
+  if (call.skipsSchema) args.push("--skip-schema-validation");
+  if (call.includesCrds) args.push("--include-crds");
+  if (call.isUpgrade) args.push("--is-upgrade");
   return helm.run(args, asYaml(call.values), call.zone);
 }
 
@@ -86,7 +87,7 @@ export function valuesFileOf({ chart: { valuesFile } }: ChartEntry): string {
   return (valuesFile && readLocalFile(valuesFile)) ?? "";
 }
 
-/** The outermost template that an error of Helm names, by its path below the chart's folder. */
+/** The outermost template that an error of Helm names, by its path in the chart. */
 export function failedTemplateIn(error: string): string | undefined {
   return /[^\s(/]+\/((?:charts\/[^/]+\/)*templates\/[^:]+):/.exec(error)?.[1];
 }

@@ -1,4 +1,6 @@
-// Refuses a chart that renders differently each time, and finds the values that cure it by rendering the chart with them.
+// Explains why a nondeterministic chart is refused. A chart that calls `randAlphaNum` or `now` renders differently each time, so every
+// `pulumi up` would change its objects. To tell the user what to set, this file renders the chart with guessed values (candidates.ts),
+// until two renderings agree. The advice then reads, for example: set auth.password to "{{secret.NAME}}".
 import { withValue } from "../common/tree";
 import { standIn } from "../sources/chartSecrets";
 import { usesWord } from "./actions";
@@ -8,15 +10,19 @@ import { differing, fieldsThatDiffer, firstOf, placeOf, type Change } from "./di
 import { titleOf, type Rendering } from "./documents";
 import { template } from "./template";
 
-/** Their dates always differ, so a chart that writes only the day or the hour is found, too. */
-export const [firstZone, secondZone] = ["Etc/GMT+12", "Etc/GMT-14"];
+/** The time zone of the first of two renderings. It is 26 hours behind {@link secondZone}, so even a chart that prints only the day differs. */
+export const firstZone = "Etc/GMT+12";
 
-/** Each trial renders the chart twice. After a success, three more look for alternatives. */
+/** The time zone of the second rendering. */
+export const secondZone = "Etc/GMT-14";
+
+/** How many guesses are tried. Each trial renders the chart twice. After a success, up to three more trials look for alternatives. */
 const maxTrials = 24;
 
+/** An object that differs between two renderings, with its template and the fields that differ. */
 type ChangingObject = Omit<Change, "verb">;
 
-/** Two renderings within one second would agree on a timestamp. Only a chart that can read the clock needs the wait. */
+/** Sleeps until the next second if the chart reads the clock, because two renderings within one second would agree on a timestamp. */
 export function awaitNextSecond(subject: Subject): void {
   const clock = /(?<![\w$.])(now|ago|date\w*|htmlDate\w*|durationRound)\b/;
   if (!usesWord(templatesOf(subject), clock)) return;
@@ -24,9 +30,10 @@ export function awaitNextSecond(subject: Subject): void {
 }
 
 /**
- * The refusal of a chart whose renderings differ: the objects, their fields, and the values to set. It quotes no value of a field.
+ * The message that refuses a chart whose two renderings differ. It names the objects, their fields and the values to set, but quotes no
+ * field's value.
  *
- * @returns `undefined` if they are the same.
+ * @returns `undefined` if the renderings are the same.
  */
 export function unsteadiness(
   first: Rendering,
@@ -38,40 +45,46 @@ export function unsteadiness(
   return `renders differently each time, so every run would change ${describeObjects(changing)}; ${adviceFor(changing, subject)}`;
 }
 
-/** Keeps each guess that leaves fewer fields changing, until none is left. */
+/** Searches greedily for values that make the chart deterministic: a guess is kept if it leaves fewer fields changing. */
 function adviceFor(changing: readonly ChangingObject[], subject: Subject): string {
-  const guess = candidatesOf(subject);
-  const guessesFor = (some: readonly ChangingObject[]): Setting[][] =>
-    guess(some.map((one) => one.source));
+  const guessesForTemplates = candidatesOf(subject);
+  const guessesFor = (objects: readonly ChangingObject[]): Setting[][] =>
+    guessesForTemplates(objects.map(({ source }) => source));
   const tried = new Set<string>();
-  let [cure, left]: [Setting[], readonly ChangingObject[]] = [[], changing];
-  let guesses = guessesFor(left);
-  while (left.length > 0 && tried.size < maxTrials) {
-    const isNew = ({ path }: Setting): boolean => !cure.some((one) => one.path === path);
-    const next = guesses
-      .map((set) => set.filter(isNew))
-      .find((set) => set.length > 0 && !tried.has(describeValues(set)));
-    if (next === undefined) break;
-    tried.add(describeValues(next));
-    const after = changingWith([...cure, ...next], subject);
-    if (after === undefined || countFields(after) >= countFields(left)) continue;
-    [cure, left, guesses] = [[...cure, ...next], after, guessesFor(after)];
+  let helpfulValues: Setting[] = [];
+  let stillChanging = changing;
+  let guesses = guessesFor(stillChanging);
+  while (stillChanging.length > 0 && tried.size < maxTrials) {
+    const isNew = ({ path }: Setting): boolean => !helpfulValues.some((kept) => kept.path === path);
+    const nextGuess = guesses
+      .map((guess) => guess.filter(isNew))
+      .find((guess) => guess.length > 0 && !tried.has(describeValues(guess)));
+    if (nextGuess === undefined) break;
+    tried.add(describeValues(nextGuess));
+    const withGuess = [...helpfulValues, ...nextGuess];
+    const result = changingWith(withGuess, subject);
+    if (result === undefined || countFields(result) >= countFields(stillChanging)) continue;
+    helpfulValues = withGuess;
+    stillChanging = result;
+    guesses = guessesFor(result);
   }
-  if (left.length > 0) {
-    const helps =
-      cure.length > 0 ? `set ${describeValues(cure)}, which leaves ${describeObjects(left)}; ` : "";
-    return `${helps}no value was found that stops this: look for one in \`helm show values\`, such as a password or an existing Secret, or install the chart with Helm itself`;
+  if (stillChanging.length > 0) {
+    const partialAdvice =
+      helpfulValues.length > 0
+        ? `set ${describeValues(helpfulValues)}, which leaves ${describeObjects(stillChanging)}; `
+        : "";
+    return `${partialAdvice}no value was found that stops this: look for one in \`helm show values\`, such as a password or an existing Secret, or install the chart with Helm itself`;
   }
-  // An existing Secret, or another of the chart's ways to a certificate, may suit the user better.
-  const others = guessesFor(changing)
-    .filter(([one]) => one?.kind === "name" || typeof one?.value === "string")
-    .filter((set) => !tried.has(describeValues(set)))
+  // An existing Secret, or another of the chart's ways to get a certificate, may suit the user better.
+  const alternatives = guessesFor(changing)
+    .filter(([setting]) => setting?.kind === "name" || typeof setting?.value === "string")
+    .filter((guess) => !tried.has(describeValues(guess)))
     .slice(0, 3)
-    .filter((set) => changingWith(set, subject)?.length === 0);
-  return `it renders the same each time if you set ${[cure, ...others].map(describeValues).join(", or else ")}`;
+    .filter((guess) => changingWith(guess, subject)?.length === 0);
+  return `it renders the same each time if you set ${[helpfulValues, ...alternatives].map(describeValues).join(", or else ")}`;
 }
 
-/** @returns what still changes with these values, or `undefined` if the chart does not accept them. */
+/** Renders the chart twice with these values. @returns the objects that still change, or `undefined` if the chart rejects the values. */
 function changingWith(
   settings: readonly Setting[],
   subject: Subject,
@@ -92,7 +105,7 @@ function changingWith(
   const first = render(firstZone);
   if (typeof first === "string" || first.objects.length === 0) return undefined;
   const documents = Object.values(first).flat();
-  // A name must not depend on a secret.
+  // An object's name must not depend on a secret, because names cannot be hidden.
   if (
     documents.some((document) => document.faults.length > 0 || titleOf(document).includes(standIn))
   ) {
