@@ -17,12 +17,12 @@ export interface Demands {
 
 /** A policy that refuses to create or update objects, and its binding for the whole cluster. It never refuses a deletion. */
 export function admissionPolicy(
-  subject: string,
+  nameSuffix: string,
   { apiGroups, resources }: JudgedResources,
   demands: Demands,
 ): object[] {
   const apiVersion = "admissionregistration.k8s.io/v1";
-  const metadata = { name: `kubeadm-ha-${subject}` };
+  const metadata = { name: `kubeadm-ha-${nameSuffix}` };
   const operations = ["CREATE", "UPDATE"];
   const resourceRules = [{ apiGroups, apiVersions: ["*"], operations, resources }];
   return [

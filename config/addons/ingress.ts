@@ -100,25 +100,25 @@ const gatewayAccess = [
  * Ingress. Its middlewares answer by themselves, and the Service only exists because an Ingress needs a backend.
  */
 function healthRoute(): object[] {
-  const own = { ...metadata, name: healthIngress };
+  const healthMetadata = { ...metadata, name: healthIngress };
   const annotations = {
     "traefik.ingress.kubernetes.io/router.entrypoints": "health",
     "traefik.ingress.kubernetes.io/router.middlewares": "not-stopping@file,to-ping@file",
     // This outranks the routes of a Gateway that had a listener on this port before the admission policy.
     "traefik.ingress.kubernetes.io/router.priority": "2000000000",
   };
-  const backend = { service: { name: own.name, port: { number: entryPoints.health } } };
+  const backend = { service: { name: healthMetadata.name, port: { number: entryPoints.health } } };
   return [
     {
       apiVersion: "v1",
       kind: "Service",
-      metadata: own,
+      metadata: healthMetadata,
       spec: { clusterIP: "None", selector: labels, ports: [{ port: entryPoints.health }] },
     },
     {
       apiVersion: "networking.k8s.io/v1",
       kind: "Ingress",
-      metadata: { ...own, annotations },
+      metadata: { ...healthMetadata, annotations },
       spec: {
         ingressClassName: traefikClass,
         rules: [{ http: { paths: [{ path: "/", pathType: "Exact", backend }] } }],
@@ -128,7 +128,7 @@ function healthRoute(): object[] {
 }
 
 function daemonSet(spec: Spec, settings: IngressSpec): object {
-  const pool = spec.pools?.find((one) => one.name === settings.pool);
+  const pool = spec.pools?.find((candidate) => candidate.name === settings.pool);
   const tolerations = (pool?.taints ?? []).map(({ key, effect }) => ({
     key,
     effect,
@@ -176,7 +176,10 @@ function configSources({ defaultCertificate }: IngressSpec): object[] {
 }
 
 function container(spec: Spec, settings: IngressSpec): object {
-  const get = (path: string): object => ({ httpGet: { port: "health", path }, timeoutSeconds: 5 });
+  const httpProbe = (path: string): object => ({
+    httpGet: { port: "health", path },
+    timeoutSeconds: 5,
+  });
   const resources = traefikResources(settings);
   const volumeMounts: object[] = [{ name: "config", mountPath: traefikDirectory, readOnly: true }];
   // The annotations of ingress-nginx for buffering make Traefik write bodies to files.
@@ -199,8 +202,8 @@ function container(spec: Spec, settings: IngressSpec): object {
       { name: "health", containerPort: entryPoints.health, hostPort: ingressPorts.health },
     ],
     resources,
-    readinessProbe: { ...get("/"), periodSeconds: 2 },
-    livenessProbe: { ...get("/ping"), failureThreshold: 6 },
+    readinessProbe: { ...httpProbe("/"), periodSeconds: 2 },
+    livenessProbe: { ...httpProbe("/ping"), failureThreshold: 6 },
     securityContext: unprivileged,
     volumeMounts,
   };

@@ -7,25 +7,28 @@ import { entryPoints, gatewayGroup } from "./traefik";
 
 /** The policies and their bindings. */
 export function ingressPolicies(settings: IngressSpec): object[] {
-  const { className, isDefault, own, annotations, nginx } = ingressRulesOf(settings);
+  const { className, isDefault, own: healthIngress, annotations, nginx } = ingressRulesOf(settings);
   const classes = isDefault ? [className, ""] : [className];
-  const policies = [...annotationPolicy("ingresses", classes, own, annotations), ...secretPolicy()];
+  const policies = [
+    ...annotationPolicy("ingresses", classes, healthIngress, annotations),
+    ...secretPolicy(),
+  ];
   if (nginx)
     policies.push(
-      ...annotationPolicy("nginx-ingresses", [nginx.className], own, nginx.annotations),
+      ...annotationPolicy("nginx-ingresses", [nginx.className], healthIngress, nginx.annotations),
     );
   if (settings.gatewayApi) policies.push(...listenerPolicy(), ...configMapPolicy());
   return policies;
 }
 
 /** CEL writes texts and lists as JSON does. */
-const literal = (value: string | readonly string[]): string => JSON.stringify(value);
+const celLiteral = (value: string | readonly string[]): string => JSON.stringify(value);
 
 /** An Ingress that was there before the policy keeps its annotations while its routes stay the same, so that it can lose its finalizers. */
 function annotationPolicy(
-  subject: string,
+  nameSuffix: string,
   classes: readonly string[],
-  own: string,
+  healthIngress: string,
   annotations: readonly AnnotationRule[],
 ): object[] {
   const annotationsOf = (ingress: string): string => `${ingress}.metadata.?annotations.orValue({})`;
@@ -33,18 +36,18 @@ function annotationPolicy(
     `${ingress}.spec.?ingressClassName.orValue(${annotationsOf(ingress)}[?"kubernetes.io/ingress.class"].orValue(""))`;
   const hasSameRoutes = `oldObject != null && oldObject.spec == object.spec && ${classOf("oldObject")} == ${classOf("object")}`;
   return admissionPolicy(
-    subject,
+    nameSuffix,
     // An update of the status can change annotations, too.
     { apiGroups: ["networking.k8s.io"], resources: ["ingresses", "ingresses/status"] },
     {
       matchConditions: [
         {
           name: "served-by-traefik",
-          expression: `${classOf("object")} in ${literal(classes)}`,
+          expression: `${classOf("object")} in ${celLiteral(classes)}`,
         },
         {
           name: "not-the-health-check",
-          expression: `request.namespace + "/" + object.metadata.name != ${literal(own)}`,
+          expression: `request.namespace + "/" + object.metadata.name != ${celLiteral(healthIngress)}`,
         },
       ],
       variables: [
@@ -62,7 +65,7 @@ function annotationPolicy(
 }
 
 /** The conditions of {@link AnnotationRule.onlyWith}. */
-const shapes = {
+const onlyWithConditions = {
   "default-backend": "has(object.spec.defaultBackend)",
   "any-host":
     'object.spec.?rules.orValue([]).exists(rule, rule.?host.orValue("*").startsWith("*"))',
@@ -71,13 +74,13 @@ const shapes = {
 } as const;
 
 function validationOf({ key, value, unless, onlyWith, exempt, problem, fix }: AnnotationRule) {
-  const matches = (pattern: string): string => `variables.all[key].matches(${literal(pattern)})`;
-  const refused = `variables.changed.filter(key, key.matches(${literal(key)}) && ${matches(value)} && !${matches(unless)})`;
-  const exemption = exempt.length > 0 ? `request.namespace in ${literal(exempt)} || ` : "";
-  const otherShape = onlyWith === undefined ? "" : `!(${shapes[onlyWith]}) || `;
+  const matches = (pattern: string): string => `variables.all[key].matches(${celLiteral(pattern)})`;
+  const refused = `variables.changed.filter(key, key.matches(${celLiteral(key)}) && ${matches(value)} && !${matches(unless)})`;
+  const exemption = exempt.length > 0 ? `request.namespace in ${celLiteral(exempt)} || ` : "";
+  const otherShape = onlyWith === undefined ? "" : `!(${onlyWithConditions[onlyWith]}) || `;
   return {
     expression: `${exemption}${otherShape}size(${refused}) == 0`,
-    messageExpression: `"the annotation " + ${refused}[0] + ${literal(` ${problem}; ${fix}`)}`,
+    messageExpression: `"the annotation " + ${refused}[0] + ${celLiteral(` ${problem}; ${fix}`)}`,
   };
 }
 
@@ -91,7 +94,7 @@ function listenerPolicy(): object[] {
       matchConditions: [
         {
           name: "served-by-traefik",
-          expression: `object.spec.gatewayClassName == ${literal(traefikClass)}`,
+          expression: `object.spec.gatewayClassName == ${celLiteral(traefikClass)}`,
         },
         { name: "changed", expression: "oldObject == null || oldObject.spec != object.spec" },
       ],
@@ -118,7 +121,7 @@ function pathPolicy(
   const isNew = "oldObject == null || oldObject.?data[?key] != object.?data[?key]";
   // No path is longer, also in base64. A search of a large bundle of CAs could exceed the API server's limit for CEL.
   const isShort = "size(object.data[key]) < 6000";
-  const paths = `${literal(keys)}.filter(key, key in object.data && ${isShort} && (${isNew}) && ${isPath("object.data[key]")})`;
+  const paths = `${celLiteral(keys)}.filter(key, key in object.data && ${isShort} && (${isNew}) && ${isPath("object.data[key]")})`;
   return admissionPolicy(
     `tls-${resource}`,
     { apiGroups: [""], resources: [resource] },

@@ -49,11 +49,12 @@ const otherControllers = String.raw`(haproxy\.)?ingress\.kubernetes\.io|haproxy\
 const allControllers = String.raw`([a-z]+\.)?ingress\.kubernetes\.io|haproxy\.org|haproxy-ingress\.github\.io|nginx\.(org|com)`;
 
 /** Traefik reads the names of its annotations in any case. */
-const ofRouter = (name: string): string =>
+const routerAnnotation = (name: string): string =>
   String.raw`(?i)\Atraefik\.ingress\.kubernetes\.io/router\.${name}`;
 
 const ignored = "which Traefik ignores, so it serves the Ingress to everybody";
-const otherwise = "and remove the annotation, or set spec.ingressClassName to another controller";
+const removalAdvice =
+  "and remove the annotation, or set spec.ingressClassName to another controller";
 
 /** The protections that Traefik ignores in the annotations with these prefixes. */
 function ignoredProtections(prefixes: string): AnnotationRule[] {
@@ -64,7 +65,7 @@ function ignoredProtections(prefixes: string): AnnotationRule[] {
       value: anything,
       unless: String.raw`\A(none|off|false)\z`,
       problem: `asks for a login or a client certificate, ${ignored}`,
-      fix: `let the application or a proxy such as oauth2-proxy check its clients ${otherwise}`,
+      fix: `let the application or a proxy such as oauth2-proxy check its clients ${removalAdvice}`,
     },
     {
       key: keyOf("(white|allow)list-source-range|whitelist|allow-list"),
@@ -72,33 +73,33 @@ function ignoredProtections(prefixes: string): AnnotationRule[] {
       // The load balancers have only IPv4, so this list allows everybody. The Ingresses of cert-manager's solver have it.
       unless: String.raw`(\A|,)\s*0\.0\.0\.0/0\s*(,|\z)`,
       problem: `asks for an allow list, ${ignored}`,
-      fix: `let the application check the header X-Real-Ip ${otherwise}`,
+      fix: `let the application check the header X-Real-Ip ${removalAdvice}`,
     },
     {
       key: keyOf("(black|deny)list-source-range|blacklist|deny-list"),
       value: anything,
       unless: nothing,
       problem: `asks for a deny list, ${ignored}`,
-      fix: `let the application check the header X-Real-Ip ${otherwise}`,
+      fix: `let the application check the header X-Real-Ip ${removalAdvice}`,
     },
     {
       key: keyOf("[a-z-]+-snippets?"),
       value: String.raw`\b(deny\s|auth_(basic|request|jwt)\s|ssl_verify_client\s|return\s+40[13]\b)`,
       unless: nothing,
       problem: `restricts access with a snippet, ${ignored}`,
-      fix: `let the application check its clients ${otherwise}`,
+      fix: `let the application check its clients ${removalAdvice}`,
     },
   ];
   return protections.map((protection) => ({ ...protection, exempt: [] }));
 }
 
-const ofNginx = (names: string): string =>
+const nginxAnnotation = (names: string): string =>
   String.raw`\Anginx\.ingress\.kubernetes\.io/(${names})\z`;
 
 /** The rules for the class of ingress-nginx. Traefik's provider for that class has logins and allow lists, but only under their usual names. */
 function nginxRules({ trustedNamespaces = [] }: IngressSpec): AnnotationRule[] {
   const rule = { value: anything, unless: nothing, exempt: [] };
-  const protection = ofNginx("auth-(type|url)|(white|allow)list-source-range");
+  const protection = nginxAnnotation("auth-(type|url)|(white|allow)list-source-range");
   const outranking = {
     exempt: trustedNamespaces,
     problem: "can outrank the routes of all hosts",
@@ -108,31 +109,31 @@ function nginxRules({ trustedNamespaces = [] }: IngressSpec): AnnotationRule[] {
     ...ignoredProtections(otherControllers),
     {
       ...rule,
-      key: ofNginx("denylist-source-range"),
+      key: nginxAnnotation("denylist-source-range"),
       problem: `asks for a deny list, ${ignored}`,
-      fix: `let the application check the header X-Real-Ip ${otherwise}`,
+      fix: `let the application check the header X-Real-Ip ${removalAdvice}`,
     },
     {
       ...rule,
-      key: ofNginx("auth-tls-[a-z-]+"),
+      key: nginxAnnotation("auth-tls-[a-z-]+"),
       unless: String.raw`\A(off|false)\z`,
       problem:
         "asks for a client certificate, which Traefik drops if another Ingress names the same host",
-      fix: `let the application check its clients behind ssl-passthrough ${otherwise}`,
+      fix: `let the application check its clients behind ssl-passthrough ${removalAdvice}`,
     },
     {
       ...rule,
-      key: ofNginx("enable-modsecurity|enable-owasp-core-rules"),
+      key: nginxAnnotation("enable-modsecurity|enable-owasp-core-rules"),
       unless: String.raw`\Afalse\z`,
       problem: `asks for a web application firewall, ${ignored}`,
-      fix: `put such a firewall in front of the application ${otherwise}`,
+      fix: `put such a firewall in front of the application ${removalAdvice}`,
     },
     {
       ...rule,
-      key: ofNginx("[a-z]+-snippet"),
+      key: nginxAnnotation("[a-z]+-snippet"),
       problem:
         "has a snippet, for which Traefik leaves the Ingress out, so another route could get its requests",
-      fix: `do the snippet's work with other annotations or in the application ${otherwise}`,
+      fix: `do the snippet's work with other annotations or in the application ${removalAdvice}`,
     },
     {
       ...rule,
@@ -149,11 +150,11 @@ function nginxRules({ trustedNamespaces = [] }: IngressSpec): AnnotationRule[] {
         "protects nothing beside ssl-passthrough, because Traefik then passes each connection on",
       fix: "replace ssl-passthrough with backend-protocol: HTTPS",
     },
-    { ...rule, ...outranking, key: ofNginx("server-alias"), value: "[*~]" },
+    { ...rule, ...outranking, key: nginxAnnotation("server-alias"), value: "[*~]" },
     {
       ...rule,
       ...outranking,
-      key: ofNginx("use-regex|rewrite-target|server-alias|canary-by-[a-z-]+"),
+      key: nginxAnnotation("use-regex|rewrite-target|server-alias|canary-by-[a-z-]+"),
       unless: String.raw`\Afalse\z`,
       onlyWith: "any-host",
     },
@@ -161,23 +162,23 @@ function nginxRules({ trustedNamespaces = [] }: IngressSpec): AnnotationRule[] {
 }
 
 /** A route's rank is the length of its rule, which is at least 9, unless one of these annotations changes the rank or the rule's meaning. */
-const ranks = [
-  { key: ofRouter("priority"), unless: String.raw`\A(-[0-9]+|[0-9])\z` },
-  { key: ofRouter("pathmatcher"), unless: String.raw`\A(Path|PathPrefix)\z` },
-  { key: ofRouter("rulesyntax"), unless: String.raw`\A(v3|default)\z` },
+const rankAnnotations = [
+  { key: routerAnnotation("priority"), unless: String.raw`\A(-[0-9]+|[0-9])\z` },
+  { key: routerAnnotation("pathmatcher"), unless: String.raw`\A(Path|PathPrefix)\z` },
+  { key: routerAnnotation("rulesyntax"), unless: String.raw`\A(v3|default)\z` },
 ];
 
 /** The rules for these settings. */
 export function ingressRulesOf(settings: IngressSpec): IngressRules {
   const healthCheck = {
-    key: ofRouter("entrypoints"),
+    key: routerAnnotation("entrypoints"),
     value: "health",
     unless: nothing,
     exempt: [],
     problem: "would replace the health check of the load balancers",
     fix: "name only web and websecure",
   };
-  const outranking = ranks.map((rank) => ({
+  const outranking = rankAnnotations.map((rank) => ({
     ...rank,
     value: anything,
     exempt: settings.trustedNamespaces ?? [],

@@ -58,7 +58,7 @@ export function numberOf(amount: string): number {
 /** Traefik's command line. The user's arguments replace those of the same name. */
 export function traefikArguments(spec: Spec, settings: IngressSpec): string[] {
   const host = managedLoadBalancerOf(spec)?.virtualIp ?? endpointOf(spec).host;
-  const published = isIP(host) === 0 ? "hostname" : "ip";
+  const addressField = isIP(host) === 0 ? "hostname" : "ip";
   // Traefik reads the names in any case.
   const args = new Map<string, string>();
   const add = (
@@ -92,13 +92,13 @@ export function traefikArguments(spec: Spec, settings: IngressSpec): string[] {
   add("providers.", { providersthrottleduration: "200ms", "file.directory": traefikDirectory });
   add("providers.kubernetesingress.", {
     allowemptyservices: true,
-    [`ingressendpoint.${published}`]: host,
+    [`ingressendpoint.${addressField}`]: host,
     // Without this argument, Traefik also serves the Ingresses that have no class.
     ...(settings.defaultClass === false && { ingressclass: traefikClass }),
   });
   if (settings.gatewayApi)
     add("providers.kubernetesgateway.", {
-      [`statusaddress.${published}`]: host,
+      [`statusaddress.${addressField}`]: host,
       // Otherwise an HTTPRoute's backend could be Traefik's own API, or the backend of any Ingress.
       crossprovidernamespaces: namespace,
     });
@@ -115,7 +115,7 @@ export function traefikArguments(spec: Spec, settings: IngressSpec): string[] {
 function balancerSources(spec: Spec): string[] {
   const { cni, podSubnet } = spec.network;
   const specs = [spec, specOfSeparateFormer(spec) ?? spec];
-  const hosts = specs.flatMap((one) => loadBalancerHostsOf(one));
+  const hosts = specs.flatMap((settings) => loadBalancerHostsOf(settings));
   const sources = new Set(hosts.map(({ address }) => address));
   // Cilium then connects a socket directly to the pod behind its own node's host port, from the node's address in the pod network.
   const translatesSockets = cni.plugin === "cilium" && cni.replaceKubeProxy;

@@ -39,7 +39,7 @@ export function nginxProviderOptions(
 }
 
 /** What Traefik makes of an annotation, as the end of a sentence; `undefined` if it does as ingress-nginx documents. */
-type Judge = (value: string, ingress: JudgedIngress) => string | undefined;
+type AnnotationCheck = (value: string, ingress: JudgedIngress) => string | undefined;
 
 /** What the judgement of an annotation needs to know. */
 export interface JudgedIngress {
@@ -50,7 +50,7 @@ export interface JudgedIngress {
   readonly isBehindProxies: boolean;
 }
 
-const same: Judge = () => undefined;
+const noDifference: AnnotationCheck = () => undefined;
 
 const asDocumented = `affinity affinity-canary-behavior app-root auth-method auth-realm auth-response-headers auth-secret-type auth-signin
   auth-type auth-url canary canary-by-cookie canary-by-header canary-by-header-pattern canary-by-header-value canary-weight
@@ -63,22 +63,22 @@ const asDocumented = `affinity affinity-canary-behavior app-root auth-method aut
   session-cookie-name session-cookie-path session-cookie-samesite session-cookie-secure ssl-redirect temporal-redirect
   temporal-redirect-code upstream-hash-by upstream-vhost use-regex x-forwarded-prefix`;
 
-const ownSecret: Judge = (value, { namespace }) =>
+const ownSecret: AnnotationCheck = (value, { namespace }) =>
   value.includes("/") && !value.startsWith(`${namespace}/`)
     ? "names a Secret of another namespace, which Traefik does not read, so the Ingress does not work"
     : undefined;
 
-const allowList: Judge = (_, { isBehindProxies }) =>
+const allowList: AnnotationCheck = (_, { isBehindProxies }) =>
   isBehindProxies
     ? "is compared with the address of the proxy in front, so it lets all or none of that proxy's clients in"
     : undefined;
 
-const limit: Judge = () =>
+const rateLimit: AnnotationCheck = () =>
   "is counted by each pod of Traefik, and answered with 429 instead of 503";
 
-const judges = new Map<string, Judge>([
-  ...asDocumented.split(/\s+/).map((name) => [name, same] as const),
-  ...Object.entries<Judge>({
+const checksByAnnotation = new Map<string, AnnotationCheck>([
+  ...asDocumented.split(/\s+/).map((name) => [name, noDifference] as const),
+  ...Object.entries<AnnotationCheck>({
     "allowlist-source-range": allowList,
     "whitelist-source-range": allowList,
     "auth-secret": ownSecret,
@@ -90,9 +90,9 @@ const judges = new Map<string, Judge>([
       value === "false"
         ? undefined
         : "always takes effect, while ingress-nginx needs a flag for it",
-    "limit-connections": limit,
-    "limit-rpm": limit,
-    "limit-rps": limit,
+    "limit-connections": rateLimit,
+    "limit-rpm": rateLimit,
+    "limit-rps": rateLimit,
     "backend-protocol": (value) =>
       /^(HTTP|GRPC)S?$/i.test(value)
         ? undefined
@@ -113,6 +113,6 @@ const judges = new Map<string, Judge>([
 
 /** How Traefik differs from ingress-nginx for one of its annotations, as the end of a sentence; `undefined` if it does not. */
 export function differenceOf(name: string, ingress: JudgedIngress): string | undefined {
-  const judge = judges.get(name);
-  return judge === undefined ? "is ignored" : judge(ingress.annotations.get(name) ?? "", ingress);
+  const check = checksByAnnotation.get(name);
+  return check === undefined ? "is ignored" : check(ingress.annotations.get(name) ?? "", ingress);
 }

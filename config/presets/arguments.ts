@@ -21,15 +21,15 @@ export function ownArguments(
 
 /** A component's section of `kubernetes.cluster`, with those of these arguments that the user has not set. */
 export function withArguments(spec: Spec, component: Component, added: Arguments): Tree {
-  const own = spec.kubernetes.cluster[component];
-  const taken = ownArguments(spec, component).map(([name]) => name);
-  const all = [
-    ...Object.entries(added).filter(([name]) => !taken.includes(name)),
-    ...argumentsOf(own).map(([name, value]) => [String(name), value] as const),
+  const section = spec.kubernetes.cluster[component];
+  const usersNames = ownArguments(spec, component).map(([name]) => name);
+  const merged = [
+    ...Object.entries(added).filter(([name]) => !usersNames.includes(name)),
+    ...argumentsOf(section).map(([name, value]) => [String(name), value] as const),
   ];
   const extraArgs =
     kubeadmApi(spec.kubernetes.version) === "v1beta3"
-      ? Object.fromEntries(all)
-      : all.map(([name, value]) => ({ name, value }));
-  return { ...asTree(own), extraArgs };
+      ? Object.fromEntries(merged)
+      : merged.map(([name, value]) => ({ name, value }));
+  return { ...asTree(section), extraArgs };
 }

@@ -27,8 +27,8 @@ const cipherSuites = ["ECDSA", "RSA"].flatMap((key) =>
 );
 
 /** This argument replaces kubeadm's, which has NodeRestriction. */
-const plugins = ["NodeRestriction", "DenyServiceExternalIPs"];
-const file = (kind: keyof typeof profileFiles): string =>
+const admissionPlugins = ["NodeRestriction", "DenyServiceExternalIPs"];
+const profileFilePath = (kind: keyof typeof profileFiles): string =>
   `${controlPlaneFilesPath}/${profileFiles[kind]}`;
 const allGiven = (id: string, ...names: readonly string[]): Control[] =>
   names.map((name) => control(id, name, must.given));
@@ -36,9 +36,19 @@ const allGiven = (id: string, ...names: readonly string[]): Control[] =>
 /** The controls that depend on arguments of the control plane. */
 export const argumentControls: Readonly<Record<Component, readonly Control[]>> = {
   apiServer: [
-    control("1.2.1", "authentication-config", must.anonymousHealthOnly, file("authentication")),
+    control(
+      "1.2.1",
+      "authentication-config",
+      must.anonymousHealthOnly,
+      profileFilePath("authentication"),
+    ),
     control("1.2.2", "token-auth-file", must.absent),
-    control("1.2.3", "enable-admission-plugins", must.having("DenyServiceExternalIPs"), plugins),
+    control(
+      "1.2.3",
+      "enable-admission-plugins",
+      must.having("DenyServiceExternalIPs"),
+      admissionPlugins,
+    ),
     ...allGiven("1.2.4", "kubelet-client-certificate", "kubelet-client-key"),
     ...allGiven("1.2.5", "kubelet-certificate-authority"),
     control("1.2.6", "authorization-mode", must.lacking("AlwaysAllow")),
@@ -63,12 +73,12 @@ export const argumentControls: Readonly<Record<Component, readonly Control[]>> =
     control("1.2.28", "encryption-provider-config", must.encryptedSecrets),
     control("1.2.29", "tls-cipher-suites", must.strongCiphers, cipherSuites),
     control("1.2.30", "service-account-extend-token-expiration", must.off, false),
-    control("3.2.2", "audit-policy-file", must.auditedSecrets, file("audit")),
+    control("3.2.2", "audit-policy-file", must.auditedSecrets, profileFilePath("audit")),
     control(
       "Pod Security",
       "admission-control-config-file",
       must.restrictedPods,
-      file("admission"),
+      profileFilePath("admission"),
     ),
     control("Pod Security", "disable-admission-plugins", must.lacking("PodSecurity")),
   ],

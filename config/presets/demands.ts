@@ -15,36 +15,38 @@ export interface Demand {
 }
 
 /** A demand on a single value, of which the last one counts. */
-function single(text: string, isMetBy: (value: string) => boolean): Demand {
+function valueDemand(text: string, isMetBy: (value: string) => boolean): Demand {
   return { text, isMetBy: (items) => isMetBy(items.at(-1) ?? "") };
 }
 
 /** True, as Go reads it. */
-export const on = single("be true", (value) => /^(1|t|true)$/i.test(value));
+export const on = valueDemand("be true", (value) => /^(1|t|true)$/i.test(value));
 /** False, as Go reads it. */
-export const off = single("be false", (value) => /^(0|f|false)$/i.test(value));
+export const off = valueDemand("be false", (value) => /^(0|f|false)$/i.test(value));
 /** Any text but an empty one. */
-export const given = single("not be empty", (value) => value !== "");
+export const given = valueDemand("not be empty", (value) => value !== "");
 /** No text at all. */
-export const absent = single("not be set", (value) => value === "");
+export const absent = valueDemand("not be set", (value) => value === "");
 /** A duration that is not zero. */
-export const notZero = single("not be 0", (value) => /[1-9]/.test(value));
+export const notZero = valueDemand("not be 0", (value) => /[1-9]/.test(value));
 /** The loopback address, with or without a port. */
-export const loopback = single("be 127.0.0.1", (value) => /^(127\.0\.0\.1(:\d+)?)?$/.test(value));
+export const loopback = valueDemand("be 127.0.0.1", (value) =>
+  /^(127\.0\.0\.1(:\d+)?)?$/.test(value),
+);
 
 /** Exactly this value. */
 export function exactly(wanted: string): Demand {
-  return single(`be ${wanted}`, (value) => value === wanted);
+  return valueDemand(`be ${wanted}`, (value) => value === wanted);
 }
 
 /** This number, or a higher one. */
 export function atLeast(lowest: number): Demand {
-  return single(`be at least ${lowest}`, (value) => Number(value) >= lowest);
+  return valueDemand(`be at least ${lowest}`, (value) => Number(value) >= lowest);
 }
 
 /** How long or how many logs are kept. With 0, all are. */
 export function keeping(lowest: number): Demand {
-  return single(`be at least ${lowest}`, (value) => value === "0" || Number(value) >= lowest);
+  return valueDemand(`be at least ${lowest}`, (value) => value === "0" || Number(value) >= lowest);
 }
 
 /** A list with this item. */
@@ -66,20 +68,20 @@ export const strongCiphers: Demand = {
 };
 
 /** A demand on the file that an argument names. One whose text is not known, or is no YAML, cannot be judged, and passes. */
-function file(text: string, isMetBy: (content: unknown) => boolean): Demand {
+function fileDemand(text: string, isMetBy: (content: unknown) => boolean): Demand {
   return {
     text: `name a file that ${text}`,
     isMetBy(items, files) {
       const path = items.at(-1) ?? "";
-      const [, known] =
+      const [, fileText] =
         Object.entries(files).find(([name]) => path === `${controlPlaneFilesPath}/${name}`) ?? [];
-      const content = known === undefined ? undefined : parsed(known);
+      const content = fileText === undefined ? undefined : tryParseYaml(fileText);
       return path !== "" && (content === undefined || isMetBy(content));
     },
   };
 }
 
-function parsed(text: string): unknown {
+function tryParseYaml(text: string): unknown {
   try {
     return loadYaml(text);
   } catch {
@@ -88,10 +90,12 @@ function parsed(text: string): unknown {
 }
 
 /** An AuthenticationConfiguration. */
-export const anonymousHealthOnly = file(
+export const anonymousHealthOnly = fileDemand(
   `limits anonymous access to ${healthPaths.join(", ")}`,
   (content) => {
-    const paths = listAt(content, "anonymous.conditions").map((one) => valueAt(one, "path"));
+    const paths = listAt(content, "anonymous.conditions").map((condition) =>
+      valueAt(condition, "path"),
+    );
     return (
       paths.length > 0 && paths.every((path) => /^\/(healthz|livez|readyz)\b/.test(String(path)))
     );
@@ -99,30 +103,34 @@ export const anonymousHealthOnly = file(
 );
 
 /** An AuthorizationConfiguration, which takes the place of `authorization-mode`. */
-export const nodeAndRbac = file(
+export const nodeAndRbac = fileDemand(
   "has the authorizers Node and RBAC, and not AlwaysAllow",
   (content) => {
-    const types = listAt(content, "authorizers").map((one) => valueAt(one, "type"));
+    const types = listAt(content, "authorizers").map((authorizer) => valueAt(authorizer, "type"));
     return types.includes("Node") && types.includes("RBAC") && !types.includes("AlwaysAllow");
   },
 );
 
 /** An AdmissionConfiguration. A plugin's settings that are in another file are not followed. */
-export const restrictedPods = file("makes PodSecurity enforce restricted by default", (content) =>
-  listAt(content, "plugins").some(
-    (plugin) =>
-      valueAt(plugin, "name") === "PodSecurity" &&
-      (valueAt(plugin, "configuration") === undefined ||
-        valueAt(plugin, "configuration.defaults.enforce") === "restricted"),
-  ),
+export const restrictedPods = fileDemand(
+  "makes PodSecurity enforce restricted by default",
+  (content) =>
+    listAt(content, "plugins").some(
+      (plugin) =>
+        valueAt(plugin, "name") === "PodSecurity" &&
+        (valueAt(plugin, "configuration") === undefined ||
+          valueAt(plugin, "configuration.defaults.enforce") === "restricted"),
+    ),
 );
 
 /** An EncryptionConfiguration. The first entry for Secrets decides, and its first provider writes. */
-export const encryptedSecrets = file(
+export const encryptedSecrets = fileDemand(
   "has a first provider for secrets other than identity",
   (content) => {
-    const entry = listAt(content, "resources").find((one) =>
-      listAt(one, "resources").some((name) => ["secrets", "*.", "*.*"].includes(String(name))),
+    const entry = listAt(content, "resources").find((candidate) =>
+      listAt(candidate, "resources").some((name) =>
+        ["secrets", "*.", "*.*"].includes(String(name)),
+      ),
     );
     const [first] = listAt(entry, "providers");
     return isTree(first) && !("identity" in first);
@@ -130,23 +138,26 @@ export const encryptedSecrets = file(
 );
 
 /** An audit Policy. The rules after one that matches all requests for Secrets do not count. */
-export const auditedSecrets = file("logs requests for Secrets at the level Metadata", (content) => {
-  const rules = listAt(content, "rules").filter(matchesSecrets);
-  const last = rules.findIndex((rule) =>
-    ["users", "userGroups", "verbs", "namespaces"].every((key) => listAt(rule, key).length === 0),
-  );
-  const levels = rules
-    .slice(0, last < 0 ? undefined : last + 1)
-    .map((one) => valueAt(one, "level"));
-  return levels.includes("Metadata") && !levels.some((level) => /^Request/.test(String(level)));
-});
+export const auditedSecrets = fileDemand(
+  "logs requests for Secrets at the level Metadata",
+  (content) => {
+    const rules = listAt(content, "rules").filter(matchesSecrets);
+    const catchAll = rules.findIndex((rule) =>
+      ["users", "userGroups", "verbs", "namespaces"].every((key) => listAt(rule, key).length === 0),
+    );
+    const levels = rules
+      .slice(0, catchAll < 0 ? undefined : catchAll + 1)
+      .map((rule) => valueAt(rule, "level"));
+    return levels.includes("Metadata") && !levels.some((level) => /^Request/.test(String(level)));
+  },
+);
 
 function matchesSecrets(rule: unknown): boolean {
   const groups = listAt(rule, "resources");
   if (groups.length === 0) return listAt(rule, "nonResourceURLs").length === 0;
-  return groups.some((one) => {
-    const names = listAt(one, "resources");
-    const isCore = (valueAt(one, "group") ?? "") === "";
+  return groups.some((group) => {
+    const names = listAt(group, "resources");
+    const isCore = (valueAt(group, "group") ?? "") === "";
     return isCore && (names.length === 0 || names.includes("secrets") || names.includes("*"));
   });
 }

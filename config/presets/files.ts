@@ -52,9 +52,9 @@ function auditPolicy(): Tree {
       },
       // Health checks, heartbeats and what the components read would soon push everything else out of the log.
       { level: "None", nonResourceURLs: healthPaths },
-      ...components.flatMap((who) => [
-        { level: "None", ...who, verbs: ["get", "list", "watch"] },
-        { level: "None", ...who, resources: [{ group: "coordination.k8s.io" }] },
+      ...components.flatMap((requester) => [
+        { level: "None", ...requester, verbs: ["get", "list", "watch"] },
+        { level: "None", ...requester, resources: [{ group: "coordination.k8s.io" }] },
       ]),
       {
         level: "Request",

@@ -7,21 +7,23 @@ const secondsPerUnit: Readonly<Record<string, number>> = { h: 3600, m: 60, s: 1,
 
 /** The timers that hold with these settings: the user's, and else those of `failover`. */
 export function timersOf(spec: Pick<Spec, "failover" | "kubernetes">): Timers {
-  const usual = hasFastFailover(spec) ? fastTimers : defaultTimers;
+  const preset = hasFastFailover(spec) ? fastTimers : defaultTimers;
   const argument = (component: Component, name: string): number | undefined => {
-    const [, value] = ownArguments(spec, component).findLast(([own]) => own === name) ?? [];
+    const [, value] =
+      ownArguments(spec, component).findLast(([argumentName]) => argumentName === name) ?? [];
     return value === undefined ? undefined : secondsIn(value);
   };
-  const { leaderLease } = hasOwnElection(spec) ? defaultTimers : usual;
+  const { leaderLease } = hasOwnElection(spec) ? defaultTimers : preset;
   const lease = spec.kubernetes.kubelet["nodeLeaseDurationSeconds"];
   return {
     // The kubelet takes 0, like an empty value, for its default.
-    lease: lease === undefined ? usual.lease : Number(lease) || defaultTimers.lease,
-    grace: argument("controllerManager", "node-monitor-grace-period") ?? usual.grace,
-    toleration: argument("apiServer", "default-unreachable-toleration-seconds") ?? usual.toleration,
+    lease: lease === undefined ? preset.lease : Number(lease) || defaultTimers.lease,
+    grace: argument("controllerManager", "node-monitor-grace-period") ?? preset.grace,
+    toleration:
+      argument("apiServer", "default-unreachable-toleration-seconds") ?? preset.toleration,
     leaderLease: argument("controllerManager", "leader-elect-lease-duration") ?? leaderLease,
     renewDeadline:
-      argument("controllerManager", "leader-elect-renew-deadline") ?? usual.renewDeadline,
+      argument("controllerManager", "leader-elect-renew-deadline") ?? preset.renewDeadline,
   };
 }
 

@@ -24,7 +24,7 @@ import { healthPaths, limitsAnonymousFrom } from "./files";
 import { authenticationConflict } from "./withProfile";
 
 /** The value that a control finds, and where the stack file has it. Without a value, there is nothing to judge. */
-type Found = readonly [control: Control, path: string, value: unknown];
+type ControlledValue = readonly [control: Control, path: string, value: unknown];
 
 /** A control that is weakened. The cause is the path of a setting, or a few words. */
 interface Weakening {
@@ -41,23 +41,26 @@ interface Weakening {
 export function weakenedControls(spec: Spec, secretFiles: ControlPlaneFiles): string[] {
   if (spec.profile !== "hardened") return [];
   const shared = weakeningsOf(spec, secretFiles);
-  const foundWith = (settings: OwnSettings = {}): Weakening[] => {
+  const weakeningsWith = (settings: OwnSettings = {}): Weakening[] => {
     if (!hasEntries(settings)) return [];
     // The controls that depend on the version are the API server's.
-    const own = specOfHost(spec, { ...settings, kubeletVersion: undefined });
-    return [...weakeningsOf(own, secretFiles), ...removedRotation(settings)];
+    const nodeSpec = specOfHost(spec, { ...settings, kubeletVersion: undefined });
+    return [...weakeningsOf(nodeSpec, secretFiles), ...removedRotation(settings)];
   };
   const addedAt = (path: string, settings: OwnSettings, inherited?: OwnSettings): Weakening[] => {
-    const reported = [...shared, ...foundWith(inherited)];
-    return foundWith(settings)
-      .filter((one) => !reported.some((other) => isDeepStrictEqual(one, other)))
-      .map((one) => ({ ...one, cause: pathInEntry(path, one.cause) ?? `${path}: ${one.cause}` }));
+    const reported = [...shared, ...weakeningsWith(inherited)];
+    return weakeningsWith(settings)
+      .filter((weakening) => !reported.some((other) => isDeepStrictEqual(weakening, other)))
+      .map((weakening) => ({
+        ...weakening,
+        cause: pathInEntry(path, weakening.cause) ?? `${path}: ${weakening.cause}`,
+      }));
   };
   const ofPools = poolEntriesOf(spec).flatMap(({ path, pool }) => addedAt(path, pool));
-  const own = hostEntriesOf(spec).flatMap(({ path, host }) =>
+  const ofHosts = hostEntriesOf(spec).flatMap(({ path, host }) =>
     addedAt(path, ownSettingsOf(host), poolOf(spec, host)),
   );
-  return [...shared, ...ofPools, ...own].map(({ cause, id, fix }) => {
+  return [...shared, ...ofPools, ...ofHosts].map(({ cause, id, fix }) => {
     const control = /^\d/.test(id) ? `CIS ${id}` : id;
     return `${cause} weakens the hardened profile: ${control}.\n  fix: ${fix}; see kubeadm-ha/docs/configure/hardening.md`;
   });
@@ -65,13 +68,17 @@ export function weakenedControls(spec: Spec, secretFiles: ControlPlaneFiles): st
 
 function weakeningsOf(spec: Spec, secretFiles: ControlPlaneFiles): Weakening[] {
   const files = { ...spec.kubernetes.files, ...secretFiles };
-  const found = [
-    ...foundInArguments(spec),
-    ...foundInKubelet(spec),
-    ...otherControls.map((one): Found => [one, one.name, valueAt(spec, one.name) ?? undefined]),
+  const controlledValues = [
+    ...valuesInArguments(spec),
+    ...valuesInKubelet(spec),
+    ...otherControls.map((control): ControlledValue => [
+      control,
+      control.name,
+      valueAt(spec, control.name) ?? undefined,
+    ]),
   ];
   return [
-    ...found
+    ...controlledValues
       .filter(
         ([{ demand }, , value]) => value !== undefined && !demand.isMetBy(itemsOf(value), files),
       )
@@ -89,19 +96,21 @@ function warning(cause: string, id: string, fix: string): Weakening {
 function itemsOf(value: unknown): readonly string[] {
   const values: readonly unknown[] = Array.isArray(value) ? value : [value ?? ""];
   return values
-    .flatMap((one) => String(one).split(","))
+    .flatMap((entry) => String(entry).split(","))
     .map((item) => item.trim())
     .filter((item) => item !== "");
 }
 
-function foundInArguments(spec: Spec): Found[] {
+function valuesInArguments(spec: Spec): ControlledValue[] {
   // An older API server would not start with the file that this control demands. `anonymousAccessWarnings` says what helps.
   const canBeMet = ({ name }: Control): boolean =>
     name !== "authentication-config" || minorOf(spec.kubernetes.version) >= limitsAnonymousFrom;
   return Object.entries(argumentControls).flatMap(([component, controls]) => {
-    const own = ownArguments(spec, component as Component);
-    return controls.filter(canBeMet).map((control): Found => {
-      const values = own.filter(([name]) => name === control.name).map(([, value]) => value);
+    const usersArguments = ownArguments(spec, component as Component);
+    return controls.filter(canBeMet).map((control): ControlledValue => {
+      const values = usersArguments
+        .filter(([name]) => name === control.name)
+        .map(([, value]) => value);
       if (values.length > 0)
         return [control, `kubernetes.cluster.${component}.extraArgs.${control.name}`, values];
       // The user may have a file with the name of the profile's.
@@ -112,8 +121,8 @@ function foundInArguments(spec: Spec): Found[] {
 }
 
 /** An empty key removes the profile's value, and otherwise means the default. */
-function foundInKubelet({ kubernetes }: Spec): Found[] {
-  return kubeletControls.map(([control, argument = ""]): Found => {
+function valuesInKubelet({ kubernetes }: Spec): ControlledValue[] {
+  return kubeletControls.map(([control, argument = ""]): ControlledValue => {
     const overriding = kubernetes.kubeletArguments[argument];
     if (overriding !== undefined)
       return [control, `kubernetes.kubeletArguments.${argument}`, overriding];

@@ -44,9 +44,9 @@ function electionArguments(spec: Spec): Record<string, string> {
 /** kubeadm's v1beta3 has no `extraEnvs`. A controller manager whose connection is dead then ends, and another one takes over. */
 function withEnvironment(spec: Spec, component: Tree): Tree {
   if (kubeadmApi(spec.kubernetes.version) === "v1beta3") return component;
-  const own = listAt(component, "extraEnvs");
+  const usersVariables = listAt(component, "extraEnvs");
   const added = clientEnvironmentOf(spec).filter(
-    ({ name }) => !own.some((variable) => valueAt(variable, "name") === name),
+    ({ name }) => !usersVariables.some((variable) => valueAt(variable, "name") === name),
   );
-  return { ...component, extraEnvs: [...added, ...own] };
+  return { ...component, extraEnvs: [...added, ...usersVariables] };
 }

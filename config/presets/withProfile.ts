@@ -28,7 +28,7 @@ export function withProfile<S extends Spec>(spec: S): S {
       ...kubernetes,
       cluster: {
         ...kubernetes.cluster,
-        apiServer: withAuditFolder(withAddedArguments(spec, "apiServer")),
+        apiServer: withAuditVolume(withAddedArguments(spec, "apiServer")),
         controllerManager: withAddedArguments(spec, "controllerManager"),
         scheduler: withAddedArguments(spec, "scheduler"),
       },
@@ -53,12 +53,12 @@ export function podSecurityExemptions(spec: Spec): readonly string[] | undefined
 }
 
 function addedArguments(spec: Spec, component: Component): Arguments {
-  const taken = ownArguments(spec, component).map(([name]) => name);
+  const leftOut = ownArguments(spec, component).map(([name]) => name);
   const isTooOld = minorOf(spec.kubernetes.version) < limitsAnonymousFrom;
-  if (isTooOld || authenticationConflict(spec) !== undefined) taken.push("authentication-config");
+  if (isTooOld || authenticationConflict(spec) !== undefined) leftOut.push("authentication-config");
   return Object.fromEntries(
     argumentControls[component].flatMap(({ name, value }) =>
-      value === undefined || taken.includes(name) ? [] : [[name, String(value)]],
+      value === undefined || leftOut.includes(name) ? [] : [[name, String(value)]],
     ),
   );
 }
@@ -68,27 +68,27 @@ function withAddedArguments(spec: Spec, component: Component): Tree {
 }
 
 /** An audit log in another folder is on the user's own volume. */
-function withAuditFolder(apiServer: Tree): Tree {
+function withAuditVolume(apiServer: Tree): Tree {
   const paths = argumentValues(apiServer, "audit-log-path");
   if (!paths.some((path) => String(path).startsWith(`${auditFolder}/`))) return apiServer;
   const { extraVolumes } = apiServer;
-  const own: readonly unknown[] = Array.isArray(extraVolumes) ? extraVolumes : [];
-  if (own.some((one) => valueAt(one, "mountPath") === auditFolder)) return apiServer;
+  const volumes: readonly unknown[] = Array.isArray(extraVolumes) ? extraVolumes : [];
+  if (volumes.some((existing) => valueAt(existing, "mountPath") === auditFolder)) return apiServer;
   const volume = {
     name: "kubeadm-ha-audit",
     hostPath: auditFolder,
     mountPath: auditFolder,
     pathType: "DirectoryOrCreate",
   };
-  return { ...apiServer, extraVolumes: [...own, volume] };
+  return { ...apiServer, extraVolumes: [...volumes, volume] };
 }
 
 /** The files that the profile's arguments name. */
 function addedFiles(spec: Spec): Arguments {
-  const named = Object.values(addedArguments(spec, "apiServer"));
+  const argumentTexts = Object.values(addedArguments(spec, "apiServer"));
   return Object.fromEntries(
     Object.entries(profileFileContents(spec))
-      .filter(([name]) => named.includes(`${controlPlaneFilesPath}/${name}`))
+      .filter(([name]) => argumentTexts.includes(`${controlPlaneFilesPath}/${name}`))
       .map(([name, content]) => [name, dump(content, { noRefs: true })]),
   );
 }

@@ -85,14 +85,14 @@ export function withPinnedKeys<S extends StackSettings>(
   record: SettingsRecord | undefined,
 ): S {
   if (record === undefined || !settings.spec.ssh.trustOnFirstUse) return settings;
-  const former = new Map(record.machines.map((machine) => [machine.name, machine]));
+  const previousMachines = new Map(record.machines.map((machine) => [machine.name, machine]));
   const logins = new Map(settings.logins);
   for (const machine of recordOf(settings).machines) {
-    const before = former.get(machine.name);
+    const before = previousMachines.get(machine.name);
     if (before === undefined || isReplaced(before, machine)) continue;
-    logins.set(machine.name, pinned(machine.login, before.login));
+    logins.set(machine.name, withPinnedKey(machine.login, before.login));
   }
-  const bastion = settings.bastion && pinned(settings.bastion, record.bastion);
+  const bastion = settings.bastion && withPinnedKey(settings.bastion, record.bastion);
   return { ...settings, logins, bastion };
 }
 
@@ -103,7 +103,7 @@ export function isReplaced(before: RecordedMachine, now: RecordedMachine): boole
   return haveIds ? before.machineId !== now.machineId : before.address !== now.address;
 }
 
-function pinned(login: SshLogin, before: SshLogin | undefined): SshLogin {
+function withPinnedKey(login: SshLogin, before: SshLogin | undefined): SshLogin {
   const isSameServer = before?.host === login.host && before.port === login.port;
   return { ...login, hostKey: login.hostKey ?? (isSameServer ? before.hostKey : undefined) };
 }

@@ -59,7 +59,7 @@ export function resolveSettings(file: StackFile, localFiles = true): StackSettin
   const { fileName, defaultName, sshPrivateKey, unreadSecrets = [] } = file;
   const isRead = (key: SecretKey): boolean => !unreadSecrets.includes(key);
   const tooLarge = sizeProblems(file);
-  if (tooLarge.length > 0) throw invalid(fileName, tooLarge);
+  if (tooLarge.length > 0) throw invalidStackFile(fileName, tooLarge);
   const misplaced = [
     ...(file.text === undefined ? [] : layoutProblems(file.text)),
     ...tagProblems(file.tags),
@@ -67,17 +67,17 @@ export function resolveSettings(file: StackFile, localFiles = true): StackSettin
   const values = expandShortForms(file.values);
   const settings = validPartOf(values);
   const validation = validate(values, { ...settings, name: settings.name ?? defaultName });
-  const found = validation.ok ? [] : validation.problems;
+  const invalidSettings = validation.ok ? [] : validation.problems;
   const { backup, etcd, kubernetes, registries } = settings;
-  const local = localFiles
+  const fileProblems = localFiles
     ? localFileProblems(settings, isRead("sshPrivateKey") ? sshPrivateKey : null)
     : [];
   const problems = [
     ...(values["name"] === undefined ? defaultNameProblems(defaultName) : []),
     ...misplaced,
     // A setting that is in the wrong place is not reported as missing, too.
-    ...found.filter(({ path }) => !misplaced.some((other) => other.path === path)),
-    ...local.filter(({ path }) => !dependsOn(path, found)),
+    ...invalidSettings.filter(({ path }) => !misplaced.some((other) => other.path === path)),
+    ...fileProblems.filter(({ path }) => !dependsOn(path, invalidSettings)),
     ...secrecyProblems(file),
     ...(backup && etcd?.topology !== "existing" && isRead("backupCredentials")
       ? backupCredentialsProblems(backup, file.backupCredentials)
@@ -109,7 +109,7 @@ export function resolveSettings(file: StackFile, localFiles = true): StackSettin
         ? problem
         : { ...problem, line: lineOf(problem.path) },
     );
-    throw invalid(fileName, located);
+    throw invalidStackFile(fileName, located);
   }
   const { spec } = validation;
   return { ...separateLostHosts({ ...spec, name: spec.name ?? defaultName }), ...loginsOf(spec) };
@@ -125,11 +125,13 @@ function defaultNameProblems(name: string): Problem[] {
 /** Whether a problem with a local file may change or disappear when other problems are fixed. */
 function dependsOn(path: string, others: readonly Problem[]): boolean {
   // The versions decide which checksums are needed.
-  const decisive = path === "etcd.checksumsFile" ? ["etcd.version", "kubernetes.version"] : [];
-  return others.some((other) => other.path.startsWith(`${path}.`) || decisive.includes(other.path));
+  const decidingPaths = path === "etcd.checksumsFile" ? ["etcd.version", "kubernetes.version"] : [];
+  return others.some(
+    (other) => other.path.startsWith(`${path}.`) || decidingPaths.includes(other.path),
+  );
 }
 
-function invalid(fileName: string, problems: readonly Problem[]): InvalidStackFile {
+function invalidStackFile(fileName: string, problems: readonly Problem[]): InvalidStackFile {
   return new InvalidStackFile(problemsText(fileName, problems), problems);
 }
 
