@@ -1,4 +1,6 @@
-/** The requests that an admission policy judges. */
+// Builds a ValidatingAdmissionPolicy with its binding, for the manifests of the built-in add-ons.
+
+/** The resources whose requests an admission policy checks. */
 export interface JudgedResources {
   readonly apiGroups: readonly string[];
   readonly resources: readonly string[];

@@ -1,3 +1,5 @@
+// Builds the Kubernetes objects of the built-in add-on for the setting `ingress`: a DaemonSet of Traefik with its RBAC, classes and health
+// check. traefik.ts has Traefik's own configuration.
 import {
   healthIngress,
   traefikClass,
@@ -37,15 +39,14 @@ export function ingressObjects(spec: Spec, settings: IngressSpec, hasNginxClass 
     metadata: { name: traefikClass },
     spec: { controllerName: "traefik.io/gateway-controller" },
   };
+  const accessRules = [...ingressAccess];
+  if (settings.gatewayApi || settings.nginxClass) accessRules.push(namespaceAccess);
+  if (settings.gatewayApi) accessRules.push(...gatewayAccess);
   return [
     // The policies come first, so that they are in force when Traefik starts.
     ...ingressPolicies(settings),
     { apiVersion: "v1", kind: "ServiceAccount", metadata },
-    ...grant("ClusterRole", name, [
-      ...ingressAccess,
-      ...(settings.gatewayApi || settings.nginxClass ? [namespaceAccess] : []),
-      ...(settings.gatewayApi ? gatewayAccess : []),
-    ]),
+    ...grant("ClusterRole", name, accessRules),
     {
       apiVersion: "v1",
       kind: "ConfigMap",
@@ -79,7 +80,7 @@ const ingressAccess = [
   { apiGroups: ["networking.k8s.io"], resources: ["ingresses/status"], verbs: ["update"] },
 ];
 
-/** The providers for the Gateway API and for the class `nginx` also watch these. */
+/** Traefik's providers for the Gateway API and for the class `nginx` also watch ConfigMaps and Namespaces. */
 const namespaceAccess = { apiGroups: [""], resources: ["configmaps", "namespaces"], verbs: read };
 
 /** This class stays when the setting goes, because ingress-nginx needs it if the user goes back. */
@@ -104,7 +105,7 @@ function healthRoute(): object[] {
   const annotations = {
     "traefik.ingress.kubernetes.io/router.entrypoints": "health",
     "traefik.ingress.kubernetes.io/router.middlewares": "not-stopping@file,to-ping@file",
-    // This outranks the routes of a Gateway that had a listener on this port before the admission policy.
+    // This priority outranks the routes of a Gateway that got a listener on this port before the admission policy forbade that.
     "traefik.ingress.kubernetes.io/router.priority": "2000000000",
   };
   const backend = { service: { name: healthMetadata.name, port: { number: entryPoints.health } } };
@@ -188,7 +189,7 @@ function container(spec: Spec, settings: IngressSpec): object {
     name,
     image: settings.image ?? traefikImage,
     args: traefikArguments(spec, settings),
-    // Go then collects its garbage before the pod reaches its limit.
+    // With GOMEMLIMIT a little below the memory limit, Go collects its garbage before the pod reaches that limit.
     env: [
       {
         name: "GOMEMLIMIT",

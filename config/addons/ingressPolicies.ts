@@ -1,5 +1,6 @@
-// The admission policies of the setting `ingress`. They refuse what no option of Traefik can switch off.
-import { traefikClass } from "../constants/builtInAddons";
+// Builds the ValidatingAdmissionPolicies of the setting `ingress`. They refuse objects that would be unsafe with Traefik, where no option
+// of Traefik switches the behavior off: for example, an Ingress that asks for a login with an annotation that Traefik ignores.
+import { nginxAnnotationPrefix, traefikClass } from "../constants/builtInAddons";
 import type { IngressSpec } from "../schema/spec";
 import { admissionPolicy } from "./admission";
 import { ingressRulesOf, type AnnotationRule } from "./ingressRules";
@@ -21,10 +22,13 @@ export function ingressPolicies(settings: IngressSpec): object[] {
   return policies;
 }
 
-/** CEL writes texts and lists as JSON does. */
+/** Writes a text or a list in CEL, the policies' expression language, whose literals are those of JSON. */
 const celLiteral = (value: string | readonly string[]): string => JSON.stringify(value);
 
-/** An Ingress that was there before the policy keeps its annotations while its routes stay the same, so that it can lose its finalizers. */
+/**
+ * Refuses Ingresses of these classes with forbidden annotations. An Ingress that is older than the policy may keep such annotations while
+ * its routes stay the same. Otherwise its finalizers could not be removed.
+ */
 function annotationPolicy(
   nameSuffix: string,
   classes: readonly string[],
@@ -64,13 +68,12 @@ function annotationPolicy(
   );
 }
 
-/** The conditions of {@link AnnotationRule.onlyWith}. */
+/** The conditions of {@link AnnotationRule.onlyWith}, in CEL. */
 const onlyWithConditions = {
   "default-backend": "has(object.spec.defaultBackend)",
   "any-host":
     'object.spec.?rules.orValue([]).exists(rule, rule.?host.orValue("*").startsWith("*"))',
-  passthrough:
-    'variables.all[?"nginx.ingress.kubernetes.io/ssl-passthrough"].orValue("false") != "false"',
+  passthrough: `variables.all[?"${nginxAnnotationPrefix}ssl-passthrough"].orValue("false") != "false"`,
 } as const;
 
 function validationOf({ key, value, unless, onlyWith, exempt, problem, fix }: AnnotationRule) {
@@ -84,7 +87,7 @@ function validationOf({ key, value, unless, onlyWith, exempt, problem, fix }: An
   };
 }
 
-/** Traefik gives a listener the entry point with its port, and so would serve the Gateway's routes in place of the health check. */
+/** Refuses a Gateway's listener on the health check's port. Traefik would serve that Gateway's routes in place of the health check. */
 function listenerPolicy(): object[] {
   const { health, web, websecure } = entryPoints;
   return admissionPolicy(
@@ -109,7 +112,8 @@ function listenerPolicy(): object[] {
 }
 
 /**
- * If a certificate or a key is the path of a file in Traefik's pod, Traefik reads that file. An endless file would end all its pods.
+ * Refuses a certificate or a key whose value is a path. Traefik would read that file in its own pod, and an endless file would kill all
+ * its pods.
  *
  * @param isPath builds the condition that a value is such a path.
  */
@@ -119,7 +123,7 @@ function pathPolicy(
   isPath: (value: string) => string,
 ): object[] {
   const isNew = "oldObject == null || oldObject.?data[?key] != object.?data[?key]";
-  // No path is longer, also in base64. A search of a large bundle of CAs could exceed the API server's limit for CEL.
+  // No path is longer than this, even in base64. Searching a large bundle of CAs could exceed the API server's cost limit for CEL.
   const isShort = "size(object.data[key]) < 6000";
   const paths = `${celLiteral(keys)}.filter(key, key in object.data && ${isShort} && (${isNew}) && ${isPath("object.data[key]")})`;
   return admissionPolicy(
@@ -138,8 +142,8 @@ function pathPolicy(
 }
 
 /**
- * A path begins with a slash, a dot or a small letter, and has a slash. CEL cannot decode base64, so these patterns describe the encoded
- * text, in which a byte has three possible places. PEM may have a comment with a slash before its dashes.
+ * The {@link pathPolicy} for Secrets. A path begins with a slash, a dot or a small letter, and contains a slash. CEL cannot decode base64,
+ * so the patterns match the encoded text, once for each of a byte's three positions. PEM may have a comment with a slash before its dashes.
  */
 function secretPolicy(): object[] {
   const beginsLikePath = "L[g-z0-9+/]|[YZa-e]";
@@ -153,7 +157,7 @@ function secretPolicy(): object[] {
   );
 }
 
-/** A BackendTLSPolicy names a ConfigMap with a CA. */
+/** The {@link pathPolicy} for ConfigMaps, from which Traefik reads the CA of a BackendTLSPolicy. */
 function configMapPolicy(): object[] {
   return pathPolicy(
     "configmaps",

@@ -1,17 +1,19 @@
-// The annotations that an Ingress must not have if Traefik serves it. The admission policy (ingressPolicies.ts) judges new Ingresses by these
-// rules, and components/scripts/addons/ingress.sh judges those that exist, for the run and for `status`.
-import { healthIngress, traefikClass } from "../constants/builtInAddons";
+// The annotations that an Ingress must not have if Traefik serves it, mostly protections that Traefik would silently ignore. The admission
+// policy (ingressPolicies.ts) checks new Ingresses against these rules. components/scripts/addons/ingress.sh checks the existing
+// Ingresses, for `pulumi up` and for `kubeadm-ha status`.
+import { healthIngress, nginxAnnotationPrefix, traefikClass } from "../constants/builtInAddons";
 import type { IngressSpec } from "../schema/spec";
 import { namespace } from "./parts";
 import { nginxClass, nginxController } from "./traefikNginx";
 
-/** A kind of annotation that is refused. The regular expressions must mean the same to CEL's RE2, to jq's Oniguruma, and to cli/commands/plan/ingresses.ts. */
+/** A kind of refused annotation. Its patterns must mean the same to CEL's RE2, to jq's Oniguruma, and to cli/commands/plan/ingresses.ts. */
 export interface AnnotationRule {
+  /** The pattern of the annotation's name. */
   readonly key: string;
   /** The annotation is refused if its value matches `value`, and does not match `unless`. */
   readonly value: string;
   readonly unless: string;
-  /** The rule only applies to an Ingress with `spec.defaultBackend`, with a rule whose host is missing or a wildcard, or with `ssl-passthrough`. */
+  /** Limits the rule to an Ingress with `spec.defaultBackend`, with a host that is missing or a wildcard, or with `ssl-passthrough`. */
   readonly onlyWith?: "default-backend" | "any-host" | "passthrough";
   /** The namespaces to which the rule does not apply. */
   readonly exempt: readonly string[];
@@ -28,12 +30,12 @@ export interface IngressRules {
   /** The Ingress of the health check, as `namespace/name`. No rule applies to it. */
   readonly own: string;
   readonly annotations: readonly AnnotationRule[];
-  /** Only there if Traefik also serves the class of ingress-nginx. */
+  /** The rules for the class of ingress-nginx, if Traefik also serves that class. */
   readonly nginx?: {
     readonly className: string;
-    /** The controller of the IngressClass that Traefik's add-on brings, unless it needs that of ingress-nginx. */
+    /** The controller of the IngressClass that Traefik's add-on creates, unless `needsClass` is set. */
     readonly controller: string;
-    /** Whether ingress-nginx must have brought its IngressClass. */
+    /** Whether ingress-nginx must have installed its own IngressClass. */
     readonly needsClass: boolean;
     readonly annotations: readonly AnnotationRule[];
   };
@@ -45,7 +47,7 @@ const nothing = String.raw`\A\z`;
 /** The prefixes of the annotations of Traefik 1, and of the controllers of HAProxy and F5. */
 const otherControllers = String.raw`(haproxy\.)?ingress\.kubernetes\.io|haproxy\.org|haproxy-ingress\.github\.io|nginx\.(org|com)`;
 
-/** The same, and those of ingress-nginx and its relatives. */
+/** The prefixes of {@link otherControllers}, and those of ingress-nginx and its relatives. */
 const allControllers = String.raw`([a-z]+\.)?ingress\.kubernetes\.io|haproxy\.org|haproxy-ingress\.github\.io|nginx\.(org|com)`;
 
 /** Traefik reads the names of its annotations in any case. */
@@ -94,9 +96,9 @@ function ignoredProtections(prefixes: string): AnnotationRule[] {
 }
 
 const nginxAnnotation = (names: string): string =>
-  String.raw`\Anginx\.ingress\.kubernetes\.io/(${names})\z`;
+  String.raw`\A${nginxAnnotationPrefix.replaceAll(".", "\\.")}(${names})\z`;
 
-/** The rules for the class of ingress-nginx. Traefik's provider for that class has logins and allow lists, but only under their usual names. */
+/** The rules for the class of ingress-nginx. Traefik's provider for that class honors logins and allow lists, under their usual names. */
 function nginxRules({ trustedNamespaces = [] }: IngressSpec): AnnotationRule[] {
   const rule = { value: anything, unless: nothing, exempt: [] };
   const protection = nginxAnnotation("auth-(type|url)|(white|allow)list-source-range");
@@ -168,7 +170,7 @@ const rankAnnotations = [
   { key: routerAnnotation("rulesyntax"), unless: String.raw`\A(v3|default)\z` },
 ];
 
-/** The rules for these settings. */
+/** Returns all rules for the section `ingress`. */
 export function ingressRulesOf(settings: IngressSpec): IngressRules {
   const healthCheck = {
     key: routerAnnotation("entrypoints"),

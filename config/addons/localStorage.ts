@@ -1,3 +1,5 @@
+// Builds the Kubernetes objects of the built-in add-on for the setting `localStorage`: Rancher's local-path-provisioner. For each volume,
+// it starts a "helper pod" on the node, which creates or deletes the volume's directory.
 import {
   localPathHelperImage,
   localPathImage,
@@ -10,7 +12,7 @@ import { classLabels, grant, namespace, read, unprivileged } from "./parts";
 const name = "local-path-provisioner";
 const labels = { "k8s-app": name };
 const metadata = { name, namespace, labels };
-/** The account of the helper pods has no rights, because a kubelet can get a token for any of its pods, whether the pod mounts one or not. */
+/** The helper pods' account has no rights, because a kubelet can get a token for any of its pods, even if the pod mounts none. */
 const helperAccount = "local-path-helper";
 const write = ["create", "update", "patch", "delete"];
 
@@ -18,7 +20,7 @@ const write = ["create", "update", "patch", "delete"];
 export function localStorageObjects(spec: Spec, directory: string): object[] {
   const annotations = {
     "storageclass.kubernetes.io/is-default-class": "true",
-    // Unlike a hostPath volume, a local one honors fsGroup, and backup tools read it.
+    // Unlike a hostPath volume, a local volume honors fsGroup, and backup tools read it.
     defaultVolumeType: "local",
   };
   return [
@@ -53,7 +55,7 @@ export function localStorageObjects(spec: Spec, directory: string): object[] {
   ];
 }
 
-/** The node shows this file while the volumes' own disk is not mounted (components/scripts/host/local-volumes.sh). */
+/** Fails while the volumes' own disk is not mounted. Only then is the marker file visible (components/scripts/host/local-volumes.sh). */
 const requireDisk = `marker="\${VOL_DIR%/*}/.not-mounted"
 if [ -e "$marker" ]; then cat "$marker" >&2; exit 1; fi
 `;
@@ -77,7 +79,7 @@ function configFiles(directory: string): Record<string, string> {
     kind: "Pod",
     metadata: { name: "helper-pod" },
     spec: {
-      // It must also delete a volume on a node whose disk is full.
+      // The helper pod must also be able to delete a volume on a node whose disk is full.
       priorityClassName: "system-node-critical",
       tolerations: [{ operator: "Exists" }],
       containers: [{ name: "helper-pod", image: localPathHelperImage }],
@@ -95,7 +97,7 @@ function configFiles(directory: string): Record<string, string> {
 
 const tolerations = [
   { key: "node-role.kubernetes.io/control-plane", effect: "NoSchedule" },
-  // The add-on that initializes the nodes of a cloud comes later.
+  // An add-on that initializes the nodes of a cloud is applied after this one.
   { key: "node.cloudprovider.kubernetes.io/uninitialized", effect: "NoSchedule" },
   // By default, the only pod would stay on a dead node for five minutes, which is as long as a run waits for it.
   { key: "node.kubernetes.io/unreachable", effect: "NoExecute", tolerationSeconds: 30 },
@@ -130,11 +132,11 @@ function deployment(spec: Spec, directory: string): object {
     kind: "Deployment",
     metadata,
     spec: {
-      // The program elects no leader. Existing volumes work without it.
+      // The provisioner has no leader election. Existing volumes work while it is down.
       replicas: 1,
       selector: { matchLabels: labels },
       template: {
-        // A running pod would need minutes to notice another directory.
+        // The annotation restarts the pod when the directory changes. A running pod would need minutes to notice that.
         metadata: { labels, annotations: { "kubeadm-ha/directory": directory } },
         spec: {
           serviceAccountName: name,

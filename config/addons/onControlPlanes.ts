@@ -1,7 +1,7 @@
 // Keeps a pod whose token amounts to an administrator's rights away from the workers (SECURITY.md#tokens-on-a-worker).
 import type { Spec } from "../schema/spec";
 
-/** The `affinity` of such a pod. No kubelet can give its Node this label, whose value differs in clusters that were taken over. */
+/** The `affinity` of such a pod. No kubelet can give its Node this label. The label's value is ignored: it differs in adopted clusters. */
 export const controlPlaneAffinity = {
   nodeAffinity: {
     requiredDuringSchedulingIgnoredDuringExecution: {

@@ -3,7 +3,7 @@
 /** The hardened profile exempts this namespace from Pod Security, which forbids host ports and host paths. */
 export const namespace = "kube-system";
 
-/** These labels tell our classes from somebody else's, also after `kubeadm-ha release` has removed the annotation of their owner. */
+/** These labels mark our IngressClass and StorageClass, even after `kubeadm-ha release` has removed the annotation that names the owner. */
 export const classLabels = { "app.kubernetes.io/managed-by": "kubeadm-ha" };
 
 /** The verbs of a rule that only reads. */

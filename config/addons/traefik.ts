@@ -1,4 +1,4 @@
-// Traefik's own configuration (docs/develop/design.md#forwarded-ports).
+// Traefik's command line and configuration files, for the built-in add-on of the setting `ingress` (docs/develop/design.md#forwarded-ports).
 import { isIP } from "node:net";
 
 import { traefikClass } from "../constants/builtInAddons";
@@ -16,7 +16,7 @@ import { nginxProviderOptions } from "./traefikNginx";
 /** The API group of the Gateway API. */
 export const gatewayGroup = "gateway.networking.k8s.io";
 
-/** The ports in the pod. A Gateway's listeners must name them, so the first two are the usual ones. */
+/** Traefik's ports inside its pod. A Gateway's listeners must name these numbers, so HTTP and HTTPS have their usual ports. */
 export const entryPoints = { web: 80, websecure: 443, health: 8081 } as const;
 
 /** Where the pod has {@link traefikFiles}, and the default certificate. */
@@ -32,12 +32,12 @@ export const stopSeconds = { accepting: 5, finishing: 30 } as const;
 const deadPodTimeouts = { dialTimeout: "500ms", idleConnTimeout: "2s" } as const;
 
 /**
- * Traefik has one limit for a request's headers and its body, which also ends the client's half of a gRPC stream. The load balancers
- * keep clients that stall within their share of the connections.
+ * Traefik has one time limit for a request's headers and its body, which also ends the client's half of a gRPC stream. A long limit is
+ * safe, because the load balancers limit the connections of each client.
  */
 const requestTime = "1h";
 
-/** The resources of a pod, with the defaults for what the user leaves out. */
+/** The resources of a Traefik pod, with the defaults for what the user leaves out. */
 export function traefikResources({ resources }: IngressSpec): {
   readonly requests: { readonly cpu: string; readonly memory: string };
   readonly limits: { readonly cpu: string | undefined; readonly memory: string };
@@ -59,7 +59,7 @@ export function numberOf(amount: string): number {
 export function traefikArguments(spec: Spec, settings: IngressSpec): string[] {
   const host = managedLoadBalancerOf(spec)?.virtualIp ?? endpointOf(spec).host;
   const addressField = isIP(host) === 0 ? "hostname" : "ip";
-  // Traefik reads the names in any case.
+  // Traefik ignores the case of an argument's name, so the map's keys are in lowercase.
   const args = new Map<string, string>();
   const add = (
     prefix: string,
@@ -117,7 +117,7 @@ function balancerSources(spec: Spec): string[] {
   const specs = [spec, specOfSeparateFormer(spec) ?? spec];
   const hosts = specs.flatMap((settings) => loadBalancerHostsOf(settings));
   const sources = new Set(hosts.map(({ address }) => address));
-  // Cilium then connects a socket directly to the pod behind its own node's host port, from the node's address in the pod network.
+  // Without kube-proxy, Cilium connects a socket directly to the pod behind its own node's host port, from an address in the pod network.
   const translatesSockets = cni.plugin === "cilium" && cni.replaceKubeProxy;
   if (translatesSockets && specs.some(loadBalancerOnControlPlanes)) sources.add(podSubnet);
   return [...sources].sort();

@@ -1,4 +1,5 @@
-// What Traefik's provider for the Ingresses of ingress-nginx gets, and where it differs from ingress-nginx (docs/start/ingress-nginx.md).
+// With `ingress.nginxClass`, Traefik also serves the Ingresses that were written for ingress-nginx. This file has the options of Traefik's
+// provider for them, and says for each annotation how Traefik's behavior differs (docs/start/ingress-nginx.md).
 import { idleSecondsOf } from "../facts/forwardedPorts";
 import type { IngressSpec } from "../schema/spec";
 
@@ -17,22 +18,22 @@ export function nginxProviderOptions(
   published: string,
 ): Record<string, string | number | boolean> {
   return {
-    // Another class of ingress-nginx may be for an internal network. So the provider goes by the name, and no controller matches.
+    // A second class of ingress-nginx may be for an internal network. So the provider selects by class name, and matches no controller.
     ingressclass: nginxClass,
     ingressclassbyname: true,
     controllerclass: "kubeadm-ha/none",
-    // Otherwise it would also put routes on the port of the health check.
+    // Otherwise the provider would also put routes on the port of the health check.
     httpentrypoint: "web",
     httpsentrypoint: "websecure",
-    // Its times are whole seconds.
+    // These timeouts are in whole seconds.
     proxyconnecttimeout: 1,
     proxyreadtimeout: idleSecondsOf(settings),
     proxysendtimeout: idleSecondsOf(settings),
     upstreamkeepalivetimeout: 2,
-    // Its own three tries would replace the ten of the middleware next-pod, and can all meet a pod that has just gone.
+    // The provider's three tries would replace the ten of the middleware next-pod, and can all meet a pod that has just gone.
     proxynextupstream: "off",
     disablesvcexternalname: true,
-    // It would skip an Ingress with a dot in a path, and a shorter path without that Ingress's login would get the requests.
+    // Strict validation would skip an Ingress with a dot in a path, and a shorter path without that Ingress's login would get the requests.
     strictvalidatepathtype: false,
     ...(settings.nginxClass === "instead" && { publishstatusaddress: published }),
   };
@@ -41,10 +42,10 @@ export function nginxProviderOptions(
 /** What Traefik makes of an annotation, as the end of a sentence; `undefined` if it does as ingress-nginx documents. */
 type AnnotationCheck = (value: string, ingress: JudgedIngress) => string | undefined;
 
-/** What the judgement of an annotation needs to know. */
+/** What the check of an annotation needs to know about its Ingress. */
 export interface JudgedIngress {
   readonly namespace: string;
-  /** Without the prefix `nginx.ingress.kubernetes.io/`. */
+  /** The annotations of ingress-nginx, by their names without `nginxAnnotationPrefix`. */
   readonly annotations: ReadonlyMap<string, string>;
   /** Whether the stack file has `trustedProxies`. */
   readonly isBehindProxies: boolean;
@@ -52,6 +53,7 @@ export interface JudgedIngress {
 
 const noDifference: AnnotationCheck = () => undefined;
 
+/** The annotations that Traefik handles as ingress-nginx documents them. */
 const asDocumented = `affinity affinity-canary-behavior app-root auth-method auth-realm auth-response-headers auth-secret-type auth-signin
   auth-type auth-url canary canary-by-cookie canary-by-header canary-by-header-pattern canary-by-header-value canary-weight
   canary-weight-total client-body-buffer-size cors-allow-credentials cors-allow-headers cors-allow-methods cors-allow-origin

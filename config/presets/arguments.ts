@@ -1,4 +1,4 @@
-// The arguments of the control plane's components, to which the profile and the fast failover add theirs.
+// Adds the arguments of a preset (`profile: hardened` or `failover: fast`) to a control plane component. The user's arguments win.
 import { argumentsOf } from "../common/extraArgs";
 import { asTree, valueAt, type Tree } from "../common/tree";
 import { kubeadmApi } from "../constants/versions";
@@ -19,7 +19,7 @@ export function ownArguments(
   ]);
 }
 
-/** A component's section of `kubernetes.cluster`, with those of these arguments that the user has not set. */
+/** Returns a component's section of `kubernetes.cluster`, with each added argument that the user has not set. */
 export function withArguments(spec: Spec, component: Component, added: Arguments): Tree {
   const section = spec.kubernetes.cluster[component];
   const usersNames = ownArguments(spec, component).map(([name]) => name);

@@ -1,10 +1,12 @@
+// The controls of the CIS Kubernetes Benchmark that `profile: hardened` meets through settings. withProfile.ts applies their values, and
+// weakenedControls.ts warns where the user's settings miss their demands.
 import { controlPlaneFilesPath } from "../sources/controlPlaneFiles";
 import * as must from "./demands";
 import { auditFolder, profileFiles } from "./files";
 
 /** A control of the hardened profile that depends on one setting. */
 export interface Control {
-  /** Its number in the CIS Kubernetes Benchmark 1.12, or its name if it has none. */
+  /** The control's number in the CIS Kubernetes Benchmark 1.12, or a name if it has no number. */
   readonly id: string;
   /** An argument, or for the kubelet and kube-proxy the path of a key. */
   readonly name: string;
@@ -26,7 +28,7 @@ const cipherSuites = ["ECDSA", "RSA"].flatMap((key) =>
   ),
 );
 
-/** This argument replaces kubeadm's, which has NodeRestriction. */
+/** Our `enable-admission-plugins` replaces kubeadm's, so it must repeat NodeRestriction. */
 const admissionPlugins = ["NodeRestriction", "DenyServiceExternalIPs"];
 const profileFilePath = (kind: keyof typeof profileFiles): string =>
   `${controlPlaneFilesPath}/${profileFiles[kind]}`;

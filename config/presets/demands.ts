@@ -1,3 +1,5 @@
+// The tests that the controls of the hardened profile (controls.ts) apply to a setting's value. They are imported as `must`, and so read
+// as `must.off` or `must.atLeast(1)`.
 import { isTree, listAt, valueAt } from "../common/tree";
 import { loadYaml } from "../common/yaml";
 import { controlPlaneFilesPath, type ControlPlaneFiles } from "../sources/controlPlaneFiles";
@@ -8,13 +10,13 @@ export interface Demand {
   /** The demand as a text that continues the words "the setting must". */
   readonly text: string;
   /**
-   * @param items the value, split at its commas; of an argument that is given several times, all values.
-   * @param files the user's files on the control planes, as far as their texts are known.
+   * @param items the value, split at its commas. An argument that is given several times contributes all its values.
+   * @param files the user's files on the control plane nodes, as far as their texts are known.
    */
   readonly isMetBy: (items: readonly string[], files: ControlPlaneFiles) => boolean;
 }
 
-/** A demand on a single value, of which the last one counts. */
+/** A demand on a single value. If there are several, the last value counts. */
 function valueDemand(text: string, isMetBy: (value: string) => boolean): Demand {
   return { text, isMetBy: (items) => isMetBy(items.at(-1) ?? "") };
 }
@@ -44,7 +46,7 @@ export function atLeast(lowest: number): Demand {
   return valueDemand(`be at least ${lowest}`, (value) => Number(value) >= lowest);
 }
 
-/** How long or how many logs are kept. With 0, all are. */
+/** A limit for old logs of at least this number, or 0, which keeps all logs. */
 export function keeping(lowest: number): Demand {
   return valueDemand(`be at least ${lowest}`, (value) => value === "0" || Number(value) >= lowest);
 }
@@ -59,7 +61,7 @@ export function lacking(item: string): Demand {
   return { text: `not contain ${item}`, isMetBy: (items) => !items.includes(item) };
 }
 
-/** Cipher suites with forward secrecy and authenticated encryption. Those of TLS 1.3 all have both. */
+/** Cipher suites with forward secrecy and authenticated encryption. All suites of TLS 1.3 have both. */
 export const strongCiphers: Demand = {
   text: "contain only cipher suites with ECDHE, and with GCM or ChaCha20",
   isMetBy: (items) =>
@@ -67,7 +69,7 @@ export const strongCiphers: Demand = {
     items.every((name) => /^TLS_(ECDHE_\w+_WITH_)?(AES_\d+_GCM|CHACHA20)_/.test(name)),
 };
 
-/** A demand on the file that an argument names. One whose text is not known, or is no YAML, cannot be judged, and passes. */
+/** A demand on the file that an argument names. A file whose text is unknown or not YAML cannot be checked, and passes. */
 function fileDemand(text: string, isMetBy: (content: unknown) => boolean): Demand {
   return {
     text: `name a file that ${text}`,
@@ -89,7 +91,7 @@ function tryParseYaml(text: string): unknown {
   }
 }
 
-/** An AuthenticationConfiguration. */
+/** An AuthenticationConfiguration that allows anonymous requests only for the health checks. */
 export const anonymousHealthOnly = fileDemand(
   `limits anonymous access to ${healthPaths.join(", ")}`,
   (content) => {
@@ -102,7 +104,7 @@ export const anonymousHealthOnly = fileDemand(
   },
 );
 
-/** An AuthorizationConfiguration, which takes the place of `authorization-mode`. */
+/** An AuthorizationConfiguration, which takes the place of `authorization-mode`, with the authorizers Node and RBAC. */
 export const nodeAndRbac = fileDemand(
   "has the authorizers Node and RBAC, and not AlwaysAllow",
   (content) => {
@@ -111,7 +113,7 @@ export const nodeAndRbac = fileDemand(
   },
 );
 
-/** An AdmissionConfiguration. A plugin's settings that are in another file are not followed. */
+/** An AdmissionConfiguration that enforces the level `restricted`. If PodSecurity's settings are in another file, they pass unchecked. */
 export const restrictedPods = fileDemand(
   "makes PodSecurity enforce restricted by default",
   (content) =>
@@ -123,7 +125,7 @@ export const restrictedPods = fileDemand(
     ),
 );
 
-/** An EncryptionConfiguration. The first entry for Secrets decides, and its first provider writes. */
+/** An EncryptionConfiguration that encrypts Secrets. The first entry for Secrets decides, and its first provider writes. */
 export const encryptedSecrets = fileDemand(
   "has a first provider for secrets other than identity",
   (content) => {
@@ -137,7 +139,7 @@ export const encryptedSecrets = fileDemand(
   },
 );
 
-/** An audit Policy. The rules after one that matches all requests for Secrets do not count. */
+/** An audit Policy that logs requests for Secrets without their contents. Rules after one that matches all such requests do not count. */
 export const auditedSecrets = fileDemand(
   "logs requests for Secrets at the level Metadata",
   (content) => {

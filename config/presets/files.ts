@@ -1,16 +1,17 @@
+// The configuration files that `profile: hardened` gives to the API servers: an audit policy, Pod Security, and limited anonymous access.
 import { minor as minorOf } from "semver";
 
 import type { Tree } from "../common/tree";
 import type { Spec } from "../schema/spec";
 
-/** The names of the profile's files on the control planes. */
+/** The names of the profile's files on the control plane nodes. */
 export const profileFiles = {
   audit: "hardened-audit-policy.yaml",
   admission: "hardened-admission.yaml",
   authentication: "hardened-authentication.yaml",
 } as const;
 
-/** The folder of the audit log. It is below the steps' logs, so the teardown deletes it, and never a folder of the user's. */
+/** The directory of the audit log. It is below our own logs, so that a teardown deletes it without touching a directory of the user's. */
 export const auditFolder = "/var/log/kubeadm-ha/audit";
 
 /** What load balancers and the kubelet's probes ask for without a credential. */
@@ -22,8 +23,9 @@ export const limitsAnonymousFrom = 32;
 /** The namespaces of the cluster's own pods, to which Pod Security does not apply. */
 export function exemptNamespaces({ network }: Pick<Spec, "network">): readonly string[] {
   const { cni } = network;
-  const ofChart = cni.plugin === "chart" && cni.namespace !== "kube-system" ? [cni.namespace] : [];
-  return ["kube-system", ...(cni.plugin === "flannel" ? ["kube-flannel"] : ofChart)];
+  if (cni.plugin === "flannel") return ["kube-system", "kube-flannel"];
+  const hasOwnNamespace = cni.plugin === "chart" && cni.namespace !== "kube-system";
+  return hasOwnNamespace ? ["kube-system", cni.namespace] : ["kube-system"];
 }
 
 /** The contents of the profile's files, by name. */
@@ -66,7 +68,7 @@ function auditPolicy(): Tree {
   };
 }
 
-/** Only pods are refused. With `warn`, whoever applies a Deployment learns at once that its pods will be. */
+/** `enforce` only refuses pods. With `warn`, whoever applies a Deployment learns at once that its pods will be refused. */
 function admissionConfiguration(namespaces: readonly string[]): Tree {
   const configuration = {
     apiVersion: "pod-security.admission.config.k8s.io/v1",

@@ -1,3 +1,4 @@
+// Works out how soon a cluster reacts to a dead node, from the setting `failover` and the user's own arguments.
 import { defaultTimers, fastTimers, hasFastFailover, type Timers } from "../facts/failover";
 import type { Spec } from "../schema/spec";
 import { ownArguments } from "./arguments";
@@ -5,7 +6,7 @@ import type { Component } from "./controls";
 
 const secondsPerUnit: Readonly<Record<string, number>> = { h: 3600, m: 60, s: 1, ms: 0.001 };
 
-/** The timers that hold with these settings: the user's, and else those of `failover`. */
+/** The timers that hold with these settings: the user's values where there are any, and otherwise the values of `failover`. */
 export function timersOf(spec: Pick<Spec, "failover" | "kubernetes">): Timers {
   const preset = hasFastFailover(spec) ? fastTimers : defaultTimers;
   const argument = (component: Component, name: string): number | undefined => {
@@ -27,7 +28,7 @@ export function timersOf(spec: Pick<Spec, "failover" | "kubernetes">): Timers {
   };
 }
 
-/** Whether the user has set one of the election's three times. They must fit each other, so we then set none. */
+/** Whether the user has set one of the three times of the leader election. They must fit each other, so we then set none of them. */
 export function hasOwnElection(spec: Pick<Spec, "kubernetes">): boolean {
   return ownArguments(spec, "controllerManager").some(([name]) =>
     /^leader-elect-(lease-duration|renew-deadline|retry-period)$/.test(name),

@@ -1,3 +1,5 @@
+// With `profile: hardened`, the user's settings still win. This file warns where they break a control of the CIS Kubernetes Benchmark
+// (controls.ts), in the shared settings, in a pool, or in a single node's entry.
 import { isDeepStrictEqual } from "node:util";
 
 import { minor as minorOf } from "semver";
@@ -23,7 +25,7 @@ import {
 import { healthPaths, limitsAnonymousFrom } from "./files";
 import { authenticationConflict } from "./withProfile";
 
-/** The value that a control finds, and where the stack file has it. Without a value, there is nothing to judge. */
+/** A control with the path and the value of its setting. An undefined value is not checked. */
 type ControlledValue = readonly [control: Control, path: string, value: unknown];
 
 /** A control that is weakened. The cause is the path of a setting, or a few words. */
@@ -36,17 +38,18 @@ interface Weakening {
 /**
  * A warning for each control of the hardened profile that the user's settings weaken. No warning contains a value or a file's text.
  *
- * @param secretFiles those whose texts are known.
+ * @param secretFiles the entries of the secret `secretFiles` whose texts are known.
  */
 export function weakenedControls(spec: Spec, secretFiles: ControlPlaneFiles): string[] {
   if (spec.profile !== "hardened") return [];
   const shared = weakeningsOf(spec, secretFiles);
   const weakeningsWith = (settings: OwnSettings = {}): Weakening[] => {
     if (!hasEntries(settings)) return [];
-    // The controls that depend on the version are the API server's.
+    // Only the API server's controls depend on the version, so a pool's older kubelet must not change it.
     const nodeSpec = specOfHost(spec, { ...settings, kubeletVersion: undefined });
     return [...weakeningsOf(nodeSpec, secretFiles), ...removedRotation(settings)];
   };
+  // A pool or a host only gets the warnings that the settings which it inherits have not caused already.
   const addedAt = (path: string, settings: OwnSettings, inherited?: OwnSettings): Weakening[] => {
     const reported = [...shared, ...weakeningsWith(inherited)];
     return weakeningsWith(settings)
@@ -120,7 +123,7 @@ function valuesInArguments(spec: Spec): ControlledValue[] {
   });
 }
 
-/** An empty key removes the profile's value, and otherwise means the default. */
+/** A key without a value removes the profile's value. If the profile sets none, such a key means the kubelet's default. */
 function valuesInKubelet({ kubernetes }: Spec): ControlledValue[] {
   return kubeletControls.map(([control, argument = ""]): ControlledValue => {
     const overriding = kubernetes.kubeletArguments[argument];
@@ -132,13 +135,13 @@ function valuesInKubelet({ kubernetes }: Spec): ControlledValue[] {
   });
 }
 
-/** In a node's entry an empty key also removes kubeadm's value, and this is the one control that the kubelet's default does not meet. */
+/** In a node's entry, a key without a value also removes kubeadm's value. The kubelet's default then only misses this one control. */
 function removedRotation({ kubelet }: OwnSettings): Weakening[] {
   if (kubelet?.["rotateCertificates"] !== null) return [];
   return [warning("kubernetes.kubelet.rotateCertificates", "4.2.10", "it must be true")];
 }
 
-/** About settings with which the profile cannot limit anonymous access. */
+/** Warns of the settings with which the profile cannot limit anonymous access. */
 function anonymousAccessWarnings(spec: Spec): Weakening[] {
   if (minorOf(spec.kubernetes.version) < limitsAnonymousFrom) {
     const fix = `upgrade to 1.${limitsAnonymousFrom}, which can limit anonymous access to ${healthPaths.join(", ")}`;
@@ -166,16 +169,15 @@ function servingCertificateWarnings(spec: Spec): Weakening[] {
   return [warning("The kubelet's own serverTLSBootstrap or tlsCertFile", id, fix)];
 }
 
-/** `monitoring` makes these components listen on all addresses, unless the user has set one. */
+/** `monitoring` makes these components listen on all addresses, unless the user has set an address. */
 function monitoringWarnings(spec: Spec): Weakening[] {
   if (spec.monitoring === undefined) return [];
   const isOpened = (component: Component): boolean =>
     !ownArguments(spec, component).some(([name]) => name === "bind-address");
-  const ids = [
-    ...(isOpened("controllerManager") ? ["1.3.7"] : []),
-    ...(isOpened("scheduler") ? ["1.4.2"] : []),
-    ...("metricsBindAddress" in spec.kubernetes.kubeProxy ? [] : ["4.3.1"]),
-  ];
+  const ids: string[] = [];
+  if (isOpened("controllerManager")) ids.push("1.3.7");
+  if (isOpened("scheduler")) ids.push("1.4.2");
+  if (!("metricsBindAddress" in spec.kubernetes.kubeProxy)) ids.push("4.3.1");
   const fix = "accept that these components serve their metrics on all addresses, or remove it";
   return ids.length === 0 ? [] : [warning("monitoring", ids.join(", "), fix)];
 }

@@ -5,7 +5,7 @@ import type { Spec } from "../schema/spec";
 import { withArguments } from "./arguments";
 import { hasOwnElection } from "./timers";
 
-/** The settings, with the timers of `failover: fast` wherever `kubernetes.cluster` and `kubernetes.kubelet` have none. */
+/** Applies `failover: fast`: adds its short timers to `kubernetes.cluster` and `kubernetes.kubelet`, wherever the user has set none. */
 export function withFailover<S extends Spec>(spec: S): S {
   if (!hasFastFailover(spec)) return spec;
   const { kubernetes } = spec;
@@ -41,7 +41,10 @@ function electionArguments(spec: Spec): Record<string, string> {
   };
 }
 
-/** kubeadm's v1beta3 has no `extraEnvs`. A controller manager whose connection is dead then ends, and another one takes over. */
+/**
+ * Adds the variables with which a component soon gives up a dead connection. kubeadm's v1beta3 has no `extraEnvs`: there, a controller
+ * manager whose connection is dead exits, and another one takes over.
+ */
 function withEnvironment(spec: Spec, component: Tree): Tree {
   if (kubeadmApi(spec.kubernetes.version) === "v1beta3") return component;
   const usersVariables = listAt(component, "extraEnvs");

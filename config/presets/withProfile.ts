@@ -15,7 +15,7 @@ import {
   profileFiles,
 } from "./files";
 
-/** The settings, with those of the profile wherever `kubernetes.cluster`, `kubelet` and `files` have none. */
+/** Applies `profile: hardened`: adds the values of its CIS controls (controls.ts) and its files, wherever the user has set none. */
 export function withProfile<S extends Spec>(spec: S): S {
   if (spec.profile !== "hardened") return spec;
   const { kubernetes } = spec;
@@ -45,7 +45,7 @@ export function authenticationConflict(spec: Spec): string | undefined {
     .find((name) => name === "anonymous-auth" || name.startsWith("oidc-"));
 }
 
-/** The namespaces that are exempt, if it is the profile that sets the defaults of Pod Security. */
+/** The namespaces that are exempt from Pod Security; `undefined` unless the profile's own file configures Pod Security. */
 export function podSecurityExemptions(spec: Spec): readonly string[] | undefined {
   const { admission } = profileFiles;
   const isOurs = spec.profile === "hardened" && admission in addedFiles(spec);
@@ -67,7 +67,7 @@ function withAddedArguments(spec: Spec, component: Component): Tree {
   return withArguments(spec, component, addedArguments(spec, component));
 }
 
-/** An audit log in another folder is on the user's own volume. */
+/** Mounts the profile's directory for the audit log. A user who puts the log elsewhere must mount a volume for it. */
 function withAuditVolume(apiServer: Tree): Tree {
   const paths = argumentValues(apiServer, "audit-log-path");
   if (!paths.some((path) => String(path).startsWith(`${auditFolder}/`))) return apiServer;

@@ -1,3 +1,5 @@
+// Each run saves a record of the cluster's settings in Pulumi's state. A later run reads it to recognize replaced machines and to pin
+// their SSH host keys. The CLI reads it for a cluster whose settings are a program's arguments, and so are in no stack file.
 import { expandShortForms } from "../checks/shortForms";
 import { validate } from "../checks/validate";
 import { separateLostHosts } from "../facts/lostHosts";
@@ -9,7 +11,7 @@ import type { StackSettings } from "./stackSettings";
 export const settingsType = "kubeadm-ha:index:Settings";
 
 /**
- * What the name of such a resource ends with. `trusted-keys` only exists with `ssh.trustOnFirstUse`: it has the same machines, and is
+ * The ending of such a resource's name. `trusted-keys` only exists with `ssh.trustOnFirstUse`: it records the same machines, and is
  * saved when all their host keys are known.
  */
 export type RecordKind = "settings" | "trusted-keys";
@@ -27,9 +29,9 @@ export interface RecordedMachine {
 /** What the state keeps of a cluster's settings. No secret is in it. */
 export interface SettingsRecord {
   readonly name: string;
-  /** A program's arguments as it has passed them, so a later release adds its own defaults. A stack file's cluster has none. */
+  /** A program's arguments without defaults, so that a later release adds its own. A cluster from a stack file has none. */
   readonly args?: Readonly<Record<string, unknown>> | undefined;
-  /** All but the lost ones. */
+  /** All machines except the lost ones (`gone: true`). */
   readonly machines: readonly RecordedMachine[];
   readonly bastion?: SshLogin | undefined;
   /** The setting `restore.reason`. */
@@ -79,7 +81,7 @@ export function settingsIn(record: SettingsRecord): StackSettings | undefined {
   return { ...separateLostHosts({ ...validation.spec, name }), logins, bastion };
 }
 
-/** The settings with the host keys that the record pins: those of its machines that are still the same, and of its jump host. */
+/** With `ssh.trustOnFirstUse`, adds the recorded host keys to the logins: for the jump host, and for each machine that is still the same. */
 export function withPinnedKeys<S extends StackSettings>(
   settings: S,
   record: SettingsRecord | undefined,

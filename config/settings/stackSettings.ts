@@ -1,3 +1,5 @@
+// Turns a stack file into validated settings, or into one error that lists all its problems with their lines. The Pulumi program and the
+// CLI both begin here.
 import { apiServerFileProblems } from "../checks/apiServerFileProblems";
 import { withInvisibleNamed } from "../checks/invisibleProblems";
 import { layoutProblems } from "../checks/layoutProblems";
@@ -27,7 +29,7 @@ import { ownKeysProblems } from "../sources/ownKeys";
 import { registryPasswordsProblems } from "../sources/registryPasswords";
 import { secretKeys, type SecretKey, type StackFile } from "../sources/stackFile";
 
-/** The validated settings of a cluster. They do not need Pulumi's library, which takes a second to load. */
+/** The validated settings of a cluster. Reading them does not need Pulumi's library, which takes a second to load. */
 export interface StackSettings {
   /** The settings with all defaults applied, without the hosts in {@link lostHosts}. */
   readonly spec: NamedSpec;
@@ -39,7 +41,7 @@ export interface StackSettings {
   readonly bastion: SshLogin | undefined;
 }
 
-/** A stack file with problems. The message has each of them with its path. */
+/** The error for a stack file with problems. Its message lists each problem with its path. */
 export class InvalidStackFile extends Failure {
   constructor(
     message: string,
@@ -65,6 +67,7 @@ export function resolveSettings(file: StackFile, localFiles = true): StackSettin
     ...tagProblems(file.tags),
   ];
   const values = expandShortForms(file.values);
+  // The sections that are valid by themselves are checked further, so that the user sees all problems at once.
   const settings = validPartOf(values);
   const validation = validate(values, { ...settings, name: settings.name ?? defaultName });
   const invalidSettings = validation.ok ? [] : validation.problems;
@@ -79,28 +82,28 @@ export function resolveSettings(file: StackFile, localFiles = true): StackSettin
     ...invalidSettings.filter(({ path }) => !misplaced.some((other) => other.path === path)),
     ...fileProblems.filter(({ path }) => !dependsOn(path, invalidSettings)),
     ...secrecyProblems(file),
-    ...(backup && etcd?.topology !== "existing" && isRead("backupCredentials")
-      ? backupCredentialsProblems(backup, file.backupCredentials)
-      : []),
-    ...(kubernetes && isRead("secretFiles")
-      ? controlPlaneFilesProblems(kubernetes, file.secretFiles, settings.controlPlanes)
-      : []),
-    ...(isRead("secretFiles")
-      ? staticPodSecretProblems(settings, Object.keys(parseSecretFiles(file.secretFiles)))
-      : []),
-    ...(validation.ok
-      ? apiServerFileProblems(
-          validation.spec,
-          isRead("secretFiles") ? parseSecretFiles(file.secretFiles) : {},
-        )
-      : []),
-    ...(registries && isRead("registryPasswords")
-      ? registryPasswordsProblems(registries, file.registryPasswords)
-      : []),
-    ...(isRead("chartSecrets") ? chartSecretsProblems(chartsOf(settings), file.chartSecrets) : []),
-    ...ownKeysProblems(file, etcd?.topology),
-    ...(etcd?.topology === "existing" ? etcdAccessProblems(file) : []),
   ];
+  if (backup && etcd?.topology !== "existing" && isRead("backupCredentials")) {
+    problems.push(...backupCredentialsProblems(backup, file.backupCredentials));
+  }
+  const secretFiles = isRead("secretFiles") ? parseSecretFiles(file.secretFiles) : {};
+  if (isRead("secretFiles")) {
+    if (kubernetes) {
+      problems.push(
+        ...controlPlaneFilesProblems(kubernetes, file.secretFiles, settings.controlPlanes),
+      );
+    }
+    problems.push(...staticPodSecretProblems(settings, Object.keys(secretFiles)));
+  }
+  if (validation.ok) problems.push(...apiServerFileProblems(validation.spec, secretFiles));
+  if (registries && isRead("registryPasswords")) {
+    problems.push(...registryPasswordsProblems(registries, file.registryPasswords));
+  }
+  if (isRead("chartSecrets")) {
+    problems.push(...chartSecretsProblems(chartsOf(settings), file.chartSecrets));
+  }
+  problems.push(...ownKeysProblems(file, etcd?.topology));
+  if (etcd?.topology === "existing") problems.push(...etcdAccessProblems(file));
   if (!validation.ok || problems.length > 0) {
     const lineOf = file.text && lineFinder(file.text);
     // The messages about misplaced settings name their lines themselves.
@@ -144,7 +147,7 @@ export function problemsText(fileName: string, problems: readonly Problem[]): st
   return `${fileName} has ${count}; nothing was changed:\n${lines.join("\n")}`;
 }
 
-/** Secrets are encrypted in the stack file. Settings are not: their values are also plain text in Pulumi's state. */
+/** Reports a secret that is not encrypted, and a setting that is: a setting's value is plain text in Pulumi's state anyway. */
 function secrecyProblems(file: StackFile): Problem[] {
   const { encryptedKeys, values } = file;
   const settings = Object.keys(specSchema.shape)
