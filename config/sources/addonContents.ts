@@ -58,32 +58,35 @@ const longestSchema = 2000;
  * @param shown of a chart with secret values, its rendering with stand-ins.
  */
 export function readContents(addon: Addon, shown = addon): AddonContents {
-  const partsOf = (one: Addon): [string, ManifestObject[]][] => [
-    ["manifest", objectsOf(one)],
+  const partsOf = (source: Addon): [string, ManifestObject[]][] => [
+    ["manifest", objectsOf(source)],
     ...hookEvents
-      .filter((event) => one.release?.hooks[event] !== undefined)
-      .map((event): [string, ManifestObject[]] => [event, hooksOf(one, event)]),
+      .filter((event) => source.release?.hooks[event] !== undefined)
+      .map((event): [string, ManifestObject[]] => [event, hooksOf(source, event)]),
   ];
   const parts = partsOf(addon);
-  const each = <T>(of: typeof parts, convert: (one: ManifestObject) => T): Record<string, T[]> =>
-    Object.fromEntries(of.map(([part, objects]) => [part, objects.map(convert)]));
-  const { manifest = [], ...hooks } = each(parts, (object) => listed(object, addon.namespace));
+  const mapParts = <T>(
+    allParts: typeof parts,
+    convert: (object: ManifestObject) => T,
+  ): Record<string, T[]> =>
+    Object.fromEntries(allParts.map(([part, objects]) => [part, objects.map(convert)]));
+  const { manifest = [], ...hooks } = mapParts(parts, (object) => listed(object, addon.namespace));
   return {
     objects: manifest,
     hooks,
     apis: apisDefinedBy(parts[0]?.[1] ?? []),
-    shown: each(shown === addon ? parts : partsOf(shown), shownOf),
+    shown: mapParts(shown === addon ? parts : partsOf(shown), previewOf),
   };
 }
 
-const known = new Map<string, AddonContents>();
+const contentsByText = new Map<string, AddonContents>();
 
 /** {@link readContents} for an add-on that several parts of a run ask for: each text is read once. */
 export function knownContents(addon: Addon): AddonContents {
   const { namespace, skippedHooks, manifest, release } = addon;
   const key = JSON.stringify([namespace, skippedHooks, manifest, release?.hooks]);
-  const contents = known.get(key) ?? readContents(addon);
-  known.set(key, contents);
+  const contents = contentsByText.get(key) ?? readContents(addon);
+  contentsByText.set(key, contents);
   return contents;
 }
 
@@ -123,15 +126,15 @@ export function digestOf(value: unknown, ignoredKeys: readonly string[] = []): s
   return sha256Of(text).slice(0, 20);
 }
 
-function shownOf(object: ManifestObject): unknown {
+function previewOf(object: ManifestObject): unknown {
   const { value } = object;
   const versions = kindDefinedBy(object) && valueAt(value, "spec.versions");
   if (!Array.isArray(versions)) return withoutSecretData(value);
-  const short = versions.map((version: unknown) => {
+  const shortened = versions.map((version: unknown) => {
     if (!isTree(version) || JSON.stringify(version["schema"] ?? "").length <= longestSchema) {
       return version;
     }
     return { ...version, schema: `[too long to show; digest ${digestOf(version["schema"])}]` };
   });
-  return withoutSecretData({ ...value, spec: { ...(value["spec"] as Tree), versions: short } });
+  return withoutSecretData({ ...value, spec: { ...(value["spec"] as Tree), versions: shortened } });
 }

@@ -153,12 +153,16 @@ export function takesMetricsApi({ kind, name, value }: ManifestObject): boolean 
     "spec.service.namespace": "kube-system",
     "spec.insecureSkipTLSVerify": false,
   };
-  return Object.entries(ours).some(([path, own]) => (valueAt(value, path) ?? own) !== own);
+  return Object.entries(ours).some(
+    ([path, ourValue]) => (valueAt(value, path) ?? ourValue) !== ourValue,
+  );
 }
 
 function skippedHooksIn(manifest: string): string[] {
   // Large files take a second to parse.
   if (!manifest.includes("helm.sh")) return [];
   const hooks = new Set(readManifest(manifest).objects.map(hookOf));
-  return [...hooks].filter((hook) => hook.split(",").every((one) => otherEvents.test(one.trim())));
+  return [...hooks].filter((hook) =>
+    hook.split(",").every((event) => otherEvents.test(event.trim())),
+  );
 }

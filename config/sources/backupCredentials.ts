@@ -5,15 +5,15 @@ import type { Spec } from "../schema/spec";
 export type BackupCredentials = Readonly<Record<string, string>>;
 
 /** `NAME=`, a value in quotes if there is one, and the rest of its last line; or any other line. */
-const entry =
+const entryPattern =
   /^(?:[ \t]*(?:export[ \t]+)?([A-Za-z_]\w*)[ \t]*=(?:[ \t]*(["'`])([^]*?)\2)?)?(.*)$/gm;
 
 /** Node's `parseEnv` does not do: it silently ends a value at a `#` or at an inner quote, and skips what it cannot read. */
-function read(secret = ""): { credentials: BackupCredentials; mistakes: string[] } {
+function parseEnvFile(secret = ""): { credentials: BackupCredentials; mistakes: string[] } {
   const text = secret.replace(/^\uFEFF|\r/g, "");
   const values = new Map<string, string>();
   const mistakes: string[] = [];
-  for (const { 1: name, 3: quoted, 2: quote, 4: rest = "", index } of text.matchAll(entry)) {
+  for (const { 1: name, 3: quoted, 2: quote, 4: rest = "", index } of text.matchAll(entryPattern)) {
     const isComment = /^\s*(#|$)/.test(rest);
     if (name === undefined) {
       if (isComment || mistakes.length > 0) continue;
@@ -40,7 +40,7 @@ function read(secret = ""): { credentials: BackupCredentials; mistakes: string[]
  * SFTP_PRIVATE_KEY is the SSH key for an SFTP server.
  */
 export function parseBackupCredentials(text: string | undefined): BackupCredentials {
-  return read(text).credentials;
+  return parseEnvFile(text).credentials;
 }
 
 /** Reports what a backup repository needs and the stack does not have. No message contains a value of the secret. */
@@ -50,9 +50,9 @@ export function backupCredentialsProblems(
 ): Problem[] {
   if (!enabled) return [];
   const path = "backup.repository";
-  const { credentials, mistakes } = read(text);
-  const named = credentials["RESTIC_REPOSITORY"];
-  if (named !== undefined && named !== repository) {
+  const { credentials, mistakes } = parseEnvFile(text);
+  const repositoryInSecret = credentials["RESTIC_REPOSITORY"];
+  if (repositoryInSecret !== undefined && repositoryInSecret !== repository) {
     const message =
       "RESTIC_REPOSITORY in the secret backupCredentials has no effect; name the repository here, and remove that line";
     return [{ path, message }];
@@ -64,10 +64,10 @@ export function backupCredentialsProblems(
   ];
   const missing = needed.filter((name) => !credentials[name]);
   if (missing.length === 0 && mistakes.length === 0) return [];
-  const what =
+  const problem =
     mistakes.length > 0
       ? `in the secret backupCredentials, ${mistakes.join("; ")}`
       : `needs ${missing.join(" and ")} in the secret backupCredentials`;
-  const message = `${what}; write a file with lines such as RESTIC_PASSWORD="…", and run \`kubeadm-ha set-secret backupCredentials < FILE\``;
+  const message = `${problem}; write a file with lines such as RESTIC_PASSWORD="…", and run \`kubeadm-ha set-secret backupCredentials < FILE\``;
   return [{ path, message }];
 }

@@ -8,9 +8,9 @@ import { readLocalFile } from "./readLocalFile";
  * @returns `undefined` if the file cannot be read, or has no certificate or a damaged one.
  */
 export function readCaFile(file: string): string | undefined {
-  const found = readLocalFile(file)?.match(/-----BEGIN CERTIFICATE-----[^-]*(-+END[^\n]*)?/g);
+  const pemBlocks = readLocalFile(file)?.match(/-----BEGIN CERTIFICATE-----[^-]*(-+END[^\n]*)?/g);
   try {
-    return found?.map((pem) => new X509Certificate(pem).toString()).join("");
+    return pemBlocks?.map((pem) => new X509Certificate(pem).toString()).join("");
   } catch {
     return undefined;
   }

@@ -23,10 +23,10 @@ export function secretNamesIn(values: unknown): string[] {
 /** A copy of a chart's values with these secrets in place of their names. */
 export function valuesWith(values: unknown, secrets: ChartSecrets): unknown {
   if (typeof values === "string") return withSecrets(values, secrets);
-  if (Array.isArray(values)) return values.map((one) => valuesWith(one, secrets));
+  if (Array.isArray(values)) return values.map((item) => valuesWith(item, secrets));
   if (!isTree(values)) return values;
   return Object.fromEntries(
-    Object.entries(values).map(([key, one]) => [key, valuesWith(one, secrets)]),
+    Object.entries(values).map(([key, item]) => [key, valuesWith(item, secrets)]),
   );
 }
 
@@ -35,10 +35,10 @@ export function chartSecretsProblems(
   charts: readonly ChartEntry[],
   text: string | undefined,
 ): Problem[] {
-  const set = (name: string): string => `\`kubeadm-ha set-secret chartSecrets ${name}\``;
+  const setCommand = (name: string): string => `\`kubeadm-ha set-secret chartSecrets ${name}\``;
   const secrets = namedTextsIn(text);
   if (secrets === undefined) {
-    const message = `must have a text for each name; remove it, and add each value with ${set("NAME")}`;
+    const message = `must have a text for each name; remove it, and add each value with ${setCommand("NAME")}`;
     return [{ path: "chartSecrets", message }];
   }
   return charts.flatMap(({ path, chart }) =>
@@ -46,7 +46,7 @@ export function chartSecretsProblems(
       .filter((name) => !Object.hasOwn(secrets, name))
       .map((name) => ({
         path: `${path}.values`,
-        message: `there is no secret for {{secret.${name}}}; add it with ${set(name)}`,
+        message: `there is no secret for {{secret.${name}}}; add it with ${setCommand(name)}`,
       })),
   );
 }

@@ -29,14 +29,14 @@ export function controlPlaneFilesProblems(
   text: string | undefined,
   controlPlanes: readonly Entry[] = [],
 ): Problem[] {
-  const add = `kubeadm-ha set-secret secretFiles NAME < FILE`;
+  const addCommand = `kubeadm-ha set-secret secretFiles NAME < FILE`;
   const { data: secret } = fileTexts.safeParse(jsonIn(text ?? "{}"));
   if (secret === undefined) {
-    const message = `must have a text for each file name; remove it, and add each file with \`${add}\``;
+    const message = `must have a text for each file name; remove it, and add each file with \`${addCommand}\``;
     return [{ path: "secretFiles", message }];
   }
   const known = new Set([...Object.keys(files), ...Object.keys(secret)]);
-  const twice = Object.keys(secret).filter((name) => Object.hasOwn(files, name));
+  const duplicates = Object.keys(secret).filter((name) => Object.hasOwn(files, name));
   const sections = [
     ["kubernetes", { cluster, patches }] as const,
     ...controlPlanes.map((entry, i) => [`controlPlanes[${i}]`, entry] as const),
@@ -54,13 +54,13 @@ export function controlPlaneFilesProblems(
   };
   return [
     ...(known.has(encryptionFile) ? [reserved] : []),
-    ...twice.map((name) => ({
+    ...duplicates.map((name) => ({
       path: `kubernetes.files.${name}`,
       message: `the secret secretFiles has a file with this name, too; remove one of them`,
     })),
     ...missing.map(({ path, name }) => ({
       path,
-      message: `there is no file ${name} for ${controlPlaneFilesPath}; add it to kubernetes.files, or with \`${add}\``,
+      message: `there is no file ${name} for ${controlPlaneFilesPath}; add it to kubernetes.files, or with \`${addCommand}\``,
     })),
   ];
 }

@@ -17,7 +17,7 @@ export interface EtcdAccess {
 
 /** Reads it from the secret `pki`; `undefined` if a file is missing or has a mistake. */
 export function parseEtcdAccess(text: string | undefined): EtcdAccess | undefined {
-  const { authorities, chain, key } = read(filesIn(text) ?? {});
+  const { authorities, chain, key } = parseAccessFiles(filesIn(text) ?? {});
   if (authorities.length === 0 || chain.length === 0 || key === undefined) return undefined;
   return { authorities: authorities.join(""), certificate: chain.join(""), key };
 }
@@ -34,12 +34,15 @@ export function etcdAccessProblems(file: StackFile): Problem[] {
       message: `is missing: the API servers need it for an existing etcd; run ${setting(name)}`,
     }));
   if (isUnread) return missing;
-  const { authorities, chain, problems } = read(files);
+  const { authorities, chain, problems } = parseAccessFiles(files);
   const [client] = chain;
   // While a CA is replaced, a bundle has one that is not valid yet, or no longer.
-  const invalid = authorities.map(invalidityOf);
+  const validityMistakes = authorities.map(invalidityOf);
   const mistakes = [
-    [etcdAccessFiles.authorities, invalid.includes(undefined) ? undefined : invalid[0]],
+    [
+      etcdAccessFiles.authorities,
+      validityMistakes.includes(undefined) ? undefined : validityMistakes[0],
+    ],
     [etcdAccessFiles.certificate, client && (misuseOf(client) ?? invalidityOf(client))],
   ] as const;
   return [
@@ -52,7 +55,7 @@ export function etcdAccessProblems(file: StackFile): Problem[] {
 /** Warnings of certificates in their last 60 days. Nobody but the user can renew them. */
 export function etcdAccessWarnings(file: StackFile): string[] {
   const soon = Date.now() + 60 * 24 * 3_600_000;
-  const { authorities, chain } = read(filesIn(file.pki) ?? {});
+  const { authorities, chain } = parseAccessFiles(filesIn(file.pki) ?? {});
   const warningsOf = (name: string, certificates: readonly X509Certificate[]): string[] =>
     certificates
       .filter(({ validTo }) => Date.parse(validTo) < soon)
@@ -68,7 +71,7 @@ export function etcdAccessWarnings(file: StackFile): string[] {
 }
 
 /** What is missing or has a mistake is left out. */
-function read(files: Files): {
+function parseAccessFiles(files: Files): {
   readonly authorities: readonly X509Certificate[];
   readonly chain: readonly X509Certificate[];
   readonly key: string | undefined;
@@ -84,15 +87,17 @@ function read(files: Files): {
     return undefined;
   };
   const authorities = parse(etcdAccessFiles.authorities, certificatesIn) ?? [];
-  const given = parse(etcdAccessFiles.certificate, certificatesIn) ?? [];
+  const clientCertificates = parse(etcdAccessFiles.certificate, certificatesIn) ?? [];
   const key = parse(etcdAccessFiles.key, privateKeyIn);
-  const client = key && given.find((one) => one.checkPrivateKey(key));
-  if (key !== undefined && given.length > 0 && client === undefined) {
+  const client = key && clientCertificates.find((certificate) => certificate.checkPrivateKey(key));
+  if (key !== undefined && clientCertificates.length > 0 && client === undefined) {
     const message = `is not the certificate of ${etcdAccessFiles.key}; set a pair`;
     problems.push({ path: pathOf(etcdAccessFiles.certificate), message });
   }
   // Go takes the first certificate of a file for that of the key.
-  const chain = client ? [client, ...given.filter((one) => one !== client)] : [];
+  const chain = client
+    ? [client, ...clientCertificates.filter((certificate) => certificate !== client)]
+    : [];
   return { authorities, chain, key: key && privateKeyText(key), problems };
 }
 

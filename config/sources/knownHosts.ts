@@ -28,24 +28,29 @@ export function findHostKeys(
     const words = line.trim().split(/\s+/);
     const marker = words[0]?.startsWith("@") ? words.shift() : undefined;
     const [patterns = "", type, key] = words;
-    const counts = type === "ssh-ed25519" && key !== undefined && !patterns.startsWith("#");
-    return counts ? [{ marker, patterns, key }] : [];
+    const isUsable = type === "ssh-ed25519" && key !== undefined && !patterns.startsWith("#");
+    return isUsable ? [{ marker, patterns, key }] : [];
   });
   const revoked = new Map<string, string[]>();
   for (const { marker, patterns, key } of entries) {
     if (marker === "@revoked") revoked.set(key, [...(revoked.get(key) ?? []), patterns]);
   }
   const wanted = new Set(servers.map(({ host, port }) => knownHostsName(host, port)).reverse());
-  const found = new Map<string, string>();
+  const keysByName = new Map<string, string>();
   for (const { marker, patterns, key } of entries.reverse()) {
     if (marker !== undefined) continue;
-    for (const name of matching(patterns, wanted)) {
-      if (revoked.get(key)?.some((one) => matching(one, new Set([name])).length > 0)) continue;
-      found.set(name, `ssh-ed25519 ${key}`);
+    for (const name of namesMatching(patterns, wanted)) {
+      if (
+        revoked
+          .get(key)
+          ?.some((revokedPatterns) => namesMatching(revokedPatterns, new Set([name])).length > 0)
+      )
+        continue;
+      keysByName.set(name, `ssh-ed25519 ${key}`);
       wanted.delete(name);
     }
   }
-  return found;
+  return keysByName;
 }
 
 /** {@link findHostKeys} for one server; `undefined` if the file has no key for it. */
@@ -54,7 +59,7 @@ export function findHostKey(knownHosts: string, host: string, port: number): str
 }
 
 /** The names that a line is for. They are in lowercase, as the stack file has them. */
-function matching(patterns: string, names: ReadonlySet<string>): string[] {
+function namesMatching(patterns: string, names: ReadonlySet<string>): string[] {
   if (patterns.startsWith("|1|")) {
     const [, , salt = "", hash = ""] = patterns.split("|");
     const key = Buffer.from(salt, "base64");
@@ -63,12 +68,16 @@ function matching(patterns: string, names: ReadonlySet<string>): string[] {
     }
     return [];
   }
-  const all = patterns.toLowerCase().split(",");
-  if (!/[*?!]/.test(patterns)) return all.filter((name) => names.has(name));
-  const included = all.map(wildcard);
-  const excluded = all.filter((one) => one.startsWith("!")).map((one) => wildcard(one.slice(1)));
+  const patternList = patterns.toLowerCase().split(",");
+  if (!/[*?!]/.test(patterns)) return patternList.filter((name) => names.has(name));
+  const included = patternList.map(wildcard);
+  const excluded = patternList
+    .filter((pattern) => pattern.startsWith("!"))
+    .map((pattern) => wildcard(pattern.slice(1)));
   return [...names].filter(
-    (name) => included.some((one) => one.test(name)) && !excluded.some((one) => one.test(name)),
+    (name) =>
+      included.some((expression) => expression.test(name)) &&
+      !excluded.some((expression) => expression.test(name)),
   );
 }
 

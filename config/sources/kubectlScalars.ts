@@ -31,7 +31,7 @@ function numberOf(text: string): number | undefined {
   const digits = text.replaceAll("_", "").replace(/^[-+]/, "");
   if (!/^(0x[\da-f]+|0o[0-7]+|0b[01]+|(\.\d+|\d+(\.\d*)?)(e[-+]?\d+)?)$/i.test(digits))
     return undefined;
-  const size = Number(digits.replace(/^0(?=[0-7]+$)/, "0o"));
-  if (!Number.isFinite(size)) return undefined;
-  return text.startsWith("-") ? 0 - size : size;
+  const magnitude = Number(digits.replace(/^0(?=[0-7]+$)/, "0o"));
+  if (!Number.isFinite(magnitude)) return undefined;
+  return text.startsWith("-") ? 0 - magnitude : magnitude;
 }

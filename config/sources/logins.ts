@@ -20,7 +20,7 @@ export function loginsOf(spec: Spec): {
   readonly bastion: SshLogin | undefined;
 } {
   const { ssh } = spec;
-  const keyOf = knownKeys(ssh, hostsOf(spec));
+  const keyOf = hostKeyFinder(ssh, hostsOf(spec));
   const bastion = bastionOf(ssh);
   const login = (host: HostSpec): SshLogin => {
     const server = sshServerOf(ssh, host);
@@ -43,7 +43,7 @@ export function hostKeyProblems({
   const unreadable = whyUnreadable(ssh.knownHosts);
   if (unreadable === tooLarge(ssh.knownHosts))
     return [{ path: "ssh.knownHosts", message: unreadable }];
-  const keyOf = knownKeys(
+  const keyOf = hostKeyFinder(
     ssh,
     hosts.map(({ host }) => host),
   );
@@ -91,9 +91,9 @@ export function keyScan(
 /** Where a host is reached by SSH. */
 export function sshServerOf(
   ssh: Spec["ssh"],
-  { address, ssh: own }: HostSpec,
+  { address, ssh: hostSsh }: HostSpec,
 ): Pick<SshLogin, "host" | "port"> {
-  return { host: own?.host ?? address, port: own?.port ?? ssh.port };
+  return { host: hostSsh?.host ?? address, port: hostSsh?.port ?? ssh.port };
 }
 
 /** With `trustOnFirstUse` it is not read: providers give new machines the addresses of old ones, whose keys may still be there. */
@@ -102,7 +102,7 @@ function usesKnownHosts({ checkHostKeys, trustOnFirstUse }: Spec["ssh"]): boolea
 }
 
 /** Looks up the jump host, and the hosts without a key in the stack file, in known_hosts. */
-function knownKeys(
+function hostKeyFinder(
   ssh: Spec["ssh"],
   hosts: readonly HostSpec[],
 ): (server: Pick<SshLogin, "host" | "port">) => string | undefined {

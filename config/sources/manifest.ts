@@ -52,19 +52,20 @@ const knownDocuments = new Map<string, KnownDocument>();
 export function readManifest(text: string): Manifest {
   const objects: ManifestObject[] = [];
   const faults: ManifestFault[] = [];
-  let before = 0;
+  let linesBefore = 0;
   let size = 0;
   for (const document of documentsOf(text)) {
-    const read = known(document);
-    size += read.size;
+    const parsed = parseCached(document);
+    size += parsed.size;
     // The limit is for the whole text, which may have thousands of documents.
     if (exceedsAliasLimit(size, text.length)) {
-      faults.push({ line: before + 1, message: new ExcessiveAliases().reason });
+      faults.push({ line: linesBefore + 1, message: new ExcessiveAliases().reason });
       return { objects: [], faults };
     }
-    for (const one of read.objects) objects.push({ ...one, line: before + one.line });
-    for (const one of read.faults) faults.push({ ...one, line: before + one.line });
-    for (let at = -1; (at = document.indexOf("\n", at + 1)) >= 0;) before += 1;
+    for (const object of parsed.objects)
+      objects.push({ ...object, line: linesBefore + object.line });
+    for (const fault of parsed.faults) faults.push({ ...fault, line: linesBefore + fault.line });
+    for (let at = -1; (at = document.indexOf("\n", at + 1)) >= 0;) linesBefore += 1;
   }
   return { objects, faults };
 }
@@ -72,8 +73,8 @@ export function readManifest(text: string): Manifest {
 /** A manifest's objects in YAML 1.2, for which `0400` is 400 and `yes` is a text. The revisions in clusters are digests of these values. */
 export function valuesInYaml12(text: string): Tree[] {
   return documentsOf(text).flatMap((document) => {
-    const read = known(document);
-    return (read.isAmbiguous ? readDocument(document, yaml12) : read).objects.map(
+    const parsed = parseCached(document);
+    return (parsed.isAmbiguous ? readDocument(document, yaml12) : parsed).objects.map(
       ({ value }) => value,
     );
   });
@@ -84,17 +85,17 @@ function documentsOf(text: string): string[] {
   return text.split(/(?<=\n)(?=---)/);
 }
 
-function known(document: string): KnownDocument {
-  let read = knownDocuments.get(document);
-  if (read === undefined) {
+function parseCached(document: string): KnownDocument {
+  let parsed = knownDocuments.get(document);
+  if (parsed === undefined) {
     let isAmbiguous = false;
     const schema = yaml12.extend({ implicit: kubectlScalars(() => (isAmbiguous = true)) });
     const manifest = readDocument(document, schema);
     const values = manifest.objects.map(({ value }) => value);
-    read = { ...manifest, isAmbiguous, size: document.includes("*") ? expandedSize(values) : 0 };
-    knownDocuments.set(document, read);
+    parsed = { ...manifest, isAmbiguous, size: document.includes("*") ? expandedSize(values) : 0 };
+    knownDocuments.set(document, parsed);
   }
-  return read;
+  return parsed;
 }
 
 function readDocument(document: string, schema: Schema): Manifest {
@@ -107,23 +108,23 @@ function readDocument(document: string, schema: Schema): Manifest {
     }
     // A template whose loop has no entries leaves `items:` without a value.
     if (isTree(value) && value["items"] === null && matches(value["kind"], /List$/)) return;
-    const found = objectOf(value, line);
-    if (typeof found === "string") faults.push({ line, message: found });
-    else objects.push(found);
+    const objectOrFault = objectOf(value, line);
+    if (typeof objectOrFault === "string") faults.push({ line, message: objectOrFault });
+    else objects.push(objectOrFault);
   };
   const lines = document.split("\n");
-  const line = 1 + lines.findIndex((one) => !/^(---)?\s*(#|$)/.test(one));
+  const line = 1 + lines.findIndex((text) => !/^(---)?\s*(#|$)/.test(text));
   if (/^---[ \t]*[^\s#]/.test(document)) {
     faults.push({ line: 1, message: "only a comment may follow --- in its line" });
   } else if (document.includes("\ufffd")) {
-    const at = 1 + lines.findIndex((one) => one.includes("\ufffd"));
+    const at = 1 + lines.findIndex((text) => text.includes("\ufffd"));
     faults.push({ line: at, message: "has an unknown character; save the file as UTF-8" });
   } else {
     try {
       // Like kubectl, this accepts a key that is there twice.
       const values = loadYamlDocuments(document, { schema, json: true });
       // Of files that were joined without the line, kubectl would only read one object, and the others would be pruned.
-      if (values.length > 1 || lines.filter((one) => one.startsWith("apiVersion:")).length > 1) {
+      if (values.length > 1 || lines.filter((text) => text.startsWith("apiVersion:")).length > 1) {
         faults.push({ line, message: "separate objects by a line ---" });
       } else if (values[0] !== null && values[0] !== undefined) add(values[0], line);
     } catch (error) {
@@ -160,7 +161,7 @@ const hidden = "[secret]";
 const publicKeys = ["apiVersion", "kind", "metadata", "type", "immutable"];
 
 function mapValues(tree: Tree, convert: (value: unknown, key: string) => unknown): Tree {
-  return Object.fromEntries(Object.entries(tree).map(([key, one]) => [key, convert(one, key)]));
+  return Object.fromEntries(Object.entries(tree).map(([key, value]) => [key, convert(value, key)]));
 }
 
 /** @returns the object, or what is wrong with it. */
@@ -171,9 +172,12 @@ function objectOf(value: unknown, line: number): ManifestObject | string {
     return "an object needs an apiVersion and a kind, such as apps/v1 and Deployment; render a chart or a template first";
   }
   if (apiVersion.startsWith("kustomize.")) return "render this with `kubectl kustomize` first";
-  const { name, namespace: given } = isTree(metadata) ? metadata : ({} as Tree);
+  const { name, namespace: writtenNamespace } = isTree(metadata) ? metadata : ({} as Tree);
   if (!matches(name, /^[^\s/%]+( [^\s/%]+)*$/)) return `the ${kind} needs a metadata.name, as text`;
-  const namespace = given === undefined || given === null || given === "" ? "default" : given;
+  const namespace =
+    writtenNamespace === undefined || writtenNamespace === null || writtenNamespace === ""
+      ? "default"
+      : writtenNamespace;
   if (!matches(namespace, /^[a-z0-9][a-z0-9-]*$/)) {
     return `the namespace of the ${kind} ${name} must be a DNS label, as text`;
   }
@@ -185,14 +189,17 @@ function objectOf(value: unknown, line: number): ManifestObject | string {
 
 /** What the API says of a Secret is not shown, so its most frequent reasons are found here. */
 function secretFault({ data, stringData, sops }: Tree): string | undefined {
-  const all = (values: unknown, pattern: RegExp): boolean =>
+  const allMatch = (values: unknown, pattern: RegExp): boolean =>
     values === undefined ||
     values === null ||
-    (isTree(values) && Object.values(values).every((one) => one === null || matches(one, pattern)));
+    (isTree(values) &&
+      Object.values(values).every((value) => value === null || matches(value, pattern)));
   if (sops !== undefined) return "is encrypted with SOPS; decrypt the file before the run";
-  if (!all(data, /^[A-Za-z0-9+/=\r\n]*$/))
+  if (!allMatch(data, /^[A-Za-z0-9+/=\r\n]*$/))
     return "needs base64 in `data`; text goes in `stringData`";
-  return all(stringData, /^/) ? undefined : "needs texts in `stringData`; put numbers in quotes";
+  return allMatch(stringData, /^/)
+    ? undefined
+    : "needs texts in `stringData`; put numbers in quotes";
 }
 
 function matches(value: unknown, pattern: RegExp): value is string {

@@ -43,7 +43,7 @@ export function pathOf(file: string): string {
 /** Reads the secret `pki`, and leaves out what has mistakes. */
 export function parseOwnKeys(text: string | undefined): ReadonlyMap<OwnKeyName, OwnKey> {
   return new Map(
-    read(filesIn(text) ?? {}).pairs.map(({ name, key, certificate }) => {
+    parsePairs(filesIn(text) ?? {}).pairs.map(({ name, key, certificate }) => {
       const publicPart =
         certificate ?? createPublicKey(key).export({ type: "spki", format: "pem" });
       return [name, { privateKey: privateKeyText(key), publicPart: publicPart.toString() }];
@@ -72,14 +72,14 @@ export function ownKeysProblems(file: StackFile, topology?: EtcdTopology): Probl
   }
   const isExisting = topology ? topology === "existing" : etcdAccessFiles.key in files;
   const ofEtcd = etcdNameProblems(Object.keys(files), isExisting);
-  const others = Object.keys(files).filter((one) => !etcdNames(isExisting).includes(one));
+  const others = Object.keys(files).filter((name) => !etcdNames(isExisting).includes(name));
   const ofEntries = [...ofEtcd, ...nameProblems(others), ...plainKeyProblems(file)];
   if (isUnread) return ofEntries;
-  const { pairs, problems } = read(files);
+  const { pairs, problems } = parsePairs(files);
   const authorities = pairs.filter(isAuthority);
-  const unfit = authorities.flatMap((one, i) => {
-    const message = mistakeOf(one) ?? overlapOf(one, authorities.slice(0, i));
-    return message === undefined ? [] : [{ path: pathOf(`${one.name}.crt`), message }];
+  const unfit = authorities.flatMap((authority, i) => {
+    const message = authorityMistakeOf(authority) ?? overlapOf(authority, authorities.slice(0, i));
+    return message === undefined ? [] : [{ path: pathOf(`${authority.name}.crt`), message }];
   });
   const ofSecrets = encryptionKeyProblems(files[encryptionKeyFile], pathOf(encryptionKeyFile));
   return [...ofEntries, ...problems, ...unfit, ...ofSecrets];
@@ -88,7 +88,7 @@ export function ownKeysProblems(file: StackFile, topology?: EtcdTopology): Probl
 /** Warnings of CAs in their last year. Getting a renewed certificate may take longer than the notice that `status` and the alerts give. */
 export function ownKeysWarnings(file: StackFile): string[] {
   const inAYear = Date.now() + 365 * 24 * 3_600_000;
-  return read(filesIn(file.pki) ?? {})
+  return parsePairs(filesIn(file.pki) ?? {})
     .pairs.filter(isAuthority)
     .filter(({ certificate }) => Date.parse(certificate.validTo) < inAYear)
     .map(
@@ -100,13 +100,13 @@ export function ownKeysWarnings(file: StackFile): string[] {
 /** The texts of the secret, by the names of their files. */
 export type Files = Readonly<Record<string, string>>;
 
-interface Pair {
+interface KeyPair {
   readonly name: OwnKeyName;
   readonly key: KeyObject;
   readonly certificate?: X509Certificate;
 }
 
-function isAuthority(pair: Pair): pair is Required<Pair> {
+function isAuthority(pair: KeyPair): pair is Required<KeyPair> {
   return pair.certificate !== undefined;
 }
 
@@ -129,20 +129,20 @@ function etcdNames(isExisting: boolean): readonly string[] {
   ];
 }
 
-function etcdNameProblems(given: readonly string[], isExisting: boolean): Problem[] {
+function etcdNameProblems(fileNames: readonly string[], isExisting: boolean): Problem[] {
   const unwanted = isExisting ? ["etcd/ca.key"] : etcdNames(false);
   const why = isExisting ? "is not needed for an existing etcd" : "is only for an existing etcd";
   return unwanted
-    .filter((file) => given.includes(file))
+    .filter((file) => fileNames.includes(file))
     .map((file) => ({
       path: pathOf(file),
       message: `${why}; remove it`,
     }));
 }
 
-function nameProblems(given: readonly string[]): Problem[] {
+function nameProblems(fileNames: readonly string[]): Problem[] {
   const known = ownKeyNames.flatMap(filesOf);
-  const unknown = given
+  const unknown = fileNames
     .filter((file) => !known.includes(file) && file !== encryptionKeyFile)
     .map((file) => ({
       // A name that is no file's may be a key in the wrong place.
@@ -151,8 +151,8 @@ function nameProblems(given: readonly string[]): Problem[] {
     }));
   const missing = authorityNames
     .map(filesOf)
-    .filter((pair) => pair.some((file) => given.includes(file)))
-    .flatMap((pair) => pair.filter((file) => !given.includes(file)))
+    .filter((pair) => pair.some((file) => fileNames.includes(file)))
+    .flatMap((pair) => pair.filter((file) => !fileNames.includes(file)))
     .map((file) => ({
       path: pathOf(file),
       message: `is missing: a CA needs its certificate and its key; run ${setting(file)}`,
@@ -177,8 +177,8 @@ function plainKeyProblems({ text, encryptedKeys }: StackFile): Problem[] {
   );
 }
 
-function read(files: Files): { readonly pairs: Pair[]; readonly problems: Problem[] } {
-  const pairs: Pair[] = [];
+function parsePairs(files: Files): { readonly pairs: KeyPair[]; readonly problems: Problem[] } {
+  const pairs: KeyPair[] = [];
   const problems: Problem[] = [];
   for (const name of ownKeyNames) {
     const keyFile = `${name}.key`;
@@ -194,9 +194,9 @@ function read(files: Files): { readonly pairs: Pair[]; readonly problems: Proble
     const chain = certificatesIn(files[certificateFile] ?? "");
     if ("mistake" in chain) problems.push({ path, message: chain.mistake });
     if ("mistake" in key || "mistake" in chain) continue;
-    const own = certificateOf(key.value, chain.value, keyFile);
-    if ("mistake" in own) problems.push({ path, message: own.mistake });
-    else pairs.push({ name, key: key.value, certificate: own.value });
+    const matching = certificateOf(key.value, chain.value, keyFile);
+    if ("mistake" in matching) problems.push({ path, message: matching.mistake });
+    else pairs.push({ name, key: key.value, certificate: matching.value });
   }
   return { pairs, problems };
 }
@@ -207,15 +207,17 @@ function certificateOf(
   chain: readonly X509Certificate[],
   keyFile: string,
 ): Parsed<X509Certificate> {
-  const value = chain.find((one) => one.checkPrivateKey(key));
+  const value = chain.find((certificate) => certificate.checkPrivateKey(key));
   if (value === undefined) return { mistake: `is not the certificate of ${keyFile}; set a pair` };
   // The root's key in place of the intermediate CA's would go to every control plane.
-  const isHigherUp = chain.some((one) => !one.checkPrivateKey(key) && one.verify(value.publicKey));
+  const isHigherUp = chain.some(
+    (certificate) => !certificate.checkPrivateKey(key) && certificate.verify(value.publicKey),
+  );
   const mistake = `is a chain, and ${keyFile} belongs to a CA higher up in it; set the key of the lowest one`;
   return isHigherUp ? { mistake } : { value };
 }
 
-function mistakeOf({ name, certificate }: Required<Pair>): string | undefined {
+function authorityMistakeOf({ name, certificate }: Required<KeyPair>): string | undefined {
   const { ca, validFrom, validTo } = certificate;
   // OpenSSL takes both extensions into account for this flag.
   if (!ca) {
@@ -234,10 +236,15 @@ function mistakeOf({ name, certificate }: Required<Pair>): string | undefined {
 }
 
 /** With one CA for two purposes, every kubelet could read etcd, for example. */
-function overlapOf(own: Required<Pair>, others: readonly Required<Pair>[]): string | undefined {
-  const vouches = (one: Required<Pair>, { certificate }: Required<Pair>): boolean =>
-    certificate.checkPrivateKey(one.key) || certificate.verify(one.certificate.publicKey);
-  const other = others.find((one) => vouches(one, own) || vouches(own, one));
+function overlapOf(
+  authority: Required<KeyPair>,
+  others: readonly Required<KeyPair>[],
+): string | undefined {
+  const vouches = (issuer: Required<KeyPair>, { certificate }: Required<KeyPair>): boolean =>
+    certificate.checkPrivateKey(issuer.key) || certificate.verify(issuer.certificate.publicKey);
+  const other = others.find(
+    (candidate) => vouches(candidate, authority) || vouches(authority, candidate),
+  );
   return (
     other &&
     `has the same key as ${other.name}.crt, or one has issued the other, so the clients of one would pass for those of the other; use separate CAs, which may have the same root`

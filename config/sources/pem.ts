@@ -3,7 +3,7 @@ import { createPrivateKey, X509Certificate, type KeyObject } from "node:crypto";
 /** What a text in PEM has, or what is wrong with it. A mistake never quotes the text. */
 export type Parsed<T> = { readonly value: T } | { readonly mistake: string };
 
-const fewestRsaBits = 2048;
+const minRsaBits = 2048;
 /** P-256, P-384 and P-521: Kubernetes signs with no others. */
 const curves = ["prime256v1", "secp384r1", "secp521r1"];
 
@@ -22,8 +22,8 @@ export function privateKeyIn(text: string): Parsed<KeyObject> {
   }
   const { modulusLength = 0, namedCurve = "" } = key.asymmetricKeyDetails ?? {};
   if (key.asymmetricKeyType === "rsa") {
-    if (modulusLength >= fewestRsaBits) return { value: key };
-    return { mistake: `is too weak, with ${modulusLength} bits; use at least ${fewestRsaBits}` };
+    if (modulusLength >= minRsaBits) return { value: key };
+    return { mistake: `is too weak, with ${modulusLength} bits; use at least ${minRsaBits}` };
   }
   if (!curves.includes(namedCurve)) {
     const kind = namedCurve || key.asymmetricKeyType;
@@ -60,7 +60,7 @@ export function allowsUsages(
 ): boolean {
   // Node's types do not say that there may be none.
   const allowed = (certificate.keyUsage as readonly string[] | undefined) ?? [usages.any];
-  return allowed.includes(usages.any) || needed.every((one) => allowed.includes(usages[one]));
+  return allowed.includes(usages.any) || needed.every((usage) => allowed.includes(usages[usage]));
 }
 
 function blocksIn(text: string, label: string): readonly string[] {

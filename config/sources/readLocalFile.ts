@@ -34,16 +34,16 @@ export function tooLarge(file: string): string {
   return `${file} has more than ${limits.fileBytes / 1024 ** 2} MiB; check that it is the right file`;
 }
 
-let baseFolder = "";
+let baseDirectory = "";
 
 /** Lets relative paths begin in this folder instead of the current one. Changing that one would also move the files that a command writes. */
-export function resolvePathsFrom(folder: string): void {
-  baseFolder = folder;
+export function resolvePathsFrom(directory: string): void {
+  baseDirectory = directory;
 }
 
 /** The absolute path of a file that the stack file names. A leading `~/` is the home directory. */
 export function absolutePath(file: string): string {
-  return resolve(baseFolder, file.replace(/^~(?=\/)/, homedir()));
+  return resolve(baseDirectory, file.replace(/^~(?=\/)/, homedir()));
 }
 
 /** Reads a file up to the limit, because the size of a pipe or a device is not known before. */

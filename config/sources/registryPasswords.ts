@@ -16,10 +16,11 @@ export function registryPasswordsProblems(
   registries: readonly RegistrySpec[],
   text: string | undefined,
 ): Problem[] {
-  const set = (host: string): string => `\`kubeadm-ha set-secret registryPasswords ${host}\``;
+  const setCommand = (host: string): string =>
+    `\`kubeadm-ha set-secret registryPasswords ${host}\``;
   const secret = namedTextsIn(text);
   if (secret === undefined) {
-    const message = `must have a password for each host; remove it, and add each password with ${set("HOST")}`;
+    const message = `must have a password for each host; remove it, and add each password with ${setCommand("HOST")}`;
     return [{ path: "registryPasswords", message }];
   }
   const missing = registries.flatMap((entry, i) => {
@@ -30,7 +31,7 @@ export function registryPasswordsProblems(
       expiry === undefined
         ? "run"
         : `${expiry}, so ${useCredentialProvider}; or for a short trial, run`;
-    const message = `has no password in the secret registryPasswords; ${fix} ${set(host)}`;
+    const message = `has no password in the secret registryPasswords; ${fix} ${setCommand(host)}`;
     return [{ path: `registries[${i}].username`, message }];
   });
   const unused = Object.keys(secret)

@@ -103,8 +103,8 @@ function openSshFields(base64: string): Buffer[] {
   if (blob.toString("latin1", 0, magic.length) !== magic) return [];
   const head = fieldsIn(blob, magic.length).slice(0, 3);
   // The number of keys stands between the options and the public key.
-  const keys = head.reduce((end, { length }) => end + 4 + length, magic.length + 4);
-  return head.length < 3 ? head : [...head, ...fieldsIn(blob, keys)];
+  const keysOffset = head.reduce((end, { length }) => end + 4 + length, magic.length + 4);
+  return head.length < 3 ? head : [...head, ...fieldsIn(blob, keysOffset)];
 }
 
 /** The whole fields from a position on. Each has its length in front of it, so a missing line shows. */

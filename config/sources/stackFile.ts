@@ -72,7 +72,8 @@ export function splitSecrets<T>(all: Readonly<Record<string, T>>): {
   readonly secrets: Partial<Record<SecretKey, T>>;
   readonly settings: Record<string, T>;
 } {
-  const isSecret = ([key]: [string, T]): boolean => secretKeys.some((one) => one === key);
+  const isSecret = ([key]: [string, T]): boolean =>
+    secretKeys.some((secretKey) => secretKey === key);
   const entries = Object.entries(all);
   return {
     secrets: Object.fromEntries(entries.filter(isSecret)),

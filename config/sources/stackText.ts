@@ -38,7 +38,8 @@ export function parseStackText(text: string, project: string): StackText | undef
 
 /** The setting that a key means, in any of Pulumi's three spellings; `undefined` for a key of another project. */
 export function settingOf(key: string, project: string): string | undefined {
-  const prefix = [`${project}:config:`, `${project}:`].find((one) => key.startsWith(one)) ?? "";
+  const prefix =
+    [`${project}:config:`, `${project}:`].find((candidate) => key.startsWith(candidate)) ?? "";
   const name = key.slice(prefix.length);
   return name.includes(":") ? undefined : name;
 }
@@ -62,21 +63,24 @@ export function isSourceOf(
   return (
     hasNoOthers &&
     [...written].every(
-      ([name, values]) => name in passed && values.some((value) => isIn(value, passed[name])),
+      ([name, values]) =>
+        name in passed && values.some((value) => matchesPassed(value, passed[name])),
     )
   );
 }
 
 /** Of single values only texts are compared: Pulumi's YAML library reads some numbers, booleans and dates differently. */
-function isIn(written: unknown, passed: unknown): boolean {
+function matchesPassed(written: unknown, passed: unknown): boolean {
   if (Array.isArray(written)) {
     return (
       Array.isArray(passed) &&
       passed.length === written.length &&
-      written.every((entry, i) => isIn(entry, passed[i]))
+      written.every((entry, i) => matchesPassed(entry, passed[i]))
     );
   }
   if (typeof written === "string") return typeof passed !== "string" || written === passed;
   const entries = Object.entries(asTree(written));
-  return entries.every(([key, value]) => key === "secure" || isIn(value, asTree(passed)[key]));
+  return entries.every(
+    ([key, value]) => key === "secure" || matchesPassed(value, asTree(passed)[key]),
+  );
 }

@@ -24,15 +24,15 @@ export const quoteAdvice =
   "put the value in quotes if the `!` belongs to it, and otherwise remove the tag";
 
 /** The tags that Go's YAML library, and so Pulumi, applies. */
-const applied = /^tag:yaml\.org,2002:(str|int|float|bool|null|timestamp|binary|map|seq|merge)$/;
+const knownTags = /^tag:yaml\.org,2002:(str|int|float|bool|null|timestamp|binary|map|seq|merge)$/;
 
 /** The tags in a text's first document that Go's library drops. */
 export function droppedTags(text: string): DroppedTag[] {
   if (!text.includes("!")) return [];
-  const found: DroppedTag[] = [];
+  const tags: DroppedTag[] = [];
   visit(parseDocument(text, { logLevel: "silent", uniqueKeys: false }), {
     Value(_, node, parents) {
-      if (node.tag === undefined || applied.test(node.tag)) return;
+      if (node.tag === undefined || knownTags.test(node.tag)) return;
       const chain = [...parents, node];
       const keys = chain.flatMap((parent, i): (string | number)[] => {
         if (isSeq(parent)) return i < parents.length ? [parent.items.indexOf(chain[i + 1])] : [];
@@ -40,7 +40,7 @@ export function droppedTags(text: string): DroppedTag[] {
       });
       // A node begins after its tag, and a list or a map may begin in the next line.
       const before = text.slice(0, text.lastIndexOf("!", (node.range?.[0] ?? 0) - 1));
-      found.push({
+      tags.push({
         line: before.split(/\r\n?|\n/).length,
         keys,
         value: isScalar(node) ? node.source : undefined,
@@ -48,5 +48,5 @@ export function droppedTags(text: string): DroppedTag[] {
       });
     },
   });
-  return found;
+  return tags;
 }
