@@ -1,4 +1,5 @@
-// All that a run must know of an add-on's objects. Reading megabytes of CRDs takes seconds, so the cache keeps this of a chart.
+// Summarizes an add-on's manifest: the identity and the digest of each object and hook, and a version without secrets for the preview.
+// Parsing megabytes of CRDs takes seconds, so the cache of charts stores this summary.
 import { sha256Of } from "../common/sha256";
 import { isTree, valueAt, type Tree } from "../common/tree";
 import type { GroupKind } from "../facts/kinds";
@@ -15,19 +16,19 @@ import {
 } from "./addons";
 import { withoutSecretData, type ManifestObject } from "./manifest";
 
-/** What only some objects have. */
+/** The properties that only some objects have. */
 export interface ObjectTraits {
   /** The kind that a CRD defines. */
   readonly defines?: GroupKind & { readonly isClusterScoped: boolean };
-  /** Whether it has the annotation `helm.sh/resource-policy: keep`. */
+  /** Whether the object has the annotation `helm.sh/resource-policy: keep`. */
   readonly isKept?: true;
-  /** Whether it makes another program than `metricsServer` serve the API of `kubectl top`. */
+  /** Whether the object makes another program than `metricsServer` serve the API of `kubectl top`. */
   readonly takesMetricsApi?: true;
 }
 
 /**
- * An object as the state has it. The `namespace` is the one that hosts give it, also if its kind has none. The `digest` covers a Secret's
- * values, which could be guessed from it: compare it, and never show it.
+ * An object as Pulumi's state lists it. The `namespace` is the one that hosts apply it in, even if its kind has no namespaces. The `digest`
+ * covers a Secret's values, which could be guessed from it: compare it, and never show it.
  */
 export type ListedObject = readonly [
   apiVersion: string,
@@ -43,7 +44,7 @@ export interface AddonContents {
   readonly objects: readonly ListedObject[];
   /** The hooks of each event that has any, in the order in which they run. */
   readonly hooks: Readonly<Partial<Record<HookEvent, readonly ListedObject[]>>>;
-  /** What its CRDs serve, as `GROUP/VERSION` and `GROUP/VERSION/KIND`. */
+  /** What the add-on's CRDs serve, as `GROUP/VERSION` and `GROUP/VERSION/KIND`. */
   readonly apis: readonly string[];
   /** What a preview shows: the objects as `manifest`, and the hooks by event, without the values of Secrets and without large schemas. */
   readonly shown: Readonly<Record<string, readonly unknown[]>>;
@@ -55,7 +56,7 @@ const longestSchema = 2000;
 /**
  * Reads an add-on's manifest and hooks.
  *
- * @param shown of a chart with secret values, its rendering with stand-ins.
+ * @param shown the add-on for the preview. For a chart with secret values, that is its rendering with stand-ins.
  */
 export function readContents(addon: Addon, shown = addon): AddonContents {
   const partsOf = (source: Addon): [string, ManifestObject[]][] => [
@@ -81,7 +82,7 @@ export function readContents(addon: Addon, shown = addon): AddonContents {
 
 const contentsByText = new Map<string, AddonContents>();
 
-/** {@link readContents} for an add-on that several parts of a run ask for: each text is read once. */
+/** {@link readContents} with a cache in memory, because several parts of a run ask for the same add-on. */
 export function knownContents(addon: Addon): AddonContents {
   const { namespace, skippedHooks, manifest, release } = addon;
   const key = JSON.stringify([namespace, skippedHooks, manifest, release?.hooks]);
@@ -91,7 +92,7 @@ export function knownContents(addon: Addon): AddonContents {
 }
 
 /**
- * An object's entry in a list.
+ * Reduces an object to its {@link ListedObject}.
  *
  * @param ignoredKeys fields that do not count for its digest.
  */

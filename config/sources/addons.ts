@@ -1,3 +1,5 @@
+// Reads the stack file's add-ons, and answers questions about their objects. An add-on is a manifest that `pulumi up` applies to the
+// cluster: from a file, from the stack file itself, or rendered from a Helm chart.
 import { isTree, valueAt } from "../common/tree";
 import { clusterScopedKinds, isCustom, type GroupKind } from "../facts/kinds";
 import type { Spec } from "../schema/spec";
@@ -7,19 +9,19 @@ import { readLocalFile } from "./readLocalFile";
 /** An add-on. Hosts get it in this form. */
 export interface Addon {
   readonly name: string;
-  /** Its text; empty if its file cannot be read. */
+  /** The manifest's text; empty if its file cannot be read. */
   readonly manifest: string;
-  /** Where its objects go that name no namespace. Default: `default`. */
+  /** The namespace for objects that name none. Default: `default`. */
   readonly namespace?: string;
   /** Objects whose annotation `helm.sh/hook` has one of these values are not applied. Default: none. */
   readonly skippedHooks?: readonly string[];
-  /** Whether it is only installed if it is missing, and then left to another owner. Default: false. */
+  /** Whether the add-on is only installed if it is missing, and then left to another owner. Default: false. */
   readonly bootstrap?: true;
-  /** Whether the step waits until its workloads are ready. Default: false. */
+  /** Whether the step waits until the add-on's workloads are ready. Default: false. */
   readonly wait?: true;
-  /** The limit of that wait, and of each hook. Default: the step's. */
+  /** The time limit of that wait, and of each hook. Default: the step's own limit. */
   readonly timeoutSeconds?: number;
-  /** Only for a chart, whose `manifest` has no hooks. */
+  /** The Helm release, if the add-on is a chart. A chart's hooks are here, and not in `manifest`. */
   readonly release?: Release;
 }
 
@@ -38,23 +40,23 @@ export type HookEvent = (typeof hookEvents)[number];
 /** What a chart has beside its objects. */
 export interface Release {
   readonly name: string;
-  /** A digest of its objects and of the hooks of {@link changeEvents}. Secret values could be guessed from it: compare it, and never show it. */
+  /** A digest of the objects and of the hooks of {@link changeEvents}. Secrets could be guessed from it: compare it, and never show it. */
   readonly revision: string;
-  /** For each event that has hooks, a manifest with them in the order in which they run. Hooks that will not run have only a kind and a name. */
+  /** For each event, a manifest of its hooks in the order in which they run. Hooks that will not run have only a kind and a name. */
   readonly hooks: Readonly<Partial<Record<HookEvent, string>>>;
   /** Whether the hooks of {@link uninstallEvents} run when the release is removed. Default: false. */
   readonly uninstallHooks?: true;
-  /** The entries of `chartSecrets` that it was rendered with. If it has any, no field of its objects may be shown but their names. */
+  /** The values of `chartSecrets` that the chart was rendered with. If there are any, only the names of its objects may be shown. */
   readonly secrets: readonly string[];
 }
 
-/** Helm's events that are no part of an installation or an upgrade. */
+/** Helm's events that are not part of an installation or an upgrade. */
 const otherEvents = /^((pre|post)-(delete|rollback)|test(-success|-failure)?)$/i;
 
 /**
  * The add-ons of the stack file, in its order.
  *
- * @param rendered gives the chart of an add-on by that add-on's name. Default: a chart has no objects.
+ * @param rendered gives an add-on's rendered chart, by the add-on's name. Without it, a chart has no objects.
  */
 export function addonsOf(
   { addons }: Pick<Spec, "addons">,
@@ -114,7 +116,7 @@ export function namesNamespace({ value }: ManifestObject): boolean {
   return Boolean(valueAt(value, "metadata.namespace"));
 }
 
-/** Whether a kind is known to have no namespaces. For a custom resource, that takes its CRD among the objects. */
+/** Whether a kind is known to have no namespaces. For a custom resource, that is only known if its CRD is among the objects. */
 function isClusterScoped(type: GroupKind, objects: readonly ManifestObject[]): boolean {
   if (!isCustom(type)) return clusterScopedKinds.includes(type.kind);
   return objects.some((object) => {

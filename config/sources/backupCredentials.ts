@@ -1,14 +1,15 @@
+// Parses and checks the secret `backupCredentials`, a .env file with restic's password and keys for the repository of etcd's backups.
 import type { Problem } from "../common/problem";
 import type { Spec } from "../schema/spec";
 
 /** Environment variables for restic, by name. All values are secret. */
 export type BackupCredentials = Readonly<Record<string, string>>;
 
-/** `NAME=`, a value in quotes if there is one, and the rest of its last line; or any other line. */
+/** Matches `NAME=`, then a quoted value if there is one, then the rest of the line. Any other line matches as a rest without a name. */
 const entryPattern =
   /^(?:[ \t]*(?:export[ \t]+)?([A-Za-z_]\w*)[ \t]*=(?:[ \t]*(["'`])([^]*?)\2)?)?(.*)$/gm;
 
-/** Node's `parseEnv` does not do: it silently ends a value at a `#` or at an inner quote, and skips what it cannot read. */
+/** Node's `parseEnv` is no option: it silently ends a value at a `#` or at an inner quote, and skips what it cannot read. */
 function parseEnvFile(secret = ""): { credentials: BackupCredentials; mistakes: string[] } {
   const text = secret.replace(/^\uFEFF|\r/g, "");
   const values = new Map<string, string>();
@@ -22,7 +23,7 @@ function parseEnvFile(secret = ""): { credentials: BackupCredentials; mistakes: 
     } else if (quoted === undefined) {
       values.set(name, rest.replace(/[ \t]#.*/, "").trim());
     } else {
-      // Keys are often written on one line. A password is what the user has saved.
+      // A key is often written on one line, with \n. The password must stay exactly as the user has saved it.
       const hasEscapes = quote === '"' && name !== "RESTIC_PASSWORD";
       values.set(name, hasEscapes ? quoted.replaceAll("\\n", "\n") : quoted);
       if (isComment) continue;
@@ -58,10 +59,8 @@ export function backupCredentialsProblems(
     return [{ path, message }];
   }
   if (repository === undefined) return [];
-  const needed = [
-    "RESTIC_PASSWORD",
-    ...(repository.startsWith("sftp:") ? ["SFTP_PRIVATE_KEY"] : []),
-  ];
+  const needed = ["RESTIC_PASSWORD"];
+  if (repository.startsWith("sftp:")) needed.push("SFTP_PRIVATE_KEY");
   const missing = needed.filter((name) => !credentials[name]);
   if (missing.length === 0 && mistakes.length === 0) return [];
   const problem =

@@ -3,7 +3,7 @@ import { X509Certificate } from "node:crypto";
 import { readLocalFile } from "./readLocalFile";
 
 /**
- * The certificates of a file in PEM, without anything else that is in it, such as a key.
+ * Reads a registry's `caFile`, and returns only its certificates, in PEM. Anything else in the file, such as a key, is dropped.
  *
  * @returns `undefined` if the file cannot be read, or has no certificate or a damaged one.
  */

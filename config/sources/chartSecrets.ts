@@ -1,3 +1,4 @@
+// Reads and checks the secret `chartSecrets`, whose entries fill the placeholders `{{secret.NAME}}` in the values of Helm charts.
 import type { Problem } from "../common/problem";
 import { isTree } from "../common/tree";
 import type { ChartEntry } from "../facts/charts";
@@ -7,7 +8,7 @@ import { namedTextsIn } from "./namedTexts";
 /** The secret values of charts, by name. */
 export type ChartSecrets = Readonly<Record<string, string>>;
 
-/** What a chart gets in place of a secret. It is plain text in YAML, is valid base64, and has the length of a key for AES-256. */
+/** What a chart gets in place of a secret, for previews. It needs no quotes in YAML, is valid base64, and is as long as an AES-256 key. */
 export const standIn = "SecretOfTheStackThatIsNotShown00";
 
 /** Reads the secret `chartSecrets`. Without it, or if it is invalid, there are no values. */
@@ -20,7 +21,7 @@ export function secretNamesIn(values: unknown): string[] {
   return [...new Set(placeholdersIn(JSON.stringify(values ?? {}), "secret"))];
 }
 
-/** A copy of a chart's values with these secrets in place of their names. */
+/** Returns a copy of a chart's values in which these secrets fill their placeholders. */
 export function valuesWith(values: unknown, secrets: ChartSecrets): unknown {
   if (typeof values === "string") return withSecrets(values, secrets);
   if (Array.isArray(values)) return values.map((item) => valuesWith(item, secrets));

@@ -1,19 +1,21 @@
+// Reads and checks the user's files for the control plane nodes, such as an audit policy. They come from the setting `kubernetes.files`
+// and from the secret `secretFiles`.
 import { jsonIn } from "../common/json";
 import type { Problem } from "../common/problem";
 import type { Entry } from "../facts/ownSettings";
 import type { Spec } from "../schema/spec";
 import { fileTexts } from "../schema/values";
 
-/** The folder on control planes that has these files. Settings of Kubernetes' components name them with it. */
+/** The directory of these files on the control plane nodes. The components' arguments name the files with this path. */
 export const controlPlaneFilesPath = "/etc/kubernetes/files";
 
-/** The name of the one with the generated key for Secrets (components/scripts/control-plane/encryption.sh). */
+/** The name of the file with the generated key for Secrets (components/scripts/control-plane/encryption.sh). */
 export const encryptionFile = "kubeadm-ha-encryption.yaml";
 
-/** The contents of files on the control planes, by name. */
+/** The contents of files on the control plane nodes, by name. */
 export type ControlPlaneFiles = Readonly<Record<string, string>>;
 
-/** Reads the secret `secretFiles`, such as a configuration with encryption keys. Without it, or if it is invalid, there are no secret files. */
+/** Reads the secret `secretFiles`. Without it, or if it is invalid, there are no secret files. */
 export function parseSecretFiles(text: string | undefined): ControlPlaneFiles {
   return fileTexts.safeParse(jsonIn(text ?? "{}")).data ?? {};
 }
@@ -22,7 +24,7 @@ export function parseSecretFiles(text: string | undefined): ControlPlaneFiles {
  * Reports a secret that is not a set of files, and settings that name a file which does not exist. No message contains a value of the
  * secret.
  *
- * @param controlPlanes their own settings can name files too.
+ * @param controlPlanes the entries of the control plane nodes, whose own settings can name files, too.
  */
 export function controlPlaneFilesProblems(
   { files, cluster, patches }: Pick<Spec["kubernetes"], "files" | "cluster" | "patches">,

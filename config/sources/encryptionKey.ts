@@ -1,11 +1,12 @@
+// The key with which the API servers encrypt Secrets in etcd, if the user supplies it in the secret `pki`.
 import type { Problem } from "../common/problem";
 
-/** The entry of the secret `pki` with the key for Secrets. A stack that has lost its state cannot generate the same one again. */
+/** The name of the key's entry in `pki`. A stack that has lost its state cannot generate the same key again, and needs this entry. */
 export const encryptionKeyFile = "encryption.key";
 
 /**
- * The key in base64, as the API servers' configuration has it. A cluster that has replaced its key has several, the oldest first, which
- * are separated by spaces.
+ * Reads the key, in base64 as the API servers' configuration has it. A cluster that has rotated its key has several keys, the oldest
+ * first, with spaces between them.
  *
  * @returns `undefined` if the text is no such list.
  */
@@ -14,7 +15,7 @@ export function encryptionKeyIn(text = ""): string | undefined {
   return keys.every((key) => /^[A-Za-z0-9+/]{43}=$/.test(key)) ? keys.join(" ") : undefined;
 }
 
-/** Reports an entry that is no key. @param path where it is. */
+/** Reports an entry that is not a key. @param path the entry's path, for the message. */
 export function encryptionKeyProblems(text: string | undefined, path: string): Problem[] {
   if (text === undefined || encryptionKeyIn(text) !== undefined) return [];
   const message =

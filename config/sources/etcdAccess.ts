@@ -1,3 +1,5 @@
+// Reads and checks the CA, the client certificate and the key with which the API servers log in to an etcd that the user runs
+// (`etcd.topology: existing`). All three are entries of the secret `pki`.
 import type { X509Certificate } from "node:crypto";
 
 import type { Problem } from "../common/problem";
@@ -8,21 +10,21 @@ import type { StackFile } from "./stackFile";
 
 /** What the API servers need for an existing etcd, in PEM. Unlike the cluster's own keys, the user can replace all of it. */
 export interface EtcdAccess {
-  /** The CAs of etcd's servers. The client's certificate may be of another one. */
+  /** The CAs of etcd's servers. The client's certificate may be from another CA. */
   readonly authorities: string;
   /** The client's certificate, followed by its chain if one was given. */
   readonly certificate: string;
   readonly key: string;
 }
 
-/** Reads it from the secret `pki`; `undefined` if a file is missing or has a mistake. */
+/** Reads the three files from the secret `pki`; `undefined` if a file is missing or has a mistake. */
 export function parseEtcdAccess(text: string | undefined): EtcdAccess | undefined {
   const { authorities, chain, key } = parseAccessFiles(filesIn(text) ?? {});
   if (authorities.length === 0 || chain.length === 0 || key === undefined) return undefined;
   return { authorities: authorities.join(""), certificate: chain.join(""), key };
 }
 
-/** Reports files with which no API server would reach an existing etcd. Of an unread secret only the names count. */
+/** Reports files with which no API server would reach the etcd. If the secret is not decrypted, only the names of its files are checked. */
 export function etcdAccessProblems(file: StackFile): Problem[] {
   const isUnread = file.unreadSecrets?.includes("pki") === true;
   const files = filesIn(file.pki);
@@ -36,7 +38,7 @@ export function etcdAccessProblems(file: StackFile): Problem[] {
   if (isUnread) return missing;
   const { authorities, chain, problems } = parseAccessFiles(files);
   const [client] = chain;
-  // While a CA is replaced, a bundle has one that is not valid yet, or no longer.
+  // One valid CA is enough: while a CA is rotated, a bundle also has a CA that is not valid yet, or no longer.
   const validityMistakes = authorities.map(invalidityOf);
   const mistakes = [
     [
@@ -52,7 +54,7 @@ export function etcdAccessProblems(file: StackFile): Problem[] {
   ];
 }
 
-/** Warnings of certificates in their last 60 days. Nobody but the user can renew them. */
+/** Warns of certificates in their last 60 days. Nobody but the user can renew them. */
 export function etcdAccessWarnings(file: StackFile): string[] {
   const soon = Date.now() + 60 * 24 * 3_600_000;
   const { authorities, chain } = parseAccessFiles(filesIn(file.pki) ?? {});
@@ -70,7 +72,7 @@ export function etcdAccessWarnings(file: StackFile): string[] {
   ];
 }
 
-/** What is missing or has a mistake is left out. */
+/** A file that is missing or has a mistake is left out of the result. */
 function parseAccessFiles(files: Files): {
   readonly authorities: readonly X509Certificate[];
   readonly chain: readonly X509Certificate[];
@@ -94,7 +96,7 @@ function parseAccessFiles(files: Files): {
     const message = `is not the certificate of ${etcdAccessFiles.key}; set a pair`;
     problems.push({ path: pathOf(etcdAccessFiles.certificate), message });
   }
-  // Go takes the first certificate of a file for that of the key.
+  // Go expects the key's certificate to be the first in the file.
   const chain = client
     ? [client, ...clientCertificates.filter((certificate) => certificate !== client)]
     : [];

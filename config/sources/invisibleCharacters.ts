@@ -1,5 +1,5 @@
-// Text that is copied from a web page, a chat or a PDF often has characters that look like a space, or like nothing. YAML takes them for
-// letters.
+// Helps messages to show invisible characters in a stack file. Text that is copied from a web page, a chat or a PDF often has characters
+// that look like a space, or like nothing, and YAML takes them for letters.
 
 /** Spaces other than the ordinary one, and characters without a shape. */
 const invisible = /(?! )[\p{Z}\p{Cf}\p{Default_Ignorable_Code_Point}\u0085]/gu;

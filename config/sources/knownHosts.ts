@@ -15,8 +15,8 @@ export function knownHostsName(host: string, port: number): string {
  * `ssh` accepts any of a host's keys, but Pulumi's Command plugin takes exactly one. This returns the last one: if a machine was
  * reinstalled, that is the new key, which `ssh-keyscan >>` has appended.
  *
- * The file is read once, from its end, and a server that has its key is not looked for any more. Each hashed line has a salt of its own,
- * so it takes one hash for each server that is tried. That is one try if the lines are in the order of the servers.
+ * The file is read once, from its end, and a server whose key is found is not looked for any more. Each hashed line has a salt of its own,
+ * so it costs one hash for each server that is tried against it. The first try matches if the lines are in the order of the servers.
  *
  * @returns a line such as `ssh-ed25519 AAAA…` by {@link knownHostsName}, for the servers that have such a key in the file.
  */
@@ -58,7 +58,7 @@ export function findHostKey(knownHosts: string, host: string, port: number): str
   return findHostKeys(knownHosts, [{ host, port }]).get(knownHostsName(host, port));
 }
 
-/** The names that a line is for. They are in lowercase, as the stack file has them. */
+/** The names that a line's patterns match. The names must be in lowercase, as the stack file has them. */
 function namesMatching(patterns: string, names: ReadonlySet<string>): string[] {
   if (patterns.startsWith("|1|")) {
     const [, , salt = "", hash = ""] = patterns.split("|");

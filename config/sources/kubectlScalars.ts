@@ -1,11 +1,12 @@
-// kubectl reads YAML 1.1 with the library go-yaml v2, whose resolve.go decides what a value without quotes means.
+// Makes js-yaml read booleans and numbers as kubectl does: `yes` is true, and `0400` is 256. kubectl reads YAML 1.1 with the library
+// go-yaml v2, whose resolve.go decides what a value without quotes means.
 import { Type } from "js-yaml";
 
 const yes = /^(y|Y|yes|Yes|YES|on|On|ON|true|True|TRUE)$/;
 const no = /^(n|N|no|No|NO|off|Off|OFF|false|False|FALSE)$/;
 
 /**
- * kubectl's booleans and numbers, in place of those of YAML 1.2.
+ * Returns js-yaml's types for kubectl's booleans and numbers, which replace the types of YAML 1.2.
  *
  * @param onAmbiguous is called for each value that YAML 1.2 may read differently.
  */

@@ -1,3 +1,4 @@
+// Works out each host's SSH login (server, user and expected host key) from the stack file and the user's known_hosts file.
 import type { Problem } from "../common/problem";
 import { hostsOf, type HostEntry } from "../facts/topology";
 import type { HostSpec, Spec } from "../schema/spec";
@@ -77,7 +78,7 @@ function bastionOf({
 /**
  * The command that prints a host's key.
  *
- * @param bastion the jump host on which the command runs, if only that one can reach the host.
+ * @param bastion the jump host on which the command runs, if the host can only be reached from there.
  */
 export function keyScan(
   { host, port }: Pick<SshLogin, "host" | "port">,
@@ -96,7 +97,7 @@ export function sshServerOf(
   return { host: hostSsh?.host ?? address, port: hostSsh?.port ?? ssh.port };
 }
 
-/** With `trustOnFirstUse` it is not read: providers give new machines the addresses of old ones, whose keys may still be there. */
+/** `trustOnFirstUse` ignores known_hosts: providers give new machines the addresses of old machines, whose keys may still be in it. */
 function usesKnownHosts({ checkHostKeys, trustOnFirstUse }: Spec["ssh"]): boolean {
   return checkHostKeys && !trustOnFirstUse;
 }
@@ -114,7 +115,7 @@ function hostKeyFinder(
   return ({ host, port }) => keys.get(knownHostsName(host, port));
 }
 
-/** How one logs in to a host. */
+/** Returns the login of the host with this name. @throws Error if there is no such host. */
 export function loginOf(
   { logins }: { readonly logins: ReadonlyMap<string, SshLogin> },
   hostName: string,

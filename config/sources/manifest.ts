@@ -1,3 +1,5 @@
+// Parses a Kubernetes manifest as kubectl does, so that add-ons can be checked and planned without a cluster. It also hides the values of
+// Secrets, for previews.
 import { YAMLException, type Schema } from "js-yaml";
 
 import { isTree, type Tree } from "../common/tree";
@@ -14,12 +16,12 @@ import { yaml12 } from "./yamlSchemas";
 
 /** An object of Kubernetes in a manifest. */
 export interface ManifestObject {
-  /** Where its document begins. */
+  /** The line on which the object's document begins. */
   readonly line: number;
   readonly kind: string;
-  /** Its API group; empty for the core group. */
+  /** The object's API group; empty for the core group. */
   readonly group: string;
-  /** `default` if it names none, also for a kind without namespaces. */
+  /** The object's namespace; `default` if it names none, even for a kind without namespaces. */
   readonly namespace: string;
   readonly name: string;
   readonly value: Tree;
@@ -33,15 +35,16 @@ export interface ManifestFault {
 
 /** What a manifest has. */
 export interface Manifest {
-  /** With the items of a list in place of the list. */
+  /** The objects. A `List` is replaced by its items. */
   readonly objects: readonly ManifestObject[];
   readonly faults: readonly ManifestFault[];
 }
 
-/** One document of a manifest. The lines count from the document's first. */
+/** One parsed document of a manifest. Its line numbers count from the document's first line. */
 interface KnownDocument extends Manifest {
+  /** Whether the document has a value that kubectl and YAML 1.2 may read differently. */
   readonly isAmbiguous: boolean;
-  /** Of its objects, with their aliases written out. */
+  /** The size of the objects with their aliases written out. */
   readonly size: number;
 }
 
@@ -70,7 +73,7 @@ export function readManifest(text: string): Manifest {
   return { objects, faults };
 }
 
-/** A manifest's objects in YAML 1.2, for which `0400` is 400 and `yes` is a text. The revisions in clusters are digests of these values. */
+/** A manifest's objects in YAML 1.2, for which `0400` is 400 and `yes` is a text. The revisions of installed charts depend on this. */
 export function valuesInYaml12(text: string): Tree[] {
   return documentsOf(text).flatMap((document) => {
     const parsed = parseCached(document);
@@ -123,7 +126,7 @@ function readDocument(document: string, schema: Schema): Manifest {
     try {
       // Like kubectl, this accepts a key that is there twice.
       const values = loadYamlDocuments(document, { schema, json: true });
-      // Of files that were joined without the line, kubectl would only read one object, and the others would be pruned.
+      // If files were joined without `---`, kubectl would read only one object, and the others would be pruned.
       if (values.length > 1 || lines.filter((text) => text.startsWith("apiVersion:")).length > 1) {
         faults.push({ line, message: "separate objects by a line ---" });
       } else if (values[0] !== null && values[0] !== undefined) add(values[0], line);
@@ -134,7 +137,7 @@ function readDocument(document: string, schema: Schema): Manifest {
   return { objects, faults };
 }
 
-/** Whether one of them is a Secret with values. */
+/** Whether one of the objects is, or contains, a Secret with values. */
 export function hasSecretData(objects: readonly ManifestObject[]): boolean {
   return objects.some(
     ({ value }) => JSON.stringify(withoutSecretData(value)) !== JSON.stringify(value),
@@ -187,7 +190,7 @@ function objectOf(value: unknown, line: number): ManifestObject | string {
   return { line, kind, group, namespace, name, value };
 }
 
-/** What the API says of a Secret is not shown, so its most frequent reasons are found here. */
+/** The API server's error about a Secret is never shown, so the most frequent mistakes are reported here. */
 function secretFault({ data, stringData, sops }: Tree): string | undefined {
   const allMatch = (values: unknown, pattern: RegExp): boolean =>
     values === undefined ||

@@ -1,3 +1,5 @@
+// Reads and checks the secret `pki`, in which users can supply their own CAs and service account key instead of generated ones. The
+// secret maps file names, such as `ca.crt` and `ca.key`, to texts in PEM.
 import { createPublicKey, type KeyObject, type X509Certificate } from "node:crypto";
 
 import { z } from "zod";
@@ -20,12 +22,12 @@ export const ownKeyNames = [...authorityNames, "sa"] as const;
 /** One of {@link ownKeyNames}. */
 export type OwnKeyName = (typeof ownKeyNames)[number];
 
-/** A key of the secret `pki`. Its texts are in PEM, and do not depend on the form in which it was given. */
+/** A key of the secret `pki`. Its texts are normalized PEM, whatever form the user has given. */
 export interface OwnKey {
   readonly privateKey: string;
   /**
-   * A CA's certificate, or the public key of the service accounts. It never has a CA's chain: API servers and etcd would accept the
-   * clients of every CA in it.
+   * A CA's certificate, or the public key of the service accounts. It never includes a CA's chain: API servers and etcd would accept the
+   * clients of every CA in the chain.
    */
   readonly publicPart: string;
 }
@@ -57,7 +59,8 @@ export function parseEncryptionKey(text: string | undefined): string | undefined
 }
 
 /**
- * Reports keys with which a cluster would not work, or not be safe. Of an unread secret only the names count. No message contains a key.
+ * Reports keys with which a cluster would not work, or not be safe. If the secret is not decrypted, only the names of its files are
+ * checked. No message contains a key.
  *
  * @param topology `undefined` if the setting `etcd` is invalid.
  */
@@ -85,7 +88,7 @@ export function ownKeysProblems(file: StackFile, topology?: EtcdTopology): Probl
   return [...ofEntries, ...problems, ...unfit, ...ofSecrets];
 }
 
-/** Warnings of CAs in their last year. Getting a renewed certificate may take longer than the notice that `status` and the alerts give. */
+/** Warns of CAs in their last year. Getting a renewed certificate may take longer than the notice that `status` and the alerts give. */
 export function ownKeysWarnings(file: StackFile): string[] {
   const inAYear = Date.now() + 365 * 24 * 3_600_000;
   return parsePairs(filesIn(file.pki) ?? {})
@@ -110,7 +113,7 @@ function isAuthority(pair: KeyPair): pair is Required<KeyPair> {
   return pair.certificate !== undefined;
 }
 
-/** Reads the secret; `undefined` if it has not a text for each name. */
+/** Parses the secret; `undefined` if it is not a map from names to texts. */
 export function filesIn(text = "{}"): Files | undefined {
   return z.record(z.string(), z.string()).safeParse(jsonIn(text)).data;
 }
@@ -120,7 +123,7 @@ export function setting(file: string): string {
   return `\`kubeadm-ha set-secret pki ${file} < FILE\``;
 }
 
-/** The entries that are none of the cluster's own keys. With an existing etcd, its CA is not the cluster's. */
+/** The entries for an existing etcd, which etcdAccess.ts checks. The CA of an existing etcd is not one of the cluster's own keys. */
 function etcdNames(isExisting: boolean): readonly string[] {
   return [
     etcdAccessFiles.certificate,
@@ -145,7 +148,7 @@ function nameProblems(fileNames: readonly string[]): Problem[] {
   const unknown = fileNames
     .filter((file) => !known.includes(file) && file !== encryptionKeyFile)
     .map((file) => ({
-      // A name that is no file's may be a key in the wrong place.
+      // A name that does not look like a file name may be a misplaced key, so it is not printed.
       path: /^[\w./-]{1,40}$/.test(file) ? pathOf(file) : "pki",
       message: `unknown file; remove it: pki only takes ${known.join(", ")}`,
     }));
@@ -201,7 +204,7 @@ function parsePairs(files: Files): { readonly pairs: KeyPair[]; readonly problem
   return { pairs, problems };
 }
 
-/** A file may have the chain in any order. */
+/** Picks the key's certificate from a chain, which may be in any order. */
 function certificateOf(
   key: KeyObject,
   chain: readonly X509Certificate[],
@@ -209,7 +212,7 @@ function certificateOf(
 ): Parsed<X509Certificate> {
   const value = chain.find((certificate) => certificate.checkPrivateKey(key));
   if (value === undefined) return { mistake: `is not the certificate of ${keyFile}; set a pair` };
-  // The root's key in place of the intermediate CA's would go to every control plane.
+  // The root's key in place of the intermediate CA's key would be copied to every control plane node.
   const isHigherUp = chain.some(
     (certificate) => !certificate.checkPrivateKey(key) && certificate.verify(value.publicKey),
   );
@@ -235,7 +238,7 @@ function authorityMistakeOf({ name, certificate }: Required<KeyPair>): string | 
   return undefined;
 }
 
-/** With one CA for two purposes, every kubelet could read etcd, for example. */
+/** Refuses two CAs that trust each other's clients. With one CA for two purposes, every kubelet could read etcd, for example. */
 function overlapOf(
   authority: Required<KeyPair>,
   others: readonly Required<KeyPair>[],

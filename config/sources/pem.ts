@@ -1,6 +1,7 @@
+// Parses the private keys and certificates that users supply in the secret `pki`, and refuses keys that Kubernetes cannot use.
 import { createPrivateKey, X509Certificate, type KeyObject } from "node:crypto";
 
-/** What a text in PEM has, or what is wrong with it. A mistake never quotes the text. */
+/** The value that a text in PEM holds, or what is wrong with the text. A mistake never quotes the text. */
 export type Parsed<T> = { readonly value: T } | { readonly mistake: string };
 
 const minRsaBits = 2048;
@@ -53,12 +54,12 @@ export function certificatesIn(text: string): Parsed<readonly X509Certificate[]>
 /** The extended key usages that matter here. */
 const usages = { server: "1.3.6.1.5.5.7.3.1", client: "1.3.6.1.5.5.7.3.2", any: "2.5.29.37.0" };
 
-/** Whether the extended key usages of a certificate allow all of these. Those of a CA also limit all that it issues. */
+/** Whether a certificate's extended key usages allow all needed usages. A CA's usages also limit every certificate that it issues. */
 export function allowsUsages(
   certificate: X509Certificate,
   needed: readonly ("server" | "client")[],
 ): boolean {
-  // Node's types do not say that there may be none.
+  // Node's types do not say that `keyUsage` can be undefined.
   const allowed = (certificate.keyUsage as readonly string[] | undefined) ?? [usages.any];
   return allowed.includes(usages.any) || needed.every((usage) => allowed.includes(usages[usage]));
 }

@@ -1,3 +1,4 @@
+// Reads the files that a stack file names, such as manifests and keys, with a limit on their size.
 import { closeSync, openSync, readSync } from "node:fs";
 import { homedir } from "node:os";
 import { resolve } from "node:path";
@@ -16,7 +17,7 @@ export function readLocalBytes(file: string): Buffer | undefined {
   return typeof bytes === "string" ? undefined : bytes;
 }
 
-/** A text's encoding. Windows' editors and PowerShell's `>` write a byte order mark, and the latter UTF-16. TextDecoder drops the mark. */
+/** Detects an encoding by its byte order mark, which TextDecoder then drops. Windows' editors write one, and PowerShell's `>` UTF-16. */
 export function encodingOf(bytes: Buffer): string {
   const mark = bytes.toString("hex", 0, 2);
   return mark === "fffe" ? "utf-16le" : mark === "feff" ? "utf-16be" : "utf-8";
@@ -36,7 +37,7 @@ export function tooLarge(file: string): string {
 
 let baseDirectory = "";
 
-/** Lets relative paths begin in this folder instead of the current one. Changing that one would also move the files that a command writes. */
+/** Makes relative paths begin in this directory. Changing the working directory instead would also move the files that a command writes. */
 export function resolvePathsFrom(directory: string): void {
   baseDirectory = directory;
 }
@@ -61,7 +62,7 @@ function bytesOf(file: string): Buffer | "unreadable" | "too large" {
     }
     return "too large";
   } catch {
-    // It does not exist, is a directory, or its permissions are wrong. The user gets a message with its name.
+    // The file does not exist, is a directory, or has the wrong permissions. The user gets a message with its name.
     return "unreadable";
   } finally {
     if (descriptor !== undefined) closeSync(descriptor);

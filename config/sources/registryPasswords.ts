@@ -1,3 +1,4 @@
+// Reads the secret `registryPasswords`, and checks it against the usernames in the stack file's `registries`.
 import type { Problem } from "../common/problem";
 import { shortLivedLogin, useCredentialProvider } from "../facts/registries";
 import type { RegistrySpec } from "../schema/registries";

@@ -6,7 +6,7 @@ export function mayHaveSshAgent(): boolean {
   return process.platform === "win32" || Boolean(process.env["SSH_AUTH_SOCK"]);
 }
 
-/** The message for whatever is about to connect with `ssh.agent`; `undefined` if an agent may be running. */
+/** The error message for a command that is about to connect with `ssh.agent` but has no agent; `undefined` if one may be running. */
 export function missingSshAgent(): string | undefined {
   return mayHaveSshAgent()
     ? undefined

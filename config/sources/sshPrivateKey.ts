@@ -1,3 +1,4 @@
+// Checks the user's SSH private key, and converts an Ed25519 key between OpenSSH's format and the shorter PKCS #8.
 import { createPrivateKey } from "node:crypto";
 
 /** The beginning of a private key in OpenSSH's format (PROTOCOL.key in its sources). The name of the cipher comes next. */
@@ -30,8 +31,8 @@ export function privateKeyFault(text: string): PrivateKeyFault | undefined {
 }
 
 /**
- * A private key as `ssh` needs it. Pulumi's SSH library also takes one with Windows' line endings, spaces at the ends of its lines,
- * text around it, or no last line break.
+ * Cleans up a private key's text for `ssh`. Pulumi's SSH library is more tolerant: it accepts Windows' line endings, spaces at the ends of
+ * lines, text around the key, and a missing last line break.
  */
 export function keyForOpenSsh(text: string): string {
   const lines = text.split("\n").map((line) => line.trimEnd());
@@ -80,7 +81,7 @@ export function inOpenSshFormat(text: string): string {
   return `-----BEGIN OPENSSH PRIVATE KEY-----\n${lines}-----END OPENSSH PRIVATE KEY-----\n`;
 }
 
-/** Puts its length in front of each value. */
+/** Encodes values as SSH's wire format does: each with its length in front of it. */
 function asFields(...values: readonly (Buffer | string)[]): Buffer {
   return Buffer.concat(
     values.flatMap((value) => {
@@ -107,7 +108,7 @@ function openSshFields(base64: string): Buffer[] {
   return head.length < 3 ? head : [...head, ...fieldsIn(blob, keysOffset)];
 }
 
-/** The whole fields from a position on. Each has its length in front of it, so a missing line shows. */
+/** Decodes the complete fields from a position on. Each field has its length in front of it, so a truncated key yields fewer fields. */
 function fieldsIn(bytes: Buffer, position: number): Buffer[] {
   const fields: Buffer[] = [];
   for (let start = position + 4; start <= bytes.length;) {

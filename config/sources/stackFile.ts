@@ -1,8 +1,9 @@
+// The stack file (`Pulumi.<stack>.yaml`) as raw input: its keys below `config:`, divided into settings and secrets, and not yet validated.
 import { jsonIn } from "../common/json";
 import type { StackText } from "./stackText";
 import type { StackTag } from "./yamlTags";
 
-/** The keys below `config:` that are secrets, and no part of the settings' schema. */
+/** The keys below `config:` that are secrets, and not part of the settings' schema. */
 export const secretKeys = [
   "sshPrivateKey",
   "backupCredentials",
@@ -20,7 +21,7 @@ export const sealedValue = "[secret]";
 
 /** A stack file before validation. */
 export interface StackFile {
-  /** Its name, for messages. */
+  /** The file's name, for messages. */
   readonly fileName: string;
   /** The cluster's name if the file does not set one. */
   readonly defaultName: string;
@@ -40,18 +41,18 @@ export interface StackFile {
   readonly pki?: string | undefined;
   /** Secrets that are there, but whose values are not known. Their contents are not checked. */
   readonly unreadSecrets?: readonly SecretKey[];
-  /** The keys with an encrypted value, or with one somewhere in it. */
+  /** The keys whose value is encrypted, or contains an encrypted value. */
   readonly encryptedKeys: readonly string[];
   /** The file as it is written, if it is known. */
   readonly text?: StackText | undefined;
-  /** The YAML tags that Pulumi has dropped from it, as far as they are known. */
+  /** The YAML tags that Pulumi has dropped from the file, as far as they are known. */
   readonly tags?: readonly StackTag[] | undefined;
   /** The size of the settings and the secrets as Pulumi passes them to a program, without the prefixes of their keys. */
   readonly bytes?: number;
 }
 
 /**
- * A stack file, as Pulumi passes it on.
+ * Builds a StackFile from the texts that Pulumi passes to a program.
  *
  * @param texts the value of each key below `config:` that belongs to this project. Secrets are decrypted.
  */
@@ -67,7 +68,7 @@ export function stackFileOf(
   return { ...file, values, ...secrets, bytes };
 }
 
-/** Divides the keys below `config:`, or a component's arguments, into those of {@link secretKeys} and the settings. */
+/** Divides the keys below `config:`, or a component's arguments, into the {@link secretKeys} and the settings. */
 export function splitSecrets<T>(all: Readonly<Record<string, T>>): {
   readonly secrets: Partial<Record<SecretKey, T>>;
   readonly settings: Record<string, T>;
@@ -81,7 +82,7 @@ export function splitSecrets<T>(all: Readonly<Record<string, T>>): {
   };
 }
 
-/** Objects and lists are JSON, others are plain text. */
+/** Pulumi passes objects, lists and booleans as JSON, and other values as plain text. A number stays a text. */
 function parseValue(text: string): unknown {
   const value = jsonIn(text);
   return value === undefined || typeof value === "number" ? text : value;

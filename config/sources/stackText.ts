@@ -1,3 +1,4 @@
+// Parses the text of `Pulumi.<stack>.yaml` itself. Pulumi only passes values on, so line numbers and mistakes of indentation need the text.
 import { DEFAULT_SCHEMA } from "js-yaml";
 
 import { asTree } from "../common/tree";
@@ -19,7 +20,7 @@ export interface StackText {
 
 const schema = DEFAULT_SCHEMA.extend({ explicit: [...unknownTags] });
 
-/** @returns `undefined` if the text is no YAML to us. Pulumi has accepted it, and is the judge of that. */
+/** Parses a stack file. @returns `undefined` if our parser refuses the text. That is no error, because Pulumi has accepted it. */
 export function parseStackText(text: string, project: string): StackText | undefined {
   try {
     const [first, ...more] = loadYamlDocuments(text, { schema });
@@ -36,7 +37,7 @@ export function parseStackText(text: string, project: string): StackText | undef
   }
 }
 
-/** The setting that a key means, in any of Pulumi's three spellings; `undefined` for a key of another project. */
+/** The setting that a key means: `name`, `PROJECT:name` and `PROJECT:config:name` give `name`. Another project's key gives `undefined`. */
 export function settingOf(key: string, project: string): string | undefined {
   const prefix =
     [`${project}:config:`, `${project}:`].find((candidate) => key.startsWith(candidate)) ?? "";
@@ -69,7 +70,7 @@ export function isSourceOf(
   );
 }
 
-/** Of single values only texts are compared: Pulumi's YAML library reads some numbers, booleans and dates differently. */
+/** Among single values, only texts are compared: Pulumi's YAML library reads some numbers, booleans and dates differently. */
 function matchesPassed(written: unknown, passed: unknown): boolean {
   if (Array.isArray(written)) {
     return (

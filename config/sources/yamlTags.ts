@@ -5,7 +5,7 @@ import { isNode, isPair, isScalar, isSeq, parseDocument, visit } from "yaml";
 /** A tag that has no effect. Its name is left out, because it may be a password that lacks its quotes. */
 export interface DroppedTag {
   readonly line: number;
-  /** The keys and indexes that lead to it from the top of the document. */
+  /** The keys and indexes that lead to the tag from the top of the document. */
   readonly keys: readonly (string | number)[];
   /** What remains of a single value; `undefined` for a list or a map. */
   readonly value: string | undefined;
