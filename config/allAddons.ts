@@ -27,12 +27,12 @@ export function allAddonsOf(
     ...(network.cni.plugin !== "none" && { wait: true }),
   });
   if (ingress?.enabled) {
-    const contentsOf = (one: Addon): AddonContents =>
-      charts?.addons.get(one.name)?.contents ?? knownContents(one);
-    const hasGateways = (one: Addon): boolean =>
-      contentsOf(one).apis.includes("gateway.networking.k8s.io/v1/Gateway");
-    const hasNginxClass = (one: Addon): boolean =>
-      contentsOf(one).objects.some(
+    const contentsOf = (addon: Addon): AddonContents =>
+      charts?.addons.get(addon.name)?.contents ?? knownContents(addon);
+    const hasGateways = (addon: Addon): boolean =>
+      contentsOf(addon).apis.includes("gateway.networking.k8s.io/v1/Gateway");
+    const hasNginxClass = (addon: Addon): boolean =>
+      contentsOf(addon).objects.some(
         ([, kind, , name]) => kind === "IngressClass" && name === nginxClass,
       );
     const settings = { ...ingress, gatewayApi: ingress.gatewayApi ?? addons.some(hasGateways) };
