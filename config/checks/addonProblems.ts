@@ -7,7 +7,7 @@ import { whyUnreadable } from "../sources/readLocalFile";
 import type { Settings } from "./rules/rule";
 
 /** A wrong file would have one for each of its documents. */
-const faultsShown = 5;
+const maxFaultsShown = 5;
 
 /** Checks the manifests of the add-ons, and names the file and the line of each problem. */
 export function addonProblems({ addons }: Settings<"addons">): Problem[] {
@@ -43,6 +43,6 @@ export function addonProblems({ addons }: Settings<"addons">): Problem[] {
         `${placeOf(object.line)}: the ${object.kind} ${object.name} would be plain text in Pulumi's state; use \`file\``,
       );
     }
-    return messages.slice(0, faultsShown).map((message) => ({ path, message }));
+    return messages.slice(0, maxFaultsShown).map((message) => ({ path, message }));
   });
 }

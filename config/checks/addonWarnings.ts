@@ -10,16 +10,16 @@ export function addonWarnings(spec: Pick<Spec, "addons">): string[] {
     const skipped = manifest.objects.filter((object) => isSkipped(addon, object));
     return { name: addon.name, skipped, objects: objectsOf(addon, manifest) };
   });
-  const accounts = addons.flatMap(({ objects }) => objects.filter(isAccount));
+  const accounts = addons.flatMap(({ objects }) => objects.filter(isServiceAccount));
   return addons.flatMap(({ name, skipped, objects }) => [
-    ...hookWarnings(name, skipped),
+    ...skippedHookWarnings(name, skipped),
     ...accountWarnings(name, objects, accounts),
   ]);
 }
 
-function hookWarnings(addon: string, skipped: readonly ManifestObject[]): string[] {
+function skippedHookWarnings(addon: string, skipped: readonly ManifestObject[]): string[] {
   if (skipped.length === 0) return [];
-  const titles = skipped.map((one) => `the ${one.kind} ${one.name} (${hookOf(one)})`);
+  const titles = skipped.map((hook) => `the ${hook.kind} ${hook.name} (${hookOf(hook)})`);
   return [
     `The add-on ${addon} has hooks that Helm runs neither at an installation nor at an upgrade, so they are skipped: ${titles.join(", ")}.\n` +
       "  fix: delete these objects from the manifest; to have one applied, remove its annotation helm.sh/hook",
@@ -32,7 +32,9 @@ function accountWarnings(
   objects: readonly ManifestObject[],
   allAccounts: readonly ManifestObject[],
 ): string[] {
-  const unplaced = objects.filter((object) => isAccount(object) && !namesNamespace(object));
+  const accountsWithoutNamespace = objects.filter(
+    (object) => isServiceAccount(object) && !namesNamespace(object),
+  );
   const subjects = objects
     .filter(({ group }) => group === "rbac.authorization.k8s.io")
     .flatMap((binding) =>
@@ -43,8 +45,10 @@ function accountWarnings(
     );
   for (const { binding, kind, name, namespace } of subjects) {
     if (kind !== "ServiceAccount" || typeof namespace !== "string" || namespace === "") continue;
-    const account = unplaced.find((one) => one.name === name);
-    const exists = allAccounts.some((one) => one.name === name && one.namespace === namespace);
+    const account = accountsWithoutNamespace.find((candidate) => candidate.name === name);
+    const exists = allAccounts.some(
+      (candidate) => candidate.name === name && candidate.namespace === namespace,
+    );
     if (account === undefined || exists) continue;
     return [
       `In the add-on ${addon}, the ${binding.kind} ${binding.name} names the ServiceAccount ${account.name} in the namespace ${namespace}, but that account goes to ${account.namespace}, where it lacks these rights.\n` +
@@ -54,6 +58,6 @@ function accountWarnings(
   return [];
 }
 
-function isAccount({ kind, group }: ManifestObject): boolean {
+function isServiceAccount({ kind, group }: ManifestObject): boolean {
   return kind === "ServiceAccount" && group === "";
 }

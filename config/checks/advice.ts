@@ -20,7 +20,7 @@ export function adviceOf(spec: Spec): readonly string[] {
   return [
     ...zoneAdvice(spec),
     ...sizeAdvice(spec),
-    ...pastedAdvice(spec),
+    ...kubeadmLeftoverAdvice(spec),
     ...etcdAdvice(spec),
     ...poolAdvice(spec),
   ];
@@ -34,27 +34,27 @@ function zoneAdvice(spec: Spec): readonly string[] {
 
   const etcd = etcdPlacementOf(spec);
   return [
-    ...concentrated("etcd members", etcd.hosts, majorityOf(etcd.size), "three", etcd.size),
+    ...zoneFailureAdvice("etcd members", etcd.hosts, majorityOf(etcd.size), "three", etcd.size),
     // With stacked etcd, control planes are etcd's members.
     ...(spec.etcd.topology !== "stacked"
-      ? concentrated("control planes", spec.controlPlanes, 1, "two")
+      ? zoneFailureAdvice("control planes", spec.controlPlanes, 1, "two")
       : []),
-    ...concentrated("load balancers", dedicatedLoadBalancersOf(spec), 1, "two"),
+    ...zoneFailureAdvice("load balancers", dedicatedLoadBalancersOf(spec), 1, "two"),
   ];
 }
 
 /** Names the zone without which fewer of the hosts would be left than needed. */
-function concentrated(
+function zoneFailureAdvice(
   role: string,
   hosts: readonly HostSpec[],
   needed: number,
-  enough: string,
-  all: number = hosts.length,
+  zonesNeeded: string,
+  total: number = hosts.length,
 ): readonly string[] {
   return zonesOf(hosts).flatMap((zone) => {
     const lost = hosts.filter((host) => host.zone === zone).map(({ name }) => name);
-    if (all - lost.length >= needed) return [];
-    return `If zone ${zone} fails, the Kubernetes API stops: ${lost.length} of ${all} ${role} are there (${lost.join(", ")}).\n  fix: distribute the ${role} over at least ${enough} zones`;
+    if (total - lost.length >= needed) return [];
+    return `If zone ${zone} fails, the Kubernetes API stops: ${lost.length} of ${total} ${role} are there (${lost.join(", ")}).\n  fix: distribute the ${role} over at least ${zonesNeeded} zones`;
   });
 }
 
@@ -72,16 +72,16 @@ function sizeAdvice(spec: Spec): readonly string[] {
 
 /** About a pool's limit that is higher than the one for all workers. It is not refused, so that the latter can be lowered for one run. */
 function poolAdvice(spec: Spec): readonly string[] {
-  const ofAll = spec.kubernetes.rollout.workersAtOnce;
-  return poolEntriesOf(spec).flatMap(({ path, pool: { name, workersAtOnce = ofAll } }) =>
-    workersAtOnce > ofAll
-      ? `${path}.workersAtOnce has no effect: the pool ${name} allows ${workersAtOnce} workers at a time, but kubernetes.rollout.workersAtOnce limits all workers together to ${ofAll}.\n  fix: raise kubernetes.rollout.workersAtOnce to ${workersAtOnce}, and give other pools a lower limit where they need one`
+  const sharedLimit = spec.kubernetes.rollout.workersAtOnce;
+  return poolEntriesOf(spec).flatMap(({ path, pool: { name, workersAtOnce = sharedLimit } }) =>
+    workersAtOnce > sharedLimit
+      ? `${path}.workersAtOnce has no effect: the pool ${name} allows ${workersAtOnce} workers at a time, but kubernetes.rollout.workersAtOnce limits all workers together to ${sharedLimit}.\n  fix: raise kubernetes.rollout.workersAtOnce to ${workersAtOnce}, and give other pools a lower limit where they need one`
       : [],
   );
 }
 
 /** About settings that are usual in kubeadm's files, and do not do here what they seem to. */
-function pastedAdvice({ name, kubernetes }: Spec): readonly string[] {
+function kubeadmLeftoverAdvice({ name, kubernetes }: Spec): readonly string[] {
   const placeholder = (key: string, setting: string, value: unknown): readonly string[] =>
     [undefined, value].includes(kubernetes.cluster[key])
       ? []

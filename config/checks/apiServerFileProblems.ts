@@ -22,7 +22,7 @@ import { sealedValue } from "../sources/stackFile";
 import { unknownTags, yaml12 } from "../sources/yamlSchemas";
 
 /** The API server that gets a file. */
-interface Server {
+interface ApiServer {
   readonly version: string;
   /** Of a repeated argument, the last value counts. */
   readonly args: ReadonlyMap<string, string>;
@@ -40,15 +40,17 @@ export function apiServerFileProblems(spec: Spec, secretFiles: ControlPlaneFiles
 
 function problemsOnNode(spec: Spec, secretFiles: ControlPlaneFiles): Problem[] {
   const { version, files, allowUnknownKeys = [] } = spec.kubernetes;
-  const all = ownArguments(spec, "apiServer");
-  const gates = all.flatMap(([name, value]) => (name === "feature-gates" ? [value] : [])).join();
-  const server: Server = { version, args: new Map(all), gates };
+  const argumentList = ownArguments(spec, "apiServer");
+  const gates = argumentList
+    .flatMap(([name, value]) => (name === "feature-gates" ? [value] : []))
+    .join();
+  const server: ApiServer = { version, args: new Map(argumentList), gates };
   const problems: Problem[] = [];
   for (const [argument, format] of Object.entries(apiServerFiles)) {
     const file = server.args.get(argument);
     if (!file || !server.args.get(format.readWith ?? argument)) continue;
     const excluded = [...server.args.keys()].filter((name) => format.excludes?.test(name));
-    if (excluded.length > 0 && isKnown(version)) {
+    if (excluded.length > 0 && hasKnownFormats(version)) {
       problems.push({
         path: "kubernetes.cluster.apiServer",
         message: `the API server does not start with ${excluded.join(", ")} beside ${argument}; move those settings into the file`,
@@ -71,7 +73,7 @@ function problemsOnNode(spec: Spec, secretFiles: ControlPlaneFiles): Problem[] {
   return problems;
 }
 
-function isKnown(version: string): boolean {
+function hasKnownFormats(version: string): boolean {
   return minorOf(version) <= apiServerFilesKnownUpTo;
 }
 
@@ -80,7 +82,7 @@ const schema = yaml12.extend({ explicit: [...unknownTags] });
 function faultsIn(
   text: string,
   format: ApiServerFile,
-  server: Server,
+  server: ApiServer,
   isSecret: boolean,
 ): string[] {
   const isStrict = minorOf(server.version) >= (format.strictFrom ?? Infinity);
@@ -101,7 +103,7 @@ function faultsIn(
   );
   if (format.hasOtherForm?.({ ...content, kind, apiVersion })) return [];
   if (kind !== format.kind) return [`it needs \`kind: ${format.kind}\``];
-  if (!isKnown(server.version)) return [];
+  if (!hasKnownFormats(server.version)) return [];
 
   const faults: string[] = [];
   const usable = namesFor(format.apiVersions, server);
@@ -130,7 +132,7 @@ function firstDocument(text: string): string {
 }
 
 /** The names that the server's version has. */
-function namesFor(names: FirstMinors = {}, { version }: Server): string[] {
+function namesFor(names: FirstMinors = {}, { version }: ApiServer): string[] {
   return Object.keys(names).filter((name) => (names[name] ?? 0) <= minorOf(version));
 }
 
@@ -150,18 +152,18 @@ function fieldsIn(value: unknown, format: ApiServerFile, parent: string): Field[
   return Object.entries(value).flatMap(([name, inner]) => {
     const field = { parent, name, value: inner };
     const isDescribed = Object.hasOwn(format.fields ?? {}, name) && name !== format.opaque;
-    return [field, ...(isDescribed ? fieldsIn(inner, format, pathOf(field)) : [])];
+    return [field, ...(isDescribed ? fieldsIn(inner, format, fieldPathOf(field)) : [])];
   });
 }
 
-function pathOf({ parent, name }: Field): string {
+function fieldPathOf({ parent, name }: Field): string {
   return parent === "" ? name : `${parent}.${name}`;
 }
 
 function unknownFieldFault(
   field: Field,
   { fields = {} }: ApiServerFile,
-  server: Server,
+  server: ApiServer,
   isSecret: boolean,
 ): string | undefined {
   const { parent, name, value } = field;
@@ -172,18 +174,18 @@ function unknownFieldFault(
     const isAlpha = gate !== undefined && minorOf(server.version) === first - 1;
     const isOn = new RegExp(`(${gate ?? ""}|AllAlpha) *= *(1|t)`, "i").test(server.gates);
     if (isAlpha && (isOn || value === null)) return undefined;
-    return `Kubernetes has ${pathOf(field)} only from 1.${first} on, and not in ${server.version}; remove that field`;
+    return `Kubernetes has ${fieldPathOf(field)} only from 1.${first} on, and not in ${server.version}; remove that field`;
   }
   // After a slip in a secret file, a key can be a part of the secret.
-  const shown = isSecret || !/^[A-Za-z]{1,50}$/.test(name) ? "" : ` ${name}`;
+  const shownName = isSecret || !/^[A-Za-z]{1,50}$/.test(name) ? "" : ` ${name}`;
   const nearest = nearestKey(name, known);
   const advice = nearest ? `did you mean ${nearest}?` : "check its name and its indentation";
-  return `it has an unknown field${shown} ${parent === "" ? "at the top" : `in ${parent}`}; ${advice}`;
+  return `it has an unknown field${shownName} ${parent === "" ? "at the top" : `in ${parent}`}; ${advice}`;
 }
 
-function valueFault(field: Field, format: ApiServerFile, { args }: Server): string | undefined {
+function valueFault(field: Field, format: ApiServerFile, { args }: ApiServer): string | undefined {
   const { value } = field;
-  const path = pathOf(field);
+  const path = fieldPathOf(field);
   const isUrl = format.httpsUrls?.includes(path.replace(/\[\d+\]/g, "")) === true;
   if (isUrl && typeof value === "string" && !/^(https:|$)/i.test(value)) {
     return `${path} must begin with https://`;

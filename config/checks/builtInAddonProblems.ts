@@ -5,7 +5,7 @@ import { knownContents, type AddonContents } from "../sources/addonContents";
 import { addonsOf } from "../sources/addons";
 import type { Settings } from "./rules/rule";
 
-type Switches = Settings<"addons" | "ingress" | "localStorage">;
+type AddonSettings = Settings<"addons" | "ingress" | "localStorage">;
 
 /**
  * No add-on of the user's takes the place of `ingress` or `localStorage`.
@@ -13,7 +13,7 @@ type Switches = Settings<"addons" | "ingress" | "localStorage">;
  * @param contents those of each add-on. Default: charts have no objects.
  */
 export function builtInAddonProblems(
-  settings: Switches,
+  settings: AddonSettings,
   contents?: readonly AddonContents[],
 ): Problem[] {
   if (!settings.ingress?.enabled && !settings.localStorage?.enabled) return [];
@@ -24,7 +24,7 @@ export function builtInAddonProblems(
   );
 }
 
-function conflictOf(object: unknown, { ingress, localStorage }: Switches): string | undefined {
+function conflictOf(object: unknown, { ingress, localStorage }: AddonSettings): string | undefined {
   const kind = valueAt(object, "kind");
   const name = String(valueAt(object, "metadata.name"));
   const isDefault = Object.entries(asTree(valueAt(object, "metadata.annotations"))).some(

@@ -45,19 +45,25 @@ export function renderedChartProblems(
       }
       if (first.digest === digest) return [];
       const owners = [...new Set([addons[first.index]?.name, addon.name])].join(" and ");
-      const skipping = [addon, addons[first.index]].find((one) => one && isInCrds(kind, name, one));
-      const fix = skipping ? `, or set \`skipCrds: true\` in the chart of ${skipping.name}` : "";
+      const withCrdDirectory = [addon, addons[first.index]].find(
+        (owner) => owner && isInCrds(kind, name, owner),
+      );
+      const fix = withCrdDirectory
+        ? `, or set \`skipCrds: true\` in the chart of ${withCrdDirectory.name}`
+        : "";
       const message = `the ${kind} ${name} is twice in ${owners}, with different contents; turn one of them off with the chart's values${fix}`;
       return [{ path, message }];
     }),
   );
   // The first object stands for all of a chart.
-  return problems.filter((one, i) => problems.findIndex(({ path }) => path === one.path) === i);
+  return problems.filter(
+    (problem, i) => problems.findIndex(({ path }) => path === problem.path) === i,
+  );
 }
 
 /** `skipCrds` only leaves out the folders `crds/`, whose documents come before those of the templates. */
 function isInCrds(kind: string, name: string, { manifest, release }: Addon): boolean {
   const [crds = ""] = manifest.split(/^# Source: [^/\n]*\/(?:charts\/[^/\n]+\/)*templates\//m, 1);
   const { objects } = readManifest(release === undefined ? "" : crds);
-  return objects.some((one) => one.kind === kind && one.name === name);
+  return objects.some((object) => object.kind === kind && object.name === name);
 }

@@ -10,24 +10,25 @@ import { childrenOf, keysOf, kindsOf } from "./schemaTree";
 export function withEmptySections(
   values: Readonly<Record<string, unknown>>,
 ): Record<string, unknown> {
-  return filled(values, [specSchema]) as Record<string, unknown>;
+  return fillEmptySections(values, [specSchema]) as Record<string, unknown>;
 }
 
 /** @param schemas those of the value: one for each kind if it is a union. */
-function filled(value: unknown, schemas: readonly unknown[]): unknown {
+function fillEmptySections(value: unknown, schemas: readonly unknown[]): unknown {
   if (schemas.length === 0 || typeof value !== "object" || value === null) return value;
-  const below = (part: string | number): unknown[] =>
+  const schemasBelow = (part: string | number): unknown[] =>
     schemas.flatMap((schema) => childrenOf(schema, part));
-  if (Array.isArray(value)) return value.map((entry, i) => filled(entry, below(i)));
+  if (Array.isArray(value))
+    return value.map((entry, i) => fillEmptySections(entry, schemasBelow(i)));
   return Object.fromEntries(
     Object.entries(value).flatMap(([key, inner]: [string, unknown]) => {
       const schema = schemas
-        .map((one) => keysOf(one) ?? {})
+        .map((candidate) => keysOf(candidate) ?? {})
         .find((keys) => Object.hasOwn(keys, key))?.[key] as z.ZodType | undefined;
       if (schema === undefined) return [[key, inner]];
       // Pulumi passes an empty key directly below `config:` as an empty text.
       const empty = inner === null || inner === "" ? emptyValueOf(kindsOf(schema)[0]) : undefined;
-      if (empty === undefined) return [[key, filled(inner, below(key))]];
+      if (empty === undefined) return [[key, fillEmptySections(inner, schemasBelow(key))]];
       const hasDefault = schema.safeParse(undefined).data !== undefined;
       return hasDefault ? [] : [[key, empty]];
     }),

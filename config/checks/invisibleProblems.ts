@@ -3,33 +3,36 @@ import { invisibleIn, madeVisible, retype, withoutInvisible } from "../sources/i
 
 /** Replaces the message of each problem at a key or a value with an invisible character: to its reader, that setting looks right. */
 export function withInvisibleNamed(problems: readonly Problem[], values: unknown): Problem[] {
-  const causes = placesIn(values, "");
+  const causes = invisibleCharactersIn(values, "");
   const isAt = (path: string, cause: Problem): boolean =>
     path === cause.path || path.startsWith(`${cause.path}.`);
-  const named = problems.map((one) => causes.find((cause) => isAt(one.path, cause)) ?? one);
+  const named = problems.map(
+    (problem) => causes.find((cause) => isAt(problem.path, cause)) ?? problem,
+  );
   return [...new Set(named)];
 }
 
 /** Warnings about invisible characters in a valid stack file. Arguments of components, for example, can be any text. */
 export function invisibleWarnings(values: unknown): string[] {
-  return placesIn(values, "").map(
+  return invisibleCharactersIn(values, "").map(
     ({ path, message }) => `${madeVisible(path)}: ${message.replace("; ", ".\n  fix: ")}`,
   );
 }
 
-function placesIn(value: unknown, path: string): Problem[] {
+function invisibleCharactersIn(value: unknown, path: string): Problem[] {
   if (typeof value === "string") {
     // Whole files, and texts in other alphabets, have such characters for good reasons.
-    const found = invisibleIn(value);
-    if (found === undefined || !/^[ -~]*$/.test(withoutInvisible(value))) return [];
-    return [{ path, message: `its value has ${found}; ${retype}` }];
+    const character = invisibleIn(value);
+    if (character === undefined || !/^[ -~]*$/.test(withoutInvisible(value))) return [];
+    return [{ path, message: `its value has ${character}; ${retype}` }];
   }
-  if (Array.isArray(value)) return value.flatMap((one, i) => placesIn(one, `${path}[${i}]`));
+  if (Array.isArray(value))
+    return value.flatMap((item, i) => invisibleCharactersIn(item, `${path}[${i}]`));
   if (typeof value !== "object" || value === null) return [];
   return Object.entries(value).flatMap(([key, inner]) => {
     const here = path === "" ? key : `${path}.${key}`;
-    const found = invisibleIn(key);
-    if (found === undefined) return placesIn(inner, here);
-    return [{ path: here, message: `this key has ${found}; ${retype}` }];
+    const character = invisibleIn(key);
+    if (character === undefined) return invisibleCharactersIn(inner, here);
+    return [{ path: here, message: `this key has ${character}; ${retype}` }];
   });
 }

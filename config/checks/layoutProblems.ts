@@ -6,7 +6,7 @@ import { settingOf, type StackText } from "../sources/stackText";
 import { childrenOf, keysOf } from "./schemaTree";
 
 /** The keys directly below `config:` that this program reads. */
-const settings: readonly string[] = [...Object.keys(specSchema.shape), ...secretKeys];
+const settingNames: readonly string[] = [...Object.keys(specSchema.shape), ...secretKeys];
 
 /** The keys in column 0 that Pulumi reads. It ignores all others without a word. */
 const keysOfPulumi = ["config", "secretsprovider", "encryptedkey", "encryptionsalt", "environment"];
@@ -35,7 +35,7 @@ export function layoutWarnings(text: StackText): string[] {
 }
 
 function duplicateProblems(text: StackText): Problem[] {
-  return settings.flatMap((path) => {
+  return settingNames.flatMap((path) => {
     const keys = Object.keys(text.config).filter((key) => settingOf(key, text.project) === path);
     if (keys.length < 2) return [];
     const places = keys.map((key) => `as ${key} (${placeOf(key, text, "config")})`).join(" and ");
@@ -47,7 +47,7 @@ function duplicateProblems(text: StackText): Problem[] {
 function columnZeroProblems(text: StackText): Problem[] {
   return ignoredKeys(text).flatMap((key) => {
     const path = settingOf(key, text.project) ?? "";
-    if (!settings.includes(path)) return [];
+    if (!settingNames.includes(path)) return [];
     const message = `must be indented below \`config:\` (${placeOf(key, text, "top")}); Pulumi ignores it where it is`;
     return [{ path, message }];
   });
@@ -55,15 +55,15 @@ function columnZeroProblems(text: StackText): Problem[] {
 
 /** Keys such as `kubeadm_ha:protect` and `backup:repository`, which Pulumi takes for those of another project. */
 function prefixProblems(text: StackText): Problem[] {
-  const plain = (name: string): string => name.toLowerCase().replace(/[^a-z0-9]/g, "");
+  const normalized = (name: string): string => name.toLowerCase().replace(/[^a-z0-9]/g, "");
   return Object.keys(text.config).flatMap((key) => {
     const [prefix = "", name] = key.split(":");
     if (name === undefined || prefix === text.project) return [];
     const ignored = `Pulumi takes ${key} (${placeOf(key, text, "config")}) for a key of another project`;
-    if (plain(prefix) === plain(text.project)) {
+    if (normalized(prefix) === normalized(text.project)) {
       return [{ path: name, message: `${ignored}; write ${name} or ${text.project}:${name}` }];
     }
-    const sections = settings.includes(prefix) ? childrenOf(specSchema, prefix) : [];
+    const sections = settingNames.includes(prefix) ? childrenOf(specSchema, prefix) : [];
     if (!sections.some((section) => Object.hasOwn(keysOf(section) ?? {}, name))) return [];
     return [{ path: `${prefix}.${name}`, message: `${ignored}; write ${name} below ${prefix}:` }];
   });
@@ -76,12 +76,12 @@ function prefixProblems(text: StackText): Problem[] {
 function invisibleKeyProblems(text: StackText): Problem[] {
   const foreign = Object.keys(text.config).filter((key) => !settingOf(key, text.project));
   return [...ignoredKeys(text), ...foreign].flatMap((key) => {
-    const found = invisibleIn(key);
+    const character = invisibleIn(key);
     const [path = ""] = withoutInvisible(key).replace(`${text.project}:`, "").trim().split(":");
-    if (found === undefined || ![...settings, "config"].includes(path)) return [];
-    const line = text.lines.findIndex((one) => one.includes(key)) + 1;
+    if (character === undefined || ![...settingNames, "config"].includes(path)) return [];
+    const line = text.lines.findIndex((lineText) => lineText.includes(key)) + 1;
     const place = line === 0 ? "its key" : `line ${line}`;
-    return [{ path, message: `Pulumi ignores it, because ${place} has ${found}; ${retype}` }];
+    return [{ path, message: `Pulumi ignores it, because ${place} has ${character}; ${retype}` }];
   });
 }
 
@@ -104,10 +104,10 @@ function placeOf(key: string, text: StackText, level: Level): string {
 
 /** The index of the line that begins with a key. Sections may have a key of the same name, with more indentation. */
 function lineOf(key: string, { lines }: StackText, level: Level): number | undefined {
-  const found = lines.flatMap((line, index) => {
+  const candidates = lines.flatMap((line, index) => {
     const [, indentation, , name] = /^( *)(["']?)([^ \t"']+)\2 *:(?:\s|$)/.exec(line) ?? [];
     const isHere = name === key && (indentation === "") === (level === "top");
     return isHere ? [{ index, depth: indentation?.length ?? 0 }] : [];
   });
-  return found.sort((a, b) => a.depth - b.depth)[0]?.index;
+  return candidates.sort((a, b) => a.depth - b.depth)[0]?.index;
 }

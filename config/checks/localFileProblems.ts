@@ -28,9 +28,11 @@ export function localFileProblems(
   const checks: readonly Rule[] = [
     rule(["ssh"], ({ ssh }) => sshKeyProblems(ssh, secretKey)),
     rule(["ssh", "hosts"], hostKeyProblems),
-    rule(["mirror"], ({ mirror: { apt } }) => unreadable("mirror.apt.keyFile", apt?.keyFile)),
+    rule(["mirror"], ({ mirror: { apt } }) =>
+      unreadableProblems("mirror.apt.keyFile", apt?.keyFile),
+    ),
     rule(["network"], ({ network: { cni } }) =>
-      unreadable("network.cni.file", cni.plugin === "manifest" ? cni.file : undefined),
+      unreadableProblems("network.cni.file", cni.plugin === "manifest" ? cni.file : undefined),
     ),
     rule(["etcd", "kubernetes"], checksumProblems),
     rule(["addons"], addonProblems),
@@ -81,7 +83,7 @@ function privateKeyFileProblems(file: string): Problem[] {
   const text = readLocalFile(file);
   if (text === undefined) {
     const remedy = `to create a new key, run \`ssh-keygen -t ed25519 -f ${shellPath(file)}\` and add the public key to the login user's authorized_keys on every host`;
-    return unreadable(path, file).map(({ message }) => ({
+    return unreadableProblems(path, file).map(({ message }) => ({
       path,
       message: `${message}; ${remedy}`,
     }));
@@ -113,14 +115,16 @@ function checksumProblems({ etcd, kubernetes }: Settings<"etcd" | "kubernetes">)
   const remedy = `download etcd's own file with \`curl -fLo etcd-SHA256SUMS ${url}\`, and set this to etcd-SHA256SUMS`;
   if (file === undefined) return [{ path, message: `is missing; ${remedy}` }];
   const text = readLocalFile(file);
-  if (text === undefined) return unreadable(path, file);
+  if (text === undefined) return unreadableProblems(path, file);
   if (Object.keys(parseChecksums(text, version)).length > 0) return [];
   // This problem comes before the plan, which would ask for the confirmation of a rollback.
   const mayGoBack = etcd.version === undefined && text.includes(`etcd-v3.${minor(version) + 1}.`);
-  const otherwise = mayGoBack
+  const rollbackHint = mayGoBack
     ? "; but if you are rolling an upgrade back, etcd keeps its release: add `rollback: { from: VERSION }` below `kubernetes`, with the version that you leave"
     : "";
-  return [{ path, message: `${file} has no checksums for etcd ${version}; ${remedy}${otherwise}` }];
+  return [
+    { path, message: `${file} has no checksums for etcd ${version}; ${remedy}${rollbackHint}` },
+  ];
 }
 
 function caProblems({ registries }: Settings<"registries">): Problem[] {
@@ -133,7 +137,7 @@ function caProblems({ registries }: Settings<"registries">): Problem[] {
   });
 }
 
-function unreadable(path: string, file: string | undefined): Problem[] {
+function unreadableProblems(path: string, file: string | undefined): Problem[] {
   const message = file === undefined ? undefined : whyUnreadable(file);
   return message === undefined ? [] : [{ path, message }];
 }

@@ -21,12 +21,12 @@ function aliasAdvice(
   { registries, mirror }: ImageSources,
 ): string[] {
   const { host, username, mirrors } = entry;
-  const urls = [...registries.flatMap((one) => one.mirrors ?? []), mirror.images ?? ""];
+  const urls = [...registries.flatMap((other) => other.mirrors ?? []), mirror.images ?? ""];
   // A mirror gets its CA and its login from the entry with the name in its URL.
   const isForMirror =
     mirrors === undefined && urls.some((url) => entryFor(url, registries) === entry);
   if (!isDockerHubAlias(host) || isForMirror) return [];
-  const change = registries.some((one) => one.host === "docker.io")
+  const change = registries.some((other) => other.host === "docker.io")
     ? "merge this entry into that of docker.io"
     : `set ${path}.host to docker.io`;
   const password = `; then run \`kubeadm-ha set-secret registryPasswords docker.io\` and \`${removePasswordCommand(host)}\``;

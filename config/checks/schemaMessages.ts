@@ -12,7 +12,7 @@ const typeNames: Readonly<Record<string, string>> = {
 
 /** The message for a value that does not fit the schema, where the schema has no message of its own. */
 export function schemaMessage(issue: z.core.$ZodRawIssue): string | undefined {
-  if (issue.code === "invalid_type") return wrongType(issue.expected, issue.input);
+  if (issue.code === "invalid_type") return wrongTypeMessage(issue.expected, issue.input);
   if (issue.code === "invalid_value") return `must be ${choice(issue.values.map(String))}`;
   if (issue.code === "not_multiple_of") return `must be a multiple of ${issue.divisor}`;
   if (issue.code === "too_small") {
@@ -31,17 +31,17 @@ export function schemaMessage(issue: z.core.$ZodRawIssue): string | undefined {
   return undefined;
 }
 
-function wrongType(expected: string, value: unknown): string {
+function wrongTypeMessage(expected: string, value: unknown): string {
   const wanted = `must be ${typeNames[expected] ?? expected}`;
   if (value === null) return `has no value; ${wanted}`;
   if (expected === "int" && typeof value === "number") return wanted;
   // YAML reads 1.37 and true without quotes as a number and a boolean.
   const needsQuotes =
     expected === "string" && (typeof value === "number" || typeof value === "boolean");
-  return `${wanted}, not ${nameOf(value)}${needsQuotes ? "; put it in quotes" : ""}`;
+  return `${wanted}, not ${typeNameOf(value)}${needsQuotes ? "; put it in quotes" : ""}`;
 }
 
-function nameOf(value: unknown): string {
+function typeNameOf(value: unknown): string {
   if (typeof value === "boolean") return String(value);
   const type = Array.isArray(value) ? "array" : typeof value;
   return typeNames[type] ?? type;

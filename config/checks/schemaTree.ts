@@ -2,7 +2,7 @@
 export function kindsOf(schema: unknown): readonly unknown[] {
   const options = unwrapped(schema, "options") as readonly unknown[] | undefined;
   // An enum has options too, which are its values and no schemas.
-  return options?.every((one) => typeof one === "object") === true ? options : [schema];
+  return options?.every((option) => typeof option === "object") === true ? options : [schema];
 }
 
 /** The keys of an object and their schemas; `undefined` if the schema is not an object's. */

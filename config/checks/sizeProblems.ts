@@ -2,7 +2,7 @@ import type { Problem } from "../common/problem";
 import { limits } from "../constants/limits";
 import type { StackFile } from "../sources/stackFile";
 
-const shrink =
+const shrinkAdvice =
   "move host keys from `ssh.hostKey` to `ssh.knownHosts`, move the settings that workers share into `pools`, put the manifests of `addons` into files, and shorten `kubernetes.files` and `secretFiles`";
 
 const kibibytes = (bytes: number): string => `${Math.ceil(bytes / 1024)} KiB`;
@@ -22,7 +22,7 @@ export function sizeProblems({ values, bytes = 0 }: StackFile): Problem[] {
   }
   // Other systems allow longer environment variables.
   if (process.platform === "linux" && bytes > limits.settingsBytes) {
-    const message = `the settings have ${kibibytes(bytes)}, and Pulumi can pass at most ${kibibytes(limits.settingsBytes)} to a program ("argument list too long"); ${shrink}`;
+    const message = `the settings have ${kibibytes(bytes)}, and Pulumi can pass at most ${kibibytes(limits.settingsBytes)} to a program ("argument list too long"); ${shrinkAdvice}`;
     problems.push({ path: "config", message });
   }
   return problems;
@@ -33,7 +33,7 @@ export function sizeWarnings({ values: { workers }, bytes = 0 }: StackFile): str
   const warnings: string[] = [];
   if (bytes > limits.settingsWarningBytes) {
     warnings.push(
-      `The settings have ${kibibytes(bytes)}. On Linux, Pulumi fails with "argument list too long" above ${kibibytes(limits.settingsBytes)}.\n  fix: ${shrink}`,
+      `The settings have ${kibibytes(bytes)}. On Linux, Pulumi fails with "argument list too long" above ${kibibytes(limits.settingsBytes)}.\n  fix: ${shrinkAdvice}`,
     );
   }
   if (Array.isArray(workers) && workers.length > limits.workersWarning) {

@@ -14,7 +14,7 @@ export function stackTagsIn(text: string, project: string): StackTag[] {
 /** The tags whose loss changes a setting, or may do so through an alias. */
 export function tagProblems(tags: readonly StackTag[] = []): Problem[] {
   return tags.filter(reachesSettings).map(({ line, keys, setting = keys }) => ({
-    path: pathOf(setting),
+    path: settingPathOf(setting),
     message: `YAML reads the \`!\` in line ${line} as a tag, and Pulumi drops it; ${quoteAdvice}`,
   }));
 }
@@ -33,7 +33,7 @@ function reachesSettings({ setting, isAnchored }: StackTag): boolean {
   return setting !== undefined || isAnchored;
 }
 
-function pathOf(keys: DroppedTag["keys"]): string {
+function settingPathOf(keys: DroppedTag["keys"]): string {
   const parts = keys.map((key) => (typeof key === "number" ? `[${key}]` : `.${key}`));
   return parts.join("").replace(/^\./, "");
 }

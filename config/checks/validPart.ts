@@ -10,7 +10,7 @@ import type { Settings } from "./rules/rule";
 const placeholder = { name: "x", address: "192.0.2.1" };
 
 /** The lists of hosts: a setting itself, or its key `hosts`. */
-const lists: readonly {
+const hostLists: readonly {
   readonly role: Role;
   readonly setting: keyof Settings;
   readonly key?: "hosts";
@@ -30,21 +30,22 @@ const lists: readonly {
 export function validPartOf(input: unknown): Partial<Settings> {
   const values = isTree(input) ? { ...input } : {};
   const hosts: HostEntry[] = [];
-  for (const { role, setting, key, entry } of lists) {
+  for (const { role, setting, key, entry } of hostLists) {
     const value = values[setting];
     const list = key === undefined ? value : isTree(value) ? value[key] : undefined;
     if (!Array.isArray(list) || (key !== undefined && isUnknownKey(setting, key, value))) continue;
-    const parsed = Array.from(list as unknown[], (one) => entry.safeParse(one));
+    const parsed = Array.from(list as unknown[], (item) => entry.safeParse(item));
     const path = key === undefined ? setting : `${setting}.${key}`;
     hosts.push(
       ...parsed.flatMap(({ data }, i) =>
         data ? [{ role, path: `${path}[${i}]`, host: data }] : [],
       ),
     );
-    const kept = Array.from(list as unknown[], (one, i) =>
-      parsed[i]?.success ? one : placeholder,
+    const withPlaceholders = Array.from(list as unknown[], (item, i) =>
+      parsed[i]?.success ? item : placeholder,
     );
-    values[setting] = key === undefined ? kept : { ...(value as object), [key]: kept };
+    values[setting] =
+      key === undefined ? withPlaceholders : { ...(value as object), [key]: withPlaceholders };
   }
   const valid = Object.entries(specSchema.shape).flatMap(([setting, schema]) => {
     const parsed = schema.safeParse(values[setting]);

@@ -94,8 +94,11 @@ function faultWarnings({ kubernetes: { version } }: Spec): VersionWarning[] {
 function endingSettingWarnings({ kubernetes }: Spec): VersionWarning[] {
   const next = minor(kubernetes.version) + 1;
   const upgraded = { kubernetes: { ...kubernetes, version: `1.${next}.0` } };
-  const ending = [...kubernetesFragmentProblems(upgraded), ...argumentNameProblems(upgraded)];
-  const warnings = ending.map(({ path }) => ({
+  const refusedByNext = [
+    ...kubernetesFragmentProblems(upgraded),
+    ...argumentNameProblems(upgraded),
+  ];
+  const warnings = refusedByNext.map(({ path }) => ({
     problem: `Kubernetes 1.${next} no longer has ${path}`,
     fix: `remove this setting before you upgrade to 1.${next}`,
   }));

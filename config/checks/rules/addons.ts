@@ -50,10 +50,10 @@ export function secondMetricsProblems(
 ): Problem[] {
   return addons.flatMap((addon, index) => {
     if (!metricsServer || addon[source] === undefined) return [];
-    const objects = addonsOf({ addons: [addon] }).flatMap((one) => objectsOf(one));
-    const other = objects.find(takesMetricsApi);
-    if (other === undefined) return [];
-    const message = `${addon.file ?? addon.name}, line ${other.line}: this add-on and metricsServer both provide the APIService ${other.name}; set metricsServer: false, or remove the APIService from the add-on`;
+    const objects = addonsOf({ addons: [addon] }).flatMap((parsed) => objectsOf(parsed));
+    const apiService = objects.find(takesMetricsApi);
+    if (apiService === undefined) return [];
+    const message = `${addon.file ?? addon.name}, line ${apiService.line}: this add-on and metricsServer both provide the APIService ${apiService.name}; set metricsServer: false, or remove the APIService from the add-on`;
     return [{ path: `addons[${index}].${source}`, message }];
   });
 }
@@ -64,7 +64,9 @@ export function releaseProblems(settings: Settings<"addons" | "network">): Probl
   return charts.flatMap((entry) => {
     const { release, namespace } = entry;
     const path = `${entry.path}.release`;
-    const first = charts.find((one) => one.release === release && one.namespace === namespace);
+    const first = charts.find(
+      (other) => other.release === release && other.namespace === namespace,
+    );
     if (release.length > 53) {
       return [{ path, message: "is missing, and the add-on's name is too long for a release" }];
     }

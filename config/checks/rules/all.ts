@@ -142,13 +142,15 @@ const rules: readonly Rule[] = [
 export function ruleProblems(settings: Partial<Settings>): Problem[] {
   const { allowConflicts = false, cni } = settings.network ?? {};
   // An adopted cluster has no pod network of ours.
-  const way =
+  const adoptionHint =
     cni?.plugin === "none" ? "; if the cluster runs already, set network.allowConflicts: true" : "";
   return rules
     .flatMap((check) => check(settings))
     .flatMap((problem) => {
       if (!isConflict(problem)) return [problem];
-      return allowConflicts ? [] : [{ path: problem.path, message: problem.message + way }];
+      return allowConflicts
+        ? []
+        : [{ path: problem.path, message: problem.message + adoptionHint }];
     });
 }
 

@@ -21,7 +21,7 @@ import type { Settings } from "./rule";
 const criSockets = ["run", "var/run"].map((run) => `unix:///${run}/containerd/containerd.sock`);
 
 /** The values that each of these settings can have. The message names the first one. */
-const fixed: Readonly<Record<string, readonly string[]>> = {
+const allowedValues: Readonly<Record<string, readonly string[]>> = {
   "cluster.apiVersion": ["kubeadm.k8s.io/v1beta4", "kubeadm.k8s.io/v1beta3"],
   "cluster.kind": ["ClusterConfiguration"],
   "cluster.certificatesDir": ["/etc/kubernetes/pki", "/etc/kubernetes/pki/"],
@@ -38,7 +38,7 @@ const fixed: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** What is different on each node, or is a whole configuration, with the setting to use instead. */
-const replaced: Readonly<Record<string, string>> = {
+const replacements: Readonly<Record<string, string>> = {
   "kubeProxy.hostnameOverride": "the node's name",
   "kubeletArguments.config": "kubernetes.kubelet",
   "kubeletArguments.node-ip": "the node's address",
@@ -48,30 +48,35 @@ const replaced: Readonly<Record<string, string>> = {
 /** The settings that depend on nothing outside `kubernetes`. */
 export function decidedSettingProblems({ kubernetes }: Settings<"kubernetes">): Problem[] {
   const { version, certificates } = kubernetes;
-  const hours = (count: number) => (value: unknown) => secondsOf(value) === count * 3600;
+  const isHours = (count: number) => (value: unknown) => secondsOf(value) === count * 3600;
   return [
-    ...Object.entries(fixed).flatMap(([path, values]) =>
-      unless(kubernetes, path, oneOf(values), `can only be ${values[0]}; remove this setting`),
+    ...Object.entries(allowedValues).flatMap(([path, values]) =>
+      refuseUnless(
+        kubernetes,
+        path,
+        oneOf(values),
+        `can only be ${values[0]}; remove this setting`,
+      ),
     ),
-    ...Object.entries(replaced).flatMap(([path, instead]) =>
-      unless(kubernetes, path, oneOf([]), `set ${instead} instead`),
+    ...Object.entries(replacements).flatMap(([path, instead]) =>
+      refuseUnless(kubernetes, path, oneOf([]), `set ${instead} instead`),
     ),
-    ...unless(
+    ...refuseUnless(
       kubernetes,
       "cluster.kubernetesVersion",
       oneOf([version, `v${version}`]),
-      differs("kubernetes.version"),
+      differsMessage("kubernetes.version"),
     ),
-    ...unless(
+    ...refuseUnless(
       kubernetes,
       "cluster.certificateValidityPeriod",
-      hours(certificates.validityHours),
-      differs("kubernetes.certificates.validityHours"),
+      isHours(certificates.validityHours),
+      differsMessage("kubernetes.certificates.validityHours"),
     ),
-    ...unless(
+    ...refuseUnless(
       kubernetes,
       "cluster.caCertificateValidityPeriod",
-      hours(87_600),
+      isHours(87_600),
       "has no effect: Pulumi creates the CAs, which are valid for ten years; remove this setting",
     ),
   ];
@@ -82,7 +87,7 @@ export function clusterNameProblems({
   kubernetes,
   name,
 }: Settings<"kubernetes" | "name">): Problem[] {
-  return unless(kubernetes, "cluster.clusterName", oneOf([name]), differs("name"));
+  return refuseUnless(kubernetes, "cluster.clusterName", oneOf([name]), differsMessage("name"));
 }
 
 /** kubeadm's `networking` is `network`. */
@@ -91,13 +96,13 @@ export function networkingProblems({
   network,
 }: Settings<"kubernetes" | "network">): Problem[] {
   return (["podSubnet", "serviceSubnet", "dnsDomain"] as const).flatMap((key) =>
-    unless(
+    refuseUnless(
       kubernetes,
       `cluster.networking.${key}`,
       key === "dnsDomain"
         ? oneOf([network[key]])
         : (value) => typeof value === "string" && canonicalList(value) === subnetList(network, key),
-      differs(`network.${key}`),
+      differsMessage(`network.${key}`),
     ),
   );
 }
@@ -113,7 +118,7 @@ export function controlPlaneEndpointProblems(
   const values = [`${host}:${port}`, ...(port === apiServerPort ? [host] : [])];
   const setting = loadBalancer.kind === "existing" ? "loadBalancer.endpoint" : "endpoint";
   const message = `differs from the cluster's endpoint, ${host}:${port}; remove it, and set ${setting} or loadBalancer.port instead`;
-  return unless(kubernetes, "cluster.controlPlaneEndpoint", oneOf(values), message);
+  return refuseUnless(kubernetes, "cluster.controlPlaneEndpoint", oneOf(values), message);
 }
 
 /** kubeadm's `etcd.external` is `etcd`. */
@@ -129,10 +134,10 @@ export function externalEtcdProblems({
       { endpoints: etcdEndpointsOf(etcd), ...externalEtcdFiles },
     );
   };
-  return unless(kubernetes, "cluster.etcd.external", isGenerated, differs("etcd"));
+  return refuseUnless(kubernetes, "cluster.etcd.external", isGenerated, differsMessage("etcd"));
 }
 
-function differs(setting: string): string {
+function differsMessage(setting: string): string {
   return `differs from ${setting}; remove it, and set ${setting} instead`;
 }
 
@@ -141,15 +146,15 @@ function oneOf(values: readonly unknown[]): (value: unknown) => boolean {
 }
 
 /** A problem if a setting has a value, and not a right one. */
-function unless(
+function refuseUnless(
   kubernetes: Settings["kubernetes"],
   path: string,
-  isRight: (value: unknown) => boolean,
+  isAllowed: (value: unknown) => boolean,
   message: string,
 ): Problem[] {
   const value = valueAt(kubernetes, path) ?? undefined;
   // An empty key is one that is not set, but an empty argument replaces the generated one.
   const isUnset = value === undefined || (value === "" && !path.startsWith("kubeletArguments."));
-  if (isUnset || isRight(value) || isPlaceholder(kubernetes, path)) return [];
+  if (isUnset || isAllowed(value) || isPlaceholder(kubernetes, path)) return [];
   return [{ path: `kubernetes.${path}`, message }];
 }

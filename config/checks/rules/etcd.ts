@@ -115,8 +115,8 @@ export function restoreHostProblems({
   const host = members.find(({ name }) => name === restore.host);
   if (host !== undefined && !host.gone && !host.maintenance) return [];
   // An invalid entry may be that of this host.
-  const all = etcdMembersOf({ etcd, controlPlanes });
-  if (host === undefined && members.length < all.length) return [];
+  const listedMembers = etcdMembersOf({ etcd, controlPlanes });
+  if (host === undefined && members.length < listedMembers.length) return [];
   const message =
     host === undefined
       ? `no etcd member is called ${restore.host}; there are ${members.map(({ name }) => name).join(", ")}`

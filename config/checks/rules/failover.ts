@@ -23,19 +23,19 @@ export function timerProblems(
   const [slowest] = nodes.toSorted((a, b) => b.timers.lease - a.timers.lease);
   if (slowest === undefined) return [];
   const { lease } = slowest.timers;
-  const hasty = nodes.find(
-    ({ role, timers }) => role === "control-plane" && timers.grace < leastGrace(timers, lease),
+  const tooHasty = nodes.find(
+    ({ role, timers }) => role === "control-plane" && timers.grace < minGraceSeconds(timers, lease),
   );
-  if (hasty === undefined) return [];
-  const { grace, renewDeadline } = hasty.timers;
+  if (tooHasty === undefined) return [];
+  const { grace, renewDeadline } = tooHasty.timers;
   const message =
-    `healthy nodes would lose their pods: the controller manager on ${hasty.name} has a node-monitor-grace-period of ${grace} s, ` +
+    `healthy nodes would lose their pods: the controller manager on ${tooHasty.name} has a node-monitor-grace-period of ${grace} s, ` +
     `and a leader-elect-renew-deadline of ${renewDeadline} s, and the kubelet on ${slowest.name} has a nodeLeaseDurationSeconds of ${lease}; ` +
-    `set node-monitor-grace-period to at least ${leastGrace(hasty.timers, lease)}s, or remove your own values of these three`;
+    `set node-monitor-grace-period to at least ${minGraceSeconds(tooHasty.timers, lease)}s, or remove your own values of these three`;
   return [{ path: "failover", message }];
 }
 
 /** The grace period must cover a whole Lease. It must also outlast a leader that has lost the API, and so sees no Lease renewed. */
-function leastGrace({ renewDeadline }: Timers, lease: number): number {
+function minGraceSeconds({ renewDeadline }: Timers, lease: number): number {
   return Math.max(lease, Math.floor(renewDeadline + lease / 4) + 1);
 }

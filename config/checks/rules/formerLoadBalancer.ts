@@ -15,9 +15,9 @@ export function formerLoadBalancerProblems(
     { path: `formerLoadBalancer.${key}`, message },
   ];
   const portProblems = (loadBalancer: typeof former): Problem[] =>
-    loadBalancerPortProblems({ loadBalancer, etcd: settings.etcd }).map((one) => ({
-      ...one,
-      path: one.path.replace("loadBalancer", "formerLoadBalancer"),
+    loadBalancerPortProblems({ loadBalancer, etcd: settings.etcd }).map((portProblem) => ({
+      ...portProblem,
+      path: portProblem.path.replace("loadBalancer", "formerLoadBalancer"),
     }));
   if (present !== undefined && sharedFormerOf(settings) !== undefined)
     return portProblems({ ...present, port: former.port });
@@ -28,8 +28,8 @@ export function formerLoadBalancerProblems(
       "is missing; move the entries of the former load balancers here, or set onControlPlanes: true if they ran on the control planes";
     return problem("hosts", message);
   }
-  const runs = former.onControlPlanes || former.hosts.some(({ gone }) => !gone);
-  if (runs && former.virtualIp !== undefined && former.virtualIp === present?.virtualIp) {
+  const isRunning = former.onControlPlanes || former.hosts.some(({ gone }) => !gone);
+  if (isRunning && former.virtualIp !== undefined && former.virtualIp === present?.virtualIp) {
     const message = `${former.virtualIp} is also loadBalancer.virtualIp, and two groups of hosts cannot share an address; give loadBalancer another one`;
     return problem("virtualIp", message);
   }

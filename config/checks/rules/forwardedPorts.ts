@@ -7,10 +7,10 @@ import { managedLoadBalancerOf } from "../../facts/topology";
 import { usedPorts } from "./loadBalancer";
 import type { Settings } from "./rule";
 
-type Ports = Settings<"loadBalancer" | "formerLoadBalancer" | "ingress" | "etcd">;
+type PortSettings = Settings<"loadBalancer" | "formerLoadBalancer" | "ingress" | "etcd">;
 
 /** Each port has its own name, and is free on the load balancers' hosts. */
-export function portConflictProblems(settings: Ports): Problem[] {
+export function portConflictProblems(settings: PortSettings): Problem[] {
   const owners = ownersOfPorts(settings);
   const names = new Map<string, string>();
   const problems: Problem[] = [];
@@ -31,7 +31,7 @@ export function portConflictProblems(settings: Ports): Problem[] {
   return problems;
 }
 
-function ownersOfPorts(settings: Ports): Map<number, string> {
+function ownersOfPorts(settings: PortSettings): Map<number, string> {
   const { loadBalancer } = settings;
   const owners = new Map<number, string>();
   for (const port of usedPorts(settings))
@@ -49,10 +49,10 @@ function ownersOfPorts(settings: Ports): Map<number, string> {
 }
 
 /** On a node, the kernel gives the connections to a node port or a host port to a pod, and the load balancer would not see them. */
-function ownerOnNodes(settings: Ports, port: number): string | undefined {
+function ownerOnNodes(settings: PortSettings, port: number): string | undefined {
   if (managedLoadBalancerOf(settings)?.onControlPlanes !== true) return undefined;
-  const shared = portEntriesOf(settings).filter(({ entry }) => entry.pool === undefined);
-  const target = shared.find(({ entry }) => entry.nodePort === port)?.entry;
+  const toAllNodes = portEntriesOf(settings).filter(({ entry }) => entry.pool === undefined);
+  const target = toAllNodes.find(({ entry }) => entry.nodePort === port)?.entry;
   if (target) return `the nodePort of ${target.name} on the same machines`;
   if (settings.ingress?.enabled && port === ingressPorts.health)
     return "the port of Traefik's health check";

@@ -15,35 +15,43 @@ export function kubernetesFragmentProblems({ kubernetes }: Settings<"kubernetes"
 
 /** containerd understands each of its settings, and they fit the generated ones. */
 export function containerdProblems({ containerd }: Settings<"containerd">): Problem[] {
-  const { settings: read, problems } = readContainerd(containerd);
-  const at = (path: string): unknown => valueAt(read.settings, path);
-  const found: [path: string, message: string][] = [];
+  const { settings: converted, problems } = readContainerd(containerd);
+  const settingAt = (path: string): unknown => valueAt(converted.settings, path);
+  const findings: [path: string, message: string][] = [];
 
   const cgroup = "containerd.runtimes.runc.options.SystemdCgroup";
-  if (at(cgroup) === false || at(cgroup) === null) {
-    found.push([cgroup, "can only be true, because the kubelet uses systemd; remove this setting"]);
+  if (settingAt(cgroup) === false || settingAt(cgroup) === null) {
+    findings.push([
+      cgroup,
+      "can only be true, because the kubelet uses systemd; remove this setting",
+    ]);
   }
-  if (at("systemd_cgroup") === true) {
-    found.push([
+  if (settingAt("systemd_cgroup") === true) {
+    findings.push([
       "systemd_cgroup",
       "is for an old runtime, and runc uses systemd already; remove it",
     ]);
   }
-  const mirrors = at("registry.mirrors");
-  const folder = at("registry.config_path");
-  if (isTree(mirrors) && Object.keys(mirrors).length > 0 && folder !== null && folder !== "") {
+  const mirrors = settingAt("registry.mirrors");
+  const configPath = settingAt("registry.config_path");
+  if (
+    isTree(mirrors) &&
+    Object.keys(mirrors).length > 0 &&
+    configPath !== null &&
+    configPath !== ""
+  ) {
     const message =
       "containerd refuses it together with registry.config_path; set registries or mirror.images instead";
-    found.push(["registry.mirrors", message]);
+    findings.push(["registry.mirrors", message]);
   }
   const runtimes = valueAt(containerd.settings, "containerd.runtimes");
   for (const [name, runtime] of Object.entries(asTree(runtimes))) {
     if (name !== "runc" && isTree(runtime) && !runtime["runtime_type"]) {
-      found.push([`containerd.runtimes.${name}.runtime_type`, "is missing"]);
+      findings.push([`containerd.runtimes.${name}.runtime_type`, "is missing"]);
     }
   }
   return [
     ...problems,
-    ...found.map(([path, message]) => ({ path: `containerd.settings.${path}`, message })),
+    ...findings.map(([path, message]) => ({ path: `containerd.settings.${path}`, message })),
   ];
 }

@@ -7,7 +7,7 @@ import { invisibleIn, retype, withoutInvisible } from "../../sources/invisibleCh
 import type { Settings } from "./rule";
 
 /** Something that is wrong with a script, or probably not meant. */
-interface Finding {
+interface ScriptFinding {
   readonly what: string;
   readonly fix: string;
   /** Whether the script cannot work. */
@@ -29,9 +29,9 @@ export function hookWarnings(settings: Settings<"kubernetes">): string[] {
 }
 
 /** The rules run several times for one stack file, and each script costs a process. */
-const knownScripts = new Map<string, readonly Finding[]>();
+const knownScripts = new Map<string, readonly ScriptFinding[]>();
 
-function findingsOf({ kubernetes }: Settings<"kubernetes">): (Finding & { path: string })[] {
+function findingsOf({ kubernetes }: Settings<"kubernetes">): (ScriptFinding & { path: string })[] {
   return (["beforeNode", "afterNode"] as const).flatMap((setting) =>
     (kubernetes.rollout[setting] ?? []).flatMap(({ run }, i) => {
       const findings = knownScripts.get(run) ?? findingsIn(run);
@@ -42,7 +42,7 @@ function findingsOf({ kubernetes }: Settings<"kubernetes">): (Finding & { path: 
   );
 }
 
-function findingsIn(script: string): Finding[] {
+function findingsIn(script: string): ScriptFinding[] {
   const error = syntaxError(script);
   const invisible = invisibleFinding(script, error === undefined);
   if (error === undefined) {
@@ -83,17 +83,17 @@ function bash(args: readonly string[], input = ""): SpawnSyncReturns<string> {
  * A character that looks like a space or like nothing, and that bash takes for a letter. It is certainly a mistake outside of quotes,
  * comments and here-documents, which is where bash would refuse `;;;` in its place.
  */
-function invisibleFinding(script: string, isParsed: boolean): Finding | undefined {
+function invisibleFinding(script: string, isParsed: boolean): ScriptFinding | undefined {
   const lines = script.split("\n");
-  const findings = lines.flatMap((line, index): Finding[] => {
-    const found = line.includes("\r") ? "a carriage return (U+000D)" : invisibleIn(line);
+  const findings = lines.flatMap((line, index): ScriptFinding[] => {
+    const character = line.includes("\r") ? "a carriage return (U+000D)" : invisibleIn(line);
     // Texts in other alphabets, and messages, have such characters for good reasons.
     const isText =
       !/^[\t\r -~]*$/.test(withoutInvisible(line)) || /^\s*(#|echo [^;&|]*$)/.test(line);
-    if (found === undefined || isText) return [];
-    const probe = lines.with(index, line.replace(/[^\t -~]/gu, " ;;; ")).join("\n");
-    const isCertain = isParsed && syntaxError(probe) !== undefined;
-    return [{ what: `its line ${index + 1} has ${found}`, fix: retype, isCertain }];
+    if (character === undefined || isText) return [];
+    const testScript = lines.with(index, line.replace(/[^\t -~]/gu, " ;;; ")).join("\n");
+    const isCertain = isParsed && syntaxError(testScript) !== undefined;
+    return [{ what: `its line ${index + 1} has ${character}`, fix: retype, isCertain }];
   });
   // Every setting of one line gets a warning about such a character anyway.
   return (
@@ -102,13 +102,13 @@ function invisibleFinding(script: string, isParsed: boolean): Finding | undefine
 }
 
 /** Valid scripts that pass when they should not. Only lines without indentation are looked at: others may be part of a condition. */
-function doubtsAbout(script: string): Finding[] {
+function doubtsAbout(script: string): ScriptFinding[] {
   const lines = script
     .replace(/(\\|&&|\|)[ \t]*\n/g, "$1 ")
     .split("\n")
     .filter((line) => !/^\s*(#|$)/.test(line));
   const negated = lines.filter((line) => /^! /.test(line) && !/&&|\|\|/.test(line));
-  const doubts: Finding[] = [];
+  const doubts: ScriptFinding[] = [];
   const doubt = (what: string, fix: string): void =>
     void doubts.push({ what, fix, isCertain: false });
   if (lines.length === 0) {

@@ -9,7 +9,7 @@ const onlyOneEntry = "each machine must have exactly one entry";
 /** No two hosts have the same name or address. The address of a host with `gone: true` is free again. */
 export function duplicateHostProblems({ hosts }: Settings<"hosts">): Problem[] {
   return (["name", "address", "ipv6Address"] as const).flatMap((field) =>
-    repeated(field === "name" ? hosts : present(hosts), (host) =>
+    duplicatesOf(field === "name" ? hosts : withoutLostHosts(hosts), (host) =>
       field === "ipv6Address" ? ipv6AddressOf(host) : host[field],
     ).map(({ path, first, value }) => ({
       path: `${path}.${field}`,
@@ -21,10 +21,12 @@ export function duplicateHostProblems({ hosts }: Settings<"hosts">): Problem[] {
 /** No two hosts have the same SSH address and port. Hosts with the same `address` are reported by {@link duplicateHostProblems}. */
 export function duplicateLoginProblems({ hosts, ssh }: Settings<"hosts" | "ssh">): Problem[] {
   const reported = new Set(
-    repeated(present(hosts), ({ address }) => address).map(({ path, first }) => `${path} ${first}`),
+    duplicatesOf(withoutLostHosts(hosts), ({ address }) => address).map(
+      ({ path, first }) => `${path} ${first}`,
+    ),
   );
-  return repeated(present(hosts), (one) => {
-    const { host, port } = sshServerOf(ssh, one);
+  return duplicatesOf(withoutLostHosts(hosts), (entry) => {
+    const { host, port } = sshServerOf(ssh, entry);
     return `${host}:${port}`;
   })
     .filter(({ path, first }) => !reported.has(`${path} ${first}`))
@@ -34,12 +36,12 @@ export function duplicateLoginProblems({ hosts, ssh }: Settings<"hosts" | "ssh">
     }));
 }
 
-function present(hosts: Settings<"hosts">["hosts"]): Settings<"hosts">["hosts"] {
+function withoutLostHosts(hosts: Settings<"hosts">["hosts"]): Settings<"hosts">["hosts"] {
   return hosts.filter(({ host }) => !host.gone);
 }
 
 /** The hosts that have the same value as an earlier host, each with the path of that earlier one. */
-function repeated(
+function duplicatesOf(
   hosts: Settings<"hosts">["hosts"],
   valueOf: (host: HostSpec) => string | undefined,
 ): readonly { readonly path: string; readonly first: string; readonly value: string }[] {

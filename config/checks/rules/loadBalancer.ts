@@ -55,11 +55,11 @@ export function loadBalancerPortProblems({
   const problem = (setting: string, message: string): Problem[] => [
     { path: `loadBalancer.${setting}`, message: `${message}; choose another one` },
   ];
-  const whose = (one: number): string =>
-    one === apiServerPort
-      ? `the API servers already use port ${one} on the control planes`
-      : `other programs on these hosts use port ${one}`;
-  if (used.includes(port)) return problem("port", whose(port));
+  const takenMessage = (takenPort: number): string =>
+    takenPort === apiServerPort
+      ? `the API servers already use port ${takenPort} on the control planes`
+      : `other programs on these hosts use port ${takenPort}`;
+  if (used.includes(port)) return problem("port", takenMessage(port));
   if (kind === "nginx") {
     const isTaken = port === nginxHealthPort;
     return isTaken
@@ -68,7 +68,7 @@ export function loadBalancerPortProblems({
   }
   const metrics = loadBalancer.metrics.port;
   if (metrics === port) return problem("metrics.port", `${port} is already loadBalancer.port`);
-  return used.includes(metrics) ? problem("metrics.port", whose(metrics)) : [];
+  return used.includes(metrics) ? problem("metrics.port", takenMessage(metrics)) : [];
 }
 
 /** A load balancer that the product installs has dedicated hosts, or runs on the control planes. */
@@ -108,10 +108,10 @@ export function metricsAddressProblems({
 }: Settings<"loadBalancer" | "hosts">): Problem[] {
   if (loadBalancer.kind !== "haproxy") return [];
   const { address } = loadBalancer.metrics;
-  const other = hosts.some(
+  const hasOtherAddress = hosts.some(
     (entry) => servesEndpoint(entry, loadBalancer) && entry.host.address !== address,
   );
-  if (["127.0.0.1", "0.0.0.0"].includes(address) || !other) return [];
+  if (["127.0.0.1", "0.0.0.0"].includes(address) || !hasOtherAddress) return [];
   const message = `${address} is not an address of every load balancer; use 0.0.0.0, or monitoring.scrapers`;
   return [{ path: "loadBalancer.metrics.address", message }];
 }
@@ -122,9 +122,9 @@ export function endpointProblems({
   loadBalancer,
   hosts,
 }: Settings<"endpoint" | "loadBalancer" | "hosts">): Problem[] {
-  const exists = loadBalancer.kind === "existing";
+  const isExisting = loadBalancer.kind === "existing";
   const problems: Problem[] = [];
-  if (exists && endpoint !== undefined) {
+  if (isExisting && endpoint !== undefined) {
     const message =
       "cannot be used with an existing load balancer; remove it and use loadBalancer.endpoint";
     problems.push({ path: "endpoint", message });
@@ -139,17 +139,17 @@ export function endpointProblems({
       "is missing; with several load balancers set loadBalancer.virtualIp, or set this to a DNS name for all of them";
     problems.push({ path: "endpoint", message });
   }
-  const [path, wanted] = exists
+  const [path, wanted] = isExisting
     ? ["loadBalancer.endpoint", loadBalancer.endpoint]
     : ["endpoint", endpoint];
-  const other = hosts.find(
+  const wrongHost = hosts.find(
     (entry) =>
       !servesEndpoint(entry, loadBalancer) &&
       (entry.host.address === wanted || entry.host.name === wanted),
   )?.host;
-  if (other !== undefined) {
-    const what = wanted === other.name ? "name" : "address";
-    const message = `${wanted ?? ""} is the ${what} of the host ${other.name}; the endpoint must point to the load balancer`;
+  if (wrongHost !== undefined) {
+    const what = wanted === wrongHost.name ? "name" : "address";
+    const message = `${wanted ?? ""} is the ${what} of the host ${wrongHost.name}; the endpoint must point to the load balancer`;
     problems.push({ path, message });
   }
   return problems;

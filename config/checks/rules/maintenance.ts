@@ -14,14 +14,14 @@ export function goneInMaintenanceProblems({ hosts }: Settings<"hosts">): Problem
 /** Without the nodes in maintenance, an existing etcd that runs on nodes still has a majority of its endpoints. */
 function existingEtcdProblems({ hosts, etcd }: Settings<"hosts" | "etcd">): Problem[] {
   if (etcd.topology !== "existing") return [];
-  const away = hosts
+  const unavailable = hosts
     .filter(({ role, host }) => role !== "load-balancer" && isAtEndpoint(host, etcd))
     .filter(({ host }) => host.gone || host.maintenance);
-  const first = away.find(({ host }) => host.maintenance);
+  const first = unavailable.find(({ host }) => host.maintenance);
   const { length } = etcd.endpoints;
-  if (first === undefined || length - away.length >= majorityOf(length)) return [];
-  const names = away.map(({ host }) => host.name).join(", ");
-  const message = `without ${names}, only ${length - away.length} of the ${length} members in etcd.endpoints would be available, but etcd needs quorum; end the maintenance of a host first, or move its member`;
+  if (first === undefined || length - unavailable.length >= majorityOf(length)) return [];
+  const names = unavailable.map(({ host }) => host.name).join(", ");
+  const message = `without ${names}, only ${length - unavailable.length} of the ${length} members in etcd.endpoints would be available, but etcd needs quorum; end the maintenance of a host first, or move its member`;
   return [{ path: `${first.path}.maintenance`, message }];
 }
 
@@ -49,11 +49,11 @@ export function maintenanceProblems(
     const entries = hosts
       .filter((entry) => entry.role === role && !isOfFormerLoadBalancer(entry))
       .map(({ host }) => host);
-    const away = entries.filter(({ gone, maintenance }) => gone || maintenance).length;
+    const unavailable = entries.filter(({ gone, maintenance }) => gone || maintenance).length;
     const hasMaintenance = entries.some(({ maintenance }) => maintenance);
-    if (!hasMaintenance || count - away >= needs(count)) return [];
+    if (!hasMaintenance || count - unavailable >= needs(count)) return [];
     const why = needs === majorityOf ? "etcd needs quorum" : "the cluster needs at least one";
-    const message = `only ${count - away} of ${count} hosts would be available, but ${why}; end the maintenance of another host first`;
+    const message = `only ${count - unavailable} of ${count} hosts would be available, but ${why}; end the maintenance of another host first`;
     return [{ path, message }];
   });
   return [...problems, ...existingEtcdProblems(settings)];

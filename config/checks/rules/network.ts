@@ -93,10 +93,10 @@ export function addressInSubnetProblems(
 
 /** The prefix length of the subnet that the controller manager gives each node. */
 export function nodeMaskOf({ cluster }: Settings["kubernetes"]): number {
-  const own = ["node-cidr-mask-size", "node-cidr-mask-size-ipv4"].flatMap((name) =>
+  const usersValues = ["node-cidr-mask-size", "node-cidr-mask-size-ipv4"].flatMap((name) =>
     argumentValues(cluster["controllerManager"], name),
   );
-  return Number(own.at(-1) ?? 24);
+  return Number(usersValues.at(-1) ?? 24);
 }
 
 /** The prefix length of the IPv6 subnet that the controller manager gives each node. */

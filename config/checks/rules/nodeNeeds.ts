@@ -45,10 +45,10 @@ function conflictOf(
   value: string,
   settings: Settings<"kubernetes" | "network">,
 ): string | undefined {
-  for (const [user, values] of requiredSysctlsOf(settings)) {
+  for (const [component, values] of requiredSysctlsOf(settings)) {
     const required = values[name];
     if (required !== undefined && String(required) !== value)
-      return `${user} needs the value ${required}; remove this entry`;
+      return `${component} needs the value ${required}; remove this entry`;
   }
   const lowest = lowestSysctls[name];
   if (lowest !== undefined && !(Number(value) >= lowest))

@@ -23,14 +23,14 @@ import { patchProblems } from "./patches";
 import { podAddressProblems } from "./podNetwork";
 import type { Settings } from "./rule";
 
-type Shared = Settings<"kubernetes" | "containerd" | "etcd" | "network">;
+type SharedSettings = Settings<"kubernetes" | "containerd" | "etcd" | "network">;
 
 const componentRules = [decidedSettingProblems, kubernetesFragmentProblems, argumentNameProblems];
 const nodeRules = [...componentRules, podAddressProblems, containerdProblems];
 const controlPlaneRules = [...componentRules, anonymousAccessProblems, localEtcdProblems];
 
 /** The settings of one node meet the same rules as those of all nodes. For workers in pools, see {@link poolSettingProblems}. */
-export function ownSettingProblems(settings: Shared & Settings<"hosts">): Problem[] {
+export function ownSettingProblems(settings: SharedSettings & Settings<"hosts">): Problem[] {
   return settings.hosts.flatMap(({ path, host }) => {
     if (poolNameOf(host) !== undefined) return [];
     const entry: Entry = host;
@@ -43,7 +43,9 @@ export function ownSettingProblems(settings: Shared & Settings<"hosts">): Proble
 }
 
 /** A pool's settings meet these rules too. A worker in a pool is only blamed for what its own settings add to the pool's. */
-export function poolSettingProblems(settings: Shared & Settings<"hosts" | "pools">): Problem[] {
+export function poolSettingProblems(
+  settings: SharedSettings & Settings<"hosts" | "pools">,
+): Problem[] {
   return [
     ...poolEntriesOf(settings).flatMap(({ path, pool }) =>
       // What the pool's version has against the shared settings is reported by `heldKubeletProblems`.
@@ -57,16 +59,18 @@ export function poolSettingProblems(settings: Shared & Settings<"hosts" | "pools
   ];
 }
 
-function nodeProblems(shared: Shared, path: string, entry: OwnSettings): Problem[] {
+function nodeProblems(shared: SharedSettings, path: string, entry: OwnSettings): Problem[] {
   if (!(entry.kubelet ?? entry.kubeletArguments ?? entry.containerdSettings)) return [];
   return addedProblems(nodeRules, shared, specOfHost(shared, { ...entry, cluster: {} }), path);
 }
 
 /** Checks an entry's own `cluster` without the shared lists, so that a message has the index of the entry's own list. */
-function clusterProblems(shared: Shared, path: string, given: Tree): Problem[] {
-  const foreign = foreignPaths(given, "").map((one) => `${path}.cluster.${one}`);
-  const kubernetes = { ...shared.kubernetes, cluster: given };
-  const encrypts = argumentsOf(readKubernetes(kubernetes).settings.cluster["apiServer"]).some(
+function clusterProblems(shared: SharedSettings, path: string, ownCluster: Tree): Problem[] {
+  const foreign = foreignPaths(ownCluster, "").map(
+    (foreignPath) => `${path}.cluster.${foreignPath}`,
+  );
+  const kubernetes = { ...shared.kubernetes, cluster: ownCluster };
+  const setsEncryption = argumentsOf(readKubernetes(kubernetes).settings.cluster["apiServer"]).some(
     ([name]) => String(name).replaceAll("_", "-") === "encryption-provider-config",
   );
   const encryption = {
@@ -75,13 +79,13 @@ function clusterProblems(shared: Shared, path: string, given: Tree): Problem[] {
       "the other API servers could not read what this one writes; set it in kubernetes.cluster instead",
   };
   return [
-    ...foreign.map((one) => ({
-      path: one,
+    ...foreign.map((foreignPath) => ({
+      path: foreignPath,
       message: `one control plane can only have ${ownComponentKeys.join(", ")} of ${Object.values(staticPods).join(", ")}; set anything else in kubernetes.cluster`,
     })),
-    ...(encrypts ? [encryption] : []),
+    ...(setsEncryption ? [encryption] : []),
     ...addedProblems(controlPlaneRules, shared, { ...shared, kubernetes }, path).filter(
-      (problem) => !foreign.some((one) => problem.path.startsWith(one)),
+      (problem) => !foreign.some((foreignPath) => problem.path.startsWith(foreignPath)),
     ),
   ];
 }
@@ -91,22 +95,22 @@ function foreignPaths(tree: Tree, parent: string): string[] {
   return Object.entries(tree).flatMap(([key, value]) => {
     const path = parent + key;
     if (ownClusterPaths.includes(path)) return [];
-    if (!ownClusterPaths.some((one) => one.startsWith(`${path}.`))) return [path];
+    if (!ownClusterPaths.some((ownPath) => ownPath.startsWith(`${path}.`))) return [path];
     return isTree(value) ? foreignPaths(value, `${path}.`) : [];
   });
 }
 
 /** What the rules find with a node's settings, and not without them, at the paths of its entry. */
 function addedProblems(
-  rules: readonly ((settings: Shared) => readonly Problem[])[],
-  shared: Shared,
-  own: Shared,
+  rules: readonly ((settings: SharedSettings) => readonly Problem[])[],
+  shared: SharedSettings,
+  merged: SharedSettings,
   entryPath: string,
 ): Problem[] {
   const reported = rules.flatMap((find) => find(shared));
   return rules
-    .flatMap((find) => find(own))
-    .filter((problem) => !reported.some((one) => isDeepStrictEqual(one, problem)))
+    .flatMap((find) => find(merged))
+    .filter((problem) => !reported.some((earlier) => isDeepStrictEqual(earlier, problem)))
     .map(({ path, message }) => ({
       path: pathInEntry(entryPath, path) ?? path,
       // `allowUnknownKeys` has the shared paths, which hold for all nodes.

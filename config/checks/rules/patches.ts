@@ -3,7 +3,7 @@ import { isTree, valueAt, type Tree } from "../../common/tree";
 import { staticPods } from "../../facts/ownSettings";
 import type { Settings } from "./rule";
 
-type Found = readonly [path: string, message: string];
+type PatchProblem = readonly [path: string, message: string];
 
 /** The patches of all control planes are ones that kubeadm can apply. */
 export function sharedPatchProblems({
@@ -25,19 +25,24 @@ export function patchProblems(
   etcd: Settings["etcd"],
   earlier: Tree = {},
 ): Problem[] {
-  const problemsOf = (pod: string, patch: unknown): Found[] => {
+  const problemsOfPatch = (pod: string, patch: unknown): PatchProblem[] => {
     const [, component] = Object.entries(staticPods).find(([name]) => name === pod) ?? [];
     if (component === undefined)
       return [["", `unknown key; known keys: ${Object.keys(staticPods).join(", ")}`]];
     if (pod === "etcd" && etcd.topology !== "stacked")
       return [["", "is only for stacked etcd; remove it"]];
     if (!isTree(patch)) return [["", "must be a part of a Pod, with metadata or spec"]];
-    const known = containersOf(earlier[pod]).map((one) => valueAt(one, "name"));
-    const instead = `${parent}.cluster.${component}.extraArgs`;
-    return [...podProblems(pod, patch), ...containerProblems(pod, patch, known, instead)];
+    const earlierContainers = containersOf(earlier[pod]).map((container) =>
+      valueAt(container, "name"),
+    );
+    const extraArgsPath = `${parent}.cluster.${component}.extraArgs`;
+    return [
+      ...podProblems(pod, patch),
+      ...containerProblems(pod, patch, earlierContainers, extraArgsPath),
+    ];
   };
   return Object.entries(patches ?? {}).flatMap(([pod, patch]) =>
-    problemsOf(pod, patch).map(([path, message]) => ({
+    problemsOfPatch(pod, patch).map(([path, message]) => ({
       path: `${parent}.patches.${pod}${path}`,
       message,
     })),
@@ -45,7 +50,7 @@ export function patchProblems(
 }
 
 /** The steps find a static pod by its name, and reach it at the host's address. */
-function podProblems(pod: string, patch: Tree): Found[] {
+function podProblems(pod: string, patch: Tree): PatchProblem[] {
   const fixed = {
     apiVersion: "v1",
     kind: "Pod",
@@ -54,7 +59,7 @@ function podProblems(pod: string, patch: Tree): Found[] {
     "spec.hostNetwork": true,
   };
   return [
-    ...Object.entries(patch).flatMap(([key, value]): Found[] => {
+    ...Object.entries(patch).flatMap(([key, value]): PatchProblem[] => {
       if (key in fixed) return [];
       if (key !== "metadata" && key !== "spec")
         return [[`.${key}`, "unknown key; a patch is a part of a Pod, with metadata or spec"]];
@@ -62,7 +67,10 @@ function podProblems(pod: string, patch: Tree): Found[] {
     }),
     ...Object.entries(fixed)
       .filter(([path, value]) => ![undefined, value].includes(valueAt(patch, path) as string))
-      .map(([path, value]): Found => [`.${path}`, `can only be ${value}; remove this setting`]),
+      .map(([path, value]): PatchProblem => [
+        `.${path}`,
+        `can only be ${value}; remove this setting`,
+      ]),
   ];
 }
 
@@ -70,17 +78,17 @@ function podProblems(pod: string, patch: Tree): Found[] {
 function containerProblems(
   pod: string,
   patch: Tree,
-  known: readonly unknown[],
-  instead: string,
-): Found[] {
+  earlierContainers: readonly unknown[],
+  extraArgsPath: string,
+): PatchProblem[] {
   const list = valueAt(patch, "spec.containers");
   if (list !== undefined && !Array.isArray(list)) return [[".spec.containers", "must be a list"]];
   const refused = {
     image: "would stay after an upgrade; set kubernetes.cluster.imageRepository instead",
-    command: `would replace all arguments; set ${instead} instead`,
-    args: `set ${instead} instead`,
+    command: `would replace all arguments; set ${extraArgsPath} instead`,
+    args: `set ${extraArgsPath} instead`,
   };
-  return containersOf(patch).flatMap((container, i): Found[] => {
+  return containersOf(patch).flatMap((container, i): PatchProblem[] => {
     const path = `.spec.containers[${i}]`;
     const name = valueAt(container, "name");
     if (!name) return [[`${path}.name`, `is missing; the component's container is ${pod}`]];
@@ -89,7 +97,7 @@ function containerProblems(
         .filter(([key]) => valueAt(container, key) !== undefined)
         .map(([key, message]) => [`${path}.${key}`, message]);
     }
-    if (known.includes(name) || valueAt(container, "image")) return [];
+    if (earlierContainers.includes(name) || valueAt(container, "image")) return [];
     return [[`${path}.name`, `must be ${pod}, or the container needs an image of its own`]];
   });
 }

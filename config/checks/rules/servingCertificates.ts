@@ -17,15 +17,16 @@ export function workerNameProblems(
   const kubernetes = readKubernetes(settings.kubernetes).settings;
   if (!requestsServingCertificates({ ...settings, kubernetes })) return [];
   const certSANs = valueAt(kubernetes, "cluster.apiServer.certSANs");
-  const own = Array.isArray(certSANs) ? certSANs.map(String) : [];
-  const ofApi = own.map((name) => canonicalAddress(name).toLowerCase());
-  const ofService = /^kubernetes(\.default(\.svc(\..+)?)?)?$/;
+  const usersNames = Array.isArray(certSANs) ? certSANs.map(String) : [];
+  const apiNames = usersNames.map((name) => canonicalAddress(name).toLowerCase());
+  const serviceName = /^kubernetes(\.default(\.svc(\..+)?)?)?$/;
   return settings.hosts
     .filter(({ role }) => role === "worker")
     .flatMap(({ path, host }) =>
       Object.entries({ name: host.name, address: host.address, ipv6Address: ipv6AddressOf(host) })
         .filter(
-          ([, value]) => value !== undefined && (ofService.test(value) || ofApi.includes(value)),
+          ([, value]) =>
+            value !== undefined && (serviceName.test(value) || apiNames.includes(value)),
         )
         .map(([key, value]) => ({
           path: `${path}.${key}`,

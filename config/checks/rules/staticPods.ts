@@ -20,7 +20,7 @@ import { loadBalancerOnControlPlanes, managedLoadBalancerOf } from "../../facts/
 import type { StaticPodSpec } from "../../schema/staticPods";
 import type { Settings } from "./rule";
 
-type Needed = Settings<"staticPods" | "hosts" | "loadBalancer">;
+type StaticPodSettings = Settings<"staticPods" | "hosts" | "loadBalancer">;
 
 const balancerFiles =
   /^\/etc\/(haproxy\/haproxy\.cfg|nginx\/nginx\.conf|keepalived\/keepalived\.conf)$/;
@@ -44,16 +44,18 @@ function textsOf({ manifest, files }: HostPod, i: number): (readonly [string, st
 }
 
 /** Most problems are the same on all control planes. */
-function once(problems: readonly Problem[]): Problem[] {
-  return [...new Map(problems.map((one) => [`${one.path} ${one.message}`, one])).values()];
+function withoutDuplicates(problems: readonly Problem[]): Problem[] {
+  return [
+    ...new Map(problems.map((problem) => [`${problem.path} ${problem.message}`, problem])).values(),
+  ];
 }
 
 /** Every control plane gets valid Pods, whose names and files belong to nothing else. */
-export function staticPodProblems(settings: Needed): Problem[] {
+export function staticPodProblems(settings: StaticPodSettings): Problem[] {
   const { staticPods = [] } = settings;
   const hosts = controlPlanesIn(settings);
-  return once([
-    ...staticPods.flatMap((pod, i) => placeProblems(settings, pod, i)),
+  return withoutDuplicates([
+    ...staticPods.flatMap((pod, i) => ownershipProblems(settings, pod, i)),
     ...hosts.flatMap((host) => {
       const pods = staticPods.map((pod) => podFor(pod, host, hosts));
       const unfilled = pods.flatMap(textsOf).flatMap((text) => placeholderProblems(host, ...text));
@@ -70,11 +72,11 @@ export function staticPodSecretProblems(
   { staticPods = [], hosts = [] }: Partial<Settings>,
   names: readonly string[],
 ): Problem[] {
-  const all = controlPlanesIn({ hosts });
-  const texts = all.flatMap((host) =>
-    staticPods.flatMap((pod, i) => textsOf(podFor(pod, host, all), i)),
+  const controlPlanes = controlPlanesIn({ hosts });
+  const texts = controlPlanes.flatMap((host) =>
+    staticPods.flatMap((pod, i) => textsOf(podFor(pod, host, controlPlanes), i)),
   );
-  return once(
+  return withoutDuplicates(
     texts.flatMap(([path, text]) =>
       placeholdersIn(text, "secret")
         .filter((name) => !names.includes(name))
@@ -86,7 +88,7 @@ export function staticPodSecretProblems(
   );
 }
 
-function placeProblems(settings: Needed, pod: StaticPodSpec, i: number): Problem[] {
+function ownershipProblems(settings: StaticPodSettings, pod: StaticPodSpec, i: number): Problem[] {
   const { staticPods = [], hosts } = settings;
   const problems: Problem[] = [];
   const add = (key: string, message: string): void =>
@@ -107,9 +109,9 @@ function placeProblems(settings: Needed, pod: StaticPodSpec, i: number): Problem
   if (owner !== undefined)
     add("virtualIp", `is already the address of ${owner}; choose a free address`);
 
-  const files = staticPods.flatMap((one) => one.files);
+  const files = staticPods.flatMap((entry) => entry.files);
   for (const [j, { path, text, mode }] of pod.files.entries()) {
-    const same = files.find((other) => other.path === path);
+    const firstAtPath = files.find((other) => other.path === path);
     if (!isPodFilePath(path)) {
       add(
         `files[${j}].path`,
@@ -117,7 +119,7 @@ function placeProblems(settings: Needed, pod: StaticPodSpec, i: number): Problem
       );
     } else if (balancerFiles.test(path) && loadBalancerOnControlPlanes(settings)) {
       add(`files[${j}].path`, "is a file of loadBalancer.onControlPlanes; choose another path");
-    } else if (same?.text !== text || same.mode !== mode) {
+    } else if (firstAtPath?.text !== text || firstAtPath.mode !== mode) {
       add(`files[${j}].path`, "is already the path of another file; choose another one");
     }
   }
@@ -186,10 +188,10 @@ export function faultOf(pod: unknown): string | undefined {
   if (isReserved(name)) return `${name} is one of the cluster's own static pods; rename the pod`;
   const containers = listIn(pod, "containers");
   const isComplete = [...containers, ...listIn(pod, "initContainers")].every(
-    (one) =>
-      isName(one["name"]) &&
-      typeof one["image"] === "string" &&
-      /^\w[\w.:/@-]*$/.test(one["image"]),
+    (container) =>
+      isName(container["name"]) &&
+      typeof container["image"] === "string" &&
+      /^\w[\w.:/@-]*$/.test(container["image"]),
   );
   if (containers.length === 0 || !isComplete)
     return "must have spec.containers, each with a valid name and image";
