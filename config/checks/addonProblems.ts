@@ -6,10 +6,10 @@ import { hasSecretData, readManifest, type ManifestObject } from "../sources/man
 import { whyUnreadable } from "../sources/readLocalFile";
 import type { Settings } from "./rules/rule";
 
-/** A wrong file would have one for each of its documents. */
+/** The limit for each add-on. A file that is no manifest at all would otherwise get a message for each of its documents. */
 const maxFaultsShown = 5;
 
-/** Checks the manifests of the add-ons, and names the file and the line of each problem. */
+/** Checks the manifests in the stack file's `addons`, and names the file and the line of each problem. Charts are checked elsewhere. */
 export function addonProblems({ addons }: Settings<"addons">): Problem[] {
   const seen = new Map<string, { readonly place: string; readonly object: ManifestObject }>();
   return addonsOf({ addons }).flatMap((addon, index) => {
@@ -23,7 +23,7 @@ export function addonProblems({ addons }: Settings<"addons">): Problem[] {
     const placeOf = (line: number): string => `${file ?? name}, line ${line}`;
     const { objects, faults } = readManifest(manifest);
     const messages = faults.map(({ line, message }) => `${placeOf(line)}: ${message}`);
-    // A command that should have written the file may have failed, and all its objects would be pruned.
+    // An empty file may come from a command that has failed, and applying it would prune all the add-on's objects.
     if (objects.length + faults.length === 0) {
       messages.push(`${file ?? name} has no objects; to remove an add-on, delete its entry`);
     }
@@ -37,6 +37,7 @@ export function addonProblems({ addons }: Settings<"addons">): Problem[] {
         messages.push(`${place}: ${title} differs from that in ${first.place}; keep one of them`);
       }
     }
+    // A manifest that is written in the stack file is plain text in Pulumi's state, so it must contain no Secret.
     for (const object of file === undefined ? objects : []) {
       if (!hasSecretData([object])) continue;
       messages.push(

@@ -3,7 +3,7 @@ import type { Spec } from "../schema/spec";
 import { addonsOf, hookOf, isSkipped, namesNamespace, objectsOf } from "../sources/addons";
 import { readManifest, type ManifestObject } from "../sources/manifest";
 
-/** Warns of add-ons that are valid, and do not do what their text seems to say. Each warning has its fix. */
+/** Warns of manifests in the stack file's `addons` that are valid, but do not do what they seem to say. Each warning has its fix. */
 export function addonWarnings(spec: Pick<Spec, "addons">): string[] {
   const addons = addonsOf(spec).map((addon) => {
     const manifest = readManifest(addon.manifest);
@@ -26,7 +26,10 @@ function skippedHookWarnings(addon: string, skipped: readonly ManifestObject[]):
   ];
 }
 
-/** A file that is meant for `kubectl apply -n` names its namespace only in its bindings. The first such binding stands for all. */
+/**
+ * Warns if a binding expects a ServiceAccount in another namespace than the account goes to. That happens with a file that is meant for
+ * `kubectl apply -n`, and so names its namespace only in its bindings. Only the first such binding is reported.
+ */
 function accountWarnings(
   addon: string,
   objects: readonly ManifestObject[],

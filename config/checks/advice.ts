@@ -1,3 +1,4 @@
+// Warnings about a stack file that is valid, but risky or misleading. warnings.ts collects them with all other warnings.
 import { coerce } from "semver";
 
 import { valueAt } from "../common/tree";
@@ -15,7 +16,7 @@ import type { HostSpec, Spec } from "../schema/spec";
 /** From this number of nodes on, etcd needs machines of its own: docs/start/topologies.md, "How many machines, and how large". */
 const manyNodes = 100;
 
-/** What a valid stack file could do better: each with the way to improve it. */
+/** Returns the advice for a valid stack file, each item with its fix. */
 export function adviceOf(spec: Spec): readonly string[] {
   return [
     ...zoneAdvice(spec),
@@ -26,7 +27,7 @@ export function adviceOf(spec: Spec): readonly string[] {
   ];
 }
 
-/** About zones whose failure would stop the Kubernetes API. */
+/** Warns of zones whose failure would stop the Kubernetes API. */
 function zoneAdvice(spec: Spec): readonly string[] {
   // Hosts that are all in one zone are not meant to survive its failure.
   const zones = zonesOf(hostsOf(spec));
@@ -35,7 +36,7 @@ function zoneAdvice(spec: Spec): readonly string[] {
   const etcd = etcdPlacementOf(spec);
   return [
     ...zoneFailureAdvice("etcd members", etcd.hosts, majorityOf(etcd.size), "three", etcd.size),
-    // With stacked etcd, control planes are etcd's members.
+    // With stacked etcd, the control plane nodes are the members above.
     ...(spec.etcd.topology !== "stacked"
       ? zoneFailureAdvice("control planes", spec.controlPlanes, 1, "two")
       : []),
@@ -43,7 +44,7 @@ function zoneAdvice(spec: Spec): readonly string[] {
   ];
 }
 
-/** Names the zone without which fewer of the hosts would be left than needed. */
+/** Warns of each zone whose failure would leave fewer than `needed` hosts of a role. */
 function zoneFailureAdvice(
   role: string,
   hosts: readonly HostSpec[],
@@ -70,7 +71,7 @@ function sizeAdvice(spec: Spec): readonly string[] {
   ];
 }
 
-/** About a pool's limit that is higher than the one for all workers. It is not refused, so that the latter can be lowered for one run. */
+/** Warns of a pool's limit above the limit for all workers. It is not refused, so that the shared limit can be lowered for one run. */
 function poolAdvice(spec: Spec): readonly string[] {
   const sharedLimit = spec.kubernetes.rollout.workersAtOnce;
   return poolEntriesOf(spec).flatMap(({ path, pool: { name, workersAtOnce = sharedLimit } }) =>
@@ -80,7 +81,7 @@ function poolAdvice(spec: Spec): readonly string[] {
   );
 }
 
-/** About settings that are usual in kubeadm's files, and do not do here what they seem to. */
+/** Warns of settings that users paste from kubeadm's files, and that do not do here what they seem to. */
 function kubeadmLeftoverAdvice({ name, kubernetes }: Spec): readonly string[] {
   const placeholder = (key: string, setting: string, value: unknown): readonly string[] =>
     [undefined, value].includes(kubernetes.cluster[key])
@@ -88,18 +89,19 @@ function kubeadmLeftoverAdvice({ name, kubernetes }: Spec): readonly string[] {
       : [
           `kubernetes.cluster.${key} has kubeadm's placeholder, and is not used: the setting ${setting} decides.\n  fix: remove kubernetes.cluster.${key}`,
         ];
-  return [
+  const advice = [
     ...placeholder("clusterName", "name", name),
     ...placeholder("kubernetesVersion", "kubernetes.version", kubernetes.version),
-    ...(valueAt(kubernetes, "kubelet.failSwapOn") === false
-      ? [
-          "kubernetes.kubelet.failSwapOn does not keep swap on: kubeadm-ha turns it off on all nodes.\n  fix: remove this setting",
-        ]
-      : []),
   ];
+  if (valueAt(kubernetes, "kubelet.failSwapOn") === false) {
+    advice.push(
+      "kubernetes.kubelet.failSwapOn does not keep swap on: kubeadm-ha turns it off on all nodes.\n  fix: remove this setting",
+    );
+  }
+  return advice;
 }
 
-/** About a release of stacked etcd that loses data. It is not refused, because a cluster may run it already. */
+/** Warns of a release of stacked etcd that can lose data. It is not refused, because a cluster may run it already. */
 function etcdAdvice(spec: Spec): readonly string[] {
   const tag = valueAt(spec.kubernetes.cluster, "etcd.local.imageTag");
   const version = typeof tag === "string" ? coerce(tag)?.version : undefined;

@@ -1,4 +1,5 @@
-// An API server that cannot parse one of its files does not start. No message here quotes a file's values, which may be secret.
+// Checks the user's configuration files for the API server, such as an audit policy, against config/facts/apiServerFiles.ts. An API server
+// that cannot parse one of its files does not start. No message here quotes a file's values, which may be secret.
 import { YAMLException } from "js-yaml";
 import { minor as minorOf } from "semver";
 
@@ -24,7 +25,7 @@ import { unknownTags, yaml12 } from "../sources/yamlSchemas";
 /** The API server that gets a file. */
 interface ApiServer {
   readonly version: string;
-  /** Of a repeated argument, the last value counts. */
+  /** The arguments by name. If an argument is repeated, its last value counts. */
   readonly args: ReadonlyMap<string, string>;
   /** The values of all arguments `feature-gates`. */
   readonly gates: string;
@@ -125,7 +126,7 @@ function faultsIn(
   return faults;
 }
 
-/** Kubernetes reads no further, so later documents may be anything. */
+/** Cuts a text after its first YAML document. Kubernetes reads no further, so later documents may be anything. */
 function firstDocument(text: string): string {
   const [start = ""] = /^(?:[ \t]*(?:#.*)?\r?\n|%.*\r?\n)*(?:---(?=\s))?/.exec(text) ?? [];
   return start + (text.slice(start.length).split(/^(?:---|\.\.\.)(?=\s|$)/m)[0] ?? "");
@@ -137,13 +138,13 @@ function namesFor(names: FirstMinors = {}, { version }: ApiServer): string[] {
 }
 
 interface Field {
-  /** The path of the object that has it, such as `jwt[0].issuer`; empty at the top. */
+  /** The path of the object that has the field, such as `jwt[0].issuer`; empty at the top. */
   readonly parent: string;
   readonly name: string;
   readonly value: unknown;
 }
 
-/** The fields at all levels, without the contents of unknown fields. So a parent's path has only known names. */
+/** The fields at all levels. Unknown fields are not entered, so a parent's path has only known names, and is safe to print. */
 function fieldsIn(value: unknown, format: ApiServerFile, parent: string): Field[] {
   if (Array.isArray(value)) {
     return value.flatMap((item, i) => fieldsIn(item, format, `${parent}[${i}]`));
@@ -170,13 +171,14 @@ function unknownFieldFault(
   const known = [...namesFor(fields, server), "apiVersion", "kind"];
   if (known.includes(name)) return undefined;
   if (Object.hasOwn(fields, name)) {
-    const [first = 0, gate] = [fields[name], alphaGates[name]];
+    const first = fields[name] ?? 0;
+    const gate = alphaGates[name];
     const isAlpha = gate !== undefined && minorOf(server.version) === first - 1;
     const isOn = new RegExp(`(${gate ?? ""}|AllAlpha) *= *(1|t)`, "i").test(server.gates);
     if (isAlpha && (isOn || value === null)) return undefined;
     return `Kubernetes has ${fieldPathOf(field)} only from 1.${first} on, and not in ${server.version}; remove that field`;
   }
-  // After a slip in a secret file, a key can be a part of the secret.
+  // After a typo in a secret file, a key can be a part of the secret.
   const shownName = isSecret || !/^[A-Za-z]{1,50}$/.test(name) ? "" : ` ${name}`;
   const nearest = nearestKey(name, known);
   const advice = nearest ? `did you mean ${nearest}?` : "check its name and its indentation";

@@ -8,9 +8,10 @@ import type { Settings } from "./rules/rule";
 type AddonSettings = Settings<"addons" | "ingress" | "localStorage">;
 
 /**
- * No add-on of the user's takes the place of `ingress` or `localStorage`.
+ * Checks that none of the user's add-ons competes with the built-in add-ons `ingress` (Traefik) and `localStorage`, by installing the same
+ * controller again or by adding a second default class.
  *
- * @param contents those of each add-on. Default: charts have no objects.
+ * @param contents the contents of each add-on. Without them, charts count as having no objects.
  */
 export function builtInAddonProblems(
   settings: AddonSettings,

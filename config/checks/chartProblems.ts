@@ -1,3 +1,4 @@
+// Checks of the stack file's Helm charts: one before they are rendered, and one afterwards.
 import type { Problem } from "../common/problem";
 import { chartsOf } from "../facts/charts";
 import { clusterScopedKinds, groupOf } from "../facts/kinds";
@@ -22,10 +23,10 @@ export function chartFileProblems(settings: Partial<Settings>): Problem[] {
 }
 
 /**
- * Checks the objects of charts against those of the other add-ons, as `addonProblems` does with those of files.
+ * Checks that no object of a chart is also in another add-on with different contents, as `addonProblems` does for manifests.
  *
  * @param addons all add-ons of the settings.
- * @param objects those of each add-on.
+ * @param objects the objects of each add-on.
  */
 export function renderedChartProblems(
   { metricsServer }: Settings<"metricsServer">,
@@ -55,13 +56,13 @@ export function renderedChartProblems(
       return [{ path, message }];
     }),
   );
-  // The first object stands for all of a chart.
+  // Only the first problem of each chart is reported.
   return problems.filter(
     (problem, i) => problems.findIndex(({ path }) => path === problem.path) === i,
   );
 }
 
-/** `skipCrds` only leaves out the folders `crds/`, whose documents come before those of the templates. */
+/** Whether `skipCrds` would leave an object out. It only skips the directories `crds/`, whose documents come before all templates. */
 function isInCrds(kind: string, name: string, { manifest, release }: Addon): boolean {
   const [crds = ""] = manifest.split(/^# Source: [^/\n]*\/(?:charts\/[^/\n]+\/)*templates\//m, 1);
   const { objects } = readManifest(release === undefined ? "" : crds);

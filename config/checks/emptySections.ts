@@ -4,8 +4,8 @@ import { specSchema } from "../schema/spec";
 import { childrenOf, keysOf, kindsOf } from "./schemaTree";
 
 /**
- * The settings with every section that was left empty, such as `workers:`, read as one without entries. Single values that were left
- * empty stay mistakes, and what is inside another program's settings is not touched: there an empty value removes a key.
+ * Reads each section that the user has left empty, such as a bare `workers:`, as a section without entries, before validation. An empty
+ * single value stays a mistake. Another program's settings are not touched, because there an empty value removes a key.
  */
 export function withEmptySections(
   values: Readonly<Record<string, unknown>>,
@@ -13,7 +13,7 @@ export function withEmptySections(
   return fillEmptySections(values, [specSchema]) as Record<string, unknown>;
 }
 
-/** @param schemas those of the value: one for each kind if it is a union. */
+/** @param schemas the value's schemas: several if it is a union. */
 function fillEmptySections(value: unknown, schemas: readonly unknown[]): unknown {
   if (schemas.length === 0 || typeof value !== "object" || value === null) return value;
   const schemasBelow = (part: string | number): unknown[] =>
@@ -35,7 +35,7 @@ function fillEmptySections(value: unknown, schemas: readonly unknown[]): unknown
   );
 }
 
-/** What a section without entries is; `undefined` if the schema is that of a single value. */
+/** The empty list or object for a section's schema; `undefined` for the schema of a single value. */
 function emptyValueOf(schema: unknown): object | undefined {
   const { def } = schema as { def: { type: string; innerType?: unknown; in?: unknown } };
   const inner = def.innerType ?? def.in;

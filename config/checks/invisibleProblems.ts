@@ -1,7 +1,8 @@
+// Finds invisible characters, such as a no-break space from a web page, in the keys and values of a stack file.
 import type { Problem } from "../common/problem";
 import { invisibleIn, madeVisible, retype, withoutInvisible } from "../sources/invisibleCharacters";
 
-/** Replaces the message of each problem at a key or a value with an invisible character: to its reader, that setting looks right. */
+/** Where a setting with a problem has an invisible character, names that character instead: to the user, the setting looks right. */
 export function withInvisibleNamed(problems: readonly Problem[], values: unknown): Problem[] {
   const causes = invisibleCharactersIn(values, "");
   const isAt = (path: string, cause: Problem): boolean =>
@@ -12,7 +13,7 @@ export function withInvisibleNamed(problems: readonly Problem[], values: unknown
   return [...new Set(named)];
 }
 
-/** Warnings about invisible characters in a valid stack file. Arguments of components, for example, can be any text. */
+/** Warns of invisible characters that pass validation, for example in a component's argument, which can be any text. */
 export function invisibleWarnings(values: unknown): string[] {
   return invisibleCharactersIn(values, "").map(
     ({ path, message }) => `${madeVisible(path)}: ${message.replace("; ", ".\n  fix: ")}`,

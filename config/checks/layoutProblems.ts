@@ -1,3 +1,5 @@
+// Finds mistakes in the text of `Pulumi.<stack>.yaml` that make Pulumi silently drop a setting, such as a key that is not indented below
+// `config:`. The program never gets such a setting, so the schema cannot report it.
 import type { Problem } from "../common/problem";
 import { specSchema } from "../schema/spec";
 import { invisibleIn, madeVisible, retype, withoutInvisible } from "../sources/invisibleCharacters";
@@ -11,7 +13,7 @@ const settingNames: readonly string[] = [...Object.keys(specSchema.shape), ...se
 /** The keys in column 0 that Pulumi reads. It ignores all others without a word. */
 const keysOfPulumi = ["config", "secretsprovider", "encryptedkey", "encryptionsalt", "environment"];
 
-/** Settings that are in a stack file, and that Pulumi does not pass on, or passes on by chance. */
+/** Reports settings that are in a stack file, but that Pulumi does not pass on, or passes on only by chance. */
 export function layoutProblems(text: StackText): Problem[] {
   const afterSeparator = {
     path: "config",
@@ -26,7 +28,7 @@ export function layoutProblems(text: StackText): Problem[] {
   ];
 }
 
-/** Warnings about other keys in column 0: they may be notes, keys of a newer Pulumi, or parts of a setting. */
+/** Warns of other keys in column 0: they may be notes, keys of a newer Pulumi, or parts of a setting. */
 export function layoutWarnings(text: StackText): string[] {
   return ignoredKeys(text).map(
     (key) =>
@@ -53,7 +55,7 @@ function columnZeroProblems(text: StackText): Problem[] {
   });
 }
 
-/** Keys such as `kubeadm_ha:protect` and `backup:repository`, which Pulumi takes for those of another project. */
+/** Reports keys such as `kubeadm_ha:protect` and `backup:repository`, which Pulumi takes for keys of another project. */
 function prefixProblems(text: StackText): Problem[] {
   const normalized = (name: string): string => name.toLowerCase().replace(/[^a-z0-9]/g, "");
   return Object.keys(text.config).flatMap((key) => {
@@ -70,8 +72,8 @@ function prefixProblems(text: StackText): Problem[] {
 }
 
 /**
- * Keys that an invisible character hides from the program. As indentation, it leaves a setting in column 0. After a colon, it makes the
- * next word a part of the key, which Pulumi then takes for that of another project.
+ * Reports keys that an invisible character hides from the program. As indentation, the character leaves a setting in column 0. After a
+ * colon, it makes the next word a part of the key, which Pulumi then takes for a key of another project.
  */
 function invisibleKeyProblems(text: StackText): Problem[] {
   const foreign = Object.keys(text.config).filter((key) => !settingOf(key, text.project));
@@ -85,7 +87,7 @@ function invisibleKeyProblems(text: StackText): Problem[] {
   });
 }
 
-/** The keys in column 0 that have no effect. One with a YAML anchor has it through its aliases. */
+/** The keys in column 0 that have no effect. A key with a YAML anchor is left out, because its aliases give it an effect. */
 function ignoredKeys(text: StackText): string[] {
   return Object.keys(text.top).filter(
     (key) =>

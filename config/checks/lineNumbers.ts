@@ -3,8 +3,8 @@ import { isMap, isNode, isSeq, LineCounter, parseDocument } from "yaml";
 import { settingOf, type StackText } from "../sources/stackText";
 
 /**
- * Finds the lines of settings in a stack file. A setting that is missing, or comes from an alias, has the line of the nearest section
- * around it.
+ * Finds the lines of settings in a stack file, for error messages. A setting that is missing, or comes from an alias, gets the line of
+ * the nearest section around it.
  *
  * @returns a function from a problem's path to its line, which is `undefined` if the file has no such section.
  */

@@ -16,8 +16,8 @@ import { secondMetricsProblems } from "./rules/addons";
 import { rule, type Rule, type Settings } from "./rules/rule";
 
 /**
- * Checks what a stack file needs on the machine that runs Pulumi: SSH keys, and the files that it names. As with the rules, each check
- * runs if the settings that it needs are valid.
+ * Checks what a stack file needs on the machine that runs Pulumi: SSH keys, and the files that it names. Each check runs only if the
+ * settings that it reads are valid (see rules/rule.ts).
  *
  * @param secretKey the secret `sshPrivateKey`, if the stack has one; `null` if its value is not known.
  */
@@ -44,7 +44,7 @@ export function localFileProblems(
   return checks.flatMap((check) => check(settings));
 }
 
-/** SHA-256 of an external etcd's release archives, by architecture. @param release default: the stack file's. */
+/** The SHA-256 of an external etcd's release archives, by architecture. @param release by default, the stack file's release. */
 export function etcdChecksumsOf(
   spec: Spec,
   release?: string,
@@ -61,7 +61,7 @@ function sshKeyProblems(
   { agent, privateKeyFile }: Spec["ssh"],
   secretKey: string | null | undefined,
 ): Problem[] {
-  // Only what connects to a host needs the agent.
+  // The agent is not checked here, because only commands that connect to a host need it.
   if (agent || secretKey === null) return [];
   if (secretKey !== undefined) {
     const fault = privateKeyFault(secretKey);

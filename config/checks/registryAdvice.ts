@@ -15,6 +15,7 @@ export function registryAdvice(sources: ImageSources): readonly string[] {
   ]);
 }
 
+/** Warns of an entry for another name of Docker Hub, such as `index.docker.io`, which containerd does not use for its images. */
 function aliasAdvice(
   entry: RegistrySpec,
   path: string,

@@ -1,3 +1,4 @@
+// Replaces zod's default messages with ones that fit a stack file, such as "must be a list, not text".
 import type { z } from "zod";
 
 const typeNames: Readonly<Record<string, string>> = {
@@ -51,6 +52,7 @@ function entries(count: number | bigint): string {
   return `${count} ${Number(count) === 1 ? "entry" : "entries"}`;
 }
 
+/** Joins values as "a, b or c". */
 function choice(values: readonly string[]): string {
   const [last = "", ...others] = [...values].reverse();
   return others.length === 0 ? last : `${others.reverse().join(", ")} or ${last}`;

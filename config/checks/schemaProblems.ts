@@ -5,7 +5,7 @@ import type { Problem } from "../common/problem";
 import { specSchema } from "../schema/spec";
 import { childrenOf, keysOf, kindsOf } from "./schemaTree";
 
-/** What the user reads about one of the schema's issues. */
+/** Converts an issue that zod has found in a stack file into problems for the user, with "did you mean" for unknown keys. */
 export function schemaProblems(issue: z.core.$ZodIssue): Problem[] {
   const path = pathText(issue.path);
   if (issue.code === "unrecognized_keys") {
@@ -36,7 +36,7 @@ function pathText(path: readonly PropertyKey[]): string {
   }, "");
 }
 
-/** The keys that the schema has at a path. Of a union only those of the input's kind. */
+/** The keys that the schema has at a path. In a union, only the variant that matches the input counts. */
 function knownKeys(path: readonly PropertyKey[], input: unknown): readonly string[] {
   let schemas = kindsOf(specSchema);
   for (const part of path) {
@@ -59,9 +59,6 @@ function isKindOf(schema: unknown, input: unknown): boolean {
 
 function suggestion(key: string, known: readonly string[]): string {
   const nearest = nearestKey(key, known);
-  return nearest !== undefined
-    ? `; did you mean ${nearest}?`
-    : known.length > 0
-      ? `; known keys: ${known.join(", ")}`
-      : "";
+  if (nearest !== undefined) return `; did you mean ${nearest}?`;
+  return known.length > 0 ? `; known keys: ${known.join(", ")}` : "";
 }

@@ -1,7 +1,9 @@
-/** The kinds of a union; any other schema alone. */
+// Walks through zod schemas by their internal properties, for the checks that need to know which keys the stack file can have at a path.
+
+/** The variants of a union. Any other schema is its own only variant. */
 export function kindsOf(schema: unknown): readonly unknown[] {
   const options = unwrapped(schema, "options") as readonly unknown[] | undefined;
-  // An enum has options too, which are its values and no schemas.
+  // An enum has `options` too, but they are its values and not schemas.
   return options?.every((option) => typeof option === "object") === true ? options : [schema];
 }
 
@@ -10,14 +12,14 @@ export function keysOf(schema: unknown): Readonly<Record<string, unknown>> | und
   return unwrapped(schema, "shape") as Record<string, unknown> | undefined;
 }
 
-/** The schemas of a key, or of a list's entries: one for each kind if it is a union. */
+/** The schemas of a key, or of a list's entries: one for each variant if it is a union. */
 export function childrenOf(schema: unknown, part: PropertyKey): readonly unknown[] {
   const child =
     typeof part === "number" ? unwrapped(schema, "element") : keysOf(schema)?.[String(part)];
   return child === undefined ? [] : kindsOf(child);
 }
 
-/** A property of the schema inside defaults and optionals. */
+/** Reads a property of a schema, looking through wrappers such as `.default()` and `.optional()`. */
 function unwrapped(schema: unknown, property: "shape" | "element" | "options"): unknown {
   let current = schema as Record<string, unknown> & { def?: { innerType?: unknown } };
   while (current && current[property] === undefined && current.def?.innerType !== undefined) {

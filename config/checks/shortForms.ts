@@ -2,7 +2,7 @@ import type { Tree } from "../common/tree";
 import { withTaintObjects } from "../schema/kubectlTaints";
 import { withEmptySections } from "./emptySections";
 
-/** The settings as the schema expects them: empty sections and taints in kubectl's form are written out. */
+/** Writes out a stack file's short forms for the schema: a bare `workers:`, and taints such as `dedicated=database:NoSchedule`. */
 export function expandShortForms(settings: Tree): Tree {
   return withTaintObjects(withEmptySections(settings));
 }

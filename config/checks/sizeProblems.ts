@@ -1,3 +1,4 @@
+// Checks a stack file against the limits in config/constants/limits.ts.
 import type { Problem } from "../common/problem";
 import { limits } from "../constants/limits";
 import type { StackFile } from "../sources/stackFile";
@@ -7,7 +8,7 @@ const shrinkAdvice =
 
 const kibibytes = (bytes: number): string => `${Math.ceil(bytes / 1024)} KiB`;
 
-/** What is too large to be validated any further. The check is quick for an input of any size. */
+/** Reports what is too large to be validated any further. The check is quick for an input of any size. */
 export function sizeProblems({ values, bytes = 0 }: StackFile): Problem[] {
   const { workers } = values;
   const problems = Object.keys(values)

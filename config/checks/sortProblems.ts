@@ -3,7 +3,7 @@ import { specSchema } from "../schema/spec";
 import { childrenOf, keysOf, kindsOf } from "./schemaTree";
 
 /**
- * Sorts problems by the order of the settings in the schema, which is also that of the documentation. (Pulumi passes the keys of a
+ * Sorts problems by the order of the settings in the schema, which is also the order of the documentation. (Pulumi passes the keys of a
  * stack file sorted by name.) Unknown keys come after the known keys of the same object.
  */
 export function sortProblems(problems: readonly Problem[]): Problem[] {
@@ -35,7 +35,7 @@ function partsOf(path: string): readonly (string | number)[] {
 function compare(a: readonly number[], b: readonly number[]): number {
   for (const [i, left] of a.entries()) {
     const right = b[i];
-    // A problem of a whole list comes before those of its entries.
+    // A problem of a whole list comes before the problems of its entries.
     if (right === undefined) return 1;
     if (left !== right) return left - right;
   }

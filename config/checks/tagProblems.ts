@@ -1,3 +1,5 @@
+// Reports unquoted values that begin with `!`. YAML reads that as a tag, and Pulumi silently drops it: `run: ! kubectl get job/backup`
+// would arrive as `kubectl get job/backup`.
 import type { Problem } from "../common/problem";
 import { settingOf } from "../sources/stackText";
 import { droppedTags, quoteAdvice, type DroppedTag, type StackTag } from "../sources/yamlTags";
@@ -11,7 +13,7 @@ export function stackTagsIn(text: string, project: string): StackTag[] {
   });
 }
 
-/** The tags whose loss changes a setting, or may do so through an alias. */
+/** Refuses the tags whose loss changes a setting, or may do so through an alias. */
 export function tagProblems(tags: readonly StackTag[] = []): Problem[] {
   return tags.filter(reachesSettings).map(({ line, keys, setting = keys }) => ({
     path: settingPathOf(setting),
@@ -19,7 +21,7 @@ export function tagProblems(tags: readonly StackTag[] = []): Problem[] {
   }));
 }
 
-/** Warnings about the other tags, such as those in the keys of another project. */
+/** Warns of the other tags, such as those in the keys of another project. */
 export function tagWarnings(tags: readonly StackTag[] = []): string[] {
   return tags
     .filter((tag) => !reachesSettings(tag))

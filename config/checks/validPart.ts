@@ -6,10 +6,10 @@ import { controlPlane, host, worker } from "../schema/hosts";
 import { specSchema, type HostSpec } from "../schema/spec";
 import type { Settings } from "./rules/rule";
 
-/** Takes the place of an invalid entry, so that its list keeps its length. */
+/** This host takes the place of an invalid entry, so that its list keeps its length. */
 const placeholder = { name: "x", address: "192.0.2.1" };
 
-/** The lists of hosts: a setting itself, or its key `hosts`. */
+/** The lists of hosts in a stack file. A list is either a setting itself, or that setting's key `hosts`. */
 const hostLists: readonly {
   readonly role: Role;
   readonly setting: keyof Settings;
@@ -24,8 +24,8 @@ const hostLists: readonly {
 ];
 
 /**
- * The valid settings of a stack file that has invalid ones too, so that the rules can still check them. A list with an invalid entry
- * counts as valid: a placeholder takes the entry's place.
+ * Returns the sections of a stack file that pass the schema, so that the rules can check them although other sections are invalid. A list
+ * of hosts with an invalid entry counts as valid: a placeholder takes the entry's place.
  */
 export function validPartOf(input: unknown): Partial<Settings> {
   const values = isTree(input) ? { ...input } : {};

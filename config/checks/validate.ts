@@ -14,9 +14,9 @@ export type Validation =
   | { readonly ok: false; readonly problems: readonly Problem[] };
 
 /**
- * Validates the settings of a stack file and reports all problems at once.
+ * Validates the settings of a stack file against the schema and the rules, and reports all problems at once.
  *
- * @param settings those of the input that are valid.
+ * @param settings the valid sections of the input.
  */
 export function validate(input: unknown, settings = validPartOf(input)): Validation {
   // `reportInput` adds the value to each issue, so a missing value can be told from one of the wrong type.
@@ -25,7 +25,6 @@ export function validate(input: unknown, settings = validPartOf(input)): Validat
     ...(parsed.error?.issues ?? []).flatMap(schemaProblems),
     ...ruleProblems(settings),
   ];
-  return parsed.success && problems.length === 0
-    ? { ok: true, spec: withEtcdKept(withReadFragments(withPoolsApplied(parsed.data))) }
-    : { ok: false, problems };
+  if (!parsed.success || problems.length > 0) return { ok: false, problems };
+  return { ok: true, spec: withEtcdKept(withReadFragments(withPoolsApplied(parsed.data))) };
 }

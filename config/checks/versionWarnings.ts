@@ -16,7 +16,7 @@ export interface VersionWarning {
   readonly fix: string;
 }
 
-/** From so many days before its end of life on, a version gets a warning. */
+/** A version gets a warning from this many days before its end of life. */
 const noticeDays = 90;
 
 /** What `validate`, the plan, `status` and `init` say about the versions in a valid stack file. */
@@ -29,7 +29,7 @@ export function versionWarnings(spec: Spec, now: Date): VersionWarning[] {
   ];
 }
 
-/** About a version that the pod network's own project does not test with. */
+/** Warns of a Kubernetes version that the Cilium project does not test our release of Cilium with. */
 export function podNetworkWarnings({ kubernetes, network }: Spec): VersionWarning[] {
   if (network.cni.plugin !== "cilium" || isTestedWithCilium(kubernetes.version)) return [];
   const tested = `1.${ciliumMinors.lowest} to 1.${ciliumMinors.highest}`;
@@ -72,7 +72,7 @@ function endOfLifeWarnings(spec: Spec, now: Date): VersionWarning[] {
   return warnings;
 }
 
-/** `undefined` if the end is far away, or unknown. */
+/** Says when a version reaches or has reached its end of life; `undefined` if that day is far away, or unknown. */
 function endOfLifeText(version: string, now: Date): string | undefined {
   const known = knownMinorOf(version);
   if (known === undefined) return undefined;
@@ -90,7 +90,7 @@ function faultWarnings({ kubernetes: { version } }: Spec): VersionWarning[] {
   return [{ problem: `Kubernetes ${version} ${fault.harm}`, fix }];
 }
 
-/** About `ipvs`, and about the settings that the next minor version would refuse. */
+/** Warns of `ipvs`, and of the settings that the next minor version would refuse. */
 function endingSettingWarnings({ kubernetes }: Spec): VersionWarning[] {
   const next = minor(kubernetes.version) + 1;
   const upgraded = { kubernetes: { ...kubernetes, version: `1.${next}.0` } };

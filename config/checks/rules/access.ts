@@ -1,8 +1,9 @@
+// Validation rules for the access to the hosts and to the API. all.ts lists and runs them.
 import { argumentValues } from "../../common/extraArgs";
 import type { Problem } from "../../common/problem";
 import type { Settings } from "./rule";
 
-/** Only one way to log in is set, and only one way to treat host keys. */
+/** Checks that only one way to log in is set, and only one way to treat host keys. */
 export function sshProblems({ ssh }: Settings<"ssh">): Problem[] {
   const problems: Problem[] = [];
   if (ssh.agent && ssh.privateKeyFile !== undefined) {
@@ -18,7 +19,7 @@ export function sshProblems({ ssh }: Settings<"ssh">): Problem[] {
   return problems;
 }
 
-/** The load balancer's health check requests /readyz without a client certificate. */
+/** Refuses `anonymous-auth: false`, because the load balancer's health check requests /readyz without a client certificate. */
 export function anonymousAccessProblems({ kubernetes }: Settings<"kubernetes">): Problem[] {
   const values = argumentValues(kubernetes.cluster["apiServer"], "anonymous-auth");
   if (values.every((value) => goTrue.test(String(value)))) return [];

@@ -1,3 +1,4 @@
+// Validation rules for `addons` and `metricsServer`.
 import { lt } from "semver";
 
 import type { Problem } from "../../common/problem";
@@ -6,7 +7,7 @@ import { requestsServingCertificates } from "../../facts/servingCertificates";
 import { addonsOf, objectsOf, takesMetricsApi } from "../../sources/addons";
 import type { Settings } from "./rule";
 
-/** An add-on's name is also that of its resource. */
+/** Checks that the add-ons' names are unique, because each name also names a Pulumi resource. */
 export function duplicateAddonProblems({ addons }: Settings<"addons">): Problem[] {
   return addons.flatMap(({ name }, index) => {
     const first = addons.findIndex((other) => other.name === name);
@@ -15,7 +16,7 @@ export function duplicateAddonProblems({ addons }: Settings<"addons">): Problem[
   });
 }
 
-/** metrics-server verifies the kubelets, and its release does not support every Kubernetes that kubeadm-ha does. */
+/** Checks what metrics-server needs: kubelets whose certificates it can verify, and a Kubernetes that its release supports. */
 export function metricsServerProblems(
   settings: Settings<"metricsServer" | "kubernetes" | "profile">,
 ): Problem[] {
@@ -40,9 +41,9 @@ export function metricsServerProblems(
 }
 
 /**
- * Only one program can serve the API of `kubectl top`.
+ * Refuses an add-on that competes with `metricsServer`, because only one program can serve the API of `kubectl top`.
  *
- * @param source which add-ons to read. Those in files are checked with the other local files.
+ * @param source which add-ons to read. Add-ons in files are checked later, with the other local files.
  */
 export function secondMetricsProblems(
   { metricsServer, addons }: Settings<"metricsServer" | "addons">,
@@ -58,7 +59,7 @@ export function secondMetricsProblems(
   });
 }
 
-/** A release's name and its namespace identify its record in the cluster. Helm limits the name to 53 characters. */
+/** Checks that each chart's release name is unique in its namespace, since both identify its record, and fits Helm's 53 characters. */
 export function releaseProblems(settings: Settings<"addons" | "network">): Problem[] {
   const charts = chartsOf(settings);
   return charts.flatMap((entry) => {

@@ -1,3 +1,5 @@
+// The list of all validation rules beyond the schema. Each entry names the sections of the stack file that the rule reads, and the rule
+// only runs if those sections are valid. So a mistake in one section does not hide the problems of the others.
 import type { Problem } from "../../common/problem";
 import { anonymousAccessProblems, sshProblems } from "./access";
 import {
@@ -33,7 +35,12 @@ import { portConflictProblems, portSettingProblems } from "./forwardedPorts";
 import { containerdProblems, kubernetesFragmentProblems } from "./fragments";
 import { hookProblems } from "./hooks";
 import { duplicateHostProblems, duplicateLoginProblems } from "./hosts";
-import { traefikProblems } from "./ingress";
+import {
+  traefikArgumentProblems,
+  traefikImageProblems,
+  traefikResourceProblems,
+  trustedProxyProblems,
+} from "./ingress";
 import { heldKubeletProblems, kubeletVersionProblems } from "./kubeletVersions";
 import { certificateProblems, localEtcdProblems } from "./kubernetes";
 import {
@@ -121,7 +128,10 @@ const rules: readonly Rule[] = [
   rule(["loadBalancer", "etcd"], loadBalancerPortProblems),
   rule(["loadBalancer", "formerLoadBalancer", "ingress", "etcd"], portConflictProblems),
   rule(["loadBalancer", "ingress", "pools"], portSettingProblems),
-  rule(["ingress"], traefikProblems),
+  rule(["ingress"], traefikArgumentProblems),
+  rule(["ingress"], traefikResourceProblems),
+  rule(["ingress"], trustedProxyProblems),
+  rule(["ingress"], traefikImageProblems),
   rule(["loadBalancer"], loadBalancerHostProblems),
   rule(["loadBalancer", "hosts"], missingLoadBalancerProblems),
   rule(["loadBalancer", "formerLoadBalancer", "etcd"], formerLoadBalancerProblems),
@@ -141,7 +151,7 @@ const rules: readonly Rule[] = [
 /** Checks everything that the schema cannot express: mostly settings that do not fit together. */
 export function ruleProblems(settings: Partial<Settings>): Problem[] {
   const { allowConflicts = false, cni } = settings.network ?? {};
-  // An adopted cluster has no pod network of ours.
+  // The hint is for an adopted cluster, which has no pod network of ours.
   const adoptionHint =
     cni?.plugin === "none" ? "; if the cluster runs already, set network.allowConflicts: true" : "";
   return rules

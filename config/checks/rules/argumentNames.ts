@@ -13,9 +13,9 @@ const components: readonly (readonly [NameList, path: string])[] = [
   ["etcd", "cluster.etcd.local"],
 ];
 
-/** The components know their arguments and feature gates. kubeadm passes on any, and the component would then not start. */
+/** Checks that each component knows its arguments and feature gates. kubeadm passes any name on, and the component would not start. */
 export function argumentNameProblems({ kubernetes }: Settings<"kubernetes">): Problem[] {
-  // It has only the arguments that have the right form.
+  // Reading drops the malformed arguments, which another rule reports.
   const { settings } = readKubernetes(kubernetes);
   const context = { version: kubernetes.version, allowed: kubernetes.allowUnknownKeys ?? [] };
   const check = (list: NameList, parent: string, name: string): Problem[] => {
@@ -23,13 +23,14 @@ export function argumentNameProblems({ kubernetes }: Settings<"kubernetes">): Pr
     return problem === undefined ? [] : [problem];
   };
   const checkArguments = (list: NameList, parent: string, component: unknown): Problem[] =>
-    argumentsOf(component).flatMap(([name, value]) => [
-      ...check(list, parent, String(name)),
-      // etcd has gates of its own.
-      ...(name === "feature-gates" && list !== "etcd" ? gatesIn(String(value)) : []).flatMap(
-        (gate) => check("featureGates", `${parent}.${name as string}`, gate),
-      ),
-    ]);
+    argumentsOf(component).flatMap(([name, value]) => {
+      // etcd has gates of its own, which are not checked.
+      const gates = name === "feature-gates" && list !== "etcd" ? gatesIn(String(value)) : [];
+      return [
+        ...check(list, parent, String(name)),
+        ...gates.flatMap((gate) => check("featureGates", `${parent}.feature-gates`, gate)),
+      ];
+    });
   return [
     ...components.flatMap(([list, path]) =>
       checkArguments(list, `${path}.extraArgs`, valueAt(settings, path)),
@@ -38,7 +39,7 @@ export function argumentNameProblems({ kubernetes }: Settings<"kubernetes">): Pr
     ...["kubelet.featureGates", "kubeProxy.featureGates"].flatMap((path) => {
       const gates = valueAt(settings, path);
       return Object.entries(asTree(gates)).flatMap(([gate, isOn]) =>
-        // A wrong value is reported already.
+        // A gate with a wrong value has been reported already.
         isOn === undefined ? [] : check("featureGates", path, gate),
       );
     }),

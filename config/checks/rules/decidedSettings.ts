@@ -1,3 +1,5 @@
+// Validation rules for the keys of kubeadm, the kubelet and kube-proxy whose values kubeadm-ha decides: from other settings, or because
+// the steps on hosts need the default. Users paste such keys from their kubeadm files, so the same value is allowed, and no other value.
 import { isDeepStrictEqual } from "node:util";
 
 import type { Problem } from "../../common/problem";
@@ -14,9 +16,6 @@ import { isPlaceholder } from "../../schema/fragments/fragments";
 import { secondsOf } from "../../schema/fragments/scalars";
 import { canonicalList } from "../../schema/ipv6";
 import type { Settings } from "./rule";
-
-// The fragments of kubeadm's configuration may repeat what the stack file has elsewhere, and defaults that the steps on hosts need, as
-// most kubeadm files do. They cannot have other values.
 
 const criSockets = ["run", "var/run"].map((run) => `unix:///${run}/containerd/containerd.sock`);
 
@@ -37,7 +36,7 @@ const allowedValues: Readonly<Record<string, readonly string[]>> = {
   "kubeletArguments.pod-manifest-path": ["/etc/kubernetes/manifests", "/etc/kubernetes/manifests/"],
 };
 
-/** What is different on each node, or is a whole configuration, with the setting to use instead. */
+/** The keys that differ on each node, or replace a whole configuration, each with the setting to use instead. */
 const replacements: Readonly<Record<string, string>> = {
   "kubeProxy.hostnameOverride": "the node's name",
   "kubeletArguments.config": "kubernetes.kubelet",
@@ -45,7 +44,7 @@ const replacements: Readonly<Record<string, string>> = {
   "kubeletArguments.hostname-override": "the node's name",
 };
 
-/** The settings that depend on nothing outside `kubernetes`. */
+/** Checks the keys whose values depend on nothing outside the section `kubernetes`. */
 export function decidedSettingProblems({ kubernetes }: Settings<"kubernetes">): Problem[] {
   const { version, certificates } = kubernetes;
   const isHours = (count: number) => (value: unknown) => secondsOf(value) === count * 3600;
@@ -82,7 +81,7 @@ export function decidedSettingProblems({ kubernetes }: Settings<"kubernetes">): 
   ];
 }
 
-/** The cluster has one name. */
+/** Checks that kubeadm's `clusterName` agrees with the setting `name`. */
 export function clusterNameProblems({
   kubernetes,
   name,
@@ -90,7 +89,7 @@ export function clusterNameProblems({
   return refuseUnless(kubernetes, "cluster.clusterName", oneOf([name]), differsMessage("name"));
 }
 
-/** kubeadm's `networking` is `network`. */
+/** Checks that kubeadm's `networking` agrees with the section `network`. */
 export function networkingProblems({
   kubernetes,
   network,
@@ -107,7 +106,7 @@ export function networkingProblems({
   );
 }
 
-/** kubeadm's `controlPlaneEndpoint` is the load balancer's. */
+/** Checks that kubeadm's `controlPlaneEndpoint` agrees with the load balancer's endpoint. */
 export function controlPlaneEndpointProblems(
   settings: Settings<"kubernetes" | "endpoint" | "loadBalancer" | "controlPlanes">,
 ): Problem[] {
@@ -121,7 +120,7 @@ export function controlPlaneEndpointProblems(
   return refuseUnless(kubernetes, "cluster.controlPlaneEndpoint", oneOf(values), message);
 }
 
-/** kubeadm's `etcd.external` is `etcd`. */
+/** Checks that kubeadm's `etcd.external` agrees with the section `etcd`. */
 export function externalEtcdProblems({
   kubernetes,
   etcd,
@@ -145,7 +144,7 @@ function oneOf(values: readonly unknown[]): (value: unknown) => boolean {
   return (value) => values.includes(value);
 }
 
-/** A problem if a setting has a value, and not a right one. */
+/** Reports a key that is set to a value that is not allowed. */
 function refuseUnless(
   kubernetes: Settings["kubernetes"],
   path: string,
@@ -153,7 +152,7 @@ function refuseUnless(
   message: string,
 ): Problem[] {
   const value = valueAt(kubernetes, path) ?? undefined;
-  // An empty key is one that is not set, but an empty argument replaces the generated one.
+  // An empty key counts as unset, but an empty argument replaces the generated argument.
   const isUnset = value === undefined || (value === "" && !path.startsWith("kubeletArguments."));
   if (isUnset || isAllowed(value) || isPlaceholder(kubernetes, path)) return [];
   return [{ path: `kubernetes.${path}`, message }];

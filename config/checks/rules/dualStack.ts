@@ -1,3 +1,4 @@
+// Validation rules for a cluster with IPv4 and IPv6 (`network.ipv6`).
 import { Netmask } from "netmask";
 
 import { argumentValues } from "../../common/extraArgs";
@@ -11,7 +12,7 @@ import type { Settings } from "./rule";
 /** Linux turns IPv6 off on an interface with a smaller MTU (RFC 8200). */
 const smallestMtu = 1280;
 
-/** Either all nodes have an IPv6 address and the cluster has IPv6 networks, or neither. */
+/** Checks that all nodes have an IPv6 address if the cluster has IPv6 networks, and that none has otherwise. */
 export function ipv6AddressProblems({ network, hosts }: Settings<"network" | "hosts">): Problem[] {
   const isDual = network.ipv6 !== undefined;
   const message = isDual
@@ -23,7 +24,7 @@ export function ipv6AddressProblems({ network, hosts }: Settings<"network" | "ho
     .map(({ path }) => ({ path: `${path}.ipv6Address`, message }));
 }
 
-/** kubeadm and the controller manager accept the sizes of the IPv6 networks. The limits are those of `subnetSizeProblems`, in 128 bits. */
+/** Checks that kubeadm and the controller manager accept the sizes of the IPv6 networks, as `subnetSizeProblems` does for IPv4. */
 export function ipv6SizeProblems({
   network: { ipv6 },
   kubernetes,
@@ -49,7 +50,7 @@ export function ipv6SizeProblems({
   return problems;
 }
 
-/** What the pod network leaves of `mtu` is enough for IPv6. */
+/** Checks that `mtu` is still large enough for IPv6 after the pod network has taken its overhead. */
 export function ipv6MtuProblems({ network: { ipv6, cni } }: Settings<"network">): Problem[] {
   if (ipv6 === undefined || !("mtu" in cni) || cni.mtu === undefined) return [];
   const lowest = smallestMtu + overheadOf(cni);
@@ -58,7 +59,7 @@ export function ipv6MtuProblems({ network: { ipv6, cni } }: Settings<"network">)
   return [{ path: "network.cni.mtu", message }];
 }
 
-/** flannel carries IPv6 in VXLAN over IPv6, and Cilium carries both families over IPv4. */
+/** The bytes that a pod network adds to a packet. flannel carries IPv6 in VXLAN over IPv6, and Cilium carries both families over IPv4. */
 function overheadOf(cni: CniSpec): number {
   if (cni.plugin !== "cilium") return 70;
   return (cni.routing === "tunnel" ? 50 : 0) + (cni.encryption === "wireguard" ? 95 : 0);

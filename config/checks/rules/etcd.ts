@@ -1,3 +1,4 @@
+// Validation rules for the sections `etcd`, `backup` and `restore`.
 import { lt } from "semver";
 
 import type { Problem } from "../../common/problem";
@@ -6,7 +7,7 @@ import { etcdMembersOf, etcdVersionOf, hasEtcd } from "../../facts/topology";
 import { hasGoneHost } from "./lostHosts";
 import type { Settings } from "./rule";
 
-/** Stacked etcd has an odd number of members. */
+/** Checks that stacked etcd has an odd number of members. */
 export function stackedEtcdCountProblems(
   settings: Settings<"etcd" | "controlPlanes" | "hosts">,
 ): Problem[] {
@@ -17,7 +18,7 @@ export function stackedEtcdCountProblems(
   return [{ path: "controlPlanes", message }];
 }
 
-/** External etcd has an odd number of members, and a single one only with `allowSingle`. */
+/** Checks that external etcd has an odd number of members, and a single member only with `allowSingle`. */
 export function externalEtcdCountProblems(settings: Settings<"etcd" | "hosts">): Problem[] {
   const { etcd } = settings;
   const path = "etcd.hosts";
@@ -33,7 +34,7 @@ export function externalEtcdCountProblems(settings: Settings<"etcd" | "hosts">):
   return [{ path, message }];
 }
 
-/** kubeadm accepts the version of an external etcd, and the release has no known data loss or corruption. */
+/** Checks that kubeadm accepts the version of an external etcd, and that the release has no known data loss or corruption. */
 export function etcdVersionProblems({
   etcd,
   kubernetes,
@@ -52,7 +53,7 @@ export function etcdVersionProblems({
     : [{ path, message: `${version} is not safe to use: ${reason}; choose a later release` }];
 }
 
-/** etcd does not start with an election timeout of less than five heartbeats. */
+/** Refuses an election timeout of less than five heartbeats, with which etcd does not start. */
 export function etcdTimingProblems({ etcd }: Settings<"etcd">): Problem[] {
   if (etcd.topology !== "external") return [];
   const { heartbeatIntervalMs, electionTimeoutMs } = etcd;
@@ -62,7 +63,7 @@ export function etcdTimingProblems({ etcd }: Settings<"etcd">): Problem[] {
   return [{ path: "etcd.electionTimeoutMs", message }];
 }
 
-/** Certificates are not due for renewal as soon as they are issued. */
+/** Refuses certificates that would be due for renewal as soon as they are issued. */
 export function etcdCertificateProblems({ etcd }: Settings<"etcd">): Problem[] {
   if (etcd.topology !== "external") return [];
   const { validityHours, earlyRenewalHours } = etcd.certificates;
@@ -71,7 +72,7 @@ export function etcdCertificateProblems({ etcd }: Settings<"etcd">): Problem[] {
   return [{ path: "etcd.certificates.earlyRenewalHours", message }];
 }
 
-/** Each endpoint of an existing etcd is listed once. */
+/** Checks that each endpoint of an existing etcd is listed once. */
 export function duplicateEndpointProblems({ etcd }: Settings<"etcd">): Problem[] {
   if (etcd.topology !== "existing") return [];
   return etcd.endpoints.flatMap((url, i) =>
@@ -81,7 +82,7 @@ export function duplicateEndpointProblems({ etcd }: Settings<"etcd">): Problem[]
   );
 }
 
-/** A repository would stay empty, while the user counts on it. */
+/** Refuses a backup repository for an existing etcd: it would stay empty, while the user counts on it. */
 export function existingEtcdBackupProblems({
   etcd,
   backup,
@@ -92,7 +93,7 @@ export function existingEtcdBackupProblems({
   return [{ path: "backup.repository", message }];
 }
 
-/** A restore replaces the data on etcd's hosts. */
+/** Refuses a restore of an existing etcd, because a restore replaces the data on etcd's hosts, which the stack does not manage. */
 export function existingEtcdRestoreProblems({
   etcd,
   restore,
@@ -103,7 +104,7 @@ export function existingEtcdRestoreProblems({
   return [{ path: "restore", message }];
 }
 
-/** etcd is restored on a host that has an etcd member, and that can be contacted. */
+/** Checks that `restore.host` has an etcd member, and can be contacted. */
 export function restoreHostProblems({
   restore,
   etcd,
@@ -111,10 +112,10 @@ export function restoreHostProblems({
   hosts,
 }: Settings<"restore" | "etcd" | "controlPlanes" | "hosts">): Problem[] {
   if (restore?.host === undefined || etcd.topology === "existing") return [];
-  const members = hosts.filter(({ role }) => hasEtcd(role, { etcd })).map(({ host: one }) => one);
+  const members = hosts.filter(({ role }) => hasEtcd(role, { etcd })).map((entry) => entry.host);
   const host = members.find(({ name }) => name === restore.host);
   if (host !== undefined && !host.gone && !host.maintenance) return [];
-  // An invalid entry may be that of this host.
+  // `hosts` lacks the invalid entries, and one of those may be the named host.
   const listedMembers = etcdMembersOf({ etcd, controlPlanes });
   if (host === undefined && members.length < listedMembers.length) return [];
   const message =

@@ -6,8 +6,8 @@ import { timersOf } from "../../presets/timers";
 import type { Settings } from "./rule";
 
 /**
- * With `failover: fast`, the user's timers and ours must not take a healthy node for dead (docs/develop/design.md#failover). Any
- * controller manager may judge any kubelet, so each pair counts.
+ * With `failover: fast`, checks that the user's timers and ours cannot take a healthy node for dead (docs/develop/design.md#failover).
+ * Any controller manager may be the one that watches a kubelet, so each is compared with the kubelet that has the longest Lease.
  */
 export function timerProblems(
   settings: Settings<"failover" | "kubernetes" | "containerd" | "hosts">,

@@ -1,7 +1,7 @@
 import type { Problem } from "../../common/problem";
 import type { Settings } from "./rule";
 
-/** Refuses a limit that nftables could not enforce. */
+/** Refuses `firewall.nodePortsFrom` if Cilium replaces kube-proxy, because the hosts' nftables rules could not enforce it then. */
 export function firewallProblems({
   firewall,
   network: { cni },

@@ -4,7 +4,10 @@ import { managedLoadBalancerOf } from "../../facts/topology";
 import { loadBalancerPortProblems } from "./loadBalancer";
 import type { Settings } from "./rule";
 
-/** A former load balancer that the product has installed has hosts to run on, and is not in the way of the present one. */
+/**
+ * Validates `formerLoadBalancer`, which keeps the old API endpoint working while a cluster moves to a new one. If kubeadm-ha has installed
+ * the old load balancer, it needs hosts to run on, and its port and virtual IP must be free.
+ */
 export function formerLoadBalancerProblems(
   settings: Settings<"loadBalancer" | "formerLoadBalancer" | "etcd">,
 ): Problem[] {

@@ -1,4 +1,4 @@
-// The rules for the ports that the load balancers forward to the nodes.
+// Validation rules for the ports that the load balancers forward to the nodes: `loadBalancer.ports`, and the two ports of `ingress`.
 import type { Problem } from "../../common/problem";
 import { sharedFormerOf } from "../../facts/formerLoadBalancer";
 import { portEntriesOf } from "../../facts/forwardedPorts";
@@ -9,7 +9,7 @@ import type { Settings } from "./rule";
 
 type PortSettings = Settings<"loadBalancer" | "formerLoadBalancer" | "ingress" | "etcd">;
 
-/** Each port has its own name, and is free on the load balancers' hosts. */
+/** Checks that each forwarded port has a unique name, and is free on the load balancers' hosts. */
 export function portConflictProblems(settings: PortSettings): Problem[] {
   const owners = ownersOfPorts(settings);
   const names = new Map<string, string>();
@@ -31,6 +31,7 @@ export function portConflictProblems(settings: PortSettings): Problem[] {
   return problems;
 }
 
+/** The ports that are taken on the load balancers' hosts, each with the words by which a message names its user. */
 function ownersOfPorts(settings: PortSettings): Map<number, string> {
   const { loadBalancer } = settings;
   const owners = new Map<number, string>();
@@ -61,7 +62,7 @@ function ownerOnNodes(settings: PortSettings, port: number): string | undefined 
     : undefined;
 }
 
-/** The load balancer can do what the ports ask for, and their pools exist. */
+/** Checks that the load balancer can do what the ports ask for, and that their pools exist. */
 export function portSettingProblems(
   settings: Settings<"loadBalancer" | "ingress" | "pools">,
 ): Problem[] {

@@ -1,9 +1,10 @@
+// Validation rules for the "fragments": the parts of other programs' configurations in the stack file, such as `kubernetes.kubelet`.
 import type { Problem } from "../../common/problem";
 import { asTree, isTree, valueAt } from "../../common/tree";
 import { readContainerd, readKubernetes } from "../../schema/fragments/fragments";
 import type { Settings } from "./rule";
 
-/** kubeadm, the kubelet and kube-proxy understand each of their settings, and each can have its effect. */
+/** Checks that kubeadm, the kubelet and kube-proxy understand each of their settings, and that each setting can take effect. */
 export function kubernetesFragmentProblems({ kubernetes }: Settings<"kubernetes">): Problem[] {
   const { settings, problems } = readKubernetes(kubernetes);
   const path = "kubelet.memorySwap.swapBehavior";
@@ -13,7 +14,7 @@ export function kubernetesFragmentProblems({ kubernetes }: Settings<"kubernetes"
   return [...problems, { path: `kubernetes.${path}`, message }];
 }
 
-/** containerd understands each of its settings, and they fit the generated ones. */
+/** Checks that containerd understands each of its settings, and that they fit the settings that kubeadm-ha generates. */
 export function containerdProblems({ containerd }: Settings<"containerd">): Problem[] {
   const { settings: converted, problems } = readContainerd(containerd);
   const settingAt = (path: string): unknown => valueAt(converted.settings, path);

@@ -1,4 +1,4 @@
-// The user's commands in `kubernetes.rollout.beforeNode` and `afterNode`. Bash parses them here, and never runs them.
+// Checks the user's shell commands in `kubernetes.rollout.beforeNode` and `afterNode`. Bash only parses them here, and never runs them.
 import { spawnSync, type SpawnSyncReturns } from "node:child_process";
 
 import { failureText } from "../../common/failure";
@@ -10,25 +10,25 @@ import type { Settings } from "./rule";
 interface ScriptFinding {
   readonly what: string;
   readonly fix: string;
-  /** Whether the script cannot work. */
+  /** Whether the script certainly cannot work. That makes the finding an error instead of a warning. */
   readonly isCertain: boolean;
 }
 
-/** Scripts that cannot work. A broken script of `afterNode` would otherwise be noticed after the first node was drained. */
+/** Refuses scripts that cannot work. A broken script of `afterNode` would otherwise be noticed after the first node was drained. */
 export function hookProblems(settings: Settings<"kubernetes">): Problem[] {
   return findingsOf(settings)
     .filter(({ isCertain }) => isCertain)
     .map(({ path, what, fix }) => ({ path, message: `${what}; ${fix}` }));
 }
 
-/** Warnings about scripts that probably do not check what they are meant to. */
+/** Warns of scripts that probably do not check what they are meant to. */
 export function hookWarnings(settings: Settings<"kubernetes">): string[] {
   return findingsOf(settings)
     .filter(({ isCertain }) => !isCertain)
     .map(({ path, what, fix }) => failureText(`${path}: ${what}.`, fix));
 }
 
-/** The rules run several times for one stack file, and each script costs a process. */
+/** Caches the findings, because the rules run several times for one stack file, and each script costs a process. */
 const knownScripts = new Map<string, readonly ScriptFinding[]>();
 
 function findingsOf({ kubernetes }: Settings<"kubernetes">): (ScriptFinding & { path: string })[] {
@@ -48,7 +48,7 @@ function findingsIn(script: string): ScriptFinding[] {
   if (error === undefined) {
     return [invisible, ...doubtsAbout(script)].filter((finding) => finding !== undefined);
   }
-  // YAML's cut at ` #` needs no check of its own: it either leaves a quote or a bracket open, or bash would have seen a comment there too.
+  // YAML ends an unquoted value at ` #`. That needs no check: it leaves a quote or a bracket open, or bash would have seen a comment, too.
   const fix = script.trim().includes("\n")
     ? "correct the script"
     : "correct the command, and write it as a block after `run: |` if it has ` #`, where YAML ends a value without quotes";
@@ -56,7 +56,7 @@ function findingsIn(script: string): ScriptFinding[] {
     {
       what: `bash cannot parse it: ${error}`,
       fix: invisible === undefined ? fix : `${invisible.what}; ${invisible.fix}`,
-      // The bash 3.2 of macOS lacks syntax that the hosts know. A control plane parses the script again before a turn begins.
+      // The bash 3.2 of macOS lacks syntax that the hosts know. A control plane node parses the script again before a node is updated.
       isCertain: Number(bash(["-c", "echo $BASH_VERSINFO"]).stdout) >= 4,
     },
   ];
@@ -80,8 +80,8 @@ function bash(args: readonly string[], input = ""): SpawnSyncReturns<string> {
 }
 
 /**
- * A character that looks like a space or like nothing, and that bash takes for a letter. It is certainly a mistake outside of quotes,
- * comments and here-documents, which is where bash would refuse `;;;` in its place.
+ * Finds a character that looks like a space or like nothing, and that bash takes for a letter. Outside of quotes, comments and
+ * here-documents it is certainly a mistake. To test for that, the character is replaced with `;;;`, which bash refuses only there.
  */
 function invisibleFinding(script: string, isParsed: boolean): ScriptFinding | undefined {
   const lines = script.split("\n");
@@ -95,13 +95,13 @@ function invisibleFinding(script: string, isParsed: boolean): ScriptFinding | un
     const isCertain = isParsed && syntaxError(testScript) !== undefined;
     return [{ what: `its line ${index + 1} has ${character}`, fix: retype, isCertain }];
   });
-  // Every setting of one line gets a warning about such a character anyway.
+  // A script of one line needs no warning here, because invisibleProblems.ts warns of every such setting.
   return (
     findings.find(({ isCertain }) => isCertain) ?? (lines.length > 1 ? findings[0] : undefined)
   );
 }
 
-/** Valid scripts that pass when they should not. Only lines without indentation are looked at: others may be part of a condition. */
+/** Finds valid scripts that pass when they should not. Indented lines are ignored, because they may be part of a condition. */
 function doubtsAbout(script: string): ScriptFinding[] {
   const lines = script
     .replace(/(\\|&&|\|)[ \t]*\n/g, "$1 ")

@@ -1,3 +1,4 @@
+// Validation rules that keep one machine from having two entries in the stack file.
 import type { Problem } from "../../common/problem";
 import { ipv6AddressOf } from "../../facts/dualStack";
 import type { HostSpec } from "../../schema/spec";
@@ -6,7 +7,7 @@ import type { Settings } from "./rule";
 
 const onlyOneEntry = "each machine must have exactly one entry";
 
-/** No two hosts have the same name or address. The address of a host with `gone: true` is free again. */
+/** Checks that no two hosts have the same name or address. The address of a host with `gone: true` is free again. */
 export function duplicateHostProblems({ hosts }: Settings<"hosts">): Problem[] {
   return (["name", "address", "ipv6Address"] as const).flatMap((field) =>
     duplicatesOf(field === "name" ? hosts : withoutLostHosts(hosts), (host) =>
@@ -18,7 +19,7 @@ export function duplicateHostProblems({ hosts }: Settings<"hosts">): Problem[] {
   );
 }
 
-/** No two hosts have the same SSH address and port. Hosts with the same `address` are reported by {@link duplicateHostProblems}. */
+/** Checks that no two hosts have the same SSH address and port. {@link duplicateHostProblems} reports hosts with the same `address`. */
 export function duplicateLoginProblems({ hosts, ssh }: Settings<"hosts" | "ssh">): Problem[] {
   const reported = new Set(
     duplicatesOf(withoutLostHosts(hosts), ({ address }) => address).map(
@@ -40,7 +41,7 @@ function withoutLostHosts(hosts: Settings<"hosts">["hosts"]): Settings<"hosts">[
   return hosts.filter(({ host }) => !host.gone);
 }
 
-/** The hosts that have the same value as an earlier host, each with the path of that earlier one. */
+/** The hosts that have the same value as an earlier host. `first` is the path of that earlier host. */
 function duplicatesOf(
   hosts: Settings<"hosts">["hosts"],
   valueOf: (host: HostSpec) => string | undefined,

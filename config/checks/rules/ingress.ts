@@ -1,4 +1,4 @@
-// The rules for the user's own settings of Traefik.
+// Validation rules for the user's settings of Traefik, in the section `ingress`.
 import { coerce, lt } from "semver";
 
 import { numberOf, traefikResources } from "../../addons/traefik";
@@ -34,38 +34,48 @@ const refusedArguments: readonly (readonly [name: RegExp, why: string])[] = [
   ],
 ];
 
-/** Traefik's further arguments undo nothing, its resources fit together, and its image is safe for the class `nginx`. */
-export function traefikProblems({ ingress }: Settings<"ingress">): Problem[] {
+/** Refuses the arguments in `extraArgs` that would undo something that kubeadm-ha relies on. */
+export function traefikArgumentProblems({ ingress }: Settings<"ingress">): Problem[] {
   if (ingress?.enabled !== true) return [];
-  const { extraArgs = {}, image, nginxClass } = ingress;
-  const problems: Problem[] = [];
-  for (const given of Object.keys(extraArgs)) {
-    // Traefik reads its arguments in any case.
-    const name = given.toLowerCase();
-    if (nginxClass !== undefined && nginxDefaults.test(name)) continue;
+  return Object.keys(ingress.extraArgs ?? {}).flatMap((argument) => {
+    // Traefik ignores the case of an argument's name.
+    const name = argument.toLowerCase();
+    if (ingress.nginxClass !== undefined && nginxDefaults.test(name)) return [];
     const [, why] = refusedArguments.find(([pattern]) => pattern.test(name)) ?? [];
-    if (why !== undefined)
-      problems.push({ path: "ingress.extraArgs", message: `${given} cannot be set: ${why}` });
-  }
+    if (why === undefined) return [];
+    return [{ path: "ingress.extraArgs", message: `${argument} cannot be set: ${why}` }];
+  });
+}
+
+/** Checks that no request is above its limit. Either of the two may be a default. */
+export function traefikResourceProblems({ ingress }: Settings<"ingress">): Problem[] {
+  if (ingress?.enabled !== true) return [];
   const { requests, limits } = traefikResources(ingress);
-  for (const resource of ["cpu", "memory"] as const) {
+  return (["cpu", "memory"] as const).flatMap((resource) => {
     const request = requests[resource];
     const limit = limits[resource];
-    if (limit === undefined || numberOf(request) <= numberOf(limit)) continue;
+    if (limit === undefined || numberOf(request) <= numberOf(limit)) return [];
     const message = `the request for ${resource}, ${request}, is above its limit, ${limit}; set both`;
-    problems.push({ path: "ingress.resources", message });
-  }
-  if (ingress.trustedProxies?.some((network) => network.endsWith("/0")))
-    problems.push({
-      path: "ingress.trustedProxies",
-      message: "a network with /0 would let every client forge its address; name only your proxies",
-    });
-  if (nginxClass === undefined || image === undefined) return problems;
+    return [{ path: "ingress.resources", message }];
+  });
+}
+
+/** Refuses to trust the `X-Forwarded-*` headers of all addresses. */
+export function trustedProxyProblems({ ingress }: Settings<"ingress">): Problem[] {
+  if (ingress?.enabled !== true) return [];
+  if (!ingress.trustedProxies?.some((network) => network.endsWith("/0"))) return [];
+  const message =
+    "a network with /0 would let every client forge its address; name only your proxies";
+  return [{ path: "ingress.trustedProxies", message }];
+}
+
+/** Checks that the user's image is a release of Traefik that is safe for the class `nginx`. */
+export function traefikImageProblems({ ingress }: Settings<"ingress">): Problem[] {
+  if (ingress?.enabled !== true) return [];
+  const { image, nginxClass } = ingress;
+  if (nginxClass === undefined || image === undefined) return [];
   const release = coerce(/:(v?\d+\.\d+\.\d+)[^/:@]*(@|$)/.exec(image)?.[1]);
-  if (release === null || lt(release, firstSafeRelease))
-    problems.push({
-      path: "ingress.image",
-      message: `with ingress.nginxClass, its tag must name Traefik ${firstSafeRelease} or later, because an older release serves an Ingress without its login if the login's Secret is missing`,
-    });
-  return problems;
+  if (release !== null && !lt(release, firstSafeRelease)) return [];
+  const message = `with ingress.nginxClass, its tag must name Traefik ${firstSafeRelease} or later, because an older release serves an Ingress without its login if the login's Secret is missing`;
+  return [{ path: "ingress.image", message }];
 }

@@ -1,4 +1,4 @@
-// The rules for pools that hold their kubelets at an older version.
+// Validation rules for pools of workers that hold their kubelets at an older version (`kubeletVersion`).
 import { gt, minor } from "semver";
 
 import type { Problem } from "../../common/problem";
@@ -9,7 +9,7 @@ import { argumentNameProblems } from "./argumentNames";
 import { kubernetesFragmentProblems } from "./fragments";
 import type { Settings } from "./rule";
 
-/** A pool's version is supported, and within the skew that Kubernetes allows. */
+/** Checks that a pool's version is supported, and within the skew that Kubernetes allows. */
 export function kubeletVersionProblems(settings: Settings<"kubernetes" | "pools">): Problem[] {
   return poolEntriesOf(settings).flatMap(({ path, pool: { kubeletVersion } }) => {
     const message = kubeletVersion && skewProblem(kubeletVersion, settings.kubernetes.version);
@@ -29,7 +29,7 @@ function skewProblem(kubelet: string, cluster: string): string | undefined {
   return `${kubelet} is too old for Kubernetes ${cluster}, because a kubelet may be at most ${kubeletSkew} minor versions older than the API servers and kube-proxy; upgrade the pool to 1.${oldest} or later before the control planes go beyond 1.${minor(kubelet) + kubeletSkew}`;
 }
 
-/** The kubelets of a pool also get the settings of all nodes, so their version must know these. */
+/** Checks that a pool's older kubelets know the kubelet settings that all nodes share, because they get those, too. */
 export function heldKubeletProblems(
   settings: Settings<"kubernetes" | "containerd" | "pools">,
 ): Problem[] {

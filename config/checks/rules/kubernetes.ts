@@ -1,3 +1,4 @@
+// Validation rules for `kubernetes.cluster.etcd` and `kubernetes.certificates`.
 import { argumentsOf } from "../../common/extraArgs";
 import type { Problem } from "../../common/problem";
 import { valueAt } from "../../common/tree";
@@ -13,7 +14,7 @@ const fixedEtcdArguments: readonly string[] = [
   "initial-cluster-state",
 ];
 
-/** A stacked etcd's settings are kubeadm's, and those of an external one are in `etcd`. */
+/** Checks kubeadm's `etcd.local`: only a stacked etcd can have it, and it must leave the fixed arguments alone. */
 export function localEtcdProblems({
   etcd,
   kubernetes,
@@ -25,7 +26,7 @@ export function localEtcdProblems({
     return (
       argumentsOf(valueAt(kubernetes, "cluster.etcd.local"))
         .filter(([name]) => fixedEtcdArguments.includes(String(name)))
-        // It is the generated one.
+        // kubeadm-ha generates this value itself, so repeating it does no harm.
         .filter(([name, value]) => !(name === "initial-cluster-state" && value === "existing"))
         .map(([name]) => ({
           path: "kubernetes.cluster.etcd.local.extraArgs",
@@ -37,7 +38,7 @@ export function localEtcdProblems({
   return [{ path: `kubernetes.${path}`, message: "is only for stacked etcd; set etcd instead" }];
 }
 
-/** Certificates are renewed before they expire, and kubeadm can set their validity. */
+/** Checks that certificates are renewed before they expire, and that this kubeadm can set their validity. */
 export function certificateProblems({ kubernetes }: Settings<"kubernetes">): Problem[] {
   const { version, certificates } = kubernetes;
   const { validityHours, earlyRenewalHours } = certificates;

@@ -1,3 +1,4 @@
+// Validation rules for the section `loadBalancer` and the setting `endpoint`.
 import type { Problem } from "../../common/problem";
 import { isOfFormerLoadBalancer } from "../../facts/formerLoadBalancer";
 import {
@@ -16,7 +17,7 @@ import {
 import { addressInSubnetProblems } from "./network";
 import type { Settings } from "./rule";
 
-/** The virtual IP is no host's address, and in no subnet of the cluster. */
+/** Checks that the virtual IP is no host's address, and in no subnet of the cluster. */
 export function virtualIpProblems({
   loadBalancer,
   network,
@@ -33,18 +34,18 @@ export function virtualIpProblems({
   ];
 }
 
-/** The ports of other programs on the load balancers' hosts. Preflight finds them free: nothing runs there yet. */
+/** The ports that the cluster's other programs will use on the load balancers' hosts. Preflight would find them free on a new host. */
 export function usedPorts({
   loadBalancer,
   etcd,
 }: Settings<"loadBalancer" | "etcd">): readonly number[] {
-  // Also without `monitoring`, which may be added later.
+  // The exporter's port is reserved even without `monitoring`, which may be added later.
   if (!loadBalancerOnControlPlanes({ loadBalancer })) return [metricsPorts.host];
   const ofEtcd = etcd.topology === "stacked" ? Object.values(etcdPorts) : [];
   return [apiServerPort, ...Object.values(metricsPorts), ...nodeHealthPorts, ...ofEtcd];
 }
 
-/** The load balancer's ports differ from one another, and from those of other programs on the same machines. */
+/** Checks that the load balancer's ports differ from one another, and from the ports of other programs on the same machines. */
 export function loadBalancerPortProblems({
   loadBalancer,
   etcd,
@@ -71,19 +72,19 @@ export function loadBalancerPortProblems({
   return used.includes(metrics) ? problem("metrics.port", takenMessage(metrics)) : [];
 }
 
-/** A load balancer that the product installs has dedicated hosts, or runs on the control planes. */
+/** Checks that a load balancer that kubeadm-ha installs either has dedicated hosts or runs on the control plane nodes. */
 export function loadBalancerHostProblems({ loadBalancer }: Settings<"loadBalancer">): Problem[] {
   const hosts = managedLoadBalancerOf({ loadBalancer })?.hosts;
-  if (hosts === undefined || hosts.length > 0 !== loadBalancerOnControlPlanes({ loadBalancer }))
-    return [];
-  const message =
-    hosts.length > 0
-      ? "cannot be used with loadBalancer.onControlPlanes: true; remove one of them"
-      : "is missing; add a host, or set loadBalancer.onControlPlanes: true";
+  if (hosts === undefined) return [];
+  const hasHosts = hosts.length > 0;
+  if (hasHosts !== loadBalancerOnControlPlanes({ loadBalancer })) return [];
+  const message = hasHosts
+    ? "cannot be used with loadBalancer.onControlPlanes: true; remove one of them"
+    : "is missing; add a host, or set loadBalancer.onControlPlanes: true";
   return [{ path: "loadBalancer.hosts", message }];
 }
 
-/** Without a load balancer, all clients and nodes use one API server. */
+/** Refuses several control plane nodes without a load balancer: all clients and nodes would use one API server. */
 export function missingLoadBalancerProblems({
   loadBalancer,
   hosts,
@@ -94,14 +95,14 @@ export function missingLoadBalancerProblems({
   return [{ path: "loadBalancer.kind", message }];
 }
 
-/** Whether the host is a way to the endpoint: a load balancer, or without any the control plane. */
+/** Whether a host serves the API endpoint: as a load balancer, or as the control plane node of a cluster without one. */
 function servesEndpoint(entry: HostEntry, loadBalancer: Settings["loadBalancer"]): boolean {
   if (loadBalancer.kind === "none") return entry.role === "control-plane";
   const balances = loadBalancerOfRole(entry.role, { loadBalancer }) !== undefined;
   return balances && !isOfFormerLoadBalancer(entry);
 }
 
-/** Every load balancer can listen at the address for its metrics: HAProxy would not start otherwise. */
+/** Checks that every load balancer can listen at the address for its metrics: HAProxy would not start otherwise. */
 export function metricsAddressProblems({
   loadBalancer,
   hosts,
@@ -116,7 +117,7 @@ export function metricsAddressProblems({
   return [{ path: "loadBalancer.metrics.address", message }];
 }
 
-/** There is exactly one endpoint, and it is not a host that does not run the load balancer. */
+/** Checks that there is exactly one endpoint, and that it does not name a host that runs no load balancer. */
 export function endpointProblems({
   endpoint,
   loadBalancer,
@@ -139,9 +140,8 @@ export function endpointProblems({
       "is missing; with several load balancers set loadBalancer.virtualIp, or set this to a DNS name for all of them";
     problems.push({ path: "endpoint", message });
   }
-  const [path, wanted] = isExisting
-    ? ["loadBalancer.endpoint", loadBalancer.endpoint]
-    : ["endpoint", endpoint];
+  const path = isExisting ? "loadBalancer.endpoint" : "endpoint";
+  const wanted = isExisting ? loadBalancer.endpoint : endpoint;
   const wrongHost = hosts.find(
     (entry) =>
       !servesEndpoint(entry, loadBalancer) &&

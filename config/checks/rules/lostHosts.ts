@@ -1,16 +1,17 @@
+// Validation rules for hosts with `gone: true`, which marks a machine that is permanently lost.
 import type { Problem } from "../../common/problem";
 import { isOfFormerLoadBalancer } from "../../facts/formerLoadBalancer";
 import type { Role } from "../../facts/topology";
 import type { Settings } from "./rule";
 
-/** The roles of which a cluster needs at least one host, each with its list. */
+/** The roles that must keep at least one host, each with the path of its list. */
 const requiredRoles = [
   ["load-balancer", "loadBalancer.hosts"],
   ["etcd", "etcd.hosts"],
   ["control-plane", "controlPlanes"],
 ] as const;
 
-/** At least one host of each role is left: without it the cluster cannot be repaired. */
+/** Checks that at least one host of each role is left, without which the cluster cannot be repaired. */
 export function goneProblems({ hosts }: Settings<"hosts">): Problem[] {
   return requiredRoles.flatMap(([role, path]) => {
     const entries = hosts.filter((entry) => entry.role === role && !isOfFormerLoadBalancer(entry));
@@ -21,7 +22,7 @@ export function goneProblems({ hosts }: Settings<"hosts">): Problem[] {
   });
 }
 
-/** Whether a role has a host with `gone: true`. The number of hosts then does not matter: that one leaves them with this run. */
+/** Whether a role has a host with `gone: true`. The number of its hosts is then not checked, because that host is about to leave. */
 export function hasGoneHost({ hosts }: Settings<"hosts">, role: Role): boolean {
   return hosts.some((entry) => entry.role === role && entry.host.gone);
 }

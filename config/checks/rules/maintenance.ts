@@ -1,9 +1,10 @@
+// Validation rules for hosts with `maintenance: true`, which stay in the cluster, but may be down and are not contacted.
 import type { Problem } from "../../common/problem";
 import { isOfFormerLoadBalancer } from "../../facts/formerLoadBalancer";
 import { etcdHostsOf, isAtEndpoint, loadBalancerHostsOf, majorityOf } from "../../facts/topology";
 import type { Settings } from "./rule";
 
-/** No host is in maintenance and permanently lost at the same time. */
+/** Checks that no host is in maintenance and permanently lost at the same time. */
 export function goneInMaintenanceProblems({ hosts }: Settings<"hosts">): Problem[] {
   return hosts.flatMap(({ path, host: { gone, maintenance } }) => {
     const message = "cannot be used with gone: true; remove one of them";
@@ -11,7 +12,7 @@ export function goneInMaintenanceProblems({ hosts }: Settings<"hosts">): Problem
   });
 }
 
-/** Without the nodes in maintenance, an existing etcd that runs on nodes still has a majority of its endpoints. */
+/** Checks that an existing etcd whose members run on nodes keeps its quorum without the nodes in maintenance. */
 function existingEtcdProblems({ hosts, etcd }: Settings<"hosts" | "etcd">): Problem[] {
   if (etcd.topology !== "existing") return [];
   const unavailable = hosts
@@ -25,7 +26,7 @@ function existingEtcdProblems({ hosts, etcd }: Settings<"hosts" | "etcd">): Prob
   return [{ path: `${first.path}.maintenance`, message }];
 }
 
-/** Without the hosts in maintenance there is still a load balancer, a control plane, and a majority of etcd members. */
+/** Checks that the hosts outside of maintenance still have a load balancer, a control plane node, and a quorum of etcd members. */
 export function maintenanceProblems(
   settings: Settings<"hosts" | "loadBalancer" | "etcd" | "controlPlanes">,
 ): Problem[] {

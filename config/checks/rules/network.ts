@@ -1,3 +1,4 @@
+// Validation rules for the subnets of the pods and the Services.
 import { Netmask } from "netmask";
 
 import { argumentValues } from "../../common/extraArgs";
@@ -6,13 +7,13 @@ import { familiesOf, ipv6AddressOf } from "../../facts/dualStack";
 import { ipv4 } from "../../schema/values";
 import type { Settings } from "./rule";
 
-/** A problem with which a cluster can run. A new cluster should avoid it, and a running one cannot change its networks any more. */
+/** A problem that a new cluster should avoid, but that an adopted cluster must live with, because its networks cannot change. */
 export interface Conflict extends Problem {
-  /** What `network.allowConflicts` makes of it: the risk, and a line `fix:`. It is the same for all hosts. */
+  /** The warning that replaces the problem with `network.allowConflicts`. It names no host, so that equal warnings can be merged. */
   readonly warning: string;
 }
 
-/** The subnets of pods and Services do not overlap. */
+/** Checks that the subnets of pods and Services do not overlap. */
 export function subnetOverlapProblems({ network }: Settings<"network">): Conflict[] {
   return familiesOf(network).flatMap(({ section, podSubnet, serviceSubnet }) => {
     const pods = new Netmask(podSubnet);
@@ -24,7 +25,7 @@ export function subnetOverlapProblems({ network }: Settings<"network">): Conflic
   });
 }
 
-/** kubeadm accepts the sizes of the subnets. A pod subnet that is too small is reported by {@link podSubnetCapacityProblems}. */
+/** Checks that kubeadm accepts the sizes of the subnets. {@link podSubnetCapacityProblems} reports a pod subnet that is too small. */
 export function subnetSizeProblems({
   network: { podSubnet, serviceSubnet },
 }: Settings<"network">): Problem[] {
@@ -44,20 +45,19 @@ export function subnetSizeProblems({
   return problems;
 }
 
-/** The endpoint's address is in no subnet of the cluster: nodes would not send packets for it to the network. */
+/** Checks that the endpoint's address is in no subnet of the cluster: nodes would not send packets for it to the network. */
 export function endpointAddressProblems({
   endpoint,
   loadBalancer,
   network,
 }: Settings<"endpoint" | "loadBalancer" | "network">): Problem[] {
-  const [path, wanted] =
-    loadBalancer.kind === "existing"
-      ? ["loadBalancer.endpoint", loadBalancer.endpoint]
-      : ["endpoint", endpoint];
+  const isExisting = loadBalancer.kind === "existing";
+  const path = isExisting ? "loadBalancer.endpoint" : "endpoint";
+  const wanted = isExisting ? loadBalancer.endpoint : endpoint;
   return ipv4.safeParse(wanted).success ? addressInSubnetProblems(network, path, wanted ?? "") : [];
 }
 
-/** No host's address is in a subnet of the cluster. */
+/** Checks that no host's address is in a subnet of the cluster. */
 export function hostAddressProblems({ network, hosts }: Settings<"network" | "hosts">): Problem[] {
   return hosts.flatMap(({ path, host }) => {
     const ipv6 = ipv6AddressOf(host);
@@ -106,7 +106,7 @@ export function ipv6NodeMaskOf({ cluster }: Settings["kubernetes"]): number {
   );
 }
 
-/** The pod subnet is large enough for all nodes. */
+/** Checks that the pod subnet is large enough for all nodes. */
 export function podSubnetCapacityProblems({
   network,
   controlPlanes,
@@ -120,7 +120,7 @@ export function podSubnetCapacityProblems({
     if (nodes <= capacity) return [];
     const message = `${podSubnet} is too small: it has room for ${capacity} nodes (a /${mask} each), but the stack file has ${nodes}`;
     const warning = `${section}.podSubnet ${message}. The other nodes get no podCIDR.\n  fix: none if your pod network assigns addresses by itself, as Calico and Cilium usually do; flannel starts no pods on those nodes`;
-    // kubeadm itself refuses a subnet that is smaller than that of a node.
+    // kubeadm itself refuses a pod subnet without room for one node, so `allowConflicts` cannot allow that.
     return [{ path: `${section}.podSubnet`, message, ...(capacity > 0 && { warning }) }];
   });
 }

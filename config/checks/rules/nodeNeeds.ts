@@ -1,4 +1,4 @@
-// Refuses the packages and sysctls of `nodes` and of pools that would work against the cluster's own.
+// Refuses the user's packages and sysctls, in `nodes` and in pools, that would work against the cluster's own.
 import type { Problem } from "../../common/problem";
 import { poolEntriesOf } from "../../facts/pools";
 import { conntrackSysctlsOf, lowestSysctls, requiredSysctlsOf } from "../../facts/sysctls";
@@ -13,7 +13,7 @@ const managedPackages = {
   monitoring: ["prometheus-node-exporter"],
 };
 
-/** No package is one that kubeadm-ha manages. */
+/** Refuses a package that kubeadm-ha manages itself. */
 export function managedPackageProblems(settings: Settings<"nodes" | "pools">): Problem[] {
   return sectionsOf(settings).flatMap(({ path, needs: { packages = [] } }) =>
     packages.flatMap((name, index) =>
@@ -28,7 +28,7 @@ export function managedPackageProblems(settings: Settings<"nodes" | "pools">): P
   );
 }
 
-/** No sysctl has a value that would break the node, or that another program would overwrite. */
+/** Refuses a sysctl whose value would break the node, or that another program would overwrite. */
 export function sysctlProblems(
   settings: Settings<"nodes" | "pools" | "kubernetes" | "network">,
 ): Problem[] {

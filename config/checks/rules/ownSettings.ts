@@ -1,3 +1,5 @@
+// Validation rules for "own settings": the keys in a node's entry or in a pool that override the shared settings, such as
+// `workers[0].kubelet`. The rules for the shared settings run again on the merged result, and only their new problems are reported.
 import { isDeepStrictEqual } from "node:util";
 
 import { argumentsOf } from "../../common/extraArgs";
@@ -29,7 +31,7 @@ const componentRules = [decidedSettingProblems, kubernetesFragmentProblems, argu
 const nodeRules = [...componentRules, podAddressProblems, containerdProblems];
 const controlPlaneRules = [...componentRules, anonymousAccessProblems, localEtcdProblems];
 
-/** The settings of one node meet the same rules as those of all nodes. For workers in pools, see {@link poolSettingProblems}. */
+/** Checks each node's own settings by the rules for the shared settings. For workers in pools, see {@link poolSettingProblems}. */
 export function ownSettingProblems(settings: SharedSettings & Settings<"hosts">): Problem[] {
   return settings.hosts.flatMap(({ path, host }) => {
     if (poolNameOf(host) !== undefined) return [];
@@ -42,13 +44,13 @@ export function ownSettingProblems(settings: SharedSettings & Settings<"hosts">)
   });
 }
 
-/** A pool's settings meet these rules too. A worker in a pool is only blamed for what its own settings add to the pool's. */
+/** Checks each pool by the same rules. A worker in a pool is only blamed for what its own settings add to the pool's. */
 export function poolSettingProblems(
   settings: SharedSettings & Settings<"hosts" | "pools">,
 ): Problem[] {
   return [
     ...poolEntriesOf(settings).flatMap(({ path, pool }) =>
-      // What the pool's version has against the shared settings is reported by `heldKubeletProblems`.
+      // `heldKubeletProblems` reports the shared settings that the pool's older kubelet does not know.
       nodeProblems(specOfHost(settings, { kubeletVersion: pool.kubeletVersion }), path, pool),
     ),
     ...settings.hosts.flatMap(({ path, host }) => {
@@ -90,7 +92,7 @@ function clusterProblems(shared: SharedSettings, path: string, ownCluster: Tree)
   ];
 }
 
-/** The paths in a control plane's `cluster` that only `kubernetes.cluster` can have. */
+/** The paths in a control plane node's `cluster` that only `kubernetes.cluster` can have. */
 function foreignPaths(tree: Tree, parent: string): string[] {
   return Object.entries(tree).flatMap(([key, value]) => {
     const path = parent + key;
@@ -100,7 +102,7 @@ function foreignPaths(tree: Tree, parent: string): string[] {
   });
 }
 
-/** What the rules find with a node's settings, and not without them, at the paths of its entry. */
+/** The problems that the rules find only with a node's settings merged in. Their paths are translated into the node's entry. */
 function addedProblems(
   rules: readonly ((settings: SharedSettings) => readonly Problem[])[],
   shared: SharedSettings,

@@ -1,11 +1,13 @@
+// Validation rules for the user's strategic merge patches of kubeadm's static pods (`kubernetes.patches`, and `patches` of one node).
 import type { Problem } from "../../common/problem";
 import { isTree, valueAt, type Tree } from "../../common/tree";
 import { staticPods } from "../../facts/ownSettings";
 import type { Settings } from "./rule";
 
+/** A problem whose path is relative to one pod's patch. */
 type PatchProblem = readonly [path: string, message: string];
 
-/** The patches of all control planes are ones that kubeadm can apply. */
+/** Checks the patches that all control plane nodes share. */
 export function sharedPatchProblems({
   kubernetes,
   etcd,
@@ -14,9 +16,9 @@ export function sharedPatchProblems({
 }
 
 /**
- * Patches name static pods that exist, and leave alone what other settings decide.
+ * Checks that patches name static pods that exist, and leave alone what other settings decide.
  *
- * @param parent the path of the section that has them.
+ * @param parent the path of the section that has the patches.
  * @param earlier the patches that are applied before these.
  */
 export function patchProblems(
@@ -49,7 +51,7 @@ export function patchProblems(
   );
 }
 
-/** The steps find a static pod by its name, and reach it at the host's address. */
+/** Checks a patch's top level. The steps on hosts find a static pod by its name, and reach it at the host's address. */
 function podProblems(pod: string, patch: Tree): PatchProblem[] {
   const fixed = {
     apiVersion: "v1",
@@ -74,7 +76,7 @@ function podProblems(pod: string, patch: Tree): PatchProblem[] {
   ];
 }
 
-/** A patch of the image would outlast an upgrade, and one of the command would replace the arguments of all other settings. */
+/** Checks a patch's containers. A patched image would outlast an upgrade, and a patched command would replace all other arguments. */
 function containerProblems(
   pod: string,
   patch: Tree,

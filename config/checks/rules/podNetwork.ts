@@ -1,3 +1,4 @@
+// Validation rules that compare the pod network (`network.cni`) with the settings of the kubelet and kube-proxy.
 import type { Problem } from "../../common/problem";
 import { valueAt } from "../../common/tree";
 import { kubeadmApi } from "../../constants/versions";
@@ -5,7 +6,7 @@ import { readKubernetes } from "../../schema/fragments/fragments";
 import { nodeMaskOf } from "./network";
 import type { Settings } from "./rule";
 
-/** flannel and Cilium give pods the addresses of their node's subnet. Other pod networks may not. */
+/** Checks that `maxPods` fits a node's subnet, from which flannel and Cilium give pods their addresses. Other pod networks may not. */
 export function podAddressProblems({
   kubernetes,
   network: { cni, ipv6 },
@@ -13,7 +14,7 @@ export function podAddressProblems({
   if (cni.plugin !== "flannel" && cni.plugin !== "cilium") return [];
   const { settings } = readKubernetes(kubernetes);
   const mask = nodeMaskOf(kubernetes);
-  // A few of the addresses are not for pods, and a few pods have the node's address.
+  // The count is rough: a few of the addresses are not for pods, and a few pods have the node's address.
   const addresses = 2 ** (32 - mask);
   return ["kubelet.maxPods", "kubeletArguments.max-pods"]
     .filter((path) => Number(valueAt(settings, path)) > addresses)
@@ -23,7 +24,7 @@ export function podAddressProblems({
     }));
 }
 
-/** Either kube-proxy or Cilium implements Services. What the user's own pod network does is unknown. */
+/** Checks that exactly one of kube-proxy and Cilium implements Services. The user's own pod network is unknown, and passes. */
 export function kubeProxyProblems({
   kubernetes,
   network: { cni },

@@ -1,9 +1,10 @@
+// Validation rules for the names of `pools`, the groups of workers that share settings.
 import { nearestKey } from "../../common/nearestKey";
 import type { Problem } from "../../common/problem";
 import { poolNameOf } from "../../facts/pools";
 import type { Settings } from "./rule";
 
-/** Workers find their pool by its name. */
+/** Checks that the pools' names are unique, because workers find their pool by its name. */
 export function duplicatePoolProblems({ pools = [] }: Settings<"pools">): Problem[] {
   return pools.flatMap(({ name }, index) => {
     const first = pools.findIndex((other) => other.name === name);
@@ -12,7 +13,7 @@ export function duplicatePoolProblems({ pools = [] }: Settings<"pools">): Proble
   });
 }
 
-/** A worker's pool exists. A missing pool is reported once, however many workers name it. */
+/** Checks that each worker's pool exists. A missing pool is reported once, however many workers name it. */
 export function missingPoolProblems({ pools = [], hosts }: Settings<"pools" | "hosts">): Problem[] {
   const known = pools.map(({ name }) => name);
   const missing = new Map<string, string[]>();

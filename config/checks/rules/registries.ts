@@ -1,8 +1,9 @@
+// Validation rules for the sections `registries` and `mirror`.
 import type { Problem } from "../../common/problem";
 import { hostOf, originOf } from "../../facts/registries";
 import type { Settings } from "./rule";
 
-/** Each host has one entry, so that it is clear which CA and which login it gets. */
+/** Checks that each registry has one entry, so that it is clear which CA and which login it gets. */
 export function duplicateRegistryProblems({ registries }: Settings<"registries">): Problem[] {
   const hosts = registries.map(({ host }) => hostOf(originOf(host)));
   return hosts.flatMap((host, i) => {
@@ -12,7 +13,7 @@ export function duplicateRegistryProblems({ registries }: Settings<"registries">
   });
 }
 
-/** A password never travels without TLS. */
+/** Refuses a mirror with plain HTTP whose host has a login, because a password is never sent without TLS. */
 export function plainLoginProblems({
   registries,
   mirror,
@@ -31,12 +32,13 @@ export function plainLoginProblems({
   });
 }
 
-/** apt accepts a suite with components, or a flat repository without components. */
+/** Checks that `mirror.apt` is either a suite with components or a flat repository without components, as apt requires. */
 export function aptProblems({ mirror: { apt } }: Settings<"mirror">): Problem[] {
   if (apt === undefined) return [];
   const { suite, components } = apt;
   const isFlat = suite.endsWith("/");
-  if (isFlat !== components.length > 0) return [];
+  const hasComponents = components.length > 0;
+  if (isFlat !== hasComponents) return [];
   const message = isFlat
     ? `must be left out: the suite ${suite} ends with a slash, so the repository is flat and has no components`
     : `is missing; the suite ${suite} needs components, such as main (the suite of a flat repository ends with a slash)`;

@@ -1,10 +1,11 @@
+// A rule checks what the schema cannot: mostly that several settings of a stack file fit together. all.ts lists the rules.
 import type { Problem } from "../../common/problem";
 import type { HostEntry } from "../../facts/topology";
 import type { Spec } from "../../schema/spec";
 
 /** The settings of a stack file, and its hosts. */
 interface AllSettings extends Spec {
-  /** All hosts whose entries are valid. Rules read entries only here, see {@link validPartOf}. */
+  /** All hosts whose entries are valid. Rules must read entries here, because the lists have placeholders for invalid ones (validPart.ts). */
   readonly hosts: readonly HostEntry[];
 }
 

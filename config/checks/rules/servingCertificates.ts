@@ -7,9 +7,9 @@ import { canonicalAddress } from "../../schema/ipv6";
 import type { Settings } from "./rule";
 
 /**
- * A kubelet's serving certificate has its node's name and addresses, and is of the same CA as those of the API servers. So a worker that
- * shares a name with the API could pose as the API. Control planes have the API's certificates anyway, and other rules keep workers
- * apart from the endpoint and the load balancers.
+ * Refuses a worker that shares a name or an address with the API. A kubelet's serving certificate has its node's name and addresses, and
+ * comes from the same CA as the API servers' certificates, so that worker could pose as the API. Control plane nodes have the API's
+ * certificates anyway, and other rules keep workers apart from the endpoint and the load balancers.
  */
 export function workerNameProblems(
   settings: Settings<"kubernetes" | "metricsServer" | "profile" | "hosts">,

@@ -1,3 +1,5 @@
+// Validation rules for the user's `staticPods`. They are checked as each control plane node gets them, with their placeholders filled
+// (config/facts/staticPods.ts).
 import { YAMLException } from "js-yaml";
 
 import type { Problem } from "../../common/problem";
@@ -43,14 +45,14 @@ function textsOf({ manifest, files }: HostPod, i: number): (readonly [string, st
   ];
 }
 
-/** Most problems are the same on all control planes. */
+/** Most problems are found once for each control plane node, and are reported once. */
 function withoutDuplicates(problems: readonly Problem[]): Problem[] {
   return [
     ...new Map(problems.map((problem) => [`${problem.path} ${problem.message}`, problem])).values(),
   ];
 }
 
-/** Every control plane gets valid Pods, whose names and files belong to nothing else. */
+/** Checks that every control plane node gets valid Pods, whose names and files belong to nothing else. */
 export function staticPodProblems(settings: StaticPodSettings): Problem[] {
   const { staticPods = [] } = settings;
   const hosts = controlPlanesIn(settings);
@@ -67,7 +69,7 @@ export function staticPodProblems(settings: StaticPodSettings): Problem[] {
   ]);
 }
 
-/** The secrets that static pods name exist. @param names those of `secretFiles`. */
+/** Checks that the secrets which static pods name exist. @param names the names of the entries of `secretFiles`. */
 export function staticPodSecretProblems(
   { staticPods = [], hosts = [] }: Partial<Settings>,
   names: readonly string[],
@@ -88,6 +90,7 @@ export function staticPodSecretProblems(
   );
 }
 
+/** Checks that a pod's name, virtual IP and files belong to nothing else. */
 function ownershipProblems(settings: StaticPodSettings, pod: StaticPodSpec, i: number): Problem[] {
   const { staticPods = [], hosts } = settings;
   const problems: Problem[] = [];
@@ -141,7 +144,7 @@ function placeholderProblems(
   });
 }
 
-/** A misspelled name would silently get the value of all hosts. */
+/** Refuses a node's value that no pod uses. With a misspelled name, the node would silently get the pod's default value. */
 function unusedValueProblems(
   pods: readonly StaticPodSpec[],
   { path, staticPodValues = {} }: PodHost & { readonly path: string },

@@ -1,3 +1,4 @@
+// Validation rules that depend on `kubernetes.version`.
 import { minor as minorOf } from "semver";
 
 import type { Problem } from "../../common/problem";
@@ -6,7 +7,7 @@ import { supportedMinors, unknownMinor } from "../../constants/versions";
 import { ipvsEnd, usesIpvs } from "../../facts/ipvs";
 import type { Settings } from "./rule";
 
-/** The Kubernetes version is supported, or the user has allowed the one after the supported ones. */
+/** Checks that the Kubernetes version is supported, or is the next minor version and allowed by `allowUnknownMinor`. */
 export function kubernetesVersionProblems({
   kubernetes: { version, allowUnknownMinor },
 }: Settings<"kubernetes">): Problem[] {
@@ -29,7 +30,7 @@ export function tooNewMessage(version: string): string {
     : `${refusal}, because kubernetes.allowUnknownMinor only reaches 1.${unknownMinor}`;
 }
 
-/** A rollback comes from the next minor version. So the section must go with the next upgrade, and cannot confirm a later rollback. */
+/** Checks that `rollback.from` is the next minor version. So the section must go at the next upgrade, and confirms no later rollback. */
 export function rollbackProblems({
   kubernetes: { version, rollback },
 }: Settings<"kubernetes">): Problem[] {
@@ -38,7 +39,7 @@ export function rollbackProblems({
   return [{ path: "kubernetes.rollback", message }];
 }
 
-/** kube-proxy still starts in the mode `ipvs`. */
+/** Refuses kube-proxy's mode `ipvs` with a version in which kube-proxy no longer starts in that mode. */
 export function ipvsProblems({ kubernetes }: Settings<"kubernetes">): Problem[] {
   const hasGate = valueAt(kubernetes.kubeProxy, "featureGates.KubeProxyIPVS") === true;
   const end = hasGate ? ipvsEnd.removed : ipvsEnd.disabled;
