@@ -163,7 +163,7 @@ function nginxRules({ trustedNamespaces = [] }: IngressSpec): AnnotationRule[] {
   ];
 }
 
-/** A route's rank is the length of its rule, which is at least 9, unless one of these annotations changes the rank or the rule's meaning. */
+/** A route's rank is the length of its rule, which is at least 9, unless these annotations change the rank or the rule's meaning. */
 const rankAnnotations = [
   { key: routerAnnotation("priority"), unless: String.raw`\A(-[0-9]+|[0-9])\z` },
   { key: routerAnnotation("pathmatcher"), unless: String.raw`\A(Path|PathPrefix)\z` },

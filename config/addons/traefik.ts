@@ -1,4 +1,4 @@
-// Traefik's command line and configuration files, for the built-in add-on of the setting `ingress` (docs/develop/design.md#forwarded-ports).
+// Traefik's command line and configuration files, for the setting `ingress` (docs/develop/design.md#forwarded-ports).
 import { isIP } from "node:net";
 
 import { traefikClass } from "../constants/builtInAddons";

@@ -1,6 +1,6 @@
 // A chart that generates a password or a certificate renders differently each time, and is refused. This file guesses from the templates
 // which values would stop that, such as `auth.password` beside a call of `randAlphaNum`. The closer a value is to such a call, the better
-// its rank. unsteadiness.ts then tests the guesses by rendering the chart with them.
+// its rank. nondeterminism.ts then tests the guesses by rendering the chart with them.
 import { asTree, isTree, valueAt } from "../common/tree";
 import { actionsIn, tokensOf } from "./actions";
 import type { Subject } from "./chartCopy";

@@ -10,7 +10,7 @@ import { differing, fieldsThatDiffer, firstOf, placeOf, type Change } from "./di
 import { titleOf, type Rendering } from "./documents";
 import { template } from "./template";
 
-/** The time zone of the first of two renderings. It is 26 hours behind {@link secondZone}, so even a chart that prints only the day differs. */
+/** The time zone of the first rendering. It is 26 hours behind {@link secondZone}, so even a chart that prints only the day differs. */
 export const firstZone = "Etc/GMT+12";
 
 /** The time zone of the second rendering. */

@@ -16,7 +16,7 @@ import { sizeWarnings } from "./sizeProblems";
 import { tagWarnings } from "./tagProblems";
 import { validPartOf } from "./validPart";
 
-/** Collects all warnings about a valid stack file, each with its fix. A warning never stops a run. */
+/** Collects all warnings about a valid stack file, each with its fix. */
 export function warningsOf(file: StackFile, spec: NamedSpec): string[] {
   const ofLayout = file.text === undefined ? [] : layoutWarnings(file.text);
   const isUnread = file.unreadSecrets?.includes("secretFiles") === true;

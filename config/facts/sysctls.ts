@@ -66,7 +66,7 @@ const conntrackKeys = {
   "net.netfilter.nf_conntrack_tcp_timeout_close_wait": "conntrack.tcpCloseWaitTimeout",
 };
 
-/** The sysctls that kube-proxy sets at each start, each with its key in kube-proxy's configuration. A zero there leaves the sysctl alone. */
+/** The sysctls that kube-proxy sets at each start, each with its key in `kubernetes.kubeProxy`. A zero there leaves the sysctl alone. */
 export function conntrackSysctlsOf({
   kubernetes,
   network: { cni },

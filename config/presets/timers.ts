@@ -35,7 +35,7 @@ export function hasOwnElection(spec: Pick<Spec, "kubernetes">): boolean {
   );
 }
 
-/** Reads a whole number, or a duration of Go such as `1m30s`. The component itself refuses any other text, for which this is `undefined`. */
+/** Reads a whole number, or a duration of Go such as `1m30s`. Any other text gives `undefined`: the component itself refuses it. */
 function secondsIn(text: string): number | undefined {
   if (/^\d+$/.test(text)) return Number(text);
   if (!/^(\d+(\.\d+)?(h|ms|m|s))+$/.test(text)) return undefined;

@@ -33,7 +33,7 @@ export const dnsName = z
     "must be a DNS name in lowercase",
   );
 
-/** The name of a local account, or of one from a directory service, such as `jdoe@corp.example`. Digits alone would be read as a user id. */
+/** A user name, local or from a directory service, such as `jdoe@corp.example`. Programs would read digits alone as a user id. */
 export const linuxUser = z
   .string()
   .regex(

@@ -81,7 +81,7 @@ export function settingsIn(record: SettingsRecord): StackSettings | undefined {
   return { ...separateLostHosts({ ...validation.spec, name }), logins, bastion };
 }
 
-/** With `ssh.trustOnFirstUse`, adds the recorded host keys to the logins: for the jump host, and for each machine that is still the same. */
+/** With `ssh.trustOnFirstUse`, adds the recorded host keys to the logins of the jump host and of each machine that is still the same. */
 export function withPinnedKeys<S extends StackSettings>(
   settings: S,
   record: SettingsRecord | undefined,

@@ -51,7 +51,7 @@ interface KnownDocument extends Manifest {
 /** Large CRDs take seconds to parse, and a run reads each of them many times. */
 const knownDocuments = new Map<string, KnownDocument>();
 
-/** Reads a manifest in YAML or JSON as kubectl does, for which `0400` is 256 and `yes` is true. Hosts get its text, and not these objects. */
+/** Reads a manifest in YAML or JSON as kubectl does, for which `0400` is 256 and `yes` is true. Hosts get the text, not these objects. */
 export function readManifest(text: string): Manifest {
   const objects: ManifestObject[] = [];
   const faults: ManifestFault[] = [];

@@ -5,7 +5,7 @@ import type { Spec } from "../../schema/spec";
 
 /** The settings of a stack file, and its hosts. */
 interface AllSettings extends Spec {
-  /** All hosts whose entries are valid. Rules must read entries here, because the lists have placeholders for invalid ones (validPart.ts). */
+  /** The hosts with valid entries. Rules must read entries here: the lists have placeholders for invalid entries (validPart.ts). */
   readonly hosts: readonly HostEntry[];
 }
 

@@ -1,4 +1,4 @@
-// Converts single values of the user's settings for kubeadm, the kubelet, kube-proxy and containerd to the types that these programs expect.
+// Converts single values of the user's settings for kubeadm, the kubelet, kube-proxy and containerd to those programs' types.
 
 /** A converted value, or the reason why it cannot be converted. */
 export type Reading = { readonly value: unknown } | { readonly problem: string };
