@@ -9,49 +9,53 @@ import { formatList } from "../words";
 
 /** The ports that open or close, and what stops working with a switch that is turned off. */
 export function applicationActions(situation: Situation): Action[] {
-  return [...portActions(situation), ...switchedOff(situation)];
+  return [...portActions(situation), ...switchedOffActions(situation)];
 }
 
 function portActions({ state, wanted }: Situation): Action[] {
-  const before = new Map<number, { name: string; nodes: string[] }>();
+  const previousPorts = new Map<number, { name: string; nodes: string[] }>();
   for (const host of state.hosts) {
     const lines = state.applied(`${host.name}-configure`)?.FORWARDED_PORTS?.split("\n") ?? [];
     for (const [name = "", port, ...nodes] of lines.map((line) => line.split(" ")))
-      before.set(Number(port), { name, nodes });
+      previousPorts.set(Number(port), { name, nodes });
   }
   const actions: Action[] = [];
   for (const { name, port, nodePort, nodes } of forwardedPortsOf(wanted.spec)) {
-    const former = before.get(port)?.nodes ?? [];
-    before.delete(port);
+    const previousNodes = previousPorts.get(port)?.nodes ?? [];
+    previousPorts.delete(port);
     const names = nodes.map((node) => node.name);
-    if (names.some((node) => former.includes(node)) || names.length + former.length === 0) continue;
+    if (
+      names.some((node) => previousNodes.includes(node)) ||
+      names.length + previousNodes.length === 0
+    )
+      continue;
     const text = `forward port ${port} (${name}) of the load balancers to port ${nodePort} of ${formatList(names, 3) || "no node"}`;
-    const gap =
+    const outage =
       "; none of its present nodes stays, so its clients get no answer until a new one works";
     actions.push(
-      former.length === 0
+      previousNodes.length === 0
         ? action("create", text, [])
-        : action("change", text + gap, [], { interrupts: true }),
+        : action("change", text + outage, [], { interrupts: true }),
     );
   }
-  for (const [port, { name }] of before) {
+  for (const [port, { name }] of previousPorts) {
     const text = `close port ${port} (${name}) of the load balancers; its clients get no answer any more`;
     actions.push(action("delete", text, [], { interrupts: true }));
   }
   return actions;
 }
 
-const consequences: Readonly<Record<string, string>> = {
+const removalTexts: Readonly<Record<string, string>> = {
   [ingressAddon]:
     "remove Traefik: its Ingresses and routes stay in the cluster, but nothing serves them",
   [storageAddon]:
     "remove the local storage: its volumes keep their data and keep working, but new claims stay Pending, and a deleted claim leaves its directory behind",
 };
 
-function switchedOff({ state, wanted }: Situation): Action[] {
+function switchedOffActions({ state, wanted }: Situation): Action[] {
   const isAmong = (addons: readonly { readonly name: string }[], name: string): boolean =>
     addons.some((addon) => addon.name === name);
-  return Object.entries(consequences)
+  return Object.entries(removalTexts)
     .filter(
       ([name]) => isAmong(appliedAddons(state).summaries, name) && !isAmong(wanted.addons, name),
     )

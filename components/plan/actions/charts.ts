@@ -14,23 +14,23 @@ import { formatList } from "../words";
  * a restore, and newer after a run that has failed at a later add-on.
  */
 export function hookActions(situation: Situation): Action[] {
-  const ofChanges = changedCharts(situation).flatMap(({ name, chart, change }) => {
+  const changeActions = changedCharts(situation).flatMap(({ name, chart, change }) => {
     const hooksOf = (event: typeof change): ListedObject[] =>
       (["pre", "post"] as const).flatMap((when) => chart.contents.hooks[`${when}-${event}`] ?? []);
     const hooks = hooksOf(change);
-    const ofTakeover = change === "install" ? hooksOf("upgrade") : [];
+    const takeoverHooks = change === "install" ? hooksOf("upgrade") : [];
     const text = `run the ${change} hooks of the chart ${name}: ${titlesOf(hooks)}`;
-    const instead = `run the upgrade hooks of the chart ${name} if it takes over a release of Helm's: ${titlesOf(ofTakeover)}`;
+    const takeoverText = `run the upgrade hooks of the chart ${name} if it takes over a release of Helm's: ${titlesOf(takeoverHooks)}`;
     return [
       ...(hooks.length > 0 ? [action("change", text, [])] : []),
-      ...(ofTakeover.length > 0 && situation.exists ? [action("change", instead, [])] : []),
+      ...(takeoverHooks.length > 0 && situation.exists ? [action("change", takeoverText, [])] : []),
     ];
   });
-  const ofRemovals = removedCharts(situation).flatMap(({ name, titles, runs }) => {
+  const removalActions = removedCharts(situation).flatMap(({ name, titles, runs }) => {
     const text = `RUN THE UNINSTALL HOOKS of the chart ${name}, which may delete data: ${titles}`;
     return runs ? action("delete", text, [], { erases: true }) : [];
   });
-  return [...ofChanges, ...ofRemovals];
+  return [...changeActions, ...removalActions];
 }
 
 /** Warns of the uninstall hooks that a removal skips, and of what Helm could render differently in a new or changed chart. */
@@ -55,14 +55,14 @@ interface ChangedChart {
 function changedCharts({ state, wanted: { addons, charts } }: Situation): ChangedChart[] {
   const network = JSON.parse(state.applied("addons")?.CNI_CHART ?? "{}") as Partial<Addon>;
   const applied = [network, ...appliedAddons(state).summaries];
-  const all = [charts?.network ?? [], [...(charts?.addons.values() ?? [])]].flat();
-  return all.flatMap((chart): ChangedChart[] => {
+  const wantedCharts = [charts?.network ?? [], [...(charts?.addons.values() ?? [])]].flat();
+  return wantedCharts.flatMap((chart): ChangedChart[] => {
     const { name, namespace, release } = chart.applied;
     const before = applied.find(
-      (one) => one.release?.name === release?.name && one.namespace === namespace,
+      (addon) => addon.release?.name === release?.name && addon.namespace === namespace,
     );
     if (before === undefined) return [{ name, chart, change: "install" }];
-    const isLeftAlone = addons.some((one) => one.bootstrap && one.release === release);
+    const isLeftAlone = addons.some((addon) => addon.bootstrap && addon.release === release);
     // The state does not know what the cluster has of a former bootstrap.
     const isSame = !before.bootstrap && before.release?.revision === release?.revision;
     return isSame || isLeftAlone ? [] : [{ name, chart, change: "upgrade" }];

@@ -57,8 +57,10 @@ export function serverMoveActions({ state, wanted: { spec }, kept }: Situation):
       const after = failoverParameters(spec, node);
       if (!members.includes(node.name) || node.maintenance) return false;
       if (before?.FAILOVER_SERVER !== after.FAILOVER_SERVER) return true;
-      const wasAway = before?.IN_MAINTENANCE;
-      const hasReturned = wasAway !== undefined && wasAway !== controlPlanesAway(spec);
+      const previouslyInMaintenance = before?.IN_MAINTENANCE;
+      const hasReturned =
+        previouslyInMaintenance !== undefined &&
+        previouslyInMaintenance !== controlPlanesAway(spec);
       return (
         hasFastFailover(spec) &&
         (hasReturned || before?.KUBERNETES_VERSION !== after.KUBERNETES_VERSION)
@@ -66,8 +68,8 @@ export function serverMoveActions({ state, wanted: { spec }, kept }: Situation):
     })
     .map(({ name }) => name);
   if (hosts.length === 0) return [];
-  const isShared = hasFastFailover(spec) && spec.loadBalancer.kind !== "none";
-  const text = `point the kubelet and the controller manager of ${formatList(hosts)} at ${isShared ? "the load balancer" : "their own API server"}`;
+  const usesLoadBalancer = hasFastFailover(spec) && spec.loadBalancer.kind !== "none";
+  const text = `point the kubelet and the controller manager of ${formatList(hosts)} at ${usesLoadBalancer ? "the load balancer" : "their own API server"}`;
   const mayRestart = onHosts(hosts, ["kubelet", "kube-controller-manager"]);
   return [action("restart", text, hosts, { mayRestart })];
 }
@@ -78,8 +80,8 @@ export function failoverWarnings(situation: Situation): Objection[] {
   if (!hasFastFailover(spec)) return [];
   const applied = appliedFailover(situation);
   if (!applied.isFast) return [...endpointWarnings(spec), ...dnsWarnings(spec)];
-  const ofDns = applied.hasNodeDns === hasNodeDns(spec) ? [] : dnsWarnings(spec);
-  return [...moveWarnings(situation), ...ofDns];
+  const aboutDns = applied.hasNodeDns === hasNodeDns(spec) ? [] : dnsWarnings(spec);
+  return [...moveWarnings(situation), ...aboutDns];
 }
 
 /** The nodes move one at a time, and the first controller manager that has moved judges those that have not. */

@@ -10,15 +10,17 @@ import { formatList } from "../words";
 
 /** A line for each group of existing hosts whose firewall changes in the same way. Nothing restarts. */
 export function firewallActions(situation: Situation): Action[] {
-  return groupBy(situation.kept, (entry) => changeOf(entry, situation)).map(([change, entries]) => {
-    const hosts = entries.map(({ host }) => host.name);
-    const text = `change the firewall of ${formatList(hosts)}: ${change}`;
-    // New rules may lock out a client that only the user knows of.
-    return action("change", text, hosts, { interrupts: /^(close|load)/.test(change) });
-  });
+  return groupBy(situation.kept, (entry) => firewallChangeOf(entry, situation)).map(
+    ([change, entries]) => {
+      const hosts = entries.map(({ host }) => host.name);
+      const text = `change the firewall of ${formatList(hosts)}: ${change}`;
+      // New rules may lock out a client that only the user knows of.
+      return action("change", text, hosts, { interrupts: /^(close|load)/.test(change) });
+    },
+  );
 }
 
-function changeOf(entry: HostEntry, { state, wanted }: Situation): string {
+function firewallChangeOf(entry: HostEntry, { state, wanted }: Situation): string {
   const before = state.applied(`${entry.host.name}-firewall`);
   if (!hasFirewall(wanted.spec))
     return before === undefined ? "" : "remove it, which opens the inner ports to everybody";
@@ -38,14 +40,14 @@ export function firewallWarnings({ state, wanted, added, replaced }: Situation):
   const [newcomer] = [...added, ...replaced];
   if (newcomer === undefined || !hasFirewall(wanted.spec)) return [];
   const { HOSTS } = firewallParameters(newcomer, wanted);
-  const behind = hostsOf(wanted.spec).filter(({ name, maintenance }) => {
+  const outdatedHosts = hostsOf(wanted.spec).filter(({ name, maintenance }) => {
     const before = maintenance ? state.applied(`${name}-firewall`) : undefined;
     return before !== undefined && onlyIn(HOSTS, before.HOSTS).length > 0;
   });
-  if (behind.length === 0) return [];
+  if (outdatedHosts.length === 0) return [];
   return [
     {
-      problem: `the firewall of ${formatList(behind.map(({ name }) => name))} drops the packets of the new hosts until the maintenance ends`,
+      problem: `the firewall of ${formatList(outdatedHosts.map(({ name }) => name))} drops the packets of the new hosts until the maintenance ends`,
       fix: "end the maintenance as soon as the machines run again; with the hosts' network in firewall.trustedNetworks, no host has to learn of a new one",
     },
   ];

@@ -15,22 +15,22 @@ import { differences, formatList, ofHosts, summarizeChanges, type Flat } from ".
 /** Reloads and restarts of the load balancers, restarts of etcd's members, and the API servers' guards. */
 export function foundationActions(situation: Situation): Action[] {
   const { spec } = situation.wanted;
-  const former = specOfSeparateFormer(spec);
+  const formerSpec = specOfSeparateFormer(spec);
   return [
-    ...loadBalancers(situation, spec),
-    ...(former ? loadBalancers(situation, former) : []),
-    ...etcdMembers(situation),
-    ...etcdGuards(situation),
+    ...loadBalancerActions(situation, spec),
+    ...(formerSpec ? loadBalancerActions(situation, formerSpec) : []),
+    ...etcdMemberActions(situation),
+    ...etcdGuardActions(situation),
   ];
 }
 
-function loadBalancers({ state, wanted, kept, isAlone }: Situation, spec: Spec): Action[] {
+function loadBalancerActions({ state, wanted, kept, isAlone }: Situation, spec: Spec): Action[] {
   const balancer = balancerOf(spec);
   if (balancer === undefined) return [];
   const [replaced, reloaded]: [string[], string[]] = [[], []];
   for (const host of loadBalancerHostsOf(spec)) {
     const before = state.applied(`${host.name}-configure`);
-    if (before === undefined || !kept.some((one) => one.host.name === host.name)) continue;
+    if (before === undefined || !kept.some((entry) => entry.host.name === host.name)) continue;
     // A change of keys has its own line.
     const keys = { caCertificate: "", hasOwnCa: wanted.hasOwnCa, droppedKeys: {} };
     const after = balancerParameters(balancer, spec, host, keys);
@@ -56,14 +56,15 @@ function loadBalancers({ state, wanted, kept, isAlone }: Situation, spec: Spec):
   ].filter(({ hosts }) => hosts.length > 0);
 }
 
-function etcdMembers({ state, wanted: { spec }, kept, isAlone }: Situation): Action[] {
+function etcdMemberActions({ state, wanted: { spec }, kept, isAlone }: Situation): Action[] {
   const { etcd } = spec;
   if (etcd.topology !== "external") return [];
   const changeOf = ({ host }: (typeof kept)[number]): string => {
     const before = state.applied(`${host.name}-join`) ?? {};
     const after = memberParameters(spec, etcd, host, before.CLUSTER_ID);
-    const was = before.ETCD_VERSION;
-    if (was !== after.ETCD_VERSION) return `etcd ${was} → ${after.ETCD_VERSION}`;
+    const previousVersion = before.ETCD_VERSION;
+    if (previousVersion !== after.ETCD_VERSION)
+      return `etcd ${previousVersion} → ${after.ETCD_VERSION}`;
     return summarizeChanges([
       ...differences(
         variablesIn(before.ETCD_ENVIRONMENT ?? ""),
@@ -81,7 +82,7 @@ function etcdMembers({ state, wanted: { spec }, kept, isAlone }: Situation): Act
   });
 }
 
-function etcdGuards({ state, wanted: { spec }, kept }: Situation): Action[] {
+function etcdGuardActions({ state, wanted: { spec }, kept }: Situation): Action[] {
   const { etcd } = spec;
   if (etcd.topology !== "external") return [];
   const hosts = kept

@@ -14,7 +14,7 @@ import { action, controlPlaneServices, onHosts, type Action, type Restart } from
 import type { Situation } from "../situation";
 import { formatList, inTurn } from "../words";
 
-const nouns: Readonly<Record<Role, string>> = {
+const roleNouns: Readonly<Record<Role, string>> = {
   "control-plane": "control plane",
   worker: "worker",
   etcd: "etcd host",
@@ -27,7 +27,7 @@ const nodeServices = ["kubelet", "containerd", "kube-proxy", "pod-network"] as c
 export function servicesOf(entries: readonly HostEntry[], spec: Spec): Restart[] {
   const { etcd } = spec;
   const hasBalancer = loadBalancerOfRole("control-plane", spec) !== undefined;
-  const ofRole: Readonly<Record<Role, readonly Service[]>> = {
+  const servicesByRole: Readonly<Record<Role, readonly Service[]>> = {
     "control-plane": [
       ...controlPlaneServices,
       ...(etcd.topology === "stacked" ? (["etcd"] as const) : []),
@@ -39,7 +39,7 @@ export function servicesOf(entries: readonly HostEntry[], spec: Spec): Restart[]
     etcd: ["etcd"],
     "load-balancer": ["load-balancer"],
   };
-  return entries.flatMap(({ host, role }) => onHosts([host.name], ofRole[role]));
+  return entries.flatMap(({ host, role }) => onHosts([host.name], servicesByRole[role]));
 }
 
 /** Creations, takeovers, replacements and removals. */
@@ -54,12 +54,14 @@ function removals({ erased, lost, wanted: { spec } }: Situation): Action[] {
   const others = erased.filter((host) => !isNode(host)).map(({ name }) => name);
   const gone = lost.map(({ name }) => name);
   const hadWorkers = [...erased, ...lost].some((host) => isNode(host) && host.role === "worker");
-  const left =
+  const noNodeLeft =
     hadWorkers && nodesForPods(spec).length === 0 ? "; no node is left for your pods" : "";
   return [
-    action("erase", `drain and erase ${formatList(nodes)}${left}`, nodes, { interrupts: true }),
+    action("erase", `drain and erase ${formatList(nodes)}${noNodeLeft}`, nodes, {
+      interrupts: true,
+    }),
     action("erase", `erase ${formatList(others)}`, others),
-    action("forget", lostHostsText(lost, spec) + (nodes.length === 0 ? left : ""), gone),
+    action("forget", lostHostsText(lost, spec) + (nodes.length === 0 ? noNodeLeft : ""), gone),
   ].filter(({ hosts }) => hosts.length > 0);
 }
 
@@ -86,18 +88,21 @@ function replacements({ replaced, kept, wanted: { spec } }: Situation): Action[]
   const names = replaced.map(({ host }) => host.name);
   if (names.length === 0) return [];
   const text = `set up ${formatList(names)} from scratch, if the machine${names.length > 1 ? "s are" : " is"} new or reinstalled`;
-  const isLast = (role: Role): boolean =>
+  const losesAllHostsOf = (role: Role): boolean =>
     namesOf(replaced, role).length > 0 && namesOf(kept, role).length === 0;
-  const apiAway = isLast("load-balancer") || isLast("control-plane") || isLast("etcd");
+  const apiAway =
+    losesAllHostsOf("load-balancer") || losesAllHostsOf("control-plane") || losesAllHostsOf("etcd");
   return [action("create", text, names, { mayRestart: servicesOf(replaced, spec), apiAway })];
 }
 
 function creations({ added, exists, state, wanted: { spec } }: Situation): Action[] {
   const names = added.map(({ host }) => host.name);
   if (names.length === 0) return [];
-  const hosts = Object.entries(nouns).flatMap(([role, noun]) => {
-    const own = namesOf(added, role as Role);
-    return own.length === 0 ? [] : [`the ${noun}${own.length > 1 ? "s" : ""} ${formatList(own)}`];
+  const hosts = Object.entries(roleNouns).flatMap(([role, noun]) => {
+    const hostsOfRole = namesOf(added, role as Role);
+    return hostsOfRole.length === 0
+      ? []
+      : [`the ${noun}${hostsOfRole.length > 1 ? "s" : ""} ${formatList(hostsOfRole)}`];
   });
   if (spec.adopt !== undefined && state.applied("verify") === undefined) {
     const turns = inTurn(hostEntriesOf(spec).map(({ host }) => host.name));

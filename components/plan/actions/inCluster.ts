@@ -15,32 +15,36 @@ import { differences, flattened, formatList, ofHosts, summarizeChanges, type Fla
 
 /** Changes of the cluster's own objects. */
 export function inClusterActions(situation: Situation): Action[] {
-  return [...networkDaemons(situation), ...encryption(situation), ...nodeMetadata(situation)];
+  return [
+    ...networkActions(situation),
+    ...encryptionActions(situation),
+    ...nodeMetadataActions(situation),
+  ];
 }
 
-function networkDaemons({ state, wanted, nodes }: Situation): Action[] {
+function networkActions({ state, wanted, nodes }: Situation): Action[] {
   const before = state.applied("addons");
   if (before === undefined) return [];
   const after = addonParameters(wanted, wanted, firstControlPlaneOf(wanted.spec));
   const { cni } = wanted.effective.network;
   const was = daemonSettings(before);
   const is = daemonSettings(after);
-  const has = (addon: string): boolean =>
+  const isEnabled = (addon: string): boolean =>
     valueAt(wanted.effective.kubernetes.cluster, `${addon}.disabled`) !== true;
-  const hasProxy = has("proxy") && !(cni.plugin === "cilium" && cni.replaceKubeProxy);
-  const proxy = differences(was.proxy, is.proxy);
-  const dns = differences(was.dns, is.dns);
+  const hasProxy = isEnabled("proxy") && !(cni.plugin === "cilium" && cni.replaceKubeProxy);
+  const proxyChanges = differences(was.proxy, is.proxy);
+  const dnsChanges = differences(was.dns, is.dns);
   const hasNewNetwork =
     after.CNI_MANIFEST !== "" && reasonsFor("pod-network", "addons", before, after).length > 0;
-  const restart = `restart kube-proxy on one node at a time: ${summarizeChanges(proxy)}`;
+  const restart = `restart kube-proxy on one node at a time: ${summarizeChanges(proxyChanges)}`;
   const update = "update the pod network, whose own pods may restart on one node at a time";
   return [
-    ...(hasProxy && proxy.length > 0
+    ...(hasProxy && proxyChanges.length > 0
       ? [action("restart", restart, nodes, { restarts: onHosts(nodes, ["kube-proxy"]) })]
       : []),
-    ...(has("dns") && dns.length > 0
+    ...(isEnabled("dns") && dnsChanges.length > 0
       ? [
-          action("restart", `replace the pods of CoreDNS: ${summarizeChanges(dns)}`, [], {
+          action("restart", `replace the pods of CoreDNS: ${summarizeChanges(dnsChanges)}`, [], {
             interrupts: true,
           }),
         ]
@@ -67,16 +71,19 @@ function daemonSettings(parameters: Applied<"addons">): Record<"proxy" | "dns", 
   };
 }
 
-function encryption({ state, wanted, kept, isAlone }: Situation): Action[] {
-  const begins = (name: string): boolean => state.applied(`${name}-encrypt`) === undefined;
-  const hosts = wanted.encryptsSecrets ? namesOf(kept, "control-plane").filter(begins) : [];
+function encryptionActions({ state, wanted, kept, isAlone }: Situation): Action[] {
+  const doesNotEncryptYet = (name: string): boolean =>
+    state.applied(`${name}-encrypt`) === undefined;
+  const hosts = wanted.encryptsSecrets
+    ? namesOf(kept, "control-plane").filter(doesNotEncryptYet)
+    : [];
   if (hosts.length === 0) return [];
   const text = `restart ${ofHosts("API server", hosts)}, to encrypt all Secrets; that cannot be turned off`;
   const mayRestart = onHosts(hosts, ["kube-apiserver", "kubelet"]);
   return [action("restart", text, hosts, { mayRestart, apiAway: isAlone.apiServer })];
 }
 
-function nodeMetadata({ state, wanted: { spec }, nodes }: Situation): Action[] {
+function nodeMetadataActions({ state, wanted: { spec }, nodes }: Situation): Action[] {
   const before = metadataIn(state.applied("reconcile-members") ?? {});
   const after = metadataIn({
     NODES: metadataParameter(nodesOf(spec), []),
@@ -87,18 +94,21 @@ function nodeMetadata({ state, wanted: { spec }, nodes }: Situation): Action[] {
     const was = before.get(name);
     const is = after.get(name);
     if (was === undefined || is === undefined || isDeepStrictEqual(was, is)) continue;
-    const evicts = is.taints.some((one) => one.endsWith(":NoExecute") && !was.taints.includes(one));
+    const evicts = is.taints.some(
+      (taint) => taint.endsWith(":NoExecute") && !was.taints.includes(taint),
+    );
     (evicts ? evicting : changed).push(name);
   }
-  const left = nodesForPods(spec).length > 0 ? "" : "; no node takes pods without tolerations";
+  const noNodeLeft =
+    nodesForPods(spec).length > 0 ? "" : "; no node takes pods without tolerations";
   return [
     action(
       "delete",
-      `evict the pods of ${formatList(evicting)} that do not tolerate the new taint${left}`,
+      `evict the pods of ${formatList(evicting)} that do not tolerate the new taint${noNodeLeft}`,
       evicting,
       { interrupts: true },
     ),
-    action("change", `change the labels or taints of ${formatList(changed)}${left}`, changed),
+    action("change", `change the labels or taints of ${formatList(changed)}${noNodeLeft}`, changed),
   ].filter(({ hosts }) => hosts.length > 0);
 }
 

@@ -12,10 +12,14 @@ import { servicesOf } from "./hosts";
 
 /** A revocation, an extension of CAs, or a phase of a replacement. */
 export function keyActions(situation: Situation): Action[] {
-  return [...revocation(situation), ...change(situation), ...missedChange(situation)];
+  return [
+    ...revocationActions(situation),
+    ...keyChangeActions(situation),
+    ...catchUpActions(situation),
+  ];
 }
 
-function revocation({ wanted: { keys } }: Situation): Action[] {
+function revocationActions({ wanted: { keys } }: Situation): Action[] {
   const { former, next } = keys;
   if (next.credentials === former.credentials) return [];
   const text = former.sharesKubeconfig
@@ -24,13 +28,13 @@ function revocation({ wanted: { keys } }: Situation): Action[] {
   return [action("change", `${text}; nothing restarts`, [], { interrupts: true })];
 }
 
-function change(situation: Situation): Action[] {
+function keyChangeActions(situation: Situation): Action[] {
   const { former, next, hasEnded } = situation.wanted.keys;
   if (next.stage === former.stage && hasEnded) return [];
   const extended = authorityNames.filter((name) => next.versions[name].renewal === next.stage);
   if (extended.length > 0) {
     const text = `install new certificates of ${keysInWords(extended)}, with the same keys`;
-    return [restarting(situation, text, extended, { touchesKubelets: true })];
+    return [restartAction(situation, text, extended, { touchesKubelets: true })];
   }
   const { replacement } = next;
   if (replacement === undefined) return [];
@@ -41,36 +45,36 @@ function change(situation: Situation): Action[] {
   );
   const touchesKubelets = keys.includes("ca") || tokenParameters(next).NEW_TOKENS !== undefined;
   const erases = phase === "drop";
-  return [restarting(situation, phaseText(replacement), changing, { touchesKubelets, erases })];
+  return [restartAction(situation, phaseText(replacement), changing, { touchesKubelets, erases })];
 }
 
 /** A node that returns from maintenance follows a change that the others have ended. */
-function missedChange({ state, wanted, kept }: Situation): Action[] {
+function catchUpActions({ state, wanted, kept }: Situation): Action[] {
   const { former, next, hasEnded } = wanted.keys;
   if (next.stage !== former.stage || !hasEnded) return [];
-  const behind = kept.filter(({ host }) => {
+  const outdatedNodes = kept.filter(({ host }) => {
     const before = state.applied(`${host.name}-update`);
     return before !== undefined && Number(before.KEYS_STAGE ?? 0) < next.stage;
   });
-  const hosts = behind.map(({ host }) => host.name);
+  const hosts = outdatedNodes.map(({ host }) => host.name);
   const text = `let ${formatList(hosts)} follow a change of keys, and restart what reads them`;
   return hosts.length === 0
     ? []
-    : [action("restart", text, hosts, { mayRestart: servicesOf(behind, wanted.spec) })];
+    : [action("restart", text, hosts, { mayRestart: servicesOf(outdatedNodes, wanted.spec) })];
 }
 
 function phaseText({ keys, phase }: Replacement): string {
-  const words = keysInWords(keys);
-  const kubeconfigs = (text: string): string => (keys.includes("ca") ? `, ${text}` : "");
+  const keyNames = keysInWords(keys);
+  const ifCaChanges = (text: string): string => (keys.includes("ca") ? `, ${text}` : "");
   return {
-    trust: `let all hosts trust both the old and the new keys (${words})${kubeconfigs("and issue a new kubeconfig")}`,
-    switch: `switch to the new keys (${words})${kubeconfigs("so kubeconfigs and pods that only know the old CA stop working")}`,
-    drop: `drop the old keys for good (${words})`,
-    none: `call off the rotation of ${words}`,
+    trust: `let all hosts trust both the old and the new keys (${keyNames})${ifCaChanges("and issue a new kubeconfig")}`,
+    switch: `switch to the new keys (${keyNames})${ifCaChanges("so kubeconfigs and pods that only know the old CA stop working")}`,
+    drop: `drop the old keys for good (${keyNames})`,
+    none: `call off the rotation of ${keyNames}`,
   }[phase];
 }
 
-function restarting(
+function restartAction(
   { kept, nodes, wanted, isAlone }: Situation,
   text: string,
   keys: readonly ReplaceableKey[],
@@ -84,12 +88,15 @@ function restarting(
   const members = wanted.spec.etcd.topology === "stacked" ? controlPlanes : namesOf(kept, "etcd");
   const etcd = keys.includes("etcd/ca") ? members : [];
   const kubelets = touchesKubelets && keys.some((key) => key === "ca" || key === "sa") ? nodes : [];
-  const also = [etcd.length > 0 && "etcd's members", kubelets.length > 0 && "all kubelets"]
+  const furtherRestarts = [
+    etcd.length > 0 && "etcd's members",
+    kubelets.length > 0 && "all kubelets",
+  ]
     .flatMap((part) => (part ? `; so do ${part}` : []))
     .join("");
   return action(
     "restart",
-    `${text}; the control plane restarts on ${inTurn(controlPlanes)}${also}`,
+    `${text}; the control plane restarts on ${inTurn(controlPlanes)}${furtherRestarts}`,
     [...new Set([...controlPlanes, ...etcd, ...kubelets])],
     {
       restarts: [

@@ -30,13 +30,13 @@ function changesOf(before: Preparation, after: Preparation): string[] {
     if (items.length > 0)
       changes.push(`${verb} the ${noun}${plural} ${formatList(items)}${remark}`);
   };
-  const formerSysctls = sysctlsOf(before);
+  const previousSysctls = sysctlsOf(before);
   const sysctls = sysctlsOf(after);
-  const droppedSysctls = Object.keys(formerSysctls).filter((name) => !(name in sysctls));
+  const droppedSysctls = Object.keys(previousSysctls).filter((name) => !(name in sysctls));
   const untilBoot = " (kept until the next boot)";
   add("install", "package", onlyIn(after, before, "NODE_PACKAGES"));
   add("load", "kernel module", onlyIn(after, before, "NODE_MODULES"));
-  add("set", "sysctl", differences(formerSysctls, { ...formerSysctls, ...sysctls }));
+  add("set", "sysctl", differences(previousSysctls, { ...previousSysctls, ...sysctls }));
   add("stop managing", "package", onlyIn(before, after, "NODE_PACKAGES"), " (not uninstalled)");
   add("stop managing", "kernel module", onlyIn(before, after, "NODE_MODULES"), untilBoot);
   add("stop managing", "sysctl", droppedSysctls, untilBoot);

@@ -33,18 +33,18 @@ export function nodeActions(situation: Situation): Action[] {
   return [
     ...upgrades(
       situation,
-      updates.filter((one) => !isHeld(one)),
+      updates.filter((update) => !isHeld(update)),
     ),
     ...heldUpgrades(situation, updates.filter(isHeld)),
     ...containerdChanges(situation, updates),
-    ...restarts(situation, updates),
+    ...restartActions(situation, updates),
     ...possibleRestarts(situation, updates),
     ...renewals(situation, updates),
   ];
 }
 
 /** The hosts for each text. Updates without a text are left out. */
-function grouped<U extends Update>(
+function hostsByText<U extends Update>(
   updates: readonly U[],
   textOf: (update: U) => string | undefined,
 ): [string, string[]][] {
@@ -52,12 +52,12 @@ function grouped<U extends Update>(
 }
 
 /** Control planes always take turns. */
-function order({ kept, wanted }: Situation, hosts: readonly string[]): string {
+function orderText({ kept, wanted }: Situation, hosts: readonly string[]): string {
   const { workersAtOnce } = wanted.spec.kubernetes.rollout;
-  const planes = namesOf(kept, "control-plane").filter((name) => hosts.includes(name));
-  const workers = hosts.filter((name) => !planes.includes(name));
+  const controlPlanes = namesOf(kept, "control-plane").filter((name) => hosts.includes(name));
+  const workers = hosts.filter((name) => !controlPlanes.includes(name));
   if (workersAtOnce === 1 || workers.length === 0) return inTurn(hosts);
-  const first = planes.length === 0 ? "" : `${inTurn(planes)}, then `;
+  const first = controlPlanes.length === 0 ? "" : `${inTurn(controlPlanes)}, then `;
   return first + orderOfWorkers(wanted.spec, workers);
 }
 
@@ -75,36 +75,37 @@ function orderOfWorkers(spec: Spec, workers: readonly string[]): string {
   return `${formatList(workers)}, at most ${workersAtOnce} at a time, and only ${formatList(limits)}`;
 }
 
-const drained = "; each node is drained";
+const drainNote = "; each node is drained";
 
 function versionText(situation: Situation, from: string, hosts: readonly string[]): string {
   const { version } = situation.wanted.spec.kubernetes;
   const span = `Kubernetes from ${from} to ${version} on`;
-  if (minor(from) === minor(version)) return `take ${span} ${order(situation, hosts)}`;
-  if (minor(from) < minor(version)) return `take ${span} ${order(situation, hosts)}${drained}`;
+  if (minor(from) === minor(version)) return `take ${span} ${orderText(situation, hosts)}`;
+  if (minor(from) < minor(version))
+    return `take ${span} ${orderText(situation, hosts)}${drainNote}`;
   return situation.isRestoring
     ? `ROLL BACK ${span} ${formatList(hosts)}: first all control plane nodes at once, then each worker after a drain`
-    : `ROLL BACK ${span} ${order(situation, hosts)}: first kube-proxy and all kubelets, then the control plane${drained}`;
+    : `ROLL BACK ${span} ${orderText(situation, hosts)}: first kube-proxy and all kubelets, then the control plane${drainNote}`;
 }
 
 function upgrades(situation: Situation, updates: readonly Update[]): Action[] {
   const { kept, wanted, isAlone } = situation;
   const { version } = wanted.spec.kubernetes;
-  const former = ({ before }: Update): string | undefined =>
+  const previousVersion = ({ before }: Update): string | undefined =>
     before.KUBERNETES_VERSION === version ? undefined : before.KUBERNETES_VERSION;
-  return grouped(updates, former).map(([from, hosts]) => {
-    const planes = namesOf(kept, "control-plane").filter((name) => hosts.includes(name));
+  return hostsByText(updates, previousVersion).map(([from, hosts]) => {
+    const controlPlanes = namesOf(kept, "control-plane").filter((name) => hosts.includes(name));
     return action("upgrade", versionText(situation, from, hosts), hosts, {
       restarts: [
-        ...onHosts(planes, controlPlaneServices),
+        ...onHosts(controlPlanes, controlPlaneServices),
         ...onHosts(hosts, ["kubelet", "kube-proxy"]),
       ],
       // The version decides which etcd and which sandbox image a node has.
       mayRestart: [
-        ...onHosts(wanted.spec.etcd.topology === "stacked" ? planes : [], ["etcd"]),
+        ...onHosts(wanted.spec.etcd.topology === "stacked" ? controlPlanes : [], ["etcd"]),
         ...onHosts(hosts, ["containerd"]),
       ],
-      apiAway: planes.length > 0 && isAlone.apiServer,
+      apiAway: controlPlanes.length > 0 && isAlone.apiServer,
     });
   });
 }
@@ -116,8 +117,8 @@ function isHeld({ before, after }: Update): boolean {
 
 /** The kubelet of such a worker follows its pool, and everything else follows the cluster. */
 function heldUpgrades(situation: Situation, updates: readonly Update[]): Action[] {
-  const changes = (versionIn: (parameters: NodeUpdate) => string | undefined) =>
-    grouped(updates, ({ before, after }) => {
+  const versionChanges = (versionIn: (parameters: NodeUpdate) => string | undefined) =>
+    hostsByText(updates, ({ before, after }) => {
       const from = versionIn(before);
       const to = versionIn(after);
       return from === undefined || from === to ? undefined : `${from} ${to}`;
@@ -125,11 +126,13 @@ function heldUpgrades(situation: Situation, updates: readonly Update[]): Action[
       const [from = "", to = ""] = versions.split(" ");
       return { span: `from ${from} to ${to}`, hosts, isMinor: minor(from) !== minor(to) };
     });
-  const kubelets = changes((one) => one.KUBERNETES_VERSION);
-  const upgraded = new Set(kubelets.flatMap(({ hosts }) => hosts));
-  const others = changes((one) => one.CLUSTER_VERSION ?? one.KUBERNETES_VERSION);
+  const kubeletUpgrades = versionChanges((parameters) => parameters.KUBERNETES_VERSION);
+  const upgraded = new Set(kubeletUpgrades.flatMap(({ hosts }) => hosts));
+  const toolUpgrades = versionChanges(
+    (parameters) => parameters.CLUSTER_VERSION ?? parameters.KUBERNETES_VERSION,
+  );
   return [
-    ...others.map(({ span, hosts, isMinor }) => {
+    ...toolUpgrades.map(({ span, hosts, isMinor }) => {
       // kubeadm converts the kubelet's files, as 1.34 does for containerd's socket. Later releases rely on that, so it cannot wait.
       const converted = isMinor ? hosts.filter((host) => !upgraded.has(host)) : [];
       const note = "; that drains no node, but restarts a kubelet if kubeadm changes its files";
@@ -139,8 +142,8 @@ function heldUpgrades(situation: Situation, updates: readonly Update[]): Action[
         mayRestart: onHosts(converted, ["kubelet"]),
       });
     }),
-    ...kubelets.map(({ span, hosts, isMinor }) => {
-      const text = `take the kubelet ${span} on ${order(situation, hosts)}${isMinor ? drained : ""}`;
+    ...kubeletUpgrades.map(({ span, hosts, isMinor }) => {
+      const text = `take the kubelet ${span} on ${orderText(situation, hosts)}${isMinor ? drainNote : ""}`;
       return action("upgrade", text, hosts, {
         restarts: onHosts(hosts, ["kubelet"]),
         // The kubelet's minor version decides which sandbox image a node has.
@@ -152,21 +155,21 @@ function heldUpgrades(situation: Situation, updates: readonly Update[]): Action[
 
 /** The updates of earlier releases had neither of these parameters. */
 function containerdChanges(situation: Situation, updates: readonly Update[]): Action[] {
-  const both = (hosts: readonly string[]) => onHosts(hosts, ["containerd", "kubelet"]);
-  const packages = grouped(updates, ({ before, after }) => {
+  const bothServices = (hosts: readonly string[]) => onHosts(hosts, ["containerd", "kubelet"]);
+  const packages = hostsByText(updates, ({ before, after }) => {
     const was = before.CONTAINERD_PACKAGE;
     const is = after.CONTAINERD_PACKAGE;
     return was === undefined || was === is ? undefined : `${was} → ${is}`;
   });
   const unknown = updates.filter(({ before }) => !("OPEN_FILES" in before)).map(({ host }) => host);
-  const check = `restart containerd and the kubelet where their package or limits differ: on ${order(situation, unknown)}`;
+  const unknownText = `restart containerd and the kubelet where their package or limits differ: on ${orderText(situation, unknown)}`;
   return [
     ...packages.map(([change, hosts]) => {
-      const text = `drain ${order(situation, hosts)}, and replace containerd's package: ${change}`;
-      return action("upgrade", text, hosts, { restarts: both(hosts) });
+      const text = `drain ${orderText(situation, hosts)}, and replace containerd's package: ${change}`;
+      return action("upgrade", text, hosts, { restarts: bothServices(hosts) });
     }),
     ...(unknown.length > 0
-      ? [action("restart", check, unknown, { mayRestart: both(unknown) })]
+      ? [action("restart", unknownText, unknown, { mayRestart: bothServices(unknown) })]
       : []),
   ];
 }
@@ -181,33 +184,40 @@ const services: readonly (readonly [NodeService, string, NodeService?])[] = [
   ["kubelet", "the kubelet"],
 ];
 
-function restarts(situation: Situation, updates: readonly Update[]): Action[] {
-  const compared = updates.map((one) => ({ ...one, changes: changesOf(one) }));
+function restartActions(situation: Situation, updates: readonly Update[]): Action[] {
+  const compared = updates.map((update) => ({ ...update, changes: changesOf(update) }));
   return services.flatMap(([service, noun, companion]) =>
-    grouped(compared, ({ changes }) => summarizeChanges(changes(service))).map(([why, hosts]) => {
-      const isStaticPod = service !== "kubelet" && service !== "containerd";
-      const what = isStaticPod ? ofHosts(noun, hosts) : `${noun} on ${order(situation, hosts)}`;
-      const also = service === "etcd" ? "; its API server restarts with each member" : "";
-      const drains =
-        service === "kubelet" &&
-        updates.some((one) => hosts.includes(one.host) && kubeletNeedsDrain(one.before, one.after));
-      const text = `restart ${what}: ${why}${also}${drains ? "; each node is drained" : ""}`;
-      return action("restart", text, hosts, {
-        restarts: onHosts(hosts, companion ? [service, companion] : [service]),
-        // The kubelet is stopped while static pods are replaced.
-        mayRestart: onHosts(isStaticPod ? hosts : [], ["kubelet"]),
-        apiAway:
-          (service === "etcd" || service === "kube-apiserver") && situation.isAlone.apiServer,
-      });
-    }),
+    hostsByText(compared, ({ changes }) => summarizeChanges(changes(service))).map(
+      ([why, hosts]) => {
+        const isStaticPod = service !== "kubelet" && service !== "containerd";
+        const what = isStaticPod
+          ? ofHosts(noun, hosts)
+          : `${noun} on ${orderText(situation, hosts)}`;
+        const also = service === "etcd" ? "; its API server restarts with each member" : "";
+        const drains =
+          service === "kubelet" &&
+          updates.some(
+            (update) =>
+              hosts.includes(update.host) && kubeletNeedsDrain(update.before, update.after),
+          );
+        const text = `restart ${what}: ${why}${also}${drains ? "; each node is drained" : ""}`;
+        return action("restart", text, hosts, {
+          restarts: onHosts(hosts, companion ? [service, companion] : [service]),
+          // The kubelet is stopped while static pods are replaced.
+          mayRestart: onHosts(isStaticPod ? hosts : [], ["kubelet"]),
+          apiAway:
+            (service === "etcd" || service === "kube-apiserver") && situation.isAlone.apiServer,
+        });
+      },
+    ),
   );
 }
 
 function changesOf({ before, after }: Update): (service: NodeService) => string[] {
   const was = nodeSettings(before);
   const is = nodeSettings(after);
-  const from = before.PROFILE ?? "default";
-  const to = after.PROFILE ?? "default";
+  const previousProfile = before.PROFILE ?? "default";
+  const nextProfile = after.PROFILE ?? "default";
   const step = "KUBEADM_CONFIG" in after ? "update-control-plane" : "update-worker";
   const limit = (openFiles: string | undefined): Flat =>
     before.OPEN_FILES === undefined || openFiles === undefined ? {} : { openFiles };
@@ -223,9 +233,11 @@ function changesOf({ before, after }: Update): (service: NodeService) => string[
     const isReordered = (before.KUBELET_ARGUMENTS ?? "") !== after.KUBELET_ARGUMENTS;
     if (service === "kubelet" && changes.length === 0 && isReordered)
       return ["the order of its arguments"];
-    return from === to || changes.length === 0
+    return previousProfile === nextProfile || changes.length === 0
       ? changes
-      : [`profile ${from} → ${to} (${changes.length} setting${changes.length > 1 ? "s" : ""})`];
+      : [
+          `profile ${previousProfile} → ${nextProfile} (${changes.length} setting${changes.length > 1 ? "s" : ""})`,
+        ];
   };
 }
 
@@ -240,8 +252,8 @@ function possibleRestarts({ wanted, isAlone }: Situation, updates: readonly Upda
         ? ["etcd's CAs (not known yet)"]
         : []),
     ]);
-  const ofPlanes = updates.filter(({ after }) => "KUBEADM_CONFIG" in after);
-  return grouped(ofPlanes, reasonsOf).map(([why, hosts]) =>
+  const controlPlaneUpdates = updates.filter(({ after }) => "KUBEADM_CONFIG" in after);
+  return hostsByText(controlPlaneUpdates, reasonsOf).map(([why, hosts]) =>
     action("restart", `restart the components that change on ${inTurn(hosts)}: ${why}`, hosts, {
       mayRestart: onHosts(hosts, [
         ...controlPlaneServices,
@@ -255,8 +267,8 @@ function possibleRestarts({ wanted, isAlone }: Situation, updates: readonly Upda
 
 /** Only these two read their certificates when they start, and so did API servers before 1.36. */
 function renewals({ wanted }: Situation, updates: readonly Update[]): Action[] {
-  const validityIn = (one: NodeUpdate): unknown =>
-    kubeadmSettings(one)["certificateValidityPeriod"];
+  const validityIn = (parameters: NodeUpdate): unknown =>
+    kubeadmSettings(parameters)["certificateValidityPeriod"];
   // Another validity replaces the certificate from which CERTIFICATES_UNTIL comes.
   const isDue = ({ before, after }: Update): boolean =>
     "CERTIFICATES_UNTIL" in before &&

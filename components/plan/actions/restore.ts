@@ -13,7 +13,7 @@ export function restoreActions(situation: Situation): Action[] {
   const hosts = etcdMembersOf(spec).map(({ name }) => name);
   const mayRestart = servicesOf(kept, spec).filter(({ service }) => service !== "load-balancer");
   const text = restores
-    ? textOf(spec, spec.restore)
+    ? restoreText(spec, spec.restore)
     : "finish the restore, whose data are in place already";
   return [action("restore", text, hosts, { mayRestart, apiAway: restores })];
 }
@@ -23,7 +23,7 @@ export function restoredMember(spec: Spec): string | undefined {
   return spec.restore?.host ?? etcdMembersOf(spec).find(({ maintenance }) => !maintenance)?.name;
 }
 
-function textOf(spec: Spec, { from }: NonNullable<Spec["restore"]>): string {
+function restoreText(spec: Spec, { from }: NonNullable<Spec["restore"]>): string {
   const member = restoredMember(spec);
   if (from === "member") return `REBUILD ETCD from the data of its member on ${member} alone`;
   if (from.endsWith("/snap/db")) {

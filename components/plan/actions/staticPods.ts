@@ -6,7 +6,7 @@ import type { Situation } from "../situation";
 import { formatList, inTurn, summarizeChanges } from "../words";
 
 /** What happens to one pod on one host. The text has `%` in place of the hosts. */
-interface Change {
+interface PodChange {
   readonly host: string;
   readonly kind: Action["kind"];
   readonly text: string;
@@ -27,23 +27,26 @@ export function staticPodActions(situation: Situation): Action[] {
       const after = readPodLines(podLines(spec, host, secretFiles ?? {}));
       return changesOf(host.name, appliedTo(host.name), after, secretFiles !== undefined);
     });
-  const holders = erased.map(({ name }) => name).filter((name) => addressesOf(name).length > 0);
-  const addresses = formatList([...new Set(holders.flatMap(addressesOf))]);
-  const leaving = `let ${formatList(holders)} give up the virtual IP ${addresses} before the removal`;
+  const leavingIpHolders = erased
+    .map(({ name }) => name)
+    .filter((name) => addressesOf(name).length > 0);
+  const addresses = formatList([...new Set(leavingIpHolders.flatMap(addressesOf))]);
+  const handoverText = `let ${formatList(leavingIpHolders)} give up the virtual IP ${addresses} before the removal`;
   return [
-    ...(holders.length > 0 ? [action("change", leaving, holders)] : []),
-    ...groupBy(changes, ({ text }) => text).map(([text, all]) => {
-      const hosts = all.map(({ host }) => host);
-      const kind = all[0]?.kind ?? "change";
-      const moves = kind !== "create" && hosts.some((host) => addressesOf(host).length > 0);
-      const also = moves && !isAlone.apiServer ? "; the virtual IP moves" : "";
+    ...(leavingIpHolders.length > 0 ? [action("change", handoverText, leavingIpHolders)] : []),
+    ...groupBy(changes, ({ text }) => text).map(([text, group]) => {
+      const hosts = group.map(({ host }) => host);
+      const kind = group[0]?.kind ?? "change";
+      const movesVirtualIp =
+        kind !== "create" && hosts.some((host) => addressesOf(host).length > 0);
+      const also = movesVirtualIp && !isAlone.apiServer ? "; the virtual IP moves" : "";
       const pods = onHosts(hosts, ["static-pod"]);
       const kubelets = onHosts(hosts, ["kubelet"]);
       return action(kind, text.replace("%", inTurn(hosts)) + also, hosts, {
         restarts: kind === "restart" ? pods : [],
         // A new entry may replace a manifest that somebody has put there.
         mayRestart: kind === "restart" ? kubelets : [...pods, ...kubelets],
-        apiAway: moves && isAlone.apiServer,
+        apiAway: movesVirtualIp && isAlone.apiServer,
       });
     }),
   ];
@@ -54,9 +57,9 @@ function changesOf(
   before: readonly PodLine[],
   after: readonly PodLine[],
   knowsSecrets: boolean,
-): Change[] {
+): PodChange[] {
   const names = new Set([...after, ...before].map(({ name }) => name));
-  return [...names].flatMap((name): Change[] => {
+  return [...names].flatMap((name): PodChange[] => {
     const filesIn = (lines: readonly PodLine[]): Map<string, string> =>
       new Map(
         lines
