@@ -1,4 +1,7 @@
-// The lines of a plan about the objects of the add-ons and of metrics-server.
+// Writes the lines of a plan about add-ons, such as "create Deployment/shop/web". An add-on is a manifest or a Helm chart that the step
+// `apply-manifests` applies. This file compares the add-ons of that step's last success with those of the stack file.
+//
+// An add-on with `bootstrap: true` is only installed if it is missing, and then belongs to another owner, such as a GitOps controller.
 import { dueAddons } from "../../render/addons/due";
 import { manifestObjects, pruningOf, type AppliedObject } from "../../render/addons/objects";
 import { manifestParameters, metricsServerWithoutKeys } from "../../render/addons/parameters";
@@ -7,12 +10,12 @@ import { action, type Action, type Effects } from "../plan";
 import type { Situation } from "../situation";
 import { formatList } from "../words";
 
-/** Which add-ons the step `apply-manifests` applies, and which objects it deletes, keeps, creates and changes. */
+/** Lists which add-ons the step `apply-manifests` applies, and which objects it deletes, keeps, creates and changes. */
 export function addonActions(situation: Situation): Action[] {
   const summaries = summariesOf(situation.wanted);
   return [
     ...objectActions(situation, summaries),
-    ...applyingActions(situation, summaries),
+    ...reapplyActions(situation, summaries),
     ...bootstrapActions(situation, summaries),
   ];
 }
@@ -23,104 +26,137 @@ const reasonsForAll = {
   failure: "because the last run did not finish",
 };
 
-/** Applying an add-on also overwrites what others have set in those of its objects that have not changed. */
-function applyingActions({ state, wanted }: Situation, all: readonly AddonSummary[]): Action[] {
-  const { addons, allBecause } = dueAddons(state, wanted.spec, all);
-  const former = appliedAddons(state).summaries;
-  const again = addons.flatMap(({ name }) => (former.some((one) => one.name === name) ? name : []));
-  if (again.length === 0) return [];
+/** An add-on is applied as a whole, which also reverts what others have changed in its unchanged objects. The plan says so. */
+function reapplyActions(
+  { state, wanted }: Situation,
+  summaries: readonly AddonSummary[],
+): Action[] {
+  const { addons, allBecause } = dueAddons(state, wanted.spec, summaries);
+  const installed = appliedAddons(state).summaries.map(({ name }) => name);
+  const reapplied = addons.map(({ name }) => name).filter((name) => installed.includes(name));
+  if (reapplied.length === 0) return [];
   const what =
     allBecause === undefined
-      ? `the whole add-on${again.length > 1 ? "s" : ""} ${formatList(again)} again`
-      : `all add-ons again ${reasonsForAll[allBecause]} (${formatList(again)})`;
+      ? `the whole add-on${reapplied.length > 1 ? "s" : ""} ${formatList(reapplied)} again`
+      : `all add-ons again ${reasonsForAll[allBecause]} (${formatList(reapplied)})`;
   return [action("change", `apply ${what}; fields that others have changed are reverted`, [])];
 }
 
-function bootstrapActions({ state }: Situation, all: readonly AddonSummary[]): Action[] {
-  const former = appliedAddons(state).summaries;
-  const wanted = all.flatMap(({ name, digest, bootstrap }) => {
-    const before = former.find((one) => one.name === name);
+function bootstrapActions({ state }: Situation, summaries: readonly AddonSummary[]): Action[] {
+  const previous = appliedAddons(state).summaries;
+  const newOrChanged = summaries.flatMap(({ name, digest, bootstrap }) => {
+    const before = previous.find((addon) => addon.name === name);
     if (!bootstrap || (before?.bootstrap && before.digest === digest)) return [];
     return before === undefined
       ? action("create", `install the bootstrap ${name} if the cluster does not have it`, [])
       : action("change", `leave the bootstrap ${name} to its owner, unless it is missing`, []);
   });
-  const gone = former
-    .filter(({ name, bootstrap }) => bootstrap && !all.some((one) => one.name === name))
+  const removed = previous
+    .filter(({ name, bootstrap }) => bootstrap && !summaries.some((addon) => addon.name === name))
     .map(({ name }) => action("change", `forget the bootstrap ${name}; its objects stay`, []));
-  return [...wanted, ...gone];
+  return [...newOrChanged, ...removed];
 }
 
-function objectActions(
+function objectActions(situation: Situation, summaries: readonly AddonSummary[]): Action[] {
+  const objects = objectsBeforeAndAfter(situation, summaries);
+  const { deletedWithData, deleted, keptForData, keptByPolicy } = removalsOf(situation, objects);
+  const appliedDigests = new Map(objects.applied.map(({ title, digest }) => [title, digest]));
+  const created: string[] = [];
+  const changed: string[] = [];
+  for (const { title, digest } of objects.written) {
+    if (!appliedDigests.has(title)) created.push(title);
+    else if (appliedDigests.get(title) !== digest) changed.push(title);
+  }
+
+  const actions: Action[] = [];
+  const addLine = (
+    kind: Action["kind"],
+    titles: readonly string[],
+    textOf: (list: string) => string,
+    effects?: Effects,
+  ): void => {
+    if (titles.length > 0) actions.push(action(kind, textOf(formatList(titles, 3)), [], effects));
+  };
+  addLine("delete", deletedWithData, (list) => `DELETE WITH ALL DATA: ${list}`, { erases: true });
+  addLine("delete", deleted, (list) => `delete ${list}`, { erases: true });
+  addLine("create", created, (list) => `create ${list}`);
+  addLine("change", changed, (list) => `change ${list}; a changed workload restarts its pods`, {
+    interrupts: true,
+  });
+  addLine(
+    "change",
+    keptForData,
+    (list) => `keep what has left the add-ons and may hold data: ${list}`,
+  );
+  addLine(
+    "change",
+    keptByPolicy,
+    (list) => `keep what has left the add-ons and has \`helm.sh/resource-policy: keep\`: ${list}`,
+  );
+  return actions;
+}
+
+/** The objects of the add-ons and of metrics-server. Each is identified by its title, such as `Deployment/shop/web`. */
+interface AddonObjects {
+  /** The objects that the last run applied. Those of bootstraps are left out, because no run may delete them. */
+  readonly applied: readonly AppliedObject[];
+  /** All objects that the stack file wants. */
+  readonly wanted: readonly AppliedObject[];
+  /** The wanted objects that this run keeps up to date: all except those of bootstraps. */
+  readonly written: readonly AppliedObject[];
+}
+
+function objectsBeforeAndAfter(
   { state, wanted: { spec } }: Situation,
   summaries: readonly AddonSummary[],
-): Action[] {
-  const { METRICS_SERVER = "", MAY_DELETE = "" } = state.applied("apply-manifests") ?? {};
-  const mayDelete = spec.addonsMayDelete;
-  const next = manifestParameters(spec, [], metricsServerWithoutKeys);
-  const bootstraps = summaries.flatMap(({ name, bootstrap }) => (bootstrap ? name : []));
-  const owned = appliedAddons(state).summaries.filter(
+): AddonObjects {
+  const bootstraps = summaries.filter(({ bootstrap }) => bootstrap).map(({ name }) => name);
+  const managedAddons = appliedAddons(state).summaries.filter(
     ({ name, bootstrap }) => !bootstrap && !bootstraps.includes(name),
   );
-  const applied = manifestObjects(owned, METRICS_SERVER);
-  // An object that a bootstrap shares with another add-on counts as the latter's.
-  const ordered = summaries.toSorted((a, b) => Number(!a.bootstrap) - Number(!b.bootstrap));
-  const wanted = manifestObjects(ordered, next.METRICS_SERVER);
+  const applied = manifestObjects(managedAddons, state.applied("apply-manifests")?.METRICS_SERVER);
+  // An object belongs to the last add-on that has it. With the bootstraps first, a shared object belongs to the ordinary add-on.
+  const bootstrapsFirst = summaries.toSorted((a, b) => Number(!a.bootstrap) - Number(!b.bootstrap));
+  const { METRICS_SERVER } = manifestParameters(spec, [], metricsServerWithoutKeys);
+  const wanted = manifestObjects(bootstrapsFirst, METRICS_SERVER);
   const written = wanted.filter(({ addon = "" }) => !bootstraps.includes(addon));
-
-  const before = byTitle(applied);
-  const after = byTitle(wanted);
-  const left = (fate: string): string[] =>
-    applied
-      .filter(
-        (one) => !after.has(one.title) && pruningOf(one, { applied, wanted, mayDelete }) === fate,
-      )
-      .map(({ title }) => title);
-  // The state no longer has the objects that earlier runs have kept.
-  const released = mayDelete.filter(
-    (title) => !after.has(title) && !MAY_DELETE.split("\n").includes(title),
-  );
-  const withData = [
-    ...new Set([
-      ...left("deleted").filter((one) => mayDelete.includes(one)),
-      ...released.filter((one) => !before.has(one)),
-    ]),
-  ];
-  const deleted = left("deleted").filter((title) => !withData.includes(title));
-  const created = written.filter(({ title }) => !before.has(title));
-  const changed = written.filter(({ title, digest }) => (before.get(title) ?? digest) !== digest);
-  const titles = (objects: readonly AppliedObject[]): string[] => objects.map(({ title }) => title);
-  const retained = titles(applied.filter(({ isKept }) => isKept));
-  const line = (
-    kind: Action["kind"],
-    objects: readonly string[],
-    text: (list: string) => string,
-    effects?: Effects,
-  ): Action[] =>
-    objects.length === 0 ? [] : [action(kind, text(formatList(objects, 3)), [], effects)];
-  return [
-    ...line("delete", withData, (list) => `DELETE WITH ALL DATA: ${list}`, { erases: true }),
-    ...line("delete", deleted, (list) => `delete ${list}`, { erases: true }),
-    ...line("create", titles(created), (list) => `create ${list}`),
-    ...line(
-      "change",
-      titles(changed),
-      (list) => `change ${list}; a changed workload restarts its pods`,
-      { interrupts: true },
-    ),
-    ...line(
-      "change",
-      left("kept").filter((title) => !retained.includes(title)),
-      (list) => `keep what has left the add-ons and may hold data: ${list}`,
-    ),
-    ...line(
-      "change",
-      left("kept").filter((title) => retained.includes(title)),
-      (list) => `keep what has left the add-ons and has \`helm.sh/resource-policy: keep\`: ${list}`,
-    ),
-  ];
+  return { applied, wanted, written };
 }
 
-function byTitle(objects: readonly AppliedObject[]): Map<string, string> {
-  return new Map(objects.map(({ title, digest }) => [title, digest]));
+/** The titles of the objects that have left the add-ons, by what happens to them. */
+type Removals = Record<"deletedWithData" | "deleted" | "keptForData" | "keptByPolicy", string[]>;
+
+/** An object that may hold data, such as a PersistentVolumeClaim, is kept until the user lists its title in `addonsMayDelete`. */
+function removalsOf(
+  { state, wanted: { spec } }: Situation,
+  { applied, wanted }: AddonObjects,
+): Removals {
+  const titlesOf = (objects: readonly AppliedObject[]): string[] =>
+    objects.map(({ title }) => title);
+  const mayDelete = spec.addonsMayDelete;
+  const appliedTitles = new Set(titlesOf(applied));
+  const wantedTitles = new Set(titlesOf(wanted));
+  const removed = applied.filter(({ title }) => !wantedTitles.has(title));
+  const fateOf = (object: AppliedObject): string =>
+    pruningOf(object, { applied, wanted, mayDelete });
+  const pruned = titlesOf(removed.filter((object) => fateOf(object) === "deleted"));
+  const kept = removed.filter((object) => fateOf(object) === "kept");
+
+  // An object that an earlier run has kept is no longer in the state. Only its new entry in `addonsMayDelete` shows that it goes now.
+  const { MAY_DELETE = "" } = state.applied("apply-manifests") ?? {};
+  const allowedBefore = MAY_DELETE.split("\n");
+  const keptUntilNow = mayDelete.filter(
+    (title) =>
+      !allowedBefore.includes(title) && !wantedTitles.has(title) && !appliedTitles.has(title),
+  );
+  const withData = new Set([
+    ...pruned.filter((title) => mayDelete.includes(title)),
+    ...keptUntilNow,
+  ]);
+  return {
+    deletedWithData: [...withData],
+    deleted: pruned.filter((title) => !withData.has(title)),
+    keptForData: titlesOf(kept.filter(({ isKept }) => !isKept)),
+    keptByPolicy: titlesOf(kept.filter(({ isKept }) => isKept)),
+  };
 }

@@ -1,4 +1,4 @@
-// The lines of a plan about what applications rely on: the forwarded ports, the ingress controller and the local storage.
+// Writes the lines of a plan about what applications rely on: the forwarded ports, the ingress controller and the local storage.
 import type { Objection } from "../../../config/common/failure";
 import { ingressAddon, storageAddon } from "../../../config/constants/builtInAddons";
 import { forwardedPortsOf } from "../../../config/facts/forwardedPorts";
@@ -7,7 +7,7 @@ import { action, type Action } from "../plan";
 import type { Situation } from "../situation";
 import { formatList } from "../words";
 
-/** The ports that open or close, and what stops working with a switch that is turned off. */
+/** Lists the ports that open or close, and what stops working because a built-in add-on is turned off. */
 export function applicationActions(situation: Situation): Action[] {
   return [...portActions(situation), ...switchedOffActions(situation)];
 }
@@ -22,6 +22,7 @@ function portActions({ state, wanted }: Situation): Action[] {
   const actions: Action[] = [];
   for (const { name, port, nodePort, nodes } of forwardedPortsOf(wanted.spec)) {
     const previousNodes = previousPorts.get(port)?.nodes ?? [];
+    // The ports that remain in this map after the loop are no longer wanted.
     previousPorts.delete(port);
     const names = nodes.map((node) => node.name);
     if (

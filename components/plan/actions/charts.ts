@@ -1,4 +1,5 @@
-// What a plan says of charts beside their objects: their hooks, and where Helm could give another result.
+// Writes the lines and warnings of a plan about Helm charts: which hooks run, and where Helm itself could give another result. addons.ts
+// has the lines about the charts' objects.
 import type { KnownChart } from "../../../config/charts/renderCharts";
 import { splitFix, type Objection } from "../../../config/common/failure";
 import type { ListedObject } from "../../../config/sources/addonContents";
@@ -10,8 +11,8 @@ import type { Situation } from "../situation";
 import { formatList } from "../words";
 
 /**
- * The hooks of new, changed and removed charts. The step goes by the release's record in the cluster, which is older than the state after
- * a restore, and newer after a run that has failed at a later add-on.
+ * Lists the hooks of new, changed and removed charts. This is a prediction from Pulumi's state. The step decides by the release's record in
+ * the cluster, which is older than the state after a restore, and newer after a run that has failed at a later add-on.
  */
 export function hookActions(situation: Situation): Action[] {
   const changeActions = changedCharts(situation).flatMap(({ name, chart, change }) => {
@@ -21,10 +22,11 @@ export function hookActions(situation: Situation): Action[] {
     const takeoverHooks = change === "install" ? hooksOf("upgrade") : [];
     const text = `run the ${change} hooks of the chart ${name}: ${titlesOf(hooks)}`;
     const takeoverText = `run the upgrade hooks of the chart ${name} if it takes over a release of Helm's: ${titlesOf(takeoverHooks)}`;
-    return [
-      ...(hooks.length > 0 ? [action("change", text, [])] : []),
-      ...(takeoverHooks.length > 0 && situation.exists ? [action("change", takeoverText, [])] : []),
-    ];
+    const actions: Action[] = [];
+    if (hooks.length > 0) actions.push(action("change", text, []));
+    if (takeoverHooks.length > 0 && situation.exists)
+      actions.push(action("change", takeoverText, []));
+    return actions;
   });
   const removalActions = removedCharts(situation).flatMap(({ name, titles, runs }) => {
     const text = `RUN THE UNINSTALL HOOKS of the chart ${name}, which may delete data: ${titles}`;
@@ -62,14 +64,15 @@ function changedCharts({ state, wanted: { addons, charts } }: Situation): Change
       (addon) => addon.release?.name === release?.name && addon.namespace === namespace,
     );
     if (before === undefined) return [{ name, chart, change: "install" }];
+    // A bootstrap is only installed once, and never upgraded.
     const isLeftAlone = addons.some((addon) => addon.bootstrap && addon.release === release);
-    // The state does not know what the cluster has of a former bootstrap.
+    // If the chart was a bootstrap until now, the state does not know which revision the cluster has.
     const isSame = !before.bootstrap && before.release?.revision === release?.revision;
     return isSame || isLeftAlone ? [] : [{ name, chart, change: "upgrade" }];
   });
 }
 
-/** The removed charts that have uninstall hooks. */
+/** Finds the removed charts that have uninstall hooks. */
 function removedCharts({ state, wanted }: Situation): RemovedChart[] {
   const removed = removedReleases(appliedAddons(state).summaries, summariesOf(wanted));
   return removed.flatMap(({ name, release }) => {
@@ -81,11 +84,13 @@ function removedCharts({ state, wanted }: Situation): RemovedChart[] {
 
 interface RemovedChart {
   readonly name: string;
+  /** The uninstall hooks, as a list in words. */
   readonly titles: string;
+  /** Whether the removal runs these hooks. */
   readonly runs: boolean;
 }
 
-/** If there are Jobs or Pods, the other hooks are mostly their accounts and roles, and are left out. */
+/** Names the hooks. If there are Jobs or Pods, the other hooks are mostly their accounts and roles, and are left out. */
 function titlesOf(hooks: readonly ListedObject[]): string {
   const running = hooks.filter(([, kind]) => kind === "Job" || kind === "Pod");
   const titles = (running.length > 0 ? running : hooks).map(

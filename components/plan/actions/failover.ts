@@ -1,4 +1,5 @@
-// What a plan says of the setting `failover`. The restarts for its timers are among those of the nodes.
+// Writes the lines and warnings of a plan about `failover: fast`, which shortens the time until pods leave a dead node. The restarts for
+// its shorter timers are listed by nodes.ts.
 import { minor } from "semver";
 
 import type { Objection } from "../../../config/common/failure";
@@ -19,13 +20,13 @@ import { formatList } from "../words";
 
 const page = "kubeadm-ha/docs/configure/failover.md";
 
-/** What the cluster has got from its last run. */
+/** Reads from the last run's parameters which parts of the fast failover the cluster has. */
 function appliedFailover({ state }: Situation): { isFast: boolean; hasNodeDns: boolean } {
   const { CLIENT_ENVIRONMENT, NODE_DNS } = state.applied("addons") ?? {};
   return { isFast: CLIENT_ENVIRONMENT !== undefined, hasNodeDns: NODE_DNS !== undefined };
 }
 
-/** The changes of a running cluster's timers and DNS. */
+/** Lists the changes of a running cluster's timers and DNS. */
 export function failoverActions(situation: Situation): Action[] {
   const { state, wanted, nodes } = situation;
   if (state.applied("addons") === undefined) return [];
@@ -48,7 +49,7 @@ export function failoverActions(situation: Situation): Action[] {
   return actions;
 }
 
-/** The control plane nodes whose kubelet and controller manager may get another server after the updates. */
+/** Lists the control plane nodes whose kubelet and controller manager may switch between their own API server and the load balancer. */
 export function serverMoveActions({ state, wanted: { spec }, kept }: Situation): Action[] {
   const members = namesOf(kept, "control-plane");
   const hosts = spec.controlPlanes
@@ -74,7 +75,7 @@ export function serverMoveActions({ state, wanted: { spec }, kept }: Situation):
   return [action("restart", text, hosts, { mayRestart })];
 }
 
-/** Says what the fast failover cannot do in this cluster, in the run that switches it on, changes its DNS or moves the endpoint. */
+/** Warns of what the fast failover cannot do in this cluster. Only the run that switches it on, changes its DNS or moves the endpoint warns. */
 export function failoverWarnings(situation: Situation): Objection[] {
   const { spec } = situation.wanted;
   if (!hasFastFailover(spec)) return [];
@@ -84,7 +85,7 @@ export function failoverWarnings(situation: Situation): Objection[] {
   return [...moveWarnings(situation), ...aboutDns];
 }
 
-/** The nodes move one at a time, and the first controller manager that has moved judges those that have not. */
+/** The nodes move to a new endpoint one at a time. The first controller manager that has moved sees the other nodes as silent. */
 function moveWarnings({ state, wanted }: Situation): Objection[] {
   const { spec, kubeadm } = wanted;
   if (establishedEndpoint(state) === kubeadm.endpoint || wanted.isUnknown(kubeadm.endpoint))

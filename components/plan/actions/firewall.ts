@@ -1,4 +1,4 @@
-// The lines and the warning of a plan about the setting `firewall`.
+// Writes the lines and the warning of a plan about the setting `firewall`.
 import type { Objection } from "../../../config/common/failure";
 import { configOfHost } from "../../../config/facts/formerLoadBalancer";
 import { hostsOf, type HostEntry } from "../../../config/facts/topology";
@@ -8,7 +8,7 @@ import { action, type Action } from "../plan";
 import type { Situation } from "../situation";
 import { formatList } from "../words";
 
-/** A line for each group of existing hosts whose firewall changes in the same way. Nothing restarts. */
+/** Returns a line for each group of existing hosts whose firewall changes in the same way. Nothing restarts. */
 export function firewallActions(situation: Situation): Action[] {
   return groupBy(situation.kept, (entry) => firewallChangeOf(entry, situation)).map(
     ([change, entries]) => {
@@ -53,7 +53,7 @@ export function firewallWarnings({ state, wanted, added, replaced }: Situation):
   ];
 }
 
-/** The addresses of a parameter `HOSTS` that another one lacks. */
+/** Returns the addresses that `others` lacks. Both lists are separated by spaces. */
 function onlyIn(addresses = "", others = ""): string[] {
   const known = new Set(["", ...others.split(" ")]);
   return addresses.split(" ").filter((address) => !known.has(address));

@@ -1,4 +1,4 @@
-// The lines of a plan about what Kubernetes stands on: the load balancers, etcd, and the preparation of nodes.
+// Writes the lines of a plan about what Kubernetes depends on: the load balancers, etcd, and the preparation of nodes.
 import { specOfSeparateFormer } from "../../../config/facts/formerLoadBalancer";
 import { isKubernetesNode, loadBalancerHostsOf } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";
@@ -12,7 +12,7 @@ import { action, onHosts, reasonsFor, type Action } from "../plan";
 import type { Situation } from "../situation";
 import { differences, formatList, ofHosts, summarizeChanges, type Flat } from "../words";
 
-/** Reloads and restarts of the load balancers, restarts of etcd's members, and the API servers' guards. */
+/** Lists reloads and restarts of the load balancers, restarts of etcd's members, and changes of the guards against unhealthy members. */
 export function foundationActions(situation: Situation): Action[] {
   const { spec } = situation.wanted;
   const formerSpec = specOfSeparateFormer(spec);
@@ -27,11 +27,12 @@ export function foundationActions(situation: Situation): Action[] {
 function loadBalancerActions({ state, wanted, kept, isAlone }: Situation, spec: Spec): Action[] {
   const balancer = balancerOf(spec);
   if (balancer === undefined) return [];
-  const [replaced, reloaded]: [string[], string[]] = [[], []];
+  const replaced: string[] = [];
+  const reloaded: string[] = [];
   for (const host of loadBalancerHostsOf(spec)) {
     const before = state.applied(`${host.name}-configure`);
     if (before === undefined || !kept.some((entry) => entry.host.name === host.name)) continue;
-    // A change of keys has its own line.
+    // The keys are left empty, because a change of keys has its own line.
     const keys = { caCertificate: "", hasOwnCa: wanted.hasOwnCa, droppedKeys: {} };
     const after = balancerParameters(balancer, spec, host, keys);
     if (before.KIND !== after.KIND) replaced.push(host.name);
@@ -97,7 +98,7 @@ function etcdGuardActions({ state, wanted: { spec }, kept }: Situation): Action[
   return [action("change", text, hosts)];
 }
 
-/** The variables in etcd's settings file, by the names of their flags. */
+/** Parses etcd's environment file, and names each variable like its flag: `ETCD_SNAPSHOT_COUNT` becomes `snapshot-count`. */
 function variablesIn(environment: string): Flat {
   return Object.fromEntries(
     [...environment.matchAll(/^ETCD_(\w+)=(.*)$/gm)].map(([, name = "", value = ""]) => [
@@ -107,7 +108,7 @@ function variablesIn(environment: string): Flat {
   );
 }
 
-/** The restarts of containerd that do not wait for a node's update. */
+/** Lists the restarts of containerd that happen in a node's preparation, before its update. */
 export function preparationActions({ state, wanted, kept }: Situation): Action[] {
   const reasonsOf = (entry: (typeof kept)[number]): string => {
     const before = state.applied(`${entry.host.name}-prepare`);
@@ -124,7 +125,7 @@ export function preparationActions({ state, wanted, kept }: Situation): Action[]
   });
 }
 
-/** The restarts of etcd's members for an intermediate release. */
+/** Lists the restarts of etcd's members for a patch release that they must run before the next minor version. */
 export function intermediateEtcdActions({ state, wanted, kept, isAlone }: Situation): Action[] {
   const { spec } = wanted;
   const { release, waiting = [] } = intermediateEtcd(state, spec) ?? {};

@@ -1,4 +1,4 @@
-// The lines of a plan about hosts that come and go.
+// Writes the lines of a plan about hosts that are added, taken over, replaced or removed.
 import {
   etcdMembersOf,
   hostEntriesOf,
@@ -23,7 +23,7 @@ const roleNouns: Readonly<Record<Role, string>> = {
 
 const nodeServices = ["kubelet", "containerd", "kube-proxy", "pod-network"] as const;
 
-/** All services of these hosts. */
+/** Lists all services that run on these hosts. */
 export function servicesOf(entries: readonly HostEntry[], spec: Spec): Restart[] {
   const { etcd } = spec;
   const hasBalancer = loadBalancerOfRole("control-plane", spec) !== undefined;
@@ -42,7 +42,7 @@ export function servicesOf(entries: readonly HostEntry[], spec: Spec): Restart[]
   return entries.flatMap(({ host, role }) => onHosts([host.name], servicesByRole[role]));
 }
 
-/** Creations, takeovers, replacements and removals. */
+/** Lists the removals, replacements, creations and takeovers of hosts. */
 export function hostActions(situation: Situation): Action[] {
   return [...removals(situation), ...replacements(situation), ...creations(situation)];
 }
@@ -65,7 +65,7 @@ function removals({ erased, lost, wanted: { spec } }: Situation): Action[] {
   ].filter(({ hosts }) => hosts.length > 0);
 }
 
-/** Such as "remove the dead node cp3: its Node and its etcd member". */
+/** Builds a text such as "remove the dead node cp3: its Node and its etcd member". */
 function lostHostsText(lost: Situation["lost"], spec: Spec): string {
   const nodes = lost.filter(({ role }) => role === "worker" || role === "control-plane");
   const etcdRole = spec.etcd.topology === "stacked" ? "control-plane" : "etcd";

@@ -1,4 +1,4 @@
-// The lines of a plan about what is in the cluster itself: kube-proxy, CoreDNS, the pod network, Secrets, and the Nodes' labels and taints.
+// Writes the lines of a plan about objects in the cluster: kube-proxy, CoreDNS, the pod network, Secrets, and the Nodes' labels and taints.
 import { isDeepStrictEqual } from "node:util";
 
 import { valueAt } from "../../../config/common/tree";
@@ -13,7 +13,7 @@ import { action, onHosts, reasonsFor, type Action } from "../plan";
 import type { Situation } from "../situation";
 import { differences, flattened, formatList, ofHosts, summarizeChanges, type Flat } from "../words";
 
-/** Changes of the cluster's own objects. */
+/** Lists the changes of the cluster's own objects. */
 export function inClusterActions(situation: Situation): Action[] {
   return [
     ...networkActions(situation),
@@ -36,26 +36,23 @@ function networkActions({ state, wanted, nodes }: Situation): Action[] {
   const dnsChanges = differences(was.dns, is.dns);
   const hasNewNetwork =
     after.CNI_MANIFEST !== "" && reasonsFor("pod-network", "addons", before, after).length > 0;
-  const restart = `restart kube-proxy on one node at a time: ${summarizeChanges(proxyChanges)}`;
-  const update = "update the pod network, whose own pods may restart on one node at a time";
-  return [
-    ...(hasProxy && proxyChanges.length > 0
-      ? [action("restart", restart, nodes, { restarts: onHosts(nodes, ["kube-proxy"]) })]
-      : []),
-    ...(isEnabled("dns") && dnsChanges.length > 0
-      ? [
-          action("restart", `replace the pods of CoreDNS: ${summarizeChanges(dnsChanges)}`, [], {
-            interrupts: true,
-          }),
-        ]
-      : []),
-    ...(hasNewNetwork
-      ? [action("restart", update, nodes, { mayRestart: onHosts(nodes, ["pod-network"]) })]
-      : []),
-  ];
+  const actions: Action[] = [];
+  if (hasProxy && proxyChanges.length > 0) {
+    const text = `restart kube-proxy on one node at a time: ${summarizeChanges(proxyChanges)}`;
+    actions.push(action("restart", text, nodes, { restarts: onHosts(nodes, ["kube-proxy"]) }));
+  }
+  if (isEnabled("dns") && dnsChanges.length > 0) {
+    const text = `replace the pods of CoreDNS: ${summarizeChanges(dnsChanges)}`;
+    actions.push(action("restart", text, [], { interrupts: true }));
+  }
+  if (hasNewNetwork) {
+    const text = "update the pod network, whose own pods may restart on one node at a time";
+    actions.push(action("restart", text, nodes, { mayRestart: onHosts(nodes, ["pod-network"]) }));
+  }
+  return actions;
 }
 
-/** What restarts kube-proxy and CoreDNS, besides an upgrade. */
+/** Returns the settings whose change restarts kube-proxy or CoreDNS. An upgrade has its own line. */
 function daemonSettings(parameters: Applied<"addons">): Record<"proxy" | "dns", Flat> {
   const cluster = kubeadmSettings(parameters);
   const { imageRepository } = cluster;
@@ -89,7 +86,8 @@ function nodeMetadataActions({ state, wanted: { spec }, nodes }: Situation): Act
     NODES: metadataParameter(nodesOf(spec), []),
     CONTROL_PLANES: schedulingParameter(spec),
   });
-  const [changed, evicting]: [string[], string[]] = [[], []];
+  const changed: string[] = [];
+  const evicting: string[] = [];
   for (const name of nodes) {
     const was = before.get(name);
     const is = after.get(name);
@@ -112,7 +110,7 @@ function nodeMetadataActions({ state, wanted: { spec }, nodes }: Situation): Act
   ].filter(({ hosts }) => hosts.length > 0);
 }
 
-/** What the parameters of `reconcile-members` say of each node, by its name. */
+/** Reads each node's labels and taints from the parameters of `reconcile-members`, by the node's name. */
 function metadataIn({
   NODES = "",
   CONTROL_PLANES = "",

@@ -1,4 +1,5 @@
-// The lines of a plan about credentials and keys.
+// Writes the lines of a plan about credentials and keys. ../keys/keyChange.ts has worked out the keys before (`former`) and after (`next`)
+// this run. Their `stage` grows with each change that the hosts must follow.
 import { keysInWords, type ReplaceableKey } from "../../../config/constants/keys";
 import { authorityNames } from "../../../config/sources/ownKeys";
 import { tokenParameters } from "../../render/keys/parameters";
@@ -10,7 +11,7 @@ import type { Situation } from "../situation";
 import { formatList, inTurn } from "../words";
 import { servicesOf } from "./hosts";
 
-/** A revocation, an extension of CAs, or a phase of a replacement. */
+/** Lists a revocation of credentials, an extension of CAs, or a phase of a key rotation. */
 export function keyActions(situation: Situation): Action[] {
   return [
     ...revocationActions(situation),
@@ -39,7 +40,7 @@ function keyChangeActions(situation: Situation): Action[] {
   const { replacement } = next;
   if (replacement === undefined) return [];
   const { keys, phase } = replacement;
-  // The old key for Secrets stays, so only the two first phases concern it.
+  // The old key for Secrets is never removed, so only the first two phases restart anything for it.
   const changing = keys.filter(
     (key) => key !== "encryption" || phase === "trust" || phase === "switch",
   );
@@ -48,7 +49,7 @@ function keyChangeActions(situation: Situation): Action[] {
   return [restartAction(situation, phaseText(replacement), changing, { touchesKubelets, erases })];
 }
 
-/** A node that returns from maintenance follows a change that the others have ended. */
+/** A node that returns from maintenance must catch up with a change of keys that the other nodes have finished. */
 function catchUpActions({ state, wanted, kept }: Situation): Action[] {
   const { former, next, hasEnded } = wanted.keys;
   if (next.stage !== former.stage || !hasEnded) return [];
@@ -74,6 +75,7 @@ function phaseText({ keys, phase }: Replacement): string {
   }[phase];
 }
 
+/** Builds a line with `text`, and adds what restarts to read these keys. */
 function restartAction(
   { kept, nodes, wanted, isAlone }: Situation,
   text: string,

@@ -1,4 +1,4 @@
-// The lines of a plan about the user's packages, kernel modules and sysctls.
+// Writes the lines of a plan about the packages, kernel modules and sysctls that the user wants on nodes.
 import { isKubernetesNode } from "../../../config/facts/topology";
 import { nodeNeedParameters } from "../../render/hosts/preparation";
 import type { Applied } from "../../state/state";
@@ -10,7 +10,7 @@ import { differences, formatList, type Flat } from "../words";
 
 type Preparation = Applied<PrepareStep>;
 
-/** A line for each group of existing nodes that get the same changes. None of them restarts anything. */
+/** Returns a line for each group of existing nodes that get the same changes. None of these changes restarts anything. */
 export function nodeNeedActions({ state, wanted, kept }: Situation): Action[] {
   const nodes = kept.filter(({ role }) => isKubernetesNode(role)).map(({ host }) => host);
   const groups = groupBy(nodes, (node) => {
@@ -43,6 +43,7 @@ function changesOf(before: Preparation, after: Preparation): string[] {
   return changes;
 }
 
+/** Returns the names that `first` has in this list, and that `second` lacks. */
 function onlyIn(
   first: Preparation,
   second: Preparation,

@@ -1,4 +1,5 @@
-// The lines of a plan about the updates of nodes: upgrades, and restarts for new settings.
+// Writes the lines of a plan about upgrades of nodes, and about restarts for new settings. It compares the parameters with which each
+// node's step `update` last succeeded with the parameters that the step will get.
 import { minor } from "semver";
 
 import { limitingPoolsOf } from "../../../config/facts/pools";
@@ -15,14 +16,14 @@ import { kubeletNeedsDrain } from "../updateEffects";
 import { wantedUpdate } from "../wanted";
 import { differences, formatList, inTurn, ofHosts, summarizeChanges, type Flat } from "../words";
 
-/** A node's last update, and the one that it will get. */
+/** The parameters of a node's last update, and those of its next update. */
 interface Update {
   readonly host: string;
   readonly before: NodeUpdate;
   readonly after: NodeUpdate;
 }
 
-/** What the updates of the nodes do. */
+/** Lists what the updates of the nodes do. */
 export function nodeActions(situation: Situation): Action[] {
   const { state, wanted, nodes } = situation;
   const kept = new Set(nodes);
@@ -43,7 +44,7 @@ export function nodeActions(situation: Situation): Action[] {
   ];
 }
 
-/** The hosts for each text. Updates without a text are left out. */
+/** Groups the hosts by the text of their updates, so that one line covers them all. Updates without a text are left out. */
 function hostsByText<U extends Update>(
   updates: readonly U[],
   textOf: (update: U) => string | undefined,
@@ -51,7 +52,7 @@ function hostsByText<U extends Update>(
   return groupBy(updates, textOf).map(([text, all]) => [text, all.map(({ host }) => host)]);
 }
 
-/** Control planes always take turns. */
+/** Says in which order these nodes are updated. Control plane nodes always go one at a time. */
 function orderText({ kept, wanted }: Situation, hosts: readonly string[]): string {
   const { workersAtOnce } = wanted.spec.kubernetes.rollout;
   const controlPlanes = namesOf(kept, "control-plane").filter((name) => hosts.includes(name));
@@ -61,7 +62,7 @@ function orderText({ kept, wanted }: Situation, hosts: readonly string[]): strin
   return first + orderOfWorkers(wanted.spec, workers);
 }
 
-/** The order of these workers in words. A pool's limit is only named if it holds some of them back. */
+/** Says in which order these workers are updated. A pool's limit is only named if it holds some of them back. */
 function orderOfWorkers(spec: Spec, workers: readonly string[]): string {
   const { workersAtOnce } = spec.kubernetes.rollout;
   const changing = new Set(workers);
@@ -110,12 +111,12 @@ function upgrades(situation: Situation, updates: readonly Update[]): Action[] {
   });
 }
 
-/** Whether a worker is behind the control planes before this run or after it. */
+/** Whether a worker's pool holds its kubelet at an older version than the cluster's, before this run or after it. */
 function isHeld({ before, after }: Update): boolean {
   return "CLUSTER_VERSION" in before || "CLUSTER_VERSION" in after;
 }
 
-/** The kubelet of such a worker follows its pool, and everything else follows the cluster. */
+/** A held worker can have two upgrades: its kubelet follows the pool's version, and everything else follows the cluster's. */
 function heldUpgrades(situation: Situation, updates: readonly Update[]): Action[] {
   const versionChanges = (versionIn: (parameters: NodeUpdate) => string | undefined) =>
     hostsByText(updates, ({ before, after }) => {
@@ -153,7 +154,7 @@ function heldUpgrades(situation: Situation, updates: readonly Update[]): Action[
   ];
 }
 
-/** The updates of earlier releases had neither of these parameters. */
+/** Updates of earlier releases had neither `CONTAINERD_PACKAGE` nor `OPEN_FILES`. Only such a node itself can tell whether they differ. */
 function containerdChanges(situation: Situation, updates: readonly Update[]): Action[] {
   const bothServices = (hosts: readonly string[]) => onHosts(hosts, ["containerd", "kubelet"]);
   const packages = hostsByText(updates, ({ before, after }) => {
@@ -163,18 +164,16 @@ function containerdChanges(situation: Situation, updates: readonly Update[]): Ac
   });
   const unknown = updates.filter(({ before }) => !("OPEN_FILES" in before)).map(({ host }) => host);
   const unknownText = `restart containerd and the kubelet where their package or limits differ: on ${orderText(situation, unknown)}`;
-  return [
-    ...packages.map(([change, hosts]) => {
-      const text = `drain ${orderText(situation, hosts)}, and replace containerd's package: ${change}`;
-      return action("upgrade", text, hosts, { restarts: bothServices(hosts) });
-    }),
-    ...(unknown.length > 0
-      ? [action("restart", unknownText, unknown, { mayRestart: bothServices(unknown) })]
-      : []),
-  ];
+  const actions = packages.map(([change, hosts]) => {
+    const text = `drain ${orderText(situation, hosts)}, and replace containerd's package: ${change}`;
+    return action("upgrade", text, hosts, { restarts: bothServices(hosts) });
+  });
+  if (unknown.length > 0)
+    actions.push(action("restart", unknownText, unknown, { mayRestart: bothServices(unknown) }));
+  return actions;
 }
 
-/** What a line calls a service, and what else restarts with it. */
+/** Each service, its name in a line of the plan, and another service that restarts with it. */
 const services: readonly (readonly [NodeService, string, NodeService?])[] = [
   ["etcd", "etcd member", "kube-apiserver"],
   ["kube-apiserver", "API server"],
@@ -213,6 +212,7 @@ function restartActions(situation: Situation, updates: readonly Update[]): Actio
   );
 }
 
+/** Returns a function that lists the changed settings of one service. If the profile changes, it only counts them. */
 function changesOf({ before, after }: Update): (service: NodeService) => string[] {
   const was = nodeSettings(before);
   const is = nodeSettings(after);
@@ -229,7 +229,7 @@ function changesOf({ before, after }: Update): (service: NodeService) => string[
         ? differences(limit(before.OPEN_FILES), limit(after.OPEN_FILES))
         : []),
     ];
-    // The node compares the arguments as a text.
+    // The node compares the kubelet's arguments as a text, so another order restarts it too.
     const isReordered = (before.KUBELET_ARGUMENTS ?? "") !== after.KUBELET_ARGUMENTS;
     if (service === "kubelet" && changes.length === 0 && isReordered)
       return ["the order of its arguments"];
@@ -241,7 +241,7 @@ function changesOf({ before, after }: Update): (service: NodeService) => string[
   };
 }
 
-/** Changes of a control plane whose effect only the run finds out. */
+/** Lists changes of a control plane node for which only the run can find out which components restart. */
 function possibleRestarts({ wanted, isAlone }: Situation, updates: readonly Update[]): Action[] {
   const isStacked = wanted.spec.etcd.topology === "stacked";
   const reasonsOf = ({ before, after }: Update): string =>
@@ -265,11 +265,11 @@ function possibleRestarts({ wanted, isAlone }: Situation, updates: readonly Upda
   );
 }
 
-/** Only these two read their certificates when they start, and so did API servers before 1.36. */
+/** Lists renewals of certificates. The controller manager and the scheduler only read theirs at the start, as API servers did before 1.36. */
 function renewals({ wanted }: Situation, updates: readonly Update[]): Action[] {
   const validityIn = (parameters: NodeUpdate): unknown =>
     kubeadmSettings(parameters)["certificateValidityPeriod"];
-  // Another validity replaces the certificate from which CERTIFICATES_UNTIL comes.
+  // Another validity period replaces the certificate from which CERTIFICATES_UNTIL comes.
   const isDue = ({ before, after }: Update): boolean =>
     "CERTIFICATES_UNTIL" in before &&
     (Date.parse(before.CERTIFICATES_UNTIL ?? "") <= wanted.now.getTime() ||

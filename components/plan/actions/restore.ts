@@ -1,11 +1,11 @@
-// The line of a plan about a restore.
+// Writes the line of a plan about a restore of etcd.
 import { etcdMembersOf } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";
 import { action, type Action } from "../plan";
 import type { Situation } from "../situation";
 import { servicesOf } from "./hosts";
 
-/** A new restore, or the rest of one that was interrupted. */
+/** Lists a new restore, or the rest of a restore that was interrupted. */
 export function restoreActions(situation: Situation): Action[] {
   const { kept, restores, isRestoring, wanted } = situation;
   const { spec } = wanted;
@@ -18,7 +18,7 @@ export function restoreActions(situation: Situation): Action[] {
   return [action("restore", text, hosts, { mayRestart, apiAway: restores })];
 }
 
-/** The name of the etcd member that gets the data; the others join it. */
+/** Returns the name of the etcd member that gets the restored data. The other members join it. */
 export function restoredMember(spec: Spec): string | undefined {
   return spec.restore?.host ?? etcdMembersOf(spec).find(({ maintenance }) => !maintenance)?.name;
 }
@@ -29,6 +29,7 @@ function restoreText(spec: Spec, { from }: NonNullable<Spec["restore"]>): string
   if (from.endsWith("/snap/db")) {
     return `REPLACE ALL DATA of the cluster with the database ${from} on ${member}`;
   }
+  // `from` may be a snapshot's name, which begins with its time, such as 20260131T0400.
   const [, year, month, day, hour, minute] = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)/.exec(from) ?? [];
   const snapshot =
     year === undefined

@@ -1,18 +1,18 @@
-// The lines of a plan about the user's static pods.
+// Writes the lines of a plan about the static pods that the user runs on control plane nodes, such as kube-vip.
 import { podLines, readPodLines, type PodLine } from "../../render/kubernetes/staticPods";
 import { groupBy } from "../groupBy";
 import { action, onHosts, type Action } from "../plan";
 import type { Situation } from "../situation";
 import { formatList, inTurn, summarizeChanges } from "../words";
 
-/** What happens to one pod on one host. The text has `%` in place of the hosts. */
+/** What happens to one pod on one host. The text has `%` in place of the hosts, so that equal changes can share a line. */
 interface PodChange {
   readonly host: string;
   readonly kind: Action["kind"];
   readonly text: string;
 }
 
-/** Static pods that start, restart or end on members, and virtual IPs that removed control planes give up. */
+/** Lists the static pods that start, restart or end, and the virtual IPs that removed control plane nodes give up. */
 export function staticPodActions(situation: Situation): Action[] {
   const { state, wanted, kept, erased, isAlone } = situation;
   const { spec, secretFiles } = wanted;
@@ -44,7 +44,7 @@ export function staticPodActions(situation: Situation): Action[] {
       const kubelets = onHosts(hosts, ["kubelet"]);
       return action(kind, text.replace("%", inTurn(hosts)) + also, hosts, {
         restarts: kind === "restart" ? pods : [],
-        // A new entry may replace a manifest that somebody has put there.
+        // A new static pod may replace a manifest that somebody has put there by hand.
         mayRestart: kind === "restart" ? kubelets : [...pods, ...kubelets],
         apiAway: movesVirtualIp && isAlone.apiServer,
       });
@@ -52,6 +52,7 @@ export function staticPodActions(situation: Situation): Action[] {
   ];
 }
 
+/** Compares each pod's files. A preview may not know the secrets, and then leaves the files that contain any out of the comparison. */
 function changesOf(
   host: string,
   before: readonly PodLine[],
