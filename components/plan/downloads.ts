@@ -19,7 +19,7 @@ export interface Downloaders {
 }
 
 /** The parameters of a preparation that decide what it downloads, and from where. */
-const decisive = [
+const downloadParameters = [
   ...(["APT_SOURCE", "APT_KEY", "PACKAGES", "CONTAINERD_PACKAGE", "KUBERNETES_VERSION"] as const),
   ...(["CLUSTER_VERSION", "REGISTRY_MIRROR", "IMAGES", "KUBEADM_CONFIG", "SANDBOX_IMAGE"] as const),
   ...(["ETCD_VERSION", "ETCD_SOURCE", "NODE_PACKAGES"] as const),
@@ -37,7 +37,7 @@ export function downloadersOf(
   startsPods: boolean,
 ): Downloaders | undefined {
   if (!hasMirror(wanted.spec) && rollback === undefined) return undefined;
-  const changes = (entry: HostEntry): boolean => {
+  const downloadsAgain = (entry: HostEntry): boolean => {
     const { name } = entry.host;
     const before = state.applied(`${name}-prepare`) ?? {};
     const after: Applied<PrepareStep> = prepareParameters({
@@ -48,13 +48,13 @@ export function downloadersOf(
     const files = state.applied(`${name}-registries`)?.FILES ?? "";
     return (
       repeated.has(name) ||
-      decisive.some((key) => before[key] !== after[key]) ||
+      downloadParameters.some((key) => before[key] !== after[key]) ||
       (isKubernetesNode(entry.role) && files !== (wanted.registryFiles ?? files))
     );
   };
-  const fresh = [...added, ...replaced];
-  const prepared = [...kept.filter(changes), ...fresh].map(({ host }) => host.name);
-  const withNewPods = [...(startsPods ? kept : []), ...fresh]
+  const newMachines = [...added, ...replaced];
+  const prepared = [...kept.filter(downloadsAgain), ...newMachines].map(({ host }) => host.name);
+  const withNewPods = [...(startsPods ? kept : []), ...newMachines]
     .filter(({ role }) => isKubernetesNode(role))
     .map(({ host }) => host.name);
   if (prepared.length + withNewPods.length === 0) return undefined;
@@ -62,5 +62,8 @@ export function downloadersOf(
 }
 
 function hasMirror({ mirror: { apt, images, files }, registries }: Spec): boolean {
-  return (apt ?? images ?? files) !== undefined || registries.some((one) => one.mirrors?.length);
+  return (
+    (apt ?? images ?? files) !== undefined ||
+    registries.some((registry) => registry.mirrors?.length)
+  );
 }

@@ -21,7 +21,7 @@ import { formatList } from "./words";
 const page = "kubeadm-ha/docs/operate/endpoint.md";
 
 /** The endpoint that the cluster has, if the stack file asks for another one. */
-function leftEndpoint({ state, wanted }: Situation): string | undefined {
+function abandonedEndpoint({ state, wanted }: Situation): string | undefined {
   const was = establishedEndpoint(state);
   const is = wanted.kubeadm.endpoint;
   return was === is || wanted.isUnknown(is) ? undefined : was;
@@ -45,12 +45,12 @@ function isApiServer({ state }: Situation, endpoint: string): boolean {
 /** The move itself, the end of the former endpoint, and control planes that get or lose a load balancer. */
 export function endpointActions(situation: Situation): Action[] {
   const { state, wanted, kept } = situation;
-  const planes = namesOf(kept, "control-plane");
-  const runs = loadBalancerOfRole("control-plane", wanted.spec) !== undefined;
-  const changed = planes.filter(
-    (name) => (state.applied(`${name}-configure`) !== undefined) !== runs,
+  const controlPlanes = namesOf(kept, "control-plane");
+  const wantsBalancers = loadBalancerOfRole("control-plane", wanted.spec) !== undefined;
+  const changed = controlPlanes.filter(
+    (name) => (state.applied(`${name}-configure`) !== undefined) !== wantsBalancers,
   );
-  const balancers = runs
+  const balancerAction = wantsBalancers
     ? action("change", `install the load balancer on ${formatList(changed)}`, changed)
     : action("delete", `remove the load balancer from ${formatList(changed)}`, changed, {
         interrupts: true,
@@ -59,7 +59,7 @@ export function endpointActions(situation: Situation): Action[] {
   const text = `give up the former load balancer at ${dropped}; clients that still use it lose the API`;
   return [
     ...moveActions(situation),
-    ...(changed.length > 0 ? [balancers] : []),
+    ...(changed.length > 0 ? [balancerAction] : []),
     ...(dropped === undefined ? [] : [action("delete", text, [], { interrupts: true })]),
   ];
 }
@@ -83,20 +83,23 @@ function moveActions(situation: Situation): Action[] {
 /** Only `formerLoadBalancer` allows a change, so a typing error moves nothing. */
 export function endpointRefusals(situation: Situation): Objection[] {
   const { wanted } = situation;
-  const was = leftEndpoint(situation);
+  const present = abandonedEndpoint(situation);
   const former = formerEndpointText(wanted.spec);
-  if (was === undefined)
-    return former === undefined ? [...movedLoadBalancers(situation), ...boundPods(situation)] : [];
-  const [host, port] = partsOf(was);
+  if (present === undefined)
+    return former === undefined
+      ? [...movedLoadBalancers(situation), ...dependentPodRefusals(situation)]
+      : [];
+  const [host, port] = partsOf(present);
   const unannounced = {
-    problem: `endpoint is ${was} in the cluster, ${wanted.kubeadm.endpoint} in the stack file, which ${former ? `has ${former} as` : "has no"} formerLoadBalancer`,
+    problem: `endpoint is ${present} in the cluster, ${wanted.kubeadm.endpoint} in the stack file, which ${former ? `has ${former} as` : "has no"} formerLoadBalancer`,
     fix: `revert \`endpoint\`, or the load balancer's address and port. To move the cluster, copy the section \`loadBalancer\` as it was to \`formerLoadBalancer\`, with \`endpoint: ${host}\` and \`port: ${port}\` (${page})`,
   };
-  const isAnnounced = former === was || (former === undefined && isApiServer(situation, was));
+  const isAnnounced =
+    former === present || (former === undefined && isApiServer(situation, present));
   return [
     ...(isAnnounced || wanted.isUnknown(former ?? "") ? [] : [unannounced]),
     ...controlPlanesInMaintenance(situation),
-    ...issuerAtEndpoint(situation, was),
+    ...issuerAtEndpoint(situation, present),
   ];
 }
 
@@ -108,12 +111,12 @@ function lastFindings({ state }: Situation): string[] {
 }
 
 /** A pod network that loses the API starts no pod, and may not start again itself. */
-function boundPods(situation: Situation): Objection[] {
+function dependentPodRefusals(situation: Situation): Objection[] {
   if (droppedEndpoint(situation) === undefined) return [];
   return lastFindings(situation)
-    .filter((found) => found.includes("reach the API only at the former endpoint"))
-    .map((found) => ({
-      problem: `the former endpoint cannot be given up: when a run last looked, ${found}`,
+    .filter((finding) => finding.includes("reach the API only at the former endpoint"))
+    .map((finding) => ({
+      problem: `the former endpoint cannot be given up: when a run last looked, ${finding}`,
       fix: `put \`formerLoadBalancer\` back, give these pods ${situation.wanted.kubeadm.endpoint} and restart them, and look again with \`pulumi up --replace '**Command::*-leave-endpoint'\` (${page})`,
     }));
 }
@@ -122,11 +125,12 @@ function boundPods(situation: Situation): Objection[] {
 function movedLoadBalancers(situation: Situation): Objection[] {
   const { state, wanted, kept, erased } = situation;
   const isOnControlPlanes = loadBalancerOnControlPlanes(wanted.spec);
-  const have = (step: "configure" | "verify"): boolean =>
+  const controlPlanesRan = (step: "configure" | "verify"): boolean =>
     namesOf(kept, "control-plane").some((name) => state.applied(`${name}-${step}`) !== undefined);
   const hasMoved = isOnControlPlanes
-    ? !have("configure") && erased.some((one) => one.role === "load-balancer" && one.isMember)
-    : have("verify") && droppedEndpoint(situation) === undefined;
+    ? !controlPlanesRan("configure") &&
+      erased.some((host) => host.role === "load-balancer" && host.isMember)
+    : controlPlanesRan("verify") && droppedEndpoint(situation) === undefined;
   if (!hasMoved) return [];
   return [
     {
@@ -137,22 +141,24 @@ function movedLoadBalancers(situation: Situation): Objection[] {
 }
 
 function controlPlanesInMaintenance({ wanted }: Situation): Objection[] {
-  const away = wanted.spec.controlPlanes.filter((one) => one.maintenance).map(({ name }) => name);
-  if (away.length === 0) return [];
+  const inMaintenance = wanted.spec.controlPlanes
+    .filter((node) => node.maintenance)
+    .map(({ name }) => name);
+  if (inMaintenance.length === 0) return [];
   return [
     {
-      problem: `the endpoint cannot change while ${formatList(away)} ${away.length > 1 ? "are" : "is"} in maintenance: the new load balancer would lead to an API server without a certificate for it`,
+      problem: `the endpoint cannot change while ${formatList(inMaintenance)} ${inMaintenance.length > 1 ? "are" : "is"} in maintenance: the new load balancer would lead to an API server without a certificate for it`,
       fix: "bring all control planes back, and remove `maintenance: true`; set `gone: true` for one that is permanently lost",
     },
   ];
 }
 
 /** Tokens name their issuer. It must neither change at once, nor stay only at an address that goes away. */
-function issuerAtEndpoint({ state, wanted }: Situation, was: string): Objection[] {
-  const pattern = new RegExp(mentionPattern(was, wanted.kubeadm.endpoint));
+function issuerAtEndpoint({ state, wanted }: Situation, present: string): Objection[] {
+  const pattern = new RegExp(mentionPattern(present, wanted.kubeadm.endpoint));
   const issuersIn = (update: NodeUpdate = {}): string[] =>
     nodeSettings(update)["kube-apiserver"]["service-account-issuer"]?.split(",") ?? [];
-  const isBound = wanted.effective.controlPlanes.some((node) => {
+  const dependsOnEndpoint = wanted.effective.controlPlanes.some((node) => {
     const before = issuersIn(state.applied(`${node.name}-update`));
     const after = issuersIn(wantedUpdate(state, wanted, node));
     const atEndpoint = [...before, ...after].filter((issuer) => pattern.test(issuer));
@@ -161,10 +167,10 @@ function issuerAtEndpoint({ state, wanted }: Situation, was: string): Objection[
       after.some((issuer) => !pattern.test(issuer));
     return atEndpoint.length > 0 && !hasBoth;
   });
-  if (!isBound) return [];
+  if (!dependsOnEndpoint) return [];
   return [
     {
-      problem: `the API servers' service-account-issuer names the endpoint ${was}, and so does every service account token`,
+      problem: `the API servers' service-account-issuer names the endpoint ${present}, and so does every service account token`,
       fix: `keep that argument, and add a second service-account-issuer, such as https://kubernetes.default.svc.${wanted.spec.network.dnsDomain} (${page})`,
     },
   ];
@@ -174,9 +180,9 @@ function issuerAtEndpoint({ state, wanted }: Situation, was: string): Objection[
 export function endpointWarnings(situation: Situation): Objection[] {
   const { wanted } = situation;
   const { endpoint } = wanted.kubeadm;
-  const left = leftEndpoint(situation);
+  const abandoned = abandonedEndpoint(situation);
   const dropped = droppedEndpoint(situation);
-  const former = left ?? formerEndpointText(wanted.spec) ?? dropped;
+  const former = abandoned ?? formerEndpointText(wanted.spec) ?? dropped;
   if (former === undefined || !situation.exists) return [];
   const files = mentioningFiles(situation, mentionPattern(former, endpoint));
   const inFiles = {
@@ -185,16 +191,16 @@ export function endpointWarnings(situation: Situation): Objection[] {
   };
   const outside = {
     problem: `kubeconfigs of people and pipelines, Prometheus and other clients outside the cluster may still use ${former}`,
-    fix: `give them ${endpoint} ${left ? "after" : "before"} this run, for example with \`kubectl config set-cluster ${wanted.spec.name} --server=https://${endpoint}\` (${page})`,
+    fix: `give them ${endpoint} ${abandoned ? "after" : "before"} this run, for example with \`kubectl config set-cluster ${wanted.spec.name} --server=https://${endpoint}\` (${page})`,
   };
-  const inCluster = lastFindings(situation).map((found) => ({
-    problem: `when a run last looked, ${found}`,
+  const inCluster = lastFindings(situation).map((finding) => ({
+    problem: `when a run last looked, ${finding}`,
     fix: "correct them before you remove `formerLoadBalancer`; to look again, keep that section and run `pulumi up --replace '**Command::*-leave-endpoint'`",
   }));
   return [
     ...(files.length > 0 ? [inFiles] : []),
-    ...(left === undefined ? inCluster : []),
-    ...((left ?? dropped ?? endpoint) === endpoint ? [] : [outside]),
+    ...(abandoned === undefined ? inCluster : []),
+    ...((abandoned ?? dropped ?? endpoint) === endpoint ? [] : [outside]),
   ];
 }
 

@@ -20,12 +20,12 @@ export interface Members {
 /** Sorts the hosts. Those in maintenance are in no list. */
 export function membersOf(state: StackState, wanted: Wanted): Members {
   const entries = hostEntriesOf(wanted.spec);
-  const had = new Map(state.hosts.map((host) => [host.name, host]));
+  const stateHosts = new Map(state.hosts.map((host) => [host.name, host]));
   const listed = new Set(entries.map(({ host }) => host.name));
   const gone = new Set(wanted.lostHosts.map(({ host }) => host.name));
   const [kept, added, replaced]: [HostEntry[], HostEntry[], HostEntry[]] = [[], [], []];
   for (const entry of entries.filter(({ host }) => !host.maintenance)) {
-    const before = had.get(entry.host.name);
+    const before = stateHosts.get(entry.host.name);
     if (before?.isMember !== true) added.push(entry);
     else (isAnotherMachine(before, entry, wanted) ? replaced : kept).push(entry);
   }

@@ -17,17 +17,17 @@ export function nodeSettings(parameters: NodeUpdate): Readonly<Record<NodeServic
   const { KUBEADM_CONFIG } = parameters;
   const { cluster, kubelet, patches } = documentsIn(parameters);
   const files = asTree(loadYaml(parameters.FILES ?? ""));
-  const pod = (name: keyof typeof staticPods): Flat =>
+  const podSettings = (name: keyof typeof staticPods): Flat =>
     KUBEADM_CONFIG === undefined ? {} : staticPodSettings(name, cluster, patches, files);
   const toml = parseToml(parameters.CONTAINERD_CONFIG ?? "");
   return {
     "kube-apiserver": {
-      ...pod("kube-apiserver"),
+      ...podSettings("kube-apiserver"),
       ...flattened(valueAt(cluster, "etcd.external.endpoints"), "etcd's members"),
     },
-    "kube-controller-manager": pod("kube-controller-manager"),
-    "kube-scheduler": pod("kube-scheduler"),
-    etcd: valueAt(cluster, "etcd.local") === undefined ? {} : pod("etcd"),
+    "kube-controller-manager": podSettings("kube-controller-manager"),
+    "kube-scheduler": podSettings("kube-scheduler"),
+    etcd: valueAt(cluster, "etcd.local") === undefined ? {} : podSettings("etcd"),
     kubelet: {
       ...flattened(kubelet),
       ...argumentsIn(parameters.KUBELET_ARGUMENTS ?? ""),
@@ -83,7 +83,7 @@ function documentsIn(parameters: NodeUpdate): Record<"cluster" | "kubelet" | "pa
     loadYamlDocuments(text ?? ""),
   );
   const ofKind = (kind: string): Tree =>
-    asTree(documents.find((one) => asTree(one)["kind"] === kind));
+    asTree(documents.find((document) => asTree(document)["kind"] === kind));
   const patches = asTree(JSON.parse(parameters.PATCHES ?? "{}"));
   const ownKubelet = asTree(patches["kubeletconfiguration+merge.json"]);
   const kubelet = merge(ofKind("KubeletConfiguration"), ownKubelet);
@@ -99,19 +99,19 @@ function staticPodSettings(
   const { extraArgs, extraVolumes, extraEnvs, imageRepository, imageTag, dataDir } = asTree(
     valueAt(cluster, staticPods[name]),
   );
-  const own = Object.entries(patches).filter(([file]) => file.startsWith(name));
+  const podPatches = Object.entries(patches).filter(([file]) => file.startsWith(name));
   const readsFiles = JSON.stringify(extraVolumes ?? []).includes(controlPlaneFilesPath);
   // A text with a space is never shown.
   const hidden = (value: unknown): string | undefined =>
     value === undefined ? undefined : ` ${JSON.stringify(value)}`;
   return flattened({
-    ...byName(extraArgs),
+    ...argumentsByName(extraArgs),
     imageRepository: imageRepository ?? cluster["imageRepository"],
     imageTag,
     dataDir,
     extraVolumes: hidden(extraVolumes),
     extraEnvs: hidden(extraEnvs),
-    patches: hidden(own.length === 0 ? undefined : own.map(([, patch]) => patch)),
+    patches: hidden(podPatches.length === 0 ? undefined : podPatches.map(([, patch]) => patch)),
     ...(readsFiles &&
       Object.fromEntries(
         Object.entries(files).map(([file, text]) => [`the file ${file}`, hidden(text)]),
@@ -120,15 +120,15 @@ function staticPodSettings(
 }
 
 /** kubeadm's v1beta3 has arguments as a map. v1beta4 has a list, in which a name can repeat. */
-function byName(args: unknown): Tree {
+function argumentsByName(args: unknown): Tree {
   if (!Array.isArray(args)) return asTree(args);
   const groups = groupBy(args as { name: string; value: string }[], ({ name }) => name);
   return Object.fromEntries(
-    groups.map(([name, all]) => [name, all.map(({ value }) => value).join(",")]),
+    groups.map(([name, repeated]) => [name, repeated.map(({ value }) => value).join(",")]),
   );
 }
 
 function argumentsIn(line: string): Flat {
-  const found = [...line.matchAll(/(--[^= ]+)=(\S*)/g)];
-  return Object.fromEntries(found.map(([, name = "", value = ""]) => [name, value]));
+  const matches = [...line.matchAll(/(--[^= ]+)=(\S*)/g)];
+  return Object.fromEntries(matches.map(([, name = "", value = ""]) => [name, value]));
 }

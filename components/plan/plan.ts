@@ -85,14 +85,14 @@ export function action(
   effects: Effects = {},
 ): Action {
   const { restarts = [], mayRestart = [], apiAway = false, erases, interrupts } = effects;
-  const whole = apiAway ? `${text}; the API is away meanwhile` : text;
+  const fullText = apiAway ? `${text}; the API is away meanwhile` : text;
   const applies: Readonly<Record<ApprovalReason, boolean>> = {
     erases: erases === true || kind === "erase" || kind === "forget",
     restores: kind === "restore",
     interrupts: interrupts === true || apiAway || restarts.length + mayRestart.length > 0,
   };
   const needsApproval = approvalReasons.filter((reason) => applies[reason]);
-  return { kind, text: whole, hosts, restarts, mayRestart, apiAway, needsApproval };
+  return { kind, text: fullText, hosts, restarts, mayRestart, apiAway, needsApproval };
 }
 
 /** The part of a plan that follows from its actions. */

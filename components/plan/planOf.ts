@@ -91,7 +91,7 @@ export function planOf(
   const heldPools = heldPoolsOf(wanted.spec);
   const plan = {
     cluster: wanted.spec.name,
-    ...withActions(actions.map((planned) => inDoubt(planned, unfinished))),
+    ...withActions(actions.map((planned) => withUnsureRestarts(planned, unfinished))),
     ...(heldPools.length > 0 && { behind: heldPools }),
     warnings: warningSources.flatMap((warn) => warn(situation)),
     refusals: refusalsOf(situation),
@@ -115,7 +115,7 @@ function actionsOf(
   const nodeChanges = nodeActions(situation);
   const clusterChanges = inClusterActions(situation);
   const addonChanges = [...addonActions(situation), ...hookActions(situation)];
-  const repetitions = repetition(situation, unfinished);
+  const repetitions = repetitionActions(situation, unfinished);
   const adoptions = hostChanges.filter(({ kind }) => kind === "adopt");
   const disturbing: DisturbingActions = {
     keys: keyActions(situation),
@@ -155,7 +155,7 @@ function refusalsOf(situation: Situation): Objection[] {
 }
 
 /** The step that has failed may have restarted its service already. */
-function inDoubt(planned: Action, { parts }: Unfinished): Action {
+function withUnsureRestarts(planned: Action, { parts }: Unfinished): Action {
   const isSure = ({ host }: Action["restarts"][number]): boolean => !parts.has(host);
   return {
     ...planned,
@@ -164,20 +164,23 @@ function inDoubt(planned: Action, { parts }: Unfinished): Action {
   };
 }
 
-function repetition({ kept, wanted, isAlone }: Situation, { repeated }: Unfinished): Action[] {
+function repetitionActions(
+  { kept, wanted, isAlone }: Situation,
+  { repeated }: Unfinished,
+): Action[] {
   const entries = kept.filter(({ host }) => repeated.has(host.name));
   const hosts = entries.map(({ host }) => host.name);
-  const others = [clusterPart, addonsPart].filter((part) => repeated.has(part));
-  if (kept.length === 0 || hosts.length + others.length === 0) return [];
-  const again = repeated.has(clusterPart)
+  const otherParts = [clusterPart, addonsPart].filter((part) => repeated.has(part));
+  if (kept.length === 0 || hosts.length + otherParts.length === 0) return [];
+  const networkRestarts = repeated.has(clusterPart)
     ? servicesOf(kept, wanted.spec).filter(({ service }) => /proxy|network/.test(service))
     : [];
   const restarts = hosts.length > 0 ? "; what that run has changed restarts again" : "";
   const pruned = repeated.has(addonsPart) ? "; objects that only its add-ons had are pruned" : "";
-  const text = `undo what the last run, which did not finish, may have left on ${formatList([...hosts, ...others])}${restarts}${pruned}`;
+  const text = `undo what the last run, which did not finish, may have left on ${formatList([...hosts, ...otherParts])}${restarts}${pruned}`;
   return [
     action("repeat", text, hosts, {
-      mayRestart: [...servicesOf(entries, wanted.spec), ...again],
+      mayRestart: [...servicesOf(entries, wanted.spec), ...networkRestarts],
       apiAway: isAlone.apiServer && entries.some(({ role }) => role === "control-plane"),
     }),
   ];

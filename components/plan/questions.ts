@@ -73,6 +73,6 @@ function aboutRestore({ wanted, restores }: Situation): LiveQuestions["restore"]
   const host = restoredMember(spec);
   if (!spec.restore || !restores || spec.restore.from === "member" || !host) return undefined;
   const ROLE = spec.etcd.topology === "external" ? "etcd" : "control-plane";
-  const known = etcdMembersOf(spec).filter(({ address }) => !wanted.isUnknown(address));
-  return { host, values: { ROLE, MEMBERS: hostLines(known), FROM: spec.restore.from } };
+  const knownMembers = etcdMembersOf(spec).filter(({ address }) => !wanted.isUnknown(address));
+  return { host, values: { ROLE, MEMBERS: hostLines(knownMembers), FROM: spec.restore.from } };
 }

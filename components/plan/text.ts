@@ -8,7 +8,7 @@ export const wholeCluster = "ERASE THE WHOLE CLUSTER";
 
 /** The lines after "This run will". */
 function linesOf({ actions, behind = [] }: Plan): string[] {
-  const isGentle = actions.every(
+  const restartsNothing = actions.every(
     ({ kind, text, restarts, mayRestart }) =>
       kind !== "restore" &&
       kind !== "restart" &&
@@ -16,12 +16,16 @@ function linesOf({ actions, behind = [] }: Plan): string[] {
       restarts.length + mayRestart.length === 0,
   );
   const isNew = actions.some(({ text }) => text.startsWith("create a cluster"));
-  const nothing = `restart none of the cluster's services${actions.length === 0 ? ", and erase nothing" : ""}`;
+  const reassurance = `restart none of the cluster's services${actions.length === 0 ? ", and erase nothing" : ""}`;
   const held = behind.map(
     ({ pool, kubeletVersion, hosts: { length } }) =>
       `hold the pool ${pool} behind the control planes: ${length === 1 ? "1 kubelet" : `${length} kubelets`} at ${kubeletVersion}`,
   );
-  return [...actions.map(({ text }) => text), ...held, ...(isGentle && !isNew ? [nothing] : [])];
+  return [
+    ...actions.map(({ text }) => text),
+    ...held,
+    ...(restartsNothing && !isNew ? [reassurance] : []),
+  ];
 }
 
 /** What the run will do. @param isNamed whether there are several clusters to tell apart. */
@@ -32,7 +36,7 @@ export function planText(plan: Plan, isNamed = false): string {
 
 /** Why the run does not begin. */
 export function refusalText({ cluster, refusals }: Plan): string {
-  const reasons = refusals.map((one) => objectionText(one).replaceAll(/^/gm, "  "));
+  const reasons = refusals.map((refusal) => objectionText(refusal).replaceAll(/^/gm, "  "));
   return [
     `This change of the cluster ${cluster} is refused; nothing was changed:`,
     ...reasons,
@@ -47,8 +51,8 @@ const replacements: Readonly<Record<string, string>> = { "<": "&lt;", "@": "@&#8
 
 /** A text as one line of Markdown, whose only markup is code. It may quote the cluster, and bots obey a line such as `/close`. */
 function escaped(text: string): string {
-  return printableLine(text).replaceAll(codeOrMarkup, (found) =>
-    found.length > 1 ? found : (replacements[found] ?? `\\${found}`),
+  return printableLine(text).replaceAll(codeOrMarkup, (match) =>
+    match.length > 1 ? match : (replacements[match] ?? `\\${match}`),
   );
 }
 
@@ -59,12 +63,12 @@ export function markdownList(lines: readonly string[]): string {
 
 /** The whole plan, for a pull request. */
 export function planMarkdown(plan: Plan): string {
-  const objections = (heading: string, all: readonly Objection[]): string[] =>
-    all.length === 0
+  const objections = (heading: string, items: readonly Objection[]): string[] =>
+    items.length === 0
       ? []
       : [
           heading,
-          all
+          items
             .map(({ problem, fix }) => `- ${escaped(problem)}\n  - Fix: ${escaped(fix)}`)
             .join("\n"),
         ];

@@ -42,25 +42,25 @@ export function unfinishedOf(
   const parts = Object.keys(asked).filter(
     (part) => begun !== undefined && (before.asked[part] !== ended?.asked[part] || isPending(part)),
   );
-  const again = parts.filter(
+  const newlyRepeated = parts.filter(
     (part) => before.asked[part] !== asked[part] && !postponed.includes(part),
   );
-  const count = before.count + (again.length > 0 ? 1 : 0);
+  const count = before.count + (newlyRepeated.length > 0 ? 1 : 0);
   const repeats = Object.fromEntries([
     ...Object.entries(before.repeats).filter(([part]) => part in asked),
-    ...again.map((part) => [part, count] as const),
+    ...newlyRepeated.map((part) => [part, count] as const),
   ]);
-  const marked = (mark: string): RunRecord => ({
+  const recordWith = (mark: string): RunRecord => ({
     asked: { ...asked, ...Object.fromEntries(postponed.map((part) => [part, mark])) },
     repeats,
     count,
   });
-  const repeated = [...again, ...parts.filter(isPending)];
+  const repeated = [...newlyRepeated, ...parts.filter(isPending)];
   return {
     parts: new Set(parts),
     repeated: new Set(repeated),
     setBack: new Set(repeated.filter((part) => asked[part] === ended?.asked[part])),
-    next: { begun: marked("postponed"), ended: marked("unknown") },
+    next: { begun: recordWith("postponed"), ended: recordWith("unknown") },
   };
 }
 
@@ -81,7 +81,7 @@ export function askedOf(wanted: Wanted): RunRecord["asked"] {
   };
   const kubernetes = { ...wanted.spec.kubernetes, rollout, rollback };
   const spec = { ...wanted.spec, kubernetes };
-  const ofCluster = {
+  const clusterSettings = {
     ...spec,
     addons: none,
     addonsMayDelete: none,
@@ -95,8 +95,8 @@ export function askedOf(wanted: Wanted): RunRecord["asked"] {
   };
   const addresses = (hosts: readonly HostEntry["host"][]): string[] =>
     hosts.map(({ name, address }) => `${name} ${address}`);
-  const ofHosts = {
-    ...ofCluster,
+  const hostSettings = {
+    ...clusterSettings,
     restore: none,
     adopt: none,
     controlPlanes: none,
@@ -104,8 +104,8 @@ export function askedOf(wanted: Wanted): RunRecord["asked"] {
     hostsFile: spec.network.hostsEntries && addresses(nodesOf(spec)),
   };
   const { version, cluster } = spec.kubernetes;
-  const ofWorkers = digest({
-    ...ofHosts,
+  const workerDigest = digest({
+    ...hostSettings,
     loadBalancer: none,
     etcd: none,
     backup: none,
@@ -122,31 +122,31 @@ export function askedOf(wanted: Wanted): RunRecord["asked"] {
     ...port,
     nodes: addresses(port.nodes),
   }));
-  const ofBalancers = digest([
-    { ...ofHosts, kubernetes: none, containerd: none, nodes: none, staticPods: none },
+  const balancerDigest = digest([
+    { ...hostSettings, kubernetes: none, containerd: none, nodes: none, staticPods: none },
     addresses(spec.controlPlanes),
     ...ports,
   ]);
-  const ofOthers = digest([
-    ofHosts,
+  const controlPlaneDigest = digest([
+    hostSettings,
     addresses(spec.controlPlanes),
     secretFiles,
     ...(loadBalancerOnControlPlanes(spec) ? ports : []),
   ]);
-  const shared = {
-    worker: ofWorkers,
-    "load-balancer": ofBalancers,
-    etcd: ofOthers,
-    "control-plane": ofOthers,
+  const digestByRole = {
+    worker: workerDigest,
+    "load-balancer": balancerDigest,
+    etcd: controlPlaneDigest,
+    "control-plane": controlPlaneDigest,
   };
   return {
-    [clusterPart]: digest([ofCluster, cniManifest]),
+    [clusterPart]: digest([clusterSettings, cniManifest]),
     [addonsPart]: digest([summariesOf(wanted), spec.addonsMayDelete, spec.metricsServer]),
     ...Object.fromEntries(
       hostEntriesOf(spec).map(({ host, role }) => [
         host.name,
         digest([
-          shared[role],
+          digestByRole[role],
           { ...host, labels: none, taints: none, zone: none, schedulable: none, pool: none },
         ]),
       ]),

@@ -28,8 +28,8 @@ const limitingArguments =
 
 /** Compares the settings of a node's last update with those of its next one. */
 export function updateEffects(before: NodeUpdate, after: NodeUpdate): UpdateEffects {
-  const { CONTAINERD_PACKAGE: formerPackage = after.CONTAINERD_PACKAGE } = before;
-  const drains = formerPackage !== after.CONTAINERD_PACKAGE || kubeletNeedsDrain(before, after);
+  const { CONTAINERD_PACKAGE: previousPackage = after.CONTAINERD_PACKAGE } = before;
+  const drains = previousPackage !== after.CONTAINERD_PACKAGE || kubeletNeedsDrain(before, after);
   if (drains) return { kind: "drain" };
   const was = kubeletSettings(before);
   const is = kubeletSettings(after);
@@ -50,14 +50,14 @@ export function kubeletNeedsDrain(before: NodeUpdate, after: NodeUpdate): boolea
   const is = kubeletSettings(after);
   const isStatic = (settings: Tree, policy: string): boolean =>
     /^static$/i.test(String(settings[policy]));
-  const refuses = (policy: string, settings: readonly string[]): boolean =>
+  const refusesCheckpoint = (policy: string, settings: readonly string[]): boolean =>
     isStatic(was, policy) !== isStatic(is, policy) ||
     (isStatic(is, policy) && differ(was, is, settings));
   const argumentsIn = ({ KUBELET_ARGUMENTS: line = "" }: NodeUpdate): string =>
     (line.match(limitingArguments) ?? []).sort().join(" ");
   return (
-    refuses("cpuManagerPolicy", reservations) ||
-    refuses("memoryManagerPolicy", ["reservedMemory"]) ||
+    refusesCheckpoint("cpuManagerPolicy", reservations) ||
+    refusesCheckpoint("memoryManagerPolicy", ["reservedMemory"]) ||
     argumentsIn(before) !== argumentsIn(after) ||
     (argumentsIn(after) !== "" && differ(was, is, limits))
   );

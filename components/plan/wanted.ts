@@ -64,14 +64,14 @@ export function wantedUpdate(state: StackState, wanted: Wanted, node: NodeSpec):
 /** The plan comes before any resource, so a value that only the run finds out counts as unchanged. */
 function valuesOf(state: StackState, wanted: Wanted, host: string): ControlPlaneValues<string> {
   const before = state.applied(`${host}-update`) ?? {};
-  const former = (name: keyof NodeUpdate): string => before[name] ?? "";
+  const previous = (name: keyof NodeUpdate): string => before[name] ?? "";
   return {
-    clusterId: former("CLUSTER_ID"),
-    certificatesUntil: former("CERTIFICATES_UNTIL"),
-    kubeconfigUser: former("KUBECONFIG_USER"),
-    membersRemoved: former("REMOVED"),
-    restoreId: former("RESTORED"),
-    shownFiles: wantedFiles(state, wanted, host) ?? former("FILES"),
+    clusterId: previous("CLUSTER_ID"),
+    certificatesUntil: previous("CERTIFICATES_UNTIL"),
+    kubeconfigUser: previous("KUBECONFIG_USER"),
+    membersRemoved: previous("REMOVED"),
+    restoreId: previous("RESTORED"),
+    shownFiles: wantedFiles(state, wanted, host) ?? previous("FILES"),
     etcdCas: wanted.etcdCas ?? before.ETCD_CAS,
   };
 }

@@ -36,9 +36,9 @@ export function finishedSections({ state, wanted, isRestoring }: Situation): Obj
 
 /** Warns of removed entries that were in maintenance, because the removal contacts their hosts. */
 export function removedInMaintenance({ state, erased }: Situation): Objection[] {
-  const away = (state.applied("reconcile-members")?.NODES_IN_MAINTENANCE ?? "").split(" ");
+  const inMaintenance = (state.applied("reconcile-members")?.NODES_IN_MAINTENANCE ?? "").split(" ");
   return erased
-    .filter(({ name }) => away.includes(name))
+    .filter(({ name }) => inMaintenance.includes(name))
     .map(({ name }) => ({
       problem: `${name} was in maintenance, and the run will fail at its end if it cannot reach ${name} to erase it`,
       fix: `if ${name} stays down, put its entry back with \`gone: true\` in place of \`maintenance: true\``,
@@ -71,8 +71,9 @@ export function agingWarnings({ wanted }: Situation): Objection[] {
 /** Warns before a cluster gets a minor version that its pod network is not tested with. Later runs do not repeat the warning. */
 export function untestedNetwork({ state, wanted: { spec } }: Situation): Objection[] {
   const verified = state.applied("verify")?.KUBERNETES_VERSION;
-  const hasIt = verified !== undefined && minor(verified) === minor(spec.kubernetes.version);
-  return hasIt ? [] : podNetworkWarnings(spec);
+  const hasMinorVersion =
+    verified !== undefined && minor(verified) === minor(spec.kubernetes.version);
+  return hasMinorVersion ? [] : podNetworkWarnings(spec);
 }
 
 /**

@@ -21,10 +21,10 @@ export function withPhase(state: KeyState, former: FormerKeys, asked: AskedKeys)
   const wanted = asked.spec.keys?.replace;
   const managed = replaceableKeys.filter((key) => isManaged(key, asked));
   const keys = replaceableKeys.filter((key) => (wanted?.only ?? managed).includes(key));
-  const foreign = keys.filter((key) => !managed.includes(key));
-  if (foreign.length > 0) {
-    const problem = `keys.replace.only: kubeadm-ha does not manage ${keysInWords(foreign)} in this cluster`;
-    const fix = `remove ${foreign.join(" and ")} from the list; kubeadm-ha/docs/operate/replacing-keys.md says how to rotate a key that you manage yourself`;
+  const unmanaged = keys.filter((key) => !managed.includes(key));
+  if (unmanaged.length > 0) {
+    const problem = `keys.replace.only: kubeadm-ha does not manage ${keysInWords(unmanaged)} in this cluster`;
+    const fix = `remove ${unmanaged.join(" and ")} from the list; kubeadm-ha/docs/operate/replacing-keys.md says how to rotate a key that you manage yourself`;
     return [{ problem, fix }];
   }
 
@@ -32,8 +32,10 @@ export function withPhase(state: KeyState, former: FormerKeys, asked: AskedKeys)
     const isSame = keys.join() === replacement?.keys.join();
     if (wanted === undefined) return state;
     if (wanted.phase === "drop" && replacement?.phase === "drop" && isSame) return state;
-    if (wanted.phase !== "trust") return [notBegun(wanted.phase, replacement)];
-    return former.hasEnded ? begin(state, keys, former, asked) : [unfinished(replacement)];
+    if (wanted.phase !== "trust") return [notBegunRefusal(wanted.phase, replacement)];
+    return former.hasEnded
+      ? beginRotation(state, keys, former, asked)
+      : [unfinishedRefusal(replacement)];
   }
 
   // Without a list, a key that has become managed since the phase `trust` is left out.
@@ -43,27 +45,32 @@ export function withPhase(state: KeyState, former: FormerKeys, asked: AskedKeys)
   }
   const phase = wanted?.phase ?? "none";
   if (phase === replacement.phase) return state;
-  const at = phases.indexOf(replacement.phase);
-  const allowed = former.hasEnded ? [phases[at + 1], phases[at - 1]] : [replacement.from];
+  const position = phases.indexOf(replacement.phase);
+  const allowed = former.hasEnded
+    ? [phases[position + 1], phases[position - 1]]
+    : [replacement.from];
   return allowed.includes(phase)
-    ? inPhase(state, replacement, phase, former)
-    : [skipped(replacement, former.hasEnded)];
+    ? enterPhase(state, replacement, phase, former)
+    : [skippedPhaseRefusal(replacement, former.hasEnded)];
 }
 
-function begin(
+function beginRotation(
   state: KeyState,
   keys: readonly ReplaceableKey[],
   former: FormerKeys,
   { given }: AskedKeys,
 ): Outcome {
   const names = ownKeyNames.filter((name) => keys.includes(name));
-  const known = [...state.dropped, ...ownKeyNames.map((name) => digestOf(name, state, former))];
-  const stale = names.filter((name) => {
+  const usedDigests = [
+    ...state.dropped,
+    ...ownKeyNames.map((name) => digestOf(name, state, former)),
+  ];
+  const reused = names.filter((name) => {
     const publicPart = given.get(name)?.publicPart;
-    return typeof publicPart === "string" && known.includes(publicKeyDigest(publicPart));
+    return typeof publicPart === "string" && usedDigests.includes(publicKeyDigest(publicPart));
   });
-  if (stale.length > 0) {
-    return stale.map((name) => ({
+  if (reused.length > 0) {
+    return reused.map((name) => ({
       problem: `${pathOf(`${name}.key`)} is a key that the cluster has or has had, so it cannot be the new key`,
       fix: "set the new key, a CA with its certificate; or remove these entries from pki, and kubeadm-ha generates one",
     }));
@@ -83,7 +90,7 @@ function begin(
   };
 }
 
-function inPhase(
+function enterPhase(
   state: KeyState,
   replacement: Replacement,
   phase: Replacement["phase"],
@@ -115,7 +122,7 @@ function digestOf(name: OwnKeyName, state: KeyState, former: FormerKeys): string
   return publicPart === undefined ? undefined : publicKeyDigest(publicPart);
 }
 
-function notBegun(phase: ReplacementPhase, last: Replacement | undefined): Objection {
+function notBegunRefusal(phase: ReplacementPhase, last: Replacement | undefined): Objection {
   const dropped = last?.phase === "drop" ? ", and dropped keys cannot come back" : "";
   return {
     problem: `keys.replace.phase is ${phase}, but no such rotation is under way${dropped}`,
@@ -123,7 +130,7 @@ function notBegun(phase: ReplacementPhase, last: Replacement | undefined): Objec
   };
 }
 
-function unfinished(last: Replacement | undefined): Objection {
+function unfinishedRefusal(last: Replacement | undefined): Objection {
   const instead = last?.phase === "drop" ? "with the phase drop" : "without keys.replace";
   return {
     problem: "a rotation cannot begin, because the last change of keys has not ended",
@@ -131,7 +138,7 @@ function unfinished(last: Replacement | undefined): Objection {
   };
 }
 
-function skipped({ keys, phase }: Replacement, hasEnded: boolean): Objection {
+function skippedPhaseRefusal({ keys, phase }: Replacement, hasEnded: boolean): Objection {
   const following = phases[phases.indexOf(phase) + 1];
   return {
     problem: `the rotation of ${keysInWords(keys)} is in the phase ${phase}${hasEnded ? "" : ", which has not ended"}, and no phase can be left out`,

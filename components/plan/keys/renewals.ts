@@ -25,14 +25,14 @@ export function withRenewals(state: KeyState, former: FormerKeys, asked: AskedKe
   const renewal = former.state.stage + 1;
   const refusals: Objection[] = [];
   const versions = { ...state.versions };
-  for (const name of ownKeyNames.filter((one) => isManaged(one, asked))) {
+  for (const name of ownKeyNames.filter((keyName) => isManaged(keyName, asked))) {
     const newest = state.replacement?.next[name] ?? state.versions[name];
-    const has = publicPartOf(name, newest, former);
+    const current = publicPartOf(name, newest, former);
     const key = given.get(name);
-    const mistake = mistakeIn(name, key, newest, has);
+    const mistake = mistakeIn(name, key, newest, current);
     if (mistake) refusals.push(mistake);
     else if (name === "sa") continue;
-    else if (key === undefined ? isExtended : isRenewed(key, has)) {
+    else if (key === undefined ? isExtended : isRenewed(key, current)) {
       versions[name] = { ...newest, renewal, ...(key && { given: key }) };
     }
   }
@@ -50,17 +50,17 @@ export function withRenewals(state: KeyState, former: FormerKeys, asked: AskedKe
   return { ...state, stage: renewal, versions, extensions };
 }
 
-function isRenewed({ publicPart }: GivenKey, has: string | undefined): boolean {
-  if (typeof publicPart !== "string" || has === undefined) return false;
-  return certificateDigest(publicPart) !== certificateDigest(has);
+function isRenewed({ publicPart }: GivenKey, current: string | undefined): boolean {
+  if (typeof publicPart !== "string" || current === undefined) return false;
+  return certificateDigest(publicPart) !== certificateDigest(current);
 }
 
-/** @param has the certificate or the public key of the cluster's key. */
+/** @param current the certificate or the public key of the cluster's key. */
 function mistakeIn(
   name: OwnKeyName,
   key: GivenKey | undefined,
   version: KeyVersion,
-  has: string | undefined,
+  current: string | undefined,
 ): Objection | undefined {
   const about = (ending: string, { problem, fix }: Objection): Objection => ({
     problem: `${pathOf(`${name}.${ending}`)}: ${problem}`,
@@ -69,10 +69,10 @@ function mistakeIn(
   if (key === undefined) return version.given && about("key", keyMistakes.removed);
   const { publicPart } = key;
   if (typeof publicPart !== "string") return about("key", keyMistakes.unknown);
-  if (has === undefined || publicKeyDigest(has) !== publicKeyDigest(publicPart)) {
+  if (current === undefined || publicKeyDigest(current) !== publicKeyDigest(publicPart)) {
     return about("key", version.given ? keyMistakes.changed : keyMistakes.added);
   }
-  if (name === "sa" || issuerOf(has) === issuerOf(publicPart)) return undefined;
+  if (name === "sa" || issuerOf(current) === issuerOf(publicPart)) return undefined;
   return about("crt", {
     problem:
       "has another subject or key identifier than the cluster's CA, so the certificates that the CA has issued would become invalid",
@@ -83,6 +83,6 @@ function mistakeIn(
 /** What the certificates that a CA has issued say of it. Node.js does not show the key identifier, so it is found by its OID in the DER. */
 function issuerOf(certificate: string): string {
   const { subject, raw } = new X509Certificate(certificate);
-  const at = raw.indexOf("0603551d0e04", 0, "hex") + 6;
-  return `${subject} ${at < 6 ? "" : raw.toString("hex", at, at + 1 + raw.readUInt8(at))}`;
+  const offset = raw.indexOf("0603551d0e04", 0, "hex") + 6;
+  return `${subject} ${offset < 6 ? "" : raw.toString("hex", offset, offset + 1 + raw.readUInt8(offset))}`;
 }

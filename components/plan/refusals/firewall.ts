@@ -8,7 +8,7 @@ import { formatList } from "../words";
 /** Refuses new rules that would cut off a host which the same run removes. */
 export function firewallRefusals({ state, wanted, kept, erased }: Situation): Objection[] {
   if (erased.length === 0 || !hasFirewall(wanted.spec)) return [];
-  const listsBeforeNewRules = kept.flatMap((entry) => {
+  const admittedLists = kept.flatMap((entry) => {
     const before = state.applied(`${entry.host.name}-firewall`);
     if (before?.RULES === firewallParameters(entry, configOfHost(wanted, entry)).RULES) return [];
     const lastDismissal = state.applied(`${entry.host.name}-dismiss-hosts`);
@@ -17,7 +17,7 @@ export function firewallRefusals({ state, wanted, kept, erased }: Situation): Ob
   const cutOff = erased.filter(({ machine }) => {
     const address = machine?.address;
     if (address === undefined || isTrusted(address, wanted.spec)) return false;
-    return listsBeforeNewRules.some((listed) => !listed.includes(address));
+    return admittedLists.some((listed) => !listed.includes(address));
   });
   if (cutOff.length === 0) return [];
   const names = formatList(cutOff.map(({ name }) => name));

@@ -31,9 +31,9 @@ export function fixedSettingRefusals(situation: Situation): Objection[] {
       problem: `${key} is ${was.get(key)} in the cluster, ${value} in the stack file; it cannot change in a running cluster`,
       fix: `set ${key} to ${was.get(key)}, or create a new cluster`,
     })),
-    ...otherFamilies(was, is),
-    ...otherPodNetwork(situation),
-    ...ciliumJump(situation),
+    ...dualStackRefusals(was, is),
+    ...podNetworkRefusals(situation),
+    ...ciliumVersionRefusals(situation),
   ];
 }
 
@@ -51,7 +51,7 @@ export function encryptionWarnings(situation: Situation): Objection[] {
 }
 
 /** A Node gets its pod ranges when it is created, and never a second one later. */
-function otherFamilies(
+function dualStackRefusals(
   was: ReadonlyMap<string, string>,
   is: ReadonlyMap<string, string>,
 ): Objection[] {
@@ -84,10 +84,10 @@ function installedNetwork({ state }: Situation): { plugin?: string; cilium?: str
   const { NETWORK_PLUGIN: plugin = "", CILIUM_SETTINGS: cilium = "" } =
     state.applied("check-members") ?? {};
   const manifest = state.applied("addons")?.CNI_MANIFEST ?? "";
-  return isOurs(plugin) && manifest.includes(plugin) ? { plugin, cilium } : {};
+  return isBuiltInPlugin(plugin) && manifest.includes(plugin) ? { plugin, cilium } : {};
 }
 
-function isOurs(plugin: string): boolean {
+function isBuiltInPlugin(plugin: string): boolean {
   return plugin === "flannel" || plugin === "cilium";
 }
 
@@ -105,10 +105,10 @@ function ciliumSettings(situation: Situation): (CiliumSettings | undefined)[] {
 }
 
 /** Whether a change to or from the user's own network works depends on what the user has done, so `check-members` judges it. */
-function otherPodNetwork(situation: Situation): Objection[] {
+function podNetworkRefusals(situation: Situation): Objection[] {
   const { plugin: was } = installedNetwork(situation);
   const { plugin: is } = situation.wanted.spec.network.cni;
-  if (was === undefined || was === is || !isOurs(is)) return [];
+  if (was === undefined || was === is || !isBuiltInPlugin(is)) return [];
   return [
     {
       problem: `${was} is the cluster's pod network, and the stack file has ${is}`,
@@ -117,7 +117,7 @@ function otherPodNetwork(situation: Situation): Objection[] {
   ];
 }
 
-function ciliumJump(situation: Situation): Objection[] {
+function ciliumVersionRefusals(situation: Situation): Objection[] {
   const [before, after] = ciliumSettings(situation);
   if (before === undefined || after === undefined) return [];
   const step = minor(after.version) - minor(before.version);

@@ -13,10 +13,10 @@ export function keyRefusals({ state, wanted, restores }: Situation): Objection[]
   const isInPhase = changesPhase || (!hasEnded && next.replacement !== undefined);
   const refusals: Objection[] = [];
 
-  const away = hostsOf(spec).flatMap(({ name, maintenance }) => (maintenance ? name : []));
-  if (isInPhase && away.length > 0) {
+  const inMaintenance = hostsOf(spec).flatMap(({ name, maintenance }) => (maintenance ? name : []));
+  if (isInPhase && inMaintenance.length > 0) {
     refusals.push({
-      problem: `a phase of a key rotation must reach all hosts, but ${formatList(away)} would miss it in maintenance, and be locked out`,
+      problem: `a phase of a key rotation must reach all hosts, but ${formatList(inMaintenance)} would miss it in maintenance, and be locked out`,
       fix: "bring each of them back and remove `maintenance: true`, or switch it off for good and set `gone: true`",
     });
   }

@@ -10,7 +10,7 @@ import type { Situation } from "../situation";
 import { formatList } from "../words";
 
 /** Workers that have the same version, and are in the same pool or in none. */
-interface Group {
+interface WorkerGroup {
   readonly hosts: string;
   readonly pool: string | undefined;
   readonly running: string;
@@ -21,12 +21,12 @@ interface Group {
 export function kubeletRefusals(situation: Situation): Objection[] {
   if (situation.isRestoring) return [];
   return groupsOf(situation).flatMap((group) => [
-    ...downgrade(situation, group),
-    ...skew(situation, group),
+    ...downgradeRefusals(situation, group),
+    ...skewRefusals(situation, group),
   ]);
 }
 
-function groupsOf({ state, kept, wanted: { spec } }: Situation): Group[] {
+function groupsOf({ state, kept, wanted: { spec } }: Situation): WorkerGroup[] {
   const names = new Set(namesOf(kept, "worker"));
   const workers = spec.workers.flatMap((worker) => {
     const { name, pool } = worker;
@@ -40,7 +40,7 @@ function groupsOf({ state, kept, wanted: { spec } }: Situation): Group[] {
 }
 
 /** An older `kubernetes.version` is judged in rollback.ts. A kubelet can only go back together with the control planes, and as far as they do. */
-function downgrade({ wanted: { spec } }: Situation, group: Group): Objection[] {
+function downgradeRefusals({ wanted: { spec } }: Situation, group: WorkerGroup): Objection[] {
   const { hosts, pool = "", running, wanted } = group;
   if (minor(wanted) >= minor(running) || minor(wanted) === minor(spec.kubernetes.version))
     return [];
@@ -56,14 +56,18 @@ function downgrade({ wanted: { spec } }: Situation, group: Group): Objection[] {
  * The control planes are upgraded first, so the kubelets that run now must fit them. Once they have their version, nothing is refused: a
  * worker that returns from a long maintenance must be able to catch up.
  */
-function skew({ state, wanted: { spec } }: Situation, { hosts, running }: Group): Objection[] {
+function skewRefusals(
+  { state, wanted: { spec } }: Situation,
+  { hosts, running }: WorkerGroup,
+): Objection[] {
   const { version } = spec.kubernetes;
   const oldest = minor(version) - kubeletSkew;
   const present = spec.controlPlanes.flatMap(
     ({ name }) => state.applied(`${name}-update`)?.KUBERNETES_VERSION ?? [],
   );
-  const isNext = Math.max(...present.map((one) => minor(one))) === minor(version) - 1;
-  if (!isNext || minor(running) >= oldest) return [];
+  const isMinorUpgrade =
+    Math.max(...present.map((presentVersion) => minor(presentVersion))) === minor(version) - 1;
+  if (!isMinorUpgrade || minor(running) >= oldest) return [];
   return [
     {
       problem: `the kubelet on ${hosts} has ${running}, which is too old for control planes with ${version}, and workers are upgraded last`,

@@ -10,7 +10,7 @@ const restoreInstead =
 
 /** The refusals that follow from the old and the new lists of hosts. A restore needs no member that runs. */
 export function memberRefusals(situation: Situation): Objection[] {
-  const [first] = [...noControlPlaneStays(situation), ...etcdLosesMajority(situation)];
+  const [first] = [...noControlPlaneStays(situation), ...etcdLosesQuorum(situation)];
   return [...(first && !situation.isRestoring ? [first] : []), ...missingWorkers(situation)];
 }
 
@@ -18,7 +18,7 @@ export function memberRefusals(situation: Situation): Objection[] {
  * The members for which `isWanted` holds. Those that a failed run has removed do not count as leaving, and neither do those that it has
  * added, so that the former file is not refused.
  */
-function running(
+function stayingAndLeaving(
   { state, wanted }: Situation,
   isWanted: (host: StackHost) => boolean,
 ): { staying: string[]; leaving: string[] } {
@@ -40,7 +40,7 @@ function running(
 }
 
 /** The runs in which so many members of etcd can be replaced. */
-function gently(members: number): string {
+function safeReplacementAdvice(members: number): string {
   const spare = members - majorityOf(members);
   return spare > 0
     ? `replace or remove at most ${spare} of them in each run${members === 3 ? " (three members cannot become one)" : ""}`
@@ -49,23 +49,23 @@ function gently(members: number): string {
 
 /** New control planes join through the load balancer, which only leads to those of the stack file. */
 function noControlPlaneStays(situation: Situation): Objection[] {
-  const { staying, leaving } = running(situation, ({ role }) => role === "control-plane");
+  const { staying, leaving } = stayingAndLeaving(situation, ({ role }) => role === "control-plane");
   if (staying.length > 0 || leaving.length === 0) return [];
-  const runs =
+  const advice =
     situation.wanted.spec.etcd.topology === "stacked"
-      ? gently(leaving.length)
+      ? safeReplacementAdvice(leaving.length)
       : `take two runs: first keep ${leaving[0]} beside the new control planes, and then remove it`;
   const isExisting = situation.wanted.spec.etcd.topology === "existing";
   return [
     {
       problem: `the stack file keeps none of the control planes that the cluster has (${formatList(leaving)}), so the API would be away, and the new ones would have nothing to join`,
-      fix: `put their entries back, and ${runs}${isExisting ? "" : `. ${restoreInstead}`}`,
+      fix: `put their entries back, and ${advice}${isExisting ? "" : `. ${restoreInstead}`}`,
     },
   ];
 }
 
-function etcdLosesMajority(situation: Situation): Objection[] {
-  const { staying, leaving } = running(situation, ({ role }) =>
+function etcdLosesQuorum(situation: Situation): Objection[] {
+  const { staying, leaving } = stayingAndLeaving(situation, ({ role }) =>
     hasEtcd(role, situation.wanted.spec),
   );
   const members = staying.length + leaving.length;
@@ -73,7 +73,7 @@ function etcdLosesMajority(situation: Situation): Objection[] {
   return [
     {
       problem: `etcd has ${members} members and needs ${majorityOf(members)}; without ${formatList(leaving)} it has no quorum`,
-      fix: `put their entries back, and ${gently(members)}. ${restoreInstead}`,
+      fix: `put their entries back, and ${safeReplacementAdvice(members)}. ${restoreInstead}`,
     },
   ];
 }

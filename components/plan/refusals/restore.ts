@@ -11,19 +11,19 @@ import { formatList } from "../words";
 
 /** Other edits follow a restore in the same run. These few cannot. */
 export function restoreRefusals(situation: Situation): Objection[] {
-  if (situation.wanted.spec.restore === undefined) return abandoned(situation);
+  if (situation.wanted.spec.restore === undefined) return abandonedRestore(situation);
   if (!situation.restores) return [];
-  return [otherSource, upgrade, runningMajority, movedEtcd, newEncryption].flatMap((judge) =>
-    judge(situation),
+  return [otherSource, minorUpgrade, removedQuorum, movedEtcd, newEncryption].flatMap((check) =>
+    check(situation),
   );
 }
 
-function abandoned(situation: Situation): Objection[] {
+function abandonedRestore(situation: Situation): Objection[] {
   const { state, kept } = situation;
   const { RESTORE: id } = acceptedSource(state);
-  const isBack = (name: string): boolean => state.applied(`${name}-join`)?.RESTORED === id;
+  const isRestored = (name: string): boolean => state.applied(`${name}-join`)?.RESTORED === id;
   const isVerified = state.applied("verify")?.RESTORED === id;
-  if (id === undefined || isVerified || namesOf(kept, "control-plane").every(isBack)) return [];
+  if (id === undefined || isVerified || namesOf(kept, "control-plane").every(isRestored)) return [];
   return [
     {
       problem:
@@ -48,9 +48,10 @@ function otherSource(situation: Situation): Objection[] {
 }
 
 /** A restore is accepted in the middle of an upgrade. */
-function upgrade(situation: Situation): Objection[] {
+function minorUpgrade(situation: Situation): Objection[] {
   const check = (setting: string, version: string, running: readonly string[]): Objection[] => {
-    if (running.length === 0 || running.some((one) => minor(one) >= minor(version))) return [];
+    if (running.length === 0 || running.some((present) => minor(present) >= minor(version)))
+      return [];
     return [
       {
         problem: `${setting} gets a new minor version in the same run as a restore`,
@@ -69,7 +70,7 @@ function upgrade(situation: Situation): Objection[] {
 }
 
 /** A restore only stops the members of the stack file. */
-function runningMajority({ state, erased, wanted: { spec } }: Situation): Objection[] {
+function removedQuorum({ state, erased, wanted: { spec } }: Situation): Objection[] {
   const members = state.hosts.filter(({ role, isMember }) => isMember && hasEtcd(role, spec));
   const removed = members.filter((host) => erased.includes(host)).map(({ name }) => name);
   if (removed.length === 0 || removed.length < majorityOf(members.length)) return [];
@@ -84,16 +85,17 @@ function runningMajority({ state, erased, wanted: { spec } }: Situation): Object
 /** API servers only get other addresses of etcd with their update, which needs a working API. */
 function movedEtcd({ state, kept, wanted }: Situation): Objection[] {
   const { spec } = wanted;
-  const former = state.hosts.flatMap(
+  const knownAddresses = state.hosts.flatMap(
     ({ role, machine }) => (role === "etcd" && machine?.address) || [],
   );
   const stays = etcdMembersOf(spec).some(
-    ({ address }) => former.includes(address) || wanted.isUnknown(address),
+    ({ address }) => knownAddresses.includes(address) || wanted.isUnknown(address),
   );
-  if (former.length === 0 || stays || namesOf(kept, "control-plane").length === 0) return [];
+  if (knownAddresses.length === 0 || stays || namesOf(kept, "control-plane").length === 0)
+    return [];
   return [
     {
-      problem: `no etcd host keeps one of the addresses that the API servers know (${formatList(former)})`,
+      problem: `no etcd host keeps one of the addresses that the API servers know (${formatList(knownAddresses)})`,
       fix: "give at least one of them a previous address for the restore, and replace it afterwards",
     },
   ];

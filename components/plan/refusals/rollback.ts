@@ -18,7 +18,7 @@ const page = "kubeadm-ha/docs/operate/rollback.md";
 /** What stands against a rollback, and against the removal of its section. */
 export function rollbackRefusals(situation: Situation): Objection[] {
   return [olderVersion, unfinishedRestore, newFirstNode, newKeys, newerAddons, olderEtcd].flatMap(
-    (judge) => judge(situation),
+    (check) => check(situation),
   );
 }
 
@@ -34,21 +34,21 @@ function olderVersion(situation: Situation): Objection[] {
   const running = newerVersion(situation);
   // A restore may come with reinstalled machines, whose versions only their preflights know.
   if (running === undefined || (situation.isRestoring && rollback === undefined)) return [];
-  const have = `control planes have Kubernetes ${running} already`;
-  const stay = `set kubernetes.version to ${running} or later, and run \`pulumi up\``;
+  const finding = `control planes have Kubernetes ${running} already`;
+  const stayAdvice = `set kubernetes.version to ${running} or later, and run \`pulumi up\``;
   if (minor(oldestVersion(situation.state) ?? running) >= minor(running)) {
-    const problem = `${have}, and cannot go back to an older minor version: only the last upgrade that this stack has made can be rolled back`;
-    return [{ problem, fix: stay }];
+    const problem = `${finding}, and cannot go back to an older minor version: only the last upgrade that this stack has made can be rolled back`;
+    return [{ problem, fix: stayAdvice }];
   }
   if (minor(version) < minor(running) - 1) {
-    const problem = `${have}, and can only go back to 1.${minor(running) - 1}, from which they have come`;
-    return [{ problem, fix: `${stay}; or follow ${page}` }];
+    const problem = `${finding}, and can only go back to 1.${minor(running) - 1}, from which they have come`;
+    return [{ problem, fix: `${stayAdvice}; or follow ${page}` }];
   }
   if (rollback?.from === running) return [];
   return [
     {
-      problem: `${have}, and a rollback to ${version} needs your confirmation`,
-      fix: `${stay}; or read ${page}, and add this line to the section \`kubernetes\`:\n    rollback: { from: ${running} }`,
+      problem: `${finding}, and a rollback to ${version} needs your confirmation`,
+      fix: `${stayAdvice}; or read ${page}, and add this line to the section \`kubernetes\`:\n    rollback: { from: ${running} }`,
     },
   ];
 }
@@ -58,9 +58,9 @@ function unfinishedRestore(situation: Situation): Objection[] {
   const { state, kept, wanted, isRestoring, restores } = situation;
   const { kubernetes, restore } = wanted.spec;
   if (!kubernetes.rollback || !isRestoring || restores || !newerVersion(situation)) return [];
-  const isBack = (name: string): boolean =>
+  const isRolledBack = (name: string): boolean =>
     state.applied(`${name}-rollback-in-place`)?.RESTORED === restoreId(restore);
-  if (namesOf(kept, "control-plane").some(isBack)) return [];
+  if (namesOf(kept, "control-plane").some(isRolledBack)) return [];
   return [
     {
       problem: "a restore has begun with the newer version of Kubernetes, and has not ended",

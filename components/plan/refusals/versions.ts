@@ -15,27 +15,31 @@ export function versionRefusals(situation: Situation): Objection[] {
   if (situation.isRestoring) return [];
   // rollback.ts refuses that. The confirmation that it asks for also lets etcd keep its version.
   if (!situation.wanted.spec.kubernetes.rollback && newerVersion(situation)) return [];
-  return [...kubernetes(situation), ...externalEtcd(situation), ...checksums(situation)];
+  return [
+    ...kubernetesRefusals(situation),
+    ...externalEtcdRefusals(situation),
+    ...checksumRefusals(situation),
+  ];
 }
 
-function kubernetes(situation: Situation): Objection[] {
+function kubernetesRefusals(situation: Situation): Objection[] {
   const { version } = situation.wanted.spec.kubernetes;
   const [lowest] = runningVersions(situation).kubernetes.sort(compare);
   if (lowest === undefined) return [];
-  const between = Array.from(
+  const skippedVersions = Array.from(
     { length: Math.max(0, minor(version) - minor(lowest) - 1) },
     (_, i) => `the newest 1.${minor(lowest) + 1 + i}`,
   );
-  if (between.length === 0) return [];
+  if (skippedVersions.length === 0) return [];
   return [
     {
       problem: `control planes have Kubernetes ${lowest}, which upgrades one minor version at a time`,
-      fix: `run \`kubeadm-ha upgrade ${version}\`; or run \`pulumi up\` with each of these as kubernetes.version: ${[...between, version].join(", ")}`,
+      fix: `run \`kubeadm-ha upgrade ${version}\`; or run \`pulumi up\` with each of these as kubernetes.version: ${[...skippedVersions, version].join(", ")}`,
     },
   ];
 }
 
-function externalEtcd(situation: Situation): Objection[] {
+function externalEtcdRefusals(situation: Situation): Objection[] {
   const { spec } = situation.wanted;
   if (spec.etcd.topology !== "external") return [];
   const version = etcdVersionOf(spec, spec.etcd);
@@ -60,7 +64,7 @@ function externalEtcd(situation: Situation): Objection[] {
   ];
 }
 
-function checksums({ state, wanted: { spec, hasChecksums } }: Situation): Objection[] {
+function checksumRefusals({ state, wanted: { spec, hasChecksums } }: Situation): Objection[] {
   if (spec.etcd.topology !== "external") return [];
   const release = pendingIntermediate(state, spec);
   if (release === undefined || (hasChecksums?.(release) ?? true)) return [];
