@@ -1,4 +1,4 @@
-// Which hosts a run makes download something. `kubeadm-ha plan --live` asks them whether they can.
+// Works out which hosts download something in a run, so that `kubeadm-ha plan --live` can ask them beforehand whether they can.
 import { isKubernetesNode, type HostEntry } from "../../config/facts/topology";
 import type { Spec } from "../../config/schema/spec";
 import { prepareParameters } from "../render/hosts/preparation";
@@ -12,24 +12,34 @@ import type { Unfinished } from "./unfinished";
 export interface Downloaders {
   /** The hosts that get other packages, images or archives, or get them from another source. */
   readonly prepared: readonly string[];
-  /** The nodes on which pods of add-ons may start whose images they lack. */
+  /** The nodes on which new pods may start, whose images they may have to pull. */
   readonly withNewPods: readonly string[];
-  /** The release that etcd gets before the wanted one. */
+  /** The patch release that etcd must run before the wanted version. */
   readonly intermediate?: string | undefined;
 }
 
 /** The parameters of a preparation that decide what it downloads, and from where. */
 const downloadParameters = [
-  ...(["APT_SOURCE", "APT_KEY", "PACKAGES", "CONTAINERD_PACKAGE", "KUBERNETES_VERSION"] as const),
-  ...(["CLUSTER_VERSION", "REGISTRY_MIRROR", "IMAGES", "KUBEADM_CONFIG", "SANDBOX_IMAGE"] as const),
-  ...(["ETCD_VERSION", "ETCD_SOURCE", "NODE_PACKAGES"] as const),
-];
+  "APT_SOURCE",
+  "APT_KEY",
+  "PACKAGES",
+  "CONTAINERD_PACKAGE",
+  "KUBERNETES_VERSION",
+  "CLUSTER_VERSION",
+  "REGISTRY_MIRROR",
+  "IMAGES",
+  "KUBEADM_CONFIG",
+  "SANDBOX_IMAGE",
+  "ETCD_VERSION",
+  "ETCD_SOURCE",
+  "NODE_PACKAGES",
+] as const;
 
 /**
  * Compares each host's last preparation with the next.
  *
  * @param startsPods whether the run changes an add-on or the pod network, or drains a node.
- * @returns `undefined` for a run that downloads nothing, and without a mirror for all runs but a rollback.
+ * @returns `undefined` if the run downloads nothing. Without a mirror, only a rollback is checked, and all other runs get `undefined`.
  */
 export function downloadersOf(
   { state, wanted, kept, added, replaced, rollback }: Situation,

@@ -1,4 +1,6 @@
-// What a plan says of a change of the endpoint, or of the load balancers' place.
+// Writes the lines, refusals and warnings of a plan about a move of the API's endpoint (`host:port`), or of the load balancers to other hosts.
+// A move takes two runs. In the first, the stack file keeps the old load balancer as `formerLoadBalancer`, and both endpoints work. In
+// the second, that section is removed, and the old endpoint is given up.
 import type { Objection } from "../../config/common/failure";
 import { ingressAddon } from "../../config/constants/builtInAddons";
 import { formerEndpointText } from "../../config/facts/formerLoadBalancer";
@@ -20,20 +22,20 @@ import { formatList } from "./words";
 
 const page = "kubeadm-ha/docs/operate/endpoint.md";
 
-/** The endpoint that the cluster has, if the stack file asks for another one. */
+/** Returns the cluster's present endpoint if the stack file asks for another one. */
 function abandonedEndpoint({ state, wanted }: Situation): string | undefined {
   const was = establishedEndpoint(state);
   const is = wanted.kubeadm.endpoint;
   return was === is || wanted.isUnknown(is) ? undefined : was;
 }
 
-/** The former endpoint that this run gives up, because `formerLoadBalancer` has left the stack file. */
+/** Returns the former endpoint if this run gives it up, because `formerLoadBalancer` has left the stack file. */
 function droppedEndpoint({ state, wanted }: Situation): string | undefined {
   const { KEPT, FORMER_ENDPOINT } = state.applied("leave-endpoint") ?? {};
   return KEPT && wanted.spec.formerLoadBalancer === undefined ? FORMER_ENDPOINT : undefined;
 }
 
-/** An API server's own address needs nothing to keep it working. */
+/** Whether an endpoint is an API server's own address, which keeps working without a `formerLoadBalancer`. */
 function isApiServer({ state }: Situation, endpoint: string): boolean {
   const { HOST_NAME, ADDRESS } = state.applied("init") ?? {};
   const nodes = state.applied("verify")?.NODES ?? `${HOST_NAME} ${ADDRESS} control-plane`;
@@ -42,7 +44,7 @@ function isApiServer({ state }: Situation, endpoint: string): boolean {
   );
 }
 
-/** The move itself, the end of the former endpoint, and control planes that get or lose a load balancer. */
+/** Lists the move itself, the end of the former endpoint, and control plane nodes that get or lose a load balancer. */
 export function endpointActions(situation: Situation): Action[] {
   const { state, wanted, kept } = situation;
   const controlPlanes = namesOf(kept, "control-plane");
@@ -57,11 +59,10 @@ export function endpointActions(situation: Situation): Action[] {
       });
   const dropped = droppedEndpoint(situation);
   const text = `give up the former load balancer at ${dropped}; clients that still use it lose the API`;
-  return [
-    ...moveActions(situation),
-    ...(changed.length > 0 ? [balancerAction] : []),
-    ...(dropped === undefined ? [] : [action("delete", text, [], { interrupts: true })]),
-  ];
+  const actions = moveActions(situation);
+  if (changed.length > 0) actions.push(balancerAction);
+  if (dropped !== undefined) actions.push(action("delete", text, [], { interrupts: true }));
+  return actions;
 }
 
 function moveActions(situation: Situation): Action[] {
@@ -80,7 +81,7 @@ function moveActions(situation: Situation): Action[] {
   return [action("restart", text, nodes, { mayRestart })];
 }
 
-/** Only `formerLoadBalancer` allows a change, so a typing error moves nothing. */
+/** Refuses a move that is unsafe or was not announced with `formerLoadBalancer`, so that a typing error moves nothing. */
 export function endpointRefusals(situation: Situation): Objection[] {
   const { wanted } = situation;
   const present = abandonedEndpoint(situation);
@@ -103,14 +104,14 @@ export function endpointRefusals(situation: Situation): Objection[] {
   ];
 }
 
-/** What the step `leave-endpoint` has warned of when it last ran. */
+/** Returns the warnings of the last `leave-endpoint`, which searches the cluster for uses of the former endpoint. */
 function lastFindings({ state }: Situation): string[] {
   return [...state.printed("leave-endpoint").matchAll(/^warning \S+ \S+ (.+)\t/gm)].map(
     ([, text = ""]) => text,
   );
 }
 
-/** A pod network that loses the API starts no pod, and may not start again itself. */
+/** Refuses to give up an endpoint that pods still depend on. A pod network that loses the API starts no pod, and may not restart itself. */
 function dependentPodRefusals(situation: Situation): Objection[] {
   if (droppedEndpoint(situation) === undefined) return [];
   return lastFindings(situation)
@@ -121,7 +122,7 @@ function dependentPodRefusals(situation: Situation): Objection[] {
     }));
 }
 
-/** The endpoint stays, and the hosts that serve it would stop before the others have taken over. */
+/** Refuses to move the load balancers unannounced under the same endpoint: the old hosts would stop before the new ones have taken over. */
 function movedLoadBalancers(situation: Situation): Objection[] {
   const { state, wanted, kept, erased } = situation;
   const isOnControlPlanes = loadBalancerOnControlPlanes(wanted.spec);
@@ -153,7 +154,7 @@ function controlPlanesInMaintenance({ wanted }: Situation): Objection[] {
   ];
 }
 
-/** Tokens name their issuer. It must neither change at once, nor stay only at an address that goes away. */
+/** Tokens name their issuer. An issuer at the old endpoint must stay, so that tokens remain valid, and needs a second issuer beside it. */
 function issuerAtEndpoint({ state, wanted }: Situation, present: string): Objection[] {
   const pattern = new RegExp(mentionPattern(present, wanted.kubeadm.endpoint));
   const issuersIn = (update: NodeUpdate = {}): string[] =>
@@ -176,7 +177,7 @@ function issuerAtEndpoint({ state, wanted }: Situation, present: string): Object
   ];
 }
 
-/** Names what of the user's own still points to the endpoint that the cluster leaves. */
+/** Warns of the user's files, objects and clients that still point to the endpoint that the cluster leaves. */
 export function endpointWarnings(situation: Situation): Objection[] {
   const { wanted } = situation;
   const { endpoint } = wanted.kubeadm;
@@ -197,11 +198,11 @@ export function endpointWarnings(situation: Situation): Objection[] {
     problem: `when a run last looked, ${finding}`,
     fix: "correct them before you remove `formerLoadBalancer`; to look again, keep that section and run `pulumi up --replace '**Command::*-leave-endpoint'`",
   }));
-  return [
-    ...(files.length > 0 ? [inFiles] : []),
-    ...(abandoned === undefined ? inCluster : []),
-    ...((abandoned ?? dropped ?? endpoint) === endpoint ? [] : [outside]),
-  ];
+  const warnings: Objection[] = [];
+  if (files.length > 0) warnings.push(inFiles);
+  if (abandoned === undefined) warnings.push(...inCluster);
+  if ((abandoned ?? dropped ?? endpoint) !== endpoint) warnings.push(outside);
+  return warnings;
 }
 
 function mentioningFiles({ wanted }: Situation, pattern: string): string[] {

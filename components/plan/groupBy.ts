@@ -1,4 +1,4 @@
-/** The items that have the same text, for each text. Items without a text are left out. */
+/** Groups items by the text that `textOf` gives them, in the order of first appearance. Items with an empty or no text are left out. */
 export function groupBy<T>(
   items: readonly T[],
   textOf: (item: T) => string | undefined,

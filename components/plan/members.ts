@@ -1,13 +1,13 @@
-// Which hosts stay, come and go.
+// Compares the hosts in Pulumi's state with those of the stack file: which stay, come and go. A member is a host that has joined.
 import { hostEntriesOf, type HostEntry, type Role } from "../../config/facts/topology";
 import type { StackHost, StackState } from "../state/state";
 import type { Wanted } from "./wanted";
 
 /** The hosts of the stack, compared with those of the stack file. */
 export interface Members {
-  /** Members that stay the machines that they are, and that the run may contact. */
+  /** Members that stay the same machine, and that are not in maintenance. */
   readonly kept: readonly HostEntry[];
-  /** Entries that are no members yet. */
+  /** Entries of the stack file that are not members yet. */
   readonly added: readonly HostEntry[];
   /** Members whose entry describes another machine. */
   readonly replaced: readonly HostEntry[];
@@ -17,17 +17,20 @@ export interface Members {
   readonly lost: readonly StackHost[];
 }
 
-/** Sorts the hosts. Those in maintenance are in no list. */
+/** Sorts the hosts into these lists. Hosts in maintenance are in none. */
 export function membersOf(state: StackState, wanted: Wanted): Members {
   const entries = hostEntriesOf(wanted.spec);
   const stateHosts = new Map(state.hosts.map((host) => [host.name, host]));
   const listed = new Set(entries.map(({ host }) => host.name));
   const gone = new Set(wanted.lostHosts.map(({ host }) => host.name));
-  const [kept, added, replaced]: [HostEntry[], HostEntry[], HostEntry[]] = [[], [], []];
+  const kept: HostEntry[] = [];
+  const added: HostEntry[] = [];
+  const replaced: HostEntry[] = [];
   for (const entry of entries.filter(({ host }) => !host.maintenance)) {
     const before = stateHosts.get(entry.host.name);
     if (before?.isMember !== true) added.push(entry);
-    else (isAnotherMachine(before, entry, wanted) ? replaced : kept).push(entry);
+    else if (isAnotherMachine(before, entry, wanted)) replaced.push(entry);
+    else kept.push(entry);
   }
   const addresses = new Set([...kept, ...added, ...replaced].map(({ host }) => host.address));
   const removed = state.hosts.filter(({ name }) => !listed.has(name));
@@ -42,12 +45,12 @@ export function membersOf(state: StackState, wanted: Wanted): Members {
   };
 }
 
-/** The names of the entries that have one of these roles. */
+/** Returns the names of the entries that have one of these roles. */
 export function namesOf(entries: readonly HostEntry[], ...roles: readonly Role[]): string[] {
   return entries.filter(({ role }) => roles.includes(role)).map(({ host }) => host.name);
 }
 
-/** Only the host knows its machine-id. A new host key is the usual sign of a reinstallation. */
+/** The plan cannot ask a host for its machine-id, so it goes by the entry. A new host key is the usual sign of a reinstallation. */
 function isAnotherMachine(before: StackHost, { host, role }: HostEntry, wanted: Wanted): boolean {
   const differs = (was: string | undefined, is: string | undefined): boolean =>
     was !== undefined && is !== undefined && was !== is;

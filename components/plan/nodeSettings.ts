@@ -1,4 +1,5 @@
-// Reads from the parameters of a node's update which settings each of its services has.
+// Reads from the parameters of a node's step `update` which settings each service of the node has. The plan compares these settings before
+// and after a run, to say what restarts and why.
 import { parse as parseToml } from "smol-toml";
 
 import { asTree, valueAt, type Tree } from "../../config/common/tree";
@@ -12,7 +13,7 @@ import { merge } from "../text/merge";
 import { groupBy } from "./groupBy";
 import { flattened, type Flat } from "./words";
 
-/** The settings of each service. A service restarts when one of them changes. */
+/** Returns the settings of each service. A service restarts when one of its settings changes. */
 export function nodeSettings(parameters: NodeUpdate): Readonly<Record<NodeService, Flat>> {
   const { KUBEADM_CONFIG } = parameters;
   const { cluster, kubelet, patches } = documentsIn(parameters);
@@ -34,7 +35,7 @@ export function nodeSettings(parameters: NodeUpdate): Readonly<Record<NodeServic
     },
     containerd: {
       ...flattened(asTree(toml["plugins"])[criPlugins.server]),
-      // The sandbox image comes from there.
+      // The sandbox image comes from this repository.
       ...flattened(cluster["imageRepository"], "imageRepository"),
     },
   };
@@ -60,19 +61,19 @@ const knownSettings = [
   "proxy",
 ];
 
-/** The other settings, such as `featureGates`. Only kubeadm knows which static pods they change. */
+/** Returns the remaining settings, such as `featureGates`. Only kubeadm knows which static pods they change. */
 export function otherSettings(cluster: Tree): Flat {
   return flattened(
     Object.fromEntries(Object.entries(cluster).filter(([key]) => !knownSettings.includes(key))),
   );
 }
 
-/** The ClusterConfiguration in the parameters of a step. That of a control plane's update has the node's own settings. */
+/** Returns the ClusterConfiguration in a step's parameters. In a control plane node's update, it includes that node's own settings. */
 export function kubeadmSettings(parameters: NodeUpdate): Tree {
   return documentsIn(parameters).cluster;
 }
 
-/** The KubeletConfiguration of a node, with its own settings. */
+/** Returns the KubeletConfiguration of a node, including that node's own settings. */
 export function kubeletSettings(parameters: NodeUpdate): Tree {
   return documentsIn(parameters).kubelet;
 }
@@ -101,7 +102,7 @@ function staticPodSettings(
   );
   const podPatches = Object.entries(patches).filter(([file]) => file.startsWith(name));
   const readsFiles = JSON.stringify(extraVolumes ?? []).includes(controlPlaneFilesPath);
-  // A text with a space is never shown.
+  // The plan never prints a value that contains a space, so the leading space hides these values.
   const hidden = (value: unknown): string | undefined =>
     value === undefined ? undefined : ` ${JSON.stringify(value)}`;
   return flattened({

@@ -1,10 +1,11 @@
-// What a plan consists of. `kubeadm-ha plan --json` prints these types, so their fields must keep their meaning.
+// A plan says in words what `pulumi up` will do to a cluster, and what will restart. This file has its types, and builds its lines.
+// `kubeadm-ha plan --json` prints these types, so their fields must keep their meaning.
 import type { Objection } from "../../config/common/failure";
 import type { HeldPool } from "../../config/facts/pools";
 import type { Service } from "../steps/definition";
 import { tableOf, writtenValues, type Step } from "../steps/steps";
 
-/** The static pods of a control plane, without etcd. */
+/** The static pods of a control plane node, without etcd. */
 export const controlPlaneServices: readonly Service[] = [
   "kube-apiserver",
   "kube-controller-manager",
@@ -40,11 +41,11 @@ export type ApprovalReason = (typeof approvalReasons)[number];
 /** One line of a plan. */
 export interface Action {
   readonly kind: (typeof actionKinds)[number];
-  /** Continues the sentence "This run will". */
+  /** The text continues the sentence "This run will". */
   readonly text: string;
   readonly hosts: readonly string[];
   readonly restarts: readonly Restart[];
-  /** What restarts only if the host finds that it must. */
+  /** The services that restart only if the host finds that they must. */
   readonly mayRestart: readonly Restart[];
   /** Whether the Kubernetes API is unavailable for a while. */
   readonly apiAway: boolean;
@@ -55,29 +56,29 @@ export interface Action {
 export interface Plan {
   /** The cluster's name. */
   readonly cluster: string;
-  /** The most serious first. */
+  /** The lines of the plan, the most serious first. */
   readonly actions: readonly Action[];
-  /** The reasons of all actions. */
+  /** The reasons for an approval, from all actions. */
   readonly needsApproval: readonly ApprovalReason[];
-  /** The pools whose kubelets are older than the control planes after this run. Only there if there are any. */
+  /** The pools whose kubelets are older than the control plane after this run. The field is missing if there are none. */
   readonly behind?: readonly HeldPool[];
   readonly warnings: readonly Objection[];
-  /** If there is any, no step runs. */
+  /** If there is any refusal, no step runs. */
   readonly refusals: readonly Objection[];
 }
 
 /** If this environment variable names a file, the program appends each cluster's `WrittenPlan` to it, as a line of JSON. */
 export const planFileVariable = "KUBEADM_HA_PLAN_FILE";
 
-/** What an action does besides that which its kind says. */
+/** What an action does beyond what its kind says. */
 export interface Effects extends Partial<Pick<Action, "restarts" | "mayRestart" | "apiAway">> {
-  /** Whether the action deletes objects of the user's. */
+  /** Whether the action deletes the user's objects. */
   readonly erases?: boolean;
   /** Whether the action ends pods or locks clients out, even if no service restarts. */
   readonly interrupts?: boolean;
 }
 
-/** An action. Without `effects` it restarts nothing. */
+/** Builds a line of a plan. Without `effects`, the action restarts nothing. */
 export function action(
   kind: Action["kind"],
   text: string,
@@ -95,7 +96,7 @@ export function action(
   return { kind, text: fullText, hosts, restarts, mayRestart, apiAway, needsApproval };
 }
 
-/** The part of a plan that follows from its actions. */
+/** Sorts the actions, and collects their reasons for an approval. */
 export function withActions(actions: readonly Action[]): Pick<Plan, "actions" | "needsApproval"> {
   const rank = ({ kind }: Action): number => actionKinds.indexOf(kind);
   return {
@@ -106,12 +107,12 @@ export function withActions(actions: readonly Action[]): Pick<Plan, "actions" | 
   };
 }
 
-/** Each of these services on each of these hosts. */
+/** Pairs each of these hosts with each of these services. */
 export function onHosts(hosts: readonly string[], services: readonly Service[]): Restart[] {
   return hosts.flatMap((host) => services.map((service) => ({ host, service })));
 }
 
-/** Why a service restarts or reloads, by the parameters whose definitions name that service. */
+/** Returns why a service restarts or reloads: one reason for each changed parameter whose definition names that service. */
 export function reasonsFor(service: Service, step: Step, before: object, after: object): string[] {
   const was = writtenValues(step, before);
   const is = writtenValues(step, after);

@@ -1,3 +1,5 @@
+// Assembles the plan: what a run will do, what it warns of, and why it may be refused. The Pulumi program calls `planOf` before it
+// registers any step. The lines come from actions/, and the refusals from refusals/.
 import type { Objection } from "../../config/common/failure";
 import { heldPoolsOf } from "../../config/facts/pools";
 import type { StackState } from "../state/state";
@@ -46,7 +48,7 @@ import {
 } from "./warnings";
 import { formatList } from "./words";
 
-/** What can refuse the change of a cluster that exists. */
+/** The checks that can refuse a change of an existing cluster. */
 const refusalSources = [
   fixedSettingRefusals,
   endpointRefusals,
@@ -106,7 +108,7 @@ export function planOf(
   return { plan, rollout, downloaders, questions: liveQuestions(situation) };
 }
 
-/** All lines of the plan, and those among them that restart kubelets. */
+/** Collects all lines of the plan. `disturbing` has the lines that can restart kubelets, under the step that does so. */
 function actionsOf(
   situation: Situation,
   unfinished: Unfinished,
@@ -154,7 +156,7 @@ function refusalsOf(situation: Situation): Objection[] {
   return refusals;
 }
 
-/** The step that has failed may have restarted its service already. */
+/** Turns sure restarts into possible ones on hosts of an unfinished run, whose failed step may have restarted the service already. */
 function withUnsureRestarts(planned: Action, { parts }: Unfinished): Action {
   const isSure = ({ host }: Action["restarts"][number]): boolean => !parts.has(host);
   return {
@@ -164,6 +166,7 @@ function withUnsureRestarts(planned: Action, { parts }: Unfinished): Action {
   };
 }
 
+/** Builds the line about steps that run again to undo what an unfinished run has left: see unfinished.ts. */
 function repetitionActions(
   { kept, wanted, isAlone }: Situation,
   { repeated }: Unfinished,

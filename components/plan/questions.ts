@@ -1,5 +1,5 @@
-// What `kubeadm-ha plan --live` asks the running cluster about a rollback, a restore and Ingresses. Only the program knows its
-// arguments, so it writes the questions.
+// Prepares what `kubeadm-ha plan --live` asks the running cluster about a rollback, a restore and Ingresses. Only the Pulumi program knows
+// the cluster's settings, so it writes these questions into the plan, and the CLI asks them.
 import { ingressRulesOf, type AnnotationRule } from "../../config/addons/ingressRules";
 import { ingressAddon } from "../../config/constants/builtInAddons";
 import { etcdMembersOf, firstControlPlaneOf } from "../../config/facts/topology";
@@ -16,11 +16,11 @@ export interface Question<S extends Step> {
   readonly values: Values<S>;
 }
 
-/** Each is only there if the run does such a thing. */
+/** Each question is only there if the run does such a thing. */
 export interface LiveQuestions {
   readonly rollback?: Question<"check-rollback"> | undefined;
   readonly restore?: Question<"preview-restore"> | undefined;
-  /** If Traefik serves the class `nginx` beside ingress-nginx, or changes and serves that class afterwards. */
+  /** Asked if Traefik serves the class `nginx` beside ingress-nginx, or if Traefik changes and serves that class afterwards. */
   readonly ingresses?:
     | {
         readonly host: string;
@@ -32,7 +32,7 @@ export interface LiveQuestions {
     | undefined;
 }
 
-/** The questions about a run. */
+/** Builds the questions about a run. */
 export function liveQuestions(situation: Situation): LiveQuestions {
   return {
     rollback: aboutRollback(situation),

@@ -1,3 +1,4 @@
+// Computes once what all parts of a plan need: the state, the stack file, the hosts that come and go, and whether a restore is under way.
 import { etcdMembersOf, loadBalancerHostsOf } from "../../config/facts/topology";
 import { restoreId } from "../state/restoreProgress";
 import { rollbackMode, type RollbackMode } from "../state/rollbackProgress";
@@ -13,12 +14,12 @@ export interface Situation extends Members {
   readonly exists: boolean;
   /** Whether the stack file asks for a restore that has not replaced etcd's data yet. */
   readonly restores: boolean;
-  /** Whether it asks for a restore after which no run has verified the cluster yet. */
+  /** Whether the stack file asks for a restore after which no run has verified the cluster yet. This lasts longer than `restores`. */
   readonly isRestoring: boolean;
   readonly rollback: RollbackMode | undefined;
-  /** The names of the nodes among {@link Members.kept}, control planes first. */
+  /** The names of the nodes among {@link Members.kept}, control plane nodes first. */
   readonly nodes: readonly string[];
-  /** The roles that only one of the kept hosts has. The API is away while that host's service restarts. */
+  /** For each service, whether only one of the kept hosts runs it. The API is unavailable while such a service restarts. */
   readonly isAlone: Readonly<Record<"apiServer" | "etcd" | "loadBalancer", boolean>>;
 }
 
@@ -49,7 +50,7 @@ export function situationOf(state: StackState, wanted: Wanted): Situation {
   };
 }
 
-/** The versions that the control planes and the members of an external etcd have. */
+/** Returns the versions that the control plane nodes and the members of an external etcd have. */
 export function runningVersions({
   state,
   kept,

@@ -1,12 +1,12 @@
-// A plan as plain text and as Markdown. The commands use it too, so it loads nothing of Pulumi.
+// Prints a plan as plain text and as Markdown. The CLI uses it too, so it must not load Pulumi's library.
 import { objectionText, type Objection } from "../../config/common/failure";
 import { printableLine } from "../text/printable";
 import type { Plan } from "./plan";
 
-/** How the line about a cluster that has left the program begins. */
+/** The beginning of the line about a cluster that was removed from the Pulumi program. */
 export const wholeCluster = "ERASE THE WHOLE CLUSTER";
 
-/** The lines after "This run will". */
+/** Returns the lines after "This run will". If nothing restarts, a last line says so. */
 function linesOf({ actions, behind = [] }: Plan): string[] {
   const restartsNothing = actions.every(
     ({ kind, text, restarts, mayRestart }) =>
@@ -28,13 +28,13 @@ function linesOf({ actions, behind = [] }: Plan): string[] {
   ];
 }
 
-/** What the run will do. @param isNamed whether there are several clusters to tell apart. */
+/** Says what the run will do. With `isNamed`, the heading names the cluster, for a stack that has several. */
 export function planText(plan: Plan, isNamed = false): string {
   const heading = isNamed ? `In the cluster ${plan.cluster}, this run will` : "This run will";
   return [heading, ...linesOf(plan).map((line) => `  ${line}`)].join("\n");
 }
 
-/** Why the run does not begin. */
+/** Says why the run does not begin. */
 export function refusalText({ cluster, refusals }: Plan): string {
   const reasons = refusals.map((refusal) => objectionText(refusal).replaceAll(/^/gm, "  "));
   return [
@@ -43,25 +43,25 @@ export function refusalText({ cluster, refusals }: Plan): string {
   ].join("\n");
 }
 
-/** A span of code that is a word of its own, so that no link or other backtick before it can take its first backtick; or markup. */
+/** Matches a code span or one character of markup. The span must follow a space, so that no link or other backtick can take its first backtick. */
 const codeOrMarkup = /(?<=^|\s\(?)`[^`]+`(?!`)|[\\`*_<>[\]|~#&]|(?<![a-z\d])@/gi;
 
-/** An automatic link would swallow the backslash before a tag, and no backslash stops a mention: only a zero-width space does. */
+/** A backslash cannot escape these two: an automatic link would swallow it before a tag, and only a zero-width space stops a mention. */
 const replacements: Readonly<Record<string, string>> = { "<": "&lt;", "@": "@&#8203;" };
 
-/** A text as one line of Markdown, whose only markup is code. It may quote the cluster, and bots obey a line such as `/close`. */
+/** Escapes a text as one line of Markdown, whose only markup is code. The text may quote the cluster, and bots obey a line such as `/close`. */
 function escaped(text: string): string {
   return printableLine(text).replaceAll(codeOrMarkup, (match) =>
     match.length > 1 ? match : (replacements[match] ?? `\\${match}`),
   );
 }
 
-/** Lines as a list in Markdown. An indented line is an item below the one before. */
+/** Writes lines as a Markdown list. An indented line becomes an item below the line before. */
 export function markdownList(lines: readonly string[]): string {
   return lines.map((line) => escaped(line).replace(/^ */, "$&- ")).join("\n");
 }
 
-/** The whole plan, for a pull request. */
+/** Writes the whole plan, for a comment on a pull request. */
 export function planMarkdown(plan: Plan): string {
   const objections = (heading: string, items: readonly Objection[]): string[] =>
     items.length === 0

@@ -1,5 +1,8 @@
-// Makes setting the stack file back a way out (docs/develop/design.md#setting-the-stack-file-back). Pulumi keeps the inputs of a step's last
-// success. A step that has failed halfway would therefore not run for the former file, and its changes would stay.
+// Lets the user undo a failed run by reverting the stack file (docs/develop/design.md#setting-the-stack-file-back).
+//
+// Pulumi keeps the inputs of a step's last success. If an update from A to B fails halfway and the user goes back to A, Pulumi sees no
+// change, and the half-made B would stay. So each run records a digest of what it asks of each part (a host, the cluster or the add-ons),
+// once when it begins and once when it ends. Where the two records differ, a later run that asks for something else repeats the part's steps.
 import { sha256Of } from "../../config/common/sha256";
 import { forwardedPortsOf } from "../../config/facts/forwardedPorts";
 import {
@@ -16,21 +19,21 @@ import type { Wanted } from "./wanted";
 
 /** What the runs since the last successful one mean for this run. */
 export interface Unfinished {
-  /** The parts that such a run may have changed halfway. */
+  /** The parts that an unfinished run may have changed halfway. */
   readonly parts: ReadonlySet<string>;
-  /** The parts whose steps run once more, because that run has asked for something else than this one. */
+  /** The parts whose steps run again, because the unfinished run asked for something other than this run does. */
   readonly repeated: ReadonlySet<string>;
-  /** The repeated parts of which this run asks what the last successful run has asked. */
+  /** The repeated parts for which the stack file is back at what the last successful run asked. */
   readonly setBack: ReadonlySet<string>;
   /** What this run records. */
   readonly next: { readonly begun: RunRecord; readonly ended: RunRecord };
 }
 
 /**
- * Finds the parts that have to run once more.
+ * Finds the parts whose steps have to run again.
  *
- * @param asked see {@link askedOf}.
- * @param postponed parts that cannot run now. They stay unfinished for a later run.
+ * @param asked the digest of what this run asks of each part: see {@link askedOf}.
+ * @param postponed the parts that cannot run now. They stay unfinished for a later run.
  */
 export function unfinishedOf(
   { begun, ended }: Runs,
@@ -38,6 +41,7 @@ export function unfinishedOf(
   postponed: readonly string[] = [],
 ): Unfinished {
   const before = begun ?? { asked: {}, repeats: {}, count: 0 };
+  // A repetition is pending if a run has begun it, and no run has ended since.
   const isPending = (part: string): boolean => before.repeats[part] !== ended?.repeats[part];
   const parts = Object.keys(asked).filter(
     (part) => begun !== undefined && (before.asked[part] !== ended?.asked[part] || isPending(part)),
@@ -50,6 +54,7 @@ export function unfinishedOf(
     ...Object.entries(before.repeats).filter(([part]) => part in asked),
     ...newlyRepeated.map((part) => [part, count] as const),
   ]);
+  // A postponed part gets different marks in the two records, so that the next run still finds it unfinished.
   const recordWith = (mark: string): RunRecord => ({
     asked: { ...asked, ...Object.fromEntries(postponed.map((part) => [part, mark])) },
     repeats,
@@ -64,12 +69,12 @@ export function unfinishedOf(
   };
 }
 
-/** The digests of what a stack file asks of each part. A setting counts for every part, unless it is known not to concern it. */
+/** Returns a digest of what a stack file asks of each part. A setting counts for every part, unless it is blanked out here with `none`. */
 export function askedOf(wanted: Wanted): RunRecord["asked"] {
   const { cniManifest, secretFiles } = wanted;
   const none = undefined;
-  // The conditions of turns leave nothing on a host, and editing them is how a user goes on after a stop. The digests of
-  // earlier releases have `drainSeconds`, so its default stays in them.
+  // The conditions for disturbing a node leave nothing on a host, and editing them is how a user continues after a stop. The digests of
+  // earlier releases include `drainSeconds`, so its default stays in them.
   const rollout = {
     workersAtOnce: wanted.spec.kubernetes.rollout.workersAtOnce,
     drainSeconds: 300,

@@ -1,4 +1,4 @@
-// What a node's update means for the pods on that node.
+// Works out what a node's new settings mean for its pods: whether the node must be drained, and whether its kubelet admits other pods.
 import { isDeepStrictEqual } from "node:util";
 
 import type { Tree } from "../../config/common/tree";
@@ -15,14 +15,14 @@ export interface KubeletLimits {
 /** Whether an update needs a drained node, and which pods its kubelet will admit. */
 export interface UpdateEffects {
   readonly kind: "restart" | "drain";
-  /** Only if they change. */
+  /** The kubelet's new limits. They are only set if they change. */
   readonly kubelet?: KubeletLimits;
 }
 
 const reservations = ["kubeReserved", "systemReserved", "reservedSystemCPUs"];
 const limits = [...reservations, "maxPods", "podsPerCore", "evictionHard", "allowedUnsafeSysctls"];
 
-/** The kubelet's arguments that win over those settings, or over the policies of its managers. */
+/** Matches the kubelet's arguments that override those settings, or the policies of its CPU and memory managers. */
 const limitingArguments =
   /--(max-pods|pods-per-core|(kube|system)-reserved|reserved-(cpus|memory)|eviction-hard|allowed-unsafe-sysctls|(cpu|memory)-manager-policy)=\S*/g;
 
@@ -42,8 +42,8 @@ export function updateEffects(before: NodeUpdate, after: NodeUpdate): UpdateEffe
 }
 
 /**
- * Whether the kubelet's new settings need a drained node: its CPU or memory manager would refuse its checkpoint, or arguments decide which
- * pods it admits, which a turn does not predict.
+ * Whether the kubelet's new settings need a drained node. That is so if its CPU or memory manager would refuse its checkpoint. It is also
+ * so if arguments decide which pods it admits, because the check before a restart cannot predict their effect.
  */
 export function kubeletNeedsDrain(before: NodeUpdate, after: NodeUpdate): boolean {
   const was = kubeletSettings(before);

@@ -1,4 +1,5 @@
-// What a stack file asks for. The steps' own builders turn it into parameters, so the plan compares like with like.
+// Describes what a stack file asks for, as the plan needs it. The functions that build a step's parameters for the run also build them for
+// the plan, so the plan can compare them directly with those in the state.
 import type { RenderedCharts } from "../../config/charts/renderCharts";
 import type { NodeSpec } from "../../config/schema/spec";
 import type { StackSettings } from "../../config/settings/stackSettings";
@@ -21,36 +22,36 @@ export interface Asked
   extends Pick<StackSettings, "spec" | "lostHosts" | "logins">, PreparationFiles {
   readonly cniManifest: string | undefined;
   readonly addons: readonly Addon[];
-  /** Default: none. */
+  /** The rendered Helm charts. Default: none. */
   readonly charts?: RenderedCharts;
   /** Whether the file has a list of workers, which may be empty. */
   readonly listsWorkers: boolean;
-  /** `undefined` if a preview does not know them. */
+  /** The secret files of control plane nodes; `undefined` if a preview does not know them. */
   readonly secretFiles: ControlPlaneFiles | undefined;
   /** The digest of an existing etcd's CAs; `undefined` with another topology, and if a preview does not know them. */
   readonly etcdCas: string | undefined;
   /** The parameter `FILES` of `configure-registries`, which has passwords; `undefined` if a preview does not know them. */
   readonly registryFiles?: string | undefined;
-  /** See `encryptsSecrets`. */
+  /** Whether the API servers encrypt Secrets with a key that the stack generates. */
   readonly encryptsSecrets: boolean;
   readonly keys: KeyChange;
   readonly hasOwnCa: boolean;
-  /** Whether the user's file has the checksums of a release of etcd. Default: it has all. */
+  /** Whether the user's file has the checksums of a release of etcd. Default: it has those of all releases. */
   readonly hasChecksums?: (release: string) => boolean;
   /** Whether a text contains a value that a preview does not know. */
   readonly isUnknown: (text: string) => boolean;
   readonly now: Date;
 }
 
-/** A stack file with what follows from it. */
+/** A stack file, with the settings that follow from it. */
 export interface Wanted extends Asked, ClusterSettings {}
 
-/** Adds the profile's settings and kubeadm's. */
+/** Adds the settings of the profile and of kubeadm to a stack file. */
 export function wantedOf(asked: Asked): Wanted {
   return { ...asked, ...clusterSettings(asked.spec, asked.encryptsSecrets) };
 }
 
-/** The parameters that a node's update will get. */
+/** Returns the parameters that a node's update will get. */
 export function wantedUpdate(state: StackState, wanted: Wanted, node: NodeSpec): NodeUpdate {
   const keys = wanted.keys.next;
   if (wanted.spec.controlPlanes.some(({ name }) => name === node.name)) {
@@ -76,7 +77,7 @@ function valuesOf(state: StackState, wanted: Wanted, host: string): ControlPlane
   };
 }
 
-/** The fingerprints of secret files are made with the key of the service accounts, which every control plane has got. */
+/** The fingerprints of secret files are made with the service accounts' key, which is in the parameters of every control plane node. */
 function wantedFiles(state: StackState, wanted: Wanted, host: string): string | undefined {
   const key = state.applied(`${host}-certificates`)?.SERVICE_ACCOUNT_KEY;
   if (key === undefined || wanted.secretFiles === undefined) return undefined;

@@ -1,3 +1,4 @@
+// The warnings of a plan that belong to no subject in actions/. Each function returns a problem and its fix, and none stops the run.
 import { minor } from "semver";
 
 import { podNetworkWarnings, versionWarnings } from "../../config/checks/versionWarnings";
@@ -27,11 +28,11 @@ export function finishedSections({ state, wanted, isRestoring }: Situation): Obj
   const { former, next, hasEnded } = wanted.keys;
   const isDropped = next.replacement?.phase === "drop" && next.stage === former.stage;
   const hasAdopted = wanted.spec.adopt !== undefined && state.applied("verify") !== undefined;
-  return [
-    ...(wanted.spec.restore !== undefined && !isRestoring ? [restore] : []),
-    ...(hasAdopted ? [adopt] : []),
-    ...(wanted.spec.keys?.replace?.phase === "drop" && isDropped && hasEnded ? [replace] : []),
-  ];
+  const warnings: Objection[] = [];
+  if (wanted.spec.restore !== undefined && !isRestoring) warnings.push(restore);
+  if (hasAdopted) warnings.push(adopt);
+  if (wanted.spec.keys?.replace?.phase === "drop" && isDropped && hasEnded) warnings.push(replace);
+  return warnings;
 }
 
 /** Warns of removed entries that were in maintenance, because the removal contacts their hosts. */
@@ -63,7 +64,7 @@ export function emergencyWarnings({ wanted }: Situation): Objection[] {
   return wanted.spec.kubernetes.rollout.emergency === true ? [{ problem, fix }] : [];
 }
 
-/** Warns of a version or a setting that is at or near its end, or that kubeadm-ha does not know. */
+/** Warns of a version or a setting whose support ends soon or has ended, or that kubeadm-ha does not know. */
 export function agingWarnings({ wanted }: Situation): Objection[] {
   return versionWarnings(wanted.spec, wanted.now);
 }
@@ -85,10 +86,9 @@ export function providerWarnings({ state, wanted }: Situation): Objection[] {
   const is = wanted.kubeadm.endpoint;
   const authorities = (keys: KeyState): string =>
     keysInUse(keys, "ca").trusted.map(certificateSuffix).join(" ");
-  const changes = [
-    ...(was !== is && !wanted.isUnknown(is) ? ["endpoint"] : []),
-    ...(authorities(wanted.keys.former) === authorities(wanted.keys.next) ? [] : ["CAs"]),
-  ];
+  const changes: string[] = [];
+  if (was !== is && !wanted.isUnknown(is)) changes.push("endpoint");
+  if (authorities(wanted.keys.former) !== authorities(wanted.keys.next)) changes.push("CAs");
   const names = state.surroundings.kubernetesProviders
     .filter(
       ({ hasIdentifier, kubeconfig }) => !hasIdentifier && kubeconfig.includes(`https://${was}`),

@@ -1,19 +1,19 @@
-// How a plan words lists and differences.
+// Puts lists of hosts and differences between settings into words, for the lines of a plan.
 import { isTree } from "../../config/common/tree";
 
-/** "w1", "w1 and w2", or "w1, w2, w3, w4, w5 and 95 more". */
+/** Joins words: "w1", "w1 and w2", or "w1, w2, w3, w4, w5 and 95 more". */
 export function formatList(words: readonly string[], most = 5): string {
   const shown =
     words.length > most + 1 ? [...words.slice(0, most), `${words.length - most} more`] : words;
   return shown.length < 2 ? shown.join("") : `${shown.slice(0, -1).join(", ")} and ${shown.at(-1)}`;
 }
 
-/** "the kubelet of w1", or "the kubelets of w1 and w2, one at a time". */
+/** Names a thing on each host: "the kubelet of w1", or "the kubelets of w1 and w2, one at a time". */
 export function ofHosts(noun: string, hosts: readonly string[]): string {
   return `the ${noun}${hosts.length > 1 ? "s" : ""} of ${inTurn(hosts)}`;
 }
 
-/** The hosts, and how many of them change at a time. */
+/** Names the hosts, and how many of them change at a time. */
 export function inTurn(hosts: readonly string[], atOnce = 1): string {
   if (hosts.length < 2) return formatList(hosts);
   if (atOnce === 1) return `${formatList(hosts)}, one at a time`;
@@ -23,7 +23,7 @@ export function inTurn(hosts: readonly string[], atOnce = 1): string {
 /** Settings by their paths, such as `evictionHard.memory.available`. */
 export type Flat = Readonly<Record<string, string>>;
 
-/** The single values and the lists in a tree of settings. */
+/** Flattens a tree of settings: `{ a: { b: 1 } }` becomes `{ "a.b": "1" }`. A list becomes one value in JSON. */
 export function flattened(value: unknown, path = ""): Flat {
   if (value === undefined || value === null) return {};
   if (!isTree(value)) return { [path]: typeof value === "string" ? value : JSON.stringify(value) };
@@ -34,7 +34,7 @@ export function flattened(value: unknown, path = ""): Flat {
   );
 }
 
-/** A phrase for each setting that differs, such as `event-ttl 1h → 2h`. */
+/** Returns a phrase for each setting that differs, such as `event-ttl 1h → 2h`. */
 export function differences(before: Flat, after: Flat): string[] {
   return [...new Set([...Object.keys(after), ...Object.keys(before)])].flatMap((key) => {
     const was = before[key];
@@ -45,13 +45,13 @@ export function differences(before: Flat, after: Flat): string[] {
   });
 }
 
-/** A plan gets into pull requests and chats, and people put passwords into arguments and addresses. */
+/** Whether a value may be printed. A plan gets into pull requests and chats, and people put passwords into arguments and URLs. */
 function isShown(key: string, value = "default"): boolean {
   const mayBeSecret = /secret|password|token|auth\b|credential|header|key\b/i.test(key);
   return /^[^\s@?]{1,40}$/.test(value) && (!mayBeSecret || /^(default|true|false)$/.test(value));
 }
 
-/** The first few differences. */
+/** Joins the first few differences, and counts the rest. */
 export function summarizeChanges(changes: readonly string[]): string {
   const more = changes.length > 4 ? [`and ${changes.length - 3} more`] : [];
   return [...changes.slice(0, more.length > 0 ? 3 : 4), ...more].join(", ");

@@ -1,4 +1,4 @@
-// What all parts of a change of keys look at.
+// The inputs and messages that the files of this directory share. Together they work out how a run changes the cluster's CAs and keys.
 import type { GivenKeys } from "../../../config/clusterConfig";
 import type { Objection } from "../../../config/common/failure";
 import type { ReplaceableKey } from "../../../config/constants/keys";
@@ -9,30 +9,31 @@ import type { KeyState, KeyVersion } from "../../state/keyState";
 /** The keys that a cluster has. */
 export interface FormerKeys {
   readonly state: KeyState;
-  /** Whether a run has brought all hosts to that state. */
+  /** Whether a run has brought all hosts to `state`. */
   readonly hasEnded: boolean;
-  /** The certificate or the public key of a generated key; `undefined` if Pulumi has not created it yet. */
+  /** Returns the certificate or the public key of a generated key; `undefined` if Pulumi has not created it yet. */
   readonly generated: (name: OwnKeyName, version: KeyVersion) => string | undefined;
 }
 
 /** What the stack file says of keys. */
 export interface AskedKeys {
   readonly spec: Pick<Spec, "keys" | "etcd">;
+  /** The keys that the user provides in the secret `pki`. */
   readonly given: GivenKeys;
-  /** See `encryptsSecrets`. */
+  /** Whether the API servers encrypt Secrets with a key that the stack generates. */
   readonly encryptsSecrets: boolean;
 }
 
-/** A part of the change: the state after it, or why it cannot be made. */
+/** The result of one part of the change: the keys after it, or the reasons why it is refused. */
 export type Outcome = KeyState | Objection[];
 
-/** Whether the stack has this key, and not the user or nobody. */
+/** Whether the stack manages this key. It has no key for Secrets without encryption, and no CA for an etcd that the user runs. */
 export function isManaged(key: ReplaceableKey, { spec, encryptsSecrets }: AskedKeys): boolean {
   if (key === "encryption") return encryptsSecrets;
   return key !== "etcd/ca" || spec.etcd.topology !== "existing";
 }
 
-/** The certificate or the public key of a key; `undefined` if it is not known yet. */
+/** Returns the certificate or the public key of a key; `undefined` if it is not known yet. */
 export function publicPartOf(
   name: OwnKeyName,
   version: KeyVersion,
@@ -42,7 +43,7 @@ export function publicPartOf(
   return typeof text === "string" ? text : undefined;
 }
 
-/** The refusal of a number that is lower than the cluster's. */
+/** Builds the refusal of a counter in `keys` that is lower than the cluster's. */
 export function lowered(setting: "credentials" | "extensions", was: number): Objection {
   return {
     problem: `keys.${setting} is ${was} in the cluster, and can never go down`,
@@ -50,11 +51,11 @@ export function lowered(setting: "credentials" | "extensions", was: number): Obj
   };
 }
 
-/** The parts of fixes that name where the keys are, and how to replace them. */
+/** The phrases of fixes that say where the keys are, and how to rotate them. */
 export const whereToFind = "control planes have the cluster's files in /var/lib/kubeadm-ha/pki";
 export const toReplace = "to rotate the key, follow kubeadm-ha/docs/operate/replacing-keys.md";
 
-/** What can be wrong with a key of the secret `pki` in a running cluster. Each problem follows the path of its entry. */
+/** What can be wrong with a key of the secret `pki` in a running cluster. The caller puts the entry's path before each problem. */
 export const keyMistakes = {
   added: {
     problem: "the cluster already has a generated key",

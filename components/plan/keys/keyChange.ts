@@ -1,4 +1,4 @@
-// Works out which keys a cluster has after a run, from those that it has and from the stack file. It reads nothing but its arguments.
+// Works out which CAs and keys a cluster has after a run, from its present keys and the stack file. It reads nothing but its arguments.
 import type { Objection } from "../../../config/common/failure";
 import type { KeyState } from "../../state/keyState";
 import { lowered, type AskedKeys, type FormerKeys, type Outcome } from "./inputs";
@@ -7,9 +7,11 @@ import { withRenewals } from "./renewals";
 
 /** What a run does to a cluster's keys. */
 export interface KeyChange extends Pick<FormerKeys, "hasEnded"> {
+  /** The keys before this run. */
   readonly former: KeyState;
+  /** The keys after this run. */
   readonly next: KeyState;
-  /** If there is any, the run must not begin. */
+  /** If there is any refusal, the run must not begin. */
   readonly refusals: readonly Objection[];
 }
 
@@ -21,12 +23,13 @@ export function keyChangeOf(former: FormerKeys, asked: AskedKeys): KeyChange {
     const outcome = change(next, former, asked);
     if (Array.isArray(outcome)) refusals.push(...outcome);
     else next = outcome;
-    // What follows would only report the consequences of this mistake.
+    // The remaining parts would only report the consequences of this mistake.
     if (refusals.length > 0) break;
   }
   return { former: former.state, next, hasEnded: former.hasEnded, refusals };
 }
 
+/** Applies `keys.credentials`. A higher number, like a new CA, gives the stack a kubeconfig of its own, which can be revoked. */
 function withCredentials(state: KeyState, _: FormerKeys, { spec }: AskedKeys): Outcome {
   const credentials = spec.keys?.credentials ?? 1;
   if (credentials < state.credentials) return [lowered("credentials", state.credentials)];

@@ -2,12 +2,12 @@ import { createPublicKey, X509Certificate } from "node:crypto";
 
 import { sha256Of } from "../../../config/common/sha256";
 
-/** The SHA-256 of a public key (SPKI) in DER. @param publicPart the key or its certificate, in PEM. */
+/** Returns the SHA-256 of a public key (SPKI) in DER. `publicPart` is the key or its certificate, in PEM. */
 export function publicKeyDigest(publicPart: string): string {
   return sha256Of(createPublicKey(publicPart).export({ type: "spki", format: "der" }));
 }
 
-/** The SHA-256 of a certificate in DER. */
+/** Returns the SHA-256 of a certificate in DER. */
 export function certificateDigest(certificate: string): string {
   return sha256Of(new X509Certificate(certificate).raw);
 }

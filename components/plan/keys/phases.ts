@@ -1,4 +1,5 @@
-// Takes a replacement of keys from one phase to the next, or back.
+// Takes a rotation of keys from one phase to the next, or back. Each phase is one run: in `trust` hosts accept the old and the new keys,
+// in `switch` they sign with the new keys, and `drop` removes the old keys.
 import type { GivenKey } from "../../../config/clusterConfig";
 import type { Objection } from "../../../config/common/failure";
 import {
@@ -15,7 +16,7 @@ import { publicKeyDigest } from "./keyDigests";
 
 const phases = ["none", ...replacementPhases] as const;
 
-/** Applies `keys.replace`. Only neighboring phases work together, so each must have reached all hosts before another one begins. */
+/** Applies `keys.replace`. Only hosts in neighboring phases work together, so each phase must reach all hosts before another one begins. */
 export function withPhase(state: KeyState, former: FormerKeys, asked: AskedKeys): Outcome {
   const { replacement } = state;
   const wanted = asked.spec.keys?.replace;
@@ -46,6 +47,7 @@ export function withPhase(state: KeyState, former: FormerKeys, asked: AskedKeys)
   const phase = wanted?.phase ?? "none";
   if (phase === replacement.phase) return state;
   const position = phases.indexOf(replacement.phase);
+  // A phase that has not reached all hosts can only be finished, or taken back to the phase before it.
   const allowed = former.hasEnded
     ? [phases[position + 1], phases[position - 1]]
     : [replacement.from];
@@ -54,6 +56,7 @@ export function withPhase(state: KeyState, former: FormerKeys, asked: AskedKeys)
     : [skippedPhaseRefusal(replacement, former.hasEnded)];
 }
 
+/** Begins a rotation with the phase `trust`. It refuses a new key that the cluster has, or has had. */
 function beginRotation(
   state: KeyState,
   keys: readonly ReplaceableKey[],
@@ -98,7 +101,7 @@ function enterPhase(
 ): KeyState {
   const { keys, next } = replacement;
   const { added } = state.secretKeys;
-  // Every API server can read with a key that was added earlier, also if its replacement was called off.
+  // Every API server can decrypt with a key that was added earlier, even if that rotation was called off.
   const writer = phase === "switch" || phase === "drop" ? added : added - 1;
   const moved = {
     ...state,

@@ -1,4 +1,5 @@
-// Gives CAs new certificates for the keys that they have, and refuses every other change of the secret `pki`.
+// Works out which CAs get a new certificate for their present key. Outside a rotation, every other change of the secret `pki`, in which
+// the user can provide keys, is refused.
 import { X509Certificate } from "node:crypto";
 
 import type { GivenKey } from "../../../config/clusterConfig";
@@ -16,7 +17,7 @@ import {
 } from "./inputs";
 import { certificateDigest, publicKeyDigest } from "./keyDigests";
 
-/** Compares the secret `pki` with the newest keys, accepts its renewed certificates, and extends the generated CAs. */
+/** Compares the secret `pki` with the cluster's newest keys, accepts renewed certificates in it, and applies `keys.extensions`. */
 export function withRenewals(state: KeyState, former: FormerKeys, asked: AskedKeys): Outcome {
   const { spec, given } = asked;
   const extensions = spec.keys?.extensions ?? 0;
@@ -30,11 +31,14 @@ export function withRenewals(state: KeyState, former: FormerKeys, asked: AskedKe
     const current = publicPartOf(name, newest, former);
     const key = given.get(name);
     const mistake = mistakeIn(name, key, newest, current);
-    if (mistake) refusals.push(mistake);
-    else if (name === "sa") continue;
-    else if (key === undefined ? isExtended : isRenewed(key, current)) {
-      versions[name] = { ...newest, renewal, ...(key && { given: key }) };
+    if (mistake) {
+      refusals.push(mistake);
+      continue;
     }
+    // The service accounts' key has no certificate.
+    if (name === "sa") continue;
+    const getsCertificate = key === undefined ? isExtended : isRenewed(key, current);
+    if (getsCertificate) versions[name] = { ...newest, renewal, ...(key && { given: key }) };
   }
   if (refusals.length > 0) return refusals;
   if (ownKeyNames.every((name) => versions[name] === state.versions[name])) {
@@ -55,7 +59,7 @@ function isRenewed({ publicPart }: GivenKey, current: string | undefined): boole
   return certificateDigest(publicPart) !== certificateDigest(current);
 }
 
-/** @param current the certificate or the public key of the cluster's key. */
+/** Checks a key of the secret `pki` against `current`, which is the certificate or the public key that the cluster has. */
 function mistakeIn(
   name: OwnKeyName,
   key: GivenKey | undefined,
@@ -80,7 +84,7 @@ function mistakeIn(
   });
 }
 
-/** What the certificates that a CA has issued say of it. Node.js does not show the key identifier, so it is found by its OID in the DER. */
+/** Returns a CA's subject and key identifier, by which its certificates name it. Node.js hides the identifier, so its OID is searched in the DER. */
 function issuerOf(certificate: string): string {
   const { subject, raw } = new X509Certificate(certificate);
   const offset = raw.indexOf("0603551d0e04", 0, "hex") + 6;

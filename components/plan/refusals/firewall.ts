@@ -1,4 +1,5 @@
-// A host that leaves needs its connections until it is drained. The other hosts only go on admitting an address that they have listed before.
+// A host that is removed needs its connections until it is drained. The firewalls of the other hosts only keep admitting it if they have
+// listed its address before. So new rules must not come in the same run as the removal of a host that is not listed.
 import type { Objection } from "../../../config/common/failure";
 import { configOfHost } from "../../../config/facts/formerLoadBalancer";
 import { firewallParameters, hasFirewall, isTrusted } from "../../render/hosts/firewall";
@@ -8,6 +9,7 @@ import { formatList } from "../words";
 /** Refuses new rules that would cut off a host which the same run removes. */
 export function firewallRefusals({ state, wanted, kept, erased }: Situation): Objection[] {
   if (erased.length === 0 || !hasFirewall(wanted.spec)) return [];
+  // For each host that gets new rules, these are the addresses that it has admitted so far.
   const admittedLists = kept.flatMap((entry) => {
     const before = state.applied(`${entry.host.name}-firewall`);
     if (before?.RULES === firewallParameters(entry, configOfHost(wanted, entry)).RULES) return [];

@@ -1,4 +1,4 @@
-// Refuses changes of the settings that a running cluster cannot change, and of its component's parent.
+// Refuses changes that a running cluster cannot make, such as another pod subnet or pod network, or another parent of its Pulumi component.
 import { minor } from "semver";
 
 import type { Objection } from "../../../config/common/failure";
@@ -7,13 +7,13 @@ import { networkCheckParameters } from "../../render/kubernetes/networkCheck";
 import { clusterType } from "../../state/urns";
 import type { Situation } from "../situation";
 
-/** The last `check-members` that passed has compared its settings with the cluster's record. */
+/** Compares the fixed settings with those of the last `check-members`, which has checked them against the cluster's own record. */
 export function fixedSettingRefusals(situation: Situation): Objection[] {
   const { state, wanted } = situation;
   const checked = state.applied("check-members") ?? state.applied("init") ?? {};
   const was = settingsIn(checked.SETTINGS);
   const is = settingsIn(fixedSettings(wanted.kubeadm, wanted.spec.etcd.topology));
-  // `endpointRefusals` judges it.
+  // The endpoint can move, and `endpointRefusals` checks that.
   is.delete("endpoint");
 
   const [before, after] = ciliumSettings(situation);
@@ -37,7 +37,7 @@ export function fixedSettingRefusals(situation: Situation): Objection[] {
   ];
 }
 
-/** Only the cluster knows whether the user has already changed Cilium's encryption by hand. */
+/** Warns of a change of Cilium's encryption. It is no refusal, because only the cluster knows whether the user has made it by hand already. */
 export function encryptionWarnings(situation: Situation): Objection[] {
   const [before, after] = ciliumSettings(situation);
   if (after?.routing !== "tunnel" || (before ?? after).encryption === after.encryption) return [];
@@ -50,7 +50,7 @@ export function encryptionWarnings(situation: Situation): Objection[] {
   ];
 }
 
-/** A Node gets its pod ranges when it is created, and never a second one later. */
+/** Refuses to add or remove IPv6. A Node gets its pod ranges when it is created, and never a second range later. */
 function dualStackRefusals(
   was: ReadonlyMap<string, string>,
   is: ReadonlyMap<string, string>,
@@ -79,7 +79,7 @@ function settingsIn(lines = ""): Map<string, string> {
   );
 }
 
-/** What `check-members` has accepted of the pod network, if the add-ons have installed that network since. */
+/** Returns the pod network that `check-members` has accepted, if the step `addons` has installed that network since. */
 function installedNetwork({ state }: Situation): { plugin?: string; cilium?: string } {
   const { NETWORK_PLUGIN: plugin = "", CILIUM_SETTINGS: cilium = "" } =
     state.applied("check-members") ?? {};
@@ -93,7 +93,7 @@ function isBuiltInPlugin(plugin: string): boolean {
 
 type CiliumSettings = Record<"version" | "routing" | "replaceKubeProxy" | "encryption", string>;
 
-/** Cilium's settings in the cluster, and those in the stack file; `undefined` for another pod network. */
+/** Returns Cilium's settings in the cluster, and then those in the stack file. Each is `undefined` with another pod network. */
 function ciliumSettings(situation: Situation): (CiliumSettings | undefined)[] {
   const { effective, cniManifest } = situation.wanted;
   const { CILIUM_SETTINGS } = networkCheckParameters(effective, cniManifest);
@@ -104,7 +104,7 @@ function ciliumSettings(situation: Situation): (CiliumSettings | undefined)[] {
   });
 }
 
-/** Whether a change to or from the user's own network works depends on what the user has done, so `check-members` judges it. */
+/** Refuses a switch between flannel and Cilium. A switch to or from the user's own network is left to `check-members`, which sees the cluster. */
 function podNetworkRefusals(situation: Situation): Objection[] {
   const { plugin: was } = installedNetwork(situation);
   const { plugin: is } = situation.wanted.spec.network.cni;
@@ -130,7 +130,7 @@ function ciliumVersionRefusals(situation: Situation): Objection[] {
   ];
 }
 
-/** Refuses a component with another parent and no alias. To Pulumi it is a new cluster, and the former one is to be erased. */
+/** Refuses a component with another parent and no alias. Pulumi would take it for a new cluster, and erase the existing one. */
 export function parentRefusals({ state }: Situation): Objection[] {
   const { unaliasedUrn: urn } = state.surroundings;
   if (urn === undefined) return [];

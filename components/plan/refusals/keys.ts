@@ -1,11 +1,11 @@
-// Refuses what does not go together with a replacement of keys.
+// Refuses changes that do not go together with a rotation of keys: hosts in maintenance, an upgrade, and a restore.
 import type { Objection } from "../../../config/common/failure";
 import { hostsOf } from "../../../config/facts/topology";
 import { isUnderWay } from "../../state/keyState";
 import type { Situation } from "../situation";
 import { formatList } from "../words";
 
-/** Each phase must reach all hosts, and an upgrade's kubeadm would take the second CA out of the kubeconfigs. */
+/** Each phase of a rotation must reach all hosts. In an upgrade, kubeadm would take the second CA out of the kubeconfigs. */
 export function keyRefusals({ state, wanted, restores }: Situation): Objection[] {
   const { spec, keys } = wanted;
   const { former, next, hasEnded } = keys;

@@ -1,4 +1,5 @@
-// Refuses versions that the workers' kubelets cannot change to, or cannot work with. As in versions.ts, only steps that have succeeded count.
+// Refuses versions that the workers' kubelets cannot change to, or cannot work with. A worker's version is that of its last update that
+// succeeded.
 import { minor } from "semver";
 
 import type { Objection } from "../../../config/common/failure";
@@ -11,13 +12,14 @@ import { formatList } from "../words";
 
 /** Workers that have the same version, and are in the same pool or in none. */
 interface WorkerGroup {
+  /** The workers' names, as a list in words. */
   readonly hosts: string;
   readonly pool: string | undefined;
   readonly running: string;
   readonly wanted: string;
 }
 
-/** A restore may come with reinstalled machines, whose versions only their preflights know. */
+/** Checks the workers' versions. A restore is not checked: it may come with reinstalled machines, whose versions only their preflights know. */
 export function kubeletRefusals(situation: Situation): Objection[] {
   if (situation.isRestoring) return [];
   return groupsOf(situation).flatMap((group) => [
@@ -34,12 +36,14 @@ function groupsOf({ state, kept, wanted: { spec } }: Situation): WorkerGroup[] {
     if (running === undefined || !names.has(name)) return [];
     return [{ name, pool, running, wanted: specOfHost(spec, worker).kubernetes.version }];
   });
-  return groupBy(workers, ({ pool, running }) => `${running} ${pool ?? ""}`).flatMap(([, all]) =>
-    all.slice(0, 1).map((one) => ({ ...one, hosts: formatList(all.map(({ name }) => name)) })),
-  );
+  const groups = groupBy(workers, ({ pool, running }) => `${running} ${pool ?? ""}`);
+  return groups.flatMap(([, group]) => {
+    const [first] = group;
+    return first ? { ...first, hosts: formatList(group.map(({ name }) => name)) } : [];
+  });
 }
 
-/** An older `kubernetes.version` is judged in rollback.ts. A kubelet can only go back together with the control planes, and as far as they do. */
+/** A kubelet can only go back together with the control plane, and only as far. rollback.ts checks an older `kubernetes.version`. */
 function downgradeRefusals({ wanted: { spec } }: Situation, group: WorkerGroup): Objection[] {
   const { hosts, pool = "", running, wanted } = group;
   if (minor(wanted) >= minor(running) || minor(wanted) === minor(spec.kubernetes.version))
@@ -53,8 +57,8 @@ function downgradeRefusals({ wanted: { spec } }: Situation, group: WorkerGroup):
 }
 
 /**
- * The control planes are upgraded first, so the kubelets that run now must fit them. Once they have their version, nothing is refused: a
- * worker that returns from a long maintenance must be able to catch up.
+ * The control plane is upgraded first, so the kubelets that run now must fit its new version. Once it has that version, nothing is refused:
+ * a worker that returns from a long maintenance must be able to catch up.
  */
 function skewRefusals(
   { state, wanted: { spec } }: Situation,

@@ -8,15 +8,15 @@ import { formatList } from "../words";
 const restoreInstead =
   "If the old machines are lost, set `gone: true` in their entries, and add a `restore` (kubeadm-ha/docs/repair/disaster-recovery.md)";
 
-/** The refusals that follow from the old and the new lists of hosts. A restore needs no member that runs. */
+/** Compares the old and the new lists of hosts. A restore needs no running member, so it may replace them all. */
 export function memberRefusals(situation: Situation): Objection[] {
   const [first] = [...noControlPlaneStays(situation), ...etcdLosesQuorum(situation)];
   return [...(first && !situation.isRestoring ? [first] : []), ...missingWorkers(situation)];
 }
 
 /**
- * The members for which `isWanted` holds. Those that a failed run has removed do not count as leaving, and neither do those that it has
- * added, so that the former file is not refused.
+ * Finds the members that match `isWanted`, and sorts them by whether the stack file still lists them. A member only counts as leaving if a
+ * run has verified it: hosts that a failed run has added or removed must not make the plan refuse the previous stack file.
  */
 function stayingAndLeaving(
   { state, wanted }: Situation,
@@ -39,7 +39,7 @@ function stayingAndLeaving(
   };
 }
 
-/** The runs in which so many members of etcd can be replaced. */
+/** Advises how to replace the members of an etcd of this size without losing its quorum. */
 function safeReplacementAdvice(members: number): string {
   const spare = members - majorityOf(members);
   return spare > 0
@@ -47,7 +47,7 @@ function safeReplacementAdvice(members: number): string {
     : "first add hosts until etcd has three members, and then replace one in each run";
 }
 
-/** New control planes join through the load balancer, which only leads to those of the stack file. */
+/** One control plane node must stay: new nodes join through the load balancer, which only leads to the nodes of the stack file. */
 function noControlPlaneStays(situation: Situation): Objection[] {
   const { staying, leaving } = stayingAndLeaving(situation, ({ role }) => role === "control-plane");
   if (staying.length > 0 || leaving.length === 0) return [];

@@ -1,4 +1,4 @@
-// Refuses what would keep a restore from completing, or from being finished.
+// Refuses edits of the stack file that would keep a restore of etcd from succeeding, or from being finished.
 import { minor } from "semver";
 
 import type { Objection } from "../../../config/common/failure";
@@ -9,7 +9,7 @@ import { namesOf } from "../members";
 import { runningVersions, type Situation } from "../situation";
 import { formatList } from "../words";
 
-/** Other edits follow a restore in the same run. These few cannot. */
+/** Most edits can be made in the same run as a restore. This refuses the few that cannot. */
 export function restoreRefusals(situation: Situation): Objection[] {
   if (situation.wanted.spec.restore === undefined) return abandonedRestore(situation);
   if (!situation.restores) return [];
@@ -18,6 +18,7 @@ export function restoreRefusals(situation: Situation): Objection[] {
   );
 }
 
+/** Refuses to remove the section `restore` while its restore has begun and has not ended. */
 function abandonedRestore(situation: Situation): Objection[] {
   const { state, kept } = situation;
   const { RESTORE: id } = acceptedSource(state);
@@ -33,7 +34,7 @@ function abandonedRestore(situation: Situation): Objection[] {
   ];
 }
 
-/** Each host takes part once in a restore, so the hosts would keep the roles of the first attempt. */
+/** Refuses another snapshot or host for a restore that has begun. Each host takes part once, and would keep its role of the first attempt. */
 function otherSource(situation: Situation): Objection[] {
   const { spec } = situation.wanted;
   const { RESTORE, FROM, HOST_NAME } = acceptedSource(situation.state);
@@ -47,7 +48,7 @@ function otherSource(situation: Situation): Objection[] {
   ];
 }
 
-/** A restore is accepted in the middle of an upgrade. */
+/** Refuses a new minor version. If a host has that version already, an upgrade was interrupted, and the restore is accepted. */
 function minorUpgrade(situation: Situation): Objection[] {
   const check = (setting: string, version: string, running: readonly string[]): Objection[] => {
     if (running.length === 0 || running.some((present) => minor(present) >= minor(version)))
@@ -69,7 +70,7 @@ function minorUpgrade(situation: Situation): Objection[] {
   ];
 }
 
-/** A restore only stops the members of the stack file. */
+/** Refuses to remove a quorum of etcd's members. A restore only stops the members in the stack file, so the others would keep running. */
 function removedQuorum({ state, erased, wanted: { spec } }: Situation): Objection[] {
   const members = state.hosts.filter(({ role, isMember }) => isMember && hasEtcd(role, spec));
   const removed = members.filter((host) => erased.includes(host)).map(({ name }) => name);
@@ -82,7 +83,7 @@ function removedQuorum({ state, erased, wanted: { spec } }: Situation): Objectio
   ];
 }
 
-/** API servers only get other addresses of etcd with their update, which needs a working API. */
+/** Refuses new addresses for all etcd hosts. API servers only learn them in their update, which needs a working API. */
 function movedEtcd({ state, kept, wanted }: Situation): Objection[] {
   const { spec } = wanted;
   const knownAddresses = state.hosts.flatMap(
@@ -101,7 +102,7 @@ function movedEtcd({ state, kept, wanted }: Situation): Objection[] {
   ];
 }
 
-/** The new control plane would write Secrets with a key that the others only get after their return. */
+/** Refuses to begin encrypting on a new node. It would write Secrets with a key that the other nodes only get after their return. */
 function newEncryption({ state, kept, wanted }: Situation): Objection[] {
   const survivors = namesOf(kept, "control-plane");
   const first = restoredMember(wanted.spec) ?? "";

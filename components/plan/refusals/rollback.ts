@@ -1,5 +1,5 @@
-// Refuses an older minor version, unless it is a confirmed rollback that can be completed. As in versions.ts, only steps that have
-// succeeded count.
+// Refuses an older minor version of Kubernetes, unless the user has confirmed a rollback that can be completed. A host's version is that of
+// its last update that succeeded.
 import { compare, minor } from "semver";
 
 import type { Objection } from "../../../config/common/failure";
@@ -15,14 +15,14 @@ import { formatList } from "../words";
 
 const page = "kubeadm-ha/docs/operate/rollback.md";
 
-/** What stands against a rollback, and against the removal of its section. */
+/** Lists what stands against a rollback, or against the removal of the section `kubernetes.rollback`. */
 export function rollbackRefusals(situation: Situation): Objection[] {
   return [olderVersion, unfinishedRestore, newFirstNode, newKeys, newerAddons, olderEtcd].flatMap(
     (check) => check(situation),
   );
 }
 
-/** The highest version of the control planes, if it is of a later minor version than the stack file's. */
+/** Returns the highest version on the control plane nodes, if its minor version is later than the stack file's. */
 export function newerVersion(situation: Situation): string | undefined {
   const highest = runningVersions(situation).kubernetes.sort(compare).at(-1);
   const { version } = situation.wanted.spec.kubernetes;
@@ -53,7 +53,7 @@ function olderVersion(situation: Situation): Objection[] {
   ];
 }
 
-/** The rest of a restore has the usual order, in which the API servers would go back before the kubelets, and without a check. */
+/** Refuses a rollback in the middle of a restore, whose remaining steps would take the API servers back before the kubelets, unchecked. */
 function unfinishedRestore(situation: Situation): Objection[] {
   const { state, kept, wanted, isRestoring, restores } = situation;
   const { kubernetes, restore } = wanted.spec;
@@ -69,7 +69,7 @@ function unfinishedRestore(situation: Situation): Objection[] {
   ];
 }
 
-/** New control planes join last, and the first one of the stack file must check the rollback and try kube-proxy before. */
+/** The first control plane node of the stack file checks the rollback and tries kube-proxy. A new node cannot, because it joins last. */
 function newFirstNode({ rollback, nodes, wanted }: Situation): Objection[] {
   const { name } = firstControlPlaneOf(wanted.spec);
   if (rollback !== "in-turns" || nodes.includes(name)) return [];
@@ -81,7 +81,7 @@ function newFirstNode({ rollback, nodes, wanted }: Situation): Objection[] {
   ];
 }
 
-/** New keys must reach the control planes before the workers. */
+/** New keys must reach the control plane before the workers, and a rollback goes in the opposite order. */
 function newKeys({ rollback, wanted: { keys } }: Situation): Objection[] {
   if (rollback === undefined || keys.next.stage === keys.former.stage) return [];
   return [
@@ -92,7 +92,7 @@ function newKeys({ rollback, wanted: { keys } }: Situation): Objection[] {
   ];
 }
 
-/** Add-ons are applied at the end of the run, which would fail there. */
+/** Refuses objects that the older version does not serve. Add-ons are applied last, so the run would only fail at its end. */
 function newerAddons({ rollback, wanted }: Situation): Objection[] {
   if (rollback === undefined) return [];
   const { version } = wanted.spec.kubernetes;
@@ -108,7 +108,7 @@ function newerAddons({ rollback, wanted }: Situation): Objection[] {
   });
 }
 
-/** Without the section, a stacked etcd would follow the version of Kubernetes again. versions.ts judges an external etcd. */
+/** Without the section `rollback`, a stacked etcd would get the older Kubernetes' etcd version. versions.ts checks an external etcd. */
 function olderEtcd({ state, kept, wanted: { spec }, isRestoring }: Situation): Objection[] {
   const from = state.applied("check-members")?.ROLLBACK_FROM;
   const release = wantedEtcdRelease(spec);

@@ -1,5 +1,5 @@
-// Refuses versions that the members cannot change to. Only steps that have succeeded count: whether a failed step has upgraded its host
-// is for the hosts to judge, or a failed upgrade that was rolled back could never be given up.
+// Refuses versions of Kubernetes and etcd that the members cannot change to. Only steps that have succeeded count here. The hosts check
+// for themselves what a failed step has upgraded, because otherwise a failed upgrade that was undone could never be given up.
 import { compare, lt, minor } from "semver";
 
 import type { Objection } from "../../../config/common/failure";
@@ -10,10 +10,10 @@ import { pendingIntermediate } from "../../state/intermediateEtcd";
 import { runningVersions, type Situation } from "../situation";
 import { newerVersion } from "./rollback";
 
-/** A restore may come with reinstalled machines, whose versions only their preflights know. */
+/** Checks the wanted versions. A restore is not checked: it may come with reinstalled machines, whose versions only their preflights know. */
 export function versionRefusals(situation: Situation): Objection[] {
   if (situation.isRestoring) return [];
-  // rollback.ts refuses that. The confirmation that it asks for also lets etcd keep its version.
+  // rollback.ts refuses an unconfirmed older version. The confirmation that it asks for also lets etcd keep its version.
   if (!situation.wanted.spec.kubernetes.rollback && newerVersion(situation)) return [];
   return [
     ...kubernetesRefusals(situation),
