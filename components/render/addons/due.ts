@@ -22,8 +22,8 @@ export function dueAddons(
   const allBecause = reasonForAll(state, spec);
   const known = appliedAddons(state).summaries.filter(({ bootstrap }) => !bootstrap);
   const isDue = ({ digest }: AddonSummary): boolean =>
-    allBecause !== undefined || !known.some((one) => one.digest === digest);
-  return { addons: wanted.filter((one) => !one.bootstrap && isDue(one)), allBecause };
+    allBecause !== undefined || !known.some((addon) => addon.digest === digest);
+  return { addons: wanted.filter((addon) => !addon.bootstrap && isDue(addon)), allBecause };
 }
 
 /** Whether the step `apply-manifests` is sure to run. It also runs for another login, and for new keys or replicas of metrics-server. */
@@ -45,16 +45,23 @@ export function mustApplyManifests(
 
 /** The charts that are uninstalled. One that becomes a bootstrap is not, and neither is one that moves to another namespace. */
 export function removedReleases(
-  former: readonly AddonSummary[],
+  previous: readonly AddonSummary[],
   wanted: readonly AddonSummary[],
 ): AddonSummary[] {
-  const isAmong = (all: readonly AddonSummary[], { release, namespace }: AddonSummary): boolean =>
-    all.some((one) => one.release?.name === release?.name && one.namespace === namespace);
-  const stays = (gone: AddonSummary): boolean =>
-    isAmong(wanted, gone) ||
-    wanted.some((one) => one.bootstrap && one.name === gone.name) ||
-    wanted.some((one) => one.release?.name === gone.release?.name && !isAmong(former, one));
-  return former.filter((one) => one.release !== undefined && !one.bootstrap && !stays(one));
+  const isAmong = (
+    addons: readonly AddonSummary[],
+    { release, namespace }: AddonSummary,
+  ): boolean =>
+    addons.some((addon) => addon.release?.name === release?.name && addon.namespace === namespace);
+  const stays = (chart: AddonSummary): boolean =>
+    isAmong(wanted, chart) ||
+    wanted.some((addon) => addon.bootstrap && addon.name === chart.name) ||
+    wanted.some(
+      (addon) => addon.release?.name === chart.release?.name && !isAmong(previous, addon),
+    );
+  return previous.filter(
+    (addon) => addon.release !== undefined && !addon.bootstrap && !stays(addon),
+  );
 }
 
 function reasonForAll(state: StackState, spec: Spec): DueAddons["allBecause"] {

@@ -29,7 +29,7 @@ export interface ServingCertificate {
 export function metricsServerManifest(nodes: number, tls: ServingCertificate): string {
   return yamlDocuments([
     { apiVersion: "v1", kind: "ServiceAccount", metadata },
-    ...accessRules(),
+    ...rbacObjects(),
     {
       apiVersion: "v1",
       kind: "Secret",
@@ -62,14 +62,14 @@ export function metricsServerManifest(nodes: number, tls: ServingCertificate): s
   ]);
 }
 
-function accessRules(): object[] {
+function rbacObjects(): object[] {
   const apiGroup = "rbac.authorization.k8s.io";
   const apiVersion = `${apiGroup}/v1`;
   const read = ["get", "list", "watch"];
-  const binding = (kind: string, role: string, own: object): object => ({
+  const binding = (kind: string, role: string, identity: object): object => ({
     apiVersion,
     kind: `${kind}Binding`,
-    metadata: { ...own, labels },
+    metadata: { ...identity, labels },
     roleRef: { apiGroup, kind, name: role },
     subjects: [{ kind: "ServiceAccount", name, namespace }],
   });
@@ -107,7 +107,7 @@ function accessRules(): object[] {
 
 function deployment(replicas: number, certificate: string): object {
   const digest = sha256Of(certificate).slice(0, 16);
-  const apart = {
+  const onePerNode = {
     topologyKey: "kubernetes.io/hostname",
     labelSelector: { matchLabels: labels },
     // A new pod may start beside a former one, or an update could not begin while only one node takes pods.
@@ -130,7 +130,7 @@ function deployment(replicas: number, certificate: string): object {
           nodeSelector: { "kubernetes.io/os": "linux" },
           tolerations: [{ key: "node-role.kubernetes.io/control-plane", effect: "NoSchedule" }],
           affinity: {
-            podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [apart] },
+            podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [onePerNode] },
           },
           containers: [container()],
           volumes: [{ name: "tls", secret: { secretName: `${name}-tls` } }],
@@ -141,7 +141,9 @@ function deployment(replicas: number, certificate: string): object {
 }
 
 function container(): object {
-  const get = (path: string): object => ({ httpGet: { scheme: "HTTPS", port: "https", path } });
+  const httpProbe = (path: string): object => ({
+    httpGet: { scheme: "HTTPS", port: "https", path },
+  });
   return {
     name,
     image: metricsServerImage,
@@ -157,8 +159,8 @@ function container(): object {
     ],
     ports: [{ name: "https", containerPort: port }],
     resources: { requests: { cpu: "100m", memory: "200Mi" } },
-    readinessProbe: { ...get("/readyz"), periodSeconds: 5, timeoutSeconds: 5 },
-    livenessProbe: { ...get("/livez"), timeoutSeconds: 5, failureThreshold: 6 },
+    readinessProbe: { ...httpProbe("/readyz"), periodSeconds: 5, timeoutSeconds: 5 },
+    livenessProbe: { ...httpProbe("/livez"), timeoutSeconds: 5, failureThreshold: 6 },
     securityContext: {
       runAsNonRoot: true,
       runAsUser: 1000,

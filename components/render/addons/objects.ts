@@ -38,20 +38,27 @@ export function manifestObjects(
   addons: readonly Pick<AddonSummary, "name" | "objects">[],
   metricsServer = "",
 ): AppliedObject[] {
-  const own = readManifest(metricsServer).objects;
-  const found = [
-    { name: undefined, objects: own.map((one) => listed(one, undefined, certificateKeys)) },
+  const metricsObjects = readManifest(metricsServer).objects;
+  const sources = [
+    {
+      name: undefined,
+      objects: metricsObjects.map((object) => listed(object, undefined, certificateKeys)),
+    },
     ...addons,
   ];
-  const defined = found.flatMap(({ objects }) => objects.flatMap((one) => one[5]?.defines ?? []));
-  const described = found.flatMap(({ name: addon, objects }) =>
-    objects.map(([apiVersion, kind, given, name, digest, traits]): AppliedObject => {
+  const definedKinds = sources.flatMap(({ objects }) =>
+    objects.flatMap((one) => one[5]?.defines ?? []),
+  );
+  const described = sources.flatMap(({ name: addon, objects }) =>
+    objects.map(([apiVersion, kind, givenNamespace, name, digest, traits]): AppliedObject => {
       const type = { kind, group: groupOf(apiVersion) };
       const isClusterScoped = isCustom(type)
         ? isSameKind(type, gatewayClass) ||
-          defined.some((one) => one.isClusterScoped && isSameKind(one, type))
+          definedKinds.some(
+            (definition) => definition.isClusterScoped && isSameKind(definition, type),
+          )
         : clusterScopedKinds.includes(kind);
-      const namespace = isClusterScoped ? "" : given;
+      const namespace = isClusterScoped ? "" : givenNamespace;
       const parts = [isCustom(type) ? `${kind}.${type.group}` : kind, namespace, name];
       const title = parts.filter((part) => part !== "").join("/");
       return { ...type, namespace, name, title, addon, digest, ...traits };
@@ -80,7 +87,7 @@ export function pruningOf(
   { applied, wanted, mayDelete }: PruningFacts,
 ): "deleted" | "kept" | "needed" {
   const isNeeded = (outer: AppliedObject): boolean =>
-    wanted.some((one) => one.title === outer.title || holds(outer, one));
+    wanted.some((other) => other.title === outer.title || holds(outer, other));
   const isRetained = ({ isKept, title }: AppliedObject): boolean =>
     isKept === true && !mayDelete.includes(title);
   if (isNeeded(object)) return "needed";
@@ -88,9 +95,9 @@ export function pruningOf(
   if (applied.some((inner) => holds(object, inner) && isRetained(inner))) return "kept";
   if (!isCustom(object) && !dataKinds.includes(object.kind)) return "deleted";
   if (isSameKind(object, gatewayClass) && object.name === "traefik") return "deleted";
-  const goesWith = (outer: AppliedObject): boolean =>
+  const isDeletedWith = (outer: AppliedObject): boolean =>
     holds(outer, object) && pruningOf(outer, { applied, wanted, mayDelete }) === "deleted";
-  return mayDelete.includes(object.title) || applied.some(goesWith) ? "deleted" : "kept";
+  return mayDelete.includes(object.title) || applied.some(isDeletedWith) ? "deleted" : "kept";
 }
 
 /** Whether the first is the Namespace or the CRD of the second. */
@@ -99,6 +106,6 @@ function holds({ kind, group, name, defines }: AppliedObject, inner: AppliedObje
   return defines !== undefined && isSameKind(defines, inner);
 }
 
-function isSameKind(one: GroupKind, other: GroupKind): boolean {
-  return one.kind === other.kind && one.group === other.group;
+function isSameKind(a: GroupKind, b: GroupKind): boolean {
+  return a.kind === b.kind && a.group === b.group;
 }

@@ -5,7 +5,7 @@ import { assignments } from "../../text/assignments";
 const minutesADay = 24 * 60;
 
 /** Members take turns in three groups: more members do not change the times of the others. */
-const turns = 3;
+const groups = 3;
 
 /**
  * When a member creates its snapshots, as `OnCalendar=` of a systemd timer.
@@ -14,13 +14,13 @@ const turns = 3;
  */
 export function backupCalendar(intervalHours: number, position: number): string {
   const interval = intervalHours * 60;
-  const first = ((position % turns) * interval) / turns;
+  const first = ((position % groups) * interval) / groups;
   const hours: number[] = [];
   for (let minute = first; minute < minutesADay; minute += interval) {
     hours.push(Math.floor(minute / 60));
   }
-  const two = (value: number): string => String(value).padStart(2, "0");
-  return `*-*-* ${hours.map(two).join(",")}:${two(first % 60)}:00`;
+  const twoDigits = (value: number): string => String(value).padStart(2, "0");
+  return `*-*-* ${hours.map(twoDigits).join(",")}:${twoDigits(first % 60)}:00`;
 }
 
 /**

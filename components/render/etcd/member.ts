@@ -18,7 +18,7 @@ export interface EtcdMember {
 }
 
 /** The directory with the certificates and keys of the member and of etcdctl. */
-const etcdPkiFolder = "/etc/etcd/pki";
+const etcdPkiDirectory = "/etc/etcd/pki";
 
 /** The file with a member's settings, which its systemd unit reads. */
 export const etcdEnvironmentFile = "/etc/etcd/etcd.env";
@@ -44,18 +44,18 @@ export function etcdEnvironment(member: EtcdMember): string {
     LISTEN_PEER_URLS: peer,
     INITIAL_ADVERTISE_PEER_URLS: peer,
     LISTEN_METRICS_URLS: ["127.0.0.1", ...(member.isMonitored ? [address] : [])]
-      .map((one) => `http://${one}:${etcdPorts.metrics}`)
+      .map((listener) => `http://${listener}:${etcdPorts.metrics}`)
       .join(","),
     INITIAL_CLUSTER: `${name}=${peer}`,
     INITIAL_CLUSTER_STATE: "existing",
     STRICT_RECONFIG_CHECK: "true",
-    TRUSTED_CA_FILE: `${etcdPkiFolder}/ca.crt`,
-    CERT_FILE: `${etcdPkiFolder}/server.crt`,
-    KEY_FILE: `${etcdPkiFolder}/server.key`,
+    TRUSTED_CA_FILE: `${etcdPkiDirectory}/ca.crt`,
+    CERT_FILE: `${etcdPkiDirectory}/server.crt`,
+    KEY_FILE: `${etcdPkiDirectory}/server.key`,
     CLIENT_CERT_AUTH: "true",
-    PEER_TRUSTED_CA_FILE: `${etcdPkiFolder}/ca.crt`,
-    PEER_CERT_FILE: `${etcdPkiFolder}/peer.crt`,
-    PEER_KEY_FILE: `${etcdPkiFolder}/peer.key`,
+    PEER_TRUSTED_CA_FILE: `${etcdPkiDirectory}/ca.crt`,
+    PEER_CERT_FILE: `${etcdPkiDirectory}/peer.crt`,
+    PEER_KEY_FILE: `${etcdPkiDirectory}/peer.key`,
     PEER_CLIENT_CERT_AUTH: "true",
     TLS_MIN_VERSION: "TLS1.2",
     HEARTBEAT_INTERVAL: String(member.heartbeatIntervalMs),
@@ -64,7 +64,7 @@ export function etcdEnvironment(member: EtcdMember): string {
     SNAPSHOT_COUNT: "10000",
     // The API server does the compaction.
     AUTO_COMPACTION_RETENTION: "0",
-    ...settingsOf(member.version),
+    ...versionedSettings(member.version),
   };
   const lines = Object.entries(settings).map(([key, value]) => `ETCD_${key}=${value}\n`);
   return `${header}\n${lines.join("")}`;
@@ -74,7 +74,7 @@ export function etcdEnvironment(member: EtcdMember): string {
  * Two settings that kubeadm uses for stacked etcd: a member compares its data with the other members' before it serves clients, and
  * watches get a progress notification every 5 s. etcd 3.6 renamed both, and 3.7 no longer accepts the old names.
  */
-function settingsOf(version: string): Record<string, string> {
+function versionedSettings(version: string): Record<string, string> {
   return minorOf(version) < 6
     ? {
         EXPERIMENTAL_INITIAL_CORRUPT_CHECK: "true",

@@ -12,7 +12,7 @@ import { addressesOf, hasFirewall } from "./firewall";
 import { rolePortsOf } from "./ports";
 
 /** What a host's own firewall must allow. Ports are written as `6443/tcp`. */
-interface Needs {
+interface FirewallNeeds {
   /** The ports that everybody may reach. */
   readonly open: readonly string[];
   /** The ports that only some addresses may reach. */
@@ -25,7 +25,7 @@ interface Needs {
 }
 
 /** The firewalls that a preflight reports, each with the commands or the words that say what to allow. */
-const firewalls: Readonly<Record<string, readonly [string, (needs: Needs) => string[]]>> = {
+const firewalls: Readonly<Record<string, readonly [string, (needs: FirewallNeeds) => string[]]>> = {
   ufw: ["the firewall ufw is active", ufwCommands],
   firewalld: ["the firewall firewalld is active", firewalldCommands],
   rules: [
@@ -56,7 +56,7 @@ export function firewallAdvice(
   );
 }
 
-function needsOf(name: string, role: Role, spec: Spec): Needs {
+function needsOf(name: string, role: Role, spec: Spec): FirewallNeeds {
   const { api, forwarded, inner, overlay, metrics } = rolePortsOf(role, spec);
   const tcp = (ports: readonly number[]): string[] => ports.map((port) => `${port}/tcp`);
   const open = tcp([...api, ...forwarded]);
@@ -78,7 +78,7 @@ function needsOf(name: string, role: Role, spec: Spec): Needs {
   };
 }
 
-function ufwCommands({ open, limited, podSubnets, hasVrrp }: Needs): string[] {
+function ufwCommands({ open, limited, podSubnets, hasVrrp }: FirewallNeeds): string[] {
   const commands = [
     ...open.map((port) => `ufw allow ${port}`),
     ...forEachPair(limited, "ufw allow from $from to any port ${port%/*} proto ${port#*/}"),
@@ -95,11 +95,11 @@ function ufwCommands({ open, limited, podSubnets, hasVrrp }: Needs): string[] {
   return [...commands, edit, "ufw reload"];
 }
 
-function firewalldCommands({ open, limited, podSubnets, hasVrrp }: Needs): string[] {
+function firewalldCommands({ open, limited, podSubnets, hasVrrp }: FirewallNeeds): string[] {
   const command = "firewall-cmd --permanent";
   const richRule = (family: string): string =>
     `${command} --add-rich-rule="rule family=${family} source address=$from port port=\${port%/*} protocol=\${port#*/} accept"`;
-  const ofFamily = (isIpv6: boolean): Needs["limited"] =>
+  const ofFamily = (isIpv6: boolean): FirewallNeeds["limited"] =>
     limited
       .map((rule) => ({ ...rule, from: rule.from.filter((from) => from.includes(":") === isIpv6) }))
       .filter(({ from }) => from.length > 0);
@@ -113,7 +113,7 @@ function firewalldCommands({ open, limited, podSubnets, hasVrrp }: Needs): strin
   return [...commands, "firewall-cmd --reload"];
 }
 
-function inWords({ open, limited, podSubnets, hasVrrp }: Needs): string[] {
+function inWords({ open, limited, podSubnets, hasVrrp }: FirewallNeeds): string[] {
   const steps = limited.map(
     ({ ports, from }) => `accept ${ports.join(" ")} from ${from.join(" ")}`,
   );
@@ -125,7 +125,7 @@ function inWords({ open, limited, podSubnets, hasVrrp }: Needs): string[] {
 }
 
 /** Loops of the shell that run a command with each `$from` and each `$port` of a rule. */
-function forEachPair(limited: Needs["limited"], command: string): string[] {
+function forEachPair(limited: FirewallNeeds["limited"], command: string): string[] {
   return limited.map(
     ({ ports, from }) =>
       `for from in ${from.join(" ")}; do for port in ${ports.join(" ")}; do ${command}; done; done`,

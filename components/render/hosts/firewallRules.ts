@@ -35,9 +35,9 @@ export function firewallRules(role: Role, spec: Spec, sshPort: number): string {
   ];
   const admit = (name: string, sources: readonly string[], condition = ""): void => {
     for (const family of ["ip", "ip6"]) {
-      const own = sources.filter((source) => source.includes(":") === (family === "ip6"));
-      if (own.length === 0) continue;
-      const contents = `flags interval; auto-merge; elements = ${listOf(own)};`;
+      const addresses = sources.filter((source) => source.includes(":") === (family === "ip6"));
+      if (addresses.length === 0) continue;
+      const contents = `flags interval; auto-merge; elements = ${listOf(addresses)};`;
       sets.push(`set ${name}_${family} { typeof ${family} saddr; ${contents} }`);
       rules.push(`${family} saddr @${name}_${family} ${condition}accept`);
     }

@@ -15,7 +15,7 @@ export const ownMetricsFolder = "/run/kubeadm-ha-metrics";
  * @param readers addresses and networks. They may overlap.
  */
 export function metricsRules(ports: readonly number[], readers: readonly string[]): string {
-  const wanted = `tcp dport { ${ports.join(", ")} }`;
+  const toMetrics = `tcp dport { ${ports.join(", ")} }`;
   return `# Written by kubeadm-ha.
 table ${metricsTable}
 delete table ${metricsTable}
@@ -29,8 +29,8 @@ table ${metricsTable} {
   chain input {
     type filter hook input priority filter; policy accept;
     iif lo accept
-    ${wanted} ip saddr != @readers drop
-    ${wanted} meta nfproto ipv6 drop
+    ${toMetrics} ip saddr != @readers drop
+    ${toMetrics} meta nfproto ipv6 drop
   }
 }
 `;

@@ -48,16 +48,16 @@ export function rolePortsOf(role: Role, spec: Spec): RolePorts {
     isControlPlane ? { listening: controllerPorts } : {},
     monitoringPorts(role, spec),
   ];
-  const all = (kind: keyof RolePorts): number[] => [
+  const collect = (kind: keyof RolePorts): number[] => [
     ...new Set(parts.flatMap((part) => part[kind] ?? [])),
   ];
   return {
-    listening: all("listening"),
-    api: all("api"),
-    forwarded: all("forwarded"),
-    inner: all("inner"),
-    overlay: all("overlay"),
-    metrics: all("metrics"),
+    listening: collect("listening"),
+    api: collect("api"),
+    forwarded: collect("forwarded"),
+    inner: collect("inner"),
+    overlay: collect("overlay"),
+    metrics: collect("metrics"),
   };
 }
 

@@ -123,22 +123,22 @@ export function defaultMirror(spec: Spec): string {
 }
 
 function nodeParameters(role: "control-plane" | "worker", host: HostSpec, spec: Spec) {
-  const own = specOfHost(spec, host);
+  const nodeSpec = specOfHost(spec, host);
   const { version, cluster } = spec.kubernetes;
   const images = role === "control-plane" ? controlPlaneImages(spec) : workerImages;
   return {
     ...versionParameters(spec, host),
-    ...heldKubeletParameters(spec, own.kubernetes.version),
+    ...heldKubeletParameters(spec, nodeSpec.kubernetes.version),
     KUBERNETES_REPOSITORY: spec.mirror.apt === undefined ? kubernetesRepository(version) : "",
     ...nodeServiceParameters(spec),
-    ...lowestVersionParameter(own),
+    ...lowestVersionParameter(nodeSpec),
     REGISTRY_MIRROR: defaultMirror(spec),
     KUBEADM_IMAGES: images.join("|"),
     KUBEADM_CONFIG: imagesConfiguration(version, cluster),
     IMAGES: [...podNetworkOf(spec).images, ...imagesOf(podsOf(spec, host))].join("\n"),
-    ...configParameters(own.containerd.settings),
-    KUBELET_ARGUMENTS: kubeletArguments(own.kubernetes.kubeletArguments),
-    ...shutdownParameter(own.kubernetes.kubelet),
+    ...configParameters(nodeSpec.containerd.settings),
+    KUBELET_ARGUMENTS: kubeletArguments(nodeSpec.kubernetes.kubeletArguments),
+    ...shutdownParameter(nodeSpec.kubernetes.kubelet),
     HAS_ETCD: hasEtcd(role, spec) ? "yes" : "no",
     EXISTING_ETCD: yesIf(spec.etcd.topology === "existing"),
     HAS_LOAD_BALANCER: loadBalancerOfRole(role, spec) === undefined ? "no" : "yes",
@@ -185,7 +185,7 @@ function baseParameters<T>({ host, role, config, clusterId }: HostToPrepare<T>) 
     SERVICE_UPDATES: spec.serviceUpdates === "system" ? "system" : undefined,
     PROXY_EXCEPTIONS: proxyExceptions(spec).join(","),
     HAS_FIREWALL: yesIf(hasFirewall(spec)),
-    HOSTS_ENTRIES: spec.network.hostsEntries ? hostsEntries(entriesOf(spec)) : "",
+    HOSTS_ENTRIES: spec.network.hostsEntries ? hostsEntries(hostsFileEntries(spec)) : "",
   } as const;
 }
 
@@ -212,24 +212,24 @@ export function proxyExceptions(spec: Spec): string[] {
 }
 
 /** The names of the endpoint and of the former one, and each node. */
-function entriesOf(spec: Spec): HostAddress[] {
+function hostsFileEntries(spec: Spec): HostAddress[] {
   const former = spec.formerLoadBalancer;
-  const separate = specOfSeparateFormer(spec);
-  const shared = sharedFormerOf(spec);
+  const formerOnOtherHosts = specOfSeparateFormer(spec);
+  const formerOnSameHosts = sharedFormerOf(spec);
   const present = endpointEntries(spec, endpointOf(spec).host, managedLoadBalancerOf(spec));
-  const left =
-    former && (separate ?? shared)
+  const formerEntries =
+    former && (formerOnOtherHosts ?? formerOnSameHosts)
       ? endpointEntries(
-          separate ?? spec,
+          formerOnOtherHosts ?? spec,
           former.endpoint,
-          shared ?? managedLoadBalancerOf(separate ?? spec),
+          formerOnSameHosts ?? managedLoadBalancerOf(formerOnOtherHosts ?? spec),
         )
       : [];
-  const isNew = (one: HostAddress): boolean =>
-    !present.some(({ name, address }) => name === one.name && address === one.address);
+  const isNew = (entry: HostAddress): boolean =>
+    !present.some(({ name, address }) => name === entry.name && address === entry.address);
   return [
     ...present,
-    ...left.filter(isNew),
+    ...formerEntries.filter(isNew),
     ...nodesOf(spec).map(({ name, address }) => ({ name, address })),
   ];
 }
@@ -261,7 +261,7 @@ export function shutdownParameter(kubelet: Tree): { readonly SHUTDOWN_SECONDS?: 
   const periods: readonly unknown[] = Array.isArray(byPriority) ? byPriority : [];
   // The kubelet ends the pods of one priority after the other. It refuses to have both settings.
   const sum = periods.reduce<number>(
-    (all, one) => all + Number(valueAt(one, "shutdownGracePeriodSeconds") ?? 0),
+    (total, period) => total + Number(valueAt(period, "shutdownGracePeriodSeconds") ?? 0),
     0,
   );
   const seconds = Math.ceil(Math.max(sum, secondsOf(kubelet["shutdownGracePeriod"]) ?? 0));

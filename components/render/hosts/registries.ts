@@ -40,24 +40,24 @@ export function coversDefaultMirror({ registries, mirror }: ImageSources): boole
 }
 
 /** The files with which containerd and the kubelet use the registries. A CA comes before the files that name it. */
-export function registryFiles(all: Registries): RegistryFile[] {
-  const { registries, mirror, cas } = all;
+export function registryFiles(settings: Registries): RegistryFile[] {
+  const { registries, mirror, cas } = settings;
   const secret = (path: string, text: string): RegistryFile => ({ path, mode: "0600", text });
-  const hostsFile = (folder: string, content: object): RegistryFile =>
-    secret(`${folder}/hosts.toml`, `# ${mark}\n${stringify(content)}`);
+  const hostsFile = (directory: string, content: object): RegistryFile =>
+    secret(`${directory}/hosts.toml`, `# ${mark}\n${stringify(content)}`);
   const auths = registries
-    .filter((entry) => entry.username !== undefined && isAskedAlone(entry, all))
-    .map((entry) => [entry.host, { auth: loginOf(entry, all) }] as const);
+    .filter((entry) => entry.username !== undefined && isAskedAlone(entry, settings))
+    .map((entry) => [entry.host, { auth: encodedLogin(entry, settings) }] as const);
   const logins = JSON.stringify({ comment: mark, auths: Object.fromEntries(auths) });
-  const defaultMirror = { host: hostTables(defaultMirrorApis(mirror.images), all) };
+  const defaultMirror = { host: hostTables(defaultMirrorApis(mirror.images), settings) };
   return [
     ...[...cas].map(([host, pem]): RegistryFile => ({
       path: caPath(host),
       mode: "0644",
       text: `# ${mark}\n${pem}`,
     })),
-    ...registries.map(({ host }) => hostsFile(folderOf(host), hostsOf(host, all))),
-    ...(coversDefaultMirror(all) ? [hostsFile(folderOf("_default"), defaultMirror)] : []),
+    ...registries.map(({ host }) => hostsFile(directoryOf(host), hostsToml(host, settings))),
+    ...(coversDefaultMirror(settings) ? [hostsFile(directoryOf("_default"), defaultMirror)] : []),
     ...(auths.length > 0 ? [secret(kubeletLogins, `${logins}\n`)] : []),
   ];
 }
@@ -68,12 +68,12 @@ export function fileLines(files: readonly RegistryFile[]): string {
 }
 
 /** The parameter `SERVERS` of `check-registries`: each mirror with TLS, and each registry with a CA or a login. */
-export function serverLines(all: Registries): string {
-  const { registries, mirror, cas } = all;
+export function serverLines(settings: Registries): string {
+  const { registries, mirror, cas } = settings;
   const mirrors = [
     ...registries.flatMap(({ mirrors = [] }) => mirrors.map(apiOf)),
     // Which of its two roots a path has is not known here.
-    ...(coversDefaultMirror(all) ? defaultMirrorApis(mirror.images).slice(-1) : []),
+    ...(coversDefaultMirror(settings) ? defaultMirrorApis(mirror.images).slice(-1) : []),
   ].filter((api) => api.startsWith("https:"));
   const isMirror = (entry: RegistrySpec): boolean =>
     mirrors.some((api) => entryFor(api, registries) === entry);
@@ -86,8 +86,8 @@ export function serverLines(all: Registries): string {
     return [
       entry?.host ?? hostOf(api),
       api.replace(/^(https:\/\/.+?\/v2)\/.*$/, "$1"),
-      entry && !mirrors.includes(api) && isAskedAlone(entry, all) ? "alone" : "mirrors",
-      entry?.username === undefined ? "-" : loginOf(entry, all),
+      entry && !mirrors.includes(api) && isAskedAlone(entry, settings) ? "alone" : "mirrors",
+      entry?.username === undefined ? "-" : encodedLogin(entry, settings),
       ca === undefined ? "-" : base64(ca),
     ].join(" ");
   });
@@ -95,48 +95,50 @@ export function serverLines(all: Registries): string {
 }
 
 /** containerd offers a login from the kubelet to every host that it asks for the image, so the kubelet only gets those of such entries. */
-function isAskedAlone(entry: RegistrySpec, all: Registries): boolean {
-  return mirrorApisOf(entry.host, all).every((api) => entryFor(api, all.registries) === entry);
+function isAskedAlone(entry: RegistrySpec, settings: Registries): boolean {
+  return mirrorApisOf(entry.host, settings).every(
+    (api) => entryFor(api, settings.registries) === entry,
+  );
 }
 
-function hostsOf(host: string, all: Registries): object {
+function hostsToml(host: string, settings: Registries): object {
   const server = originOf(host);
-  const mirrors = mirrorApisOf(host, all);
+  const mirrors = mirrorApisOf(host, settings);
   return {
     server,
-    ...accessTo(server, all),
+    ...accessTo(server, settings),
     // containerd 1.6 ignores a file without this table.
-    host: hostTables(mirrors.length > 0 ? mirrors : [`${server}/v2`], all),
+    host: hostTables(mirrors.length > 0 ? mirrors : [`${server}/v2`], settings),
   };
 }
 
-function hostTables(apis: readonly string[], all: Registries): object {
+function hostTables(apis: readonly string[], settings: Registries): object {
   const common = { capabilities: ["pull", "resolve"], override_path: true };
-  return Object.fromEntries(apis.map((api) => [api, { ...common, ...accessTo(api, all) }]));
+  return Object.fromEntries(apis.map((api) => [api, { ...common, ...accessTo(api, settings) }]));
 }
 
 /** containerd sends a header only to the host of its table, and reads it at each pull. Its own logins would need a restart. */
-function accessTo(url: string, all: Registries): object {
-  const entry = entryFor(url, all.registries);
+function accessTo(url: string, settings: Registries): object {
+  const entry = entryFor(url, settings.registries);
   return {
     ...(entry?.caFile !== undefined && { ca: caPath(entry.host) }),
     ...(entry?.username !== undefined && {
-      header: { Authorization: `Basic ${loginOf(entry, all)}` },
+      header: { Authorization: `Basic ${encodedLogin(entry, settings)}` },
     }),
   };
 }
 
-function loginOf({ host, username = "" }: RegistrySpec, { passwords }: Registries): string {
+function encodedLogin({ host, username = "" }: RegistrySpec, { passwords }: Registries): string {
   return base64(`${username}:${passwords[host] ?? ""}`);
 }
 
 /** Of the two names for a folder with a port, containerd prefers this one. */
-function folderOf(host: string): string {
+function directoryOf(host: string): string {
   return `${registryConfigPath}/${host.replace(/:(\d+)$/, "_$1_")}`;
 }
 
 function caPath(host: string): string {
-  return `${folderOf(host)}/kubeadm-ha-ca.crt`;
+  return `${directoryOf(host)}/kubeadm-ha-ca.crt`;
 }
 
 function base64(text: string): string {

@@ -44,7 +44,7 @@ export function preflightParameters(
   const pods = role === "control-plane" ? allPodsOf(spec) : [];
   const podFiles = pods
     .flatMap(({ manifest, files }) => [manifest, ...files])
-    .map((one) => one.path);
+    .map((file) => file.path);
   return {
     PORTS: [...rolePortsOf(role, spec).listening, ...portsOf(pods)].join(" "),
     MINIMUM_CPUS: String(cpus),
@@ -63,7 +63,7 @@ export function preflightParameters(
       : "",
     NETWORK_CARD_FOR: isNode && podNetworkOf(spec).needsNetworkCard ? spec.network.cni.plugin : "",
     KERNEL_NEEDS: isNode ? podNetworkOf(spec).kernelNeeds.join(" ") : "",
-    ...(isNode ? reachOf(spec) : { REACH: "", SUSPECTED: "" }),
+    ...(isNode ? endpointCheckParameters(spec) : { REACH: "", SUSPECTED: "" }),
     VIRTUAL_IP: loadBalancerOfRole(role, spec)?.virtualIp ?? "",
     ENDPOINT: role === "control-plane" ? endpointText(spec) : "",
     ...(isNode && lowestVersionParameter(spec)),
@@ -90,7 +90,9 @@ export function startsOnCgroupV1({ kubernetes }: Spec): boolean {
  * The routes to other hosts are compared when all preflights have passed (conflicts.ts). As parameters they would make all preflights
  * run again for each new host.
  */
-function reachOf(spec: Spec): Pick<StepParameters["preflight"], "REACH" | "SUSPECTED"> {
+function endpointCheckParameters(
+  spec: Spec,
+): Pick<StepParameters["preflight"], "REACH" | "SUSPECTED"> {
   const { host, port } = endpointOf(spec);
   if (host === managedLoadBalancerOf(spec)?.virtualIp) {
     return { REACH: "", SUSPECTED: `peer ${host} the API's endpoint\n` };

@@ -41,17 +41,17 @@ export function accessRbac(credentials: number): string {
 type BindingKind = "RoleBinding" | "ClusterRoleBinding";
 
 function joinBindings(credentials: number): object[] {
-  const ofRole = (kind: BindingKind, role: string): object =>
+  const bindingTo = (kind: BindingKind, role: string): object =>
     binding(kind, `kubeadm-ha:joiners:${role.replace(/^.*:/, "")}`, role, joinGroup(credentials));
   return [
     ...["kubeadm:nodes-kubeadm-config", "kubeadm:kubelet-config", "kube-proxy"].map((role) =>
-      ofRole("RoleBinding", role),
+      bindingTo("RoleBinding", role),
     ),
     ...[
       "kubeadm:get-nodes",
       "system:node-bootstrapper",
       "system:certificates.k8s.io:certificatesigningrequests:nodeclient",
-    ].map((role) => ofRole("ClusterRoleBinding", role)),
+    ].map((role) => bindingTo("ClusterRoleBinding", role)),
   ];
 }
 

@@ -28,7 +28,7 @@ const dropIns = "/etc/containerd/conf.d/*.toml";
  * @param settings the user's `containerd.settings`, merged into the CRI plugin's section.
  */
 export function containerdConfig(settings: Tree): string {
-  return fileOf(2, { [criPlugins.server]: criSettings(settings) });
+  return configFile(2, { [criPlugins.server]: criSettings(settings) });
 }
 
 /** The configuration of containerd 2, in version 3. Each setting goes where containerd's own conversion would put it. */
@@ -36,19 +36,19 @@ export function containerd2Config(settings: Tree): string {
   const { sandbox_image: sandbox, cni, containerd, ...rest } = criSettings(settings);
   const [server, others] = split(rest, serverKeys);
   const [images, runtime] = split(others, [...imageKeys, ...newImageKeys]);
-  const [snapshots, { runtimes, ...ofRuntimes }] = split(containerd, snapshotKeys);
+  const [snapshots, { runtimes, ...runtimeDefaults }] = split(containerd, snapshotKeys);
   const { bin_dir: binaries, ...network } = asTree(cni);
   const pinned = sandbox === undefined ? {} : { pinned_images: { sandbox } };
-  const converted = Object.entries(asTree(runtimes)).map(([name, one]) => {
-    const { sandbox_mode: sandboxer, ...kept } = asTree(one);
+  const converted = Object.entries(asTree(runtimes)).map(([name, runtimeSettings]) => {
+    const { sandbox_mode: sandboxer, ...kept } = asTree(runtimeSettings);
     return [name, { sandboxer, ...kept }] as const;
   });
-  return fileOf(3, {
+  return configFile(3, {
     [criPlugins.images]: merge({ ...pinned, ...snapshots }, images),
     [criPlugins.runtime]: {
       ...runtime,
       cni: { bin_dirs: binaries === undefined ? undefined : [binaries], ...network },
-      containerd: { ...ofRuntimes, runtimes: Object.fromEntries(converted) },
+      containerd: { ...runtimeDefaults, runtimes: Object.fromEntries(converted) },
     },
     ...(Object.keys(server).length > 0 && { [criPlugins.server]: server }),
   });
@@ -87,7 +87,7 @@ function criSettings(settings: Tree): Tree {
   );
 }
 
-function fileOf(version: number, plugins: Tree): string {
+function configFile(version: number, plugins: Tree): string {
   return `# Written by kubeadm-ha.\n${stringify({ version, imports: [dropIns], plugins })}`;
 }
 

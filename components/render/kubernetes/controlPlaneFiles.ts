@@ -38,13 +38,13 @@ export function withFilesFolder(configuration: Tree): Tree {
     readOnly: true,
     pathType: "Directory",
   };
-  const using = components.flatMap((name) => {
+  const withVolume = components.flatMap((name) => {
     const component = configuration[name];
     if (!isTree(component)) return [];
     const { extraArgs, extraVolumes } = component;
     if (!JSON.stringify(extraArgs ?? []).includes(`${controlPlaneFilesPath}/`)) return [];
-    const own: readonly unknown[] = Array.isArray(extraVolumes) ? extraVolumes : [];
-    return [[name, { ...component, extraVolumes: [...own, volume] }] as const];
+    const userVolumes: readonly unknown[] = Array.isArray(extraVolumes) ? extraVolumes : [];
+    return [[name, { ...component, extraVolumes: [...userVolumes, volume] }] as const];
   });
-  return { ...configuration, ...Object.fromEntries(using) };
+  return { ...configuration, ...Object.fromEntries(withVolume) };
 }

@@ -38,6 +38,6 @@ export function encryptionConfiguration(keys: readonly string[], writer = keys.l
 /** The keys in such a configuration, as the entry of the secret `pki` has them; `undefined` if it has none. */
 export function encryptionKeysIn(configuration: string): string | undefined {
   const entries = configuration.matchAll(/- name: kubeadm-ha(?:-(\d+))?\n *secret: (\S+)/g);
-  const sorted = [...entries].sort(([, one = "1"], [, other = "1"]) => Number(one) - Number(other));
+  const sorted = [...entries].sort(([, a = "1"], [, b = "1"]) => Number(a) - Number(b));
   return sorted.length === 0 ? undefined : sorted.map(([, , key]) => key).join(" ");
 }

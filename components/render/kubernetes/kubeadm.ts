@@ -147,12 +147,12 @@ function nodeRegistration(cluster: KubeadmCluster, node: HostAddress): Record<st
  * control plane could join. The product has its own checks.
  */
 function ignoredPreflightErrors(cluster: KubeadmCluster): readonly string[] {
-  const { etcdEndpoints, ignorePreflightErrors: own } = cluster;
+  const { etcdEndpoints, ignorePreflightErrors: userChecks } = cluster;
   // kubeadm accepts "all" only alone.
-  if (own.some((name) => name.toLowerCase() === "all")) return ["all"];
+  if (userChecks.some((name) => name.toLowerCase() === "all")) return ["all"];
   return [
     etcdEndpoints === undefined ? "DirAvailable--var-lib-etcd" : "ExternalEtcdVersion",
-    ...own,
+    ...userChecks,
   ];
 }
 

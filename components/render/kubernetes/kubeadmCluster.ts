@@ -144,8 +144,8 @@ export function clusterConfiguration(cluster: KubeadmCluster): Tree {
 /** Names and addresses that the API servers' certificates have in addition to kubeadm's: the stack's and the user's. */
 export function apiServerNames(cluster: KubeadmCluster): readonly string[] {
   const { certSANs } = userApiServer(cluster);
-  const own = Array.isArray(certSANs) ? certSANs.map(String) : [];
-  return [...new Set([...cluster.certificateNames, ...own])];
+  const userNames = Array.isArray(certSANs) ? certSANs.map(String) : [];
+  return [...new Set([...cluster.certificateNames, ...userNames])];
 }
 
 function apiServerArguments(cluster: KubeadmCluster): unknown {
@@ -165,10 +165,10 @@ function apiServerArguments(cluster: KubeadmCluster): unknown {
  */
 function readableComponents({ api }: KubeadmCluster, configuration: Tree): Tree {
   const readable = (component: unknown): Tree => {
-    const own = asTree(component);
+    const settings = asTree(component);
     return {
-      ...own,
-      extraArgs: withArguments(api, own["extraArgs"], { "bind-address": "0.0.0.0" }),
+      ...settings,
+      extraArgs: withArguments(api, settings["extraArgs"], { "bind-address": "0.0.0.0" }),
     };
   };
   const { controllerManager, scheduler } = configuration;
@@ -177,10 +177,10 @@ function readableComponents({ api }: KubeadmCluster, configuration: Tree): Tree 
 
 /** The user's settings with a file for the controller manager's signer, which refuses one with two certificates. */
 function withSignerFile({ api, fragments: { cluster } }: KubeadmCluster): Tree {
-  const own = isTree(cluster["controllerManager"]) ? cluster["controllerManager"] : {};
+  const settings = isTree(cluster["controllerManager"]) ? cluster["controllerManager"] : {};
   const signer = { "cluster-signing-cert-file": "/etc/kubernetes/pki/signer.crt" };
-  const extraArgs = withArguments(api, own["extraArgs"], signer);
-  return { ...cluster, controllerManager: { ...own, extraArgs } };
+  const extraArgs = withArguments(api, settings["extraArgs"], signer);
+  return { ...cluster, controllerManager: { ...settings, extraArgs } };
 }
 
 /** The members of a stacked etcd can only join: `init` creates the data of the first one (docs/develop/design.md#etcd-never-starts-a-second-cluster). */
@@ -197,14 +197,14 @@ function stackedEtcd({ api, isMonitored }: KubeadmCluster, configuration: Tree):
 /** The user's arguments of a component, and others that they can replace. */
 function withArguments(
   api: KubeadmApi,
-  own: unknown,
-  others: Readonly<Record<string, string>>,
+  userArguments: unknown,
+  defaults: Readonly<Record<string, string>>,
 ): unknown {
-  if (api === "v1beta3") return { ...others, ...(isTree(own) && own) };
-  const list: readonly unknown[] = Array.isArray(own) ? own : [];
-  const added = Object.entries(others)
+  if (api === "v1beta3") return { ...defaults, ...(isTree(userArguments) && userArguments) };
+  const list: readonly unknown[] = Array.isArray(userArguments) ? userArguments : [];
+  const added = Object.entries(defaults)
     .map(([name, value]) => ({ name, value }))
-    .filter(({ name }) => !list.some((one) => isTree(one) && one["name"] === name));
+    .filter(({ name }) => !list.some((argument) => isTree(argument) && argument["name"] === name));
   return [...added, ...list];
 }
 

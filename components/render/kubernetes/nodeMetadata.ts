@@ -12,12 +12,12 @@ export function nodeLabels({
 
 /** A Node's labels as `key=value,…`, sorted; `-` if it has none. */
 function labelsOf(node: Pick<NodeSpec, "zone" | "labels">): string {
-  return list(Object.entries(nodeLabels(node)).map(([key, value]) => `${key}=${value}`));
+  return sortedList(Object.entries(nodeLabels(node)).map(([key, value]) => `${key}=${value}`));
 }
 
 /** A Node's taints as `key=value:effect,…`, sorted; `-` if it has none. */
 function taintsOf({ taints }: Pick<NodeSpec, "taints">): string {
-  return list(taints.map(({ key, value, effect }) => `${key}=${value}:${effect}`));
+  return sortedList(taints.map(({ key, value, effect }) => `${key}=${value}:${effect}`));
 }
 
 /** The parameter `NODES` of the step `reconcile-members`. @param uids those of the nodes, in their order. */
@@ -43,6 +43,6 @@ export function schedulingParameter({ controlPlanes }: Spec): string {
 }
 
 /** Sorted, so that the order in the stack file does not matter. */
-function list(entries: readonly string[]): string {
+function sortedList(entries: readonly string[]): string {
   return entries.length === 0 ? "-" : [...entries].sort().join(",");
 }

@@ -7,7 +7,7 @@ import { initConfiguration } from "./kubeadm";
 import type { KubeadmCluster } from "./kubeadmCluster";
 
 /** Where the steps put kubeadm's patches (components/scripts/node/patches.sh). */
-const patchesFolder = "/var/lib/kubeadm-ha/patches";
+const patchesPath = "/var/lib/kubeadm-ha/patches";
 
 /** kubeadm's patches, by the names of their files. It applies them in the order of these names. */
 export type Patches = Readonly<Record<string, unknown>>;
@@ -55,18 +55,18 @@ export function ownParameters(
   spec: Spec,
   node: Entry,
 ): { readonly OWN_CONFIG?: string; readonly PATCHES?: string } {
-  const ofPods = podPatches(spec.kubernetes.patches, node.patches);
-  const own = withPatches(ownKubeadmCluster(shared, spec, node), ofPods);
-  const differs = hasEntries(node.cluster) || hasEntries(ofPods);
+  const staticPodPatches = podPatches(spec.kubernetes.patches, node.patches);
+  const nodeCluster = withPatches(ownKubeadmCluster(shared, spec, node), staticPodPatches);
+  const differs = hasEntries(node.cluster) || hasEntries(staticPodPatches);
   return {
-    ...(differs && { OWN_CONFIG: initConfiguration(own, node) }),
-    ...patchesParameter({ ...ofPods, ...kubeletPatch(node) }),
+    ...(differs && { OWN_CONFIG: initConfiguration(nodeCluster, node) }),
+    ...patchesParameter({ ...staticPodPatches, ...kubeletPatch(node) }),
   };
 }
 
 /** The kubeadm settings, with the folder of the patches if there are any. */
 export function withPatches(cluster: KubeadmCluster, patches: Patches): KubeadmCluster {
-  return hasEntries(patches) ? { ...cluster, patchesFolder } : cluster;
+  return hasEntries(patches) ? { ...cluster, patchesFolder: patchesPath } : cluster;
 }
 
 /** The parameter of a step that fills this folder: an object in JSON with the patch of each file. Without patches there is none. */

@@ -7,13 +7,15 @@ import type { Values } from "../../steps/steps";
 /** Builds the parameters of the step `check-rollback`, for the run and for `kubeadm-ha plan --live`. */
 export function rollbackCheckParameters(state: StackState, spec: Spec): Values<"check-rollback"> {
   const { version, rollback } = spec.kubernetes;
-  const away = nodesOf(spec).flatMap(({ name, maintenance }) => (maintenance ? name : []));
-  const reached = state.hosts.map(({ name }) => name).filter((name) => !away.includes(name));
+  const inMaintenance = nodesOf(spec).flatMap(({ name, maintenance }) => (maintenance ? name : []));
+  const reachable = state.hosts
+    .map(({ name }) => name)
+    .filter((name) => !inMaintenance.includes(name));
   return {
     KUBERNETES_VERSION: version,
     API_SERVERS: spec.controlPlanes.map(({ address }) => address).join(" "),
     SERVED_KINDS: servedKinds(version).join(" "),
-    OWN_NODES: reached.sort().join(" "),
+    OWN_NODES: reachable.sort().join(" "),
     ACCEPTED: rollback?.accept.join(" "),
   };
 }

@@ -180,9 +180,9 @@ export function apiHealthCheck(topology: EtcdTopology): { path: string; timeout:
 /** Always includes the loopback address, which the host's own health check uses. */
 function metricsBinds(
   { address, port }: HaproxySettings["metrics"],
-  own: string | undefined,
+  hostAddress: string | undefined,
 ): string {
-  const all = new Set(["127.0.0.1", address, ...(own === undefined ? [] : [own])]);
+  const all = new Set(["127.0.0.1", address, ...(hostAddress === undefined ? [] : [hostAddress])]);
   const addresses = address === "0.0.0.0" ? [address] : [...all];
-  return addresses.map((one) => `  bind ${one}:${port}`).join("\n");
+  return addresses.map((listener) => `  bind ${listener}:${port}`).join("\n");
 }

@@ -51,7 +51,7 @@ ${servers.join("\n")}
   }
 
   server {
-${[...new Set([port, formerPort])].map((one) => `    listen ${one} so_keepalive=30s:10s:3;`).join("\n")}
+${[...new Set([port, formerPort])].map((listenPort) => `    listen ${listenPort} so_keepalive=30s:10s:3;`).join("\n")}
     proxy_pass kubernetes;
     # A failed host does not refuse connections, it does not answer: try another server before clients time out.
     proxy_connect_timeout 500ms;

@@ -12,13 +12,17 @@ export function rolloutOrder(
   nodes: readonly HostAddress[],
 ): ReadonlyMap<string, readonly string[]> {
   const { workersAtOnce } = spec.kubernetes.rollout;
-  const planes = new Set(spec.controlPlanes.map(({ name }) => name));
-  const lastPlane = nodes.findLastIndex(({ name }) => planes.has(name));
-  const inPool = turnsInPools(spec, nodes);
+  const controlPlanes = new Set(spec.controlPlanes.map(({ name }) => name));
+  const lastControlPlane = nodes.findLastIndex(({ name }) => controlPlanes.has(name));
+  const predecessorInPool = turnsInPools(spec, nodes);
   return new Map(
     nodes.map(({ name }, i) => {
-      const previous = nodes[planes.has(name) ? i - 1 : Math.max(lastPlane, i - workersAtOnce)];
-      return [name, [previous?.name, inPool.get(name)].filter((earlier) => earlier !== undefined)];
+      const previous =
+        nodes[controlPlanes.has(name) ? i - 1 : Math.max(lastControlPlane, i - workersAtOnce)];
+      return [
+        name,
+        [previous?.name, predecessorInPool.get(name)].filter((earlier) => earlier !== undefined),
+      ];
     }),
   );
 }

@@ -10,10 +10,10 @@ const mostPeers = 3;
  */
 export function servedPortsParameter(spec: Spec, name: string): { readonly SERVED_PORTS?: string } {
   const lines = forwardedPortsOf(spec).flatMap(({ nodes, nodePort }) => {
-    const own = nodes.find((node) => node.name === name);
-    const peers = nodes.filter((node) => node !== own).slice(0, mostPeers);
-    if (own === undefined || peers.length === 0) return [];
-    return [own.address, nodePort, ...peers.map((peer) => peer.address)].join(" ");
+    const servingNode = nodes.find((node) => node.name === name);
+    const peers = nodes.filter((node) => node !== servingNode).slice(0, mostPeers);
+    if (servingNode === undefined || peers.length === 0) return [];
+    return [servingNode.address, nodePort, ...peers.map((peer) => peer.address)].join(" ");
   });
   return lines.length === 0 ? {} : { SERVED_PORTS: lines.join("\n") };
 }
