@@ -1,3 +1,5 @@
+// The add-ons' manifests can be large and secret, so they are not parameters of the step `apply-manifests`, which Pulumi's state would
+// keep. This file packs them into a separate delivery for that step.
 import { gzipSync } from "node:zlib";
 
 import { sha256Of } from "../../../config/common/sha256";
@@ -5,9 +7,9 @@ import type { Addon } from "../../../config/sources/addons";
 import type { AddonSummary } from "../../state/addonSummaries";
 import { removedReleases } from "./due";
 
-/** What decides about the add-ons of a run. */
+/** What decides which add-ons the step applies. */
 export interface DeliveryFacts {
-  /** The summaries of the add-ons, in the same order. */
+  /** The summaries of the wanted add-ons, in the same order as the add-ons. */
   readonly wanted: readonly AddonSummary[];
   /** The add-ons of the last run. */
   readonly former: readonly AddonSummary[];
@@ -20,8 +22,8 @@ export interface DeliveryFacts {
 }
 
 /**
- * Builds what the step `apply-manifests` gets beside its parameters, and what no state has. Its first line is about the run, and each further line has an
- * add-on in JSON, with its manifest compressed. It may have secrets.
+ * Builds the delivery, which may contain secrets. Its first line is about the run as a whole. Each further line has one add-on in JSON,
+ * with its manifest compressed.
  */
 export function deliveryOf(
   addons: readonly Addon[],
@@ -33,7 +35,7 @@ export function deliveryOf(
       addon,
       digest: wanted[index]?.digest,
       isDue: due.some(({ name }) => name === addon.name),
-      // The new owner also gets the objects that only the add-on's former manifest has.
+      // A bootstrap passes to another owner, who also gets the objects that only the add-on's previous manifest has.
       formerObjects: before
         ? [before.objects, ...Object.values(before.release?.hooks ?? {})].flat()
         : [],

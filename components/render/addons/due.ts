@@ -9,11 +9,11 @@ import { manifestParameters } from "./parameters";
 /** The add-ons that a run applies. The step adds those that a failed run has touched, which only the cluster knows. */
 export interface DueAddons {
   readonly addons: readonly AddonSummary[];
-  /** Why the unchanged add-ons are among them; `undefined` if they are not. */
+  /** Why even the unchanged add-ons are applied; `undefined` if they are not. */
   readonly allBecause: "restore" | "upgrade" | "failure" | undefined;
 }
 
-/** Compares the wanted add-ons with the state. A bootstrap is never due: the cluster shows whether it is missing. */
+/** Finds the add-ons that must be applied. A bootstrap is never due: it is only installed if the cluster shows that it is missing. */
 export function dueAddons(
   state: StackState,
   spec: Spec,
@@ -26,7 +26,7 @@ export function dueAddons(
   return { addons: wanted.filter((addon) => !addon.bootstrap && isDue(addon)), allBecause };
 }
 
-/** Whether the step `apply-manifests` is sure to run. It also runs for another login, and for new keys or replicas of metrics-server. */
+/** Whether the step `apply-manifests` is sure to run. It can also run for another login, or for new keys or replicas of metrics-server. */
 export function mustApplyManifests(
   state: StackState,
   spec: Spec,
@@ -43,7 +43,7 @@ export function mustApplyManifests(
   );
 }
 
-/** The charts that are uninstalled. One that becomes a bootstrap is not, and neither is one that moves to another namespace. */
+/** Finds the charts to uninstall. A chart that becomes a bootstrap is not uninstalled, and neither is one that moves to another namespace. */
 export function removedReleases(
   previous: readonly AddonSummary[],
   wanted: readonly AddonSummary[],
@@ -68,9 +68,9 @@ function reasonForAll(state: StackState, spec: Spec): DueAddons["allBecause"] {
   const before = state.applied("apply-manifests");
   if (before === undefined) return undefined;
   if (![before.RESTORED, ""].includes(restoreId(spec.restore))) return "restore";
-  // An upgrade replaces objects of kubeadm's that an add-on may have patched.
+  // An upgrade replaces kubeadm's own objects, which an add-on may have patched.
   if (before.KUBERNETES_VERSION !== spec.kubernetes.version) return "upgrade";
-  // Up to format 12, a run that failed has left no trace of how far it got.
+  // In a state up to format 12, a failed run has left no trace of how far it got.
   const { begun, ended } = state.runs;
   const hasFailed = begun?.asked[addonsPart] !== ended?.asked[addonsPart];
   return hasFailed && appliedAddons(state).inState.length > 0 ? "failure" : undefined;

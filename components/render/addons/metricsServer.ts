@@ -1,3 +1,4 @@
+// Builds the manifest of metrics-server, for the setting `metricsServer`. It serves a certificate that the API servers verify.
 import { sha256Of } from "../../../config/common/sha256";
 import { yamlDocuments } from "../../text/yaml";
 
@@ -10,10 +11,10 @@ const labels = { "k8s-app": name };
 const metadata = { name, namespace, labels };
 const port = 10250;
 
-/** The name that API servers expect in its certificate. */
+/** The name that API servers expect in metrics-server's certificate. */
 export const metricsServerHost = `${name}.${namespace}.svc`;
 
-/** What metrics-server serves with, all in PEM. */
+/** The certificate and the key with which metrics-server serves, all in PEM. */
 export interface ServingCertificate {
   readonly caCertificate: string;
   readonly certificate: string;
@@ -21,8 +22,8 @@ export interface ServingCertificate {
 }
 
 /**
- * The manifest of metrics-server. Its objects have the upstream manifest's names. It has no PodDisruptionBudget, which would block a
- * drain whenever one pod has no node. The APIService is last, and so is pruned first.
+ * Builds the manifest. Its objects have the names of the upstream manifest. It has no PodDisruptionBudget, which would block a drain
+ * whenever one pod has no node. The APIService is last, and so is pruned first.
  *
  * @param nodes how many nodes the cluster has.
  */
@@ -54,7 +55,7 @@ export function metricsServerManifest(nodes: number, tls: ServingCertificate): s
         groupPriorityMinimum: 100,
         versionPriority: 100,
         service: { name, namespace },
-        // An add-on with the upstream manifest may have set it.
+        // The field is explicit, because an earlier add-on with the upstream manifest may have set it to true.
         insecureSkipTLSVerify: false,
         caBundle: base64(tls.caCertificate),
       },
@@ -87,7 +88,7 @@ function rbacObjects(): object[] {
       ],
     },
     binding("ClusterRole", `system:${name}`, { name: `system:${name}` }),
-    // With these two it lets the API servers check its clients.
+    // These two bindings let metrics-server ask the API servers to authenticate and authorize its clients.
     binding("ClusterRole", "system:auth-delegator", { name: `${name}:system:auth-delegator` }),
     binding("Role", "extension-apiserver-authentication-reader", {
       name: `${name}-auth-reader`,
@@ -110,7 +111,7 @@ function deployment(replicas: number, certificate: string): object {
   const onePerNode = {
     topologyKey: "kubernetes.io/hostname",
     labelSelector: { matchLabels: labels },
-    // A new pod may start beside a former one, or an update could not begin while only one node takes pods.
+    // A new pod may start beside an old one. Otherwise an update could not begin while only one node takes pods.
     matchLabelKeys: ["pod-template-hash"],
   };
   return {
@@ -122,7 +123,7 @@ function deployment(replicas: number, certificate: string): object {
       selector: { matchLabels: labels },
       strategy: { rollingUpdate: { maxSurge: 1, maxUnavailable: replicas - 1 } },
       template: {
-        // After a restore the pods may have a former certificate, and the kubelet takes a minute to give them the new one.
+        // This annotation restarts the pods. After a restore they may have an old certificate, and the kubelet takes a minute to update it.
         metadata: { labels, annotations: { "kubeadm-ha/certificate": digest } },
         spec: {
           serviceAccountName: name,

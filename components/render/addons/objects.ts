@@ -1,3 +1,5 @@
+// Lists the Kubernetes objects of the add-ons, and predicts which of them are pruned when they leave the manifests. The plan needs that
+// prediction without asking the cluster.
 import { clusterScopedKinds, groupOf, isCustom, type GroupKind } from "../../../config/facts/kinds";
 import { listed, type ObjectTraits } from "../../../config/sources/addonContents";
 import { readManifest } from "../../../config/sources/manifest";
@@ -5,21 +7,21 @@ import type { AddonSummary } from "../../state/addonSummaries";
 
 /** An object that the step `apply-manifests` applies. */
 export interface AppliedObject extends GroupKind, ObjectTraits {
-  /** Empty if its kind is known to have no namespaces. */
+  /** The namespace; empty if the kind is known to be cluster-scoped. */
   readonly namespace: string;
   readonly name: string;
-  /** Its name in warnings and in `addonsMayDelete`, such as `Deployment/shop/web`. Equal titles mean the same object. */
+  /** The object's name in warnings and in `addonsMayDelete`, such as `Deployment/shop/web`. Equal titles mean the same object. */
   readonly title: string;
-  /** The name of its add-on; `undefined` for an object of the setting `metricsServer`. */
+  /** The name of the object's add-on; `undefined` for an object of the setting `metricsServer`. */
   readonly addon: string | undefined;
-  /** Of its content. It covers a Secret's values, which could be guessed from it: compare it, and never show or store it. */
+  /** A digest of the content. It covers a Secret's values, which could be guessed from it: compare it, and never show or store it. */
   readonly digest: string;
 }
 
-/** The fields of metrics-server's manifest that depend on its certificate, which a configuration does not have. */
+/** The fields of metrics-server's manifest that depend on its certificate, which is not known from the settings alone. */
 const certificateKeys = ["tls.crt", "tls.key", "caBundle", "kubeadm-ha/certificate"];
 
-/** The setting `ingress` has one of these. It is a custom resource without data, and its CRD need not be in any add-on. */
+/** The setting `ingress` creates a GatewayClass. That is a custom resource without data, and its CRD need not be in any add-on. */
 const gatewayClass = { kind: "GatewayClass", group: "gateway.networking.k8s.io" };
 
 const dataKinds = [
@@ -30,9 +32,9 @@ const dataKinds = [
 ];
 
 /**
- * The objects of metrics-server and of the add-ons, each once. An object that both have counts as the add-on's, which is applied later.
+ * Lists the objects of metrics-server and of the add-ons, each once. A shared object counts for the add-on that is applied last.
  *
- * @param metricsServer its manifest, which may be empty.
+ * @param metricsServer the manifest of metrics-server, which may be empty.
  */
 export function manifestObjects(
   addons: readonly Pick<AddonSummary, "name" | "objects">[],
@@ -47,7 +49,7 @@ export function manifestObjects(
     ...addons,
   ];
   const definedKinds = sources.flatMap(({ objects }) =>
-    objects.flatMap((one) => one[5]?.defines ?? []),
+    objects.flatMap(([, , , , , traits]) => traits?.defines ?? []),
   );
   const described = sources.flatMap(({ name: addon, objects }) =>
     objects.map(([apiVersion, kind, givenNamespace, name, digest, traits]): AppliedObject => {
@@ -77,10 +79,11 @@ export interface PruningFacts {
 }
 
 /**
- * What `components/scripts/addons/prune.sh` does with an object that has left the manifests. The cluster may still keep one that is
- * called `deleted` here: if the object existed before its add-on, or if it owns a volume.
+ * Predicts what `components/scripts/addons/prune.sh` does with an object that has left the manifests. The cluster may still keep an object
+ * that is called `deleted` here: if it existed before its add-on, or if it owns a volume.
  *
- * @returns `kept` for its resource policy, or until `addonsMayDelete` has its title; `needed` for a Namespace or a CRD that stays because a wanted object needs it.
+ * @returns `kept` if the object stays for its resource policy, or until `addonsMayDelete` has its title; `needed` for a Namespace or a CRD
+ * that stays because a wanted object needs it.
  */
 export function pruningOf(
   object: AppliedObject,
@@ -100,7 +103,7 @@ export function pruningOf(
   return mayDelete.includes(object.title) || applied.some(isDeletedWith) ? "deleted" : "kept";
 }
 
-/** Whether the first is the Namespace or the CRD of the second. */
+/** Whether the first object is the Namespace or the CRD of `inner`, so that deleting it would delete `inner` too. */
 function holds({ kind, group, name, defines }: AppliedObject, inner: AppliedObject): boolean {
   if (kind === "Namespace" && group === "") return name === inner.namespace;
   return defines !== undefined && isSameKind(defines, inner);

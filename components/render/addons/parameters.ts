@@ -10,7 +10,7 @@ import { metricsServerManifest } from "./metricsServer";
 /**
  * Builds the parameters of the step `apply-manifests`, for the run and for the plan.
  *
- * @param metricsServer renders its manifest for a number of nodes. The certificate in it is an output of resources.
+ * @param metricsServer renders metrics-server's manifest for a number of nodes. In a run it returns an Output, because of the certificate.
  */
 export function manifestParameters<T>(
   spec: Spec,
@@ -25,12 +25,12 @@ export function manifestParameters<T>(
   };
 }
 
-/** The manifest of metrics-server for a preview and a plan, which do not have its certificate. */
+/** Builds the manifest of metrics-server for a preview or a plan, which do not have its certificate. */
 export function metricsServerWithoutKeys(nodes: number): string {
   return metricsServerManifest(nodes, { caCertificate: "", certificate: "", key: "" });
 }
 
-/** What a preview and the plain state show of an add-on: its objects, and a chart's hooks by event. */
+/** Returns what `pulumi preview` and the unencrypted state show of an add-on: its objects, and a chart's hooks by event. */
 export function previewOf(
   { shown }: AddonContents,
   namespace?: string,

@@ -1,16 +1,17 @@
+// Builds the schedule and the settings of etcd's backups, for the hosts that have an etcd member.
 import type { Spec } from "../../../config/schema/spec";
 import type { BackupCredentials } from "../../../config/sources/backupCredentials";
 import { assignments } from "../../text/assignments";
 
 const minutesADay = 24 * 60;
 
-/** Members take turns in three groups: more members do not change the times of the others. */
+/** Members take their snapshots in three staggered groups. The number is fixed, so that a new member does not change the others' times. */
 const groups = 3;
 
 /**
- * When a member creates its snapshots, as `OnCalendar=` of a systemd timer.
+ * Returns when a member takes its snapshots, as `OnCalendar=` of a systemd timer. Every 6 hours, the second member gets `02,08,14,20:00`.
  *
- * @param position the member's in the stack file, from 0.
+ * @param position the member's position in the stack file, from 0.
  */
 export function backupCalendar(intervalHours: number, position: number): string {
   const interval = intervalHours * 60;
@@ -24,8 +25,7 @@ export function backupCalendar(intervalHours: number, position: number): string 
 }
 
 /**
- * What the hosts with etcd know about backups: shell assignments (shared/snapshots.sh, shared/repository.sh). Empty if backups are
- * disabled.
+ * Builds the shell assignments that the backup scripts read (snapshots.sh and repository.sh). The text is empty if backups are disabled.
  */
 export function backupSettings(
   { enabled, keep, maxMib, keepDays, repository }: Spec["backup"],

@@ -3,7 +3,7 @@ import { endpointText, externalEtcdFiles } from "../../../config/facts/topology"
 import type { ExternalEtcdSpec, HostAddress, Spec } from "../../../config/schema/spec";
 import { guardProgram } from "../../programs/bundle";
 
-/** Builds the guard that keeps a control plane node's API server away from the sick members of an external etcd. */
+/** Builds the guard for a control plane node: a program that checks an external etcd's members, and keeps the API server from unhealthy ones. */
 export function etcdGuard(spec: Spec, etcd: ExternalEtcdSpec, node: HostAddress): string {
   const { caFile, certFile, keyFile } = externalEtcdFiles;
   return guardProgram("guard", etcd.hosts, {

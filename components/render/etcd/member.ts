@@ -1,3 +1,4 @@
+// Builds the settings file and the systemd unit of a member of an external etcd.
 import { minor as minorOf } from "semver";
 
 import { etcdPorts } from "../../../config/facts/ports";
@@ -6,14 +7,14 @@ import { header } from "../../text/header";
 /** The settings of one member of an external etcd. */
 export interface EtcdMember {
   readonly name: string;
-  /** Its address in the cluster's network. */
+  /** The member's address in the cluster's network. */
   readonly address: string;
   /** etcd's exact version. */
   readonly version: string;
   readonly quotaMib: number;
   readonly heartbeatIntervalMs: number;
   readonly electionTimeoutMs: number;
-  /** Whether other hosts can read its metrics. */
+  /** Whether other hosts can read the member's metrics. */
   readonly isMonitored: boolean;
 }
 
@@ -23,14 +24,14 @@ const etcdPkiDirectory = "/etc/etcd/pki";
 /** The file with a member's settings, which its systemd unit reads. */
 export const etcdEnvironmentFile = "/etc/etcd/etcd.env";
 
-/** Settings for a single start of etcd, which override the file above: written by init-etcd and join-etcd, and lost at a reboot. */
+/** Settings for a single start of etcd, which override the file above. `init-etcd` and `join-etcd` write them, and a reboot loses them. */
 export const etcdStartFile = "/run/kubeadm-ha/etcd-start.env";
 
 const dataDirectory = "/var/lib/etcd";
 
 /**
- * The text of a member's settings file. These settings alone can never initialize a cluster: with an empty data directory, a member
- * with the cluster state `existing` and no other members does not start (docs/develop/design.md#etcd-never-starts-a-second-cluster).
+ * Builds a member's settings file. These settings alone can never initialize a cluster: with an empty data directory, a member with the
+ * cluster state `existing` and no other members does not start (docs/develop/design.md#etcd-never-starts-a-second-cluster).
  */
 export function etcdEnvironment(member: EtcdMember): string {
   const { name, address } = member;
@@ -89,7 +90,7 @@ function etcdDirectory(version: string): string {
 }
 
 /**
- * etcd's systemd unit.
+ * Builds etcd's systemd unit.
  *
  * @param unit.service the user's `etcd.service`: directives that override those of the section `[Service]`.
  */
@@ -127,7 +128,7 @@ function serviceDirectives(version: string): Record<string, string> {
     StateDirectory: "etcd",
     StateDirectoryMode: "0700",
     UMask: "0077",
-    // etcd is ready when it has a leader. Without a majority of the members that can take any time.
+    // etcd is ready when it has a leader. Without a quorum, that can take any time.
     TimeoutStartSec: "infinity",
     // systemd counts an end by SIGTERM as clean, and also one by SIGPIPE, which etcd gets after journald has been stopped.
     Restart: "always",

@@ -4,7 +4,7 @@ import type { BuiltParameters } from "../../steps/steps";
 import { hostLines } from "../../text/records";
 import { etcdEnvironment, etcdUnit } from "./member";
 
-/** Builds what makes a host a member of an external etcd, for the run and for the plan. */
+/** Builds the parameters that make a host a member of an external etcd. In a run `clusterId` is an Output, and in the plan a string. */
 export function memberParameters<T>(
   spec: Spec,
   etcd: ExternalEtcdSpec,

@@ -2,7 +2,7 @@ import { minor as minorOf } from "semver";
 
 import type { MirrorSpec } from "../../../config/schema/spec";
 
-/** The mirror's line for apt's sources; empty without a mirror. os/debian-repositories.sh installs the key. */
+/** Builds the mirror's line for apt's sources; empty without a mirror. The script debian-repositories.sh installs the key. */
 export function mirrorSource(mirror: MirrorSpec["apt"]): string {
   if (mirror === undefined) return "";
   const { url, suite, components } = mirror;
@@ -10,7 +10,7 @@ export function mirrorSource(mirror: MirrorSpec["apt"]): string {
   return `${["deb", key, url, suite, ...components].join(" ")}\n`;
 }
 
-/** The Kubernetes project's apt repository for a minor version. It is a flat repository. */
+/** Returns the URL of the Kubernetes project's apt repository for a minor version. It is a flat repository. */
 export function kubernetesRepository(kubernetesVersion: string): string {
   return `https://pkgs.k8s.io/core:/stable:/v1.${minorOf(kubernetesVersion)}/deb/`;
 }

@@ -1,4 +1,4 @@
-// Whom the setting `firewall` admits, and the parameters of its steps (docs/develop/design.md#the-firewall).
+// Works out which addresses the setting `firewall` admits, and builds the parameters of its steps (docs/develop/design.md#the-firewall).
 import { Netmask } from "netmask";
 
 import { ipv6AddressOf } from "../../../config/facts/dualStack";
@@ -14,7 +14,7 @@ export function hasFirewall({ firewall }: Pick<Spec, "firewall">): boolean {
   return firewall?.enabled === true;
 }
 
-/** The parameters of a host's firewall, for the run and for the plan alike. */
+/** Builds the parameters of a host's firewall, for the run and for the plan alike. */
 export function firewallParameters(
   { host, role }: Pick<HostEntry, "host" | "role">,
   settings: Pick<StackSettings, "spec" | "logins">,
@@ -31,7 +31,7 @@ export function firewallParameters(
   };
 }
 
-/** What a preflight needs to know of the firewall. */
+/** Builds the parameters with which a preflight checks that the other hosts' firewalls will admit its host. */
 export function firewallCheckParameters(
   spec: Spec,
 ): Pick<Values<"preflight">, "FIREWALL" | "FIREWALL_PEERS" | "TRUSTED_NETWORKS"> {
@@ -41,7 +41,7 @@ export function firewallCheckParameters(
   const groups = new Map<Netmask | string, string[]>();
   for (const { address } of hostsOf(spec)) {
     const key = trustedNetworkOf(address) ?? address;
-    // Two hosts stand for a trusted network, because one of them may be the host that checks.
+    // Two hosts stand for all hosts of a trusted network. One would not do, because it may be the host that checks.
     groups.set(key, [...(groups.get(key) ?? []), address].slice(0, 2));
   }
   const networks = spec.firewall.trustedNetworks?.filter((network) => !network.includes(":"));
@@ -52,7 +52,7 @@ export function firewallCheckParameters(
   };
 }
 
-/** A host's cluster address, and with dual stack its IPv6 address. */
+/** Returns a host's cluster address, and with dual stack its IPv6 address. */
 export function addressesOf(host: HostAddress): string[] {
   const ipv6Address = ipv6AddressOf(host);
   return ipv6Address === undefined ? [host.address] : [host.address, ipv6Address];

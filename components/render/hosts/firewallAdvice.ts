@@ -1,4 +1,5 @@
-// What to allow in a firewall that a host already has. Only the program knows all hosts' addresses, so the preflight only names the firewall.
+// Tells the user what to allow in a firewall that a host already has, such as ufw. The host's preflight only reports which firewall it has
+// found, because the advice needs the addresses of all hosts.
 import { failureText } from "../../../config/common/failure";
 import { familiesOf } from "../../../config/facts/dualStack";
 import {
@@ -35,9 +36,9 @@ const firewalls: Readonly<Record<string, readonly [string, (needs: FirewallNeeds
 };
 
 /**
- * The warning for a new host that has a firewall of its own; `undefined` if its preflight has found none.
+ * Builds the warning for a new host that has a firewall of its own; `undefined` if its preflight has found none.
  *
- * @param host `printed` is the output of its preflight.
+ * @param host the host, with the output of its preflight in `printed`.
  */
 export function firewallAdvice(
   { name, role, printed }: { readonly name: string; readonly role: Role; readonly printed: string },
@@ -69,10 +70,13 @@ function needsOf(name: string, role: Role, spec: Spec): FirewallNeeds {
   ];
   const podSubnets = familiesOf(spec.network).map(({ podSubnet }) => podSubnet);
   return {
-    // Our own firewall limits these ports, and it also admits the hosts that join later.
+    // kubeadm-ha's own firewall limits these ports, and also admits hosts that join later. The user's firewall can then open them to all.
     ...(hasFirewall(spec)
       ? { open: [...new Set([...open, ...limited.flatMap(({ ports }) => ports)])], limited: [] }
-      : { open, limited: limited.filter(({ ports, from }) => ports.length * from.length > 0) }),
+      : {
+          open,
+          limited: limited.filter(({ ports, from }) => ports.length > 0 && from.length > 0),
+        }),
     podSubnets: isKubernetesNode(role) ? podSubnets : [],
     hasVrrp: loadBalancerOfRole(role, spec)?.virtualIp !== undefined,
   };
@@ -89,7 +93,7 @@ function ufwCommands({ open, limited, podSubnets, hasVrrp }: FirewallNeeds): str
     ]),
   ];
   if (!hasVrrp) return commands;
-  // Before 0.36.2, ufw's commands cannot name VRRP. The rule follows a line that ufw requires in this file, and is never there twice.
+  // Before 0.36.2, ufw's commands cannot name VRRP. So sed deletes any earlier copy of the rule, and adds it after a line that ufw requires.
   const rule = "-A ufw-before-input -p 112 -j ACCEPT";
   const edit = `sed -i -e '/^${rule}/d' -e '/^:ufw-not-local /a ${rule}' /etc/ufw/before.rules`;
   return [...commands, edit, "ufw reload"];
@@ -124,7 +128,7 @@ function inWords({ open, limited, podSubnets, hasVrrp }: FirewallNeeds): string[
   return steps;
 }
 
-/** Loops of the shell that run a command with each `$from` and each `$port` of a rule. */
+/** Builds shell loops that run a command with each `$from` and each `$port` of a rule. */
 function forEachPair(limited: FirewallNeeds["limited"], command: string): string[] {
   return limited.map(
     ({ ports, from }) =>

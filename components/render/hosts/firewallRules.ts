@@ -9,8 +9,8 @@ import { rolePortsOf } from "./ports";
 const table = "inet kubeadm-ha-firewall";
 
 /**
- * The nftables table of a host. Its policy accepts, and its rules only drop packets for the cluster's own ports. The step adds the hosts'
- * addresses to the sets `hosts_ip` and `hosts_ip6`.
+ * Builds a host's nftables table for the setting `firewall`. Its policy accepts, and its rules only drop packets for the cluster's own
+ * ports. The step adds the hosts' addresses to the sets `hosts_ip` and `hosts_ip6`.
  *
  * The sets have `typeof`, because the nft of older kube-proxy images crashes at a set with `type` that a newer nft has written
  * (kubernetes/kubernetes#136786).
@@ -26,13 +26,14 @@ export function firewallRules(role: Role, spec: Spec, sshPort: number): string {
     (family) => `set hosts_${family} { typeof ${family} saddr; flags timeout; }`,
   );
   const rules = [
-    // Other hosts do not track connections, and a full table of connections would drop packets of SSH too.
+    // Only nodes track connections. On other hosts, a full table of connections would drop packets of SSH too.
     isNode ? "ct state established,related accept" : "tcp flags & (syn | ack) != syn accept",
     "iif lo accept",
     "fib daddr type != local accept",
     "ip saddr @hosts_ip accept",
     "ip6 saddr @hosts_ip6 accept",
   ];
+  // Adds a set with these sources for each address family, and a rule that accepts their packets if the condition holds.
   const admit = (name: string, sources: readonly string[], condition = ""): void => {
     for (const family of ["ip", "ip6"]) {
       const addresses = sources.filter((source) => source.includes(":") === (family === "ip6"));
@@ -62,7 +63,7 @@ export function firewallRules(role: Role, spec: Spec, sshPort: number): string {
   if (overlay.length > 0) rules.push(`udp dport ${listOf(overlay)} drop`);
 
   if (isNode && nodePortsFrom !== undefined) {
-    // nft only knows TCP, UDP and SCTP by their names if the host has /etc/protocols.
+    // 6, 17 and 132 are TCP, UDP and SCTP. nft only knows their names if the host has /etc/protocols.
     const toNodePorts = `meta l4proto { 6, 17, 132 } th dport ${nodePortRangeOf(spec)} `;
     rules.push(`tcp dport ${listOf([22, sshPort])} accept`);
     admit("node_ports", nodePortsFrom, toNodePorts);

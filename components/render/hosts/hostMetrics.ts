@@ -1,18 +1,19 @@
+// Builds the files with which a host serves metrics for the setting `monitoring`: the exporter's unit, and the rules that limit its readers.
 import { metricsPorts } from "../../../config/facts/ports";
 import { header } from "../../text/header";
 
-/** The table that protects the metrics, and the file that it is loaded from. */
+/** The nftables table that protects the metrics, and the file that it is loaded from. */
 export const metricsTable = "inet kubeadm-ha-metrics";
 export const metricsRulesFile = "/etc/kubeadm-ha-metrics.nft";
 
-/** The folder with the metrics that the host itself writes (components/scripts/host/steps/write-metrics.sh). In memory. */
+/** The in-memory directory with the metrics that the host itself writes (components/scripts/host/steps/write-metrics.sh). */
 export const ownMetricsFolder = "/run/kubeadm-ha-metrics";
 
 /**
- * nftables rules that keep everybody but the readers from metrics without a password. See `firewallRules` for why the set has `typeof`.
+ * Builds nftables rules that let only the readers reach metrics that have no password. `firewallRules` says why the set has `typeof`.
  *
- * @param ports where the host serves such metrics.
- * @param readers addresses and networks. They may overlap.
+ * @param ports the ports at which the host serves such metrics.
+ * @param readers addresses and networks, which may overlap.
  */
 export function metricsRules(ports: readonly number[], readers: readonly string[]): string {
   const toMetrics = `tcp dport { ${ports.join(", ")} }`;
@@ -44,8 +45,8 @@ export interface ExporterSettings {
 }
 
 /**
- * The systemd unit of Prometheus' exporter for hosts, with few collectors. It is separate from that of Debian's package, which belongs to
- * the user. After a boot it loads the rules before anything serves metrics.
+ * Builds the systemd unit of Prometheus' node exporter, with few collectors. The unit of Debian's package is left to the user. After a
+ * boot, this unit loads the rules before anything serves metrics.
  */
 export function exporterUnit({ address, services }: ExporterSettings): string {
   const flags = [

@@ -1,3 +1,4 @@
+// Works out which metrics a host serves with the setting `monitoring`, and builds the parameters of the step that sets that up.
 import { etcdPorts, metricsPorts } from "../../../config/facts/ports";
 import {
   hasEtcd,
@@ -9,32 +10,31 @@ import type { HostSpec, Spec } from "../../../config/schema/spec";
 import type { StepParameters } from "../../steps/steps";
 import { exporterUnit, metricsRules } from "./hostMetrics";
 
-/** The ports at which a role serves metrics without a password. */
+/** Returns the ports at which a role serves metrics without a password. */
 export function plainMetricsPorts(role: Role, spec: Spec): readonly number[] {
   const isNode = isKubernetesNode(role);
   const balancer = loadBalancerOfRole(role, spec);
-  return [
-    metricsPorts.host,
-    ...(isNode ? [metricsPorts.kubeProxy] : []),
-    ...(hasEtcd(role, spec) ? [etcdPorts.metrics] : []),
-    ...(balancer?.kind === "haproxy" ? [balancer.metrics.port] : []),
-  ];
+  const ports: number[] = [metricsPorts.host];
+  if (isNode) ports.push(metricsPorts.kubeProxy);
+  if (hasEtcd(role, spec)) ports.push(etcdPorts.metrics);
+  if (balancer?.kind === "haproxy") ports.push(balancer.metrics.port);
+  return ports;
 }
 
-/** The services of a role's load balancer. */
+/** Returns the systemd services of a role's load balancer; none if the role has no load balancer. */
 export function loadBalancerServices(role: Role, spec: Spec): readonly string[] {
   const balancer = loadBalancerOfRole(role, spec);
   if (balancer === undefined) return [];
   return [balancer.kind, ...(balancer.virtualIp === undefined ? [] : ["keepalived"])];
 }
 
-/** What a host needs to be readable for Prometheus. */
+/** Builds the parameters of the step `configure-monitoring`, after which Prometheus can read a host. */
 export function monitoringParameters(
   { name, address }: HostSpec,
   role: Role,
   spec: Spec,
 ): StepParameters["configure-monitoring"] {
-  // The nodes' addresses are not among them: each new node would change all hosts.
+  // The nodes' addresses are not among the readers, because each new node would then change all hosts.
   const readers = [spec.network.podSubnet, ...(spec.monitoring?.scrapers ?? [])];
   const services = [
     ...loadBalancerServices(role, spec),

@@ -1,3 +1,4 @@
+// Lists the packages that a host's preparation installs, by its role and the stack's settings.
 import { hasFastFailover } from "../../../config/facts/failover";
 import { portEntriesOf } from "../../../config/facts/forwardedPorts";
 import { hasApiGuard } from "../../../config/facts/guards";
@@ -6,10 +7,10 @@ import type { Spec } from "../../../config/schema/spec";
 import { hasFirewall } from "./firewall";
 import { loadBalancerServices } from "./monitoring";
 
-/** The packages that a node has in the version of Kubernetes. */
+/** The packages that a node must have in the exact version of Kubernetes. */
 export const kubernetesPackages: readonly string[] = ["kubeadm", "kubectl", "kubelet"];
 
-/** Packages that the product's own steps, the kubelet, kube-proxy and pod networks use on a node, in any version. */
+/** The packages that our steps, the kubelet, kube-proxy and pod networks use on a node. Any version will do. */
 const nodePackages = [
   "ca-certificates",
   "conntrack",
@@ -27,7 +28,7 @@ const nodePackages = [
 const rolePackages: Readonly<Record<Role, readonly string[]>> = {
   "load-balancer": [],
   etcd: ["ca-certificates", "curl", "jq", "openssl"],
-  // `host` and `ping` test the cluster's network, and `kubeadm-ha drill` disconnects a control plane with nftables.
+  // `host` and `ping` test the cluster's network, and `kubeadm-ha drill` disconnects a control plane node with nftables.
   "control-plane": [...nodePackages, "bind9-host", "iputils-ping", "nftables"],
   worker: nodePackages,
 };
@@ -37,16 +38,16 @@ const balancerPackages = ["ca-certificates", "curl", "iproute2", "openssl", "soc
 const optionalPackages = {
   repository: ["restic"],
   nginx: ["libnginx-mod-stream"],
-  // Its rules reset the connections to a sick API server.
+  // The guard's rules reset the connections to an unhealthy API server.
   apiGuard: ["nftables"],
-  // Its rules drop VRRP packets of other hosts.
+  // Rules drop the VRRP packets of hosts that are not load balancers.
   virtualIp: ["nftables"],
-  // Its rules take a node out of the forwarded ports.
+  // Rules take a node out of the forwarded ports.
   forwardedPorts: ["nftables"],
   firewall: ["nftables"],
-  // `kubeadm-ha drill node` disconnects a worker with it.
+  // `kubeadm-ha drill node` disconnects a worker with nftables.
   failover: ["nftables"],
-  // Its rules protect the metrics. The exporter asks systemd for the state of services over D-Bus.
+  // Rules protect the metrics. The exporter asks systemd for the state of services over D-Bus.
   monitoring: ["nftables", "dbus"],
 };
 const exporter = "prometheus-node-exporter";
@@ -64,7 +65,7 @@ export const allRolePackages: readonly string[] = [
   ]),
 ];
 
-/** The packages that a role needs in any version. Services, whose packages have the same names, must not start with the package's own configuration. */
+/** Lists a role's packages. `SERVICES` are those among them that must not start with the package's own configuration. */
 export function packagesOf(role: Role, spec: Spec): { PACKAGES: string; SERVICES: string } {
   const { backup, monitoring } = spec;
   const balancer = loadBalancerOfRole(role, spec);
@@ -72,23 +73,21 @@ export function packagesOf(role: Role, spec: Spec): { PACKAGES: string; SERVICES
     ...loadBalancerServices(role, spec),
     ...(monitoring === undefined ? [] : [exporter]),
   ];
-  const packages = new Set([
-    ...rolePackages[role],
-    ...(hasEtcd(role, spec) && backup.enabled && backup.repository !== undefined
-      ? optionalPackages.repository
-      : []),
-    ...(balancer === undefined ? [] : balancerPackages),
-    ...(balancer?.kind === "nginx" ? optionalPackages.nginx : []),
-    ...(hasApiGuard(spec, balancer) ? optionalPackages.apiGuard : []),
-    ...(balancer?.virtualIp === undefined ? [] : optionalPackages.virtualIp),
-    ...(role === "worker" && portEntriesOf(spec).length > 0 ? optionalPackages.forwardedPorts : []),
-    ...(role === "worker" && hasFastFailover(spec) ? optionalPackages.failover : []),
-    ...(monitoring === undefined ? [] : optionalPackages.monitoring),
-    ...(hasFirewall(spec) ? optionalPackages.firewall : []),
-    ...services,
-  ]);
+  const hasRepository = hasEtcd(role, spec) && backup.enabled && backup.repository !== undefined;
+  const needed = [...rolePackages[role]];
+  if (hasRepository) needed.push(...optionalPackages.repository);
+  if (balancer !== undefined) needed.push(...balancerPackages);
+  if (balancer?.kind === "nginx") needed.push(...optionalPackages.nginx);
+  if (hasApiGuard(spec, balancer)) needed.push(...optionalPackages.apiGuard);
+  if (balancer?.virtualIp !== undefined) needed.push(...optionalPackages.virtualIp);
+  if (role === "worker" && portEntriesOf(spec).length > 0)
+    needed.push(...optionalPackages.forwardedPorts);
+  if (role === "worker" && hasFastFailover(spec)) needed.push(...optionalPackages.failover);
+  if (monitoring !== undefined) needed.push(...optionalPackages.monitoring);
+  if (hasFirewall(spec)) needed.push(...optionalPackages.firewall);
+  const packages = new Set([...needed, ...services]);
   return { PACKAGES: [...packages].join(" "), SERVICES: services.join(" ") };
 }
 
-/** Upstream's release archives of etcd. */
+/** The URL below which the etcd project publishes its release archives. */
 export const etcdReleases = "https://github.com/etcd-io/etcd/releases/download";

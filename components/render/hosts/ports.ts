@@ -1,4 +1,4 @@
-// The ports of each role, by who needs them. They follow kubernetes.io, "Ports and Protocols".
+// Lists the ports of each role, by who must reach them, for the preflight and the firewall. They follow kubernetes.io, "Ports and Protocols".
 import { sharedFormerOf } from "../../../config/facts/formerLoadBalancer";
 import { portEntriesOf } from "../../../config/facts/forwardedPorts";
 import {
@@ -37,7 +37,7 @@ export interface RolePorts {
 
 type Ports = Partial<RolePorts>;
 
-/** The ports of all programs that a host of this role runs. */
+/** Returns the ports of all programs that a host of this role runs. */
 export function rolePortsOf(role: Role, spec: Spec): RolePorts {
   const isControlPlane = role === "control-plane";
   const parts: readonly Ports[] = [
@@ -83,7 +83,7 @@ function balancerPorts(role: Role, spec: Spec): Ports {
   };
 }
 
-/** The ingress has host ports, at which no program of the host listens. */
+/** The ingress uses host ports. No program of the host listens at those, so they are not in `listening`. */
 function nodePorts(spec: Spec): Ports {
   const network = podNetworkOf(spec);
   const ingress = spec.ingress?.enabled === true ? Object.values(ingressPorts) : [];

@@ -1,3 +1,5 @@
+// Builds the parameters of a host's preparation: the step that installs its packages, container runtime and images. The run and the plan
+// both use them. components/steps/host.ts explains each parameter.
 import { isIPv4 } from "node:net";
 
 import { minor } from "semver";
@@ -42,7 +44,7 @@ import { hasFirewall } from "./firewall";
 import { etcdReleases, packagesOf } from "./packages";
 import { coversDefaultMirror } from "./registries";
 
-/** The preparation a role needs, with its parameters. `T` is the type of the cluster's id. */
+/** The step that prepares a role, with its parameters. `T` is the type of the cluster's id: an Output in a run, a string in the plan. */
 export type PrepareParameters<T> = {
   readonly [S in PrepareStep]: {
     readonly step: S;
@@ -59,18 +61,18 @@ export interface HostToPrepare<T> extends HostEntry {
   readonly clusterId: T;
 }
 
-/** Which of kubeadm's images a role runs: CoreDNS may be scheduled anywhere. */
+/** The images of kubeadm that a worker runs. CoreDNS is among them, because it may be scheduled anywhere. */
 const workerImages = ["coredns", "kube-proxy", "pause"];
 const controlPlaneImages = ({ etcd }: Spec): readonly string[] => [
   ...workerImages,
-  // For an existing etcd, steps need the etcdctl in it.
+  // With an existing etcd, steps need the etcdctl in this image.
   ...(etcd.topology === "external" ? [] : ["etcd"]),
   "kube-apiserver",
   "kube-controller-manager",
   "kube-scheduler",
 ];
 
-/** The parameters of a host's preparation: packages, runtime and images of its role. */
+/** Chooses the step that prepares a host, and builds its parameters. */
 export function prepareParameters<T>(context: HostToPrepare<T>): PrepareParameters<T> {
   const { role, host, config } = context;
   const base = baseParameters(context);
@@ -104,7 +106,7 @@ function etcdParameters({ spec, etcdChecksums }: HostToPrepare<unknown>["config"
   };
 }
 
-/** The parameters with which a host downloads a release of an external etcd. */
+/** Builds the parameters with which a host downloads a release of an external etcd. */
 export function etcdDownload(
   { mirror }: Spec,
   checksums: ClusterConfig["etcdChecksums"],
@@ -116,7 +118,7 @@ export function etcdDownload(
   };
 }
 
-/** containerd's file for `mirror.images`; empty without that mirror, or if `registries` writes the file. */
+/** Builds containerd's `hosts.toml` for `mirror.images`; empty without that mirror, or if the step for `registries` writes the file. */
 export function defaultMirror(spec: Spec): string {
   const { images } = spec.mirror;
   return images === undefined || coversDefaultMirror(spec) ? "" : registryMirror(images);
@@ -147,7 +149,7 @@ function nodeParameters(role: "control-plane" | "worker", host: HostSpec, spec: 
   } as const;
 }
 
-/** The parameters with the user's packages, kernel modules and sysctls for a node. Each is `undefined` if there are none. */
+/** Builds the parameters with the user's packages, kernel modules and sysctls for a node. Each is `undefined` if there are none. */
 export function nodeNeedParameters(
   spec: Spec,
   node: HostSpec,
@@ -160,7 +162,7 @@ export function nodeNeedParameters(
   };
 }
 
-/** A worker that is held back keeps the sandbox image of its kubelet's version, because another one would restart containerd. */
+/** A worker that is held at an older version keeps that version's sandbox image, because another image would restart containerd. */
 function heldKubeletParameters(
   { kubernetes: { version, cluster }, mirror }: Spec,
   kubeletVersion: string,
@@ -190,8 +192,8 @@ function baseParameters<T>({ host, role, config, clusterId }: HostToPrepare<T>) 
 }
 
 /**
- * What is reached without the HTTP proxy: the cluster's networks, its endpoint and the mirror. Single hosts are left out: each new one
- * would restart containerd on all others.
+ * Lists what a host reaches without its HTTP proxy: the cluster's networks, its endpoint and the mirror. Single hosts are left out,
+ * because each new host would restart containerd on all others.
  */
 export function proxyExceptions(spec: Spec): string[] {
   const { mirror, network } = spec;
@@ -211,7 +213,7 @@ export function proxyExceptions(spec: Spec): string[] {
   ];
 }
 
-/** The names of the endpoint and of the former one, and each node. */
+/** Lists the entries for /etc/hosts: the endpoint's name, the former endpoint's name during a move, and each node. */
 function hostsFileEntries(spec: Spec): HostAddress[] {
   const former = spec.formerLoadBalancer;
   const formerOnOtherHosts = specOfSeparateFormer(spec);
@@ -234,7 +236,7 @@ function hostsFileEntries(spec: Spec): HostAddress[] {
   ];
 }
 
-/** An endpoint's name, if it has one, with the virtual IP or every load balancer's address. */
+/** Maps an endpoint's name to the virtual IP, or else to every load balancer's address. An endpoint that is an address needs no entry. */
 function endpointEntries(
   spec: Spec,
   host: string,
@@ -246,20 +248,20 @@ function endpointEntries(
   return isIPv4(host) ? [] : addresses.map((address) => ({ name: host, address }));
 }
 
-/** The lines that the product adds to /etc/hosts. If there are none, the host removes those of an earlier run. */
+/** Builds the lines that kubeadm-ha adds to /etc/hosts. If there are none, the host removes those of an earlier run. */
 export function hostsEntries(entries: readonly HostAddress[]): string {
   return entries.map(({ address, name }) => `${address} ${name}\n`).join("");
 }
 
 /**
- * For how long a node's kubelet delays a shutdown. Without a grace period there is no parameter.
+ * Works out for how long a node's kubelet delays a shutdown. Without a grace period there is no parameter.
  *
- * @param kubelet the kubelet's settings as they hold on that node.
+ * @param kubelet the kubelet's settings on that node.
  */
 export function shutdownParameter(kubelet: Tree): { readonly SHUTDOWN_SECONDS?: string } {
   const byPriority = kubelet["shutdownGracePeriodByPodPriority"];
   const periods: readonly unknown[] = Array.isArray(byPriority) ? byPriority : [];
-  // The kubelet ends the pods of one priority after the other. It refuses to have both settings.
+  // The kubelet ends the pods of one priority after the other, so the periods add up. It accepts only one of the two settings.
   const sum = periods.reduce<number>(
     (total, period) => total + Number(valueAt(period, "shutdownGracePeriodSeconds") ?? 0),
     0,

@@ -1,3 +1,5 @@
+// Builds the files with which nodes pull images for the setting `registries`: a `hosts.toml` for containerd with each registry's mirrors,
+// CA and login, and a file with logins for the kubelet. An "API" here is the URL of a registry's `/v2` root.
 import { stringify } from "smol-toml";
 
 import {
@@ -13,7 +15,7 @@ import type { RegistrySpec } from "../../../config/schema/registries";
 import type { RegistryPasswords } from "../../../config/sources/registryPasswords";
 import { registryConfigPath } from "../kubernetes/containerd";
 
-/** The settings, with what they name. */
+/** The settings for registries, with the certificates and passwords that they name. */
 export interface Registries extends ImageSources {
   /** The certificates of each `caFile`, by the entry's host. */
   readonly cas: ReadonlyMap<string, string>;
@@ -27,19 +29,19 @@ export interface RegistryFile {
   readonly text: string;
 }
 
-/** `scripts/host/registry-files.sh` finds the files by these words. */
+/** `scripts/host/registry-files.sh` recognizes our files by these words. */
 const mark = "Written by kubeadm-ha for the setting registries.";
 
-/** The kubelet also reads /var/lib/kubelet/config.json, but `kubeadm reset` deletes that before a node joins again. */
+/** The kubelet's file with logins. It also reads /var/lib/kubelet/config.json, but `kubeadm reset` deletes that before a node joins again. */
 export const kubeletLogins = "/.docker/config.json";
 
-/** Whether `mirror.images` has a CA or a login. Its file is then one of {@link registryFiles}, and not the preparation's. */
+/** Whether `mirror.images` has a CA or a login. If so, {@link registryFiles} has its `hosts.toml`, and the preparation does not write it. */
 export function coversDefaultMirror({ registries, mirror }: ImageSources): boolean {
   const entry = entryFor(mirror.images ?? "", registries);
   return (entry?.caFile ?? entry?.username) !== undefined;
 }
 
-/** The files with which containerd and the kubelet use the registries. A CA comes before the files that name it. */
+/** Builds the files with which containerd and the kubelet use the registries. A CA comes before the files that name it. */
 export function registryFiles(settings: Registries): RegistryFile[] {
   const { registries, mirror, cas } = settings;
   const secret = (path: string, text: string): RegistryFile => ({ path, mode: "0600", text });
@@ -50,29 +52,30 @@ export function registryFiles(settings: Registries): RegistryFile[] {
     .map((entry) => [entry.host, { auth: encodedLogin(entry, settings) }] as const);
   const logins = JSON.stringify({ comment: mark, auths: Object.fromEntries(auths) });
   const defaultMirror = { host: hostTables(defaultMirrorApis(mirror.images), settings) };
-  return [
-    ...[...cas].map(([host, pem]): RegistryFile => ({
-      path: caPath(host),
-      mode: "0644",
-      text: `# ${mark}\n${pem}`,
-    })),
+  const files = [...cas].map(([host, pem]): RegistryFile => ({
+    path: caPath(host),
+    mode: "0644",
+    text: `# ${mark}\n${pem}`,
+  }));
+  files.push(
     ...registries.map(({ host }) => hostsFile(directoryOf(host), hostsToml(host, settings))),
-    ...(coversDefaultMirror(settings) ? [hostsFile(directoryOf("_default"), defaultMirror)] : []),
-    ...(auths.length > 0 ? [secret(kubeletLogins, `${logins}\n`)] : []),
-  ];
+  );
+  if (coversDefaultMirror(settings)) files.push(hostsFile(directoryOf("_default"), defaultMirror));
+  if (auths.length > 0) files.push(secret(kubeletLogins, `${logins}\n`));
+  return files;
 }
 
-/** The parameter `FILES` of `configure-registries`. */
+/** Builds the parameter `FILES` of `configure-registries`. */
 export function fileLines(files: readonly RegistryFile[]): string {
   return files.map(({ path, mode, text }) => `${path} ${mode} ${base64(text)}`).join("\n");
 }
 
-/** The parameter `SERVERS` of `check-registries`: each mirror with TLS, and each registry with a CA or a login. */
+/** Builds the parameter `SERVERS` of `check-registries`: a line for each mirror with TLS, and for each registry with a CA or a login. */
 export function serverLines(settings: Registries): string {
   const { registries, mirror, cas } = settings;
   const mirrors = [
     ...registries.flatMap(({ mirrors = [] }) => mirrors.map(apiOf)),
-    // Which of its two roots a path has is not known here.
+    // A mirror with a path has two possible API roots, and it is not known here which one it serves.
     ...(coversDefaultMirror(settings) ? defaultMirrorApis(mirror.images).slice(-1) : []),
   ].filter((api) => api.startsWith("https:"));
   const isMirror = (entry: RegistrySpec): boolean =>
@@ -94,7 +97,10 @@ export function serverLines(settings: Registries): string {
   return [...new Set(lines)].join("\n");
 }
 
-/** containerd offers a login from the kubelet to every host that it asks for the image, so the kubelet only gets those of such entries. */
+/**
+ * Whether containerd asks no other host for this registry's images. Only then may the kubelet get the registry's login, because containerd
+ * offers a login from the kubelet to every host that it asks.
+ */
 function isAskedAlone(entry: RegistrySpec, settings: Registries): boolean {
   return mirrorApisOf(entry.host, settings).every(
     (api) => entryFor(api, settings.registries) === entry,
@@ -117,7 +123,7 @@ function hostTables(apis: readonly string[], settings: Registries): object {
   return Object.fromEntries(apis.map((api) => [api, { ...common, ...accessTo(api, settings) }]));
 }
 
-/** containerd sends a header only to the host of its table, and reads it at each pull. Its own logins would need a restart. */
+/** Returns a host's CA and login. The login is a header: containerd sends it only to this host, and needs no restart when it changes. */
 function accessTo(url: string, settings: Registries): object {
   const entry = entryFor(url, settings.registries);
   return {
@@ -132,7 +138,7 @@ function encodedLogin({ host, username = "" }: RegistrySpec, { passwords }: Regi
   return base64(`${username}:${passwords[host] ?? ""}`);
 }
 
-/** Of the two names for a folder with a port, containerd prefers this one. */
+/** containerd accepts two directory names for a host with a port, and prefers this form: `registry_5000_` for `registry:5000`. */
 function directoryOf(host: string): string {
   return `${registryConfigPath}/${host.replace(/:(\d+)$/, "_$1_")}`;
 }

@@ -1,3 +1,4 @@
+// Works out what a host must have for its role, and builds the parameters of the preflight, which checks that before anything is installed.
 import { minor as minorOf } from "semver";
 
 import { allPodsOf, portsOf } from "../../../config/facts/staticPods";
@@ -26,7 +27,7 @@ interface Minimum {
   readonly diskMib: number;
 }
 
-/** CPU and memory of a control plane are kubeadm's own preflight limits. */
+/** The CPUs and the memory of a control plane node are the limits of kubeadm's own preflight. */
 const minimums: Readonly<Record<Role, Minimum>> = {
   "load-balancer": { cpus: 1, memoryMib: 128, diskMib: 512 },
   etcd: { cpus: 1, memoryMib: 512, diskMib: 2048 },
@@ -34,7 +35,7 @@ const minimums: Readonly<Record<Role, Minimum>> = {
   worker: { cpus: 1, memoryMib: 700, diskMib: 4096 },
 };
 
-/** What a preflight checks on every host of a role. */
+/** Builds the parameters of the preflight that are the same for every host of a role. */
 export function preflightParameters(
   role: Role,
   spec: Spec,
@@ -73,7 +74,7 @@ export function preflightParameters(
   };
 }
 
-/** Since 1.35 the kubelet and kubeadm's preflight refuse cgroup v1, unless each has a setting for it. */
+/** Whether a node starts on cgroup v1. Since 1.35, the kubelet and kubeadm's preflight refuse it, unless each has a setting for it. */
 export function startsOnCgroupV1({ kubernetes }: Spec): boolean {
   const { version, kubelet, ignorePreflightErrors } = kubernetes;
   return (
@@ -84,8 +85,7 @@ export function startsOnCgroupV1({ kubernetes }: Spec): boolean {
 }
 
 /**
- * How a node checks, before anything is installed, that it reaches the API's endpoint. No host has the virtual IP yet, so there only
- * has to be a route to it.
+ * Says how a node checks that it reaches the API's endpoint. Before the installation no host has the virtual IP, so a route to it is enough.
  *
  * The routes to other hosts are compared when all preflights have passed (conflicts.ts). As parameters they would make all preflights
  * run again for each new host.
@@ -97,7 +97,7 @@ function endpointCheckParameters(
   if (host === managedLoadBalancerOf(spec)?.virtualIp) {
     return { REACH: "", SUSPECTED: `peer ${host} the API's endpoint\n` };
   }
-  // A load balancer of others, which may be in front of ours, need not answer while it has no servers. A name may have several addresses.
+  // Only our own load balancer is tested. Another one may be silent while it has no servers, and a name may have several addresses.
   const isOurs = loadBalancerHostsOf(spec).some(({ address }) => address === host);
   return { REACH: isOurs ? `${host} ${port}` : "", SUSPECTED: "" };
 }

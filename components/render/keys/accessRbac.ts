@@ -1,4 +1,5 @@
-// The rights of the stack's kubeconfig and of the join credential. Each has a numbered group, so a binding to the next number revokes it.
+// Builds the role bindings of the stack's kubeconfig and of the credential with which nodes join. Certificates cannot be revoked, so each
+// has a numbered group, such as `kubeadm-ha:admins:2`. Moving the bindings to the next number takes all rights from the old certificate.
 import { yamlDocuments } from "../../text/yaml";
 
 /**
@@ -19,7 +20,7 @@ export function adminGroup(credentials: number): string {
 const rbac = "rbac.authorization.k8s.io";
 
 /**
- * The permissions that `kubeadm join` needs with a discovery file. kubeadm grants the same ones to bootstrap tokens
+ * Builds the bindings that `kubeadm join` needs with a discovery file. kubeadm grants the same permissions to bootstrap tokens
  * (kubernetes/cmd/kubeadm/app/phases/bootstraptoken, and the kubelet and kubeconfig phases of `kubeadm init`).
  */
 export function joinRbac(credentials = 1): string {
@@ -27,7 +28,7 @@ export function joinRbac(credentials = 1): string {
 }
 
 /**
- * The bindings that each check of the members applies. The first join credential is left out: its bindings were created with the
+ * Builds the bindings that each `check-members` applies. The first join credential is left out: its bindings were created with the
  * cluster, and a user who has deleted them has revoked it.
  */
 export function accessRbac(credentials: number): string {

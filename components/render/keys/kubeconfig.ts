@@ -5,11 +5,11 @@ import { yamlDocument } from "../../text/yaml";
 export interface KubeconfigParts extends ClientAccess {
   readonly clusterName: string;
   readonly userName: string;
-  /** `host:port`. */
+  /** The API's endpoint, `host:port`. */
   readonly endpoint: string;
 }
 
-/** A kubeconfig with one cluster, one user and one context. */
+/** Builds a kubeconfig with one cluster, one user and one context. */
 export function kubeconfig(parts: KubeconfigParts): string {
   const { clusterName, userName } = parts;
   const context = `${userName}@${clusterName}`;

@@ -1,15 +1,15 @@
-// What the steps are told of a cluster's credentials and keys.
+// Builds the parameters that tell steps about a change of the cluster's credentials and keys.
 import type { KeyState } from "../../state/keyState";
 import { access, keysStage, newTokens } from "../../steps/common";
 import type { ValuesOf } from "../../steps/steps";
 import { accessRbac } from "./accessRbac";
 
-/** What makes a step follow the keys, and run again for each change of them. */
+/** Builds the parameter that makes a step run again for each change of keys. A cluster with its first keys has none. */
 export function keysParameters({ stage }: KeyState): ValuesOf<typeof keysStage> {
   return stage === 0 ? {} : { KEYS_STAGE: String(stage) };
 }
 
-/** A kubelet must restart when another key has begun to sign tokens, because only then does it give its pods new ones. */
+/** Sets `NEW_TOKENS` if another key has begun to sign tokens. The kubelet must restart then, or it would not give its pods new tokens. */
 export function tokenParameters(keys: KeyState): ValuesOf<typeof newTokens> {
   const { phase, from, keys: replaced } = keys.replacement ?? {};
   const hasSwitched = phase === "switch" || (phase === "trust" && from === "switch");
@@ -17,7 +17,7 @@ export function tokenParameters(keys: KeyState): ValuesOf<typeof newTokens> {
   return renewsTokens ? { NEW_TOKENS: "yes" } : {};
 }
 
-/** What gives the stack's kubeconfig and the join credential their rights, and takes those of former ones away. */
+/** Builds the parameters that give the stack's kubeconfig and the join credential their rights, and revoke earlier credentials. */
 export function accessParameters({
   credentials,
   sharesKubeconfig,

@@ -11,9 +11,9 @@ import { initConfiguration, kubeProxyConfiguration } from "./kubeadm";
 import { smokeTestParameters } from "./smokeTest";
 
 /**
- * Builds the parameters of the step `addons`, for the run and for the plan.
+ * Builds the parameters of the step `addons`, which installs kube-proxy, CoreDNS and the pod network. The run and the plan both use them.
  *
- * @param host the control plane that runs the step.
+ * @param host the control plane node that runs the step.
  */
 export function addonParameters(
   { effective: spec, kubeadm }: ClusterSettings,
@@ -43,9 +43,7 @@ export function addonParameters(
 const rbac = "rbac.authorization.k8s.io";
 const name = "kubeadm-ha:drain";
 
-/**
- * What a kubelet must read to drain its own node, beside what Kubernetes allows it: which PodDisruptionBudget prevents an eviction.
- */
+/** Builds the role that lets kubelets list PodDisruptionBudgets. A node that drains itself needs it to say which one prevents an eviction. */
 export function drainRbac(): string {
   return yamlDocuments([
     {

@@ -2,17 +2,17 @@ import { effectiveSettings } from "../../../config/presets/effectiveSettings";
 import type { NamedSpec } from "../../../config/schema/spec";
 import { kubeadmCluster, type KubeadmCluster } from "./kubeadmCluster";
 
-/** What the builders of parameters work from, for the steps and for the plan alike. */
+/** The settings from which steps' parameters are built, for the run and for the plan alike. */
 export interface ClusterSettings {
-  /** The settings of the stack file, without those of the profile and the failover. */
+  /** The settings as the stack file has them. */
   readonly spec: NamedSpec;
-  /** The settings, with those of the profile and the failover. */
+  /** The same settings, with the values that `profile` and `failover` add. */
   readonly effective: NamedSpec;
   /** What all kubeadm configurations of this cluster share. */
   readonly kubeadm: KubeadmCluster;
 }
 
-/** Adds the profile's settings and kubeadm's. @param encryptsSecrets see the function of that name. */
+/** Derives these settings from a stack file. `encryptsSecrets` says whether the API servers use the generated key for Secrets. */
 export function clusterSettings(spec: NamedSpec, encryptsSecrets: boolean): ClusterSettings {
   const effective = effectiveSettings(spec);
   return { spec, effective, kubeadm: { ...kubeadmCluster(effective), encryptsSecrets } };

@@ -1,3 +1,5 @@
+// Builds containerd's configuration files. The user writes `containerd.settings` in the layout of containerd 1. A node gets one file for
+// containerd 1 and one for containerd 2, and uses the file that fits its package.
 import { stringify } from "smol-toml";
 
 import { asTree, type Tree } from "../../../config/common/tree";
@@ -23,7 +25,7 @@ export const registryConfigPath = "/etc/containerd/certs.d";
 const dropIns = "/etc/containerd/conf.d/*.toml";
 
 /**
- * The configuration of containerd 1, in version 2: the systemd cgroup driver, which the kubelet uses too, and kubeadm's sandbox image.
+ * Builds the file for containerd 1 (format version 2), with kubeadm's sandbox image and the systemd cgroup driver, which the kubelet uses too.
  *
  * @param settings the user's `containerd.settings`, merged into the CRI plugin's section.
  */
@@ -31,7 +33,7 @@ export function containerdConfig(settings: Tree): string {
   return configFile(2, { [criPlugins.server]: criSettings(settings) });
 }
 
-/** The configuration of containerd 2, in version 3. Each setting goes where containerd's own conversion would put it. */
+/** Builds the file for containerd 2 (format version 3). Each setting goes where containerd's own conversion would put it. */
 export function containerd2Config(settings: Tree): string {
   const { sandbox_image: sandbox, cni, containerd, ...rest } = criSettings(settings);
   const [server, others] = split(rest, serverKeys);
@@ -54,7 +56,7 @@ export function containerd2Config(settings: Tree): string {
   });
 }
 
-/** The parameters with which a step writes the configuration in the version of the host's containerd. */
+/** Builds the parameters with both files. */
 export function configParameters(settings: Tree): {
   CONTAINERD_CONFIG: string;
   CONTAINERD_2_CONFIG: string;
@@ -65,7 +67,7 @@ export function configParameters(settings: Tree): {
   };
 }
 
-/** The parameter with which steps refuse a containerd that is too old for the stack's Kubernetes. */
+/** Builds the parameter with which steps refuse a containerd that is too old for the stack's Kubernetes. */
 export function lowestVersionParameter({ kubernetes }: Spec): { LOWEST_CONTAINERD?: string } {
   const lowest = lowestContainerdFor(kubernetes.version);
   return lowest === undefined ? {} : { LOWEST_CONTAINERD: lowest };
@@ -91,7 +93,7 @@ function configFile(version: number, plugins: Tree): string {
   return `# Written by kubeadm-ha.\n${stringify({ version, imports: [dropIns], plugins })}`;
 }
 
-/** The entries of a table that have one of these keys, and the others. */
+/** Splits a table into the entries that have one of these keys, and the others. */
 function split(table: unknown, keys: readonly string[]): [Tree, Tree] {
   const entries = Object.entries(asTree(table));
   const part = (wanted: boolean): Tree =>
@@ -99,7 +101,7 @@ function split(table: unknown, keys: readonly string[]): [Tree, Tree] {
   return [part(true), part(false)];
 }
 
-/** `hosts.toml` for pulling the images of all registries from a mirror, which has them under their original paths. */
+/** Builds a `hosts.toml` that pulls the images of all registries from a mirror, which has them under their original paths. */
 export function registryMirror(url: string): string {
   const capabilities = ["pull", "resolve"];
   // containerd adds `/v2` to a path that does not end with it.

@@ -1,3 +1,5 @@
+// The user can put files on the control plane nodes, such as an audit policy. This file mounts them into the components that use them,
+// and describes them for `pulumi preview`.
 import { createHmac } from "node:crypto";
 
 import { isTree, type Tree } from "../../../config/common/tree";
@@ -11,7 +13,7 @@ import { yamlDocument } from "../../text/yaml";
 const components = ["apiServer", "controllerManager", "scheduler"] as const;
 
 /**
- * What `pulumi preview` shows of the files on control planes: the text of each, or a fingerprint of a secret one. A change of it makes
+ * Builds what `pulumi preview` shows of the files: the text of each, or a fingerprint of a secret file. A change of the result makes
  * `update-control-plane` run.
  *
  * @param key a secret, so that nobody can guess a short text from its fingerprint.
@@ -29,7 +31,7 @@ export function shownFiles(
   return Object.keys(shown).length === 0 ? "" : yamlDocument(shown);
 }
 
-/** kubeadm's ClusterConfiguration, with the folder of the files in each component whose arguments name one. */
+/** Adds a volume with the files' directory to each component of kubeadm's ClusterConfiguration whose arguments name such a file. */
 export function withFilesFolder(configuration: Tree): Tree {
   const volume = {
     name: "kubeadm-ha-files",

@@ -1,3 +1,4 @@
+// Builds the EncryptionConfiguration with which the API servers encrypt Secrets in etcd, and reads its keys back.
 import { createHash } from "node:crypto";
 
 import { controlPlaneFilesPath, encryptionFile } from "../../../config/sources/controlPlaneFiles";
@@ -6,21 +7,21 @@ import { yamlDocument } from "../../text/yaml";
 /** The API server's argument that names such a configuration. */
 export const encryptionArgument = "encryption-provider-config";
 
-/** What makes an API server use the generated key. */
+/** The arguments that make an API server use the generated configuration. */
 export const encryptionArguments = {
   [encryptionArgument]: `${controlPlaneFilesPath}/${encryptionFile}`,
 } as const;
 
-/** The generated key, in base64: the SHA-256 of a secret text. */
+/** Derives a key from a secret random text: its SHA-256, in base64. */
 export function encryptionKeyOf(random: string): string {
   return createHash("sha256").update(random).digest("base64");
 }
 
 /**
- * The configuration that encrypts Secrets. Plain ones stay readable, because a backup may be older than the key.
+ * Builds the configuration. Unencrypted Secrets stay readable, because a backup may be older than the key.
  *
- * @param keys all that the cluster has had, the oldest first, in base64.
- * @param writer the index of the key that Secrets are written with. An API server takes the first one in the file.
+ * @param keys all keys that the cluster has had, the oldest first, in base64.
+ * @param writer the index of the key that encrypts new Secrets. It is moved to the front, because an API server writes with the first key.
  */
 export function encryptionConfiguration(keys: readonly string[], writer = keys.length - 1): string {
   const named = keys.map((secret, i) => ({
@@ -35,7 +36,7 @@ export function encryptionConfiguration(keys: readonly string[], writer = keys.l
   });
 }
 
-/** The keys in such a configuration, as the entry of the secret `pki` has them; `undefined` if it has none. */
+/** Returns the keys in such a configuration, the oldest first and separated by spaces, as the secret `pki` has them; `undefined` for none. */
 export function encryptionKeysIn(configuration: string): string | undefined {
   const entries = configuration.matchAll(/- name: kubeadm-ha(?:-(\d+))?\n *secret: (\S+)/g);
   const sorted = [...entries].sort(([, a = "1"], [, b = "1"]) => Number(a) - Number(b));

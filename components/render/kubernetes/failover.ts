@@ -1,3 +1,4 @@
+// Builds the steps' parameters for `failover: fast`, with which kubelets and controller managers notice a dead API server sooner.
 import { clientEnvironmentOf, failoverServerOf } from "../../../config/facts/failover";
 import type { HostAddress, Spec } from "../../../config/schema/spec";
 import type { Values } from "../../steps/steps";
@@ -12,12 +13,12 @@ export function failoverParameters(spec: Spec, node: HostAddress): Values<"use-l
   };
 }
 
-/** The control plane nodes in maintenance. Such a node may miss an upgrade, and the others then use their own API servers until it is back. */
+/** Names the control plane nodes in maintenance. Such a node may miss an upgrade, so the others use their own API servers until it is back. */
 export function controlPlanesAway({ controlPlanes }: Spec): string {
   return controlPlanes.flatMap(({ name, maintenance }) => (maintenance ? name : [])).join(" ");
 }
 
-/** The parameter `CLIENT_ENVIRONMENT`: a line `NAME=VALUE` for each variable of `clientEnvironmentOf`. */
+/** Builds the parameter `CLIENT_ENVIRONMENT`: a line `NAME=VALUE` for each variable that shortens the wait for a dead connection. */
 export function clientEnvironmentLines(spec: Spec): string | undefined {
   const lines = clientEnvironmentOf(spec).map(({ name, value }) => `${name}=${value}`);
   return lines.length === 0 ? undefined : lines.join("\n");

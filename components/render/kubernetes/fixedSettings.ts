@@ -1,8 +1,8 @@
 import type { KubeadmCluster } from "./kubeadmCluster";
 
 /**
- * The settings that cannot change in a running cluster: a line `key=value` for each, with the stack file's keys. They are stored in the
- * cluster, and `check-members` refuses a stack file with other values. Only `publish-endpoint` changes one of them before that.
+ * Lists the settings that cannot change in a running cluster, one `key=value` per line, with the stack file's keys. The cluster stores
+ * them, and `check-members` refuses a stack file with other values. In a move of the endpoint, `publish-endpoint` updates the record first.
  */
 export function fixedSettings(cluster: KubeadmCluster, etcdTopology: string): string {
   const settings: Record<string, string> = {

@@ -1,3 +1,5 @@
+// Builds the configuration files for `kubeadm init` and `kubeadm join`, with those of the kubelet and kube-proxy. A fragment is the user's
+// part of such a configuration, which is merged over the generated part.
 import { isTree, type Tree } from "../../../config/common/tree";
 import { kubeadmApi } from "../../../config/constants/versions";
 import { apiServerPort, metricsPorts } from "../../../config/facts/ports";
@@ -9,7 +11,7 @@ import { clusterConfiguration, type KubeadmCluster } from "./kubeadmCluster";
 /** containerd's CRI socket, as the kubelet and kubeadm need it. */
 const criSocket = "unix:///run/containerd/containerd.sock";
 
-/** kubeadm's complete configuration for a control plane: for `kubeadm init`, and for single phases of it later. */
+/** Builds kubeadm's complete configuration for a control plane node: for `kubeadm init`, and for single phases of it later. */
 export function initConfiguration(cluster: KubeadmCluster, node: HostAddress): string {
   return yamlDocuments([
     {
@@ -28,7 +30,7 @@ export function initConfiguration(cluster: KubeadmCluster, node: HostAddress): s
   ]);
 }
 
-/** kube-proxy's configuration. The cluster records a digest of its text, so another text installs kube-proxy again. */
+/** Builds kube-proxy's configuration. The cluster records a digest of its text, so another text installs kube-proxy again. */
 export function kubeProxyConfiguration({ isMonitored, fragments }: KubeadmCluster): Tree {
   const generated = {
     apiVersion: "kubeproxy.config.k8s.io/v1alpha1",
@@ -39,9 +41,9 @@ export function kubeProxyConfiguration({ isMonitored, fragments }: KubeadmCluste
 }
 
 /**
- * The configuration that all kubelets share. A node's own settings are a patch of it.
+ * Builds the configuration that all kubelets share. A node's own settings are a patch of it.
  *
- * @param fragment the user's part of it.
+ * @param fragment the user's part of the KubeletConfiguration.
  * @param isVerified whether API servers verify the kubelets, which then need serving certificates. Default: false.
  */
 export function kubeletConfiguration(fragment: Tree, isVerified = false): Tree {
@@ -49,7 +51,7 @@ export function kubeletConfiguration(fragment: Tree, isVerified = false): Tree {
     apiVersion: "kubelet.config.k8s.io/v1beta1",
     kind: "KubeletConfiguration",
     cgroupDriver: "systemd",
-    // Without systemd-resolved, prepare-node creates it. kubeadm would use what the first control plane has.
+    // Without systemd-resolved, `prepare-node` creates this file. By default, kubeadm would give all nodes the first node's path.
     resolvConf: "/run/systemd/resolve/resolv.conf",
     ...(isVerified && { serverTLSBootstrap: true }),
   };
@@ -57,7 +59,7 @@ export function kubeletConfiguration(fragment: Tree, isVerified = false): Tree {
 }
 
 /**
- * The configuration for `kubeadm config images list`.
+ * Builds the configuration for `kubeadm config images list`.
  *
  * @param fragment the user's part of the ClusterConfiguration, which can set another registry.
  */
@@ -70,7 +72,7 @@ export function imagesConfiguration(kubernetesVersion: string, fragment: Tree): 
   return yamlDocument(merge(generated, imageSettings(fragment)));
 }
 
-/** The settings that name images: a change of another one must not prepare every node again. */
+/** Picks the settings that name images, because a change of any other setting must not prepare every node again. */
 function imageSettings({ imageRepository, dns, proxy, etcd }: Tree): Tree {
   const local = isTree(etcd) && isTree(etcd["local"]) ? etcd["local"] : {};
   const settings = {
@@ -81,7 +83,7 @@ function imageSettings({ imageRepository, dns, proxy, etcd }: Tree): Tree {
       etcd: { local: { imageRepository: local["imageRepository"], imageTag: local["imageTag"] } },
     }),
   };
-  // Without those that are not set.
+  // The round trip through JSON drops the settings that are `undefined`.
   return JSON.parse(JSON.stringify(settings)) as Tree;
 }
 
@@ -89,8 +91,8 @@ function imageSettings({ imageRepository, dns, proxy, etcd }: Tree): Tree {
 const joinKubeconfigPath = "/var/lib/kubeadm-ha/join.conf";
 
 /**
- * The configuration for `kubeadm join`. A worker has its taints from the beginning, so no other pod can start there. A control plane
- * begins with kubeadm's own.
+ * Builds the configuration for `kubeadm join`. A worker has its taints from the beginning, so that no unwanted pod can start there. A
+ * control plane node begins with kubeadm's own taint.
  */
 export function joinConfiguration(
   cluster: KubeadmCluster,
@@ -127,7 +129,7 @@ function nodeRegistration(cluster: KubeadmCluster, node: HostAddress): Record<st
   const ipv6Address = cluster.ipv6?.addresses.get(node.name);
   const args = {
     "node-ip": ipv6Address === undefined ? node.address : `${node.address},${ipv6Address}`,
-    // kubeadm only sets it if the hostname differs now. A host that is renamed later would lose its Node.
+    // kubeadm only sets this argument if the hostname differs now. A host that is renamed later would lose its Node.
     "hostname-override": node.name,
   };
   return {
@@ -142,9 +144,10 @@ function nodeRegistration(cluster: KubeadmCluster, node: HostAddress): Record<st
 }
 
 /**
- * The user's list, and a check that would fail. With stacked etcd: /var/lib/etcd must be empty, but `init` has created the data, and a
- * new file system contains lost+found. With external etcd: the members' version cannot be read if one of them is down, and then no
- * control plane could join. The product has its own checks.
+ * Returns the user's list, and one check of kubeadm that would fail. kubeadm-ha has its own checks in place of these.
+ *
+ * - With stacked etcd, kubeadm wants /var/lib/etcd empty. But `init` has created the data, and a new file system contains lost+found.
+ * - With external etcd, kubeadm reads each member's version. If one member were down, no control plane node could join.
  */
 function ignoredPreflightErrors(cluster: KubeadmCluster): readonly string[] {
   const { etcdEndpoints, ignorePreflightErrors: userChecks } = cluster;
@@ -156,7 +159,7 @@ function ignoredPreflightErrors(cluster: KubeadmCluster): readonly string[] {
   ];
 }
 
-/** The user's arguments of the kubelet as one line. Their names and values need no quoting (config/schema/kubernetes.ts). */
+/** Writes the user's arguments of the kubelet as one line. Their names and values need no quoting (config/schema/kubernetes.ts). */
 export function kubeletArguments(args: Readonly<Record<string, string>>): string {
   return Object.entries(args)
     .map(([name, value]) => `--${name}=${value}`)

@@ -1,3 +1,4 @@
+// Derives kubeadm's cluster-wide settings from a stack file, and builds the ClusterConfiguration from them.
 import { asTree, isTree, type Tree } from "../../../config/common/tree";
 import {
   kubeadmApi,
@@ -24,9 +25,9 @@ export interface KubeadmCluster {
   /** kubeadm's configuration API. */
   readonly api: KubeadmApi;
   readonly clusterName: string;
-  /** Without a leading v. */
+  /** The version without a leading v. */
   readonly kubernetesVersion: string;
-  /** The control-plane endpoint, `host:port`. */
+  /** The API's endpoint, `host:port`. */
   readonly endpoint: string;
   readonly podSubnet: string;
   readonly serviceSubnet: string;
@@ -41,15 +42,15 @@ export interface KubeadmCluster {
   readonly etcdEndpoints?: readonly string[];
   /** Whether other hosts can read the components' metrics. */
   readonly isMonitored: boolean;
-  /** Whether the API servers use the generated key for Secrets. It depends on the state: see `encryptsSecrets`. */
+  /** Whether the API servers use the generated key for Secrets. That depends on Pulumi's state too, so `clusterSettings` sets it. */
   readonly encryptsSecrets?: boolean;
-  /** Whether the cluster's CA is being replaced, so that its file has two certificates. */
+  /** Whether the cluster's CA is being rotated, so that its file has two certificates. */
   readonly hasTwoCas?: boolean;
   /** Whether the kubelets request serving certificates, and the API servers verify them. */
   readonly verifiesKubelets?: boolean;
   /** kubeadm preflight checks whose errors are shown as warnings. */
   readonly ignorePreflightErrors: readonly string[];
-  /** The folder on the host that has kubeadm's patches; `undefined` without patches. */
+  /** The directory on the host that has kubeadm's patches; `undefined` without patches. */
   readonly patchesFolder?: string;
   /** The user's settings, merged over the generated ones. */
   readonly fragments: {
@@ -59,7 +60,7 @@ export interface KubeadmCluster {
   };
 }
 
-/** The kubeadm settings of a stack file. */
+/** Derives the kubeadm settings from a stack file. */
 export function kubeadmCluster(spec: NamedSpec): KubeadmCluster {
   const { kubernetes, network } = spec;
   const replace = spec.keys?.replace;
@@ -94,7 +95,7 @@ export function kubeadmCluster(spec: NamedSpec): KubeadmCluster {
   };
 }
 
-/** The ClusterConfiguration: the user's settings over the generated ones. */
+/** Builds the ClusterConfiguration: the user's settings, merged over the generated ones. */
 export function clusterConfiguration(cluster: KubeadmCluster): Tree {
   const { api, certificateValidityHours } = cluster;
   const configuration = merge(
@@ -117,7 +118,7 @@ export function clusterConfiguration(cluster: KubeadmCluster): Tree {
           },
         },
       }),
-      // Like the generated CAs; an own CA with RSA signs such keys, too. v1beta3 does not have this setting.
+      // The generated CAs have such keys too, and a user's CA with RSA can sign them. v1beta3 does not have this setting.
       ...(api === "v1beta4" && { encryptionAlgorithm: "ECDSA-P256" }),
       ...(certificateValidityHours !== kubeadmValidityHours && {
         certificateValidityPeriod: `${certificateValidityHours}h0m0s`,
@@ -128,7 +129,7 @@ export function clusterConfiguration(cluster: KubeadmCluster): Tree {
   const { apiServer } = configuration;
   return withFilesFolder({
     ...configuration,
-    // A fragment can have kubeadm's placeholders for these two.
+    // These two are set again, because the user's fragment can have kubeadm's placeholders for them.
     clusterName: cluster.clusterName,
     kubernetesVersion: `v${cluster.kubernetesVersion}`,
     ...(cluster.isMonitored && readableComponents(cluster, configuration)),
@@ -141,7 +142,7 @@ export function clusterConfiguration(cluster: KubeadmCluster): Tree {
   });
 }
 
-/** Names and addresses that the API servers' certificates have in addition to kubeadm's: the stack's and the user's. */
+/** Returns the names and addresses that the API servers' certificates have in addition to kubeadm's: the stack's and the user's. */
 export function apiServerNames(cluster: KubeadmCluster): readonly string[] {
   const { certSANs } = userApiServer(cluster);
   const userNames = Array.isArray(certSANs) ? certSANs.map(String) : [];
@@ -160,8 +161,8 @@ function apiServerArguments(cluster: KubeadmCluster): unknown {
 }
 
 /**
- * The components that serve their metrics on the loopback address by default, on all addresses. kubeadm has one configuration for all
- * control planes, which cannot contain a host's address.
+ * Makes the controller manager and the scheduler serve their metrics on all addresses instead of the loopback address. A single address
+ * is not possible, because kubeadm has one configuration for all control plane nodes.
  */
 function readableComponents({ api }: KubeadmCluster, configuration: Tree): Tree {
   const readable = (component: unknown): Tree => {
@@ -175,7 +176,7 @@ function readableComponents({ api }: KubeadmCluster, configuration: Tree): Tree 
   return { controllerManager: readable(controllerManager), scheduler: readable(scheduler) };
 }
 
-/** The user's settings with a file for the controller manager's signer, which refuses one with two certificates. */
+/** Gives the controller manager's signer a file with only the signing CA, because it refuses a file with two certificates. */
 function withSignerFile({ api, fragments: { cluster } }: KubeadmCluster): Tree {
   const settings = isTree(cluster["controllerManager"]) ? cluster["controllerManager"] : {};
   const signer = { "cluster-signing-cert-file": "/etc/kubernetes/pki/signer.crt" };
@@ -183,7 +184,7 @@ function withSignerFile({ api, fragments: { cluster } }: KubeadmCluster): Tree {
   return { ...cluster, controllerManager: { ...settings, extraArgs } };
 }
 
-/** The members of a stacked etcd can only join: `init` creates the data of the first one (docs/develop/design.md#etcd-never-starts-a-second-cluster). */
+/** Lets the members of a stacked etcd only join: `init` creates the first one's data (docs/develop/design.md#etcd-never-starts-a-second-cluster). */
 function stackedEtcd({ api, isMonitored }: KubeadmCluster, configuration: Tree): Tree {
   const etcd = isTree(configuration["etcd"]) ? configuration["etcd"] : {};
   const local = isTree(etcd["local"]) ? etcd["local"] : {};
@@ -194,7 +195,7 @@ function stackedEtcd({ api, isMonitored }: KubeadmCluster, configuration: Tree):
   return { ...etcd, local: { ...local, extraArgs } };
 }
 
-/** The user's arguments of a component, and others that they can replace. */
+/** Adds default arguments to the user's arguments of a component. The user's value wins. */
 function withArguments(
   api: KubeadmApi,
   userArguments: unknown,

@@ -5,7 +5,7 @@ import { podNetworkOf } from "../../network/podNetwork";
 import type { Values } from "../../steps/steps";
 
 /**
- * The parameters of the step `check-members` that are about the pod network.
+ * Builds the parameters with which the step `check-members` checks that the cluster can have the wanted pod network.
  *
  * @param ownManifest the text of `network.cni.file`.
  */

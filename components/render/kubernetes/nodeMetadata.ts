@@ -1,8 +1,9 @@
+// Builds the parameters with which the step `reconcile-members` gives each Node the labels and taints of its entry in the stack file.
 import { zoneLabel } from "../../../config/facts/pools";
 import type { NodeSpec, Spec } from "../../../config/schema/spec";
 import { nodeMetadataLines, schedulingLines } from "../../text/records";
 
-/** The labels that a node's entry gives its Node. */
+/** Returns the labels that a node's entry gives its Node. */
 export function nodeLabels({
   zone,
   labels,
@@ -20,7 +21,7 @@ function taintsOf({ taints }: Pick<NodeSpec, "taints">): string {
   return sortedList(taints.map(({ key, value, effect }) => `${key}=${value}:${effect}`));
 }
 
-/** The parameter `NODES` of the step `reconcile-members`. @param uids those of the nodes, in their order. */
+/** Builds the parameter `NODES`. `uids` has the UID of each Node, in the order of `nodes`. */
 export function metadataParameter(nodes: readonly NodeSpec[], uids: readonly string[]): string {
   return nodeMetadataLines(
     nodes.map((node, i) => ({
@@ -32,7 +33,7 @@ export function metadataParameter(nodes: readonly NodeSpec[], uids: readonly str
   );
 }
 
-/** The parameter `CONTROL_PLANES` of the step `reconcile-members`. */
+/** Builds the parameter `CONTROL_PLANES`, which says which control plane nodes run the users' pods. */
 export function schedulingParameter({ controlPlanes }: Spec): string {
   return schedulingLines(
     controlPlanes.map(({ name, schedulable }) => ({
@@ -42,7 +43,7 @@ export function schedulingParameter({ controlPlanes }: Spec): string {
   );
 }
 
-/** Sorted, so that the order in the stack file does not matter. */
+/** The entries are sorted, so that their order in the stack file does not matter. */
 function sortedList(entries: readonly string[]): string {
   return entries.length === 0 ? "-" : [...entries].sort().join(",");
 }

@@ -1,3 +1,5 @@
+// A node's own settings are the overrides in its entry of the stack file. kubeadm has only one configuration for the whole cluster, so
+// this file turns them into kubeadm's patches, and into a configuration that only that node sees.
 import type { Tree } from "../../../config/common/tree";
 import { hasEntries, specOfHost, type Entry } from "../../../config/facts/ownSettings";
 import { nodesOf } from "../../../config/facts/topology";
@@ -6,28 +8,28 @@ import type { HostAddress, Spec } from "../../../config/schema/spec";
 import { initConfiguration } from "./kubeadm";
 import type { KubeadmCluster } from "./kubeadmCluster";
 
-/** Where the steps put kubeadm's patches (components/scripts/node/patches.sh). */
+/** The directory in which the steps put kubeadm's patches (components/scripts/node/patches.sh). */
 const patchesPath = "/var/lib/kubeadm-ha/patches";
 
-/** kubeadm's patches, by the names of their files. It applies them in the order of these names. */
+/** kubeadm's patches, by the names of their files. kubeadm applies them in the order of these names. */
 export type Patches = Readonly<Record<string, unknown>>;
 
 /**
- * The kubeadm settings from which a control plane renders its manifests. They must never be uploaded: other nodes would get them.
+ * Returns the kubeadm settings from which one control plane node renders its manifests. Never upload them: other nodes would get them.
  *
- * @param spec the settings without those of the profile, which gives way to a control plane's own arguments too.
+ * @param spec the settings without the profile's values, so that the node's own arguments can override the profile too.
  */
 function ownKubeadmCluster(shared: KubeadmCluster, spec: Spec, node: Entry): KubeadmCluster {
   const { cluster } = effectiveSettings(specOfHost(spec, node)).kubernetes;
   return { ...shared, fragments: { ...shared.fragments, cluster } };
 }
 
-/** The patch of a node's kubelet. A merge patch merges maps and replaces lists, as the shared settings do. */
+/** Builds the patch of a node's kubelet. A merge patch merges maps and replaces lists, as the shared settings do. */
 export function kubeletPatch({ kubelet }: Entry): Patches {
   return hasEntries(kubelet) ? { "kubeletconfiguration+merge.json": kubelet } : {};
 }
 
-/** The patches of a control plane's static pods: those of all control planes, and then its own. */
+/** Builds the patches of a control plane node's static pods. The shared patches get 0 in their names, so the node's own, with 1, come later. */
 export function podPatches(shared: Tree = {}, own: Tree = {}): Patches {
   return Object.fromEntries(
     [shared, own].flatMap((patches, i) =>
@@ -37,8 +39,8 @@ export function podPatches(shared: Tree = {}, own: Tree = {}): Patches {
 }
 
 /**
- * The patches with which a node starts. A control plane's own settings of its static pods follow in an update, which can take them back.
- * A kubelet has its own from the beginning, because some only count when it registers.
+ * Builds the patches with which a node joins. Own settings of static pods only follow in an update, which can take them back if they fail.
+ * The kubelet gets its own settings from the beginning, because some only count when it registers.
  */
 export function firstPatches(spec: Spec, { name }: HostAddress): Patches {
   const isNamed = (node: Entry): boolean => node.name === name;
@@ -49,7 +51,7 @@ export function firstPatches(spec: Spec, { name }: HostAddress): Patches {
   };
 }
 
-/** The parameters with which a control plane's update renders its manifests and its kubelet's configuration. */
+/** Builds the parameters with which a control plane node's update renders its manifests and its kubelet's configuration. */
 export function ownParameters(
   shared: KubeadmCluster,
   spec: Spec,
@@ -64,12 +66,12 @@ export function ownParameters(
   };
 }
 
-/** The kubeadm settings, with the folder of the patches if there are any. */
+/** Adds the directory of the patches to the kubeadm settings, if there are any patches. */
 export function withPatches(cluster: KubeadmCluster, patches: Patches): KubeadmCluster {
   return hasEntries(patches) ? { ...cluster, patchesFolder: patchesPath } : cluster;
 }
 
-/** The parameter of a step that fills this folder: an object in JSON with the patch of each file. Without patches there is none. */
+/** Builds the parameter `PATCHES`: an object in JSON with the patch of each file. Without patches there is no parameter. */
 export function patchesParameter(patches: Patches): { readonly PATCHES?: string } {
   return hasEntries(patches) ? { PATCHES: JSON.stringify(patches) } : {};
 }

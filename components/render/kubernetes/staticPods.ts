@@ -1,4 +1,5 @@
-// The parameter PODS of the step `update-static-pods`. components/scripts/control-plane/user-pods.sh describes its lines.
+// Writes and reads the parameter `PODS` of the step `update-static-pods`, which describes the user's static pods. Each line begins with a
+// pod's name, followed by `address VIRTUAL_IP`, `container NAME`, or `file PATH MODE secret|plain BASE64`. user-pods.sh reads them on the host.
 import {
   fullNameOf,
   listIn,
@@ -10,7 +11,7 @@ import {
 import type { HostAddress, Spec } from "../../../config/schema/spec";
 import type { ControlPlaneFiles } from "../../../config/sources/controlPlaneFiles";
 
-/** The static pods of a control plane. It is secret, because the texts have their secrets. */
+/** Writes the lines for one control plane node. The result is secret, because the files have their secrets filled in. */
 export function podLines(spec: Spec, host: HostAddress, secrets: ControlPlaneFiles): string {
   return podsOf(spec, host)
     .flatMap(({ name, virtualIp, manifest, files }) => {
@@ -31,12 +32,12 @@ export function podLines(spec: Spec, host: HostAddress, secrets: ControlPlaneFil
     .join("");
 }
 
-/** One of these lines. */
+/** One parsed line of `PODS`. */
 export interface PodLine {
   readonly name: string;
   readonly kind: string;
   readonly value: string;
-  /** A file's mode and text. */
+  /** The rest of a `file` line, with the file's mode and text. */
   readonly details: string;
   readonly isSecret: boolean;
 }

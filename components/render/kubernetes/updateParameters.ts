@@ -1,4 +1,5 @@
-// The parameters of a node's update. The step gets them, and the plan compares them with those of the last run.
+// Builds the parameters of a node's update, the step that applies new versions and settings to a node that has joined. The step gets them,
+// and the plan compares them with those of the last run. components/steps/node.ts explains each parameter.
 import { failoverServerOf } from "../../../config/facts/failover";
 import { specOfHost } from "../../../config/facts/ownSettings";
 import type { NodeSpec, Spec } from "../../../config/schema/spec";
@@ -22,24 +23,24 @@ import { apiServerNames } from "./kubeadmCluster";
 import { kubeletPatch, ownParameters, patchesParameter } from "./ownSettings";
 import { versionParameters } from "./versions";
 
-/** The values of a control plane's update that the settings do not have. `T` is an input of a resource, or in the plan a text. */
+/** The values of a control plane node's update that do not come from the settings. `T` is a Pulumi input, or in the plan a string. */
 export interface ControlPlaneValues<T> {
   readonly clusterId: T;
-  /** See `kubeadmRenewal`. */
+  /** kubeadm's certificates that expire before this time are renewed. */
   readonly certificatesUntil: T;
-  /** See `Host.kubeconfigUser`. */
+  /** The user whose ~/.kube/config is written; empty for none. */
   readonly kubeconfigUser: T;
-  /** See `shownFiles`. */
+  /** The user's files on the node, with fingerprints in place of secret files. */
   readonly shownFiles: T;
-  /** See `EtcdCluster.membersRemoved`; empty with another topology. */
+  /** A value that changes when members of an external etcd are removed; empty with another topology. */
   readonly membersRemoved: T;
-  /** See `lastRestoreId`. */
+  /** The id of the last restore; empty for none. */
   readonly restoreId: string;
   /** The digest of an existing etcd's CAs; `undefined` with another topology. */
   readonly etcdCas: T | undefined;
 }
 
-/** A control plane's update. */
+/** The inputs of a control plane node's update. */
 export interface ControlPlaneUpdate<T> {
   readonly parameters: BuiltParameters<
     "update-control-plane",
@@ -49,13 +50,13 @@ export interface ControlPlaneUpdate<T> {
   readonly runsAgainFor: Partial<Record<TriggerName<"update-control-plane">, T | string>>;
 }
 
-/** A worker's update. */
+/** The inputs of a worker's update. */
 export interface WorkerUpdate {
   readonly parameters: BuiltParameters<"update-worker">;
   readonly runsAgainFor: Partial<Record<TriggerName<"update-worker">, string>>;
 }
 
-/** Builds the update of a control plane. */
+/** Builds the update of a control plane node. */
 export function controlPlaneUpdate<T>(
   { spec, effective, kubeadm }: ClusterSettings,
   node: NodeSpec,
@@ -82,9 +83,9 @@ export function controlPlaneUpdate<T>(
     runsAgainFor: {
       FILES: values.shownFiles,
       CONTAINERD_CONFIG: containerdConfig(containerd.settings),
-      // Members that joined in a failed run change nothing else here if they have left the stack file again.
+      // If etcd members joined in a failed run and have left the stack file again, no other value here changes.
       REMOVED: values.membersRemoved,
-      // The snapshot may have other settings for kubelets.
+      // A restored snapshot may have other settings for kubelets.
       RESTORED: values.restoreId,
       ETCD_CAS: values.etcdCas,
     },
@@ -106,7 +107,7 @@ export function workerUpdate(
       ...keysParameters(keys),
       ...tokenParameters(keys),
     },
-    // The kubelets' shared settings are in the cluster, and the preparation has brought containerd's, with the sandbox image.
+    // The script needs none of these: the kubelets' shared settings are in the cluster, and the preparation has brought containerd's.
     runsAgainFor: {
       KUBELET_CONFIG: yamlDocument(
         kubeletConfiguration(kubeadm.fragments.kubelet, kubeadm.verifiesKubelets),
@@ -117,7 +118,7 @@ export function workerUpdate(
   };
 }
 
-/** What the updates of control planes and workers share. @param spec the settings, with those of the profile. */
+/** Builds the parameters that all updates share. `spec` must include the profile's values. */
 function nodeUpdateParameters(spec: Spec, node: NodeSpec): ValuesOf<typeof nodeUpdate> {
   const { kubernetes } = specOfHost(spec, node);
   return {
@@ -129,7 +130,7 @@ function nodeUpdateParameters(spec: Spec, node: NodeSpec): ValuesOf<typeof nodeU
   };
 }
 
-/** The settings of a node's services, for its preparation and its update. */
+/** Builds the settings of a node's services, for its preparation and its update. */
 export function nodeServiceParameters(spec: Spec): ValuesOf<typeof nodeServices> {
   return {
     CONTAINERD_PACKAGE: spec.containerd.package,

@@ -1,4 +1,5 @@
-// The parameters that tell a node's steps about its versions. A worker that is held back has two: its kubelet's and the cluster's.
+// Builds the parameters that tell a node's steps its versions. A worker whose pool holds its kubelet at an older version has two: the
+// kubelet's and the cluster's.
 import type { Entry } from "../../../config/facts/ownSettings";
 import { heldPoolsOf } from "../../../config/facts/pools";
 import type { Spec } from "../../../config/schema/spec";
@@ -6,7 +7,7 @@ import { nodeVersions } from "../../steps/common";
 import type { ValuesOf } from "../../steps/steps";
 import { nodeVersionLines } from "../../text/records";
 
-/** For a node's preparation and its update. */
+/** Builds the versions for a node's preparation and its update. */
 export function versionParameters(
   { kubernetes: { version } }: Spec,
   { kubeletVersion = version }: Entry,
@@ -17,7 +18,7 @@ export function versionParameters(
   };
 }
 
-/** For the verification: the workers whose kubelets do not have the cluster's version. */
+/** Lists the workers whose kubelets do not have the cluster's version, so that the step `verify` accepts them. */
 export function heldKubeletsParameter(spec: Spec): { HELD_KUBELETS?: string } {
   const held = heldPoolsOf(spec).flatMap(({ hosts, kubeletVersion }) =>
     hosts.map((name) => ({ name, version: `v${kubeletVersion}` })),

@@ -1,3 +1,5 @@
+// A guard is a small program on a load balancer that checks servers, and cuts the connections to those that fail. This file builds the
+// guard for the API servers, and the guard for the nodes behind forwarded ports.
 import { forwardedPortsOf } from "../../../config/facts/forwardedPorts";
 import { apiServerPort } from "../../../config/facts/ports";
 import type { ManagedLoadBalancerSpec, Spec } from "../../../config/schema/spec";
@@ -7,7 +9,7 @@ import { apiHealthCheck, haproxyCaFile } from "./haproxy";
 /** The user whose processes forward the connections. */
 const users = { haproxy: "haproxy", nginx: "www-data" } as const;
 
-/** Builds the guard that keeps the load balancer away from sick API servers. It asks what HAProxy's health check asks. */
+/** Builds the guard that keeps the load balancer away from unhealthy API servers. It makes the same request as HAProxy's health check. */
 export function apiGuard(spec: Spec, { kind }: ManagedLoadBalancerSpec): string {
   const { controlPlanes, etcd } = spec;
   return guardProgram("guard", controlPlanes, {
@@ -16,7 +18,7 @@ export function apiGuard(spec: Spec, { kind }: ManagedLoadBalancerSpec): string 
     PORT: String(apiServerPort),
     HEALTH_PATH: apiHealthCheck(etcd.topology).path,
     TLS_OPTIONS: `--cacert ${haproxyCaFile}`,
-    // HAProxy waits longer with stacked etcd, to sit out an election. A guard takes nothing out while all servers wait.
+    // HAProxy waits longer with stacked etcd, to outlast an election. The guard need not, because it cuts nothing while all servers are slow.
     TIMEOUT: "1",
     FALL: "3",
   });
@@ -30,7 +32,7 @@ export function nodeGuard(spec: Spec, { kind }: ManagedLoadBalancerSpec): string
   return guardProgram("node-guard", nodes, {
     CLIENT_USER: users[kind],
     PORTS: [...new Set(ports.map(({ nodePort }) => nodePort))].join(" "),
-    // The last questions take three more seconds.
+    // The final checks take three more seconds.
     SILENT_SECONDS: "6",
   });
 }

@@ -1,3 +1,4 @@
+// Builds haproxy.cfg for a load balancer: the API's endpoint, the metrics, and the ports that are forwarded to applications.
 import {
   idleSecondsOf,
   type ClientLimits,
@@ -10,7 +11,7 @@ import { header } from "../../text/header";
 /** The cluster's CA certificate on a load balancer host: the health check accepts only API servers of this cluster. */
 export const haproxyCaFile = "/var/lib/kubeadm-ha/pki/ca.crt";
 
-/** The CA certificate, which `configure-load-balancer` has marked as trusted. Without the mark, HAProxy would look for an intermediate CA's root. */
+/** The same certificate, marked as trusted by `configure-load-balancer`. Without the mark, HAProxy would look for an intermediate CA's root. */
 export const haproxyTrustedCaFile = "/var/lib/kubeadm-ha/pki/trusted-ca.pem";
 
 /** The path of HAProxy's statistics socket. */
@@ -30,10 +31,10 @@ export interface HaproxySettings {
 }
 
 /**
- * HAProxy's configuration: TCP load balancing for the API servers, with a health check of `/readyz` over TLS.
+ * Builds HAProxy's configuration: TCP load balancing for the API servers, with a health check of `/readyz` over TLS.
  *
- * The timeouts are chosen for a control plane that fails without closing its connections, and the health check for an etcd that loses
- * its leader (docs/develop/design.md#haproxy).
+ * The timeouts are chosen for a control plane node that fails without closing its connections, and the health check for an etcd that
+ * loses its leader (docs/develop/design.md#haproxy).
  */
 export function haproxyConfig(
   settings: HaproxySettings,
@@ -42,9 +43,9 @@ export function haproxyConfig(
     readonly etcdTopology: EtcdTopology;
     /** The host's own address, if its metrics are served there, too. */
     readonly metricsAddress?: string | undefined;
-    /** The cluster's CA was given, so it may be an intermediate one. Default: false. */
+    /** Whether the user has provided the cluster's CA, which may then be an intermediate CA. Default: false. */
     readonly hasOwnCa?: boolean;
-    /** Default: none. */
+    /** The ports that are forwarded to applications. Default: none. */
     readonly forwarded?: readonly ForwardedPort[];
   },
 ): string {
@@ -141,7 +142,7 @@ function portSection(
     `timeout client ${idleSecondsOf(forwarded)}s`,
     `timeout server ${idleSecondsOf(forwarded)}s`,
     "balance roundrobin",
-    // Several nodes may be in their turns, where they refuse connections and still pass a check on another port.
+    // Several nodes may be out of service at once. They then refuse connections, and still pass a check on another port.
     `retries ${Math.max(10, nodes.length)}`,
     "option dontlog-normal",
   ];
@@ -152,7 +153,7 @@ function portSection(
   return `\nlisten port-${name}\n${lines.map((line) => `  ${line}\n`).join("")}`;
 }
 
-/** A line of HAProxy's configuration has at most 64 words, so each exempt network has its own. */
+/** Limits each client's connections. A line of HAProxy's configuration has at most 64 words, so each exempt network gets its own line. */
 function clientRules(clients: ClientLimits, maxConnections: number): string[] {
   const { connections, exempt, silentSeconds } = clients;
   return [
@@ -177,7 +178,7 @@ export function apiHealthCheck(topology: EtcdTopology): { path: string; timeout:
     : { path: "/readyz?exclude=etcd&exclude=etcd-readiness", timeout: "1s" };
 }
 
-/** Always includes the loopback address, which the host's own health check uses. */
+/** The metrics always include the loopback address, which the host's own health check uses. */
 function metricsBinds(
   { address, port }: HaproxySettings["metrics"],
   hostAddress: string | undefined,

@@ -1,3 +1,4 @@
+// Builds keepalived.conf, with which several load balancers share one virtual IP by VRRP.
 import type { HostAddress } from "../../../config/schema/spec";
 import { loadBalancerCheckFile } from "./loadBalancerCheck";
 import { header } from "../../text/header";
@@ -11,6 +12,7 @@ export interface KeepalivedSettings {
   readonly virtualIp: string;
   /** The former endpoint's virtual IP, which moves with the current virtual IP. */
   readonly formerVirtualIp?: string | undefined;
+  /** The host that gets this configuration. */
   readonly own: HostAddress;
   /** The other load balancers. */
   readonly peers: readonly HostAddress[];
@@ -19,13 +21,14 @@ export interface KeepalivedSettings {
 }
 
 /**
- * keepalived's configuration. One of the load balancers has the virtual IP, and keeps it when a failed one comes back (docs/develop/design.md#the-virtual-ip).
+ * Builds keepalived's configuration. One load balancer has the virtual IP, and keeps it when a failed load balancer comes back
+ * (docs/develop/design.md#the-virtual-ip).
  *
  * The host replaces `@INTERFACE@` with the interface that has its address.
  */
 export function keepalivedConfig(settings: KeepalivedSettings): string {
   const { routerId, advertIntervalMs, virtualIp, own, peers, position } = settings;
-  // Different on each host: if the virtual IP's host fails, the one with the highest priority takes over.
+  // Each host gets another priority. If the virtual IP's host fails, the host with the highest priority takes over.
   const priority = 250 - position * Math.min(10, Math.floor(200 / (peers.length + 1)));
   return `${header}
 global_defs {

@@ -1,3 +1,4 @@
+// Builds the health check of a load balancer. keepalived runs it every second, and gives the virtual IP up when it fails.
 import { apiServerPort, nginxHealthPort } from "../../../config/facts/ports";
 
 /** The path of the health check on a load balancer host. Only root can write it, because keepalived runs it. */
@@ -13,6 +14,7 @@ export interface Surroundings {
   readonly virtualIp: string;
   /** The port on which the load balancers serve the API. */
   readonly port: number;
+  /** This host's address. */
   readonly own: string;
   /** The other load balancers. */
   readonly peers: readonly string[];
@@ -20,21 +22,20 @@ export interface Surroundings {
 }
 
 /**
- * A script that succeeds if HAProxy or nginx answers on its host. It does not need the API servers behind it: there are none yet
- * before the cluster is initialized.
+ * Builds a script that succeeds if HAProxy or nginx answers on its host. It does not need the API servers behind the load balancer,
+ * because there are none before the cluster is initialized.
  *
  * If the connection is refused, it retries for half a second, in which the service may restart. It waits for an answer for 2 s.
  *
- * @param surroundings are given if another load balancer can take the virtual IP. The script then also checks the host's network.
+ * @param surroundings only given if another load balancer can take the virtual IP. The script then also checks the host's network.
  */
 export function loadBalancerCheck(
   loadBalancer: CheckedLoadBalancer,
   surroundings?: Surroundings,
 ): string {
-  const [port, request] =
-    loadBalancer.kind === "haproxy"
-      ? [loadBalancer.metrics.port, "  printf 'GET /healthz HTTP/1.0\\r\\n\\r\\n' >&3\n"]
-      : [nginxHealthPort, ""];
+  const isHaproxy = loadBalancer.kind === "haproxy";
+  const port = isHaproxy ? loadBalancer.metrics.port : nginxHealthPort;
+  const request = isHaproxy ? "  printf 'GET /healthz HTTP/1.0\\r\\n\\r\\n' >&3\n" : "";
   return `#!/bin/bash
 # Written by kubeadm-ha. Succeeds if the load balancer on this host answers.
 if [[ \${1:-} == once ]]; then
@@ -55,7 +56,7 @@ exit 1
 `;
 }
 
-/** The function `check_network`, which ends the script. docs/develop/design.md#the-virtual-ip has its reasons. */
+/** Builds the function `check_network`, which fails if the host is cut off while its peers are not (docs/develop/design.md#the-virtual-ip). */
 function networkCheck({ virtualIp, port, own, peers, apiServers }: Surroundings): string {
   const hosts = (addresses: readonly string[]): string => `{${addresses.toSorted().join()}}`;
   return `

@@ -8,10 +8,10 @@ import type { HostAddress } from "../../../config/schema/spec";
 import { header } from "../../text/header";
 
 /**
- * nginx's complete configuration: TCP load balancing for the API servers with the stream module, and no web server.
+ * Builds nginx's complete configuration: TCP load balancing for the API servers with the stream module, and no web server.
  *
- * The open source version has no active health checks, and only notices a connection that fails. So a guard makes the connections to a
- * sick server fail (docs/develop/design.md#the-guards).
+ * The open source version has no active health checks, and only notices a connection that fails. So a separate program, the guard, makes
+ * the connections to an unhealthy server fail (docs/develop/design.md#the-guards).
  */
 export function nginxConfig(
   { port, formerPort = port }: { readonly port: number; readonly formerPort?: number | undefined },
@@ -102,7 +102,7 @@ ${clients ? clientRules(name, clients) : ""}    limit_conn connections-${name} $
 `;
 }
 
-/** nginx does not count a connection whose key is empty. */
+/** Counts connections by client. Exempt networks get an empty key, which nginx does not count. */
 function clientZone(name: string, { exempt }: ClientLimits): string {
   return `  geo $is_proxy_${name} {
     default 0;
@@ -115,7 +115,7 @@ ${exempt.map((network) => `    ${network} 1;\n`).join("")}  }
 `;
 }
 
-/** The look for a TLS handshake waits for the client's first bytes, and passes any other protocol on. */
+/** `ssl_preread` is only there for its timeout, which drops silent clients. It passes any protocol on, not just TLS. */
 function clientRules(name: string, { connections, silentSeconds }: ClientLimits): string {
   return `    limit_conn clients-${name} ${connections};
     ssl_preread on;

@@ -1,3 +1,5 @@
+// Builds the parameters of the steps that configure and verify a load balancer. The other files of this directory render the
+// configurations of HAProxy, nginx and keepalived that go into them.
 import { sharedFormerOf } from "../../../config/facts/formerLoadBalancer";
 import { forwardedPortsOf } from "../../../config/facts/forwardedPorts";
 import { hasApiGuard } from "../../../config/facts/guards";
@@ -16,7 +18,7 @@ import { keepalivedConfig } from "./keepalived";
 import { loadBalancerCheck, type Surroundings } from "./loadBalancerCheck";
 import { nginxConfig } from "./nginx";
 
-/** The settings of the hosts in `loadBalancerHostsOf`; `undefined` if there are no such hosts. */
+/** Returns the settings of the load balancers that the stack sets up; `undefined` if it sets up none. */
 export function balancerOf(spec: Spec): ManagedLoadBalancerSpec | undefined {
   if (loadBalancerHostsOf(spec).length === 0) return undefined;
   return loadBalancerOfRole(
@@ -25,7 +27,7 @@ export function balancerOf(spec: Spec): ManagedLoadBalancerSpec | undefined {
   );
 }
 
-/** What a load balancer needs of the cluster's keys: see `ClusterPki`. `T` is an input of a resource, or in the plan a text. */
+/** What a load balancer needs of the cluster's keys. `T` is a Pulumi input, or in the plan a string. */
 export interface BalancerKeys<T> {
   readonly caCertificate: T;
   readonly hasOwnCa: boolean;
@@ -57,7 +59,7 @@ export function balancerParameters<T>(
   };
 }
 
-/** Without a second load balancer, giving the virtual IP up would help nobody. */
+/** Returns the addresses for the health check of the network. Without a second load balancer, giving the virtual IP up would help nobody. */
 function surroundingsOf(
   { virtualIp, port }: ManagedLoadBalancerSpec,
   spec: Spec,
@@ -93,7 +95,7 @@ function keepalivedOf(
   });
 }
 
-/** The configuration of HAProxy or nginx on one host. @param hasOwnCa whether the cluster's CA is the user's. */
+/** Builds the configuration of HAProxy or nginx on one host. `hasOwnCa` says whether the user has provided the cluster's CA. */
 function balancerConfig(
   balancer: ManagedLoadBalancerSpec,
   spec: Spec,
@@ -114,7 +116,7 @@ function balancerConfig(
   });
 }
 
-/** What the steps of a load balancer are told about the virtual IP. */
+/** Builds the parameters about the virtual IP, which both steps get. */
 function virtualIpParameters(
   { virtualIp, vrrp }: ManagedLoadBalancerSpec,
   spec: Spec,
@@ -128,7 +130,7 @@ function virtualIpParameters(
   };
 }
 
-/** What the verification of a load balancer needs beside its host's name. */
+/** Builds the parameters of the step that verifies a load balancer. */
 export function loadBalancerVerification(
   balancer: ManagedLoadBalancerSpec,
   spec: Spec,

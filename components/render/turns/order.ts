@@ -2,10 +2,11 @@ import { turnsInPools } from "../../../config/facts/pools";
 import type { HostAddress, Spec } from "../../../config/schema/spec";
 
 /**
- * The order of every rollout: for each of these nodes, the names of the earlier ones whose turns must have ended. Control planes go one
- * at a time, and before the workers. `rollout.workersAtOnce` workers go together, and of a pool no more than the pool allows.
+ * Works out the order in which nodes are updated: for each node, the names of the nodes that must have finished before it begins. Control
+ * plane nodes go one at a time, and before the workers. `rollout.workersAtOnce` workers go together, but no more of a pool than it allows.
+ * With two at once, w1 and w2 wait for the last control plane node, w3 waits for w1, and w4 for w2.
  *
- * @param nodes in the order of the stack file, control planes first.
+ * @param nodes the nodes in the order of the stack file, control plane nodes first.
  */
 export function rolloutOrder(
   spec: Spec,

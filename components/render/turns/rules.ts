@@ -1,4 +1,5 @@
-// What the steps of a turn are told of `kubernetes.rollout`. The run and the commands share it.
+// A turn is the time in which a node may be drained or restarted. This file builds the parameters that tell the steps `begin-turn` and
+// `end-turn` the user's rules from `kubernetes.rollout`. The run and the CLI share it.
 import { nodesForPods } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";
 import { userCommands } from "../../steps/common";
@@ -6,23 +7,23 @@ import type { ValuesOf } from "../../steps/steps";
 
 type Rollout = Spec["kubernetes"]["rollout"];
 
-/** What decides whether a turn may begin, and when it has ended. The steps get it in JSON, without what has its default. */
+/** The rules for when a turn may begin, and when it has ended. The steps get them in JSON, without those that have their defaults. */
 export interface TurnRules extends Pick<
   Rollout,
   "readySeconds" | "mayInterrupt" | "mayLoseVolumes" | "emergency"
 > {
-  /** No other node could take the pods, so an interruption is only a notice. */
+  /** Whether no other node could take the pods. An interruption is then only reported, and does not stop the turn. */
   readonly alone?: boolean | undefined;
 }
 
-/** @param isRemoval the node that has the turn is no longer in the stack file. */
+/** Returns the rules of a stack file. With `isRemoval`, they are for a node that has left the stack file, and so is not counted in it. */
 export function rulesOf(spec: Spec, isRemoval = false): TurnRules {
   const { readySeconds, mayInterrupt, mayLoseVolumes, emergency } = spec.kubernetes.rollout;
   const alone = nodesForPods(spec).length <= (isRemoval ? 0 : 1) || undefined;
   return { readySeconds, mayInterrupt, mayLoseVolumes, emergency, alone };
 }
 
-/** The parameter `RULES`, which is left out if all rules have their defaults. */
+/** Builds the parameter `RULES`, which is left out if all rules have their defaults. */
 export function rulesParameter(rules: TurnRules): { readonly RULES?: string } {
   const text = JSON.stringify(rules);
   return text === "{}" ? {} : { RULES: text };
@@ -33,7 +34,7 @@ export function hasBegun(printed: string): "yes" | "no" {
   return /^begun$/m.test(printed) ? "yes" : "no";
 }
 
-/** The user's commands for the beginning and the end of a turn, as the steps get them. */
+/** Builds the parameters with the user's commands for the beginning and the end of a turn. */
 export function userCommandsOf({
   beforeNode = [],
   afterNode = [],

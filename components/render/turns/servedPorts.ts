@@ -1,12 +1,12 @@
 import { forwardedPortsOf } from "../../../config/facts/forwardedPorts";
 import type { Spec } from "../../../config/schema/spec";
 
-/** With all other nodes in the parameter, each new node would run the updates of all others again. */
+/** The parameter names only a few other nodes. If it named all, each new node would run the updates of all others again. */
 const mostPeers = 3;
 
 /**
- * The parameter with which a node leaves the forwarded ports in its turn. It has a line for each port that the node serves: the node's
- * address, the port there, and the addresses of some other nodes that serve it.
+ * Builds the parameter with which a node stops serving the load balancers' forwarded ports before it is disturbed. It has a line for each
+ * port that the node serves: the node's address, its port, and the addresses of some other nodes that serve the same port.
  */
 export function servedPortsParameter(spec: Spec, name: string): { readonly SERVED_PORTS?: string } {
   const lines = forwardedPortsOf(spec).flatMap(({ nodes, nodePort }) => {
