@@ -1,6 +1,7 @@
 /**
  * What a pod network leaves on a node, so that a reset or a teardown can remove it. Both look for all known networks whatever the stack
- * file says: the user may have installed one, or the host may have had one before. Routes have no names, so they are in `network-routes.sh`.
+ * file says: the user may have installed one, or the host may have had one before. Routes have no names, so they are in
+ * `network-routes.sh`.
  *
  * A reset of a node removes `links` to `addressFolders`. Only a teardown removes `folders` and what follows.
  */

@@ -1,6 +1,6 @@
-// Writes the lines, refusals and warnings of a plan about a move of the API's endpoint (`host:port`), or of the load balancers to other hosts.
-// A move takes two runs. In the first, the stack file keeps the old load balancer as `formerLoadBalancer`, and both endpoints work. In
-// the second, that section is removed, and the old endpoint is given up.
+// Writes the lines, refusals and warnings of a plan about a move of the API's endpoint (`host:port`), or of the load balancers to other
+// hosts. A move takes two runs. In the first, the stack file keeps the old load balancer as `formerLoadBalancer`, and both endpoints work.
+// In the second, that section is removed, and the old endpoint is given up.
 import type { Objection } from "../../config/common/failure";
 import { ingressAddon } from "../../config/constants/builtInAddons";
 import { formerEndpointText } from "../../config/facts/formerLoadBalancer";

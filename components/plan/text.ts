@@ -43,13 +43,18 @@ export function refusalText({ cluster, refusals }: Plan): string {
   ].join("\n");
 }
 
-/** Matches a code span or one character of markup. The span must follow a space, so that no link or other backtick can take its first backtick. */
+/**
+ * Matches a code span or one character of markup. The span must follow a space, so that no link or other backtick can take its first
+ * backtick.
+ */
 const codeOrMarkup = /(?<=^|\s\(?)`[^`]+`(?!`)|[\\`*_<>[\]|~#&]|(?<![a-z\d])@/gi;
 
 /** A backslash cannot escape these two: an automatic link would swallow it before a tag, and only a zero-width space stops a mention. */
 const replacements: Readonly<Record<string, string>> = { "<": "&lt;", "@": "@&#8203;" };
 
-/** Escapes a text as one line of Markdown, whose only markup is code. The text may quote the cluster, and bots obey a line such as `/close`. */
+/**
+ * Escapes a text as one line of Markdown, whose only markup is code. The text may quote the cluster, and bots obey a line such as `/close`.
+ */
 function escaped(text: string): string {
   return printableLine(text).replaceAll(codeOrMarkup, (match) =>
     match.length > 1 ? match : (replacements[match] ?? `\\${match}`),

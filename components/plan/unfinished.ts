@@ -2,7 +2,8 @@
 //
 // Pulumi keeps the inputs of a step's last success. If an update from A to B fails halfway and the user goes back to A, Pulumi sees no
 // change, and the half-made B would stay. So each run records a digest of what it asks of each part (a host, the cluster or the add-ons),
-// once when it begins and once when it ends. Where the two records differ, a later run that asks for something else repeats the part's steps.
+// once when it begins and once when it ends. Where the two records differ, a later run that asks for something else repeats the part's
+// steps.
 import { sha256Of } from "../../config/common/sha256";
 import { forwardedPortsOf } from "../../config/facts/forwardedPorts";
 import {

@@ -8,7 +8,9 @@ import { failureText } from "../../config/common/failure";
  */
 export const storedFormat = 16;
 
-/** The type of the resource whose output `format` is the state's format. Later releases must keep both names, or this release cannot refuse. */
+/**
+ * The type of the resource whose output `format` is the state's format. Later releases must keep both names, or this release cannot refuse.
+ */
 export const formatType = "kubeadm-ha:index:Format";
 
 /** The fields of a resource in a state that are the same in all formats. */

@@ -85,7 +85,9 @@ export interface StackState {
   readonly keyRecord: string | undefined;
   /** The highest `keys.credentials` for which the stack has a kubeconfig; `undefined` if it has none that can be revoked. */
   readonly credentials: number | undefined;
-  /** Whether a step has the SSH key in OpenSSH's long format. Such a cluster keeps that format, because another would run all steps again. */
+  /**
+   * Whether a step has the SSH key in OpenSSH's long format. Such a cluster keeps that format, because another would run all steps again.
+   */
   readonly hasOpenSshKey: boolean;
   readonly runs: Runs;
   readonly surroundings: Surroundings;
@@ -108,7 +110,9 @@ export interface StackState {
 const rememberedTypes =
   /^(command:remote:\w+|kubeadm-ha:index:(Settings|Manifests|Run|ClusterPki))$|:(RandomId|RandomPassword|SelfSignedCert)$/;
 
-/** Whether later runs read this resource. Only these may be passed on, because others, such as a CA's key, can have the same logical name. */
+/**
+ * Whether later runs read this resource. Only these may be passed on, because others, such as a CA's key, can have the same logical name.
+ */
 export function isRemembered({ type, name }: { type: string; name: string }): boolean {
   return (
     rememberedTypes.test(type) ||

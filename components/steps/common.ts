@@ -16,7 +16,9 @@ export const etcdMembers: readonly Role[] = ["etcd", "control-plane"];
 /** The id of the last restore; empty for none. */
 export const afterRestore = { RESTORED: required() };
 
-/** The host's digest in `adopt.hosts`. By that digest, steps recognize an adoptee: a host of a running cluster that the stack takes over. */
+/**
+ * The host's digest in `adopt.hosts`. By that digest, steps recognize an adoptee: a host of a running cluster that the stack takes over.
+ */
 export const adoptee = { ADOPT: harmless(optional()) };
 
 /** The versions of Kubernetes on a node. */

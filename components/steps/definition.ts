@@ -90,7 +90,8 @@ export interface StepDefinition {
   /** The hosts on which the preparation installs the script. Default: none, because the step brings its {@link program}. */
   readonly roles?: readonly Role[];
   /**
-   * What the step brings on standard input, so that it works with any installed scripts, or without them. A run prefers the installed script.
+   * What the step brings on standard input, so that it works with any installed scripts, or without them. A run prefers the installed
+   * script.
    *
    * - `role`: the shared scripts of the host's role.
    * - `inspection`: a few helpers for reading.
@@ -108,7 +109,10 @@ export interface StepDefinition {
   readonly isLong?: true;
   /** With this step a command begins to disturb a host, so the command first confirms that it holds the cluster's lock. */
   readonly disturbs?: true;
-  /** What the names of the step's Commands end with, such as `update` in `cluster-cp1-update`. The first is the usual one. Default: the step's name. */
+  /**
+   * What the names of the step's Commands end with, such as `update` in `cluster-cp1-update`. The first is the usual one. Default: the
+   * step's name.
+   */
   readonly resources?: readonly string[];
   /** The step's Commands that can restart a member's kubelet. They run in the node's turn, between `begin-turn` and `end-turn`. */
   readonly turns?: readonly string[];
@@ -121,7 +125,10 @@ export interface StepDefinition {
   readonly isRepeatedWith?: "its host" | "the cluster" | "the add-ons";
   /** What the script reads. `HOST_NAME` comes first, unless the table gives it another place. */
   readonly parameters: ParameterTable;
-  /** No script reads these values: when one changes, the step runs again, and `pulumi preview --diff` shows why. A Command may leave any out. */
+  /**
+   * No script reads these values: when one changes, the step runs again, and `pulumi preview --diff` shows why. A Command may leave any
+   * out.
+   */
   readonly runsAgainFor?: ParameterTable;
 }
 

@@ -1,4 +1,5 @@
-// Defines the steps with which the CLI operates a running cluster. A step is a script that runs on a host; definition.ts explains the fields.
+// Defines the steps with which the CLI operates a running cluster. A step is a script that runs on a host; definition.ts explains the
+// fields.
 import type { Role } from "../../config/facts/topology";
 import { adoptee, controlPlanes, everyHost, existingEtcd, servedPorts } from "./common";
 import { defineSteps, optional, required } from "./definition";

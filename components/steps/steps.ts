@@ -63,7 +63,9 @@ export type ConversionStep = StepWith<{ program: "conversion" }>;
 /** The suffixes of the Commands that can restart a member's kubelet, such as `update` in `cp1-update`. */
 export type DisturbingStep = Definitions[StepWith<{ turns: unknown }>]["turns"][number];
 
-/** Turns a table of parameters into the type of their values: `{ A: required(), B: optional<"yes">() }` gives `{ A: string; B?: "yes" }`. */
+/**
+ * Turns a table of parameters into the type of their values: `{ A: required(), B: optional<"yes">() }` gives `{ A: string; B?: "yes" }`.
+ */
 export type ValuesOf<Table extends ParameterTable> = {
   -readonly [K in keyof Table as Table[K]["isOptional"] extends true ? never : K]: NonNullable<
     Table[K]["value"]
@@ -80,7 +82,10 @@ export type Values<S extends Step> = Omit<ValuesOf<Definitions[S]["parameters"]>
 /** The values that each step's script reads. */
 export type StepParameters = { [S in Step]: Values<S> & { HOST_NAME: string } };
 
-/** The values of a step, built by the same function for the run and for the plan. Those named in `Late` have the type `T`, such as an Output. */
+/**
+ * The values of a step, built by the same function for the run and for the plan. Those named in `Late` have the type `T`, such as an
+ * Output.
+ */
 export type BuiltParameters<S extends Step, T = string, Late extends string = never> = {
   readonly [K in keyof Values<S>]: K extends Late ? T : Values<S>[K];
 };

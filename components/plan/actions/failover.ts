@@ -75,7 +75,9 @@ export function serverMoveActions({ state, wanted: { spec }, kept }: Situation):
   return [action("restart", text, hosts, { mayRestart })];
 }
 
-/** Warns of what the fast failover cannot do in this cluster. Only the run that switches it on, changes its DNS or moves the endpoint warns. */
+/**
+ * Warns of what the fast failover cannot do in this cluster. Only the run that switches it on, changes its DNS or moves the endpoint warns.
+ */
 export function failoverWarnings(situation: Situation): Objection[] {
   const { spec } = situation.wanted;
   if (!hasFastFailover(spec)) return [];

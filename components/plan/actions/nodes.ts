@@ -265,7 +265,9 @@ function possibleRestarts({ wanted, isAlone }: Situation, updates: readonly Upda
   );
 }
 
-/** Lists renewals of certificates. The controller manager and the scheduler only read theirs at the start, as API servers did before 1.36. */
+/**
+ * Lists renewals of certificates. The controller manager and the scheduler only read theirs at the start, as API servers did before 1.36.
+ */
 function renewals({ wanted }: Situation, updates: readonly Update[]): Action[] {
   const validityIn = (parameters: NodeUpdate): unknown =>
     kubeadmSettings(parameters)["certificateValidityPeriod"];

@@ -84,7 +84,10 @@ function mistakeIn(
   });
 }
 
-/** Returns a CA's subject and key identifier, by which its certificates name it. Node.js hides the identifier, so its OID is searched in the DER. */
+/**
+ * Returns a CA's subject and key identifier, by which its certificates name it. Node.js hides the identifier, so its OID is searched in the
+ * DER.
+ */
 function issuerOf(certificate: string): string {
   const { subject, raw } = new X509Certificate(certificate);
   const offset = raw.indexOf("0603551d0e04", 0, "hex") + 6;

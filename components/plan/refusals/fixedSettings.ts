@@ -37,7 +37,9 @@ export function fixedSettingRefusals(situation: Situation): Objection[] {
   ];
 }
 
-/** Warns of a change of Cilium's encryption. It is no refusal, because only the cluster knows whether the user has made it by hand already. */
+/**
+ * Warns of a change of Cilium's encryption. It is no refusal, because only the cluster knows whether the user has made it by hand already.
+ */
 export function encryptionWarnings(situation: Situation): Objection[] {
   const [before, after] = ciliumSettings(situation);
   if (after?.routing !== "tunnel" || (before ?? after).encryption === after.encryption) return [];
@@ -104,7 +106,10 @@ function ciliumSettings(situation: Situation): (CiliumSettings | undefined)[] {
   });
 }
 
-/** Refuses a switch between flannel and Cilium. A switch to or from the user's own network is left to `check-members`, which sees the cluster. */
+/**
+ * Refuses a switch between flannel and Cilium. A switch to or from the user's own network is left to `check-members`, which sees the
+ * cluster.
+ */
 function podNetworkRefusals(situation: Situation): Objection[] {
   const { plugin: was } = installedNetwork(situation);
   const { plugin: is } = situation.wanted.spec.network.cni;

@@ -19,7 +19,9 @@ interface WorkerGroup {
   readonly wanted: string;
 }
 
-/** Checks the workers' versions. A restore is not checked: it may come with reinstalled machines, whose versions only their preflights know. */
+/**
+ * Checks the workers' versions. A restore is not checked: it may come with reinstalled machines, whose versions only their preflights know.
+ */
 export function kubeletRefusals(situation: Situation): Objection[] {
   if (situation.isRestoring) return [];
   return groupsOf(situation).flatMap((group) => [

@@ -34,7 +34,9 @@ function abandonedRestore(situation: Situation): Objection[] {
   ];
 }
 
-/** Refuses another snapshot or host for a restore that has begun. Each host takes part once, and would keep its role of the first attempt. */
+/**
+ * Refuses another snapshot or host for a restore that has begun. Each host takes part once, and would keep its role of the first attempt.
+ */
 function otherSource(situation: Situation): Objection[] {
   const { spec } = situation.wanted;
   const { RESTORE, FROM, HOST_NAME } = acceptedSource(situation.state);

@@ -10,7 +10,9 @@ import { pendingIntermediate } from "../../state/intermediateEtcd";
 import { runningVersions, type Situation } from "../situation";
 import { newerVersion } from "./rollback";
 
-/** Checks the wanted versions. A restore is not checked: it may come with reinstalled machines, whose versions only their preflights know. */
+/**
+ * Checks the wanted versions. A restore is not checked: it may come with reinstalled machines, whose versions only their preflights know.
+ */
 export function versionRefusals(situation: Situation): Objection[] {
   if (situation.isRestoring) return [];
   // rollback.ts refuses an unconfirmed older version. The confirmation that it asks for also lets etcd keep its version.

@@ -43,7 +43,9 @@ export function mustApplyManifests(
   );
 }
 
-/** Finds the charts to uninstall. A chart that becomes a bootstrap is not uninstalled, and neither is one that moves to another namespace. */
+/**
+ * Finds the charts to uninstall. A chart that becomes a bootstrap is not uninstalled, and neither is one that moves to another namespace.
+ */
 export function removedReleases(
   previous: readonly AddonSummary[],
   wanted: readonly AddonSummary[],

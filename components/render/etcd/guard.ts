@@ -3,7 +3,10 @@ import { endpointText, externalEtcdFiles } from "../../../config/facts/topology"
 import type { ExternalEtcdSpec, HostAddress, Spec } from "../../../config/schema/spec";
 import { guardProgram } from "../../programs/bundle";
 
-/** Builds the guard for a control plane node: a program that checks an external etcd's members, and keeps the API server from unhealthy ones. */
+/**
+ * Builds the guard for a control plane node: a program that checks an external etcd's members, and keeps the API server from unhealthy
+ * ones.
+ */
 export function etcdGuard(spec: Spec, etcd: ExternalEtcdSpec, node: HostAddress): string {
   const { caFile, certFile, keyFile } = externalEtcdFiles;
   return guardProgram("guard", etcd.hosts, {

@@ -93,7 +93,8 @@ function ufwCommands({ open, limited, podSubnets, hasVrrp }: FirewallNeeds): str
     ]),
   ];
   if (!hasVrrp) return commands;
-  // Before 0.36.2, ufw's commands cannot name VRRP. So sed deletes any earlier copy of the rule, and adds it after a line that ufw requires.
+  // Before 0.36.2, ufw's commands cannot name VRRP. So sed deletes any earlier copy of the rule, and adds it after a line that ufw
+  // requires.
   const rule = "-A ufw-before-input -p 112 -j ACCEPT";
   const edit = `sed -i -e '/^${rule}/d' -e '/^:ufw-not-local /a ${rule}' /etc/ufw/before.rules`;
   return [...commands, edit, "ufw reload"];

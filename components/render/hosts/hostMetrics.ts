@@ -1,4 +1,5 @@
-// Builds the files with which a host serves metrics for the setting `monitoring`: the exporter's unit, and the rules that limit its readers.
+// Builds the files with which a host serves metrics for the setting `monitoring`: the exporter's unit, and the rules that limit its
+// readers.
 import { metricsPorts } from "../../../config/facts/ports";
 import { header } from "../../text/header";
 

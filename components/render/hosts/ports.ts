@@ -1,4 +1,5 @@
-// Lists the ports of each role, by who must reach them, for the preflight and the firewall. They follow kubernetes.io, "Ports and Protocols".
+// Lists the ports of each role, by who must reach them, for the preflight and the firewall. They follow kubernetes.io, "Ports and
+// Protocols".
 import { sharedFormerOf } from "../../../config/facts/formerLoadBalancer";
 import { portEntriesOf } from "../../../config/facts/forwardedPorts";
 import {

@@ -32,10 +32,14 @@ export interface RegistryFile {
 /** `scripts/host/registry-files.sh` recognizes our files by these words. */
 const mark = "Written by kubeadm-ha for the setting registries.";
 
-/** The kubelet's file with logins. It also reads /var/lib/kubelet/config.json, but `kubeadm reset` deletes that before a node joins again. */
+/**
+ * The kubelet's file with logins. It also reads /var/lib/kubelet/config.json, but `kubeadm reset` deletes that before a node joins again.
+ */
 export const kubeletLogins = "/.docker/config.json";
 
-/** Whether `mirror.images` has a CA or a login. If so, {@link registryFiles} has its `hosts.toml`, and the preparation does not write it. */
+/**
+ * Whether `mirror.images` has a CA or a login. If so, {@link registryFiles} has its `hosts.toml`, and the preparation does not write it.
+ */
 export function coversDefaultMirror({ registries, mirror }: ImageSources): boolean {
   const entry = entryFor(mirror.images ?? "", registries);
   return (entry?.caFile ?? entry?.username) !== undefined;

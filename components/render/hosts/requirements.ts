@@ -85,7 +85,8 @@ export function startsOnCgroupV1({ kubernetes }: Spec): boolean {
 }
 
 /**
- * Says how a node checks that it reaches the API's endpoint. Before the installation no host has the virtual IP, so a route to it is enough.
+ * Says how a node checks that it reaches the API's endpoint. Before the installation no host has the virtual IP, so a route to it is
+ * enough.
  *
  * The routes to other hosts are compared when all preflights have passed (conflicts.ts). As parameters they would make all preflights
  * run again for each new host.

@@ -43,7 +43,9 @@ export function addonParameters(
 const rbac = "rbac.authorization.k8s.io";
 const name = "kubeadm-ha:drain";
 
-/** Builds the role that lets kubelets list PodDisruptionBudgets. A node that drains itself needs it to say which one prevents an eviction. */
+/**
+ * Builds the role that lets kubelets list PodDisruptionBudgets. A node that drains itself needs it to say which one prevents an eviction.
+ */
 export function drainRbac(): string {
   return yamlDocuments([
     {

@@ -25,7 +25,8 @@ export const registryConfigPath = "/etc/containerd/certs.d";
 const dropIns = "/etc/containerd/conf.d/*.toml";
 
 /**
- * Builds the file for containerd 1 (format version 2), with kubeadm's sandbox image and the systemd cgroup driver, which the kubelet uses too.
+ * Builds the file for containerd 1 (format version 2), with kubeadm's sandbox image and the systemd cgroup driver, which the kubelet uses
+ * too.
  *
  * @param settings the user's `containerd.settings`, merged into the CRI plugin's section.
  */

@@ -36,7 +36,9 @@ export function encryptionConfiguration(keys: readonly string[], writer = keys.l
   });
 }
 
-/** Returns the keys in such a configuration, the oldest first and separated by spaces, as the secret `pki` has them; `undefined` for none. */
+/**
+ * Returns the keys in such a configuration, the oldest first and separated by spaces, as the secret `pki` has them; `undefined` for none.
+ */
 export function encryptionKeysIn(configuration: string): string | undefined {
   const entries = configuration.matchAll(/- name: kubeadm-ha(?:-(\d+))?\n *secret: (\S+)/g);
   const sorted = [...entries].sort(([, a = "1"], [, b = "1"]) => Number(a) - Number(b));

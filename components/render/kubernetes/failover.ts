@@ -13,7 +13,9 @@ export function failoverParameters(spec: Spec, node: HostAddress): Values<"use-l
   };
 }
 
-/** Names the control plane nodes in maintenance. Such a node may miss an upgrade, so the others use their own API servers until it is back. */
+/**
+ * Names the control plane nodes in maintenance. Such a node may miss an upgrade, so the others use their own API servers until it is back.
+ */
 export function controlPlanesAway({ controlPlanes }: Spec): string {
   return controlPlanes.flatMap(({ name, maintenance }) => (maintenance ? name : [])).join(" ");
 }

@@ -184,7 +184,10 @@ function withSignerFile({ api, fragments: { cluster } }: KubeadmCluster): Tree {
   return { ...cluster, controllerManager: { ...settings, extraArgs } };
 }
 
-/** Lets the members of a stacked etcd only join: `init` creates the first one's data (docs/develop/design.md#etcd-never-starts-a-second-cluster). */
+/**
+ * Lets the members of a stacked etcd only join: `init` creates the first one's data
+ * (docs/develop/design.md#etcd-never-starts-a-second-cluster).
+ */
 function stackedEtcd({ api, isMonitored }: KubeadmCluster, configuration: Tree): Tree {
   const etcd = isTree(configuration["etcd"]) ? configuration["etcd"] : {};
   const local = isTree(etcd["local"]) ? etcd["local"] : {};

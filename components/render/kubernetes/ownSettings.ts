@@ -29,7 +29,9 @@ export function kubeletPatch({ kubelet }: Entry): Patches {
   return hasEntries(kubelet) ? { "kubeletconfiguration+merge.json": kubelet } : {};
 }
 
-/** Builds the patches of a control plane node's static pods. The shared patches get 0 in their names, so the node's own, with 1, come later. */
+/**
+ * Builds the patches of a control plane node's static pods. The shared patches get 0 in their names, so the node's own, with 1, come later.
+ */
 export function podPatches(shared: Tree = {}, own: Tree = {}): Patches {
   return Object.fromEntries(
     [shared, own].flatMap((patches, i) =>

@@ -8,7 +8,9 @@ import type { Values } from "../../steps/steps";
 /** kubeadm's CoreDNS Service has the tenth address of the service subnet. */
 const dnsAddressIndex = 10;
 
-/** Builds the parameters of the smoke test of pods, Services and DNS. The step `probe` takes them all, and `verify` and `addons` take some. */
+/**
+ * Builds the parameters of the smoke test of pods, Services and DNS. The step `probe` takes them all, and `verify` and `addons` take some.
+ */
 export function smokeTestParameters(spec: Spec): Values<"probe"> {
   const { network } = spec;
   const { isVerified, enforcesPolicies, help } = podNetworkOf(spec);

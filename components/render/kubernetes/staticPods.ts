@@ -1,5 +1,6 @@
 // Writes and reads the parameter `PODS` of the step `update-static-pods`, which describes the user's static pods. Each line begins with a
-// pod's name, followed by `address VIRTUAL_IP`, `container NAME`, or `file PATH MODE secret|plain BASE64`. user-pods.sh reads them on the host.
+// pod's name, followed by `address VIRTUAL_IP`, `container NAME`, or `file PATH MODE secret|plain BASE64`. user-pods.sh reads them on the
+// host.
 import {
   fullNameOf,
   listIn,

@@ -18,7 +18,8 @@ export function apiGuard(spec: Spec, { kind }: ManagedLoadBalancerSpec): string 
     PORT: String(apiServerPort),
     HEALTH_PATH: apiHealthCheck(etcd.topology).path,
     TLS_OPTIONS: `--cacert ${haproxyCaFile}`,
-    // HAProxy waits longer with stacked etcd, to outlast an election. The guard need not, because it cuts nothing while all servers are slow.
+    // HAProxy waits longer with stacked etcd, to outlast an election. The guard need not, because it cuts nothing while all servers are
+    // slow.
     TIMEOUT: "1",
     FALL: "3",
   });

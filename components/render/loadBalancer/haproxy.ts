@@ -11,7 +11,9 @@ import { header } from "../../text/header";
 /** The cluster's CA certificate on a load balancer host: the health check accepts only API servers of this cluster. */
 export const haproxyCaFile = "/var/lib/kubeadm-ha/pki/ca.crt";
 
-/** The same certificate, marked as trusted by `configure-load-balancer`. Without the mark, HAProxy would look for an intermediate CA's root. */
+/**
+ * The same certificate, marked as trusted by `configure-load-balancer`. Without the mark, HAProxy would look for an intermediate CA's root.
+ */
 export const haproxyTrustedCaFile = "/var/lib/kubeadm-ha/pki/trusted-ca.pem";
 
 /** The path of HAProxy's statistics socket. */

@@ -56,7 +56,9 @@ exit 1
 `;
 }
 
-/** Builds the function `check_network`, which fails if the host is cut off while its peers are not (docs/develop/design.md#the-virtual-ip). */
+/**
+ * Builds the function `check_network`, which fails if the host is cut off while its peers are not (docs/develop/design.md#the-virtual-ip).
+ */
 function networkCheck({ virtualIp, port, own, peers, apiServers }: Surroundings): string {
   const hosts = (addresses: readonly string[]): string => `{${addresses.toSorted().join()}}`;
   return `

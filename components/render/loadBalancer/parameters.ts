@@ -59,7 +59,9 @@ export function balancerParameters<T>(
   };
 }
 
-/** Returns the addresses for the health check of the network. Without a second load balancer, giving the virtual IP up would help nobody. */
+/**
+ * Returns the addresses for the health check of the network. Without a second load balancer, giving the virtual IP up would help nobody.
+ */
 function surroundingsOf(
   { virtualIp, port }: ManagedLoadBalancerSpec,
   spec: Spec,
