@@ -1,4 +1,4 @@
-// Defines the steps of `kubeadm-ha convert`, which changes a cluster from another installer so that a stack can take it over. A step is a
+// Defines the steps of `kubeadm-ha convert`, which changes a cluster such as kubespray's so that a stack can take it over. A step is a
 // script that runs on a host; definition.ts explains the fields.
 import type { Role } from "../../config/facts/topology";
 import { turnRules } from "./common";

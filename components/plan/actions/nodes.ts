@@ -266,7 +266,8 @@ function possibleRestarts({ wanted, isAlone }: Situation, updates: readonly Upda
 }
 
 /**
- * Lists renewals of certificates. The controller manager and the scheduler only read theirs at the start, as API servers did before 1.36.
+ * Lists renewals of certificates. The controller manager and the scheduler restart, because they only read their certificates at the start.
+ * An API server before 1.36 restarts too, because it only creates its loopback certificate at the start.
  */
 function renewals({ wanted }: Situation, updates: readonly Update[]): Action[] {
   const validityIn = (parameters: NodeUpdate): unknown =>
