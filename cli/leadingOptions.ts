@@ -19,8 +19,8 @@ export function insertOptions(
   options: readonly string[],
 ): string[] {
   if (command.commands.length === 0) return [...options, ...args];
-  const named = command.commands.find((child) => child.name() === args[0]);
+  const subcommand = command.commands.find((child) => child.name() === args[0]);
   // Without a known command, only the help or an error is printed.
-  if (named === undefined) return [...args];
-  return [named.name(), ...insertOptions(named, args.slice(1), options)];
+  if (subcommand === undefined) return [...args];
+  return [subcommand.name(), ...insertOptions(subcommand, args.slice(1), options)];
 }

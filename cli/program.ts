@@ -74,7 +74,7 @@ export function createProgram(names: readonly string[] = commandNames): Command 
   // This puts `help` into the last group.
   program.helpCommand("help [command]", "explain a command");
   for (const command of commandsIn(program)) {
-    command.configureHelp({ boxWrap, subcommandTerm: (one) => one.name() });
+    command.configureHelp({ boxWrap, subcommandTerm: (subcommand) => subcommand.name() });
     command.exitOverride().showHelpAfterError(`  fix: see \`${pathOf(command)} --help\``);
   }
   return program;

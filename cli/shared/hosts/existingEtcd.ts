@@ -8,13 +8,17 @@ import type { StackHosts } from "./stackHosts";
 /**
  * Ends a command that needs etcd's hosts, if etcd is the user's.
  *
- * @param what what kubeadm-ha therefore does not do, such as `makes no backups of it`.
+ * @param limitation what kubeadm-ha therefore does not do, such as `makes no backups of it`.
  * @throws Failure
  */
-export function refuseExistingEtcd({ etcd }: Pick<Spec, "etcd">, what: string, fix: string): void {
+export function refuseExistingEtcd(
+  { etcd }: Pick<Spec, "etcd">,
+  limitation: string,
+  fix: string,
+): void {
   if (etcd.topology !== "existing") return;
   throw new Failure(
-    `you manage this cluster's etcd (etcd.topology: existing), so kubeadm-ha ${what}`,
+    `you manage this cluster's etcd (etcd.topology: existing), so kubeadm-ha ${limitation}`,
     fix,
   );
 }
@@ -35,8 +39,9 @@ export async function guardExistingEtcd(
   if (ETCD_ENDPOINTS === undefined || ETCD_PREFIX === undefined) return;
   const guarded = hostsOf(spec).find((host) => host.name === name);
   if (guarded === undefined) throw new Error(`the stack has no host ${name}`);
-  const asking = spec.controlPlanes.find((host) => host.name === name) ?? firstControlPlaneOf(spec);
-  await hosts.run(asking.name, "guard-existing-etcd", {
+  const controlPlane =
+    spec.controlPlanes.find((host) => host.name === name) ?? firstControlPlaneOf(spec);
+  await hosts.run(controlPlane.name, "guard-existing-etcd", {
     ACTION: action,
     GUARDED_NAME: name,
     GUARDED_ADDRESS: guarded.address,

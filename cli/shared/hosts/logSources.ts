@@ -63,7 +63,7 @@ export function logsOf(role: Role, spec: Spec): ReadonlyMap<string, LogSource> {
 
 /** The whole output of the last run of each step that hosts of a role have, by the step's name. */
 export function stepLogsOf(role: Role, spec: Spec): ReadonlyMap<string, LogSource> {
-  const balances = loadBalancerOfRole(role, spec) !== undefined;
-  const { steps } = scriptsOf(balances ? [role, "load-balancer"] : [role]);
+  const hasLoadBalancer = loadBalancerOfRole(role, spec) !== undefined;
+  const { steps } = scriptsOf(hasLoadBalancer ? [role, "load-balancer"] : [role]);
   return new Map(steps.map((step) => [step, { files: [`/var/log/kubeadm-ha/${step}.log`] }]));
 }

@@ -21,12 +21,12 @@ export interface MaintainedHost {
 const isAvailable = ({ maintenance }: HostSpec): boolean => !maintenance;
 
 /** Workers come first: if an update breaks its host, it costs the least there. */
-const order: readonly Role[] = ["worker", "control-plane", "etcd", "load-balancer"];
+const maintenanceOrder: readonly Role[] = ["worker", "control-plane", "etcd", "load-balancer"];
 
 /** The hosts of a stack that are not in maintenance by its stack file, in the order of their maintenance. */
 export function maintainedHostsOf(spec: Spec): readonly MaintainedHost[] {
   const available = hostEntriesOf(spec).filter(({ host }) => isAvailable(host));
-  return order
+  return maintenanceOrder
     .flatMap((role) => available.filter((entry) => entry.role === role))
     .map(({ role, host: { name, address } }) => ({ name, address, role }));
 }
@@ -52,12 +52,12 @@ export function parametersOf(
 ): Values<"verify-host"> {
   const members = etcdMembersOf(spec);
   const balancers = availableLoadBalancersOf(spec);
-  const canMove = balancers.length > 1 && balancers.includes(name);
+  const canMoveVirtualIp = balancers.length > 1 && balancers.includes(name);
   return {
     ADDRESS: address,
     ROLE: role,
     MEMBERS: members.some((member) => member.name === name) ? hostLines(members) : "",
-    VIRTUAL_IP: (canMove && managedLoadBalancerOf(spec)?.virtualIp) || "",
+    VIRTUAL_IP: (canMoveVirtualIp && managedLoadBalancerOf(spec)?.virtualIp) || "",
   };
 }
 

@@ -8,8 +8,8 @@ export function namedHost(
   name: string,
 ): HostEntry {
   const entries = hostEntriesOf(spec);
-  const found = entries.find(({ host }) => host.name === name);
-  if (found !== undefined) return found;
+  const entry = entries.find(({ host }) => host.name === name);
+  if (entry !== undefined) return entry;
   const isLost = lostHosts.some(({ host }) => host.name === name);
   const problem = isLost ? `${name} is marked as gone` : `${spec.name} has no host ${name}`;
   throw new Failure(problem, `choose one of ${entries.map(({ host }) => host.name).join(", ")}`);

@@ -7,48 +7,50 @@ import type { SshResult } from "./sshClient";
 const sudoRefusal =
   /a password is required|is not allowed to execute|interactive authentication is required|I'm afraid I can't do that/;
 
-/** Why a step has failed on a host of a stack. @param isLate whether the caller's time limit is over. */
+/** Why a step has failed on a host of a stack. @param timedOut whether the caller's time limit is over. */
 export function stackStepFailure(
   host: string,
   step: string,
   result: SshResult,
-  isLate = false,
+  timedOut = false,
 ): Failure {
-  const said = reasonIn(step, result);
+  const reason = reasonIn(step, result);
   if (result.code === 255) {
-    if (isLate && result.stdout !== "") return new Failure(said, { host, code: "slow" });
-    if (said.includes("Host key verification failed")) return changedHostKey(host, said);
-    const code = isLate ? "silent" : "unreachable";
-    return new Failure(`cannot connect by SSH: ${said}`, { host, code });
+    if (timedOut && result.stdout !== "") return new Failure(reason, { host, code: "slow" });
+    if (reason.includes("Host key verification failed")) return changedHostKey(host, reason);
+    const code = timedOut ? "silent" : "unreachable";
+    return new Failure(`cannot connect by SSH: ${reason}`, { host, code });
   }
   const fix = "run `pulumi up`";
   // `timeout` finds no such program.
   if (result.code === 127)
     return new Failure("kubeadm-ha is not installed there", { host, fix, code: "not-installed" });
-  if (!said.includes(`/steps/${step}.sh: No such file`)) return stepFailure(host, step, result);
+  if (!reason.includes(`/steps/${step}.sh: No such file`)) return stepFailure(host, step, result);
   const code = "older-scripts";
   return new Failure("has the scripts of an older kubeadm-ha", { host, fix, code });
 }
 
 /** The failure that a step or sudo has printed. The messages of steps begin with `host: step: `. */
 export function stepFailure(host: string, step: string, result: SshResult): Failure {
-  const said = reasonIn(step, result);
+  const reason = reasonIn(step, result);
   const prefix = `${host}: `;
-  const { problem, fix } = splitFix(said.startsWith(prefix) ? said.slice(prefix.length) : said);
-  const isOfSudo = !said.includes(`${prefix}${step}: `) && sudoRefusal.test(said);
+  const { problem, fix } = splitFix(
+    reason.startsWith(prefix) ? reason.slice(prefix.length) : reason,
+  );
+  const isSudoRefusal = !reason.includes(`${prefix}${step}: `) && sudoRefusal.test(reason);
   return new Failure(problem, {
     // If another program has spoken before the step, the problem already names the host.
-    host: said.indexOf(prefix) > 0 ? undefined : host,
+    host: reason.indexOf(prefix) > 0 ? undefined : host,
     fix,
-    code: isOfSudo ? "sudo-refused" : undefined,
+    code: isSudoRefusal ? "sudo-refused" : undefined,
     printed: ownOutput(result.stdout),
   });
 }
 
 /** ssh's warning begins with a frame of `@`, and names a temporary file. It may be about the jump host, so its name of the server is kept. */
-function changedHostKey(host: string, said: string): Failure {
-  const [, server = "the host"] = /Host key for ([!-~]+) has changed/.exec(said) ?? [];
-  const [fingerprint] = /SHA256:[\w+/]+/.exec(said) ?? [];
+function changedHostKey(host: string, reason: string): Failure {
+  const [, server = "the host"] = /Host key for ([!-~]+) has changed/.exec(reason) ?? [];
+  const [fingerprint] = /SHA256:[\w+/]+/.exec(reason) ?? [];
   const shown = fingerprint === undefined ? "" : ` (${fingerprint})`;
   return new Failure(
     `cannot connect by SSH: ${server} shows another host key${shown} than the one that the stack knows`,

@@ -12,7 +12,7 @@ export interface AppliedHost {
   readonly withBaseline: readonly string[];
 }
 
-const stepsOf: Readonly<Record<Role, readonly string[]>> = {
+const requiredSteps: Readonly<Record<Role, readonly string[]>> = {
   "load-balancer": ["configure"],
   etcd: ["certificates", "join"],
   "control-plane": ["certificates", "update", "join"],
@@ -31,19 +31,19 @@ const optionalSteps = [
 /** The hosts that a run has prepared, by name. Changes of the settings that no run has applied do not count. */
 export function appliedHosts({ component, resources }: ClusterState): Map<string, AppliedHost> {
   // A host in maintenance has Commands that never ran. They have no `create`.
-  const inputs = new Map(
+  const stdinByResource = new Map(
     resources
       .filter(({ type, inputs }) => type === "command:remote:Command" && "create" in inputs)
       .map(({ name, inputs }) => [name, String(inputs["stdin"])]),
   );
   const hosts = new Map<string, AppliedHost>();
-  for (const [resource, stdin] of inputs) {
+  for (const [resource, stdin] of stdinByResource) {
     if (!resource.endsWith("-prepare")) continue;
     const host = resource.slice(component.length + 1, -"-prepare".length);
     const role = parameter(stdin, "ROLE") as Role;
-    const hasRun = (step: string): boolean => inputs.has(`${component}-${host}-${step}`);
+    const hasRun = (step: string): boolean => stdinByResource.has(`${component}-${host}-${step}`);
     const hasBalancer = parameter(stdin, "HAS_LOAD_BALANCER") === "yes";
-    const needed = [...stepsOf[role], ...(hasBalancer ? ["configure"] : [])];
+    const needed = [...requiredSteps[role], ...(hasBalancer ? ["configure"] : [])];
     const steps = [...new Set(["prepare", ...needed, ...optionalSteps])].filter(hasRun);
     // The join of a node has no baseline of its own: it writes that of the update.
     const hasBaseline = (step: string): boolean =>

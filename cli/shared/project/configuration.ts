@@ -29,7 +29,7 @@ export async function readConfiguration(
   configFile: string | undefined,
 ): Promise<{ readonly stackFile: StackFile; readonly text: string }> {
   const project = projectAt(process.cwd());
-  const fileName = configFile ?? usualFile(project, stack);
+  const fileName = configFile ?? defaultStackFile(project, stack);
   const exists = existsSync(fileName);
   if (project === undefined) throw noProjectFailure();
   if (!exists && configFile !== undefined)
@@ -50,16 +50,18 @@ export async function readConfiguration(
       })
     : "{}";
   const prefix = `${project.name}:`;
-  const own = Object.entries(JSON.parse(listed) as Record<string, ConfigValue>)
+  const projectValues = Object.entries(JSON.parse(listed) as Record<string, ConfigValue>)
     .filter(([key]) => key.startsWith(prefix))
     .map(([key, value]) => [key.slice(prefix.length), value] as const);
-  const texts = own.flatMap(([key, { value }]) => (value === undefined ? [] : [[key, value]]));
+  const texts = projectValues.flatMap(([key, { value }]) =>
+    value === undefined ? [] : [[key, value]],
+  );
   const text = readLocalFile(path.resolve(fileName)) ?? "";
   const stackFile = stackFileOf(
     {
       fileName,
       defaultName: stack,
-      encryptedKeys: own.flatMap(([key, { secret }]) => (secret === true ? [key] : [])),
+      encryptedKeys: projectValues.flatMap(([key, { secret }]) => (secret === true ? [key] : [])),
       text: parseStackText(text, project.name),
       tags: stackTagsIn(text, project.name),
     },
@@ -97,8 +99,8 @@ export async function chooseStack({ stack, configFile }: StackOptions): Promise<
 }
 
 /** If Pulumi's own is missing, one with the usual name in the current folder counts: the user may name it to Pulumi with `--config-file`. */
-function usualFile(project: Project | undefined, stack: string): string {
+function defaultStackFile(project: Project | undefined, stack: string): string {
   const here = `Pulumi.${stack}.yaml`;
-  const own = project === undefined ? here : fileOfStack(project, stack);
-  return [own, here].find(existsSync) ?? own;
+  const inProject = project === undefined ? here : fileOfStack(project, stack);
+  return [inProject, here].find(existsSync) ?? inProject;
 }

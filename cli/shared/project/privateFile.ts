@@ -18,14 +18,14 @@ import { Failure } from "../../../config/common/failure";
  * @throws Failure if there is something else than a file at that place.
  */
 export function writePrivateFile(file: string, contents: string | Buffer): void {
-  const target = behindLinks(file);
-  const former = lstatSync(target, { throwIfNoEntry: false });
-  if (former?.isFile() === false) throw new Failure(`${file} is not a regular file`);
+  const target = resolveLinks(file);
+  const previous = lstatSync(target, { throwIfNoEntry: false });
+  if (previous?.isFile() === false) throw new Failure(`${file} is not a regular file`);
   const temporary = `${target}.${randomUUID()}`;
   try {
     writeFileSync(temporary, contents, { mode: 0o600, flag: "wx", flush: true });
-    if (former !== undefined && process.getuid?.() === 0)
-      chownSync(temporary, former.uid, former.gid);
+    if (previous !== undefined && process.getuid?.() === 0)
+      chownSync(temporary, previous.uid, previous.gid);
     renameSync(temporary, target);
   } finally {
     rmSync(temporary, { force: true });
@@ -33,11 +33,11 @@ export function writePrivateFile(file: string, contents: string | Buffer): void 
 }
 
 /** Unlike `realpath`, this also follows a link to a file that does not exist yet. */
-function behindLinks(file: string, depth = 0): string {
-  const folder = realpathSync(path.dirname(file));
-  const own = path.join(folder, path.basename(file));
-  const isLink = lstatSync(own, { throwIfNoEntry: false })?.isSymbolicLink() === true;
+function resolveLinks(file: string, depth = 0): string {
+  const directory = realpathSync(path.dirname(file));
+  const resolved = path.join(directory, path.basename(file));
+  const isLink = lstatSync(resolved, { throwIfNoEntry: false })?.isSymbolicLink() === true;
   return isLink && depth < 40
-    ? behindLinks(path.resolve(folder, readlinkSync(own)), depth + 1)
-    : own;
+    ? resolveLinks(path.resolve(directory, readlinkSync(resolved)), depth + 1)
+    : resolved;
 }

@@ -25,26 +25,28 @@ export interface Project {
 }
 
 /** The project in a folder or above it; `undefined` if there is none. */
-export function projectAt(folder: string): Project | undefined {
-  const file = ["Pulumi.yaml", "Pulumi.yml"].map((one) => path.join(folder, one)).find(existsSync);
+export function projectAt(directory: string): Project | undefined {
+  const file = ["Pulumi.yaml", "Pulumi.yml"]
+    .map((fileName) => path.join(directory, fileName))
+    .find(existsSync);
   if (file === undefined) {
-    return path.dirname(folder) === folder ? undefined : projectAt(path.dirname(folder));
+    return path.dirname(directory) === directory ? undefined : projectAt(path.dirname(directory));
   }
   const shown = path.relative("", file);
   const { text, top } = readPulumiYaml(file, shown);
   const { name, config, main, stackConfigDir = config } = top;
   if (typeof name !== "string") throw new Failure(`${shown} has no \`name\``);
-  const inFolder = (one: unknown): string =>
-    path.resolve(folder, typeof one === "string" ? one : "");
-  const entry = inFolder(main);
+  const resolvePath = (relative: unknown): string =>
+    path.resolve(directory, typeof relative === "string" ? relative : "");
+  const entry = resolvePath(main);
   const isFile = statSync(entry, { throwIfNoEntry: false })?.isFile() === true;
-  const program = isFile ? readLocalFile(entry) : firstFileIn(entry);
+  const program = isFile ? readLocalFile(entry) : entryFileTextIn(entry);
   return {
     file,
     name,
     config: asTree(config),
-    stacksFolder: inFolder(stackConfigDir),
-    programFolder: isFile ? path.dirname(entry) : existsSync(entry) ? entry : folder,
+    stacksFolder: resolvePath(stackConfigDir),
+    programFolder: isFile ? path.dirname(entry) : existsSync(entry) ? entry : directory,
     // A program in Pulumi YAML is part of Pulumi.yaml.
     readsStackFile: readsStackFile(program ?? text),
   };
@@ -57,10 +59,10 @@ export function noProjectFailure(): Failure {
   });
 }
 
-function firstFileIn(folder: string): string | undefined {
-  const { main } = mappingIn(path.join(folder, "package.json"));
+function entryFileTextIn(directory: string): string | undefined {
+  const { main } = readJsonObject(path.join(directory, "package.json"));
   return [...(typeof main === "string" ? [main] : []), "index.ts", "index.js"]
-    .map((name) => readLocalFile(path.resolve(folder, name)))
+    .map((name) => readLocalFile(path.resolve(directory, name)))
     .find((text) => text !== undefined);
 }
 
@@ -85,8 +87,8 @@ export function stacksOf({ file, stacksFolder }: Project): readonly string[] {
   const files = existsSync(stacksFolder) ? readdirSync(stacksFolder).sort() : [];
   // Pulumi.<stack>.deploy.yaml has settings of Pulumi Deployments.
   return files
-    .filter((one) => one.endsWith(extension) && !one.endsWith(`.deploy${extension}`))
-    .flatMap((one) => stackOfFile(one) ?? []);
+    .filter((fileName) => fileName.endsWith(extension) && !fileName.endsWith(`.deploy${extension}`))
+    .flatMap((fileName) => stackOfFile(fileName) ?? []);
 }
 
 /**
@@ -99,14 +101,16 @@ export function selectedStack({ file, name }: Project): string | undefined {
   const { PULUMI_STACK: named, PULUMI_HOME: home } = process.env;
   if (named) return named;
   const digest = createHash("sha1").update(realpathSync(file)).digest("hex");
-  const folder = path.join(home || path.join(homedir(), ".pulumi"), "workspaces");
-  const { stack, stacks } = mappingIn(path.join(folder, `${name}-${digest}-workspace.json`));
+  const directory = path.join(home || path.join(homedir(), ".pulumi"), "workspaces");
+  const { stack, stacks } = readJsonObject(
+    path.join(directory, `${name}-${digest}-workspace.json`),
+  );
   const [first, ...others] = isTree(stacks) ? new Set(Object.values(stacks)) : [stack];
   return typeof first === "string" && others.length === 0 ? first : undefined;
 }
 
 /** A file that is missing or damaged has no keys. */
-function mappingIn(file: string): Readonly<Record<string, unknown>> {
+function readJsonObject(file: string): Readonly<Record<string, unknown>> {
   const value = jsonIn(readLocalFile(file) ?? "");
   return asTree(value);
 }

@@ -32,8 +32,8 @@ export function runPulumi(
               "install it as https://www.pulumi.com/docs/install/ describes",
             ),
           );
-        const said = stderr.trim().replace(/^error: /, "") || `pulumi ${args[0] ?? ""} failed`;
-        reject(pulumiFailure(said, stdout));
+        const message = stderr.trim().replace(/^error: /, "") || `pulumi ${args[0] ?? ""} failed`;
+        reject(pulumiFailure(message, stdout));
       },
     );
     // A command that fails early does not read its input.

@@ -96,9 +96,11 @@ export function readPulumiYaml(
 /** Names the last invisible character up to the line of an error, by its index. YAML may only notice such a fault some lines later. */
 function invisibleFix(text: string, lastLine: number): string | undefined {
   const lines = text.split(/\r\n?|\n/).slice(0, lastLine + 1);
-  const found = lines.map((line) => invisibleIn(line.replace(/(^| )#.*/, "")));
-  const index = found.findLastIndex((one) => one !== undefined);
-  return index === -1 ? undefined : `line ${index + 1} has ${found[index] ?? ""}; ${retype}`;
+  const invisibleByLine = lines.map((line) => invisibleIn(line.replace(/(^| )#.*/, "")));
+  const index = invisibleByLine.findLastIndex((character) => character !== undefined);
+  return index === -1
+    ? undefined
+    : `line ${index + 1} has ${invisibleByLine[index] ?? ""}; ${retype}`;
 }
 
 /** Bytes that are no UTF-8 have become the replacement character. */

@@ -36,17 +36,20 @@ export function sealedStackFile(
       fix: "indent the parts of a setting below each other",
     });
   }
-  const written = new Map([...ownOf(defaultsOf(project), project), ...ownOf(config, project)]);
-  const encrypted = new Set<string>();
+  const written = new Map([
+    ...projectEntriesOf(defaultsOf(project), project),
+    ...projectEntriesOf(config, project),
+  ]);
+  const encryptedKeys = new Set<string>();
   const texts = [...written].map(([key, value]) => {
-    const passed = passedOn(value, key) ?? "";
+    const passed = asPassedToProgram(value, key) ?? "";
     return [key, typeof passed === "string" ? passed : JSON.stringify(passed)] as const;
   });
   return {
     ...stackFileOf(
       {
         ...names,
-        encryptedKeys: [...encrypted],
+        encryptedKeys: [...encryptedKeys],
         text: parseStackText(text, project.name),
         tags: stackTagsIn(text, project.name),
       },
@@ -54,20 +57,20 @@ export function sealedStackFile(
     ),
     // Each of the secret files is encrypted by itself, so their names are known. Of `pki`, the contents count, too.
     unreadSecrets: secretKeys.filter((key) =>
-      key === "pki" ? encrypted.has(key) : isSecret(written.get(key)),
+      key === "pki" ? encryptedKeys.has(key) : isSecret(written.get(key)),
     ),
   };
 
   /** Go writes the keys of a map in sorted order. */
-  function passedOn(value: unknown, key: string): unknown {
+  function asPassedToProgram(value: unknown, key: string): unknown {
     if (isSecret(value)) {
-      encrypted.add(key);
+      encryptedKeys.add(key);
       return sealedValue;
     }
-    if (Array.isArray(value)) return value.map((one) => passedOn(one, key));
+    if (Array.isArray(value)) return value.map((element) => asPassedToProgram(element, key));
     if (!isTree(value)) return value;
     const inner = Object.keys(value).sort();
-    return Object.fromEntries(inner.map((name) => [name, passedOn(value[name], key)]));
+    return Object.fromEntries(inner.map((name) => [name, asPassedToProgram(value[name], key)]));
   }
 }
 
@@ -76,7 +79,10 @@ function isSecret(value: unknown): boolean {
 }
 
 /** The project's own keys, without their prefix. */
-function ownOf(config: Project["config"], project: Project): (readonly [string, unknown])[] {
+function projectEntriesOf(
+  config: Project["config"],
+  project: Project,
+): (readonly [string, unknown])[] {
   return Object.entries(config).flatMap(([key, value]) => {
     const name = settingOf(key, project.name);
     return name === undefined ? [] : [[name, value] as const];
@@ -86,7 +92,11 @@ function ownOf(config: Project["config"], project: Project): (readonly [string, 
 /** In Pulumi.yaml, keys below a key declare it, and its value is one of them. */
 function defaultsOf({ config }: Project): Project["config"] {
   const values = Object.entries(config).map(
-    ([key, one]) => [key, isTree(one) ? (one["default"] ?? one["value"]) : one] as const,
+    ([key, declaration]) =>
+      [
+        key,
+        isTree(declaration) ? (declaration["default"] ?? declaration["value"]) : declaration,
+      ] as const,
   );
   return Object.fromEntries(values.filter(([, value]) => value !== undefined && value !== null));
 }

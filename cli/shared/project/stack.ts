@@ -64,28 +64,31 @@ export async function readStack(
 
   // Decrypting a large state takes seconds, so it is only read if it is needed.
   let reading: Promise<ClusterState | undefined> | undefined;
-  const anyState = (): Promise<ClusterState | undefined> =>
+  const stateIfAny = (): Promise<ClusterState | undefined> =>
     (reading ??= runPulumi(["stack", "export", "--show-secrets", ...selected]).then((exported) =>
       clusterIn(exported, cluster),
     ));
   const state = async (): Promise<ClusterState> => {
-    const found = await anyState();
-    if (found !== undefined) return found;
+    const clusterState = await stateIfAny();
+    if (clusterState !== undefined) return clusterState;
     throw new Failure(`the stack ${name} has no cluster`, "run `pulumi up`");
   };
-  const access = async (): Promise<Access> => {
-    const own: Access = outputsOf(await state(), "kubeadm-ha:index:ClusterPki", "pki");
+  const credentials = async (): Promise<Credentials> => {
+    const pkiOutputs: Credentials = outputsOf(await state(), "kubeadm-ha:index:ClusterPki", "pki");
     // A program's outputs may be those of another cluster.
-    if (own.kubeconfig !== undefined || recordIn(keptIn(await state()))?.args !== undefined)
-      return own;
+    if (
+      pkiOutputs.kubeconfig !== undefined ||
+      recordIn(settingsOutputsIn(await state()))?.args !== undefined
+    )
+      return pkiOutputs;
     // Earlier releases have them only in the stack's outputs.
     return JSON.parse(
       await runPulumi(["stack", "output", "--json", "--show-secrets", ...selected]),
-    ) as Access;
+    ) as Credentials;
   };
   return {
     name,
-    ...(await settingsOf(stackFile, anyState, cluster)),
+    ...(await settingsOf(stackFile, stateIfAny, cluster)),
     registryPasswords: parseRegistryPasswords(stackFile.registryPasswords),
     // A backup needs a file to keep.
     file: text === "" ? "config: {}\n" : text,
@@ -93,21 +96,21 @@ export async function readStack(
     state,
     history: () => runPulumi(["stack", "history", "--json", "--page-size", "20", ...selected]),
     kubeconfig: async () => {
-      const { kubeconfig } = await access();
+      const { kubeconfig } = await credentials();
       if (kubeconfig !== undefined) return kubeconfig;
       throw new Failure(`the stack ${name} has no kubeconfig yet`, "run `pulumi up`");
     },
-    monitoringAccess: async () => (await access()).monitoring,
+    monitoringAccess: async () => (await credentials()).monitoring,
   };
 }
 
-interface Access {
+interface Credentials {
   readonly kubeconfig?: string;
   readonly monitoring?: ClientAccess;
 }
 
 /** The outputs of the component `Settings`. Earlier releases have none. */
-interface Kept {
+interface SettingsOutputs {
   readonly settings?: string;
   readonly sshPrivateKey?: string;
 }
@@ -117,27 +120,28 @@ async function settingsOf(
   state: () => Promise<ClusterState | undefined>,
   cluster: string | undefined,
 ): Promise<Pick<Stack, "settings" | "sshPrivateKey">> {
-  const own = validated(file);
-  const isValid = !(own instanceof InvalidStackFile);
-  const needsState = !isValid || own.spec.ssh.trustOnFirstUse || cluster !== undefined;
-  const kept = keptIn(needsState ? await state() : undefined);
-  const record = recordIn(kept);
-  const pins = pinsIn(kept);
+  const fromFile = validated(file);
+  const isValid = !(fromFile instanceof InvalidStackFile);
+  const needsState = !isValid || fromFile.spec.ssh.trustOnFirstUse || cluster !== undefined;
+  const stored = settingsOutputsIn(needsState ? await state() : undefined);
+  const record = recordIn(stored);
+  const pins = pinsIn(stored);
 
   if (record?.args === undefined) {
-    if (isValid) return { settings: withPinnedKeys(own, pins), sshPrivateKey: file.sshPrivateKey };
+    if (isValid)
+      return { settings: withPinnedKeys(fromFile, pins), sshPrivateKey: file.sshPrivateKey };
     const hint =
       "controlPlanes" in file.values
         ? ""
         : "\nIf your program passes the settings as arguments, run `pulumi up` first.";
     const missing = `there is no ${file.fileName} here; run this command in the project's directory`;
-    throw new Failure((existsSync(file.fileName) ? own.message : missing) + hint);
+    throw new Failure((existsSync(file.fileName) ? fromFile.message : missing) + hint);
   }
   const settings = settingsIn(record);
   if (settings !== undefined) {
     return {
       settings: withPinnedKeys(settings, pins),
-      sshPrivateKey: kept("settings").sshPrivateKey,
+      sshPrivateKey: stored("settings").sshPrivateKey,
     };
   }
   throw new Failure("this release refuses the settings of the last run", {
@@ -145,7 +149,7 @@ async function settingsOf(
   });
 }
 
-function keptIn(state: ClusterState | undefined): (kind: RecordKind) => Kept {
+function settingsOutputsIn(state: ClusterState | undefined): (kind: RecordKind) => SettingsOutputs {
   return (kind) => outputsOf(state, settingsType, kind);
 }
 
@@ -165,5 +169,8 @@ function outputsOf(
   suffix: string,
 ): StateResource["outputs"] {
   const name = `${state?.component ?? ""}-${suffix}`;
-  return state?.resources.find((one) => one.type === type && one.name === name)?.outputs ?? {};
+  return (
+    state?.resources.find((resource) => resource.type === type && resource.name === name)
+      ?.outputs ?? {}
+  );
 }

@@ -22,7 +22,7 @@ export interface ClusterState {
 }
 
 /** A resource as `pulumi stack export` prints it. */
-interface Exported extends Partial<Pick<StateResource, "inputs" | "outputs">> {
+interface ExportedResource extends Partial<Pick<StateResource, "inputs" | "outputs">> {
   readonly urn: string;
   readonly type: string;
   readonly parent?: string;
@@ -38,8 +38,10 @@ interface Exported extends Partial<Pick<StateResource, "inputs" | "outputs">> {
  * @throws Failure if it has not the wanted one, or several to choose from, or a newer format.
  */
 export function clusterIn(exported: string, wanted?: string): ClusterState | undefined {
-  const { deployment } = JSON.parse(exported) as { deployment?: { resources?: Exported[] } };
-  const all = (deployment?.resources ?? []).filter((one) => one.delete !== true);
+  const { deployment } = JSON.parse(exported) as {
+    deployment?: { resources?: ExportedResource[] };
+  };
+  const all = (deployment?.resources ?? []).filter((resource) => resource.delete !== true);
   refuseNewerState(all);
   const clusters = all.filter(({ type }) => type === clusterType);
   if (clusters.length === 0) return undefined;
@@ -50,9 +52,10 @@ export function clusterIn(exported: string, wanted?: string): ClusterState | und
     throw new Failure(`the stack has ${problem}`, `choose one of ${names} with --cluster`);
   }
   // The state has each parent before its children.
-  const own = new Map<string, Exported>([[root.urn, root]]);
-  for (const one of all) if (own.has(one.parent ?? "")) own.set(one.urn, one);
-  const resources = [...own.values()].map(({ urn, type, inputs = {}, outputs = {} }) => ({
+  const descendants = new Map<string, ExportedResource>([[root.urn, root]]);
+  for (const resource of all)
+    if (descendants.has(resource.parent ?? "")) descendants.set(resource.urn, resource);
+  const resources = [...descendants.values()].map(({ urn, type, inputs = {}, outputs = {} }) => ({
     urn,
     type,
     name: nameIn(urn),
@@ -70,19 +73,20 @@ export function refuseNewerState(resources: readonly StoredResource[]): void {
 
 /** What the runs so far have done to the cluster, as a plan sees it. */
 export function appliedIn({ component, resources }: ClusterState): StackState {
-  const own = resources.filter(isRemembered);
-  return stackState(component, new Map(own.map(({ name, outputs }) => [name, outputs])));
+  const remembered = resources.filter(isRemembered);
+  return stackState(component, new Map(remembered.map(({ name, outputs }) => [name, outputs])));
 }
 
 /** An object that has this key with this value is a secret. */
-const signature = "4dabf18193072939515e22adb298388d";
-const secret = "1b47061264138c4ac30d75fd1eb44270";
+const signatureKey = "4dabf18193072939515e22adb298388d";
+const secretSignature = "1b47061264138c4ac30d75fd1eb44270";
 
 /** A value of an exported state with its secrets as plain values. */
 export function revealed(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(revealed);
   if (typeof value !== "object" || value === null) return value;
   const fields = value as Record<string, unknown>;
-  if (fields[signature] === secret) return revealed(JSON.parse(String(fields["plaintext"])));
+  if (fields[signatureKey] === secretSignature)
+    return revealed(JSON.parse(String(fields["plaintext"])));
   return Object.fromEntries(Object.entries(fields).map(([key, inner]) => [key, revealed(inner)]));
 }

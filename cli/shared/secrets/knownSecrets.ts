@@ -16,8 +16,8 @@ export function knownSecretsIn(
   const secrets = resources
     .filter(({ name }) => name.endsWith("-certificates"))
     .flatMap(({ inputs: { stdin } }) => {
-      const parameters = assigned(typeof stdin === "string" ? stdin : "");
-      const credentials = [...assigned(parameters.get("BACKUP_SETTINGS") ?? "")];
+      const parameters = parseAssignments(typeof stdin === "string" ? stdin : "");
+      const credentials = [...parseAssignments(parameters.get("BACKUP_SETTINGS") ?? "")];
       const files = JSON.parse(parameters.get("FILES") ?? "{}") as Record<string, string>;
       return [
         ...credentials.flatMap(([name, value]) => (publicSettings.test(name) ? [] : [value])),
@@ -28,16 +28,20 @@ export function knownSecretsIn(
     });
   const logins = resources
     .filter(({ name }) => name.endsWith("-registries"))
-    .flatMap(({ inputs: { stdin } }) => loginsIn(assigned(typeof stdin === "string" ? stdin : "")));
+    .flatMap(({ inputs: { stdin } }) =>
+      registryLoginsIn(parseAssignments(typeof stdin === "string" ? stdin : "")),
+    );
   const values = resources
     .filter(({ name }) => /-(addons|apply-manifests)$/.test(name))
-    .flatMap(({ inputs: { stdin } }) => valuesIn(assigned(typeof stdin === "string" ? stdin : "")));
+    .flatMap(({ inputs: { stdin } }) =>
+      chartSecretsIn(parseAssignments(typeof stdin === "string" ? stdin : "")),
+    );
   // A shorter text, such as `true`, is also part of much that is no secret.
   return [...new Set([...secrets, ...logins, ...values])].filter((secret) => secret.length >= 6);
 }
 
 /** The secret values of the charts in a step's parameters: each as it is, in base64, and its words, as a log has them of a longer text. */
-function valuesIn(parameters: ReadonlyMap<string, string>): readonly string[] {
+function chartSecretsIn(parameters: ReadonlyMap<string, string>): readonly string[] {
   const text = parameters.get("ADDONS") ?? parameters.get("CNI_CHART") ?? "[]";
   return [JSON.parse(text) as Addon | Addon[]]
     .flat()
@@ -46,7 +50,7 @@ function valuesIn(parameters: ReadonlyMap<string, string>): readonly string[] {
 }
 
 /** The logins in the files of `configure-registries`: each as it is there, and its password. */
-function loginsIn(parameters: ReadonlyMap<string, string>): readonly string[] {
+function registryLoginsIn(parameters: ReadonlyMap<string, string>): readonly string[] {
   const decoded = (text = ""): string => Buffer.from(text, "base64").toString();
   const files = (parameters.get("FILES") ?? "").split("\n").map((line) => line.split(" ")[2]);
   return files
@@ -55,9 +59,11 @@ function loginsIn(parameters: ReadonlyMap<string, string>): readonly string[] {
 }
 
 /** Reads what `assignments` has written. */
-function assigned(text: string): ReadonlyMap<string, string> {
-  const found = [...text.matchAll(/^(\w+)='([^']*(?:'\\''[^']*)*)'$/gm)];
-  return new Map(found.map(([, name = "", value = ""]) => [name, value.replaceAll(`'\\''`, "'")]));
+function parseAssignments(text: string): ReadonlyMap<string, string> {
+  const matches = [...text.matchAll(/^(\w+)='([^']*(?:'\\''[^']*)*)'$/gm)];
+  return new Map(
+    matches.map(([, name = "", value = ""]) => [name, value.replaceAll(`'\\''`, "'")]),
+  );
 }
 
 /** A file's whole text, and its words that are long or have letters and digits. Names of APIs, such as `v1beta1`, are none. */

@@ -3,7 +3,7 @@
 const mark = "[redacted]";
 
 /** The ends of names whose values are secret. `tokenFile` and `secretName` are not among them. */
-const name = String.raw`(?:pass(?:word|wd|phrase)|_pass|secret|token|credentials?|auth|signature|\bsig|_sas|key-data|(?:api|access|account|application|private|certificate|secret|client)[-_]?key(?:_id)?)`;
+const secretName = String.raw`(?:pass(?:word|wd|phrase)|_pass|secret|token|credentials?|auth|signature|\bsig|_sas|key-data|(?:api|access|account|application|private|certificate|secret|client)[-_]?key(?:_id)?)`;
 /** Text in quotes, which may themselves be escaped in a log's message. */
 const quoted = String.raw`\\"(?:(?!\\").)*\\"|"(?:\\.|[^"\\\n])*"|'[^'\n]*'`;
 /** What follows a name and is no secret: a switch, a file's path, nothing, or further settings. */
@@ -11,10 +11,10 @@ const harmless = String.raw`(?!["']?(?:(?:true|false|null)\b|\/(?:etc|run|var)\/
 
 type Rule = readonly [pattern: RegExp, replacement: (found: string, ...groups: string[]) => string];
 
-const afterPrefix = (_: string, prefix = ""): string => prefix + mark;
+const redactAfterPrefix = (_: string, prefix = ""): string => prefix + mark;
 
 /** Replaces a value, and keeps its quotes, so that JSON stays valid. */
-const value = (_: string, prefix = "", text = ""): string => {
+const redactValue = (_: string, prefix = "", text = ""): string => {
   const quote = /^(\\?"|')/.exec(text)?.[0] ?? "";
   return prefix + quote + mark + quote;
 };
@@ -27,26 +27,35 @@ const rules: readonly Rule[] = [
   ],
   [/^[^\n\uFFFD]*\uFFFD[^\n\uFFFD]*\uFFFD[^\n\uFFFD]*\uFFFD.*$/gm, () => "[binary data]"],
   // Passwords in URLs, and in a proxy's address without a scheme.
-  [/(:\/\/)[^\s/"]{0,200}:[^\s"]{1,500}(?=@(?!sha256:))/g, afterPrefix],
-  [/(_proxy=["']?)(?!\w+:\/\/)\S{1,700}(?=@)/gi, afterPrefix],
-  [/\b((?:Bearer|Basic) +)(?![A-Z]?[a-z]+\b(?![+/=]))[\w.+/=~-]{6,}/g, afterPrefix],
-  [/\b((?:auth_pass|stats auth|insecure-password) +).+/g, afterPrefix],
+  [/(:\/\/)[^\s/"]{0,200}:[^\s"]{1,500}(?=@(?!sha256:))/g, redactAfterPrefix],
+  [/(_proxy=["']?)(?!\w+:\/\/)\S{1,700}(?=@)/gi, redactAfterPrefix],
+  [/\b((?:Bearer|Basic) +)(?![A-Z]?[a-z]+\b(?![+/=]))[\w.+/=~-]{6,}/g, redactAfterPrefix],
+  [/\b((?:auth_pass|stats auth|insecure-password) +).+/g, redactAfterPrefix],
   // A line of YAML or of an environment file, whose value may have spaces or be a block.
-  [new RegExp(String.raw`^(( *)[\w.-]{0,80}${name}: *)[|>][+-]?(?:\n\2 +.*)+`, "gim"), afterPrefix],
+  [
+    new RegExp(String.raw`^(( *)[\w.-]{0,80}${secretName}: *)[|>][+-]?(?:\n\2 +.*)+`, "gim"),
+    redactAfterPrefix,
+  ],
   [
     new RegExp(
-      String.raw`^([ -]*(?:export )?[\w.-]{0,80}${name} *[:=] *)${harmless}(${quoted}|\S.*)`,
+      String.raw`^([ -]*(?:export )?[\w.-]{0,80}${secretName} *[:=] *)${harmless}(${quoted}|\S.*)`,
       "gim",
     ),
-    value,
+    redactValue,
   ],
   [
-    new RegExp(String.raw`(${name}(?:\\?["'])? *[:=] *)${harmless}(${quoted}|[^\s"&\\]+)`, "gim"),
-    value,
+    new RegExp(
+      String.raw`(${secretName}(?:\\?["'])? *[:=] *)${harmless}(${quoted}|[^\s"&\\]+)`,
+      "gim",
+    ),
+    redactValue,
   ],
   [
-    new RegExp(String.raw`(--[\w-]{0,40}${name} +)(?!-)${harmless}(${quoted}|[^\s"]+)`, "gim"),
-    value,
+    new RegExp(
+      String.raw`(--[\w-]{0,40}${secretName} +)(?!-)${harmless}(${quoted}|[^\s"]+)`,
+      "gim",
+    ),
+    redactValue,
   ],
   // Tokens of service accounts, and bootstrap tokens.
   [/\beyJ[\w-]{8,}\.[\w-]{8,}\.[\w-]*/g, () => mark],

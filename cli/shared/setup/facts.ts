@@ -76,35 +76,37 @@ export function parseFacts(printed: string, virtualIp: string | undefined): Fact
   const lines = [...printed.matchAll(/kubeadm-ha: (.*)$/gm)].map(([, line = ""]) =>
     line.split(/\s+/),
   );
-  const all = (kind: string): string[][] =>
+  const linesOf = (kind: string): string[][] =>
     lines.flatMap(([first, ...words]) => (first === kind ? [words] : []));
-  const addresses = all("address").flatMap(([text = "", device]) => {
+  const addresses = linesOf("address").flatMap(([text = "", device]) => {
     const [address = ""] = text.split("/");
     const isUsable = machineAddress.safeParse(address).success;
     return isUsable ? networkIn(text).map((network) => ({ address, network, device })) : [];
   });
-  const [client = "", , arrivedAt] = all("connection")[0] ?? [];
-  const route = all("route").find(([destination]) => destination === "default") ?? [];
+  const [client = "", , arrivedAt] = linesOf("connection")[0] ?? [];
+  const route = linesOf("route").find(([destination]) => destination === "default") ?? [];
   const device = route[route.indexOf("dev") + 1];
-  const reached = [...all("route"), ...all("nameserver"), [client]].flat().flatMap(networkIn);
+  const mustReach = [...linesOf("route"), ...linesOf("nameserver"), [client]]
+    .flat()
+    .flatMap(networkIn);
   return {
-    hostname: all("hostname")[0]?.[0] ?? "",
-    kernel: all("kernel")[0]?.[0] ?? "",
-    memoryMib: Math.floor(Number(all("memory")[0]?.[0]) / 1024) || 0,
-    cpus: Number(all("cpus")[0]?.[0]) || 1,
-    hasBtf: all("btf").length > 0,
-    system: all("system")[0]?.join(" ") ?? "",
-    hasContainerd: all("containerd")[0]?.[0] === "installed",
+    hostname: linesOf("hostname")[0]?.[0] ?? "",
+    kernel: linesOf("kernel")[0]?.[0] ?? "",
+    memoryMib: Math.floor(Number(linesOf("memory")[0]?.[0]) / 1024) || 0,
+    cpus: Number(linesOf("cpus")[0]?.[0]) || 1,
+    hasBtf: linesOf("btf").length > 0,
+    system: linesOf("system")[0]?.join(" ") ?? "",
+    hasContainerd: linesOf("containerd")[0]?.[0] === "installed",
     addresses,
-    ipv6Addresses: ipv6AddressesIn(all("ipv6")),
+    ipv6Addresses: ipv6AddressesIn(linesOf("ipv6")),
     arrivedAt,
-    defaultAddress: addresses.find((one) => one.device === device)?.address,
+    defaultAddress: addresses.find((candidate) => candidate.device === device)?.address,
     // VPNs replace the default route by two halves.
-    networks: [...addresses.map(({ network }) => network), ...reached].filter(
+    networks: [...addresses.map(({ network }) => network), ...mustReach].filter(
       ({ bitmask }) => bitmask >= 8,
     ),
     seesVirtualIp:
-      all("neighbor").length > 0 || addresses.some(({ address }) => address === virtualIp),
+      linesOf("neighbor").length > 0 || addresses.some(({ address }) => address === virtualIp),
   };
 }
 
@@ -113,7 +115,7 @@ function ipv6AddressesIn(lines: readonly (readonly string[])[]): Facts["ipv6Addr
   const unusable = ["temporary", "deprecated", "dadfailed"];
   return lines
     .filter((words) => !unusable.some((flag) => words.includes(flag)))
-    .toSorted((one, other) => Number(one.includes("dynamic")) - Number(other.includes("dynamic")))
+    .toSorted((a, b) => Number(a.includes("dynamic")) - Number(b.includes("dynamic")))
     .flatMap(([, device, , text = ""]) => {
       const { data: address } = ipv6Address.safeParse(text.split("/")[0]);
       return address === undefined ? [] : [{ address, device }];

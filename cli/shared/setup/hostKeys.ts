@@ -19,7 +19,7 @@ import { targetText } from "./target";
 const ed25519 = "ssh-ed25519";
 
 /** A line of a known_hosts file that is about a server. */
-interface Entry {
+interface KnownHostsEntry {
   readonly file: string;
   /** The server's name there. */
   readonly name: string;
@@ -44,14 +44,14 @@ export async function trustedKeys(
   const scanning = forAll(servers, (server) =>
     checkedKey(server, (algorithms) => connections.scan(access, server, algorithms)),
   );
-  const found = await withProgress("asking for the host keys", scanning);
-  const rows = found.map(({ server: { host, port }, key, knownIn }) => [
+  const scanned = await withProgress("asking for the host keys", scanning);
+  const rows = scanned.map(({ server: { host, port }, key, knownIn }) => [
     targetText({ host, port }),
     fingerprint(key),
     knownIn === undefined ? "new" : `as in ${knownIn}`,
   ]);
   say("Host keys (ed25519):", ...indentedTable(rows));
-  if (found.some(({ knownIn }) => knownIn === undefined)) {
+  if (scanned.some(({ knownIn }) => knownIn === undefined)) {
     say("On a host's console, `ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub` shows its key.");
     const flag = "--yes, or add the keys to ~/.ssh/known_hosts";
     const question = { message: "Trust the new keys?", flag, proposal: true };
@@ -59,7 +59,7 @@ export async function trustedKeys(
     questions.requireAnswers();
     if (!isTrusted) throw new Failure("the host keys are not trusted; nothing was written");
   }
-  return found.map(({ key }) => key);
+  return scanned.map(({ key }) => key);
 }
 
 async function checkedKey(
@@ -81,25 +81,32 @@ async function checkedKey(
     );
   }
   const known = entries.filter(({ isRevoked }) => !isRevoked);
-  const same = known.find((entry) => entry.key === key);
-  const other = known.find(({ type }) => type === ed25519) ?? known[0];
-  if (same !== undefined || other === undefined) return { server, key, knownIn: same?.file };
+  const matching = known.find((entry) => entry.key === key);
+  const differing = known.find(({ type }) => type === ed25519) ?? known[0];
+  if (matching !== undefined || differing === undefined)
+    return { server, key, knownIn: matching?.file };
   // A key of another type can show that this is another machine. It does not vouch for the ed25519 key.
-  const algorithms = other.type === "ssh-rsa" ? "rsa-sha2-512,rsa-sha2-256,ssh-rsa" : other.type;
-  const shown = other.type === ed25519 ? key : await scan(algorithms);
-  if (shown === undefined || known.some((entry) => entry.key === shown)) {
+  const algorithms =
+    differing.type === "ssh-rsa" ? "rsa-sha2-512,rsa-sha2-256,ssh-rsa" : differing.type;
+  const presented = differing.type === ed25519 ? key : await scan(algorithms);
+  if (presented === undefined || known.some((entry) => entry.key === presented)) {
     return { server, key, knownIn: undefined };
   }
   throw new Failure(
-    `${targetText(server)}: its host key is ${fingerprint(shown)}, but ${other.file} has ${fingerprint(other.key)}`,
-    `check that it is the right machine. If it was reinstalled: ssh-keygen -R ${shellQuote(other.name)} -f ${shellQuote(other.file)}`,
+    `${targetText(server)}: its host key is ${fingerprint(presented)}, but ${differing.file} has ${fingerprint(differing.key)}`,
+    `check that it is the right machine. If it was reinstalled: ssh-keygen -R ${shellQuote(differing.name)} -f ${shellQuote(differing.file)}`,
   );
 }
 
 /** `ssh-keygen` finds the lines: they may be hashed, or have patterns. */
-async function entriesOf({ host, port, hostKeyAlias, knownHostsFiles }: Server): Promise<Entry[]> {
+async function entriesOf({
+  host,
+  port,
+  hostKeyAlias,
+  knownHostsFiles,
+}: Server): Promise<KnownHostsEntry[]> {
   const name = hostKeyAlias ?? knownHostsName(host, port);
-  const entries: Entry[] = [];
+  const entries: KnownHostsEntry[] = [];
   for (const file of [...new Set(knownHostsFiles.map(absolutePath))].filter(existsSync)) {
     const lines = (await linesAbout(name, file)).matchAll(
       /^(@revoked\s+)?[^\s#@]\S*\s+((?:ssh-ed25519|ssh-rsa|ecdsa-sha2-nistp\d+))\s+(\S+)/gm,

@@ -30,25 +30,25 @@ export function loginKeys(files: readonly string[], overrides: Overrides): Login
   }
   const chosen = overrides.get("ssh.privateKeyFile", localPath);
   if (chosen !== undefined) {
-    const fault = faultOf(chosen);
-    if (fault === undefined) return [portable(chosen)];
-    if (fault === "encrypted") throw hasPassphrase(chosen, "; then use --ssh-agent");
+    const fault = keyFileFault(chosen);
+    if (fault === undefined) return [withTilde(chosen)];
+    if (fault === "encrypted") throw passphraseFailure(chosen, "; then use --ssh-agent");
     const fix = "name the file that begins with -----BEGIN … PRIVATE KEY-----";
     throw new Failure(`${chosen} is ${fault}`, fix);
   }
   // The file of a security key only refers to the device, which Pulumi reaches through the agent.
-  const usable = files.filter((file) => faultOf(file) === undefined && !file.endsWith("_sk"));
-  const keys = [...new Set(usable.map(portable)), ...(hasAgent ? [undefined] : [])];
+  const usable = files.filter((file) => keyFileFault(file) === undefined && !file.endsWith("_sk"));
+  const keys = [...new Set(usable.map(withTilde)), ...(hasAgent ? [undefined] : [])];
   if (keys.length > 0) return keys;
-  const encrypted = files.find((file) => faultOf(file) === "encrypted");
-  if (encrypted !== undefined) throw hasPassphrase(encrypted);
+  const encrypted = files.find((file) => keyFileFault(file) === "encrypted");
+  if (encrypted !== undefined) throw passphraseFailure(encrypted);
   throw new Failure(
     "there is no SSH key",
     "name one with --ssh-key FILE, or create one with `ssh-keygen -t ed25519`, and copy it to each host with `ssh-copy-id`",
   );
 }
 
-function hasPassphrase(file: string, then = ""): Failure {
+function passphraseFailure(file: string, then = ""): Failure {
   const fix = addToAgent(file) + then;
   return new Failure(`${file} has a passphrase, which Pulumi cannot ask for`, fix);
 }
@@ -58,13 +58,13 @@ export function keyText(key: LoginKey): string {
   return key ?? "the SSH agent";
 }
 
-function faultOf(file: string): string | undefined {
+function keyFileFault(file: string): string | undefined {
   const text = readLocalFile(file);
   return text === undefined ? "missing or unreadable" : privateKeyFault(text);
 }
 
 /** The shell has expanded `~`. With it the stack file also works in another home. */
-function portable(file: string): string {
+function withTilde(file: string): string {
   const home = `${homedir()}/`;
   const isInHome = !/^[^/~]/.test(file) && absolutePath(file).startsWith(home);
   return isInHome ? `~/${absolutePath(file).slice(home.length)}` : file;

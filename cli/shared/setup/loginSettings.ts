@@ -22,7 +22,7 @@ export function withAccess(settings: Tree, { keyFile, bastion }: Access): Tree {
 /** Hosts often differ in the port only; then none is more common than 22. */
 function commonest<T extends string | number>(values: readonly T[]): T | 22 | undefined {
   const count = (value: T): number => values.filter((other) => other === value).length;
-  const [first] = [...new Set(values)].sort((one, other) => count(other) - count(one));
+  const [first] = [...new Set(values)].sort((a, b) => count(b) - count(a));
   return typeof first === "number" && values.length > 1 && count(first) === 1 ? 22 : first;
 }
 
@@ -32,19 +32,19 @@ function withShortLogins(settings: Tree): Tree {
     user: valueAt(settings, "ssh.user"),
     port: valueAt(settings, "ssh.port") ?? 22,
   };
-  const short = (entry: unknown): unknown => {
+  const shortenHost = (entry: unknown): unknown => {
     if (!isTree(entry) || !isTree(entry["ssh"])) return entry;
     const implied: Tree = { ...defaults, host: entry["address"] };
-    const own = Object.entries(entry["ssh"]).filter(([key, value]) => value !== implied[key]);
-    return { ...entry, ssh: Object.fromEntries(own) };
+    const differing = Object.entries(entry["ssh"]).filter(([key, value]) => value !== implied[key]);
+    return { ...entry, ssh: Object.fromEntries(differing) };
   };
-  const shortened = (value: unknown): unknown => {
-    if (Array.isArray(value)) return value.map(short);
+  const shortenHostsIn = (value: unknown): unknown => {
+    if (Array.isArray(value)) return value.map(shortenHost);
     return isTree(value) && "hosts" in value
-      ? { ...value, hosts: shortened(value["hosts"]) }
+      ? { ...value, hosts: shortenHostsIn(value["hosts"]) }
       : value;
   };
   return Object.fromEntries(
-    Object.entries(settings).map(([key, value]) => [key, shortened(value)]),
+    Object.entries(settings).map(([key, value]) => [key, shortenHostsIn(value)]),
   );
 }

@@ -39,7 +39,7 @@ export async function planStack(
 ): Promise<NewStack> {
   const needsLogin = !project.hasBackend && !isLoggedIn();
   if (needsLogin) await agreeOnLocalState(questions);
-  const stacks = await (needsLogin ? localStacksOf(project) : stacksOf(project));
+  const stacks = await (needsLogin ? localResourceCountsOf(project) : resourceCountsOf(project));
   const question = {
     message: "What is the name of the cluster and its Pulumi stack?",
     flag: "--stack NAME",
@@ -56,7 +56,7 @@ export async function planStack(
   const taken = whyTaken(reference, stacks);
   if (taken !== undefined) throw new Failure(taken);
   const name = path.basename(reference);
-  const exists = resourcesOf(reference, stacks) !== undefined;
+  const exists = resourceCountOf(reference, stacks) !== undefined;
   const needsPassphrase = !exists && secretsProvider === "passphrase" && !hasPassphrase();
   const passphrase = needsPassphrase ? await askForPassphrase(questions) : undefined;
   return {
@@ -80,7 +80,7 @@ export async function createStack(
   secrets: Secrets = {},
 ): Promise<void> {
   const { reference, fileName, secretsProvider, passphrase } = stack;
-  if (hasSettings(fileName)) throw new Failure(fileExists(reference));
+  if (hasSettings(fileName)) throw new Failure(fileExistsMessage(reference));
   if (stack.needsLogin) await runPulumi(["login", "--local"]);
   if (passphrase !== undefined) process.env["PULUMI_CONFIG_PASSPHRASE"] = passphrase;
   const creation = ["init", reference, `--secrets-provider=${secretsProvider}`];
@@ -119,24 +119,27 @@ async function agreeOnLocalState(questions: Questions): Promise<void> {
 }
 
 /** The number of resources of each stack. Other folders' projects of the same name have their stacks here, too. */
-async function stacksOf({ name }: Project): Promise<ReadonlyMap<string, number>> {
+async function resourceCountsOf({ name }: Project): Promise<ReadonlyMap<string, number>> {
   const listed = await runPulumi(["stack", "ls", "--all", "--project", name, "--json"]);
   const stacks = JSON.parse(listed) as readonly { name: string; resourceCount?: number }[];
   return new Map(stacks.map((stack) => [stack.name, stack.resourceCount ?? 0]));
 }
 
 /** The backend on this machine may have stacks from before a logout. */
-async function localStacksOf(project: Project): Promise<ReadonlyMap<string, number>> {
+async function localResourceCountsOf(project: Project): Promise<ReadonlyMap<string, number>> {
   process.env["PULUMI_BACKEND_URL"] = "file://~";
   try {
-    return await stacksOf(project);
+    return await resourceCountsOf(project);
   } finally {
     delete process.env["PULUMI_BACKEND_URL"];
   }
 }
 
 /** The list has names with and without an organization and a project. @returns `undefined` if there is no such stack. */
-function resourcesOf(reference: string, stacks: ReadonlyMap<string, number>): number | undefined {
+function resourceCountOf(
+  reference: string,
+  stacks: ReadonlyMap<string, number>,
+): number | undefined {
   const counts = [...stacks].flatMap(([name, count]) =>
     path.basename(name) === path.basename(reference) ? count : [],
   );
@@ -145,15 +148,15 @@ function resourcesOf(reference: string, stacks: ReadonlyMap<string, number>): nu
 
 function whyTaken(reference: string, stacks: ReadonlyMap<string, number>): string | undefined {
   const fileName = fileOf(path.basename(reference));
-  if (hasSettings(fileName)) return fileExists(reference);
-  const resources = resourcesOf(reference, stacks);
+  if (hasSettings(fileName)) return fileExistsMessage(reference);
+  const resources = resourceCountOf(reference, stacks);
   if (resources === undefined || (resources === 0 && existsSync(fileName))) return undefined;
   const removal =
     resources === 0 ? `, or if no other directory uses it: pulumi stack rm ${reference}` : "";
   return `Pulumi already has a stack ${reference}\n  fix: choose another name with --stack${removal}`;
 }
 
-function fileExists(reference: string): string {
+function fileExistsMessage(reference: string): string {
   return `${fileOf(path.basename(reference))} already exists\n  fix: choose another name with --stack. To begin again before the first \`pulumi up\`, \`pulumi stack rm ${reference}\` removes the stack and this file`;
 }
 
@@ -161,8 +164,8 @@ function fileExists(reference: string): string {
 export function hasSettings(fileName: string): boolean {
   if (!existsSync(fileName)) return false;
   const content = parseYaml(readFileSync(fileName, "utf8"), fileName) ?? {};
-  const ofPulumi = ["encryptionsalt", "secretsprovider", "encryptedkey"];
-  return !isTree(content) || Object.keys(content).some((key) => !ofPulumi.includes(key));
+  const encryptionKeys = ["encryptionsalt", "secretsprovider", "encryptedkey"];
+  return !isTree(content) || Object.keys(content).some((key) => !encryptionKeys.includes(key));
 }
 
 /** The name of a stack's file. */

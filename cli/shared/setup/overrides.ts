@@ -25,7 +25,10 @@ export class Overrides {
   constructor(files: readonly string[] = [], assignments: readonly string[] = []) {
     for (const file of files) {
       for (const [key, value] of settingsIn(file)) {
-        this.entries.push([[key], key === "registries" ? joined(this.valueAt(key), value) : value]);
+        this.entries.push([
+          [key],
+          key === "registries" ? joinRegistries(this.valueAt(key), value) : value,
+        ]);
       }
     }
     for (const text of assignments) this.entries.push(parseAssignment(text));
@@ -65,31 +68,31 @@ export class Overrides {
     const parsed = schema.safeParse(value);
     if (parsed.success) return parsed.data;
     const lines = parsed.error.issues.map(
-      (one) => `${[path, ...one.path].join(".")}: ${one.message}`,
+      (issue) => `${[path, ...issue.path].join(".")}: ${issue.message}`,
     );
     throw new Failure(lines.join("\n"));
   }
 
   /** @throws Failure if a path leads through something that the settings do not have. */
   applyTo(settings: Tree): Tree {
-    return applied(settings, this.entries);
+    return applyEntries(settings, this.entries);
   }
 
   private valueAt(path: string): unknown {
     // The lists of hosts do not exist yet.
     const plain = this.entries.filter(([keys]) => keys.every((key) => typeof key === "string"));
-    return valueAt(applied({}, plain), path) ?? undefined;
+    return valueAt(applyEntries({}, plain), path) ?? undefined;
   }
 }
 
 /** The registries of two files. A mirror's file has an entry of its own, which must not take the place of the user's. */
-function joined(earlier: unknown, later: unknown): unknown {
+function joinRegistries(earlier: unknown, later: unknown): unknown {
   if (!Array.isArray(earlier) || !Array.isArray(later)) return later;
   const all = [earlier, later].flat() as unknown[];
   return [...new Map(all.map((entry) => [valueAt(entry, "host") ?? entry, entry])).values()];
 }
 
-function applied(settings: Tree, entries: readonly (readonly [Path, unknown])[]): Tree {
+function applyEntries(settings: Tree, entries: readonly (readonly [Path, unknown])[]): Tree {
   return entries.reduce(
     (tree, [path, value]) => withValue(tree, path, value, "") as Tree,
     settings,

@@ -33,19 +33,22 @@ export async function preflight(
   connections: Connections,
 ): Promise<Findings> {
   const { adopt } = settings.spec;
-  const check = async (host: Omit<CheckedHost, "printed">, suspected: string): Promise<Checked> => {
+  const check = async (
+    host: Omit<CheckedHost, "printed">,
+    suspected: string,
+  ): Promise<PreflightResult> => {
     const { name, address, role } = host;
     const login = loginOf(settings, name);
-    const entry = hostsOf(settings.spec).find((one) => one.name === name) ?? host;
-    const ofRole = preflightParameters(role, specOfHost(settings.spec, entry));
+    const entry = hostsOf(settings.spec).find((candidate) => candidate.name === name) ?? host;
+    const roleParameters = preflightParameters(role, specOfHost(settings.spec, entry));
     const parameters = {
       // A new cluster has no id yet, so a host of any cluster is one of another.
       HOST_NAME: name,
       ADDRESS: address,
       ROLE: role,
       CLUSTER_ID: adopt?.clusterId ?? "new",
-      ...ofRole,
-      SUSPECTED: ofRole.SUSPECTED + suspected,
+      ...roleParameters,
+      SUSPECTED: roleParameters.SUSPECTED + suspected,
       IPV6_ADDRESS: ipv6AddressOf(entry),
       ADOPT: adoptionDigestOf(settings.spec, name),
     };
@@ -59,22 +62,22 @@ export async function preflight(
       code === 0 ? undefined : stderr.trim() || `${name}: preflight ended with ${code}`;
     return { name, address, role, printed: stdout, problem };
   };
-  const first = await forAll(hostEntriesOf(settings.spec), ({ host, role }) =>
+  const firstResults = await forAll(hostEntriesOf(settings.spec), ({ host, role }) =>
     check({ ...host, role }, ""),
   );
-  const conflicts = suspectedConflicts(first);
-  const all = await forAll(first, async (one) => {
-    const suspected = conflicts.get(one.name);
-    return suspected === undefined ? one : check(one, suspected);
+  const conflicts = suspectedConflicts(firstResults);
+  const results = await forAll(firstResults, async (result) => {
+    const suspected = conflicts.get(result.name);
+    return suspected === undefined ? result : check(result, suspected);
   });
   return {
-    problems: all.flatMap(({ problem }) => problem ?? []),
-    warnings: all.flatMap((host) =>
+    problems: results.flatMap(({ problem }) => problem ?? []),
+    warnings: results.flatMap((host) =>
       warningsIn(host.printed).concat(firewallAdvice(host, settings.spec) ?? []),
     ),
   };
 }
 
-interface Checked extends CheckedHost {
+interface PreflightResult extends CheckedHost {
   readonly problem: string | undefined;
 }

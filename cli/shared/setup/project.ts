@@ -10,7 +10,7 @@ import { packageFolder } from "../terminal/packageFolder";
 /** The name is part of the identity of all resources. With the same one, a stack can move between a clone and a project. */
 const projectName = "kubeadm-ha";
 
-const program = `// The cluster that Pulumi.<stack>.yaml describes.
+const programText = `// The cluster that Pulumi.<stack>.yaml describes.
 module.exports = require("kubeadm-ha").clusterFromStackFile();
 `;
 
@@ -24,7 +24,7 @@ runtime:
     typescript: false
 `;
 
-const ignored = `node_modules/
+const gitignoreText = `node_modules/
 # What \`kubeadm-ha backup\` and \`kubeadm-ha monitoring\` write contains secrets.
 /backups/
 /monitoring/
@@ -53,13 +53,13 @@ export function findProject(): Project {
   const main = /"type"\s*:\s*"module"/.test(readLocalFile("package.json") ?? "")
     ? "index.cjs"
     : "index.js";
-  if (existsSync(main) && readFileSync(main, "utf8") !== program) {
+  if (existsSync(main) && readFileSync(main, "utf8") !== programText) {
     throw new Failure(`there is another ${main} here`, "run this command in an empty directory");
   }
   // Pulumi.yaml is the last: a folder that has it counts as a complete project.
   const files = [
-    [main, program],
-    [".gitignore", ignored],
+    [main, programText],
+    [".gitignore", gitignoreText],
     ["Pulumi.yaml", projectFile(main)],
   ] as const;
   const missing = new Map(files.filter(([file]) => !existsSync(file)));
@@ -100,10 +100,11 @@ export function docsFolder(): string {
 /** A package that a program in the current folder loads, relative to that folder; `undefined` if it is not installed. */
 export function installedPackage(name = "kubeadm-ha"): string | undefined {
   // `require.resolve` would also search NODE_PATH, which pnpm sets for this command, but not for Pulumi.
-  for (let folder = process.cwd(); ; folder = path.dirname(folder)) {
-    const installed = path.join(folder, "node_modules", name);
+  for (let directory = process.cwd(); ; directory = path.dirname(directory)) {
+    const installed = path.join(directory, "node_modules", name);
     if (existsSync(installed)) return path.relative(".", installed);
-    if (name === "kubeadm-ha" && folder === packageFolder) return path.relative(".", folder) || ".";
-    if (folder === path.dirname(folder)) return undefined;
+    if (name === "kubeadm-ha" && directory === packageFolder)
+      return path.relative(".", directory) || ".";
+    if (directory === path.dirname(directory)) return undefined;
   }
 }

@@ -17,11 +17,11 @@ export function showResult(project: Project, stack: NewStack, purpose: string): 
     lines.push("This project's program reads the file only if it calls clusterFromStackFile().");
   }
   say(...lines);
-  say(`To ${purpose}, ${installation()}run \`pulumi up\`.`);
+  say(`To ${purpose}, ${installationAdvice()}run \`pulumi up\`.`);
 }
 
 /** What must be installed first, as the beginning of a sentence's second part; empty if nothing is missing. */
-function installation(): string {
+function installationAdvice(): string {
   if (installedPackage() === undefined) {
     return "install kubeadm-ha in this directory (`npm install PATH-OR-URL`), and ";
   }

@@ -37,9 +37,10 @@ export async function withSecrets(
     );
   }
   const encryption = without(documentValue(document) as Tree, "config");
-  const { config = {}, ...used } = await encrypted(encryption, stack, secrets);
+  const { config = {}, ...usedEncryption } = await encryptWithPulumi(encryption, stack, secrets);
   // Pulumi chooses a salt if the file has none.
-  for (const [key, value] of Object.entries(used)) if (!document.has(key)) document.set(key, value);
+  for (const [key, value] of Object.entries(usedEncryption))
+    if (!document.has(key)) document.set(key, value);
   const written = document.get("config");
   const keys = isMap(written) ? written.items.map(({ key }) => String(key)) : [];
   for (const [key, entries] of Object.entries(config as Record<string, Tree>)) {
@@ -101,9 +102,13 @@ function setEncrypted(document: Document, keys: readonly string[], { secure }: T
 }
 
 /** Pulumi gets a file of its own. It would change the layout of the stack file, and leave some of the secrets there after a failure. */
-async function encrypted(encryption: Tree, stack: string, secrets: SecretValues): Promise<Tree> {
-  const folder = mkdtempSync(path.join(tmpdir(), "kubeadm-ha-"));
-  const file = path.join(folder, "secrets.yaml");
+async function encryptWithPulumi(
+  encryption: Tree,
+  stack: string,
+  secrets: SecretValues,
+): Promise<Tree> {
+  const directory = mkdtempSync(path.join(tmpdir(), "kubeadm-ha-"));
+  const file = path.join(directory, "secrets.yaml");
   try {
     writeFileSync(file, stringify(encryption));
     const command = ["config", "set", "--secret", "--raw", "--stack", stack, "--config-file", file];
@@ -118,6 +123,6 @@ async function encrypted(encryption: Tree, stack: string, secrets: SecretValues)
     }
     return parseYamlValue(readFileSync(file, "utf8")) as Tree;
   } finally {
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(directory, { recursive: true, force: true });
   }
 }

@@ -28,22 +28,29 @@ export async function resolveTarget(target: Target): Promise<Server> {
   const port = target.port === undefined ? [] : ["-p", String(target.port)];
   const { code, stdout, stderr } = await runSsh(["-G", ...user, ...port, "--", target.host], "");
   if (code !== 0) throw new Failure(`${targetText(target)}: ssh -G has failed: ${stderr.trim()}`);
-  const all = (key: string): string[] =>
+  const valuesOf = (key: string): string[] =>
     stdout
       .split(/\r?\n/)
       .flatMap((line) => (line.startsWith(`${key} `) ? line.slice(key.length + 1) : []));
-  const one = (key: string): string | undefined => all(key).find((value) => value !== "none");
+  const firstValueOf = (key: string): string | undefined =>
+    valuesOf(key).find((value) => value !== "none");
   const server = {
-    host: (one("hostname") ?? "").toLowerCase(),
-    port: Number(one("port")),
-    user: one("user") ?? "",
-    keyFiles: all("identityfile"),
-    knownHostsFiles: [...all("userknownhostsfile"), ...all("globalknownhostsfile")].flatMap(
+    host: (firstValueOf("hostname") ?? "").toLowerCase(),
+    port: Number(firstValueOf("port")),
+    user: firstValueOf("user") ?? "",
+    keyFiles: valuesOf("identityfile"),
+    knownHostsFiles: [
+      ...valuesOf("userknownhostsfile"),
+      ...valuesOf("globalknownhostsfile"),
+    ].flatMap(
       // The names are separated by spaces, and may contain some. On Windows they begin with a drive or a placeholder.
       (files) => files.split(/ (?=[/~]|[A-Za-z]:[\\/]|__PROGRAMDATA__)/),
     ),
-    hostKeyAlias: one("hostkeyalias"),
-    jump: jumpIn({ proxyJump: one("proxyjump"), proxyCommand: one("proxycommand") }),
+    hostKeyAlias: firstValueOf("hostkeyalias"),
+    jump: jumpIn({
+      proxyJump: firstValueOf("proxyjump"),
+      proxyCommand: firstValueOf("proxycommand"),
+    }),
   };
   for (const [schema, value] of [
     [hostOrAddress, server.host],

@@ -42,10 +42,10 @@ const usualComments: Comments = {
  * The text of a new stack file, with comments.
  *
  * @param docs the folder of kubeadm-ha's manual, relative to the project.
- * @param ownComments further or other ones, by path.
+ * @param extraComments further or other ones, by path.
  */
-export function stackText(settings: Tree, docs: string, ownComments: Comments = {}): string {
-  const comments = { ...usualComments, ...ownComments };
+export function stackText(settings: Tree, docs: string, extraComments: Comments = {}): string {
+  const comments = { ...usualComments, ...extraComments };
   // Pulumi reads words such as `no` and numbers such as `1_000` as YAML 1.1 does.
   const options = { compat: "yaml-1.1", aliasDuplicateObjects: false };
   const document = new Document({ config: settings }, options);

@@ -48,11 +48,16 @@ export async function survey(
   const resolved = await resolveAll(wanted, overrides);
   const jumps = resolved.map((host) => [host.server, host.jump ?? host.server.jump] as const);
   const jumpServer = await jumpServerOf(jump, jumps, overrides);
-  const named = wanted.flatMap(({ keyFile }) => keyFile ?? []);
-  const ofSsh = resolved.flatMap(({ server }) => server.keyFiles);
-  const keys = loginKeys([...named, ...ofSsh], overrides);
-  const entry = jumpServer && (await enterJumpHost(jumpServer, keys, context));
-  return logIn(resolved, { keyFile: entry?.keyFile, bastion: entry?.bastion }, keys, context);
+  const namedKeyFiles = wanted.flatMap(({ keyFile }) => keyFile ?? []);
+  const configuredKeyFiles = resolved.flatMap(({ server }) => server.keyFiles);
+  const keys = loginKeys([...namedKeyFiles, ...configuredKeyFiles], overrides);
+  const jumpAccess = jumpServer && (await enterJumpHost(jumpServer, keys, context));
+  return logIn(
+    resolved,
+    { keyFile: jumpAccess?.keyFile, bastion: jumpAccess?.bastion },
+    keys,
+    context,
+  );
 }
 
 /** Asks further hosts about themselves, with the key and the jump host that have worked for others. */
@@ -78,23 +83,23 @@ async function resolveAll(
   return resolved;
 }
 
-/** @param entry how to get through the jump host. */
+/** @param jumpAccess how to get through the jump host. */
 async function logIn(
   resolved: readonly ResolvedHost[],
-  entry: Access,
+  jumpAccess: Access,
   keys: readonly LoginKey[],
   { connections, questions, overrides }: Context,
 ): Promise<Survey> {
-  const { bastion } = entry;
+  const { bastion } = jumpAccess;
   const servers = resolved.map(({ server }) => server);
-  const hostKeys = await trustedKeys(servers, entry, connections, questions);
+  const hostKeys = await trustedKeys(servers, jumpAccess, connections, questions);
   const hosts = resolved.map(({ server, ...host }, i) => ({
     ...host,
     login: loginOf(server, hostKeys[i]),
   }));
 
   const virtualIp = overrides.get("loadBalancer.virtualIp", machineAddress);
-  const learn = async (): Promise<Survey> => {
+  const readFacts = async (): Promise<Survey> => {
     // Servers count refused logins, so the keys are tried on one host only.
     const [first] = hosts;
     const keyFile =
@@ -102,15 +107,15 @@ async function logIn(
         ? keys[0]
         : await acceptedKey(first.login, bastion, keys, connections);
     const access = { keyFile, bastion };
-    const found = await forAll(hosts, async (host) => {
+    const surveyed = await forAll(hosts, async (host) => {
       const result = await connections.run(access, host.login, factsScript(virtualIp));
       if (isRefusal(result)) throw refusal(host.login, [keyFile], result);
       if (result.code === 255) throw cannotConnect(access, host.login, result.stderr);
       return { ...host, facts: factsOf(host.login, result, virtualIp) };
     });
-    return { hosts: found, access };
+    return { hosts: surveyed, access };
   };
-  return withProgress("logging in", learn());
+  return withProgress("logging in", readFacts());
 }
 
 /** The stack's settings come before ssh's configuration. */
@@ -143,8 +148,8 @@ async function jumpServerOf(
   const fix = "name one jump host for all hosts with --jump";
   const setting = overrides.get("ssh.bastion", ssh.shape.bastion);
   const user = setting?.user ?? overrides.get("ssh.user", linuxUser) ?? jumps[0]?.[0].user;
-  const targets = jumps.flatMap(([server, own]) => {
-    const target = named ?? (setting && { ...setting, user }) ?? own;
+  const targets = jumps.flatMap(([server, hostsJump]) => {
+    const target = named ?? (setting && { ...setting, user }) ?? hostsJump;
     if (typeof target !== "string") return target ?? [];
     throw new Failure(
       `${targetText(server)}: Pulumi cannot follow its ${target}, only a single jump host`,
@@ -193,11 +198,11 @@ function isRefusal({ code, stderr }: SshResult): boolean {
 }
 
 function refusal(login: SshLogin, keys: readonly LoginKey[], { stderr }: SshResult): Failure {
-  const [, open] = /Permissions \d+ for '(.*)' are too open/.exec(stderr) ?? [];
+  const [, exposedFile] = /Permissions \d+ for '(.*)' are too open/.exec(stderr) ?? [];
   const fix =
-    open === undefined
+    exposedFile === undefined
       ? "name the user (USER@ADDRESS, or --set ssh.user=USER), choose a key with --ssh-key or --ssh-agent, or add the key with `ssh-copy-id`; all hosts and the jump host must accept the same key"
-      : `others can read ${open}, so ssh ignores it; run \`chmod 600\` on it`;
+      : `others can read ${exposedFile}, so ssh ignores it; run \`chmod 600\` on it`;
   return new Failure(
     `${targetText(login)}: the login is refused with ${keys.map(keyText).join(", and with ")}`,
     fix,
@@ -208,9 +213,9 @@ function factsOf(login: SshLogin, result: SshResult, virtualIp: string | undefin
   const facts = parseFacts(result.stdout, virtualIp);
   if (facts.addresses.length > 0) return facts;
   // Images of clouds answer root with the name of the right user.
-  const said = facts.hostname === "" ? `${result.stdout}${result.stderr}` : result.stderr;
+  const answer = facts.hostname === "" ? `${result.stdout}${result.stderr}` : result.stderr;
   throw new Failure(
-    `${targetText(login)}: the host names no IPv4 address${said.trim() && `; it says: ${said.trim()}`}`,
+    `${targetText(login)}: the host names no IPv4 address${answer.trim() && `; it says: ${answer.trim()}`}`,
     "check that this user can run bash there, and that `ip -4 address` shows one",
   );
 }

@@ -6,8 +6,8 @@
 export function wordsOf(line: string): string[] | undefined {
   const word = /\s*(?:(#.*|$)|((?:[^\s"'\\#]|\\.|'[^']*'|"(?:[^"\\]|\\.)*")+))/y;
   const words: string[] = [];
-  for (let found = word.exec(line); found !== null; found = word.exec(line)) {
-    const [, end, text = ""] = found;
+  for (let match = word.exec(line); match !== null; match = word.exec(line)) {
+    const [, end, text = ""] = match;
     if (end !== undefined) return words;
     words.push(
       text.replace(

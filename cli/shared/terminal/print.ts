@@ -2,13 +2,13 @@
 import { printable } from "../../../components/text/printable";
 
 /** Programs that expect a terminal end their lines with a carriage return. */
-function shown(text: string): string {
+function sanitized(text: string): string {
   return printable(text.replaceAll("\r\n", "\n"));
 }
 
 /** Prints a text that has its own line breaks. */
 export function write(text: string): void {
-  process.stdout.write(shown(text));
+  process.stdout.write(sanitized(text));
 }
 
 /** Prints lines. */
@@ -23,7 +23,7 @@ export function say(...lines: readonly string[]): void {
 
 /** Prints a line on standard error, so that standard output stays what programs read. */
 export function note(line: string): void {
-  process.stderr.write(shown(`${line}\n`));
+  process.stderr.write(sanitized(`${line}\n`));
 }
 
 /** Prints a warning on standard error. */

@@ -69,11 +69,11 @@ export class NodeTurns {
     step: S,
     values: Values<S> & { NODE: string },
   ): Promise<string> {
-    const planes = this.spec.controlPlanes
+    const controlPlanes = this.spec.controlPlanes
       .filter(({ maintenance }) => !maintenance)
       .toSorted((a, b) => Number(a.name === values.NODE) - Number(b.name === values.NODE));
     const run = ({ name }: HostSpec): Promise<string> => this.hosts.run(name, step, values);
-    const { printed } = await onFirst(planes, run, ({ isUnreachable }) => isUnreachable);
+    const { printed } = await onFirst(controlPlanes, run, ({ isUnreachable }) => isUnreachable);
     for (const warning of warningsIn(printed)) this.print(`warning: ${warning}`);
     return printed;
   }
@@ -86,10 +86,10 @@ export async function previewTurns(
   question: TurnQuestion,
   rules: TurnRules,
 ): Promise<TurnPreview> {
-  const own = { QUESTION: JSON.stringify(question), ...rulesParameter(rules) };
+  const parameters = { QUESTION: JSON.stringify(question), ...rulesParameter(rules) };
   const { printed } = await onFirst(
     controlPlanes.filter(({ maintenance }) => !maintenance),
-    ({ name }) => hosts.run(name, "preview-turns", own),
+    ({ name }) => hosts.run(name, "preview-turns", parameters),
   );
   // The login shell may have printed something before.
   return JSON.parse(printed.trimEnd().split("\n").at(-1) ?? "") as TurnPreview;

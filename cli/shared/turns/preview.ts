@@ -88,9 +88,12 @@ const headings: Readonly<Record<TurnKind, string>> = {
 /**
  * A preview in words. The lines that belong to the one before are indented.
  *
- * @param wayOn says how to accept the interruption of these applications.
+ * @param howToAccept says how to accept the interruption of these applications.
  */
-export function previewLines(preview: TurnPreview, wayOn: (names: string[]) => string): string[] {
+export function previewLines(
+  preview: TurnPreview,
+  howToAccept: (names: string[]) => string,
+): string[] {
   if (isEmpty(preview)) return ["no application is interrupted, and no pod moves"];
   const { turns, volumes, unfinished } = preview;
   const rank = ({ effect }: AffectedApplication): number => Object.keys(effects).indexOf(effect);
@@ -98,9 +101,9 @@ export function previewLines(preview: TurnPreview, wayOn: (names: string[]) => s
     .flatMap(({ applications }) => applications)
     .filter(({ effect }) => effect === "blocks");
   const fixes = new Set(blockers.flatMap(({ fix }) => fix ?? []));
-  const blocking = blockers.flatMap(({ application, fix }) => (fix ? [] : application));
-  const kept = volumes.flatMap(({ claim, effect }) => (effect === "blocks" ? claim : []));
-  const emptyings = new Set(
+  const blockersWithoutFix = blockers.flatMap(({ application, fix }) => (fix ? [] : application));
+  const blockingClaims = volumes.flatMap(({ claim, effect }) => (effect === "blocks" ? claim : []));
+  const emptyCommands = new Set(
     volumes.flatMap(({ nodes, effect }) =>
       effect === "blocks" ? `\`kubeadm-ha volumes empty ${nodes[0]}\`` : [],
     ),
@@ -120,15 +123,15 @@ export function previewLines(preview: TurnPreview, wayOn: (names: string[]) => s
         `the claim ${claim} ${effect === "blocks" ? "blocks" : "loses its data"}: its volume ${volume} is only on ${formatList(nodes)}`,
     ),
     ...[...fixes].map((fix) => `fix: ${fix}`),
-    ...(blocking.length === 0
+    ...(blockersWithoutFix.length === 0
       ? []
       : [
-          `fix: give each application that blocks a Ready pod on another node, or a node that takes its pods; or accept the interruption: ${wayOn([...new Set(blocking)])}`,
+          `fix: give each application that blocks a Ready pod on another node, or a node that takes its pods; or accept the interruption: ${howToAccept([...new Set(blockersWithoutFix)])}`,
         ]),
-    ...(kept.length === 0
+    ...(blockingClaims.length === 0
       ? []
       : [
-          `fix: put the node back into the stack file, and run \`pulumi up\`, which creates any new nodes. Then run ${formatList([...emptyings])}, and remove the node again. Or give the data up: set kubernetes.rollout.mayLoseVolumes: [${kept.join(", ")}]`,
+          `fix: put the node back into the stack file, and run \`pulumi up\`, which creates any new nodes. Then run ${formatList([...emptyCommands])}, and remove the node again. Or give the data up: set kubernetes.rollout.mayLoseVolumes: [${blockingClaims.join(", ")}]`,
         ]),
   ];
   return lines.map(printableLine);
@@ -137,11 +140,11 @@ export function previewLines(preview: TurnPreview, wayOn: (names: string[]) => s
 /** What happens to an application, as an indented line. */
 export function applicationLine(affected: AffectedApplication): string {
   const { application, kind, effect, why, budgets } = affected;
-  const held =
+  const budgetNote =
     budgets.length === 0 || effect === "blocks"
       ? ""
       : `; the PodDisruptionBudget ${formatList(budgets)} allows no eviction now, and the drain waits for it`;
-  return `  the ${kind} ${application} ${effects[effect]}${why === undefined ? "" : `: ${why}`}${held}`;
+  return `  the ${kind} ${application} ${effects[effect]}${why === undefined ? "" : `: ${why}`}${budgetNote}`;
 }
 
 /** The way on for a command with `TurnOptions`. */
