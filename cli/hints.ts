@@ -1,4 +1,4 @@
-// Names the right way for commands that people know from other tools.
+// People who know other tools try commands that kubeadm-ha does not have, such as `kubeadm-ha apply`. These hints tell them what to do.
 import { Failure } from "../config/common/failure";
 
 const hints: readonly (readonly [tried: readonly string[], fix: string])[] = [
@@ -38,7 +38,7 @@ const hints: readonly (readonly [tried: readonly string[], fix: string])[] = [
   [["version"], "run `kubeadm-ha --version`; `kubeadm-ha status` shows the version of Kubernetes"],
 ];
 
-/** @throws Failure with the right way, if the arguments begin with such a command. */
+/** Throws a Failure with a hint if the arguments begin with one of the commands above. Two words match before one. */
 export function refuseWithHint(args: readonly string[]): void {
   const words = args[0] === "help" ? args.slice(1) : args;
   for (const length of [2, 1]) {

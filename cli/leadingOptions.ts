@@ -1,7 +1,7 @@
 // Lets the options that choose a cluster stand before the command, as in `kubeadm-ha --stack prod status`.
 import type { Command } from "commander";
 
-/** Separates those options, with their values, from the rest of the arguments. */
+/** Separates the leading `--stack`, `--config-file` and `--cluster`, with their values, from the rest of the arguments. */
 export function splitLeadingOptions(args: readonly string[]): {
   readonly options: readonly string[];
   readonly rest: readonly string[];
@@ -12,7 +12,7 @@ export function splitLeadingOptions(args: readonly string[]): {
   return { options: args.slice(0, end), rest: args.slice(end) };
 }
 
-/** Puts options directly after the command's name. At the end, `ssh` would pass them to the host. */
+/** Puts the options directly after the command's name. If they stood at the end, `kubeadm-ha ssh` would pass them to the host. */
 export function insertOptions(
   command: Command,
   args: readonly string[],

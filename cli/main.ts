@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// The start of `kubeadm-ha`. Its commands are listed in program.ts.
+// The entry point of the `kubeadm-ha` executable. program.ts lists its commands.
 import { CommanderError } from "commander";
 
 import { Failure } from "../config/common/failure";
@@ -8,7 +8,7 @@ import { insertOptions, splitLeadingOptions } from "./leadingOptions";
 import { commandNames, createProgram, loadCommand } from "./program";
 import { note } from "./shared/terminal/print";
 
-/** Ends with an error. A {@link Failure}, and a file that cannot be used, is a message without a stack trace. */
+/** Reports an error and sets the exit code. What the user can fix (a {@link Failure}, or a file that is unusable) gets no stack trace. */
 function fail(error: Error, exitCode = 1): void {
   if (error instanceof CommanderError) {
     // Commander has printed its message, the help or the version.
@@ -21,13 +21,13 @@ function fail(error: Error, exitCode = 1): void {
   process.exitCode = exitCode;
 }
 
-// With `| head`, for example, nobody reads all output. The command does its work all the same.
+// After `| head`, for example, standard output is closed early. The command must still finish its work.
 process.stdout.on("error", () => undefined);
 
 const { options, rest } = splitLeadingOptions(process.argv.slice(2));
 const [firstWord = ""] = rest;
 const isCommand = commandNames.includes(firstWord);
-// The help, and the suggestion for a mistyped name, need all commands.
+// Loading only one command makes the start faster. The help, and the suggestion for a mistyped name, need all commands.
 const commandsToLoad = isCommand ? [firstWord] : firstWord === "--version" ? [] : commandNames;
 
 async function main(): Promise<void> {

@@ -1,3 +1,5 @@
+// Lists the commands of `kubeadm-ha`, and assembles them into one program of the library commander.
+
 import path from "node:path";
 
 import { Help, type Command } from "commander";
@@ -5,7 +7,7 @@ import { Help, type Command } from "commander";
 import { commandsIn, pathOf, documentedCommand } from "./shared/terminal/commandLine";
 import { packageFolder, packageVersion } from "./shared/terminal/packageFolder";
 
-/** The commands below each heading of the help. Each is a folder with a command.ts. */
+/** The commands below each heading of the help. Each command is a directory in cli/commands/ with a command.ts. */
 const commandGroups: Readonly<Record<string, readonly string[]>> = {
   "Set up a cluster:": ["init", "adopt", "convert", "kubeconfig"],
   "Change it:": ["set-secret", "validate", "plan", "upgrade", "release"],
@@ -34,11 +36,11 @@ const commandGroups: Readonly<Record<string, readonly string[]>> = {
 /** All commands, in the order of the help. */
 export const commandNames: readonly string[] = Object.values(commandGroups).flat();
 
-/** What the command.ts in each command's folder exports. */
+/** What the command.ts in each command's directory exports. */
 interface CommandModule {
   /** @param wholeProgram creates `kubeadm-ha` with all its commands. */
   createCommand(wholeProgram: () => Command): Command;
-  /** The exit status after an error. Default: 1. */
+  /** The exit code after an error. Default: 1. */
   readonly failed?: number;
 }
 
@@ -48,7 +50,7 @@ export function loadCommand(name: string): CommandModule {
   return require(`./commands/${name}/command`) as CommandModule;
 }
 
-/** `kubeadm-ha` with these commands. Where commander would end the process, it throws a CommanderError. */
+/** Creates `kubeadm-ha` with these commands. Where commander would end the process, the program throws a CommanderError. */
 export function createProgram(names: readonly string[] = commandNames): Command {
   const program = documentedCommand("kubeadm-ha", {
     summary:
@@ -80,7 +82,7 @@ export function createProgram(names: readonly string[] = commandNames): Command 
   return program;
 }
 
-/** Commander's wrapping, except that a row of a table in a description goes on in its last column. */
+/** Wraps a text as commander does, except that a long row of a table in a description continues below its last column. */
 function boxWrap(text: string, width: number): string {
   const lines = text.split("\n").map((line) => {
     const [head = ""] = /^ {2}\S.*? {2,}/.exec(line) ?? [];

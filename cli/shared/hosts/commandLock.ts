@@ -4,7 +4,7 @@ import { Failure } from "../../../config/common/failure";
 import { note, warn } from "../terminal/print";
 
 /**
- * Takes the cluster's lock for a command, until its process ends.
+ * Takes the cluster's lock, which keeps two operations from changing the cluster at once. The command holds it until its process ends.
  *
  * @param operation the command, such as `kubeadm-ha maintenance`.
  * @throws Failure if another operation is under way.

@@ -1,3 +1,4 @@
+// Checks for clusters with `etcd.topology: existing`, where the user runs etcd and kubeadm-ha only connects to it.
 import { existingEtcdParameters } from "../../../components/render/etcd/existingEtcd";
 import type { Values } from "../../../components/steps/steps";
 import { Failure } from "../../../config/common/failure";
@@ -6,7 +7,7 @@ import type { Spec } from "../../../config/schema/spec";
 import type { StackHosts } from "./stackHosts";
 
 /**
- * Ends a command that needs etcd's hosts, if etcd is the user's.
+ * Refuses a command that needs to log in to etcd's hosts, if the user manages etcd.
  *
  * @param limitation what kubeadm-ha therefore does not do, such as `makes no backups of it`.
  * @throws Failure
@@ -24,9 +25,9 @@ export function refuseExistingEtcd(
 }
 
 /**
- * Guards the majority of an existing etcd, of which any host may have a member. With another topology it does nothing.
+ * Protects the quorum of an existing etcd, whose members may run on any host of the stack. With another topology this does nothing.
  *
- * @param name the host that is about to restart, is about to get a fault, or has returned.
+ * @param name the host that is about to restart, is about to get a fault in a drill, or has come back.
  * @throws Failure if etcd cannot do without that host, or if its member does not serve again.
  */
 export async function guardExistingEtcd(

@@ -2,7 +2,7 @@ import { asFailure, Failure, joinFailures } from "../../../config/common/failure
 import type { HostSpec } from "../../../config/schema/spec";
 
 /**
- * Runs something on the first host where it succeeds.
+ * Tries `run` on one host after the other, and returns the first host where it succeeds, with the output.
  *
  * @param triesNext whether the next host is tried after a failure. Default: always.
  * @throws Failure with all messages if it fails everywhere.

@@ -1,3 +1,4 @@
+// Says where a host keeps the log of each component. `kubeadm-ha logs` and `kubeadm-ha support` read the logs from there.
 import { networkDaemons } from "../../../components/network/daemons";
 import { scriptsOf } from "../../../components/programs/sharedScripts";
 import { loadBalancerServices } from "../../../components/render/hosts/monitoring";
@@ -12,9 +13,9 @@ import type { Spec } from "../../../config/schema/spec";
 
 /** Where a log is on its host. */
 export interface LogSource {
-  /** The options of journalctl that select it. */
+  /** The options of journalctl that select the log. */
   readonly journal?: readonly string[];
-  /** Patterns of files. */
+  /** Glob patterns of log files. */
   readonly files?: readonly string[];
 }
 
@@ -27,7 +28,7 @@ const pod = (name: string, namespace = "kube-system", container = name): LogSour
   files: [`/var/log/pods/${namespace}_${name}-*/${container}/*.log`],
 });
 
-/** The logs of what runs on hosts of a role, by name. */
+/** Returns the logs of the services and pods that run on hosts of a role, by the component's name. */
 export function logsOf(role: Role, spec: Spec): ReadonlyMap<string, LogSource> {
   const logs = new Map<string, LogSource>([["steps", { journal: ["--identifier=kubeadm-ha"] }]]);
   if (isKubernetesNode(role)) {
@@ -61,7 +62,7 @@ export function logsOf(role: Role, spec: Spec): ReadonlyMap<string, LogSource> {
   return logs;
 }
 
-/** The whole output of the last run of each step that hosts of a role have, by the step's name. */
+/** Returns the files in which hosts of a role keep the whole output of each step's last run, by the step's name. */
 export function stepLogsOf(role: Role, spec: Spec): ReadonlyMap<string, LogSource> {
   const hasLoadBalancer = loadBalancerOfRole(role, spec) !== undefined;
   const { steps } = scriptsOf(hasLoadBalancer ? [role, "load-balancer"] : [role]);

@@ -1,3 +1,4 @@
+// For commands that take hosts down one at a time, such as `kubeadm-ha maintenance`: which hosts, in which order, and at what cost.
 import type { Values } from "../../../components/steps/steps";
 import { hostLines } from "../../../components/text/records";
 import { Failure } from "../../../config/common/failure";
@@ -20,10 +21,10 @@ export interface MaintainedHost {
 
 const isAvailable = ({ maintenance }: HostSpec): boolean => !maintenance;
 
-/** Workers come first: if an update breaks its host, it costs the least there. */
+/** Workers come first, because an update that breaks its host does the least harm there. */
 const maintenanceOrder: readonly Role[] = ["worker", "control-plane", "etcd", "load-balancer"];
 
-/** The hosts of a stack that are not in maintenance by its stack file, in the order of their maintenance. */
+/** Returns the hosts in the order in which they are maintained. Hosts with `maintenance: true` in the stack file are left out. */
 export function maintainedHostsOf(spec: Spec): readonly MaintainedHost[] {
   const available = hostEntriesOf(spec).filter(({ host }) => isAvailable(host));
   return maintenanceOrder
@@ -31,7 +32,7 @@ export function maintainedHostsOf(spec: Spec): readonly MaintainedHost[] {
     .map(({ role, host: { name, address } }) => ({ name, address, role }));
 }
 
-/** The hosts with these names; all without names. @throws Failure for a name that is not among them. */
+/** Returns the hosts with these names, or all hosts if no name is given. @throws Failure for an unknown name. */
 export function chosenHosts(
   all: readonly MaintainedHost[],
   names: readonly string[],
@@ -45,7 +46,7 @@ export function chosenHosts(
   return names.length === 0 ? all : all.filter(({ name }) => names.includes(name));
 }
 
-/** What the steps of a host's maintenance need. */
+/** Returns the parameters that the steps of a host's maintenance share. */
 export function parametersOf(
   spec: Spec,
   { name, address, role }: MaintainedHost,
@@ -61,7 +62,7 @@ export function parametersOf(
   };
 }
 
-/** Why the API is unavailable while a host restarts; undefined if it stays available. */
+/** Says why the Kubernetes API is unavailable while this host restarts; `undefined` if the API stays available. */
 export function outageOf(spec: Spec, { name }: MaintainedHost): string | undefined {
   const etcd = etcdPlacementOf(spec);
   const balancers = availableLoadBalancersOf(spec);

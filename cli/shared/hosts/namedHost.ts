@@ -2,7 +2,7 @@ import { Failure } from "../../../config/common/failure";
 import { hostEntriesOf, type HostEntry } from "../../../config/facts/topology";
 import type { StackSettings } from "../../../config/settings/stackSettings";
 
-/** The host that a command line names. @throws Failure if the cluster has none with this name. */
+/** Looks up the host that the user has named on the command line. @throws Failure if the cluster has no such host. */
 export function namedHost(
   { spec, lostHosts }: Pick<StackSettings, "spec" | "lostHosts">,
   name: string,

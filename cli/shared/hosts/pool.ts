@@ -1,9 +1,10 @@
+// Lets commands work on many hosts in parallel, with a limit on the number of SSH logins at a time.
 import { asFailure, Failure, joinFailures } from "../../../config/common/failure";
 
 /** How many hosts are asked at the same time: a jump host accepts about ten logins at once. */
 export const loginsAtOnce = 8;
 
-/** Runs each piece of work as soon as one of its workers is free, so that a slow piece delays no other. */
+/** Limits how many tasks run at once. A task starts as soon as a slot is free, so a slow task delays no other. */
 export class Pool {
   private readonly waiting: (() => void)[] = [];
 
@@ -22,7 +23,7 @@ export class Pool {
   }
 }
 
-/** Does some work for each host in a pool. After an error no further host begins. @returns the results, in the order of the hosts. */
+/** Runs `work` for each host in a pool, and returns the results in the order of the hosts. After an error, no further host starts. */
 export function inPool<T, R>(
   hosts: readonly T[],
   work: (host: T) => Promise<R>,
@@ -41,7 +42,7 @@ export function inPool<T, R>(
   return Promise.all(hosts.map((host) => pool.run(() => workUnlessStopped(host))));
 }
 
-/** Like {@link inPool}, but goes on after a Failure. @throws Failure with the messages of all hosts that have failed. */
+/** Works like {@link inPool}, but continues after a Failure. @throws Failure with the messages of all hosts that have failed. */
 export async function forAll<T, R>(
   hosts: readonly T[],
   work: (host: T) => Promise<R>,
@@ -49,5 +50,6 @@ export async function forAll<T, R>(
   const results = await inPool(hosts, (host) => work(host).catch(asFailure));
   const failures = results.filter((result) => result instanceof Failure);
   if (failures.length === 0) return results as R[];
-  throw joinFailures([...new Map(failures.map((failure) => [failure.message, failure])).values()]);
+  const failuresByMessage = new Map(failures.map((failure) => [failure.message, failure]));
+  throw joinFailures([...failuresByMessage.values()]);
 }

@@ -1,23 +1,24 @@
+// The ways in which commands start the system's `ssh`: collecting its output, streaming, blocking, or attached to the terminal.
 import { spawn, spawnSync, type ChildProcessWithoutNullStreams } from "node:child_process";
 
 import { Failure } from "../../../config/common/failure";
 import { note, write } from "../terminal/print";
 
-/** How a run of `ssh` has ended. 255 is its own status for a failed connection. */
+/** How `ssh` has ended. The exit code 255 is ssh's own, and means that the connection has failed. */
 export interface SshResult {
   readonly code: number;
   readonly stdout: string;
   readonly stderr: string;
 }
 
-/** An `ssh` that runs. Its owner reads the standard output, and ends the standard input. */
+/** A running `ssh`. The caller must read its standard output, and close its standard input. */
 export interface RunningSsh {
   readonly child: ChildProcessWithoutNullStreams;
   /** Rejects with a Failure if `ssh` cannot be started. */
   readonly ended: Promise<Omit<SshResult, "stdout">>;
 }
 
-/** Starts `ssh`. What a step says that it is waiting for goes to this process's standard error at once. */
+/** Starts `ssh`. A script's lines `waiting for …` are shown to the user at once, and the rest of standard error is collected. */
 export function startSsh(args: readonly string[]): RunningSsh {
   const child = spawn("ssh", args);
   let stderr = "";
@@ -39,10 +40,10 @@ export function startSsh(args: readonly string[]): RunningSsh {
 }
 
 /**
- * Runs `ssh` with a standard input: see {@link startSsh}.
+ * Runs `ssh` with this standard input, and collects its output.
  *
- * @param timeLimit ends it, with the status 255.
- * @throws Failure if it cannot be started.
+ * @param timeLimit kills `ssh` when it fires. The result then has the exit code 255.
+ * @throws Failure if `ssh` cannot be started.
  */
 export function runSsh(
   args: readonly string[],
@@ -65,25 +66,25 @@ export function runSsh(
   });
 }
 
-/** Runs `ssh` for at most ten seconds, and lets nothing else happen in this process meanwhile. Its result is ignored. */
+/** Runs `ssh` synchronously, as a listener for `exit` must, for at most ten seconds. The result is ignored. */
 export function runSshBlocking(args: readonly string[], input: string): void {
   spawnSync("ssh", args, { input, stdio: ["pipe", "ignore", "ignore"], timeout: 10_000 });
 }
 
 /**
- * Runs `ssh` with this process's outputs. It ends with this process at the latest.
+ * Runs `ssh` with its output going to this process's output. `ssh` is killed when this process ends.
  *
- * @param input the beginning of a standard input that stays open. Default: this process's standard input. With an input, the output is a
- * log and no session, so it loses its control characters.
- * @returns its exit status.
- * @throws Failure if it cannot be started.
+ * @param input is written to ssh's standard input, which then stays open. The output then counts as a log, and loses its control
+ * characters. Without `input`, the user has an interactive session.
+ * @returns ssh's exit code.
+ * @throws Failure if `ssh` cannot be started.
  */
 export function attachSsh(args: readonly string[], input?: string): Promise<number> {
   return new Promise((resolve, reject) => {
     const mode = input === undefined ? "inherit" : "pipe";
     const child = spawn("ssh", args, { stdio: [mode, mode, "inherit"] });
     child.stdout?.setEncoding("utf8").on("data", write);
-    // The host stops when nobody reads any more, as after `| head`.
+    // Closing the pipe stops the remote command when nobody reads its output any more, as after `| head`.
     process.stdout.once("error", () => child.stdout?.destroy());
     process.once("exit", () => child.kill());
     child.stdin?.on("error", () => undefined).write(input);

@@ -1,3 +1,4 @@
+// How the commands of `kubeadm-ha` reach the hosts of an existing stack. They run steps: the shell scripts that components/steps declares.
 import type { Writable } from "node:stream";
 
 import type { ClusterLock } from "../../../components/lock/clusterLock";
@@ -21,7 +22,7 @@ import { lockForCommand } from "./commandLock";
 import { attachSsh, runSsh, runSshBlocking, startSsh } from "./sshClient";
 import { stackStepFailure } from "./stepFailure";
 
-/** A call of a step that Pulumi's state has. */
+/** A call of a step as `pulumi up` made it, read from Pulumi's state. */
 export interface RecordedCall {
   /** The step's name, for messages. */
   readonly step: string;
@@ -29,7 +30,7 @@ export interface RecordedCall {
   readonly input: string;
 }
 
-/** A step that reads or prints data. */
+/** A running step whose input and output are streams. */
 export interface StepStream {
   readonly input: Writable;
   readonly output: AsyncIterable<Buffer>;
@@ -39,7 +40,7 @@ export interface StepStream {
   stop(): void;
 }
 
-/** Runs steps on a stack's hosts by SSH, with the stack's key, and the host keys that it knows. */
+/** Runs steps on a stack's hosts by SSH, with the stack's private key and the host keys that the stack knows. */
 export class StackHosts {
   private readonly access: StackAccess;
   private clusterLock: ClusterLock | undefined;
@@ -66,7 +67,7 @@ export class StackHosts {
   }
 
   /**
-   * Takes the cluster's lock, until this process ends. If it is lost, no further disturbance of a host begins.
+   * Takes the cluster's lock until this process ends. If the lock is lost, steps that disturb a host are refused.
    *
    * @param operation the command, such as `kubeadm-ha maintenance`.
    * @throws Failure if another operation is under way.
@@ -78,10 +79,10 @@ export class StackHosts {
   }
 
   /**
-   * Runs a step: see `stepCall`.
+   * Runs a step on a host.
    *
    * @param timeLimit ends the wait for the host. Default: until the step ends.
-   * @returns what it printed.
+   * @returns the step's standard output.
    * @throws Failure with the step's message, or with ssh's.
    */
   async run<S extends Step>(
@@ -118,42 +119,40 @@ export class StackHosts {
   /**
    * Tries a short step when this process ends, as after Ctrl-C. A failure is not reported.
    *
-   * @returns a function that cancels it.
+   * @returns a function that cancels the step.
    */
   runAtExit<S extends Step>(host: string, step: S, values: Values<S>): () => void {
     const run = (): void => {
       const { command, input } = stepCall(this.account(host), step, values);
       runSshBlocking([...this.access.arguments(host), command], input);
     };
-    // It comes before the listener that deletes the files which ssh needs.
+    // This listener must run before the one that deletes ssh's key and known_hosts files.
     process.prependOnceListener("exit", run);
     return () => void process.off("exit", run);
   }
 
-  /** Runs a step once more, exactly as a run has called it. It returns and throws as {@link run} does. */
+  /** Runs a step again, exactly as `pulumi up` called it. Returns and throws as {@link run} does. */
   async repeat(host: string, recorded: RecordedCall): Promise<string> {
     await this.clusterLock?.confirm();
     return this.call(host, recorded);
   }
 
-  /** Runs a step with this process's outputs. Its standard input stays open until this process ends. @returns the exit status. */
+  /** Runs a step and shows its output as it comes. The step's input stays open until this process ends. @returns the exit code. */
   watch<S extends InspectionStep>(host: string, step: S, values: Values<S>): Promise<number> {
     const { command, input } = stepCall(this.account(host), step, values, { isMarked: false });
     return attachSsh([...this.access.arguments(host), command], input);
   }
 
   /**
-   * Runs a line of shell as the login user, or that user's shell if it is empty, with this process's input and outputs.
+   * Runs a shell command as the login user, attached to the user's terminal. An empty command opens a shell.
    *
-   * @returns the exit status.
+   * @returns the exit code.
    */
   logIn(host: string, command: string): Promise<number> {
     const terminal = process.stdin.isTTY && process.stdout.isTTY ? "-t" : "-T";
-    return attachSsh([
-      terminal,
-      ...this.access.arguments(host),
-      ...(command === "" ? [] : [command]),
-    ]);
+    const args = [terminal, ...this.access.arguments(host)];
+    if (command !== "") args.push(command);
+    return attachSsh(args);
   }
 
   private async call(

@@ -1,4 +1,5 @@
-// The only place that reads what ssh, sudo and bash say about a step. Callers decide by the failure's code.
+// Turns a step (one of our scripts) that has failed on a host into a Failure. This is the only place that reads the messages of ssh, sudo
+// and bash. Callers decide by the Failure's code.
 import { ownOutput } from "../../../components/programs/ownOutput";
 import { Failure, splitFix } from "../../../config/common/failure";
 import type { SshResult } from "./sshClient";
@@ -7,7 +8,7 @@ import type { SshResult } from "./sshClient";
 const sudoRefusal =
   /a password is required|is not allowed to execute|interactive authentication is required|I'm afraid I can't do that/;
 
-/** Why a step has failed on a host of a stack. @param timedOut whether the caller's time limit is over. */
+/** Explains why a step has failed on a host of a stack. @param timedOut whether the caller's time limit has passed. */
 export function stackStepFailure(
   host: string,
   step: string,
@@ -22,7 +23,7 @@ export function stackStepFailure(
     return new Failure(`cannot connect by SSH: ${reason}`, { host, code });
   }
   const fix = "run `pulumi up`";
-  // `timeout` finds no such program.
+  // With 127, the `timeout` in front of the step says that it has not found our program.
   if (result.code === 127)
     return new Failure("kubeadm-ha is not installed there", { host, fix, code: "not-installed" });
   if (!reason.includes(`/steps/${step}.sh: No such file`)) return stepFailure(host, step, result);
@@ -30,7 +31,7 @@ export function stackStepFailure(
   return new Failure("has the scripts of an older kubeadm-ha", { host, fix, code });
 }
 
-/** The failure that a step or sudo has printed. The messages of steps begin with `host: step: `. */
+/** Makes a Failure of what a step or sudo has printed. The messages of steps begin with `host: step: `. */
 export function stepFailure(host: string, step: string, result: SshResult): Failure {
   const reason = reasonIn(step, result);
   const prefix = `${host}: `;
@@ -39,7 +40,7 @@ export function stepFailure(host: string, step: string, result: SshResult): Fail
   );
   const isSudoRefusal = !reason.includes(`${prefix}${step}: `) && sudoRefusal.test(reason);
   return new Failure(problem, {
-    // If another program has spoken before the step, the problem already names the host.
+    // If another program's output stands before the step's message, the problem already names the host.
     host: reason.indexOf(prefix) > 0 ? undefined : host,
     fix,
     code: isSudoRefusal ? "sudo-refused" : undefined,
@@ -47,7 +48,10 @@ export function stepFailure(host: string, step: string, result: SshResult): Fail
   });
 }
 
-/** ssh's warning begins with a frame of `@`, and names a temporary file. It may be about the jump host, so its name of the server is kept. */
+/**
+ * Rewords ssh's warning, which begins with a frame of `@` and names a temporary file. The warning may be about the jump host, so the
+ * server keeps the name that ssh gives it.
+ */
 function changedHostKey(host: string, reason: string): Failure {
   const [, server = "the host"] = /Host key for ([!-~]+) has changed/.exec(reason) ?? [];
   const [fingerprint] = /SHA256:[\w+/]+/.exec(reason) ?? [];

@@ -1,14 +1,16 @@
+// Reads from Pulumi's state which steps `pulumi up` has completed on each host. A baseline is a step's record, kept on the host, of what
+// the step has set up there. `kubeadm-ha drift` compares a host with its baselines.
 import type { Role } from "../../../config/facts/topology";
 import type { ClusterState } from "./state";
 
 /** What Pulumi's state knows of the runs on a host. Steps are named by the end of their resources' names, such as `prepare`. */
 export interface AppliedHost {
   readonly clusterId: string;
-  /** Its preparation was one of a version that writes no baselines. */
+  /** The host was prepared by a release of kubeadm-ha that wrote no baselines. */
   readonly isOfOlderVersion: boolean;
-  /** The steps that every host of its kind needs, and that have never succeeded. */
+  /** The steps that the host's role needs, and that have never succeeded. */
   readonly missing: readonly string[];
-  /** The steps that have succeeded, and whose work is compared. */
+  /** The steps that have succeeded and have written a baseline. */
   readonly withBaseline: readonly string[];
 }
 
@@ -28,9 +30,9 @@ const optionalSteps = [
   "schedule-backups",
 ];
 
-/** The hosts that a run has prepared, by name. Changes of the settings that no run has applied do not count. */
+/** Returns the hosts that a run has prepared, by name. Changes of the settings that no run has applied do not count. */
 export function appliedHosts({ component, resources }: ClusterState): Map<string, AppliedHost> {
-  // A host in maintenance has Commands that never ran. They have no `create`.
+  // A host in maintenance has Commands that never ran. Such a Command has no `create`.
   const stdinByResource = new Map(
     resources
       .filter(({ type, inputs }) => type === "command:remote:Command" && "create" in inputs)
@@ -45,7 +47,7 @@ export function appliedHosts({ component, resources }: ClusterState): Map<string
     const hasBalancer = parameter(stdin, "HAS_LOAD_BALANCER") === "yes";
     const needed = [...requiredSteps[role], ...(hasBalancer ? ["configure"] : [])];
     const steps = [...new Set(["prepare", ...needed, ...optionalSteps])].filter(hasRun);
-    // The join of a node has no baseline of its own: it writes that of the update.
+    // A node's `join` has no baseline of its own: it writes the baseline of `update`.
     const hasBaseline = (step: string): boolean =>
       role === "etcd" || (step !== "join" && (step !== "update" || hasRun("join")));
     hosts.set(host, {
@@ -58,7 +60,7 @@ export function appliedHosts({ component, resources }: ClusterState): Map<string
   return hosts;
 }
 
-/** A parameter that is a single word; empty if the step did not have it. */
+/** Reads a parameter, such as `ROLE='worker'`, from a step's standard input. The value must be one word. A missing one is empty. */
 export function parameter(stdin: string, name: string): string {
   return new RegExp(`^${name}='([^']*)'$`, "m").exec(stdin)?.[1] ?? "";
 }

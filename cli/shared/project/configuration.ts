@@ -1,3 +1,4 @@
+// Finds the stack that a command is for, and reads its configuration with `pulumi config`. stack.ts validates the result.
 import { existsSync } from "node:fs";
 import path from "node:path";
 
@@ -17,11 +18,11 @@ interface ConfigValue {
 }
 
 /**
- * Reads a stack's configuration as Pulumi passes it to a program, with the text of its file. A program's stack need not have a file.
- * From then on, relative paths in the settings begin where Pulumi runs the program, wherever the command runs.
+ * Reads a stack's configuration as Pulumi passes it to a program, and the text of the stack file. The file may be missing if the program
+ * has the settings in its code. From then on, relative paths in the settings start at the program's directory, wherever the command runs.
  *
  * @param selected Pulumi's options that choose the stack.
- * @param configFile default: the file that Pulumi takes.
+ * @param configFile the stack file. Default: the file that Pulumi would take.
  */
 export async function readConfiguration(
   stack: string,
@@ -44,7 +45,7 @@ export async function readConfiguration(
         "--config-file",
         fileName,
       ]).catch((error: unknown) => {
-        // For a file that is no YAML, this throws a message that names the cause. Pulumi's own does not.
+        // If the file is not valid YAML, this call throws a message that names the cause. Pulumi's message does not.
         readPulumiYaml(path.resolve(fileName), fileName);
         throw error;
       })
@@ -70,27 +71,27 @@ export async function readConfiguration(
   return { stackFile, text };
 }
 
-/** Which stack a command is for: its options. */
+/** The command-line options that choose a stack and a cluster. */
 export interface StackOptions {
   /** Default: the selected stack. */
   readonly stack?: string | undefined;
   /** Default: `Pulumi.<stack>.yaml`. */
   readonly configFile?: string | undefined;
-  /** The component's name. Default: that of the only cluster. */
+  /** The name of the cluster's Pulumi component. Default: the stack's only cluster. */
   readonly cluster?: string | undefined;
 }
 
 /** The stack that a command's options choose, before its settings are checked. */
 export interface ChosenStack {
   readonly name: string;
-  /** Pulumi's options that choose it. */
+  /** Pulumi's options that choose the stack, such as `--stack prod`. */
   readonly selected: readonly string[];
   readonly stackFile: StackFile;
-  /** The text of its file. */
+  /** The text of the stack file. */
   readonly text: string;
 }
 
-/** Asks Pulumi for the stack that these options choose. Pulumi has been started when this function returns. */
+/** Asks Pulumi for the stack that these options choose. Pulumi starts at once, so the caller can do other work before it awaits. */
 export async function chooseStack({ stack, configFile }: StackOptions): Promise<ChosenStack> {
   const selected = stack === undefined ? [] : ["--stack", stack];
   // `--stack` may have an organization and a project in front of the name.
@@ -98,7 +99,10 @@ export async function chooseStack({ stack, configFile }: StackOptions): Promise<
   return { name, selected, ...(await readConfiguration(name, selected, configFile)) };
 }
 
-/** If Pulumi's own is missing, one with the usual name in the current folder counts: the user may name it to Pulumi with `--config-file`. */
+/**
+ * Returns the file where Pulumi looks. If that is missing, a file of the usual name in the current directory counts, because the user may
+ * pass it to Pulumi with `--config-file`.
+ */
 function defaultStackFile(project: Project | undefined, stack: string): string {
   const here = `Pulumi.${stack}.yaml`;
   const inProject = project === undefined ? here : fileOfStack(project, stack);

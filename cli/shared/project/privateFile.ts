@@ -13,9 +13,9 @@ import path from "node:path";
 import { Failure } from "../../../config/common/failure";
 
 /**
- * Writes a file that only its owner can read, as a whole or not at all. A symbolic link stays one, and a file keeps its owner.
+ * Atomically writes a file that only its owner can read. A symbolic link is followed and kept, and an existing file keeps its owner.
  *
- * @throws Failure if there is something else than a file at that place.
+ * @throws Failure if the path leads to something other than a regular file.
  */
 export function writePrivateFile(file: string, contents: string | Buffer): void {
   const target = resolveLinks(file);

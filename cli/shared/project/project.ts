@@ -1,3 +1,4 @@
+// Learns about the user's Pulumi project and its stacks from the files alone, without starting Pulumi or asking its backend.
 import { createHash } from "node:crypto";
 import { existsSync, readdirSync, realpathSync, statSync } from "node:fs";
 import { homedir } from "node:os";
@@ -11,20 +12,20 @@ import { readPulumiYaml } from "./pulumiYaml";
 
 /** A Pulumi project, as its files describe it. All paths are absolute. */
 export interface Project {
-  /** Its Pulumi.yaml or Pulumi.yml. */
+  /** The project's Pulumi.yaml or Pulumi.yml. */
   readonly file: string;
   readonly name: string;
   /** The keys below `config:` in Pulumi.yaml. */
   readonly config: Readonly<Record<string, unknown>>;
-  /** Where its stack files are. */
+  /** The directory with the stack files. */
   readonly stacksFolder: string;
-  /** Where its program runs. Paths in a stack file are relative to it. */
+  /** The directory in which the program runs. Paths in a stack file are relative to it. */
   readonly programFolder: string;
-  /** Whether the program takes the cluster from the stack file; `undefined` if its first file does not tell. */
+  /** Whether the program takes the cluster from the stack file; `undefined` if the program's entry file does not tell. */
   readonly readsStackFile: boolean | undefined;
 }
 
-/** The project in a folder or above it; `undefined` if there is none. */
+/** Returns the project in a directory or above it; `undefined` if there is none. */
 export function projectAt(directory: string): Project | undefined {
   const file = ["Pulumi.yaml", "Pulumi.yml"]
     .map((fileName) => path.join(directory, fileName))
@@ -71,7 +72,7 @@ function readsStackFile(program: string): boolean | undefined {
   return /\bHighlyAvailableCluster\b/.test(program) ? false : undefined;
 }
 
-/** Where Pulumi looks for a stack's file, from the current folder. It has the extension of the project's file. */
+/** Returns where Pulumi looks for a stack file, relative to the current directory. The extension is the same as the project file's. */
 export function fileOfStack({ file, stacksFolder }: Project, stack: string): string {
   return path.relative("", path.join(stacksFolder, `Pulumi.${stack}${path.extname(file)}`));
 }
@@ -92,10 +93,10 @@ export function stacksOf({ file, stacksFolder }: Project): readonly string[] {
 }
 
 /**
- * The selected stack, which may have an organization and a project in front of its name. `pulumi stack` would ask the backend, so this
- * reads what `pulumi stack select` has saved.
+ * Returns the selected stack, which may have an organization and a project in front of its name. `pulumi stack` would ask the backend,
+ * so this reads what `pulumi stack select` has saved.
  *
- * @returns `undefined` if none is selected, or different ones in several backends.
+ * @returns `undefined` if no stack is selected, or if several backends have different stacks selected.
  */
 export function selectedStack({ file, name }: Project): string | undefined {
   const { PULUMI_STACK: named, PULUMI_HOME: home } = process.env;

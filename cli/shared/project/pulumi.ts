@@ -4,12 +4,12 @@ import { Failure } from "../../../config/common/failure";
 import { pulumiFailure } from "./pulumiErrors";
 
 /**
- * Runs Pulumi's command line without questions.
+ * Runs the `pulumi` executable non-interactively.
  *
- * @param input its standard input.
- * @param variables are added to its environment.
- * @returns what it printed.
- * @throws Failure with its message, and what it printed.
+ * @param input Pulumi's standard input.
+ * @param variables are added to Pulumi's environment.
+ * @returns Pulumi's standard output.
+ * @throws Failure with Pulumi's message and its output.
  */
 export function runPulumi(
   args: readonly string[],

@@ -1,4 +1,4 @@
-// Explains the errors of Pulumi's command line, which only their words tell apart.
+// Adds a fix to the common errors of the `pulumi` executable. Only their wording tells these errors apart.
 import { Failure } from "../../../config/common/failure";
 import { noProjectFailure, projectAt, stacksOf } from "./project";
 
@@ -6,10 +6,10 @@ const setPassphrase =
   "set PULUMI_CONFIG_PASSPHRASE to the passphrase with which the stack was created, or PULUMI_CONFIG_PASSPHRASE_FILE to a file that contains it";
 
 /**
- * An error of Pulumi as a problem with a fix. An error that is not known here keeps Pulumi's words.
+ * Turns an error of Pulumi into a problem with a fix. An error that is not known here keeps Pulumi's words.
  *
  * @param message Pulumi's standard error.
- * @param printed its standard output.
+ * @param printed Pulumi's standard output.
  */
 export function pulumiFailure(message: string, printed: string): Failure {
   if (message.includes("passphrase must be set"))

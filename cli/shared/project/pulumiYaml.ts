@@ -1,3 +1,5 @@
+// Reads Pulumi.yaml and stack files without starting Pulumi, but with the same values and the same refusals. Pulumi uses Go's YAML
+// library, which differs from JavaScript's in details: for Go, `0644` is an octal number, and `[a?]` is an error.
 import { isUtf8 } from "node:buffer";
 import { readFileSync } from "node:fs";
 
@@ -11,7 +13,7 @@ import { invisibleIn, retype } from "../../../config/sources/invisibleCharacters
 import { readLocalFile, whyUnreadable } from "../../../config/sources/readLocalFile";
 import { unknownTags } from "../../../config/sources/yamlSchemas";
 
-// Pulumi reads YAML with Go's library, and passes values to a program as JSON. These types give the same values.
+// These scalar types give the values that a program gets from Pulumi, which reads them in Go and passes them on as JSON.
 
 const scalar = (name: string, pattern: RegExp, construct: (text: string) => unknown): Type =>
   new Type(`tag:yaml.org,2002:${name}`, {
@@ -44,7 +46,7 @@ const schema = FAILSAFE_SCHEMA.extend({
     scalar("null", /^(?:|~|null|Null|NULL)$/, () => null),
     scalar("bool", /^(?:true|True|TRUE|false|False|FALSE)$/, (text) => /^t/i.test(text)),
     scalar("int", integer, numberOf),
-    // Go keeps what is too large as a text, and so Pulumi writes an id such as 12e4567890123456 without quotes.
+    // Go keeps a number that is too large as a string, so Pulumi writes an id such as 12e4567890123456 without quotes.
     scalar("float", float, (text) => (Number.isFinite(numberOf(text)) ? numberOf(text) : text)),
     scalar("timestamp", time, timeOf),
     scalar("merge", /^<<$/, (text) => text),
@@ -59,7 +61,8 @@ const schema = FAILSAFE_SCHEMA.extend({
  * Reads Pulumi.yaml or a stack file as Pulumi does.
  *
  * @param shown the file's name in messages.
- * @throws Failure if Pulumi could not read it.
+ * @returns the file's text, and its top-level keys.
+ * @throws Failure if Pulumi could not read the file.
  */
 export function readPulumiYaml(
   file: string,
@@ -93,7 +96,11 @@ export function readPulumiYaml(
   throw new Failure(`${shown} has a list or a text, but must have keys such as \`config:\``);
 }
 
-/** Names the last invisible character up to the line of an error, by its index. YAML may only notice such a fault some lines later. */
+/**
+ * Names the last invisible character up to the line of an error, because YAML may only notice such a character some lines later.
+ *
+ * @param lastLine the line of the error, counted from 0.
+ */
 function invisibleFix(text: string, lastLine: number): string | undefined {
   const lines = text.split(/\r\n?|\n/).slice(0, lastLine + 1);
   const invisibleByLine = lines.map((line) => invisibleIn(line.replace(/(^| )#.*/, "")));
@@ -103,7 +110,7 @@ function invisibleFix(text: string, lastLine: number): string | undefined {
     : `line ${index + 1} has ${invisibleByLine[index] ?? ""}; ${retype}`;
 }
 
-/** Bytes that are no UTF-8 have become the replacement character. */
+/** Finds bytes that are not UTF-8. Reading the file has turned them into the replacement character, U+FFFD. */
 function encodingFault(file: string, text: string): SyntaxFault | undefined {
   const offset = text.indexOf("\uFFFD");
   if (offset === -1 || isUtf8(readFileSync(file))) return undefined;
@@ -112,13 +119,13 @@ function encodingFault(file: string, text: string): SyntaxFault | undefined {
 
 /** Something that Pulumi cannot read. */
 interface SyntaxFault {
-  /** Its place in the text. */
+  /** The index of the fault in the text. */
   readonly offset: number;
   readonly what: string;
   readonly fix: string;
 }
 
-/** The first piece of valid YAML that Go's library, and so Pulumi, refuses. Only those that people write are looked for. */
+/** Finds the first piece of valid YAML that Go's library, and so Pulumi, refuses. Only mistakes that people are likely to make count. */
 function goSyntaxFault(text: string): SyntaxFault | undefined {
   let offset = 0;
   let brackets = 0;

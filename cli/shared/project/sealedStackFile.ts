@@ -1,3 +1,5 @@
+// Reads a stack file without Pulumi and without the stack's passphrase, as `kubeadm-ha validate` must. "Sealed" means that each secret
+// is replaced by a placeholder.
 import { stackTagsIn } from "../../../config/checks/tagProblems";
 import { Failure } from "../../../config/common/failure";
 import { isTree } from "../../../config/common/tree";
@@ -12,10 +14,10 @@ import type { Project } from "./project";
 import { readPulumiYaml } from "./pulumiYaml";
 
 /**
- * A stack file as Pulumi would pass it to the program, with the defaults of Pulumi.yaml, but with its secrets still encrypted.
+ * Returns a stack file as Pulumi would pass it to the program, with the defaults of Pulumi.yaml, but with its secrets sealed.
  *
  * @param file an absolute path.
- * @throws Failure if Pulumi could not read it.
+ * @throws Failure if Pulumi could not read the file.
  */
 export function sealedStackFile(
   project: Project,
@@ -55,13 +57,13 @@ export function sealedStackFile(
       },
       Object.fromEntries(texts),
     ),
-    // Each of the secret files is encrypted by itself, so their names are known. Of `pki`, the contents count, too.
+    // Each entry of `secretFiles` is encrypted by itself, so the names can still be checked. Checking `pki` needs the contents, too.
     unreadSecrets: secretKeys.filter((key) =>
       key === "pki" ? encryptedKeys.has(key) : isSecret(written.get(key)),
     ),
   };
 
-  /** Go writes the keys of a map in sorted order. */
+  /** Seals the secrets in a value, and notes its key in `encryptedKeys`. Maps get sorted keys, because Go writes them that way. */
   function asPassedToProgram(value: unknown, key: string): unknown {
     if (isSecret(value)) {
       encryptedKeys.add(key);
@@ -78,7 +80,7 @@ function isSecret(value: unknown): boolean {
   return isTree(value) && Object.keys(value).length === 1 && typeof value["secure"] === "string";
 }
 
-/** The project's own keys, without their prefix. */
+/** Returns the entries of `config` that belong to this project, without the prefix `PROJECT:`. */
 function projectEntriesOf(
   config: Project["config"],
   project: Project,
@@ -89,7 +91,7 @@ function projectEntriesOf(
   });
 }
 
-/** In Pulumi.yaml, keys below a key declare it, and its value is one of them. */
+/** In Pulumi.yaml, a setting is either a plain value or a declaration such as `{ type: string, default: x }`. */
 function defaultsOf({ config }: Project): Project["config"] {
   const values = Object.entries(config).map(
     ([key, declaration]) =>

@@ -1,3 +1,4 @@
+// `readStack` is where most commands begin. It gives them the validated settings, and reads Pulumi's state when they ask for it.
 import { existsSync } from "node:fs";
 
 import type { ClientAccess } from "../../../components/state/outputs";
@@ -34,9 +35,9 @@ export interface Stack {
   readonly sshPrivateKey: string | undefined;
   /** The registries' passwords in the stack file. A program that passes them as an argument has none here. */
   readonly registryPasswords: RegistryPasswords;
-  /** The text of the stack file. That of a program has no settings of the cluster. */
+  /** The text of the stack file. If a program passes the settings as arguments, the file does not have them. */
   readonly file: string;
-  /** What `pulumi stack export` prints. Its secrets are encrypted. */
+  /** Returns the output of `pulumi stack export`, in which secrets are encrypted. */
   exportState(): Promise<string>;
   /** The cluster's resources in the state, with decrypted secrets. @throws Failure if no run has registered any. */
   state(): Promise<ClusterState>;
@@ -44,7 +45,7 @@ export interface Stack {
   history(): Promise<string>;
   /** The administrator's kubeconfig. */
   kubeconfig(): Promise<string>;
-  /** How Prometheus logs in. There is none if the last run was without the setting `monitoring`. */
+  /** The credentials with which Prometheus logs in; `undefined` if the last run was without the setting `monitoring`. */
   monitoringAccess(): Promise<ClientAccess | undefined>;
 }
 
@@ -52,7 +53,7 @@ export interface Stack {
  * Reads and validates a stack. It contacts no host. The settings are those of the stack file, or those of the last run if a program
  * passes them as arguments.
  *
- * @param chosen for a command that has asked Pulumi already.
+ * @param chosen the result of `chooseStack`, if the command has called it already.
  * @throws Failure if Pulumi does not know the stack, or if the stack file is invalid.
  */
 export async function readStack(
@@ -75,13 +76,13 @@ export async function readStack(
   };
   const credentials = async (): Promise<Credentials> => {
     const pkiOutputs: Credentials = outputsOf(await state(), "kubeadm-ha:index:ClusterPki", "pki");
-    // A program's outputs may be those of another cluster.
+    // If a program passes the settings as arguments, the stack's outputs may belong to another cluster, so they are no fallback.
     if (
       pkiOutputs.kubeconfig !== undefined ||
       recordIn(settingsOutputsIn(await state()))?.args !== undefined
     )
       return pkiOutputs;
-    // Earlier releases have them only in the stack's outputs.
+    // Earlier releases have the credentials only in the stack's outputs.
     return JSON.parse(
       await runPulumi(["stack", "output", "--json", "--show-secrets", ...selected]),
     ) as Credentials;
@@ -109,12 +110,13 @@ interface Credentials {
   readonly monitoring?: ClientAccess;
 }
 
-/** The outputs of the component `Settings`. Earlier releases have none. */
+/** The outputs of the component `Settings`, which stores what the last run has used. Earlier releases have no such component. */
 interface SettingsOutputs {
   readonly settings?: string;
   readonly sshPrivateKey?: string;
 }
 
+/** Takes the settings from the stack file, or from the state if the last run got them as a program's arguments. */
 async function settingsOf(
   file: StackFile,
   state: () => Promise<ClusterState | undefined>,
@@ -155,7 +157,7 @@ function settingsOutputsIn(state: ClusterState | undefined): (kind: RecordKind) 
 
 function validated(file: StackFile): StackSettings | InvalidStackFile {
   try {
-    // No command uses these keys, and `status` must be able to say that a CA has expired.
+    // No command uses the keys in `pki`, and `status` must work when a CA has expired, so `pki` is not validated.
     return resolveSettings({ ...file, unreadSecrets: ["pki"] });
   } catch (error) {
     if (error instanceof InvalidStackFile) return error;

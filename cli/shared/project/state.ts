@@ -1,3 +1,4 @@
+// Picks the resources of one cluster out of the JSON that `pulumi stack export` prints, for the commands that read Pulumi's state.
 import { newerStateRefusal, type StoredResource } from "../../../components/state/format";
 import { isRemembered, stackState, type StackState } from "../../../components/state/state";
 import { clusterType, nameIn } from "../../../components/state/urns";
@@ -8,7 +9,7 @@ export interface StateResource {
   readonly urn: string;
   /** Such as `command:remote:Command`. */
   readonly type: string;
-  /** Its logical name, such as `cluster-cp1-prepare`. */
+  /** The logical name, such as `cluster-cp1-prepare`. */
   readonly name: string;
   readonly inputs: Readonly<Record<string, unknown>>;
   readonly outputs: Readonly<Record<string, unknown>>;
@@ -16,7 +17,7 @@ export interface StateResource {
 
 /** What Pulumi's state has of one cluster. */
 export interface ClusterState {
-  /** The component's name, with which the names of all its resources begin. */
+  /** The name of the cluster's component. The names of all its resources begin with this name. */
   readonly component: string;
   readonly resources: readonly StateResource[];
 }
@@ -33,9 +34,9 @@ interface ExportedResource extends Partial<Pick<StateResource, "inputs" | "outpu
 /**
  * Finds a cluster in what `pulumi stack export --show-secrets` prints.
  *
- * @param wanted the component's name. Default: the only one.
+ * @param wanted the component's name. Default: the only cluster.
  * @returns `undefined` if the state has no cluster.
- * @throws Failure if it has not the wanted one, or several to choose from, or a newer format.
+ * @throws Failure if the state lacks the wanted cluster, has several clusters to choose from, or has a newer format.
  */
 export function clusterIn(exported: string, wanted?: string): ClusterState | undefined {
   const { deployment } = JSON.parse(exported) as {
@@ -71,17 +72,17 @@ export function refuseNewerState(resources: readonly StoredResource[]): void {
   if (refusal !== undefined) throw new Failure(refusal);
 }
 
-/** What the runs so far have done to the cluster, as a plan sees it. */
+/** Returns what the runs so far have done to the cluster, in the form that the planner takes. */
 export function appliedIn({ component, resources }: ClusterState): StackState {
   const remembered = resources.filter(isRemembered);
   return stackState(component, new Map(remembered.map(({ name, outputs }) => [name, outputs])));
 }
 
-/** An object that has this key with this value is a secret. */
+/** Pulumi marks a secret in its state as an object that has this key with this value. */
 const signatureKey = "4dabf18193072939515e22adb298388d";
 const secretSignature = "1b47061264138c4ac30d75fd1eb44270";
 
-/** A value of an exported state with its secrets as plain values. */
+/** Replaces each secret in a value of an exported state by its plain value. */
 export function revealed(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(revealed);
   if (typeof value !== "object" || value === null) return value;

@@ -1,6 +1,6 @@
 /**
  * Asks the Kubernetes project for the newest release of a minor version, such as 37. `kubeadm upgrade plan` asks the same server.
- * KUBEADM_HA_RELEASES_URL names a copy of it.
+ * KUBEADM_HA_RELEASES_URL can name a mirror of that server.
  *
  * @returns `undefined` without a usable answer in time.
  */

@@ -1,46 +1,41 @@
+// Collects the user's secrets, so that redact.ts can remove them from logs. Unlike keys, passwords cannot be recognized by their looks.
 import type { Spec } from "../../../config/schema/spec";
 import type { Addon } from "../../../config/sources/addons";
 import type { ClusterState } from "../project/state";
 
-/** What `backupSettings` adds to the credentials. */
+/** The variables that `backupSettings` adds to the backups' credentials. They are not secret. */
 const publicSettings = /^(RESTIC_REPOSITORY|SNAPSHOTS_\w+|REPOSITORY_DAYS)$/;
 
 /**
- * The user's secrets that hosts have got: the backups' credentials, the registries' logins, the charts' secret values, and what may be secret in `secretFiles`. Unlike keys, they cannot be
- * recognized by their looks. They are taken from the state, which has them wherever the program got them from.
+ * Returns the secrets that hosts have received: the backups' credentials, the registries' logins, the charts' secret values, and what may
+ * be secret in `secretFiles`. They are read from the steps' inputs in Pulumi's state, which has them wherever the program got them from.
  */
 export function knownSecretsIn(
   { resources }: ClusterState,
   { kubernetes }: Spec,
 ): readonly string[] {
-  const secrets = resources
-    .filter(({ name }) => name.endsWith("-certificates"))
-    .flatMap(({ inputs: { stdin } }) => {
-      const parameters = parseAssignments(typeof stdin === "string" ? stdin : "");
-      const credentials = [...parseAssignments(parameters.get("BACKUP_SETTINGS") ?? "")];
-      const files = JSON.parse(parameters.get("FILES") ?? "{}") as Record<string, string>;
-      return [
-        ...credentials.flatMap(([name, value]) => (publicSettings.test(name) ? [] : [value])),
-        ...Object.entries(files).flatMap(([name, text]) =>
-          Object.hasOwn(kubernetes.files, name) ? [] : secretWordsIn(text),
-        ),
-      ];
-    });
-  const logins = resources
-    .filter(({ name }) => name.endsWith("-registries"))
-    .flatMap(({ inputs: { stdin } }) =>
-      registryLoginsIn(parseAssignments(typeof stdin === "string" ? stdin : "")),
-    );
-  const values = resources
-    .filter(({ name }) => /-(addons|apply-manifests)$/.test(name))
-    .flatMap(({ inputs: { stdin } }) =>
-      chartSecretsIn(parseAssignments(typeof stdin === "string" ? stdin : "")),
-    );
-  // A shorter text, such as `true`, is also part of much that is no secret.
-  return [...new Set([...secrets, ...logins, ...values])].filter((secret) => secret.length >= 6);
+  const parametersOfSteps = (resourceName: RegExp): ReadonlyMap<string, string>[] =>
+    resources
+      .filter(({ name }) => resourceName.test(name))
+      .map(({ inputs: { stdin } }) => parseAssignments(typeof stdin === "string" ? stdin : ""));
+  const backupAndFileSecrets = parametersOfSteps(/-certificates$/).flatMap((parameters) => {
+    const credentials = [...parseAssignments(parameters.get("BACKUP_SETTINGS") ?? "")];
+    const files = JSON.parse(parameters.get("FILES") ?? "{}") as Record<string, string>;
+    return [
+      ...credentials.flatMap(([name, value]) => (publicSettings.test(name) ? [] : [value])),
+      ...Object.entries(files).flatMap(([name, text]) =>
+        Object.hasOwn(kubernetes.files, name) ? [] : secretWordsIn(text),
+      ),
+    ];
+  });
+  const logins = parametersOfSteps(/-registries$/).flatMap(registryLoginsIn);
+  const chartSecrets = parametersOfSteps(/-(addons|apply-manifests)$/).flatMap(chartSecretsIn);
+  const secrets = new Set([...backupAndFileSecrets, ...logins, ...chartSecrets]);
+  // A shorter text, such as `true`, would also match much that is not secret.
+  return [...secrets].filter((secret) => secret.length >= 6);
 }
 
-/** The secret values of the charts in a step's parameters: each as it is, in base64, and its words, as a log has them of a longer text. */
+/** Returns the charts' secret values in each form that a log may show: whole, in base64, and as single words. */
 function chartSecretsIn(parameters: ReadonlyMap<string, string>): readonly string[] {
   const text = parameters.get("ADDONS") ?? parameters.get("CNI_CHART") ?? "[]";
   return [JSON.parse(text) as Addon | Addon[]]
@@ -49,7 +44,7 @@ function chartSecretsIn(parameters: ReadonlyMap<string, string>): readonly strin
     .flatMap((value) => [Buffer.from(value).toString("base64"), ...secretWordsIn(value)]);
 }
 
-/** The logins in the files of `configure-registries`: each as it is there, and its password. */
+/** Returns the logins in the files of the step `configure-registries`: `user:password` in base64, and the plain password. */
 function registryLoginsIn(parameters: ReadonlyMap<string, string>): readonly string[] {
   const decoded = (text = ""): string => Buffer.from(text, "base64").toString();
   const files = (parameters.get("FILES") ?? "").split("\n").map((line) => line.split(" ")[2]);
@@ -58,7 +53,7 @@ function registryLoginsIn(parameters: ReadonlyMap<string, string>): readonly str
     .flatMap(([, login = ""]) => [login, decoded(login).replace(/^[^:]*:/, "")]);
 }
 
-/** Reads what `assignments` has written. */
+/** Reads lines such as `NAME='value'`, which components/text/assignments.ts has written. */
 function parseAssignments(text: string): ReadonlyMap<string, string> {
   const matches = [...text.matchAll(/^(\w+)='([^']*(?:'\\''[^']*)*)'$/gm)];
   return new Map(
@@ -66,7 +61,7 @@ function parseAssignments(text: string): ReadonlyMap<string, string> {
   );
 }
 
-/** A file's whole text, and its words that are long or have letters and digits. Names of APIs, such as `v1beta1`, are none. */
+/** Returns a whole text, and those of its words that are long or mix letters and digits. API names with `.k8s.io/` do not count. */
 function secretWordsIn(text: string): readonly string[] {
   const words = text.split(/[\s"',:=]+/).filter((word) => !word.includes(".k8s.io/"));
   const isMixed = (word: string): boolean => /\d/.test(word) && /[a-z]/i.test(word);

@@ -1,12 +1,13 @@
-// The archive only gets what should have no secret. This is the second line of defense, for what programs and people put into logs.
+// Removes secrets from text that leaves the cluster, such as the archive of `kubeadm-ha support`. That archive only gets files that should
+// have no secret. This is the second line of defense, for what programs and people put into logs.
 
 const mark = "[redacted]";
 
-/** The ends of names whose values are secret. `tokenFile` and `secretName` are not among them. */
+/** The endings of names whose values are secret. `tokenFile` and `secretName` do not match. */
 const secretName = String.raw`(?:pass(?:word|wd|phrase)|_pass|secret|token|credentials?|auth|signature|\bsig|_sas|key-data|(?:api|access|account|application|private|certificate|secret|client)[-_]?key(?:_id)?)`;
 /** Text in quotes, which may themselves be escaped in a log's message. */
 const quoted = String.raw`\\"(?:(?!\\").)*\\"|"(?:\\.|[^"\\\n])*"|'[^'\n]*'`;
-/** What follows a name and is no secret: a switch, a file's path, nothing, or further settings. */
+/** Excludes values that are not secret: a boolean, a file's path, an empty string, or nested settings. */
 const harmless = String.raw`(?!["']?(?:(?:true|false|null)\b|\/(?:etc|run|var)\/)|[{[]|""|''|[|>][+-]?$)`;
 
 type Rule = readonly [pattern: RegExp, replacement: (found: string, ...groups: string[]) => string];
@@ -69,7 +70,7 @@ const rules: readonly Rule[] = [
   [/(?<!\\)[\w+/-]{32,}={0,2}/g, (found) => (looksRandom(found) ? mark : found)],
 ];
 
-/** Paths and names have the characters of base64, too, but few capitals, or no small letters. */
+/** Paths and names consist of base64's characters, too, but they have few capital letters, or no lowercase ones. */
 function looksRandom(text: string): boolean {
   const share = (pattern: RegExp): number => (text.match(pattern)?.length ?? 0) / text.length;
   const capitals = share(/[A-Z]/g);
@@ -77,7 +78,7 @@ function looksRandom(text: string): boolean {
   return share(/[a-z]/g) >= 0.1 && capitals >= (hasDigits ? 0.12 : 0.25);
 }
 
-/** A function that removes these secrets from a text, also in the usual encodings, and then all that looks like a secret. */
+/** Returns a function that removes these secrets from a text, also in the usual encodings, and then all that looks like a secret. */
 export function redactor(secrets: readonly string[]): (text: string) => string {
   const forms = secrets.flatMap((secret) => [
     secret,
@@ -88,9 +89,10 @@ export function redactor(secrets: readonly string[]): (text: string) => string {
   ]);
   // One secret may contain another.
   const known = [...new Set(forms)].sort((a, b) => b.length - a.length);
-  return (text) =>
-    rules.reduce(
-      (left, [pattern, replacement]) => left.replace(pattern, replacement),
-      known.reduce((left, secret) => left.replaceAll(secret, mark), text),
-    );
+  return (text) => {
+    let redacted = text;
+    for (const secret of known) redacted = redacted.replaceAll(secret, mark);
+    for (const [pattern, replacement] of rules) redacted = redacted.replace(pattern, replacement);
+    return redacted;
+  };
 }

@@ -1,3 +1,4 @@
+// SSH for commands such as `kubeadm-ha init` and `adopt`, which log in to hosts before a stack file exists.
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
@@ -11,9 +12,9 @@ import { runSsh, type SshResult } from "../hosts/sshClient";
 import { endingSignals } from "../terminal/signals";
 import { targetText } from "./target";
 
-/** How to get to the hosts. */
+/** The private key and the jump host with which ssh reaches the hosts. */
 export interface Access {
-  /** The private key; `undefined` for the SSH agent. */
+  /** The file with the private key; `undefined` for the SSH agent. */
   readonly keyFile: string | undefined;
   readonly bastion: SshLogin | undefined;
 }
@@ -23,7 +24,7 @@ const timeLimit = 120_000;
 
 /** SSH connections to hosts that are in no stack yet. */
 export class Connections {
-  /** For the known_hosts of each connection. It is deleted when this process ends. */
+  /** Holds a known_hosts file for each connection. The directory is deleted when this process ends. */
   private readonly folder = mkdtempSync(path.join(tmpdir(), "kubeadm-ha-"));
   private files = 0;
 
@@ -57,7 +58,7 @@ export class Connections {
    *
    * @param algorithms as in ssh's HostKeyAlgorithms.
    * @returns a line such as `ssh-ed25519 AAAA…`; `undefined` if the server has no such key.
-   * @throws Failure if it cannot be reached.
+   * @throws Failure if the server cannot be reached.
    */
   async scan(
     access: Access,

@@ -1,3 +1,4 @@
+// Asks a host about its system and its networks at the first login. Commands such as `kubeadm-ha init` propose settings from these facts.
 import { Netmask } from "netmask";
 
 import { shellQuote } from "../../../components/text/assignments";
@@ -9,9 +10,9 @@ export interface Facts {
   readonly hostname: string;
   /** What `uname -r` prints. */
   readonly kernel: string;
-  /** Its memory in MiB; 0 if the host does not say. */
+  /** The memory in MiB; 0 if the host does not say. */
   readonly memoryMib: number;
-  /** The number of its processor cores. */
+  /** The number of processor cores. */
   readonly cpus: number;
   /** Whether the kernel describes its types to BPF programs. */
   readonly hasBtf: boolean;
@@ -19,24 +20,24 @@ export interface Facts {
   readonly system: string;
   /** Whether the distribution's package `containerd` is installed. */
   readonly hasContainerd: boolean;
-  /** Its IPv4 addresses, each with its network and its interface. */
+  /** The host's IPv4 addresses, each with its network and its interface. */
   readonly addresses: readonly {
     readonly address: string;
     readonly network: Netmask;
     readonly device: string | undefined;
   }[];
-  /** Its IPv6 addresses that can be a node's, each with its interface. Those that do not expire come first. */
+  /** The IPv6 addresses that a node could use, each with its interface. Addresses that do not expire come first. */
   readonly ipv6Addresses: readonly {
     readonly address: string;
     readonly device: string | undefined;
   }[];
-  /** The address of it at which the SSH connection has arrived. */
+  /** The host's own address at which the SSH connection arrived. */
   readonly arrivedAt: string | undefined;
-  /** The address of it on the interface of its default route. */
+  /** The host's address on the interface of its default route. */
   readonly defaultAddress: string | undefined;
-  /** What it must still reach in a cluster: its routes, its name servers and the SSH client. */
+  /** The networks that the cluster's own must not hide: the host's routes, its name servers and the SSH client. */
   readonly networks: readonly Netmask[];
-  /** Whether a machine in its network already answers at the virtual IP. */
+  /** Whether a machine in the host's network already answers at the virtual IP. */
   readonly seesVirtualIp: boolean;
 }
 
@@ -101,7 +102,7 @@ export function parseFacts(printed: string, virtualIp: string | undefined): Fact
     ipv6Addresses: ipv6AddressesIn(linesOf("ipv6")),
     arrivedAt,
     defaultAddress: addresses.find((candidate) => candidate.device === device)?.address,
-    // VPNs replace the default route by two halves.
+    // VPNs replace the default route by two halves, which would overlap with every network, so very large networks are left out.
     networks: [...addresses.map(({ network }) => network), ...mustReach].filter(
       ({ bitmask }) => bitmask >= 8,
     ),
@@ -122,7 +123,7 @@ function ipv6AddressesIn(lines: readonly (readonly string[])[]): Facts["ipv6Addr
     });
 }
 
-/** An address or a network; nothing for any other word. */
+/** Parses an IPv4 address or network into a list of one element. Any other word gives an empty list. */
 export function networkIn(word: string): Netmask[] {
   const [, address] = /^([\d.]+)(\/([12]?\d|3[0-2]))?$/.exec(word) ?? [];
   return ipv4.safeParse(address).success ? [new Netmask(word)] : [];

@@ -1,3 +1,4 @@
+// Fetches the SSH host keys that a new stack file will pin, compares them with the user's known_hosts, and asks about new ones.
 import { execFile } from "node:child_process";
 import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
@@ -21,16 +22,16 @@ const ed25519 = "ssh-ed25519";
 /** A line of a known_hosts file that is about a server. */
 interface KnownHostsEntry {
   readonly file: string;
-  /** The server's name there. */
+  /** The server's name in that file. */
   readonly name: string;
   readonly isRevoked: boolean;
   readonly type: string;
-  /** With its type in front. */
+  /** The key with its type in front, such as `ssh-ed25519 AAAA…`. */
   readonly key: string;
 }
 
 /**
- * Gets the servers' host keys and shows their fingerprints. The user decides on those that known_hosts does not have.
+ * Gets the servers' host keys and shows their fingerprints. The user decides whether to trust the keys that known_hosts does not have.
  *
  * @returns the keys in the order of the servers.
  * @throws Failure if a server cannot be reached, a key contradicts known_hosts, or the user does not trust it.
@@ -62,6 +63,7 @@ export async function trustedKeys(
   return scanned.map(({ key }) => key);
 }
 
+/** Fetches a server's ed25519 key. `knownIn` is the known_hosts file that has the same key, if there is one. */
 async function checkedKey(
   server: Server,
   scan: (algorithms: string) => Promise<string | undefined>,
@@ -85,7 +87,7 @@ async function checkedKey(
   const differing = known.find(({ type }) => type === ed25519) ?? known[0];
   if (matching !== undefined || differing === undefined)
     return { server, key, knownIn: matching?.file };
-  // A key of another type can show that this is another machine. It does not vouch for the ed25519 key.
+  // known_hosts has only other keys. One of another type can reveal that this is another machine, but cannot vouch for the ed25519 key.
   const algorithms =
     differing.type === "ssh-rsa" ? "rsa-sha2-512,rsa-sha2-256,ssh-rsa" : differing.type;
   const presented = differing.type === ed25519 ? key : await scan(algorithms);
@@ -98,7 +100,7 @@ async function checkedKey(
   );
 }
 
-/** `ssh-keygen` finds the lines: they may be hashed, or have patterns. */
+/** Leaves the search to `ssh-keygen`, because the names in known_hosts may be hashed, or be patterns. */
 async function entriesOf({
   host,
   port,
@@ -121,14 +123,14 @@ async function entriesOf({
 function linesAbout(name: string, file: string): Promise<string> {
   return new Promise((resolve, reject) => {
     execFile("ssh-keygen", ["-F", name, "-f", file], (error, stdout, stderr) => {
-      // 1 means that there is no such line.
+      // The exit code 1 means that there is no such line.
       if (error === null || error.code === 1) resolve(stdout);
       else reject(new Failure(`ssh-keygen cannot read ${file}: ${stderr.trim() || error.message}`));
     });
   });
 }
 
-/** As `ssh-keygen -l` prints it. */
+/** Returns a key's fingerprint as `ssh-keygen -l` prints it. */
 function fingerprint(key: string): string {
   const digest = createHash("sha256").update(Buffer.from(key.split(" ")[1] ?? "", "base64"));
   return `SHA256:${digest.digest("base64").replace(/=+$/, "")}`;

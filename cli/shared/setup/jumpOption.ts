@@ -1,13 +1,18 @@
+// Finds the jump host in the user's options of ssh, so that a new stack file can name it. Pulumi can only use a single jump host.
 import { targetIn, type Target } from "./target";
 import { wordsOf } from "./words";
 
-/** The options with which ssh gets to a host through another one. */
+/** The options with which ssh gets to a host through another host. */
 interface Proxy {
   readonly proxyJump?: string | undefined;
   readonly proxyCommand?: string | undefined;
 }
 
-/** The jump host that the options name; the name of the option if it is anything but one jump host. */
+/**
+ * Returns the jump host that the options name: `jump` for both `ProxyJump jump` and `ProxyCommand ssh -W %h:%p jump`.
+ *
+ * @returns the option's name if the option is anything but a single jump host; `undefined` if neither option is set.
+ */
 export function jumpIn({ proxyJump, proxyCommand }: Proxy): Target | string | undefined {
   // `ssh -G` puts an address into brackets.
   if (proxyJump !== undefined) return targetIn(proxyJump.replace(/[[\]]/g, "")) ?? "ProxyJump";
@@ -22,14 +27,14 @@ export function jumpIn({ proxyJump, proxyCommand }: Proxy): Target | string | un
   return { host: target.host, user, port: port || undefined };
 }
 
-/** {@link jumpIn} for arguments of ssh, such as `-J jump` or `-o ProxyCommand="…"`. */
+/** Works like {@link jumpIn} on arguments of ssh, such as `-J jump` or `-o ProxyCommand="…"`. */
 export function jumpInArguments(text: string): Target | string | undefined {
   const { options } = sshOptionsOf(wordsOf(text) ?? []);
   const proxyJump = options.get("J") ?? options.get("proxyjump");
   return jumpIn({ proxyJump, proxyCommand: options.get("proxycommand") });
 }
 
-/** The options that have a value, by their letter or, after `-o`, by their name in lowercase. */
+/** Parses ssh's arguments, and keeps the options that have a value. `-p 22` gets the key `p`, and `-o Port=22` the key `port`. */
 function sshOptionsOf(args: readonly string[]): {
   readonly options: ReadonlyMap<string, string>;
   readonly operands: readonly string[];

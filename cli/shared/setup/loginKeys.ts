@@ -1,3 +1,4 @@
+// Chooses the private keys that commands such as `kubeadm-ha init` try at the first login. Only keys that Pulumi can use later count.
 import { homedir } from "node:os";
 
 import { z } from "zod";
@@ -17,10 +18,10 @@ const addToAgent = (file: string): string =>
   `run \`${process.platform === "win32" ? "Start-Service ssh-agent" : 'eval "$(ssh-agent)"'}\` unless an agent is running, and \`ssh-add ${shellPath(file)}\``;
 
 /**
- * The keys to try, in this order: the one that the user has chosen, or else the files that Pulumi can use, and the agent.
+ * Returns the key that the user has chosen. Without a choice, returns the key files that Pulumi can use, and then the agent.
  *
- * @param files those that ssh or the imported file name.
- * @throws Failure if there is none.
+ * @param files the key files that ssh's configuration or an imported file names.
+ * @throws Failure if there is no usable key.
  */
 export function loginKeys(files: readonly string[], overrides: Overrides): LoginKey[] {
   const hasAgent = mayHaveSshAgent();
@@ -53,7 +54,7 @@ function passphraseFailure(file: string, then = ""): Failure {
   return new Failure(`${file} has a passphrase, which Pulumi cannot ask for`, fix);
 }
 
-/** A key in a message. */
+/** Names a key in a message. */
 export function keyText(key: LoginKey): string {
   return key ?? "the SSH agent";
 }
@@ -63,7 +64,7 @@ function keyFileFault(file: string): string | undefined {
   return text === undefined ? "missing or unreadable" : privateKeyFault(text);
 }
 
-/** The shell has expanded `~`. With it the stack file also works in another home. */
+/** Puts back the `~` that the shell has expanded, so that the stack file also works in another user's home directory. */
 function withTilde(file: string): string {
   const home = `${homedir()}/`;
   const isInHome = !/^[^/~]/.test(file) && absolutePath(file).startsWith(home);

@@ -1,15 +1,17 @@
+// Writes the logins that have worked into the settings of a new stack file: what most hosts share goes into the top-level `ssh`, and
+// each host's `ssh` keeps only what differs.
 import { merge } from "../../../components/text/merge";
 import { isTree, valueAt, type Tree } from "../../../config/common/tree";
 import type { SshLogin } from "../../../config/sources/logins";
 import type { Access } from "./connections";
 
-/** The section `ssh` with the user and the port that most hosts have. */
+/** Returns the section `ssh` with the user and the port that most hosts have. */
 export function commonLogin(logins: readonly SshLogin[]): Tree {
   const port = commonest(logins.map((login) => login.port));
   return { user: commonest(logins.map(({ user }) => user)), ...(port !== 22 && { port }) };
 }
 
-/** Settings with the key and the jump host that have worked, and with only what is special in each host's `ssh`. */
+/** Adds the key and the jump host that have worked to the settings, and removes the defaults from each host's `ssh`. */
 export function withAccess(settings: Tree, { keyFile, bastion }: Access): Tree {
   const ssh = {
     privateKeyFile: keyFile ?? null,
@@ -19,14 +21,14 @@ export function withAccess(settings: Tree, { keyFile, bastion }: Access): Tree {
   return withShortLogins(merge(settings, { ssh }));
 }
 
-/** Hosts often differ in the port only; then none is more common than 22. */
+/** Returns the most frequent value. If every host has a different port, the result is ssh's default, 22. */
 function commonest<T extends string | number>(values: readonly T[]): T | 22 | undefined {
   const count = (value: T): number => values.filter((other) => other === value).length;
   const [first] = [...new Set(values)].sort((a, b) => count(b) - count(a));
   return typeof first === "number" && values.length > 1 && count(first) === 1 ? 22 : first;
 }
 
-/** Removes from each host's `ssh` what it has by default. That is only known after the user's changes. */
+/** Removes the values that equal the defaults from each host's `ssh`. The defaults are only final once the user's changes are applied. */
 function withShortLogins(settings: Tree): Tree {
   const defaults = {
     user: valueAt(settings, "ssh.user"),

@@ -1,3 +1,4 @@
+// Creates a Pulumi stack for commands such as `kubeadm-ha init`. `planStack` asks all questions first, and only `createStack` writes.
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
 import path from "node:path";
@@ -14,7 +15,7 @@ import { parseYaml } from "./usersFile";
 
 /** The Pulumi stack that is going to be created. */
 export interface NewStack {
-  /** As Pulumi's commands take it, perhaps with an organization in front. */
+  /** The name as Pulumi's commands take it, perhaps with an organization in front. */
   readonly reference: string;
   readonly name: string;
   readonly fileName: string;
@@ -28,7 +29,7 @@ export interface NewStack {
 }
 
 /**
- * Settles the stack's name, its backend and its passphrase. It changes nothing.
+ * Settles the stack's name, its backend and its passphrase, without changing anything.
  *
  * @throws Failure if the name is in use, or Pulumi does not work.
  */
@@ -71,8 +72,8 @@ export async function planStack(
 }
 
 /**
- * Creates and selects the stack, and writes its file. The project must exist. The file gets its settings last and at once, so another run
- * can go on after a failure.
+ * Creates and selects the stack, and writes its file. The project must exist. The settings are written last and in one go, so the user
+ * can run the command again after a failure.
  */
 export async function createStack(
   stack: NewStack,
@@ -85,7 +86,7 @@ export async function createStack(
   if (passphrase !== undefined) process.env["PULUMI_CONFIG_PASSPHRASE"] = passphrase;
   const creation = ["init", reference, `--secrets-provider=${secretsProvider}`];
   await runPulumi(["stack", ...(stack.exists ? ["select", reference] : creation)]);
-  // Pulumi has written how secrets are encrypted. It would drop the comments of a file that was there before.
+  // Pulumi has written into the file how secrets are encrypted. Our text is added only now, because Pulumi would drop its comments.
   const encryption = existsSync(fileName) ? readFileSync(fileName, "utf8") : "";
   const isEmpty = /^(\{\})?$/.test(encryption.trim());
   const heading =
@@ -100,7 +101,7 @@ function hasPassphrase(): boolean {
   return text !== undefined || Boolean(file);
 }
 
-/** `pulumi whoami` cannot tell: without a login, any command that needs a backend may begin one with Pulumi Cloud. */
+/** Looks at Pulumi's files and variables. Without a login, even `pulumi whoami` may start a login to Pulumi Cloud. */
 function isLoggedIn(): boolean {
   const { env } = process;
   const home =
@@ -118,7 +119,7 @@ async function agreeOnLocalState(questions: Questions): Promise<void> {
   });
 }
 
-/** The number of resources of each stack. Other folders' projects of the same name have their stacks here, too. */
+/** Returns the number of resources in each stack. Projects of the same name in other directories have their stacks in this list, too. */
 async function resourceCountsOf({ name }: Project): Promise<ReadonlyMap<string, number>> {
   const listed = await runPulumi(["stack", "ls", "--all", "--project", name, "--json"]);
   const stacks = JSON.parse(listed) as readonly { name: string; resourceCount?: number }[];
@@ -135,7 +136,7 @@ async function localResourceCountsOf(project: Project): Promise<ReadonlyMap<stri
   }
 }
 
-/** The list has names with and without an organization and a project. @returns `undefined` if there is no such stack. */
+/** Compares only the last part of the names, since some have an organization and a project. @returns `undefined` for an unknown stack. */
 function resourceCountOf(
   reference: string,
   stacks: ReadonlyMap<string, number>,

@@ -1,3 +1,4 @@
+// The command-line options that the commands for setting up a stack share, such as `kubeadm-ha init` and `adopt`.
 import { Option, type Command } from "commander";
 
 import { Overrides } from "./overrides";
@@ -18,7 +19,7 @@ export interface SetupOptions extends LoginOptions {
   readonly yes?: boolean;
 }
 
-/** The name of a new stack. */
+/** The name that is proposed for a new stack. */
 export const proposedStack = "prod";
 
 /** Adds the options for the login. */
@@ -49,7 +50,7 @@ export function repeated(value: string, earlier: readonly string[] = []): string
   return [...earlier, value];
 }
 
-/** The settings that the options stand for. @throws Failure */
+/** Collects the settings that the options stand for. @throws Failure if a setting cannot be read or is not allowed. */
 export function overridesOf({ settings, set, sshKey, sshAgent }: Partial<SetupOptions>): Overrides {
   const overrides = new Overrides(settings, set);
   if (sshKey !== undefined) overrides.set("ssh", { privateKeyFile: sshKey, agent: false });

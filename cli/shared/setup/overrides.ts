@@ -1,3 +1,4 @@
+// Reads `--settings FILE` and `--set PATH=VALUE`, with which the user changes the stack file that a command such as `init` will write.
 import type { z } from "zod";
 
 import { merge } from "../../../components/text/merge";
@@ -8,19 +9,19 @@ import { settingOf } from "../../../config/sources/stackText";
 import { droppedTags, quoteAdvice } from "../../../config/sources/yamlTags";
 import { parseYaml, readUsersFile } from "./usersFile";
 
-/** Keys and indexes that lead to a setting. */
+/** The keys and indexes that lead to a setting: `workers[0].zone` is `["workers", 0, "zone"]`. */
 type Path = readonly (string | number)[];
 
 const hostLists = ["controlPlanes", "workers", "loadBalancer.hosts", "etcd.hosts"];
 
-/** The settings that the user has chosen. They go over what the command proposes, the later over the earlier. */
+/** The settings that the user has chosen. They override what the command proposes, and a later one overrides an earlier one. */
 export class Overrides {
   private readonly entries: (readonly [Path, unknown])[] = [];
 
   /**
-   * @param files those of `--settings`.
-   * @param assignments those of `--set`.
-   * @throws Failure if one cannot be read, or has hosts or secrets.
+   * @param files the values of `--settings`.
+   * @param assignments the values of `--set`.
+   * @throws Failure if a value cannot be read, or sets a list of hosts or a secret.
    */
   constructor(files: readonly string[] = [], assignments: readonly string[] = []) {
     for (const file of files) {
@@ -47,7 +48,7 @@ export class Overrides {
     }
   }
 
-  /** Adds a setting. `null` removes one. @param path keys with dots between them. */
+  /** Adds a setting, or removes it if the value is `null`. @param path keys with dots between them. */
   set(path: string, value: unknown): void {
     this.entries.push([path.split("."), value]);
   }
@@ -58,9 +59,9 @@ export class Overrides {
   }
 
   /**
-   * A setting on which the next steps depend; `undefined` if the user has not chosen it.
+   * Returns a setting that the command needs before it has all settings; `undefined` if the user has not chosen it.
    *
-   * @throws Failure if it is invalid.
+   * @throws Failure if the value is invalid.
    */
   get<T>(path: string, schema: z.ZodType<T>): T | undefined {
     const value = this.valueAt(path);
@@ -73,19 +74,19 @@ export class Overrides {
     throw new Failure(lines.join("\n"));
   }
 
-  /** @throws Failure if a path leads through something that the settings do not have. */
+  /** Applies the user's choices to the proposed settings. @throws Failure if a path leads through something that they do not have. */
   applyTo(settings: Tree): Tree {
     return applyEntries(settings, this.entries);
   }
 
   private valueAt(path: string): unknown {
-    // The lists of hosts do not exist yet.
+    // Paths with an index are skipped, because the lists of hosts do not exist yet.
     const plain = this.entries.filter(([keys]) => keys.every((key) => typeof key === "string"));
     return valueAt(applyEntries({}, plain), path) ?? undefined;
   }
 }
 
-/** The registries of two files. A mirror's file has an entry of its own, which must not take the place of the user's. */
+/** Joins the `registries` of two files by host. A mirror's file has an entry of its own, which must not replace the user's list. */
 function joinRegistries(earlier: unknown, later: unknown): unknown {
   if (!Array.isArray(earlier) || !Array.isArray(later)) return later;
   const all = [earlier, later].flat() as unknown[];
@@ -99,6 +100,7 @@ function applyEntries(settings: Tree, entries: readonly (readonly [Path, unknown
   );
 }
 
+/** Returns a copy of `old` with the value at this path. @param place the path that leads to `old`, for messages. */
 function withValue(old: unknown, [key, ...rest]: Path, value: unknown, place: string): unknown {
   if (key === undefined) return isTree(old) && isTree(value) ? merge(old, value) : value;
   if (typeof key === "number") {
@@ -123,7 +125,7 @@ function withValue(old: unknown, [key, ...rest]: Path, value: unknown, place: st
   return { ...section, [key]: withValue(section[key], rest, value, below) };
 }
 
-/** Paths are those of `pulumi config set --path`: `a.b[0]["c.d"]`. */
+/** Paths are written as for `pulumi config set --path`: `a.b[0]["c.d"]`. */
 function parseAssignment(text: string): readonly [Path, unknown] {
   const [, path, value] = /^([\w-]+(?:\.[\w/-]+|\[\d+\]|\["[^"]+"\])*)=([^]+)$/.exec(text) ?? [];
   if (path === undefined || value === undefined) {

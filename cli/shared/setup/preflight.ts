@@ -1,3 +1,4 @@
+// Checks the hosts of a stack file that is not written yet, so that the user learns now what would stop the first `pulumi up`.
 import { preflightProgram } from "../../../components/programs/bundle";
 import { stepInput, withSudo } from "../../../components/programs/stepCommand";
 import { warningsIn } from "../../../components/programs/warnings";
@@ -15,15 +16,15 @@ import { loginOf } from "../../../config/sources/logins";
 import { forAll } from "../hosts/pool";
 import { cannotConnect, type Access, type Connections } from "./connections";
 
-/** What the preflights have said. Each text names its host. */
+/** What the preflight checks have found. Each text names its host. */
 export interface Findings {
-  /** `pulumi up` would stop at these. */
+  /** The problems at which `pulumi up` would stop. */
   readonly problems: readonly string[];
   readonly warnings: readonly string[];
 }
 
 /**
- * Runs the preflights of the first `pulumi up`, which change nothing.
+ * Runs the preflight checks of the first `pulumi up` on all hosts. The checks change nothing.
  *
  * @throws Failure if a host cannot be reached.
  */
@@ -42,10 +43,10 @@ export async function preflight(
     const entry = hostsOf(settings.spec).find((candidate) => candidate.name === name) ?? host;
     const roleParameters = preflightParameters(role, specOfHost(settings.spec, entry));
     const parameters = {
-      // A new cluster has no id yet, so a host of any cluster is one of another.
       HOST_NAME: name,
       ADDRESS: address,
       ROLE: role,
+      // A new cluster has no id yet. With "new", a host that is in any cluster counts as a host of another cluster.
       CLUSTER_ID: adopt?.clusterId ?? "new",
       ...roleParameters,
       SUSPECTED: roleParameters.SUSPECTED + suspected,
@@ -65,6 +66,7 @@ export async function preflight(
   const firstResults = await forAll(hostEntriesOf(settings.spec), ({ host, role }) =>
     check({ ...host, role }, ""),
   );
+  // Some conflicts only show when the hosts' answers are compared. The hosts that may have one are checked a second time.
   const conflicts = suspectedConflicts(firstResults);
   const results = await forAll(firstResults, async (result) => {
     const suspected = conflicts.get(result.name);

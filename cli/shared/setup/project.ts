@@ -1,3 +1,4 @@
+// Finds the Pulumi project to which a command such as `kubeadm-ha init` adds a stack, or writes the files of a new project.
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 
@@ -7,7 +8,7 @@ import { projectAt } from "../project/project";
 import { readPulumiYaml } from "../project/pulumiYaml";
 import { packageFolder } from "../terminal/packageFolder";
 
-/** The name is part of the identity of all resources. With the same one, a stack can move between a clone and a project. */
+/** The project's name is part of every resource's URN. With one name for all, a stack can move between a Git clone and a new project. */
 const projectName = "kubeadm-ha";
 
 const programText = `// The cluster that Pulumi.<stack>.yaml describes.
@@ -30,19 +31,19 @@ const gitignoreText = `node_modules/
 /monitoring/
 `;
 
-/** The Pulumi project in the current folder. */
+/** The Pulumi project in the current directory. */
 export interface Project {
   readonly name: string;
-  /** Whether its Pulumi.yaml says where the state is. */
+  /** Whether Pulumi.yaml says where the state is. */
   readonly hasBackend: boolean;
-  /** Whether its program is known to take the cluster from the stack file. */
+  /** Whether the program is known to take the cluster from the stack file. */
   readonly readsStackFile: boolean;
-  /** The files that it still needs: text by name. */
+  /** The texts of the files that the project still needs, by file name. */
   readonly missing: ReadonlyMap<string, string>;
 }
 
 /**
- * The project in the current folder, or a new one.
+ * Returns the project in the current directory, or describes a new project. Nothing is written yet.
  *
  * @throws Failure if a file of the user is in the way.
  */
@@ -56,7 +57,7 @@ export function findProject(): Project {
   if (existsSync(main) && readFileSync(main, "utf8") !== programText) {
     throw new Failure(`there is another ${main} here`, "run this command in an empty directory");
   }
-  // Pulumi.yaml is the last: a folder that has it counts as a complete project.
+  // Pulumi.yaml is written last, because a directory that has it counts as a complete project.
   const files = [
     [main, programText],
     [".gitignore", gitignoreText],
@@ -87,17 +88,17 @@ function existingProject(): Project {
   return { name, hasBackend, readsStackFile: readsStackFile === true, missing: new Map() };
 }
 
-/** Writes the files that a project needs. One that has appeared meanwhile is an error. */
+/** Writes the files that a project needs. A file that has appeared meanwhile is an error, and is not overwritten. */
 export function writeProject({ missing }: Project): void {
   for (const [file, text] of missing) writeFileSync(file, text, { flag: "wx" });
 }
 
-/** The folder of the manual, relative to the project. */
+/** Returns the directory of the manual, relative to the project. */
 export function docsFolder(): string {
   return path.join(installedPackage() ?? "node_modules/kubeadm-ha", "docs");
 }
 
-/** A package that a program in the current folder loads, relative to that folder; `undefined` if it is not installed. */
+/** Returns the relative path from which a program in the current directory loads a package; `undefined` if it is not installed. */
 export function installedPackage(name = "kubeadm-ha"): string | undefined {
   // `require.resolve` would also search NODE_PATH, which pnpm sets for this command, but not for Pulumi.
   for (let directory = process.cwd(); ; directory = path.dirname(directory)) {

@@ -1,12 +1,12 @@
+// The interactive questions of commands such as `kubeadm-ha init`. Every question can also be answered by a command-line option.
 import type * as clack from "@clack/prompts";
 import type { z } from "zod";
 
 import { Failure } from "../../../config/common/failure";
 
-/** What all questions have. */
 interface Question<T> {
   readonly message: string;
-  /** How to answer it on the command line. */
+  /** How to answer the question on the command line. */
   readonly flag: string;
   /** What `--yes` answers. */
   readonly proposal?: T;
@@ -21,13 +21,13 @@ export function checkOf(schema: z.ZodType): Check {
 }
 
 /**
- * Asks in a terminal. Without one a question never waits: it returns its proposal, or `undefined`, and {@link requireAnswers} names the
- * flags of all such questions at once.
+ * Asks questions in a terminal. Without a terminal, a question never waits: it returns its proposal or `undefined`, and
+ * {@link requireAnswers} later names the flags of all unanswered questions at once.
  */
 export class Questions {
   private readonly open: string[] = [];
 
-  /** @param acceptsProposals questions with a proposal are not asked. */
+  /** @param acceptsProposals is set by `--yes`: questions with a proposal are then not asked. */
   constructor(
     private readonly acceptsProposals: boolean,
     private readonly hasTerminal = process.stdin.isTTY && process.stdout.isTTY,
@@ -49,7 +49,7 @@ export class Questions {
     );
   }
 
-  /** Asks for one of several values. @param labels what is shown for each. */
+  /** Asks for one of several values. @param labels the text that is shown for each value. */
   select(
     question: Question<string>,
     labels: Readonly<Record<string, string>>,
@@ -98,7 +98,7 @@ export class Questions {
   }
 }
 
-/** The library is an ES module, and most runs do not need it. */
+/** Loads the library only when a question is asked: it is an ES module, which an older Node.js cannot load here. */
 async function loadPrompts(): Promise<typeof clack> {
   try {
     return await import("@clack/prompts");

@@ -1,3 +1,4 @@
+// The last lines that a command such as `kubeadm-ha init` prints after it has written a new stack.
 import { say } from "../terminal/print";
 import type { NewStack } from "./newStack";
 import { installedPackage, type Project } from "./project";
@@ -20,12 +21,12 @@ export function showResult(project: Project, stack: NewStack, purpose: string): 
   say(`To ${purpose}, ${installationAdvice()}run \`pulumi up\`.`);
 }
 
-/** What must be installed first, as the beginning of a sentence's second part; empty if nothing is missing. */
+/** Returns the words "install …, and ", which go before "run `pulumi up`"; empty if no package is missing. */
 function installationAdvice(): string {
   if (installedPackage() === undefined) {
     return "install kubeadm-ha in this directory (`npm install PATH-OR-URL`), and ";
   }
-  // Pulumi looks for its SDK in the program's folder. Only npm puts a peer dependency there.
+  // Pulumi looks for its SDK in the program's directory. Only npm puts a peer dependency there.
   return installedPackage("@pulumi/pulumi") === undefined
     ? "add Pulumi's SDK to this project (`pnpm add @pulumi/pulumi`, or the same with your package manager), and "
     : "";

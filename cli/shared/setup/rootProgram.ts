@@ -1,3 +1,4 @@
+// Runs one of our scripts (a step) as root on a host that is in no stack yet, and so has nothing of kubeadm-ha installed.
 import { isBegun, ownOutput } from "../../../components/programs/ownOutput";
 import { stepCall } from "../../../components/programs/stepCommand";
 import type { Step, Values } from "../../../components/steps/steps";
@@ -5,16 +6,16 @@ import { Failure } from "../../../config/common/failure";
 import type { SshResult } from "../hosts/sshClient";
 import { stepFailure } from "../hosts/stepFailure";
 
-/** A host that is in no stack yet. */
+/** A login to such a host. */
 export interface Shell {
   /** The host's name in messages. */
   readonly name: string;
   readonly user: string;
-  /** Runs a script as that user. */
+  /** Runs a script as the login user. */
   readonly run: (script: string) => Promise<SshResult>;
 }
 
-/** Runs a step that brings its own program, as root. @returns what it has printed. @throws Failure */
+/** Runs a step whose program travels with its input, and returns its output. @throws Failure if sudo or the step fails. */
 export async function runAsRoot<S extends Step>(
   shell: Shell,
   step: S,
@@ -22,7 +23,7 @@ export async function runAsRoot<S extends Step>(
 ): Promise<string> {
   const { name, user } = shell;
   const { command, input } = stepCall(shell, step, values);
-  // The login user's bash reads the first line, and root's the rest.
+  // The login user's bash reads the first line, and root's bash reads the rest.
   const result = await shell.run(`exec ${command}\n${input}`);
   if (!isBegun(result.stdout)) {
     throw new Failure(`user ${user} cannot use sudo without a password: ${result.stderr.trim()}`, {

@@ -1,3 +1,4 @@
+// Adds encrypted secrets to the text of a stack file. Pulumi only does the encryption, so the file keeps its comments and its layout.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
@@ -10,14 +11,14 @@ import { documentValue, parseYamlValue } from "../../../config/common/yamlDocume
 import { settingOf } from "../../../config/sources/stackText";
 import { runPulumi } from "../project/pulumi";
 
-/** Entries of a stack's secrets, such as `pki`: by the secret's name, and then by their own. */
+/** Secrets that have entries, such as `pki`: by the secret's name, and then by the entry's name. */
 export type Secrets = Readonly<Record<string, Readonly<Record<string, string>>>>;
 
-/** The same, with secrets that are one text, such as `sshPrivateKey`. */
+/** Like {@link Secrets}, but a secret may also be a single text, such as `sshPrivateKey`. */
 type SecretValues = Readonly<Record<string, string | Secrets[string]>>;
 
 /**
- * The text of a stack file with further secrets, which Pulumi has encrypted. The stack must exist. No file of the project changes.
+ * Returns the text of a stack file with these secrets added. The stack must exist. No file of the project changes.
  *
  * @throws Failure
  */
@@ -71,7 +72,7 @@ export async function withSecrets(
   return text.includes("\r\n") ? edited.replace(/\r?\n/g, "\r\n") : edited;
 }
 
-/** The library would write `{ a: , b: 1 }` as `{ a:, b: 1 }`, in which Pulumi reads the key `a:`. */
+/** The YAML library would write `{ a: , b: 1 }` as `{ a:, b: 1 }`, in which Pulumi reads the key `a:`. */
 function spellOutNulls(document: Document): void {
   visit(document, {
     Map(_, { flow, items }) {
@@ -101,7 +102,7 @@ function setEncrypted(document: Document, keys: readonly string[], { secure }: T
   document.setIn([...keys, "secure"], secure);
 }
 
-/** Pulumi gets a file of its own. It would change the layout of the stack file, and leave some of the secrets there after a failure. */
+/** Lets Pulumi encrypt into a temporary file. In the stack file, Pulumi would change the layout, and could fail with half the secrets set. */
 async function encryptWithPulumi(
   encryption: Tree,
   stack: string,

@@ -1,3 +1,4 @@
+// Looks a host up in the user's configuration of ssh, such as ~/.ssh/config, when a new stack file is written.
 import { Failure } from "../../../config/common/failure";
 import { hostOrAddress, linuxUser } from "../../../config/schema/values";
 import { runSsh } from "../hosts/sshClient";
@@ -12,9 +13,9 @@ export interface Server {
   /** The private keys that ssh would try. They need not exist. */
   readonly keyFiles: readonly string[];
   readonly knownHostsFiles: readonly string[];
-  /** Its name in those files, if that is not its address. */
+  /** The server's name in the known_hosts files, if that is not its address. */
   readonly hostKeyAlias: string | undefined;
-  /** The jump host; a text if ssh gets there in a way that Pulumi cannot follow. */
+  /** The jump host; or the name of an option, such as `ProxyCommand`, if ssh gets there in a way that Pulumi cannot follow. */
   readonly jump: Target | string | undefined;
 }
 

@@ -1,3 +1,4 @@
+// Renders the commented stack file that commands such as `kubeadm-ha init` write.
 import { Document, isMap, isScalar } from "yaml";
 
 import type { Tree } from "../../../config/common/tree";
@@ -6,7 +7,7 @@ import { parseStackText } from "../../../config/sources/stackText";
 import type { NewStack } from "./newStack";
 import type { Secrets } from "./secrets";
 
-/** What stands above a setting, by its path. */
+/** The comment above each setting, by the setting's path. */
 type Comments = Readonly<Record<string, string>>;
 
 const usualComments: Comments = {
@@ -41,8 +42,8 @@ const usualComments: Comments = {
 /**
  * The text of a new stack file, with comments.
  *
- * @param docs the folder of kubeadm-ha's manual, relative to the project.
- * @param extraComments further or other ones, by path.
+ * @param docs the directory of kubeadm-ha's manual, relative to the project.
+ * @param extraComments are added to the usual comments, or replace them.
  */
 export function stackText(settings: Tree, docs: string, extraComments: Comments = {}): string {
   const comments = { ...usualComments, ...extraComments };
@@ -68,7 +69,7 @@ export function stackText(settings: Tree, docs: string, extraComments: Comments 
   );
 }
 
-/** A stack file that is not written yet, as `pulumi up` will get it. */
+/** Parses a stack file that is not written yet as `pulumi up` will get it, so that it can be validated first. */
 export function plannedStackFile(
   text: string,
   { fileName, name }: Pick<NewStack, "fileName" | "name">,

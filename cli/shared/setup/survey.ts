@@ -1,3 +1,5 @@
+// The first contact with the hosts of a new stack, for commands such as `kubeadm-ha init`. The survey resolves each host with ssh's
+// configuration, logs in to the jump host, fetches the host keys, finds a private key that works, and reads each host's facts.
 import { Failure } from "../../../config/common/failure";
 import { ssh } from "../../../config/schema/ssh";
 import { linuxUser, localPath, machineAddress, port } from "../../../config/schema/values";
@@ -26,7 +28,7 @@ export interface Survey {
   readonly access: Access;
 }
 
-/** What all steps of a setup work with. */
+/** What every stage of setting up a stack works with. */
 export interface Context {
   readonly connections: Connections;
   readonly questions: Questions;
@@ -83,7 +85,7 @@ async function resolveAll(
   return resolved;
 }
 
-/** @param jumpAccess how to get through the jump host. */
+/** @param jumpAccess the jump host, and the key that it has accepted. */
 async function logIn(
   resolved: readonly ResolvedHost[],
   jumpAccess: Access,
@@ -118,7 +120,7 @@ async function logIn(
   return withProgress("logging in", readFacts());
 }
 
-/** The stack's settings come before ssh's configuration. */
+/** The user's settings take precedence over ssh's configuration. */
 async function resolve(target: Target, overrides: Overrides): Promise<Server> {
   const server = await resolveTarget({
     host: target.host,
@@ -139,7 +141,7 @@ function requireDistinct(servers: readonly Server[]): void {
   if (twice !== undefined) throw new Failure(`${twice} is named twice`, "name each host once");
 }
 
-/** A stack has one jump host for all hosts. @param jumps each host with its own. */
+/** A stack has one jump host for all hosts. @param jumps each host with the jump host that was found for it. */
 async function jumpServerOf(
   named: Target | undefined,
   jumps: readonly (readonly [Server, Server["jump"]])[],
@@ -156,7 +158,8 @@ async function jumpServerOf(
       fix,
     );
   });
-  const [target, ...others] = new Map(targets.map((one) => [targetText(one), one])).values();
+  const distinctTargets = new Map(targets.map((jump) => [targetText(jump), jump]));
+  const [target, ...others] = distinctTargets.values();
   if (target === undefined) return undefined;
   if (others.length > 0) {
     const all = [target, ...others].map(targetText).join(", ");
@@ -165,7 +168,7 @@ async function jumpServerOf(
   return withKnownHosts(await resolveTarget(target), overrides);
 }
 
-/** Only after a login there can the other hosts be asked for their keys. */
+/** Logs in to the jump host. Only then can the other hosts be asked for their host keys. */
 async function enterJumpHost(
   server: Server,
   keys: readonly LoginKey[],
@@ -178,7 +181,7 @@ async function enterJumpHost(
   return { keyFile: await acceptedKey(bastion, undefined, keys, connections), bastion };
 }
 
-/** The first key with which the login succeeds. A jump host need not offer a shell after it. */
+/** Returns the first key that the server does not refuse. A jump host need not offer a shell after the login. */
 async function acceptedKey(
   login: SshLogin,
   bastion: SshLogin | undefined,
@@ -212,7 +215,7 @@ function refusal(login: SshLogin, keys: readonly LoginKey[], { stderr }: SshResu
 function factsOf(login: SshLogin, result: SshResult, virtualIp: string | undefined): Facts {
   const facts = parseFacts(result.stdout, virtualIp);
   if (facts.addresses.length > 0) return facts;
-  // Images of clouds answer root with the name of the right user.
+  // Cloud images answer a login as root with the name of the right user, so the message quotes the answer.
   const answer = facts.hostname === "" ? `${result.stdout}${result.stderr}` : result.stderr;
   throw new Failure(
     `${targetText(login)}: the host names no IPv4 address${answer.trim() && `; it says: ${answer.trim()}`}`,

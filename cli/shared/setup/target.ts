@@ -1,3 +1,4 @@
+// The hosts that a user names on the command line or in an imported file, before anything has logged in to them.
 import { Failure } from "../../../config/common/failure";
 import type { Role } from "../../../config/facts/topology";
 
@@ -12,15 +13,15 @@ export interface Target {
 export interface WantedHost {
   readonly target: Target;
   readonly name?: string | undefined;
-  /** The cluster address. */
+  /** The cluster address: the address at which the other hosts reach this host. */
   readonly address?: string | undefined;
   /** The network interface that has the cluster address, if `address` is not given. */
   readonly device?: string | undefined;
   readonly keyFile?: string | undefined;
-  /** The jump host; the name of an option of ssh if that has anything else. */
+  /** The jump host; or the name of an option of ssh, such as `ProxyCommand`, that Pulumi cannot follow. */
   readonly jump?: Target | string | undefined;
   readonly role: Role;
-  /** Whether a control plane runs the users' pods. */
+  /** Whether a control plane node also runs the users' pods. */
   readonly schedulable?: boolean;
 }
 
@@ -42,7 +43,7 @@ export function parseTarget(text: string): Target {
   throw new Failure(`${JSON.stringify(text)} is not a host`, fix);
 }
 
-/** A server in a message. */
+/** Names a server in a message, as `[USER@]HOST[:PORT]`. */
 export function targetText({ host, user, port = 22 }: Target): string {
   return `${user === undefined ? "" : `${user}@`}${host}${port === 22 ? "" : `:${port}`}`;
 }

@@ -1,10 +1,11 @@
+// Reads the files that a user passes to the commands for setting up a stack, such as `--settings FILE` or an Ansible inventory.
 import { parseAllDocuments } from "yaml";
 
 import { Failure } from "../../../config/common/failure";
 import { documentValue } from "../../../config/common/yamlDocument";
 import { readLocalFile, whyUnreadable } from "../../../config/sources/readLocalFile";
 
-/** The text of a file that an option names. @throws Failure */
+/** Returns a file's text, with Unix line endings. @throws Failure if the file cannot be read. */
 export function readUsersFile(file: string): string {
   const text = readLocalFile(file);
   if (text === undefined) throw new Failure(whyUnreadable(file) ?? `cannot read the file ${file}`);
@@ -14,7 +15,7 @@ export function readUsersFile(file: string): string {
 /**
  * The values of a YAML text's documents, without the empty ones. Tags such as Ansible's `!vault` are ignored.
  *
- * @param source its name in messages. They do not quote the text, which may contain passwords.
+ * @param source the text's name in messages. Messages do not quote the text, which may contain passwords.
  * @throws Failure
  */
 export function parseYamlDocuments(text: string, source: string): unknown[] {

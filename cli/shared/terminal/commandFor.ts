@@ -1,3 +1,4 @@
+// Builds the command lines that messages suggest to the user.
 import { shellQuote } from "../../../components/text/assignments";
 
 /** The options with which the user has chosen a cluster. */
@@ -7,12 +8,12 @@ export interface StackChoice {
   readonly cluster?: string | undefined;
 }
 
-/** A command line that the user can copy into a shell. */
+/** Joins words into a command line that the user can copy into a shell. */
 export function shellLine(words: readonly string[]): string {
   return words.map((word) => (/^[\w./-]+$/.test(word) ? word : shellQuote(word))).join(" ");
 }
 
-/** The line of another command of `kubeadm-ha` for the same cluster. */
+/** Returns another command of `kubeadm-ha` for the same cluster, such as `kubeadm-ha status --stack prod`. */
 export function commandFor(
   { stack, configFile, cluster }: StackChoice,
   ...words: readonly string[]

@@ -1,3 +1,4 @@
+// Helpers around the library commander, which give all commands of `kubeadm-ha` the same kind of help and the same basic options.
 import { Command, Help as Layout } from "commander";
 
 /** An example in a command's help. */
@@ -5,17 +6,17 @@ export type Example = readonly [commandLine: string, whatItDoes: string];
 
 /** What a command's help says. */
 export interface Help {
-  /** Its line in the list of all commands. */
+  /** The command's line in the list of all commands. */
   readonly summary: string;
-  /** The text above its options. Default: the summary. */
+  /** The text above the options. Default: the summary. */
   readonly description?: string;
-  /** Each command line without the program's name. */
+  /** The command lines are written without `kubeadm-ha` in front. */
   readonly examples: readonly Example[];
-  /** What its exit statuses mean, unless there are only 0 and 1. */
+  /** What the exit codes mean, unless there are only 0 and 1. */
   readonly exitStatus?: string;
 }
 
-/** A command with its help. */
+/** Creates a command with its help. */
 export function documentedCommand(name: string, help: Help): Command {
   const { summary, description = summary, examples, exitStatus } = help;
   const lines = examples.map(([line, what]) => `  # ${what}\n  kubeadm-ha ${line}`);
@@ -27,7 +28,7 @@ export function documentedCommand(name: string, help: Help): Command {
     .addHelpText("after", `\nExamples:\n${lines.join("\n")}${exits}`);
 }
 
-/** A command with its help, and with the options that choose a cluster, which `readStack` takes. */
+/** Creates a command with its help, and with the options that choose a cluster, which `readStack` takes. */
 export function stackCommand(name: string, help: Help): Command {
   return documentedCommand(name, help)
     .option("-s, --stack <name>", "the Pulumi stack (default: the selected one)")

@@ -21,7 +21,7 @@ export interface YesOption {
 
 /** What a command asks. */
 export interface Confirmation extends YesOption {
-  /** The stack's settings, or words for a cluster that has no stack. */
+  /** The stack's settings, or a description of a cluster that has no stack. */
   readonly cluster: NamedSpec | string;
   readonly question: string;
   /** What the command does if nobody can answer, as in a pipeline. */

@@ -1,4 +1,4 @@
-/** Milliseconds for people: `95 min`, `4 h` or `3 d`. */
+/** Formats milliseconds for people: `95 min`, `4 h` or `3 d`. */
 export function duration(milliseconds: number): string {
   const minutes = Math.round(milliseconds / 60_000);
   if (minutes < 120) return `${minutes} min`;

@@ -3,7 +3,7 @@ import path from "node:path";
 
 const root = path.join(__dirname, "..", "..", "..");
 
-/** The folder with kubeadm-ha's package.json and docs/: a clone, or the installed package, whose code is in dist/. */
+/** The directory with kubeadm-ha's package.json and docs/. In the installed package, the code is one level deeper, in dist/. */
 export const packageFolder: string = existsSync(path.join(root, "docs"))
   ? root
   : path.dirname(root);

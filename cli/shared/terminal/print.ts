@@ -1,4 +1,4 @@
-// What commands print may quote the cluster, a host or a hook, so no control character passes these functions.
+// The functions with which commands print. The text may quote the cluster, a host or a hook, so control characters are filtered out.
 import { printable } from "../../../components/text/printable";
 
 /** Programs that expect a terminal end their lines with a carriage return. */

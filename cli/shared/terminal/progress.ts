@@ -1,11 +1,11 @@
 import { note } from "./print";
 
-/** How often work that goes on is reported, in milliseconds. */
+/** The milliseconds between two reports. */
 const interval = 15_000;
 
 /**
- * Says on standard error what is going on while some work takes long, so standard output stays what programs read. Work that ends
- * within a second is not mentioned.
+ * Awaits `work`, and meanwhile reports on standard error that it is still running, so standard output stays what programs read. Work that
+ * ends within a second is not mentioned.
  *
  * @param what such as "cp1: creating a snapshot", or a function that says how far the work is.
  */

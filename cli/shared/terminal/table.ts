@@ -1,13 +1,13 @@
 type Rows = readonly (readonly string[])[];
 
-/** Rows as a text with aligned columns. */
+/** Formats rows as a text with aligned columns, for the terminal. */
 export function table(rows: Rows): string {
   return aligned(rows, "")
     .map((line) => `${line}\n`)
     .join("");
 }
 
-/** Rows as indented lines with aligned columns. */
+/** Formats rows as indented lines with aligned columns. */
 export function indentedTable(rows: Rows): string[] {
   return aligned(rows, "  ");
 }

@@ -1,3 +1,5 @@
+// A node's turn is the time in which the node is out of service: its applications are checked, its pods are moved, some work is done, and
+// the applications must recover. Commands such as `kubeadm-ha maintenance` begin and end turns through this file.
 import { warningsIn } from "../../../components/programs/warnings";
 import {
   hasBegun,
@@ -12,7 +14,7 @@ import { onFirst } from "../hosts/firstHost";
 import type { StackHosts } from "../hosts/stackHosts";
 import type { TurnPreview, TurnQuestion } from "./preview";
 
-/** Takes the nodes of a stack out of service and back for a command, with the same steps as a run. */
+/** Takes the nodes of a stack out of service and back, with the same steps as `pulumi up`. */
 export class NodeTurns {
   /** @param caller the command, such as `kubeadm-ha maintenance`. */
   constructor(
@@ -24,7 +26,7 @@ export class NodeTurns {
   ) {}
 
   /**
-   * Judges the applications of a node, and moves its pods.
+   * Checks that the node's applications can do without the node, and moves its pods.
    *
    * @returns whether {@link end} has anything to wait for.
    * @throws Failure
@@ -49,12 +51,12 @@ export class NodeTurns {
     });
   }
 
-  /** Asks what turns would do, and changes nothing. @throws Failure */
+  /** Asks what turns would do to the applications, and changes nothing. @throws Failure */
   preview(question: TurnQuestion): Promise<TurnPreview> {
     return previewTurns(this.spec, this.hosts, question, this.rules);
   }
 
-  /** The nodes whose turn an earlier call of this command has begun and not ended. @throws Failure */
+  /** Returns the nodes whose turn an earlier call of this command has begun and not ended. @throws Failure */
   async unfinished(): Promise<string[]> {
     const { unfinished } = await this.preview({ turns: [] });
     return unfinished.flatMap(({ node, by }) => (by === this.caller ? node : []));
@@ -64,7 +66,10 @@ export class NodeTurns {
     return { NODE, KIND, CALLER: this.caller, ...rulesParameter(this.rules) };
   }
 
-  /** The node itself comes last. A step that has refused would refuse on every control plane. */
+  /**
+   * Runs a step on the first control plane node that can be reached, and tries the turn's own node last. A step that refuses is not tried
+   * elsewhere, because it would refuse there, too.
+   */
   private async onControlPlane<S extends Step>(
     step: S,
     values: Values<S> & { NODE: string },
@@ -79,7 +84,7 @@ export class NodeTurns {
   }
 }
 
-/** Asks the first control plane that answers what turns would do. @throws Failure */
+/** Asks the first control plane node that answers what turns would do. @throws Failure */
 export async function previewTurns(
   { controlPlanes }: Spec,
   hosts: Pick<StackHosts, "run">,

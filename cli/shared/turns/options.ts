@@ -1,3 +1,4 @@
+// The command-line options of commands that take nodes out of service one after the other, such as `kubeadm-ha maintenance`.
 import { Option, type Command } from "commander";
 
 import type { TurnRules } from "../../../components/render/turns/rules";
@@ -52,7 +53,7 @@ function parseApplications(text: string, earlier: readonly string[] = []): strin
   });
 }
 
-/** The rules with what the command line adds to them. */
+/** Adds `--may-interrupt` and `--emergency` to the stack file's rules for taking a node out of service. */
 export function withOverrides(rules: TurnRules, options: TurnOptions): TurnRules {
   const names = [...(rules.mayInterrupt ?? []), ...(options.mayInterrupt ?? [])];
   return {

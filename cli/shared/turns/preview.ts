@@ -1,4 +1,5 @@
-// What the running cluster says about turns that have not begun. Commands print these types as JSON, so their fields must keep their meaning.
+// A node's turn is the time in which the node is out of service, as for a drain. A preview says beforehand what turns would do to the
+// running applications. This file has the preview's types and its text. Commands print the types as JSON, so the fields must stay.
 import type { Rollout } from "../../../components/plan/rollout";
 import type { KubeletLimits } from "../../../components/plan/updateEffects";
 import { formatList } from "../../../components/plan/words";
@@ -8,7 +9,7 @@ import { printableLine } from "../../../components/text/printable";
 
 /** What the step `preview-turns` is asked. */
 export interface TurnQuestion extends Partial<Pick<Rollout, "leaving" | "lost" | "joining">> {
-  /** Each is judged by itself, against the cluster as it is now. */
+  /** Each turn is checked by itself, against the cluster as it is now. */
   readonly turns: readonly {
     readonly nodes: readonly string[];
     readonly kind: TurnKind;
@@ -38,11 +39,11 @@ export interface AffectedApplication {
   readonly kind: string;
   readonly effect: keyof typeof effects;
   readonly why?: string;
-  /** What helps if it blocks or waits, unless that is another Ready pod or `mayInterrupt`. */
+  /** What helps if the application blocks or waits. It is missing if the usual fix applies: another Ready pod, or `mayInterrupt`. */
   readonly fix?: string;
-  /** The names of its pods that are disturbed. */
+  /** The names of the application's pods that are disturbed. */
   readonly pods: readonly string[];
-  /** Its PodDisruptionBudgets that allow no eviction now. The drain waits for them. */
+  /** The application's PodDisruptionBudgets that allow no eviction now. The drain waits for them. */
   readonly budgets: readonly string[];
 }
 
@@ -65,7 +66,7 @@ export interface TurnPreview {
   readonly unfinished: readonly { readonly node: string; readonly by: string }[];
 }
 
-/** Whether a run would stop. */
+/** Whether an application or a volume would stop `pulumi up`. */
 export function isBlocked({ turns, volumes }: TurnPreview): boolean {
   const all = [...turns.flatMap(({ applications }) => applications), ...volumes];
   return all.some(({ effect }) => effect === "blocks");
@@ -86,9 +87,9 @@ const headings: Readonly<Record<TurnKind, string>> = {
 };
 
 /**
- * A preview in words. The lines that belong to the one before are indented.
+ * Returns a preview as lines of text. A line that belongs to the line before is indented.
  *
- * @param howToAccept says how to accept the interruption of these applications.
+ * @param howToAccept says how the user can accept the interruption of these applications.
  */
 export function previewLines(
   preview: TurnPreview,
@@ -123,17 +124,17 @@ export function previewLines(
         `the claim ${claim} ${effect === "blocks" ? "blocks" : "loses its data"}: its volume ${volume} is only on ${formatList(nodes)}`,
     ),
     ...[...fixes].map((fix) => `fix: ${fix}`),
-    ...(blockersWithoutFix.length === 0
-      ? []
-      : [
-          `fix: give each application that blocks a Ready pod on another node, or a node that takes its pods; or accept the interruption: ${howToAccept([...new Set(blockersWithoutFix)])}`,
-        ]),
-    ...(blockingClaims.length === 0
-      ? []
-      : [
-          `fix: put the node back into the stack file, and run \`pulumi up\`, which creates any new nodes. Then run ${formatList([...emptyCommands])}, and remove the node again. Or give the data up: set kubernetes.rollout.mayLoseVolumes: [${blockingClaims.join(", ")}]`,
-        ]),
   ];
+  if (blockersWithoutFix.length > 0) {
+    lines.push(
+      `fix: give each application that blocks a Ready pod on another node, or a node that takes its pods; or accept the interruption: ${howToAccept([...new Set(blockersWithoutFix)])}`,
+    );
+  }
+  if (blockingClaims.length > 0) {
+    lines.push(
+      `fix: put the node back into the stack file, and run \`pulumi up\`, which creates any new nodes. Then run ${formatList([...emptyCommands])}, and remove the node again. Or give the data up: set kubernetes.rollout.mayLoseVolumes: [${blockingClaims.join(", ")}]`,
+    );
+  }
   return lines.map(printableLine);
 }
 
@@ -147,7 +148,7 @@ export function applicationLine(affected: AffectedApplication): string {
   return `  the ${kind} ${application} ${effects[effect]}${why === undefined ? "" : `: ${why}`}${budgetNote}`;
 }
 
-/** The way on for a command with `TurnOptions`. */
+/** Says how to accept an interruption on the command line, for commands that have `TurnOptions`. */
 export function withMayInterrupt(names: readonly string[]): string {
   const list = names.join(",");
   // An owner's name is percent-encoded, but may still have characters on which shells act.
