@@ -28,5 +28,5 @@ export function controlPlanesOf({ spec, patient }: Context): readonly HostSpec[]
   const isPatient = ({ name }: HostSpec): number => Number(name === patient.name);
   return spec.controlPlanes
     .filter(({ name, maintenance }) => !maintenance && patient.applied.applied(`${name}-join`))
-    .toSorted((one, other) => isPatient(one) - isPatient(other));
+    .toSorted((a, b) => isPatient(a) - isPatient(b));
 }

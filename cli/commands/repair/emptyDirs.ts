@@ -22,8 +22,8 @@ export async function lostEmptyDirs(
     hosts.run(name, "read-object", { API_PATH }, AbortSignal.timeout(15_000));
   const answer = await onFirst(controlPlanesOf(context), read).catch(ignoreFailure);
   const pods = answer?.printed ? (JSON.parse(answer.printed) as PodList).items : [];
-  const staying = new Set(
+  const survivingUids = new Set(
     pods.flatMap(({ metadata }) => (metadata.deletionTimestamp === undefined ? metadata.uid : [])),
   );
-  return [...emptyDirs].flatMap(([uid, pod]) => (staying.has(uid) ? [] : [pod])).sort();
+  return [...emptyDirs].flatMap(([uid, pod]) => (survivingUids.has(uid) ? [] : [pod])).sort();
 }

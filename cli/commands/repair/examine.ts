@@ -13,27 +13,30 @@ import { observePart } from "../status/observe";
 import type { Context } from "./context";
 
 /** In seconds: how long a host's parts may take to start after a repair, another step may keep the host, and an etcd member may take to answer. */
-const limits = { start: 180, busy: 600, member: 20 };
+const limitsInSeconds = { start: 180, busy: 600, member: 20 };
 
 /** The first look. It waits for a step that is changing the host, such as that of a repair whose caller was killed. */
 export async function examine(context: Context): Promise<Diagnosis> {
-  const deadline = Date.now() + limits.busy * 1000;
-  const lookWhenQuiet = async (): Promise<Diagnosis> => {
+  const deadline = Date.now() + limitsInSeconds.busy * 1000;
+  const diagnoseWhenIdle = async (): Promise<Diagnosis> => {
     for (;;) {
-      const diagnosis = await look(context, "");
+      const diagnosis = await diagnoseHost(context, "");
       if (diagnosis.findings[0]?.code !== "busy" || Date.now() > deadline) return diagnosis;
       await pause(3000);
     }
   };
-  return show(context, await withProgress(`examining ${context.patient.name}`, lookWhenQuiet()));
+  return showDiagnosis(
+    context,
+    await withProgress(`examining ${context.patient.name}`, diagnoseWhenIdle()),
+  );
 }
 
 /** The look after some actions, which gives the host's parts time to start. */
 export async function examineAgain(context: Context): Promise<Diagnosis> {
-  const looking = look(context, String(limits.start));
-  const diagnosis = await withProgress(`waiting for ${context.patient.name}`, looking);
+  const diagnosing = diagnoseHost(context, String(limitsInSeconds.start));
+  const diagnosis = await withProgress(`waiting for ${context.patient.name}`, diagnosing);
   // The marker of an unfinished repair is now that of this one.
-  return show(context, { ...diagnosis, unfinished: undefined });
+  return showDiagnosis(context, { ...diagnosis, unfinished: undefined });
 }
 
 /** Compares the host with its baselines. @returns `undefined` if the host's scripts do not work. */
@@ -56,7 +59,7 @@ export async function findDifferences(context: Context): Promise<HostAnswer | un
   return answer;
 }
 
-async function look(context: Context, waitSeconds: string): Promise<Diagnosis> {
+async function diagnoseHost(context: Context, waitSeconds: string): Promise<Diagnosis> {
   const { hosts, patient } = context;
   const lostVoters = await askForLostVoters(context);
   // A lost voter does not recover by waiting.
@@ -72,13 +75,13 @@ async function askForLostVoters({ spec, hosts, patient }: Context): Promise<read
   const inService = etcdMembersOf(spec).filter(({ maintenance }) => !maintenance);
   const asked = patient.members.filter(({ name }) => inService.some((host) => host.name === name));
   const answers = await inPool(asked, async (member) => {
-    const facts = await observePart(hosts, member, "etcd", limits.member * 1000);
+    const facts = await observePart(hosts, member, "etcd", limitsInSeconds.member * 1000);
     return [member.name, facts] as const;
   });
   return lostVotersOf(patient.members, new Map(answers));
 }
 
-function show({ patient, report, say }: Context, diagnosis: Diagnosis): Diagnosis {
+function showDiagnosis({ patient, report, say }: Context, diagnosis: Diagnosis): Diagnosis {
   for (const finding of diagnosis.findings) {
     report.findings.push(finding);
     say(findingLines(patient.name, finding).join("\n"));

@@ -77,11 +77,13 @@ function valuesFor({ name, values, applied }: Patient, action: Action): Partial<
 async function applyMetadata(context: Context): Promise<void> {
   const { hosts, patient } = context;
   await applyRemedies(context, "registration");
-  const last = patient.applied.applied("reconcile-members") ?? {};
-  const own = last.NODES?.split("\n").find((line) => line.startsWith(`${patient.name} `));
+  const lastReconciliation = patient.applied.applied("reconcile-members") ?? {};
+  const nodeLine = lastReconciliation.NODES?.split("\n").find((line) =>
+    line.startsWith(`${patient.name} `),
+  );
   // The run that has joined this node has not got so far, and the next one does.
-  if (own === undefined) return;
-  const values = { ...(last as Values<"reconcile-members">), NODES: `${own}\n` };
+  if (nodeLine === undefined) return;
+  const values = { ...(lastReconciliation as Values<"reconcile-members">), NODES: `${nodeLine}\n` };
   const run = ({ name }: HostSpec): Promise<string> =>
     hosts.run(name, "reconcile-members", { ...values, ONLY_METADATA: "yes" });
   await onFirst(controlPlanesOf(context), run);

@@ -23,7 +23,7 @@ export interface Plan {
 }
 
 /** The preparation pulls the images again. */
-const forDamage: Readonly<Record<string, readonly Action[]>> = {
+const actionsForDamage: Readonly<Record<string, readonly Action[]>> = {
   containerd: ["containerd", "step:prepare"],
   kubelet: ["checkpoints"],
   etcdctl: ["step:prepare"],
@@ -35,12 +35,12 @@ function restartOf(part: string): readonly string[] {
   return isLoadBalancer ? ["step:configure", `restart:${part}`] : [`restart:${part}`];
 }
 
-const forCause: Readonly<Record<CurableCode, (part: string) => readonly string[]>> = {
+const actionsForCause: Readonly<Record<CurableCode, (part: string) => readonly string[]>> = {
   down: restartOf,
   stopped: restartOf,
   // An external etcd comes from an archive, and not from a package.
   binary: (part) => [part === "etcd" ? "step:prepare" : "binaries", ...restartOf(part)],
-  damaged: (part) => forDamage[part] ?? [],
+  damaged: (part) => actionsForDamage[part] ?? [],
   credential: () => ["credential", "metadata"],
   certificate: () => ["certificates", "restart:etcd", ...staticPodRestarts],
   "lost-voter": () => ["etcd", "step:join"],
@@ -64,10 +64,10 @@ export function planRepair(
   { allSteps, putAside }: Demands,
 ): Plan {
   const wanted = findings.flatMap(({ code, part }) =>
-    isCurable(code) ? forCause[code](part) : [],
+    isCurable(code) ? actionsForCause[code](part) : [],
   );
-  const differences = [...(drift?.baselines ?? [])].flatMap(([baseline, own]) =>
-    own.map((difference) => ({ baseline, difference })),
+  const differences = [...(drift?.baselines ?? [])].flatMap(([baseline, ofBaseline]) =>
+    ofBaseline.map((difference) => ({ baseline, difference })),
   );
   for (const { baseline, difference } of differences) {
     if (isLeftToDiagnosis(difference)) continue;
@@ -78,11 +78,13 @@ export function planRepair(
     wanted.push("metadata");
   if (drift === undefined) wanted.push("step:prepare");
   if (allSteps) wanted.push(...actionNames.filter(stepOf), "metadata");
-  if (putAside !== undefined) wanted.push(...forced(patient, putAside));
+  if (putAside !== undefined) wanted.push(...forcedActionsFor(patient, putAside));
   if (unfinished !== undefined)
-    wanted.push(...unfinished.flatMap((remedy) => forDamage[remedy] ?? remedy), "metadata");
+    wanted.push(...unfinished.flatMap((remedy) => actionsForDamage[remedy] ?? remedy), "metadata");
 
-  const possible = actionNames.filter((action) => wanted.includes(action) && has(patient, action));
+  const possible = actionNames.filter(
+    (action) => wanted.includes(action) && appliesTo(patient, action),
+  );
   const isHeldBack = (step: string): boolean =>
     // Only a run checks that the control plane does not go back to an older minor version.
     differences.some(({ difference }) => isManualUpgrade(difference)) ||
@@ -100,16 +102,22 @@ function isLeftToDiagnosis({ kind, name, expected }: Difference): boolean {
   return kind === "credential" || (kind === "unit" && name === "kubelet" && expected === "active");
 }
 
-function forced(patient: Patient, part: NonNullable<Demands["putAside"]>): readonly string[] {
+function forcedActionsFor(
+  patient: Patient,
+  part: NonNullable<Demands["putAside"]>,
+): readonly string[] {
   if (part === "etcd" ? patient.values.MEMBERS === "" : !patient.isNode) {
     const what = part === "etcd" ? "etcd member" : part;
     throw new Failure(`has no ${what}; nothing was changed`, { host: patient.name });
   }
-  return [...(forDamage[part] ?? []), ...(part === "kubelet" ? forCause.credential(part) : [])];
+  return [
+    ...(actionsForDamage[part] ?? []),
+    ...(part === "kubelet" ? actionsForCause.credential(part) : []),
+  ];
 }
 
 /** Whether an action applies to this host. A node's `join` is never repeated, because it resets a node that is no member. */
-function has(patient: Patient, action: Action): boolean {
+function appliesTo(patient: Patient, action: Action): boolean {
   const step = stepOf(action);
   if (action === "step:join") return !patient.isNode && patient.callOf("join") !== undefined;
   if (step !== undefined) return patient.callOf(step) !== undefined;

@@ -78,9 +78,9 @@ async function nextPlan(context: Context, diagnosis: Diagnosis, demands: Demands
   const { findings } = diagnosis;
   const obstacle = obstacleIn(findings);
   if (obstacle !== undefined) throw await incurable(context, obstacle);
-  const whole = planRepair(patient, diagnosis, await findDifferences(context), demands);
+  const fullPlan = planRepair(patient, diagnosis, await findDifferences(context), demands);
   const isNew = (action: Action): boolean => report.actions.every(({ name }) => name !== action);
-  const plan = { ...whole, actions: whole.actions.filter(isNew) };
+  const plan = { ...fullPlan, actions: fullPlan.actions.filter(isNew) };
   refuseDuringRestore(context, plan);
   const noQuorum = findings.find(({ code }) => code === "no-quorum");
   if (noQuorum !== undefined && plan.actions.includes("etcd"))
@@ -103,8 +103,8 @@ async function showPlan(context: Context, plan: Plan, diagnosis: Diagnosis): Pro
   if (plan.leftToPulumi.length > 0)
     say(`These steps are left to \`pulumi up\`: ${plan.leftToPulumi.join(", ")}.`);
   if (plan.actions.length === 0) return;
-  const isNeededMember = patient.values.MEMBERS !== "" && patient.members.length <= 2;
-  if (plan.actions.includes("containerd") && isNeededMember)
+  const isNeededForQuorum = patient.values.MEMBERS !== "" && patient.members.length <= 2;
+  if (plan.actions.includes("containerd") && isNeededForQuorum)
     say("The API is unavailable meanwhile, because etcd has no member to spare.");
   const lost = await lostEmptyDirs(context, diagnosis);
   report.lostEmptyDirs = [...new Set([...report.lostEmptyDirs, ...lost])];

@@ -19,16 +19,16 @@ export async function runSmokeTest(context: Context): Promise<boolean> {
   const nodes = patient.applied.hosts.filter(
     ({ name, role, isMember }) => isMember && isKubernetesNode(role) && inService.includes(name),
   );
-  const last = (patient.applied.applied("verify") ?? planned) as Values<"probe">;
+  const lastParameters = (patient.applied.applied("verify") ?? planned) as Values<"probe">;
   try {
     return await requireProof(spec, hosts, say, {
       names: controlPlanesOf(context).map(({ name }) => name),
-      values: { ...last, NODE_NAMES: nodes.map(({ name }) => `${name}\n`).join("") },
+      values: { ...lastParameters, NODE_NAMES: nodes.map(({ name }) => `${name}\n`).join("") },
     });
   } catch (error) {
     const { problem, fix } = asFailure(error);
-    const status = `see with \`${commandFor(options, "status")}\` whether another host is down too`;
-    const advice = [status];
+    const statusAdvice = `see with \`${commandFor(options, "status")}\` whether another host is down too`;
+    const advice = [statusAdvice];
     if (fix !== undefined) advice.push(`otherwise ${fix}`);
     if (patient.isNode && !report.actions.some(({ name }) => name === "containerd")) {
       const forced = commandFor(options, "repair", patient.name, "--put-aside", "containerd");

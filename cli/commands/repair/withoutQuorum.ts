@@ -60,9 +60,9 @@ function restoreFrom(copies: readonly EtcdCopy[], now: Date): RestoreSection | n
   const [newest] = copies
     .filter(({ state }) => state === "intact")
     .toSorted(
-      (one, other) =>
-        Number(BigInt(other.revision) - BigInt(one.revision)) ||
-        Number(other.from === "member") - Number(one.from === "member"),
+      (a, b) =>
+        Number(BigInt(b.revision) - BigInt(a.revision)) ||
+        Number(b.from === "member") - Number(a.from === "member"),
     );
   if (newest?.from == null) return null;
   const minute = now.toISOString().slice(0, 16).replace("T", " ");
@@ -89,10 +89,12 @@ export function quorumFailure({ copies, restore }: WithoutQuorum, memberCount: n
   if (silent.length > 0) {
     // A stack file with hosts in maintenance is only valid if the other hosts are a quorum.
     const mayStayDown = memberCount - silent.length >= majorityOf(memberCount);
-    const wayOn = mayStayDown
+    const silentHostsFix = mayStayDown
       ? "Give each host that does not answer `maintenance: true`, or `gone: true` if it is lost."
       : "Start each host that does not answer, or give it `gone: true` if it is lost.";
-    advice.push(`the data of ${silent.join(", ")} are unknown, and may be newer. ${wayOn}`);
+    advice.push(
+      `the data of ${silent.join(", ")} are unknown, and may be newer. ${silentHostsFix}`,
+    );
   }
   if (restore === null) {
     advice.push(`no host has intact data, so restore a snapshot from the repository (${manual})`);

@@ -26,7 +26,7 @@ export interface CauseOptions extends StackChoice {
 }
 
 /** How long a host may take, in milliseconds. It asks several parts that do not answer, each for some seconds. */
-const limit = 30_000;
+const diagnosisTimeout = 30_000;
 
 /** After its manual fix, such a cause may have left damage. Without quorum, `kubeadm-ha repair` names the data to restore. */
 const repairFollows = /^(disk-|clock|second-manifest|no-quorum)/;
@@ -52,13 +52,13 @@ export async function causesIn(
     const { code } = finding;
     if (code === "no-quorum" && seen.cluster.etcd.some(isUp))
       return [{ host: host.name, ...finding, code: "cut-off", ...cutOffFromEtcd, command: null }];
-    const helps = isCurable(code) || repairFollows.test(code);
+    const repairHelps = isCurable(code) || repairFollows.test(code);
     return [
       {
         host: host.name,
         ...finding,
         fix: isCurable(code) ? null : manualFixes[code],
-        command: helps ? commandFor(options, "repair", host.name) : null,
+        command: repairHelps ? commandFor(options, "repair", host.name) : null,
       },
     ];
   });
@@ -81,14 +81,14 @@ function suspectsIn(seen: Seen, lostVoters: readonly LostVoter[]): readonly Main
     ...lostVoters.map(({ host }) => host),
     ...etcdAlarmsOf(answers).flatMap(({ alarm, host }) => (alarm === "CORRUPT" && host) || []),
   ]);
-  const isAway = (name: string): boolean => {
+  const isUnreachable = (name: string): boolean => {
     const answer = answers.get(name);
     return answer instanceof Failure && answer.isUnreachable;
   };
   const order = ["load-balancer", "etcd", "control-plane", "worker"];
   return maintainedHostsOf(spec)
-    .filter(({ name }) => names.has(name) && !isAway(name))
-    .toSorted((one, other) => order.indexOf(one.role) - order.indexOf(other.role));
+    .filter(({ name }) => names.has(name) && !isUnreachable(name))
+    .toSorted((a, b) => order.indexOf(a.role) - order.indexOf(b.role));
 }
 
 async function findingsOn(
@@ -99,9 +99,13 @@ async function findingsOn(
   const members = etcdMembersOf(spec);
   const MEMBERS = members.some((member) => member.name === name) ? hostLines(members) : "";
   const values = { ROLE: role, ADDRESS: address, MEMBERS };
-  const answer = await diagnose(hosts, name, values, AbortSignal.timeout(limit)).catch(asFailure);
+  const answer = await diagnose(hosts, name, values, AbortSignal.timeout(diagnosisTimeout)).catch(
+    asFailure,
+  );
   if (!(answer instanceof Failure)) return answer.findings;
   const [text = ""] = answer.problem.split("\n");
-  const isAway = answer.isUnreachable && answer.code !== "slow";
-  return [{ part: "host", code: isAway ? "unreachable" : "not-examined", text, error: null }];
+  const isUnreachable = answer.isUnreachable && answer.code !== "slow";
+  return [
+    { part: "host", code: isUnreachable ? "unreachable" : "not-examined", text, error: null },
+  ];
 }

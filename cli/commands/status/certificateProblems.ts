@@ -24,10 +24,10 @@ export function futureCertificates(seen: Seen): readonly string[] {
     const describe = (what: string, begins: number | undefined): readonly string[] => {
       if (begins === undefined || !isInFuture(begins, now)) return [];
       const problem = `${what} only becomes valid in ${duration(begins * 1000 - now.getTime())}`;
-      const cure = isControlPlane ? startRenewal(host) : repair(host);
+      const renewal = isControlPlane ? renewalAdvice(host) : repairAdvice(host);
       // Pulumi's machine has dated the certificates of an etcd host.
       const isEtcdHost = !isControlPlane && answers.has(host);
-      const fix = isEtcdHost ? undefined : `when the host's clock is right, ${cure}`;
+      const fix = isEtcdHost ? undefined : `when the host's clock is right, ${renewal}`;
       return [failureText(problem, fix, host)];
     };
     return [
@@ -56,7 +56,7 @@ function staleCertificates(seen: Seen): readonly string[] {
     (changing ? [] : staleComponents).map((component) =>
       failureText(
         `${component} still runs with an older certificate than the one on the disk`,
-        startRenewal(host),
+        renewalAdvice(host),
         host,
       ),
     ),
@@ -69,7 +69,7 @@ function expiringKubeletCertificates(seen: Seen): readonly string[] {
     const { begins, expires } = kubeletCertificate;
     const left = expires * 1000 - seen.now.getTime();
     if (left <= 0)
-      return failureText("the kubelet's client certificate has expired", repair(host), host);
+      return failureText("the kubelet's client certificate has expired", repairAdvice(host), host);
     if (left >= kubeletSoonOf((expires - begins) * 1000)) return [];
     return failureText(
       `the kubelet has not renewed its client certificate, which expires in ${duration(left)}`,
@@ -79,10 +79,10 @@ function expiringKubeletCertificates(seen: Seen): readonly string[] {
   });
 }
 
-function repair(host: string): string {
+function repairAdvice(host: string): string {
   return `run \`kubeadm-ha repair ${host}\``;
 }
 
-function startRenewal(host: string): string {
+function renewalAdvice(host: string): string {
   return `run \`kubeadm-ha ssh ${host} sudo systemctl start kubeadm-ha-renew-certificates\``;
 }

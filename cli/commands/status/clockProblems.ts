@@ -8,16 +8,16 @@ import { clockTolerance, dateTolerance } from "./limits";
 import type { Seen } from "./seen";
 
 /** The clock of the machine that runs this command. */
-const ownClock: ClockOffset = { least: 0, most: 0 };
+const localClock: ClockOffset = { least: 0, most: 0 };
 
 /** The texts of ClockWrong: clocks that differ, and the dates that a wrong clock has left. */
 export function clockProblems(seen: Seen): readonly string[] {
   const clocks = hostFactsOf(seen).flatMap(([host, { clockOffset }]) =>
     clockOffset === undefined ? [] : [{ host, clockOffset }],
   );
-  const common = medianOf(clocks.map(({ clockOffset }) => clockOffset));
+  const medianClock = medianOf(clocks.map(({ clockOffset }) => clockOffset));
   const texts = clocks.flatMap(({ host, clockOffset }) => {
-    const gap = gapBetween(clockOffset, common);
+    const gap = gapBetween(clockOffset, medianClock);
     if (Math.abs(gap) <= clockTolerance) return [];
     return failureText(
       `its clock is ${describeGap(gap)} the other hosts' clocks`,
@@ -25,25 +25,25 @@ export function clockProblems(seen: Seen): readonly string[] {
       host,
     );
   });
-  const commonGap = gapBetween(common, ownClock);
-  if (Math.abs(commonGap) > dateTolerance) {
+  const medianGap = gapBetween(medianClock, localClock);
+  if (Math.abs(medianGap) > dateTolerance) {
     texts.push(
       failureText(
-        `the hosts' clocks are ${describeGap(commonGap)} the clock of this machine`,
+        `the hosts' clocks are ${describeGap(medianGap)} the clock of this machine`,
         "synchronize the clocks that are wrong with `sudo timedatectl set-ntp true`, on this machine or on the hosts",
       ),
     );
   }
   // If this machine's clock may be behind, it cannot tell which dates are in the future.
-  if (commonGap > dateTolerance) return texts;
+  if (medianGap > dateTolerance) return texts;
   return [...texts, ...futureCertificates(seen), ...futureBackups(seen)];
 }
 
 /** The clock that most hosts agree with. This machine's clock breaks a tie. */
 function medianOf(clocks: readonly ClockOffset[]): ClockOffset {
-  const voters = clocks.length % 2 === 0 ? [...clocks, ownClock] : [...clocks];
+  const voters = clocks.length % 2 === 0 ? [...clocks, localClock] : [...clocks];
   voters.sort((a, b) => a.least + a.most - (b.least + b.most));
-  return voters[(voters.length - 1) / 2] ?? ownClock;
+  return voters[(voters.length - 1) / 2] ?? localClock;
 }
 
 /** By how many milliseconds a clock is certainly ahead of another; negative if it is behind. */

@@ -87,7 +87,7 @@ export function clusterOf(spec: Spec, answers: Answers): Cluster {
   const nodes = [...answers.keys()].map((name) => factsOf(answers, name).nodes).find(Boolean);
   const isSlow = (name: string, reading: keyof HostFacts): boolean =>
     factsOf(answers, name).slow?.includes(reading) === true;
-  const part = (
+  const partOf = (
     { name, maintenance }: { readonly name: string; readonly maintenance: boolean },
     works: boolean | undefined,
     isUnread: boolean,
@@ -103,7 +103,7 @@ export function clusterOf(spec: Spec, answers: Answers): Cluster {
     ["leader", "follower"].includes(factsOf(answers, name).etcd?.role ?? "");
   // A member that starts without a majority accepts connections and never answers, and so do the API servers. They are not slow, but down.
   const unreadMembers = members.filter(
-    (host) => part(host, false, isSlow(host.name, "etcd")).unread,
+    (host) => partOf(host, false, isSlow(host.name, "etcd")).unread,
   );
   const isEtcdLost =
     members.length > 0 &&
@@ -111,44 +111,47 @@ export function clusterOf(spec: Spec, answers: Answers): Cluster {
     !members.some(hasLeader) &&
     unreadMembers.length < majorityOf(members.length);
   const etcd = members.map((host) => {
-    const { etcd: seen } = factsOf(answers, host.name);
+    const { etcd: member } = factsOf(answers, host.name);
     return {
-      ...part(host, hasLeader(host), !isEtcdLost && isSlow(host.name, "etcd")),
-      leader: seen?.role === "leader",
-      version: seen?.version,
-      bytes: seen?.bytes,
-      quotaBytes: seen?.quotaBytes ?? undefined,
+      ...partOf(host, hasLeader(host), !isEtcdLost && isSlow(host.name, "etcd")),
+      leader: member?.role === "leader",
+      version: member?.version,
+      bytes: member?.bytes,
+      quotaBytes: member?.quotaBytes ?? undefined,
     };
   });
   const apiServers = spec.controlPlanes.map((host) => {
     const lacksEtcd =
       isEtcdLost || etcd.some(({ name, state }) => name === host.name && state === "down");
     const isUnread = !lacksEtcd && isSlow(host.name, "apiServerReady");
-    return part(host, factsOf(answers, host.name).apiServerReady, isUnread);
+    return partOf(host, factsOf(answers, host.name).apiServerReady, isUnread);
   });
-  const askers = apiServers.filter(({ name }) => Object.keys(factsOf(answers, name)).length > 0);
+  const onAnsweringHosts = apiServers.filter(
+    ({ name }) => Object.keys(factsOf(answers, name)).length > 0,
+  );
   const apiUnread =
     nodes === undefined &&
     !isEtcdLost &&
-    apiServers.some((one) => isUp(one) || one.unread) &&
-    (askers.length === 0 || askers.some(({ name }) => isSlow(name, "nodes")));
+    apiServers.some((server) => isUp(server) || server.unread) &&
+    (onAnsweringHosts.length === 0 || onAnsweringHosts.some(({ name }) => isSlow(name, "nodes")));
   return {
     loadBalancers: loadBalancerHostsOf(spec).map((host) => {
-      const { loadBalancer: seen } = factsOf(answers, host.name);
-      const works = seen?.answers && ((seen.keepalived && !seen.fault) || !needsKeepalived);
-      const hasVirtualIp = seen?.virtualIp === true;
-      return { ...part(host, works, isSlow(host.name, "loadBalancer")), hasVirtualIp };
+      const { loadBalancer: balancer } = factsOf(answers, host.name);
+      const works =
+        balancer?.answers && ((balancer.keepalived && !balancer.fault) || !needsKeepalived);
+      const hasVirtualIp = balancer?.virtualIp === true;
+      return { ...partOf(host, works, isSlow(host.name, "loadBalancer")), hasVirtualIp };
     }),
     apiAnswers: nodes !== undefined,
     ...(apiUnread && { apiUnread }),
     apiServers,
     etcd,
     nodes: nodesOf(spec).map(({ name, maintenance }) => {
-      const node = nodes?.find((one) => one.name === name);
-      const known = node?.ready === true ? "up" : "down";
+      const node = nodes?.find((reported) => reported.name === name);
+      const readiness = node?.ready === true ? "up" : "down";
       return {
         name,
-        state: maintenance ? "maintenance" : nodes === undefined ? "unknown" : known,
+        state: maintenance ? "maintenance" : nodes === undefined ? "unknown" : readiness,
         version: node?.version.replace(/^v/, ""),
       };
     }),

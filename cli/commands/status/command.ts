@@ -7,10 +7,10 @@ import { stackCommand } from "../../shared/terminal/commandLine";
 import { secondsIn } from "../../shared/terminal/timeSpan";
 import type * as Report from "./report";
 
-const exitStatus = { healthy: 0, degraded: 1, unavailable: 2, failed: 3 } as const;
+const exitCodes = { healthy: 0, degraded: 1, unavailable: 2, failed: 3 } as const;
 
 /** The exit status after an error. */
-export const failed: number = exitStatus.failed;
+export const failed: number = exitCodes.failed;
 
 /** `kubeadm-ha status`. */
 export function createCommand(): Command {
@@ -48,5 +48,5 @@ async function run(options: Report.StatusOptions): Promise<void> {
   const { report } = require("./report") as typeof Report;
   const { text, state } = await report(options, chosen, wait);
   // At once: a request to the internet may still be looking for its server.
-  process.stdout.write(text, () => process.exit(exitStatus[state]));
+  process.stdout.write(text, () => process.exit(exitCodes[state]));
 }

@@ -93,17 +93,17 @@ export async function diagnose(
 }
 
 function diagnosisIn(printed: string): Diagnosis {
-  const shown = (text: string): string => printableLine(redactor([])(text)).slice(0, 400);
+  const sanitized = (text: string): string => printableLine(redactor([])(text)).slice(0, 400);
   const findings: Finding[] = [];
   const emptyDirs = new Map<string, string>();
   let unfinished: string[] | undefined;
   for (const line of printed.split("\n").filter(Boolean)) {
-    const [word = "", second = "", text = "", error = ""] = line.split("\t");
-    if (word === "unfinished") unfinished = second.split(" ").filter(Boolean);
-    else if (word === "empty-dir") emptyDirs.set(second, printableLine(text));
+    const [first = "", second = "", text = "", error = ""] = line.split("\t");
+    if (first === "unfinished") unfinished = second.split(" ").filter(Boolean);
+    else if (first === "empty-dir") emptyDirs.set(second, printableLine(text));
     else {
       const code = second as Finding["code"];
-      findings.push({ part: word, code, text: shown(text), error: shown(error) || null });
+      findings.push({ part: first, code, text: sanitized(text), error: sanitized(error) || null });
     }
   }
   return { findings, unfinished, emptyDirs };

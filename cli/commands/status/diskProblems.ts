@@ -13,8 +13,8 @@ import type { Seen } from "./seen";
 export function diskProblems(seen: Seen): readonly string[] {
   return hostFactsOf(seen).flatMap(([host, { disks = [], volumeMount }]) =>
     disks.flatMap((disk) => {
-      const lack = lackOf(disk);
-      if (lack === undefined) return [];
+      const shortage = lackOf(disk);
+      if (shortage === undefined) return [];
       const { largestVolumes = [] } = seen.waiting?.facts?.get(host) ?? {};
       const claims = (disk.mount === volumeMount ? largestVolumes : []).map(
         ({ claim, kib }) => `${claim} (${sizeText(kib * 1024)})`,
@@ -22,8 +22,8 @@ export function diskProblems(seen: Seen): readonly string[] {
       const largest = claims.length === 0 ? "" : `; its largest claims are ${formatList(claims)}`;
       const move = claims.length === 0 ? "" : "move a claim with `kubeadm-ha volumes move`, ";
       return failureText(
-        `the file system ${disk.mount} has only ${lack.amount} free (${Math.floor(lack.share * 100)} %)${largest}`,
-        `${move}delete what nobody needs, or enlarge the disk; \`kubeadm-ha ssh ${host} sudo du ${lack.option} -xhd 3 ${shellLine([disk.mount])}\` shows what fills it`,
+        `the file system ${disk.mount} has only ${shortage.amount} free (${Math.floor(shortage.share * 100)} %)${largest}`,
+        `${move}delete what nobody needs, or enlarge the disk; \`kubeadm-ha ssh ${host} sudo du ${shortage.option} -xhd 3 ${shellLine([disk.mount])}\` shows what fills it`,
         host,
       );
     }),

@@ -30,17 +30,17 @@ export function etcdAlarmsOf(answers: Answers): readonly EtcdAlarm[] {
 export function etcdAlarmProblems({ answers }: Seen): readonly string[] {
   return etcdAlarmsOf(answers)
     .filter(({ alarm }) => alarm !== "NOSPACE")
-    .map((found) => {
-      const member = describeMember(found);
-      if (found.alarm !== "CORRUPT") {
+    .map((raised) => {
+      const member = describeMember(raised);
+      if (raised.alarm !== "CORRUPT") {
         return failureText(
-          `etcd has raised the alarm ${found.alarm} for ${member}`,
-          `see what \`kubeadm-ha logs ${found.host ?? "HOST"} etcd\` says about the alarm`,
+          `etcd has raised the alarm ${raised.alarm} for ${member}`,
+          `see what \`kubeadm-ha logs ${raised.host ?? "HOST"} etcd\` says about the alarm`,
         );
       }
       return failureText(
         `etcd refuses all writes, because the data of ${member} differ from those of the other members (alarm CORRUPT)`,
-        found.host === undefined
+        raised.host === undefined
           ? "find the member's host with `kubeadm-ha etcd members` and in etcd's logs, and run `kubeadm-ha repair` for that host"
           : undefined,
       );

@@ -228,10 +228,10 @@ export function factsIn(printed: string): HostFacts {
   const parts = lines.map((line) => JSON.parse(line) as HostFacts);
   const slow = parts.flatMap((part) => part.slow ?? []);
   const facts = Object.assign({}, ...parts, slow.length > 0 && { slow }) as HostFacts;
-  const takenOut = z.object({ guard, server: z.string(), reason: takenOutReason });
+  const takenOutEntry = z.object({ guard, server: z.string(), reason: takenOutReason });
   return {
     ...facts,
-    ...(facts.takenOut && { takenOut: validEntries(takenOut, facts.takenOut) }),
+    ...(facts.takenOut && { takenOut: validEntries(takenOutEntry, facts.takenOut) }),
     ...(facts.stoppedGuards && { stoppedGuards: validEntries(guard, facts.stoppedGuards) }),
   };
 }

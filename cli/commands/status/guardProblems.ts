@@ -32,7 +32,7 @@ export interface ServerOut {
 
 /** The stack's servers that are out, each one once. A guard may still name a server that has left the stack. */
 export function serversOutIn(answers: Answers, cluster: Cluster): readonly ServerOut[] {
-  const all = [...answers.keys()].flatMap((name) =>
+  const allReports = [...answers.keys()].flatMap((name) =>
     (factsOf(answers, name).takenOut ?? []).flatMap(({ guard, server, reason }) => {
       if (reason === "held") return [];
       const kind = guard === "etcd" && reason !== "no-etcd" ? "etcd member" : "API server";
@@ -41,12 +41,14 @@ export function serversOutIn(answers: Answers, cluster: Cluster): readonly Serve
   );
   const among = (kind: ServerOut["kind"], servers: readonly Part[]): ServerOut[] =>
     servers.flatMap((server) => {
-      const reports = all.filter((report) => report.kind === kind && report.server === server.name);
+      const reports = allReports.filter(
+        (report) => report.kind === kind && report.server === server.name,
+      );
       // An API server that takes itself out resets the connections of nginx, so nginx's reason only follows from that.
-      const own = reports.filter(({ reason }) => reason === "no-etcd");
+      const selfReports = reports.filter(({ reason }) => reason === "no-etcd");
       return reports.length === 0
         ? []
-        : [{ kind, server, reports: own.length > 0 ? own : reports }];
+        : [{ kind, server, reports: selfReports.length > 0 ? selfReports : reports }];
     });
   return [...among("API server", cluster.apiServers), ...among("etcd member", cluster.etcd)];
 }
@@ -84,10 +86,11 @@ function byWhom({ kind, reports }: ServerOut): string {
 
 function fixFor({ kind, server, reports }: ServerOut): string {
   const { name } = server;
-  const says = (wanted: TakenOutReason): boolean => reports.some(({ reason }) => reason === wanted);
-  if (says("no-etcd"))
+  const hasReason = (wanted: TakenOutReason): boolean =>
+    reports.some(({ reason }) => reason === wanted);
+  if (hasReason("no-etcd"))
     return `check the routes and firewalls from ${name} to the etcd members, for the port 2379`;
-  if (!isUp(server) || says("unhealthy")) return `run \`kubeadm-ha repair ${name}\``;
+  if (!isUp(server) || hasReason("unhealthy")) return `run \`kubeadm-ha repair ${name}\``;
   // The server answers on its own host, so the packets are lost on the way.
   const port = kind === "etcd member" ? 2379 : 6443;
   return reports.length === 1

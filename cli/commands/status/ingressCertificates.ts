@@ -25,7 +25,7 @@ export function expiringCertificatesIn(
     if (to - now.getTime() >= ingressSoonOf(to - from)) return [];
     return [{ secret, expires: new Date(to).toISOString() }];
   });
-  return expiring.toSorted((one, other) => one.expires.localeCompare(other.expires, "en"));
+  return expiring.toSorted((a, b) => a.expires.localeCompare(b.expires, "en"));
 }
 
 function validityOf(pem: string): { readonly from: number; readonly to: number } | undefined {

@@ -8,7 +8,7 @@ import type { PodFacts } from "./facts";
 import type { Seen } from "./seen";
 
 /** In seconds. */
-const limits = {
+const limitsInSeconds = {
   /** For how long a lease holds by default. Another component gets as long again to take over one that has ended. */
   lease: 15,
   /** For how long a pod may wait for the scheduler. */
@@ -19,8 +19,8 @@ const leaders: readonly Leader[] = ["kube-controller-manager", "kube-scheduler"]
 
 /** For each problem of leaders, kubelets and pods, the texts about it. What only follows from another problem is left out. */
 export const kubernetesRules = {
-  ControllerManagerMissing: (seen) => withoutLeader(seen, "kube-controller-manager"),
-  SchedulerMissing: (seen) => withoutLeader(seen, "kube-scheduler"),
+  ControllerManagerMissing: (seen) => missingLeaderTexts(seen, "kube-controller-manager"),
+  SchedulerMissing: (seen) => missingLeaderTexts(seen, "kube-scheduler"),
   // Only the host can tell a pod that does not run from one whose copy in the API a policy refuses.
   ControllerDown: (seen) =>
     missingControllers(seen)
@@ -35,7 +35,7 @@ export const kubernetesRules = {
   KubeletUnreachable(seen) {
     const nodes = readyNodes(seen);
     const failures = [...seen.readings.kubelets].flatMap(([server, codes]) =>
-      [...groupsBy(nodes, ({ name }) => reasonOf(codes[name]))].map(([reason, missed]) => ({
+      [...groupsBy(nodes, ({ name }) => kubeletFailureOf(codes[name]))].map(([reason, missed]) => ({
         name: server,
         text: `the kubelet of ${namesOf(missed)} (${reason})`,
       })),
@@ -46,28 +46,30 @@ export const kubernetesRules = {
   },
   NodeNetworkDown(seen) {
     const missing = missingDaemons(seen);
-    const others = workingNodes(seen).filter(
+    const unavailable = workingNodes(seen).filter(
       ({ name }) =>
         seen.readings.nodes?.find((node) => node.name === name)?.networkUnavailable === true &&
-        !missing.some((one) => one.name === name),
+        !missing.some((daemon) => daemon.name === name),
     );
     const texts = groupsBy(
       missing,
       ({ app, pod }) =>
-        `${app} ${pod === undefined ? "has no pod" : `is not ready${reasonsOf([pod])}`}`,
+        `${app} ${pod === undefined ? "has no pod" : `is not ready${waitingReasonsOf([pod])}`}`,
     );
     return [
       ...[...texts].map(([text, nodes]) => `${text} on ${namesOf(nodes)}`),
-      ...(others.length === 0
+      ...(unavailable.length === 0
         ? []
-        : [`the pod network reports that it is unavailable on ${namesOf(others)}`]),
+        : [`the pod network reports that it is unavailable on ${namesOf(unavailable)}`]),
     ];
   },
   DnsDown(seen) {
     const pods = failedDns(seen);
     if (pods === undefined) return [];
     return [
-      pods.length === 0 ? "there is no CoreDNS pod" : `no CoreDNS pod is ready${reasonsOf(pods)}`,
+      pods.length === 0
+        ? "there is no CoreDNS pod"
+        : `no CoreDNS pod is ready${waitingReasonsOf(pods)}`,
     ];
   },
   PodRestarting(seen) {
@@ -79,22 +81,24 @@ export const kubernetesRules = {
     const working = new Set(workingNodes(seen).map(({ name }) => name));
     // The other pods of a control plane fail with its etcd member.
     if (spec.etcd.topology === "stacked")
-      cluster.etcd.filter((one) => !isUp(one)).forEach(({ name }) => working.delete(name));
+      cluster.etcd.filter((member) => !isUp(member)).forEach(({ name }) => working.delete(name));
     const pods = refusesWrites(seen)
       ? []
       : (readings.pods ?? []).filter(
           (pod) => podLoops(pod) && working.has(pod.node ?? "") && !reported.has(pod),
         );
-    return [...groupsBy(pods, ({ app, name }) => app ?? name)].map(([app, own]) => {
-      const places = own.map(({ node, restarts }) => ({
+    return [...groupsBy(pods, ({ app, name }) => app ?? name)].map(([app, podsOfApp]) => {
+      const places = podsOfApp.map(({ node, restarts }) => ({
         name: `${node ?? ""} (${restarts} restarts)`,
       }));
       return `${app} starts again and again on ${namesOf(places)}`;
     });
   },
   PodsNotScheduled(seen) {
-    if (refusesWrites(seen) || withoutLeader(seen, "kube-scheduler").length > 0) return [];
-    const pods = (seen.readings.waitingPods ?? []).filter(({ age }) => age > limits.scheduling);
+    if (refusesWrites(seen) || missingLeaderTexts(seen, "kube-scheduler").length > 0) return [];
+    const pods = (seen.readings.waitingPods ?? []).filter(
+      ({ age }) => age > limitsInSeconds.scheduling,
+    );
     if (pods.length === 0) return [];
     const longest = pods.reduce((most, { age }) => Math.max(most, age), 0);
     return [
@@ -110,14 +114,14 @@ export function restartingKubelets({
   readings,
   kubeletCrashes,
 }: Pick<Seen, "answers" | "cluster" | "readings" | "kubeletCrashes">): ReadonlySet<string> {
-  const codes = [...readings.kubelets.values()];
+  const statusesByServer = [...readings.kubelets.values()];
   const starts = new Map(Object.entries(readings.kubeletStarts ?? {}));
   const loops = ({ name, state }: Part): boolean =>
     state !== "maintenance" &&
     !(answers.get(name) instanceof Failure) &&
     kubeletLoops(
       starts.get(name) ?? [],
-      codes.every((own) => reasonOf(own[name]) === undefined),
+      statusesByServer.every((statuses) => kubeletFailureOf(statuses[name]) === undefined),
       kubeletCrashes.get(name),
     );
   return new Set(cluster.nodes.filter(loops).map(({ name }) => name));
@@ -126,9 +130,9 @@ export function restartingKubelets({
 /** The names of the nodes that may be Ready, although their kubelet or a pod of their control plane fails. */
 export function failingNodes(seen: Seen): readonly string[] {
   const { cluster, readings } = seen;
-  const codes = [...readings.kubelets.values()];
+  const statusesByServer = [...readings.kubelets.values()];
   const hasFault = ({ name }: Part): boolean =>
-    codes.some((own) => reasonOf(own[name]) !== undefined) ||
+    statusesByServer.some((statuses) => kubeletFailureOf(statuses[name]) !== undefined) ||
     readings.nodes?.find((node) => node.name === name)?.pressure !== undefined;
   const looping = (readings.pods ?? []).filter(
     (pod) => leaders.some((leader) => leader === pod.app) && podLoops(pod),
@@ -137,7 +141,7 @@ export function failingNodes(seen: Seen): readonly string[] {
     ...restartingKubelets(seen),
     ...[...cluster.nodes.filter(hasFault), ...missingControllers(seen)].map(({ name }) => name),
     ...looping.flatMap(({ node }) => node ?? []),
-    ...(leaders.some((leader) => withoutLeader(seen, leader).length > 0)
+    ...(leaders.some((leader) => missingLeaderTexts(seen, leader).length > 0)
       ? cluster.apiServers.map(({ name }) => name)
       : []),
   ];
@@ -164,10 +168,10 @@ export function unapprovedKubelets({ cluster, readings }: Seen): readonly string
   ];
 }
 
-function withoutLeader(seen: Seen, leader: Leader): readonly string[] {
+function missingLeaderTexts(seen: Seen, leader: Leader): readonly string[] {
   const { age = null, seconds = null } = seen.readings.leases.get(leader) ?? {};
   // A leader that ends sets the lease's time to one second.
-  const limit = Math.max(seconds ?? 0, limits.lease) + limits.lease;
+  const limit = Math.max(seconds ?? 0, limitsInSeconds.lease) + limitsInSeconds.lease;
   if (age === null || age <= limit || refusesWrites(seen)) return [];
   return [
     `no ${leader} has renewed the leader's lease for ${age < 120 ? `${age} s` : duration(age * 1000)}`,
@@ -186,15 +190,19 @@ function readyNodes(seen: Seen): readonly Part[] {
   const { apiServers, nodes } = seen.cluster;
   const restarting = restartingKubelets(seen);
   // The kubelet of a control plane uses the API server there.
-  const troubled = new Set(apiServers.filter((one) => !isUp(one)).map(({ name }) => name));
-  return nodes.filter((one) => isUp(one) && !troubled.has(one.name) && !restarting.has(one.name));
+  const troubled = new Set(apiServers.filter((server) => !isUp(server)).map(({ name }) => name));
+  return nodes.filter(
+    (node) => isUp(node) && !troubled.has(node.name) && !restarting.has(node.name),
+  );
 }
 
 /** The Ready nodes without a known problem whose kubelets answer an API server. The others may not report the state of their pods. */
 function workingNodes(seen: Seen): readonly Part[] {
-  const codes = [...seen.readings.kubelets.values()];
+  const statusesByServer = [...seen.readings.kubelets.values()];
   return readyNodes(seen).filter(
-    ({ name }) => codes.length === 0 || codes.some((own) => reasonOf(own[name]) === undefined),
+    ({ name }) =>
+      statusesByServer.length === 0 ||
+      statusesByServer.some((statuses) => kubeletFailureOf(statuses[name]) === undefined),
   );
 }
 
@@ -205,7 +213,7 @@ export function networkedNodes(seen: Seen): readonly Part[] {
 }
 
 /** Why a request to a kubelet has failed; nothing if it has not, or was not made. */
-function reasonOf(code: number | undefined): string | undefined {
+function kubeletFailureOf(code: number | undefined): string | undefined {
   if (code === undefined || code === 200) return undefined;
   if (code === 0) return "no answer";
   return code === 401 || code === 403 ? "access denied" : `HTTP status ${code}`;
@@ -234,10 +242,13 @@ function missingDaemons(seen: Seen): readonly MissingDaemon[] {
   const nodes = workingNodes(seen);
   return [...new Set([...everywhere, ...ownNetwork])].flatMap((app) =>
     nodes.flatMap(({ name }) => {
-      const own = onNodes.get(name)?.filter((pod) => pod.app === app) ?? [];
+      const podsOfDaemon = onNodes.get(name)?.filter((pod) => pod.app === app) ?? [];
       // A DaemonSet of the user's manifest may be meant for some nodes only.
-      const isFine = own.length === 0 ? !everywhere.includes(app) : own.some(({ ready }) => ready);
-      return isFine ? [] : [{ name, app, pod: own[0] }];
+      const isFine =
+        podsOfDaemon.length === 0
+          ? !everywhere.includes(app)
+          : podsOfDaemon.some(({ ready }) => ready);
+      return isFine ? [] : [{ name, app, pod: podsOfDaemon[0] }];
     }),
   );
 }
@@ -248,16 +259,16 @@ function failedDns(seen: Seen): readonly PodFacts[] | undefined {
   if (pods === undefined || !isEnabled(seen.spec, "dns") || pods.some(({ ready }) => ready))
     return undefined;
   const working = new Set(networkedNodes(seen).map(({ name }) => name));
-  const follows = ({ node }: PodFacts): boolean =>
+  const isExplained = ({ node }: PodFacts): boolean =>
     node === null
-      ? working.size === 0 || withoutLeader(seen, "kube-scheduler").length > 0
+      ? working.size === 0 || missingLeaderTexts(seen, "kube-scheduler").length > 0
       : !working.has(node) &&
         seen.cluster.nodes.some(({ name, state }) => name === node && state !== "maintenance");
-  return pods.length > 0 && pods.every(follows) ? undefined : pods;
+  return pods.length > 0 && pods.every(isExplained) ? undefined : pods;
 }
 
 /** Why pods do not run, in brackets; nothing if that is unknown. */
-function reasonsOf(pods: readonly PodFacts[]): string {
+function waitingReasonsOf(pods: readonly PodFacts[]): string {
   const reasons = new Set(
     pods.flatMap(({ node, waitsFor }) => (node === null ? "not scheduled" : (waitsFor ?? []))),
   );
@@ -283,9 +294,9 @@ export function groupsBy<T>(
 // Counts of restarts say little: runs, reboots and restores raise them, too. Something is in a loop if its last lives were short, and
 // until it has outlived them. Times are in seconds.
 /** The longest time from one start of a kubelet to the next that belongs to a loop. */
-const kubeletLoop = 300;
+const maxKubeletLifetime = 300;
 /** The longest life of a container that belongs to a loop. The kubelet itself reports slower loops, as `CrashLoopBackOff`. */
-const containerLoop = 60;
+const maxContainerLifetime = 60;
 
 /**
  * Whether a kubelet is in a restart loop.
@@ -296,15 +307,16 @@ const containerLoop = 60;
  */
 function kubeletLoops(starts: readonly number[], answers: boolean, crashes = Infinity): boolean {
   const [age = Infinity, ...before] = starts.slice(0, 4);
-  const lives = before.map((start, i) => start - (starts[i] ?? 0));
-  if (Math.min(lives.length, crashes) < 3 || Math.max(...lives) > kubeletLoop) return false;
+  const lifetimes = before.map((start, i) => start - (starts[i] ?? 0));
+  if (Math.min(lifetimes.length, crashes) < 3 || Math.max(...lifetimes) > maxKubeletLifetime)
+    return false;
   // Each of these lives includes the ten seconds for which systemd waits.
-  return age < (answers ? Math.min(...lives) : 2 * Math.max(...lives));
+  return age < (answers ? Math.min(...lifetimes) : 2 * Math.max(...lifetimes));
 }
 
 /** Whether a pod is in a restart loop. */
 function podLoops({ restarts, waitsFor, runsFor, ranFor }: PodFacts): boolean {
   if (waitsFor === "CrashLoopBackOff") return true;
-  if (restarts < 3 || ranFor === null || ranFor > containerLoop) return false;
+  if (restarts < 3 || ranFor === null || ranFor > maxContainerLifetime) return false;
   return runsFor === null || runsFor <= ranFor;
 }

@@ -9,7 +9,7 @@ export interface LastRun {
 }
 
 /** An entry of `pulumi stack history --json`. One that is under way has no end. */
-interface Entry {
+interface HistoryEntry {
   readonly kind: string;
   readonly result?: string;
   readonly endTime?: string;
@@ -19,9 +19,9 @@ interface Entry {
 export async function lastRunOf(
   stack: Pick<Stack, "history">,
 ): Promise<LastRun | "unknown" | undefined> {
-  let entries: readonly Entry[];
+  let entries: readonly HistoryEntry[];
   try {
-    entries = JSON.parse(await stack.history()) as readonly Entry[];
+    entries = JSON.parse(await stack.history()) as readonly HistoryEntry[];
   } catch (error) {
     if (error instanceof Failure || error instanceof SyntaxError) return "unknown";
     throw error;

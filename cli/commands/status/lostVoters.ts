@@ -42,8 +42,8 @@ export function withLostVoters(
     lostVoters.find((voter) => voter.host === host) ??
     lostVoters.find(({ reportedBy }) => reportedBy.includes(host));
   if (lost === undefined) return findings;
-  const ownCode = lost.isLeader ? "lost-leader" : "lost-voter";
-  const code = lost.host === host ? ownCode : "other-voter-lost";
+  const codeOfVoter = lost.isLeader ? "lost-leader" : "lost-voter";
+  const code = lost.host === host ? codeOfVoter : "other-voter-lost";
   const isSymptom = (finding: Finding): boolean =>
     finding.part === "etcd" && (finding.code === "down" || finding.code === "no-quorum");
   return [

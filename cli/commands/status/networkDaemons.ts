@@ -39,8 +39,11 @@ export async function ownNetworkOf(
   return daemonsIn(applied?.["CNI_MANIFEST"] ?? "", cni.namespace);
 }
 
-/** The DaemonSets of a manifest that select their pods by labels. @param usual the namespace of those that name none. */
-export function daemonsIn(manifest: string, usual = "default"): readonly NetworkDaemon[] {
+/** The DaemonSets of a manifest that select their pods by labels. @param defaultNamespace the namespace of those that name none. */
+export function daemonsIn(
+  manifest: string,
+  defaultNamespace = "default",
+): readonly NetworkDaemon[] {
   let objects: readonly (ManifestObject | null)[];
   try {
     // Like kubectl, this accepts a key that is there twice.
@@ -51,7 +54,7 @@ export function daemonsIn(manifest: string, usual = "default"): readonly Network
     throw error;
   }
   return objects.flatMap((object) => {
-    const { name, namespace = usual } = object?.metadata ?? {};
+    const { name, namespace = defaultNamespace } = object?.metadata ?? {};
     const labels = Object.entries(object?.spec?.selector?.matchLabels ?? {});
     if (object?.kind !== "DaemonSet" || name === undefined || labels.length === 0) return [];
     return { namespace, name, selector: labels.map((label) => label.join("=")).join(",") };

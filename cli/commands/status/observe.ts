@@ -25,10 +25,10 @@ import { partFactsIn } from "./partAnswer";
  * How long to wait for the first host that answers, and then at least for the others, in seconds. The others get as long again as the first
  * one needed. So a silent host delays the status only a little, and slow connections to all hosts are no problem.
  */
-const limits = { first: 10, others: 4 };
+const firstLookLimits = { first: 10, others: 4 };
 
 /** The limits of a second look, in seconds: for each reading, for a host, and for a host that has not even accepted the first login. */
-const patientLimits = { reading: 6, host: 20, silentHost: 6 };
+const secondLookLimits = { reading: 6, host: 20, silentHost: 6 };
 
 /**
  * Asks all hosts but workers.
@@ -51,14 +51,14 @@ export async function observe(
       const begin = Date.now();
       const endAfter = (milliseconds: number): NodeJS.Timeout =>
         setTimeout(() => timeLimit.abort(), Math.max(0, begin + milliseconds - Date.now())).unref();
-      const untilFirst = endAfter(limits.first * 1000);
+      const untilFirst = endAfter(firstLookLimits.first * 1000);
       limitSetters.push((milliseconds) => {
         clearTimeout(untilFirst);
         endAfter(milliseconds);
       });
       const answer = await askHost(hosts, name, values, timeLimit.signal);
       const needed = Date.now() - begin;
-      const allowed = needed + Math.max(limits.others * 1000, needed);
+      const allowed = needed + Math.max(firstLookLimits.others * 1000, needed);
       if (!(answer instanceof Failure)) for (const set of limitSetters.splice(0)) set(allowed);
       return [name, answer] as const;
     },
@@ -78,9 +78,9 @@ export async function observeAgain(
   const second = await inPool(wanted, async ([name, values]) => {
     const before = first.get(name);
     const wasSilent = before instanceof Failure && !isSlowHost(before);
-    const limit = AbortSignal.timeout(patientLimits[wasSilent ? "silentHost" : "host"] * 1000);
-    const patient = { ...values, READ_SECONDS: String(patientLimits.reading) };
-    return [name, await askHost(hosts, name, patient, limit)] as const;
+    const limit = AbortSignal.timeout(secondLookLimits[wasSilent ? "silentHost" : "host"] * 1000);
+    const withMoreTime = { ...values, READ_SECONDS: String(secondLookLimits.reading) };
+    return [name, await askHost(hosts, name, withMoreTime, limit)] as const;
   });
   return combined(first, new Map(second));
 }
@@ -124,8 +124,8 @@ function valuesByHost(
 ): [string, Values<"observe">][] {
   const balancer = managedLoadBalancerOf(spec);
   const parts = new Map<HostSpec, string[]>();
-  const add = (part: string, of: readonly HostSpec[]): void =>
-    of.forEach((host) => parts.set(host, [...(parts.get(host) ?? []), part]));
+  const add = (part: string, hosts: readonly HostSpec[]): void =>
+    hosts.forEach((host) => parts.set(host, [...(parts.get(host) ?? []), part]));
   add("load-balancer", loadBalancerHostsOf(spec));
   if (portEntriesOf(spec).length > 0) add("forwarded-ports", loadBalancerHostsOf(spec));
   add("control-plane", spec.controlPlanes);
@@ -134,14 +134,14 @@ function valuesByHost(
   if (spec.keys?.replace !== undefined) add("key-replacement", spec.controlPlanes);
   if (withWaiting) add("waiting", [...parts.keys()]);
   const nodes = nodesOf(spec).flatMap(({ name, maintenance }) => (maintenance ? [] : [name]));
-  const lists = ownNetwork.map(
+  const podQueries = ownNetwork.map(
     ({ namespace, selector }) => `${namespace}/pods?labelSelector=${encodeURIComponent(selector)}`,
   );
   const common = {
     BACKEND: balancer?.kind === "haproxy" ? haproxyBackend : "",
     VIRTUAL_IP: balancer?.virtualIp ?? "",
     NODE_NAMES: nodes.join("\n"),
-    NETWORK_PODS: lists.join("\n"),
+    NETWORK_PODS: podQueries.join("\n"),
     VOLUMES_DIRECTORY: volumesDirectoryOf(spec),
     INGRESS_RULES: ingressRulesParameter(spec.ingress),
     DEFAULT_CERTIFICATE: spec.ingress?.defaultCertificate,
@@ -149,9 +149,9 @@ function valuesByHost(
   };
   return [...parts]
     .filter(([{ maintenance }]) => !maintenance)
-    .map(([{ name, address }, own]) => [
+    .map(([{ name, address }, partsOfHost]) => [
       name,
-      { ADDRESS: address, PARTS: own.join(" "), ...common },
+      { ADDRESS: address, PARTS: partsOfHost.join(" "), ...common },
     ]);
 }
 
@@ -179,7 +179,7 @@ function combined(first: Answers, second: Answers): Answers {
 
 function combinedFacts(before: HostFacts, after: HostFacts): HostFacts {
   const slow = after.slow ?? [];
-  const read = Object.entries(after).filter(([key]) => !slow.some((one) => one === key));
+  const read = Object.entries(after).filter(([key]) => !slow.some((slowKey) => slowKey === key));
   return {
     ...before,
     ...Object.fromEntries(read),
@@ -187,13 +187,18 @@ function combinedFacts(before: HostFacts, after: HostFacts): HostFacts {
     takenOut: after.takenOut ?? [],
     stoppedGuards: after.stoppedGuards ?? [],
     slow: slow.filter((key) => before.slow?.includes(key) === true || before[key] === undefined),
-    ...(after.kubelets && { kubelets: { ...after.kubelets, ...only(200, before.kubelets) } }),
+    ...(after.kubelets && {
+      kubelets: { ...after.kubelets, ...entriesWithValue(200, before.kubelets) },
+    }),
     ...(after.podsReached && {
-      podsReached: { ...after.podsReached, ...only(true, before.podsReached) },
+      podsReached: { ...after.podsReached, ...entriesWithValue(true, before.podsReached) },
     }),
   };
 }
 
-function only<T>(wanted: T, byNode: Readonly<Record<string, T>> = {}): Record<string, T> {
+function entriesWithValue<T>(
+  wanted: T,
+  byNode: Readonly<Record<string, T>> = {},
+): Record<string, T> {
   return Object.fromEntries(Object.entries(byNode).filter(([, value]) => value === wanted));
 }

@@ -61,14 +61,15 @@ export function picture(status: Status, now: Date, paint: Paint): string {
           ...probe.warnings.flatMap((text) => `warning: ${text}`.split("\n")),
         ])),
     ...row("not checked", [unchecked.length === 0 ? "" : paint("yellow", unchecked.join(", "))]),
-    ...problemsOf(status, paint),
-    ...causesOf(status, paint),
+    ...problemSection(status, paint),
+    ...causeSection(status, paint),
   ];
   return `${lines.join("\n")}\n`;
 }
 
 function layersOf({ loadBalancers, apiServers, etcd, nodes }: Status, paint: Paint): string[] {
-  const isControlPlane = ({ name }: Part): boolean => apiServers.some((one) => one.name === name);
+  const isControlPlane = ({ name }: Part): boolean =>
+    apiServers.some((server) => server.name === name);
   const workers = nodes.filter((node) => !isControlPlane(node));
   const layer = <P extends Part>(
     label: string,
@@ -77,8 +78,8 @@ function layersOf({ loadBalancers, apiServers, etcd, nodes }: Status, paint: Pai
     describe: (up: readonly P[]) => string,
   ): string[] => {
     const others = (state: State, word: string, color: "red" | "dim"): string => {
-      const found = parts.filter((part) => part.state === state);
-      return found.length === 0 ? "" : paint(color, `${namesOf(found)}: ${word}`);
+      const inState = parts.filter((part) => part.state === state);
+      return inState.length === 0 ? "" : paint(color, `${namesOf(inState)}: ${word}`);
     };
     const up = parts.filter(({ state }) => state === "up");
     return row(label, [
@@ -90,20 +91,20 @@ function layersOf({ loadBalancers, apiServers, etcd, nodes }: Status, paint: Pai
   };
   return [
     ...layer("load balancers", loadBalancers, "down", (up) => {
-      const noted = up.map((one) => noteOf(one, one.hasVirtualIp, "virtual IP"));
+      const noted = up.map((balancer) => noteOf(balancer, balancer.hasVirtualIp, "virtual IP"));
       return `${namesOf(noted)}: up`;
     }),
     ...layer("control planes", apiServers, "not ready", (up) => {
-      const own = nodes.filter(({ name }) => up.some((one) => one.name === name));
-      return `${namesOf(up)}: ready${versions(own)}`;
+      const readyNodes = nodes.filter(({ name }) => up.some((server) => server.name === name));
+      return `${namesOf(up)}: ready${versions(readyNodes)}`;
     }),
     ...(etcd.length === 0 ? row("etcd", [existingEtcd(apiServers.filter(isUp))]) : []),
     ...layer("etcd", etcd, "down", (up) => {
       const used = sizeText(Math.max(...up.map(({ bytes = 0 }) => bytes)));
       const quota = up.find(({ quotaBytes }) => quotaBytes !== undefined)?.quotaBytes;
-      const noted = up.map((one) => noteOf(one, one.leader, "leader"));
-      const of = quota === undefined ? "" : ` of ${sizeText(quota)}`;
-      return `${namesOf(noted)}: ${used}${of}${versions(up)}`;
+      const noted = up.map((member) => noteOf(member, member.leader, "leader"));
+      const ofQuota = quota === undefined ? "" : ` of ${sizeText(quota)}`;
+      return `${namesOf(noted)}: ${used}${ofQuota}${versions(up)}`;
     }),
     ...layer(
       "workers",
@@ -126,7 +127,7 @@ function waitingLines({ hosts, unchecked, skipped }: Waiting, paint: Paint): str
   });
   const lines = [...new Set(texts.map(({ text }) => text))]
     .filter((text) => text !== "")
-    .map((text) => `${namesOf(texts.filter((one) => one.text === text))}: ${text}`);
+    .map((text) => `${namesOf(texts.filter((host) => host.text === text))}: ${text}`);
   const about = (names: readonly string[], text: string): string =>
     names.length === 0 ? "" : paint("dim", `${namesOf(names.map((name) => ({ name })))}: ${text}`);
   return [
@@ -150,7 +151,7 @@ function row(label: string, texts: readonly string[]): string[] {
 }
 
 /** The problems, with a link below the last one of each name. */
-function problemsOf({ problems }: Status, paint: Paint): string[] {
+function problemSection({ problems }: Status, paint: Paint): string[] {
   return problems.flatMap(({ name, text, runbook }, i) => [
     ...(i === 0 ? [""] : []),
     `  ${paint("red", name)}  ${text.replaceAll("\n", "\n  ")}`,
@@ -159,7 +160,7 @@ function problemsOf({ problems }: Status, paint: Paint): string[] {
 }
 
 /** The cause on each host with its own error, and in the end the commands to run. */
-function causesOf({ causes = [] }: Status, paint: Paint): string[] {
+function causeSection({ causes = [] }: Status, paint: Paint): string[] {
   const lines = causes.flatMap((cause, i) => {
     const [text = "", ...error] = findingLines(cause.host, cause);
     const fix = cause.fix === null ? [] : [`    fix: ${cause.fix}`];

@@ -9,17 +9,23 @@ import type { Seen } from "./seen";
 export const podRules = {
   NodeUnderPressure({ cluster, readings }) {
     const nodes = (readings.nodes ?? []).filter(({ name }) =>
-      cluster.nodes.some((one) => one.name === name && isUp(one)),
+      cluster.nodes.some((node) => node.name === name && isUp(node)),
     );
     return [...groupsBy(nodes, ({ pressure }) => pressure?.join(" and "))].map(
-      ([pressure, own]) => `${pressure} on ${namesOf(own)}`,
+      ([pressure, affected]) => `${pressure} on ${namesOf(affected)}`,
     );
   },
   NoNodeForPods({ spec, readings: { nodes, unplacedPods = [] } }) {
     if (nodes === undefined || unplacedPods.length === 0) return [];
     if (nodes.some(({ ready, closedBy }) => ready && closedBy === undefined)) return [];
-    const reasons = [...groupsBy(nodes, obstacleOf)].map(([why, own]) => `${namesOf(own)}: ${why}`);
-    if (nodes.every(({ name }) => spec.controlPlanes.some((one) => one.name === name)))
+    const reasons = [...groupsBy(nodes, obstacleOf)].map(
+      ([why, affected]) => `${namesOf(affected)}: ${why}`,
+    );
+    if (
+      nodes.every(({ name }) =>
+        spec.controlPlanes.some((controlPlane) => controlPlane.name === name),
+      )
+    )
       reasons.unshift("there is no worker");
     const pods = namesOf(unplacedPods.map((name) => ({ name })));
     return [`no node accepts ordinary pods (${reasons.join("; ")}), and these wait: ${pods}`];
@@ -37,22 +43,22 @@ export const podRules = {
     const broken = paths.filter(
       ({ from, works }) => !works && (connected.has(from) || connected.size === 0),
     );
-    const targets = [...groupsBy(broken, ({ to }) => to)].map(([name, own]) => ({
+    const targets = [...groupsBy(broken, ({ to }) => to)].map(([name, pathsToNode]) => ({
       name,
-      sources: own.map(({ from }) => ({ name: from })),
+      sources: pathsToNode.map(({ from }) => ({ name: from })),
     }));
-    return [...groupsBy(targets, ({ sources }) => namesOf(sources))].map(([sources, own]) => {
+    return [...groupsBy(targets, ({ sources }) => namesOf(sources))].map(([sources, unreached]) => {
       // Either end may have lost its route, unless one end reaches nothing and the other end something.
-      const ends = own.flatMap((target) =>
+      const ends = unreached.flatMap((target) =>
         connected.size > 0 && !connected.has(target.name) ? [target] : [target, ...target.sources],
       );
       const suspects = [...new Set(ends.map(({ name }) => name))];
-      const isIpv6 = own.every((target) =>
+      const isIpv6 = unreached.every((target) =>
         target.sources.every(({ name }) =>
           seen.readings.reachedOnlyByIpv4.get(name)?.includes(target.name),
         ),
       );
-      return `the pods on ${namesOf(own)} cannot be reached from ${sources}${isIpv6 ? " by IPv6" : ""}\n  fix: ${restartOf(seen, suspects)}`;
+      return `the pods on ${namesOf(unreached)} cannot be reached from ${sources}${isIpv6 ? " by IPv6" : ""}\n  fix: ${networkRestartAdvice(seen, suspects)}`;
     });
   },
 } satisfies Partial<Record<ClusterProblem, (seen: Seen) => readonly string[]>>;
@@ -62,14 +68,14 @@ function obstacleOf({ ready, closedBy }: NodeFacts): string | undefined {
 }
 
 /** How to make the pod network set up its routes on these nodes again. */
-function restartOf({ readings, ownNetwork }: Seen, nodes: readonly string[]): string {
+function networkRestartAdvice({ readings, ownNetwork }: Seen, nodes: readonly string[]): string {
   const apps = [...networkDaemons.map(({ daemonSet }) => daemonSet.name), ...ownNetwork];
   const pods = (readings.pods ?? [])
     .filter(({ app, node }) => apps.includes(app ?? "") && nodes.includes(node ?? ""))
     .map(({ name }) => name.split("/"));
   const commands = [...groupsBy(pods, ([namespace]) => namespace)].map(
-    ([namespace, own]) =>
-      `\`kubectl -n ${namespace} delete pod ${own.map(([, name]) => name).join(" ")}\``,
+    ([namespace, podsInNamespace]) =>
+      `\`kubectl -n ${namespace} delete pod ${podsInNamespace.map(([, name]) => name).join(" ")}\``,
   );
   const where = namesOf(nodes.map((name) => ({ name })));
   const how = commands.length === 0 ? "" : `: ${commands.join(", ")}`;

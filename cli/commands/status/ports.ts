@@ -18,12 +18,12 @@ export interface PortStatus {
 export function portsOf(spec: Spec, answers: Answers): PortStatus[] {
   const checks = [...answers.keys()].flatMap((host) => factsOf(answers, host).forwardedPorts ?? []);
   return forwardedPortsOf(spec).map(({ name, port, nodes }) => {
-    const found = (up: boolean): Set<string> =>
+    const nodesWithResult = (up: boolean): Set<string> =>
       new Set(
         checks.filter((check) => check.name === name && check.up === up).map(({ node }) => node),
       );
-    const passed = found(true);
-    const failed = found(false);
+    const passed = nodesWithResult(true);
+    const failed = nodesWithResult(false);
     const names = nodes.filter(({ maintenance }) => !maintenance).map((node) => node.name);
     const up = names.filter((node) => passed.has(node) && !failed.has(node));
     return { name, port, up, down: names.filter((node) => failed.has(node)) };

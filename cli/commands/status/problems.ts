@@ -59,7 +59,7 @@ const rules: Readonly<Record<ClusterProblem, (seen: Seen) => readonly string[]>>
       if (!(answer instanceof Failure) || isSlowHost(answer)) return [];
       const [reason = ""] = answer.problem.split("\n");
       const isMember = cluster.etcd.some((member) => member.name === name);
-      return [failureText(reason + (isMember ? margin(cluster) : ""), answer.fix, name)];
+      return [failureText(reason + (isMember ? quorumWarning(cluster) : ""), answer.fix, name)];
     }),
   LoadBalancerDown: ({ spec, answers, cluster }) =>
     cluster.loadBalancers.filter(isDown).map(({ name }) => {
@@ -89,7 +89,9 @@ const rules: Readonly<Record<ClusterProblem, (seen: Seen) => readonly string[]>>
   LoadBalancerServerDown: ({ answers, cluster }) =>
     cluster.loadBalancers.filter(isUp).flatMap(({ name }) => {
       const down = factsOf(answers, name).loadBalancer?.down ?? [];
-      const missed = cluster.apiServers.filter((one) => isUp(one) && down.includes(one.name));
+      const missed = cluster.apiServers.filter(
+        (server) => isUp(server) && down.includes(server.name),
+      );
       return missed.length === 0
         ? []
         : [`${name} does not reach the API server of ${namesOf(missed)}, which is ready`];
@@ -100,20 +102,20 @@ const rules: Readonly<Record<ClusterProblem, (seen: Seen) => readonly string[]>>
     if (spec.etcd.topology === "existing") {
       const cutOff = withoutExistingEtcd(seen);
       // If none is ready, EtcdNoMajority names those.
-      const isOwnFault = (one: Part): boolean =>
-        cluster.apiServers.some(mayWork) || !cutOff.includes(one);
+      const isOwnFault = (server: Part): boolean =>
+        cluster.apiServers.some(mayWork) || !cutOff.includes(server);
       return cluster.apiServers
-        .filter((one) => isDown(one) && isOwnFault(one))
+        .filter((server) => isDown(server) && isOwnFault(server))
         .map(
-          (one) =>
-            `the API server on ${one.name} ${cutOff.includes(one) ? "does not reach your etcd" : "is not ready"}${takenOutNote(seen, one)}`,
+          (server) =>
+            `the API server on ${server.name} ${cutOff.includes(server) ? "does not reach your etcd" : "is not ready"}${takenOutNote(seen, server)}`,
         );
     }
     const etcdWorks = ({ name }: Part): boolean =>
       cluster.etcd.some(
-        (one) => isUp(one) && (spec.etcd.topology === "external" || one.name === name),
+        (member) => isUp(member) && (spec.etcd.topology === "external" || member.name === name),
       );
-    const down = cluster.apiServers.filter((one) => isDown(one) && etcdWorks(one));
+    const down = cluster.apiServers.filter((server) => isDown(server) && etcdWorks(server));
     return down.map(
       (server) => `the API server on ${server.name} is not ready${takenOutNote(seen, server)}`,
     );
@@ -124,17 +126,17 @@ const rules: Readonly<Record<ClusterProblem, (seen: Seen) => readonly string[]>>
     const cutOff = withoutExistingEtcd(seen);
     if (cutOff.length > 0 && !apiServers.some(mayWork) && stuckMembersIn(seen).length === 0)
       return [`your etcd does not serve the API server on ${namesOf(cutOff)}`];
-    if (!lacksMajority(cluster) || !etcd.some(isDown)) return [];
+    if (!lacksQuorum(cluster) || !etcd.some(isDown)) return [];
     const running = etcd.filter(({ name }) => factsOf(answers, name).etcd !== undefined);
     return [`etcd has no leader: ${running.length} of ${etcd.length} members run`];
   },
   EtcdMemberDown(seen) {
     const { spec, answers, cluster } = seen;
     if (spec.etcd.topology === "existing") return stuckMembersIn(seen).map(({ text }) => text);
-    if (lacksMajority(cluster)) return [];
+    if (lacksQuorum(cluster)) return [];
     return cluster.etcd.filter(isDown).map((member) => {
       const role = factsOf(answers, member.name).etcd?.role ?? "silent";
-      return `the etcd member on ${member.name} ${withoutVote[role] ?? ""}${takenOutNote(seen, member)}${margin(cluster)}`;
+      return `the etcd member on ${member.name} ${withoutVote[role] ?? ""}${takenOutNote(seen, member)}${quorumWarning(cluster)}`;
     });
   },
   EtcdVoterLost: ({ spec, answers }) =>
@@ -163,11 +165,11 @@ const rules: Readonly<Record<ClusterProblem, (seen: Seen) => readonly string[]>>
     } = seen;
     const restarting = restartingKubelets(seen);
     // The kubelet of a control plane uses the API server there.
-    const follows = ({ name }: Part): boolean =>
+    const isExplained = ({ name }: Part): boolean =>
       (answers.get(name) instanceof Failure && !isSlowHost(answers.get(name))) ||
       restarting.has(name) ||
-      apiServers.some((one) => one.name === name && isDown(one));
-    const down = nodes.filter((one) => isDown(one) && !follows(one));
+      apiServers.some((server) => server.name === name && isDown(server));
+    const down = nodes.filter((node) => isDown(node) && !isExplained(node));
     return down.length === 0 ? [] : [`not Ready: ${namesOf(down)}`];
   },
   ApiServiceUnavailable: unavailableApiServices,
@@ -203,17 +205,17 @@ const rules: Readonly<Record<ClusterProblem, (seen: Seen) => readonly string[]>>
   },
   ProbeFailed: ({ probe }) => (probe?.failure == null ? [] : [probe.failure]),
   StatusIncomplete({ spec, answers, cluster, unchecked }) {
-    const hosts = [...answers.keys()].filter((name) => isSlowHost(answers.get(name)));
-    const on = (what: string, parts: readonly Part[]): readonly string[] => {
-      const own = parts.filter(({ name, unread }) => unread && !hosts.includes(name));
-      return own.length === 0 ? [] : [`${what} on ${namesOf(own)}`];
+    const slowHosts = [...answers.keys()].filter((name) => isSlowHost(answers.get(name)));
+    const unreadTexts = (what: string, parts: readonly Part[]): readonly string[] => {
+      const unreadParts = parts.filter(({ name, unread }) => unread && !slowHosts.includes(name));
+      return unreadParts.length === 0 ? [] : [`${what} on ${namesOf(unreadParts)}`];
     };
     const slow = [
-      ...hosts.map((name) => `the host ${name}`),
-      ...on(spec.loadBalancer.kind, cluster.loadBalancers),
+      ...slowHosts.map((name) => `the host ${name}`),
+      ...unreadTexts(spec.loadBalancer.kind, cluster.loadBalancers),
       ...(cluster.apiUnread ? [`the Kubernetes API at https://${endpointText(spec)}`] : []),
-      ...on("the API server", cluster.apiServers),
-      ...on("the etcd member", cluster.etcd),
+      ...unreadTexts("the API server", cluster.apiServers),
+      ...unreadTexts("the etcd member", cluster.etcd),
     ];
     // Today's scripts print both or neither.
     const isOutdated = [...answers.keys()]
@@ -241,29 +243,29 @@ export function problemsIn(seen: Seen): readonly Problem[] {
 function withoutExistingEtcd({ spec, answers, cluster }: Seen): readonly Part[] {
   if (spec.etcd.topology !== "existing") return [];
   return cluster.apiServers.filter(
-    (one) => isDown(one) && factsOf(answers, one.name).readyApartFromEtcd,
+    (server) => isDown(server) && factsOf(answers, server.name).readyApartFromEtcd,
   );
 }
 
 /** Whether nothing shows that etcd has a leader, and the members that are unread could not have one. */
-function lacksMajority({ apiAnswers, etcd }: Cluster): boolean {
+function lacksQuorum({ apiAnswers, etcd }: Cluster): boolean {
   return !apiAnswers && !etcd.some(isUp) && etcd.filter(mayWork).length < majorityOf(etcd.length);
 }
 
 /** A warning if etcd's majority has no member to spare. */
-function margin({ etcd }: Cluster): string {
+function quorumWarning({ etcd }: Cluster): string {
   const needed = majorityOf(etcd.length);
   const isLast = etcd.length > 1 && etcd.filter(isUp).length === needed;
   return isLast ? "; if one more etcd member fails, all writes stop" : "";
 }
 
 /** For how many seconds an APIService may be unavailable: its pod takes some time to start, also after a drain. */
-const patience = 120;
+const apiServiceGraceSeconds = 120;
 
 /** The texts about the APIServices that are unavailable. */
 function unavailableApiServices({ readings }: Seen): readonly string[] {
   return (readings.unavailableApis ?? [])
-    .filter(({ age }) => age > patience)
+    .filter(({ age }) => age > apiServiceGraceSeconds)
     .map(
       ({ name, age, why }) =>
         `the APIService ${name} has been unavailable for ${duration(age * 1000)}, so no namespace can be deleted (${why})`,

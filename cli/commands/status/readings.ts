@@ -34,19 +34,19 @@ export interface Readings extends Pick<
 /** Combines the answers of the control planes that work. */
 export function readingsOf(spec: Spec, answers: Answers, cluster: Cluster): Readings {
   // An API server without its etcd is ready for some more seconds, and answers some requests from its memory, but none for leases.
-  const witnesses = cluster.apiServers
-    .filter((one) => cluster.apiAnswers && isUp(one))
+  const sources = cluster.apiServers
+    .filter((server) => cluster.apiAnswers && isUp(server))
     .map(({ name }) => ({ name, ...factsOf(answers, name) }))
     .filter(({ leases }) => leases !== undefined);
   const first = <K extends keyof HostFacts>(key: K): HostFacts[K] | undefined =>
-    witnesses.find((one) => one[key] !== undefined)?.[key];
-  const leaders = (["kube-controller-manager", "kube-scheduler"] as const).filter((one) =>
-    usesLease(spec, one),
+    sources.find((source) => source[key] !== undefined)?.[key];
+  const leaders = (["kube-controller-manager", "kube-scheduler"] as const).filter((leader) =>
+    usesLease(spec, leader),
   );
   const leases = new Map(
     leaders.flatMap((leader) =>
-      witnesses
-        .flatMap((one) => one.leases?.filter(({ name }) => name === leader) ?? [])
+      sources
+        .flatMap((source) => source.leases?.filter(({ name }) => name === leader) ?? [])
         // The leader's clock has written the time. The lowest age is its own or less, however wrong the other clocks are.
         .sort((a, b) => (a.age ?? Infinity) - (b.age ?? Infinity))
         .slice(0, 1)
@@ -54,19 +54,19 @@ export function readingsOf(spec: Spec, answers: Answers, cluster: Cluster): Read
     ),
   );
   const kubelets = new Map(
-    witnesses.flatMap(({ name, kubelets: own, slow = [] }) => {
-      if (own === undefined) return [];
+    sources.flatMap(({ name, kubelets: statuses, slow = [] }) => {
+      if (statuses === undefined) return [];
       // If an API server is slow itself, its silence says nothing about a kubelet.
       // A cluster may have more certificates than a quick API server can list in time.
       const isSlow = slow.some((reading) => reading !== "ingressCertificates");
-      const answered = Object.entries(own).filter(([, code]) => code !== 0 || !isSlow);
+      const answered = Object.entries(statuses).filter(([, code]) => code !== 0 || !isSlow);
       return [[name, Object.fromEntries(answered)] as const];
     }),
   );
   const podsReached = new Map(
     [...answers.keys()].flatMap((name) => {
-      const { podsReached: own } = factsOf(answers, name);
-      return own === undefined ? [] : [[name, own] as const];
+      const { podsReached: reached } = factsOf(answers, name);
+      return reached === undefined ? [] : [[name, reached] as const];
     }),
   );
   const reachedOnlyByIpv4 = new Map(
@@ -89,7 +89,7 @@ export function readingsOf(spec: Spec, answers: Answers, cluster: Cluster): Read
     keyReplacement: first("keyReplacement"),
   };
   const wasAsked = ({ name }: { readonly name: string }): boolean =>
-    [...kubelets.values()].some((own) => Object.hasOwn(own, name));
+    [...kubelets.values()].some((statuses) => Object.hasOwn(statuses, name));
   const checked = {
     leaders: leaders.every((leader) => leases.has(leader)),
     kubelets: readings.kubeletStarts !== undefined && cluster.nodes.filter(isUp).every(wasAsked),
@@ -98,16 +98,16 @@ export function readingsOf(spec: Spec, answers: Answers, cluster: Cluster): Read
     "the pod network": podsReached.size > 0,
     "the kubelets' requests for certificates":
       readings.unapprovedKubelets !== undefined ||
-      !witnesses.some(({ slow }) => slow?.includes("unapprovedKubelets")),
+      !sources.some(({ slow }) => slow?.includes("unapprovedKubelets")),
     APIServices:
       readings.unavailableApis !== undefined ||
-      !witnesses.some(({ slow }) => slow?.includes("unavailableApis")),
+      !sources.some(({ slow }) => slow?.includes("unavailableApis")),
     "the moves of volumes":
       readings.volumeMoves !== undefined ||
-      !witnesses.some(({ slow }) => slow?.includes("volumeMoves")),
+      !sources.some(({ slow }) => slow?.includes("volumeMoves")),
     Ingresses:
       readings.unsafeIngresses !== undefined ||
-      !witnesses.some(({ slow }) => slow?.includes("unsafeIngresses")),
+      !sources.some(({ slow }) => slow?.includes("unsafeIngresses")),
     "the replacement of keys":
       spec.keys?.replace === undefined || readings.keyReplacement !== undefined,
     "HAProxy's servers": hosts.every(({ loadBalancer }) => loadBalancer?.down !== null),
@@ -119,8 +119,8 @@ export function readingsOf(spec: Spec, answers: Answers, cluster: Cluster): Read
       spec.etcd.topology === "existing" ||
       hosts.some(({ newestBackup }) => newestBackup !== undefined),
   };
-  const unchecked = Object.entries(checked).flatMap(([what, is]) =>
-    is || !cluster.apiAnswers ? [] : [what],
+  const unchecked = Object.entries(checked).flatMap(([what, isChecked]) =>
+    isChecked || !cluster.apiAnswers ? [] : [what],
   );
   return { ...readings, leases, kubelets, podsReached, reachedOnlyByIpv4, unchecked };
 }

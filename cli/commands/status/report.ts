@@ -39,9 +39,9 @@ export async function report(
     causes: options,
   });
   // A plain look says nothing on standard error, because scheduled jobs report what is written there.
-  const what =
+  const progressText =
     wait > 0 ? "waiting until the cluster is healthy" : options.probe && "running test pods";
-  const status = await (what === undefined ? looking : withProgress(what, looking));
+  const status = await (progressText === undefined ? looking : withProgress(progressText, looking));
   const text = options.json
     ? jsonText(status)
     : options.metrics

@@ -8,7 +8,7 @@ import type { Status } from "./status";
 // A cluster in trouble is a slow one, so a time limit that has passed once proves nothing.
 
 /** The problems that a slow answer or a lost packet can cause. */
-const doubtful: readonly ClusterProblem[] = [
+const doubtfulProblems: readonly ClusterProblem[] = [
   "StatusIncomplete",
   "ApiServerDown",
   "KubeletUnreachable",
@@ -21,7 +21,7 @@ export function hostsInDoubt(
   answers: Answers,
 ): readonly string[] {
   const isDoubtful =
-    problems.some(({ name }) => doubtful.includes(name)) ||
+    problems.some(({ name }) => doubtfulProblems.includes(name)) ||
     // A member of an existing etcd counts as down if a read has reached its time limit.
     (etcd.length === 0 && problems.some(({ name }) => name === "EtcdMemberDown")) ||
     (problems.length > 0 && problems.every(({ name }) => name === "ApiUnavailable"));
@@ -31,11 +31,13 @@ export function hostsInDoubt(
   // If no host has answered, all have had a long time.
   if (reached.length === 0) return [];
   const isKnownDown = (host: string): boolean => {
-    const codes = reached.flatMap((name) => factsOf(answers, name).kubelets?.[host] ?? []);
+    const kubeletStatuses = reached.flatMap(
+      (name) => factsOf(answers, name).kubelets?.[host] ?? [],
+    );
     return (
       problems.some(({ name }) => name === "EtcdNoMajority") ||
       nodes.some(({ name, state }) => name === host && state === "down") ||
-      (!isDoubtful && codes.length > 0 && !codes.includes(200))
+      (!isDoubtful && kubeletStatuses.length > 0 && !kubeletStatuses.includes(200))
     );
   };
   const silent = [...answers].flatMap(([name, answer]) =>

@@ -112,7 +112,7 @@ export function statusOf(known: Known): Status {
   const slowDisks = slowDisksIn(answers);
   const expiringCertificates = expiringCertificatesIn(readings.ingressCertificates, now);
   const operation = operationOf(answers);
-  const expire = [...answers.keys()].flatMap(
+  const expiryTimes = [...answers.keys()].flatMap(
     (name) => factsOf(answers, name).certificatesExpire ?? [],
   );
   return {
@@ -126,7 +126,7 @@ export function statusOf(known: Known): Status {
     ...(ports.length > 0 && { ports }),
     newestBackup: newestBackupOf(answers, now)?.toISOString() ?? null,
     certificatesExpire:
-      expire.length === 0 ? null : new Date(Math.min(...expire) * 1000).toISOString(),
+      expiryTimes.length === 0 ? null : new Date(Math.min(...expiryTimes) * 1000).toISOString(),
     newerPatch: known.newerPatch ?? null,
     changing: [...answers.keys()].filter((name) => factsOf(answers, name).changing),
     ...(operation && { operation }),

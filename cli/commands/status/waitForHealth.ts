@@ -40,30 +40,39 @@ export async function waitForHealth(
   stack: Pick<Stack, "settings" | "history" | "state">,
   hosts: Pick<StackHosts, "run">,
   deadline: number,
-  demands: Demands = {},
+  checks: Demands = {},
 ): Promise<Status> {
   const { spec } = stack.settings;
-  const newer = newerPatchOf(spec);
+  const newerPatchLookup = newerPatchOf(spec);
   const daemons = await ownNetworkOf(spec, stack);
   const ownNetwork = daemons.map(({ name }) => name);
   let reported = "";
   for (;;) {
     const [answers, newerPatch, lastRun] = await Promise.all([
-      observe(spec, hosts, daemons, demands.waiting !== undefined),
-      newer,
-      demands.lastRun ? lastRunOf(stack) : undefined,
+      observe(spec, hosts, daemons, checks.waiting !== undefined),
+      newerPatchLookup,
+      checks.lastRun ? lastRunOf(stack) : undefined,
     ]);
     const kubeletCrashes = await kubeletCrashesOf(spec, hosts, answers);
     let known = { spec, answers, kubeletCrashes, newerPatch, ownNetwork, lastRun, now: new Date() };
     let status = statusOf(known);
     const inDoubt = hostsInDoubt(status, answers);
     if (inDoubt.length > 0) {
-      const [both, run] = await Promise.all([
+      const [combinedAnswers, run] = await Promise.all([
         observeAgain(spec, hosts, daemons, answers, inDoubt),
         lastRun === "unknown" ? lastRunOf(stack) : lastRun,
       ]);
-      const crashes = new Map([...kubeletCrashes, ...(await kubeletCrashesOf(spec, hosts, both))]);
-      known = { ...known, answers: both, kubeletCrashes: crashes, lastRun: run, now: new Date() };
+      const crashes = new Map([
+        ...kubeletCrashes,
+        ...(await kubeletCrashesOf(spec, hosts, combinedAnswers)),
+      ]);
+      known = {
+        ...known,
+        answers: combinedAnswers,
+        kubeletCrashes: crashes,
+        lastRun: run,
+        now: new Date(),
+      };
       status = statusOf(known);
     }
     const guards = guardsInDoubt(status, known.answers);
@@ -75,18 +84,17 @@ export async function waitForHealth(
     }
     const isOver = Date.now() >= deadline;
     // In a cluster that does not work the proof takes minutes, so it is not made while there is something else to wait for.
-    if (demands.probe && status.state !== "unavailable" && (status.state === "healthy" || isOver)) {
+    if (checks.probe && status.state !== "unavailable" && (status.state === "healthy" || isOver)) {
       status = statusOf({
         ...known,
-        probe: await probe(spec, hosts, { names: proversOf(status) }),
+        probe: await probe(spec, hosts, { names: smokeTestHostsOf(status) }),
       });
     }
     const isLast = isOver || (status.probe !== null && Date.now() >= deadline);
     if (status.state === "healthy" || isLast) {
       const [waiting, causes] = await Promise.all([
-        demands.waiting &&
-          waitingIn(spec, status, hosts, demands.waiting.allWorkers, known.answers),
-        demands.causes && causesIn(seenIn(known), hosts, demands.causes),
+        checks.waiting && waitingIn(spec, status, hosts, checks.waiting.allWorkers, known.answers),
+        checks.causes && causesIn(seenIn(known), hosts, checks.causes),
       ]);
       const all = { ...known, probe: status.probe ?? undefined, causes };
       // A cause may show that a part is still starting. What waits for a maintenance does not change by waiting.
@@ -101,8 +109,8 @@ export async function waitForHealth(
 }
 
 /** The control planes that have answered. The best come first: those that work, and where no other step has the host's lock. */
-function proversOf({ apiServers, changing }: Status): readonly string[] {
-  const best = apiServers.filter((one) => isUp(one) && !changing.includes(one.name));
+function smokeTestHostsOf({ apiServers, changing }: Status): readonly string[] {
+  const best = apiServers.filter((server) => isUp(server) && !changing.includes(server.name));
   const others = apiServers.filter(
     ({ state, unread }) => state === "up" || state === "down" || unread,
   );
@@ -110,7 +118,7 @@ function proversOf({ apiServers, changing }: Status): readonly string[] {
 }
 
 /** How long a host may take, in milliseconds. */
-const limit = 6000;
+const crashQueryTimeout = 6000;
 
 /**
  * Asks the nodes whose kubelets have started several times in a row. A kubelet's events do not say why it has started, and only the host's
@@ -127,7 +135,7 @@ async function kubeletCrashesOf(
   const crashes = new Map<string, number>();
   const nodes = nodesOf(spec).filter(({ name }) => suspects.has(name));
   await inPool(nodes, async (node) => {
-    const { kubeletCrashes } = await observePart(hosts, node, "kubelet", limit);
+    const { kubeletCrashes } = await observePart(hosts, node, "kubelet", crashQueryTimeout);
     if (kubeletCrashes !== undefined) crashes.set(node.name, kubeletCrashes);
   });
   return crashes;

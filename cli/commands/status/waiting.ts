@@ -32,49 +32,49 @@ export interface WaitingAnswers extends Waiting {
 }
 
 /** How long a host may take, in milliseconds. Its apt gets three seconds. */
-const limit = 6000;
+const answerTimeout = 6000;
 
 /** How long a node may take to find its largest volumes. Its `du` gets 20 seconds. */
-const measuringLimit = 25_000;
+const measuringTimeout = 25_000;
 
 /**
  * Asks the hosts what waits there. This follows the look at the cluster, so that it neither slows that look nor waits for hosts that are
  * known to be down.
  *
  * @param allWorkers otherwise only as many workers are asked as can be at once, so that the time does not grow with the cluster.
- * @param looked the answers of that look. Hosts that have said there what waits are not asked again.
+ * @param earlierAnswers the answers of that look. Hosts that have said there what waits are not asked again.
  */
 export async function waitingIn(
   spec: Spec,
   cluster: Cluster,
   hosts: Pick<StackHosts, "run">,
   allWorkers: boolean,
-  looked: Answers,
+  earlierAnswers: Answers,
 ): Promise<WaitingAnswers> {
   const all = maintainedHostsOf(spec);
   const workers = all.filter(({ role }) => role === "worker");
   const skipped = allWorkers ? [] : workers.slice(loginsAtOnce);
   const wanted = [
     ...all.filter(({ role }) => role !== "worker"),
-    ...workers.filter((one) => !skipped.includes(one)),
+    ...workers.filter((worker) => !skipped.includes(worker)),
   ];
   const { loadBalancers, apiServers, etcd, nodes } = cluster;
-  const isAway = (name: string, role: string): boolean =>
+  const isUnavailable = (name: string, role: string): boolean =>
     role === "worker"
-      ? nodes.some((one) => one.name === name && one.state !== "up")
+      ? nodes.some((node) => node.name === name && node.state !== "up")
       : [...loadBalancers, ...apiServers, ...etcd].some(
-          (one) => one.name === name && one.state === "unknown",
+          (part) => part.name === name && part.state === "unknown",
         );
-  const present = wanted.filter(({ name, role }) => !isAway(name, role));
-  const facts = new Map(present.map(({ name }) => [name, factsOf(looked, name)]));
-  const unasked = present.filter(({ name }) => !facts.get(name)?.waiting);
+  const available = wanted.filter(({ name, role }) => !isUnavailable(name, role));
+  const facts = new Map(available.map(({ name }) => [name, factsOf(earlierAnswers, name)]));
+  const unasked = available.filter(({ name }) => !facts.get(name)?.waiting);
   const volumes = volumesDirectoryOf(spec);
   await inPool(unasked, async (host) =>
-    facts.set(host.name, await observePart(hosts, host, "waiting", limit, volumes)),
+    facts.set(host.name, await observePart(hosts, host, "waiting", answerTimeout, volumes)),
   );
-  const filling = present.filter(({ name }) => isVolumeDiskLow(facts.get(name) ?? {}));
-  await inPool(filling, async (host) => {
-    const largest = await observePart(hosts, host, "volumes", measuringLimit, volumes);
+  const nearlyFull = available.filter(({ name }) => isVolumeDiskLow(facts.get(name) ?? {}));
+  await inPool(nearlyFull, async (host) => {
+    const largest = await observePart(hosts, host, "volumes", measuringTimeout, volumes);
     facts.set(host.name, { ...facts.get(host.name), ...largest });
   });
   const answered = [...facts].flatMap(([name, { waiting, dropInProblem }]) =>
@@ -85,7 +85,7 @@ export async function waitingIn(
     hosts: answered,
     unchecked: wanted
       .map(({ name }) => name)
-      .filter((name) => answered.every((one) => one.name !== name)),
+      .filter((name) => answered.every((host) => host.name !== name)),
     skipped: skipped.map(({ name }) => name),
   };
 }
