@@ -1,3 +1,4 @@
+// The command line of `kubeadm-ha repair HOST`. repair.ts has the course of a repair.
 import { Option, type Command } from "commander";
 
 import { asFailure } from "../../../config/common/failure";

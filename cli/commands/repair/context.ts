@@ -1,3 +1,4 @@
+// What the files of `kubeadm-ha repair` pass to each other.
 import type { HostSpec, Spec } from "../../../config/schema/spec";
 import type { StackHosts } from "../../shared/hosts/stackHosts";
 import type { StackOptions } from "../../shared/project/stack";
@@ -10,20 +11,20 @@ export interface RepairOptions extends StackOptions, Demands {
   readonly dryRun?: true;
 }
 
-/** What a repair works with. */
+/** What a repair works with. `patient` is the host that is repaired. */
 export interface Context {
   readonly spec: Spec;
   readonly hosts: Pick<StackHosts, "run" | "repeat">;
   readonly patient: Patient;
   readonly options: RepairOptions & { readonly stack: string };
-  /** Gets what the repair finds and does. */
+  /** Collects what the repair finds and does. */
   readonly report: RepairReport;
   readonly say: (line: string) => void;
-  /** Asks the user. @throws Failure for no. */
+  /** Asks the user whether to go on. @throws Failure if the answer is no. */
   readonly confirm: () => Promise<void>;
 }
 
-/** The control planes that may be asked about the cluster. The damaged host comes last. */
+/** Returns the control plane nodes that may be asked about the cluster. The damaged host comes last. */
 export function controlPlanesOf({ spec, patient }: Context): readonly HostSpec[] {
   const isPatient = ({ name }: HostSpec): number => Number(name === patient.name);
   return spec.controlPlanes

@@ -1,5 +1,5 @@
-// A repair never touches a pod's volumes. But Kubernetes evicts the pods of a node that is down for five minutes, and a kubelet that works
-// again deletes their `emptyDir` volumes.
+// Lets `kubeadm-ha repair` warn of lost files. A repair never touches a pod's volumes. But Kubernetes evicts the pods of a node that is
+// down for five minutes, and as soon as the kubelet works again, it deletes their `emptyDir` volumes.
 import { ignoreFailure } from "../../../config/common/failure";
 import type { HostSpec } from "../../../config/schema/spec";
 import { onFirst } from "../../shared/hosts/firstHost";
@@ -10,7 +10,7 @@ interface PodList {
   readonly items: readonly { metadata: { uid: string; deletionTimestamp?: string } }[];
 }
 
-/** The pods whose files in an `emptyDir` are lost when the node works again, as `namespace/name`. Without the API, that may be any. */
+/** Returns the pods that will lose files in an `emptyDir`, as `namespace/name`. If the API does not answer, all pods with such files count. */
 export async function lostEmptyDirs(
   context: Context,
   { emptyDirs }: Diagnosis,

@@ -1,4 +1,4 @@
-// Asks the host what fails there and what differs from the stack, and shows the answers. It changes nothing.
+// The read-only part of `kubeadm-ha repair`: it asks the host what fails there and what differs from the stack, and shows the answers.
 import { setTimeout as pause } from "node:timers/promises";
 
 import { asFailure, Failure } from "../../../config/common/failure";
@@ -12,10 +12,16 @@ import { lostVotersOf, withLostVoters, type LostVoter } from "../status/lostVote
 import { observePart } from "../status/observe";
 import type { Context } from "./context";
 
-/** In seconds: how long a host's parts may take to start after a repair, another step may keep the host, and an etcd member may take to answer. */
-const limitsInSeconds = { start: 180, busy: 600, member: 20 };
+const limitsInSeconds = {
+  /** How long a host's services may take to start after a repair. */
+  start: 180,
+  /** How long to wait while another step is changing the host. */
+  busy: 600,
+  /** How long an etcd member may take to answer. */
+  member: 20,
+};
 
-/** The first look. It waits for a step that is changing the host, such as that of a repair whose caller was killed. */
+/** Makes the first diagnosis. If a step is still changing the host, as after a repair whose caller was killed, this waits for its end. */
 export async function examine(context: Context): Promise<Diagnosis> {
   const deadline = Date.now() + limitsInSeconds.busy * 1000;
   const diagnoseWhenIdle = async (): Promise<Diagnosis> => {
@@ -31,15 +37,15 @@ export async function examine(context: Context): Promise<Diagnosis> {
   );
 }
 
-/** The look after some actions, which gives the host's parts time to start. */
+/** Makes a diagnosis after some actions, and gives the host's services time to start. */
 export async function examineAgain(context: Context): Promise<Diagnosis> {
   const diagnosing = diagnoseHost(context, String(limitsInSeconds.start));
   const diagnosis = await withProgress(`waiting for ${context.patient.name}`, diagnosing);
-  // The marker of an unfinished repair is now that of this one.
+  // The host's marker of an unfinished repair now belongs to this repair, so it is not reported.
   return showDiagnosis(context, { ...diagnosis, unfinished: undefined });
 }
 
-/** Compares the host with its baselines. @returns `undefined` if the host's scripts do not work. */
+/** Compares the host with its baselines, the records of what the steps have set up. @returns `undefined` if its scripts do not work. */
 export async function findDifferences(context: Context): Promise<HostAnswer | undefined> {
   const { hosts, patient, report, say } = context;
   const printed = await hosts
@@ -62,14 +68,14 @@ export async function findDifferences(context: Context): Promise<HostAnswer | un
 async function diagnoseHost(context: Context, waitSeconds: string): Promise<Diagnosis> {
   const { hosts, patient } = context;
   const lostVoters = await askForLostVoters(context);
-  // A lost voter does not recover by waiting.
+  // A lost voter (an etcd member that other members no longer count) does not recover by waiting.
   const WAIT_SECONDS = lostVoters.some(({ host }) => host === patient.name) ? "" : waitSeconds;
   const values = { ...patient.values, CLUSTER_ID: patient.clusterId, WAIT_SECONDS };
   const diagnosis = await diagnose(hosts, patient.name, values);
   return { ...diagnosis, findings: withLostVoters(patient.name, diagnosis.findings, lostVoters) };
 }
 
-/** Asks all members of etcd, if the host has a member. */
+/** Asks all members of etcd, if the damaged host has a member. */
 async function askForLostVoters({ spec, hosts, patient }: Context): Promise<readonly LostVoter[]> {
   if (patient.values.MEMBERS === "") return [];
   const inService = etcdMembersOf(spec).filter(({ maintenance }) => !maintenance);

@@ -1,5 +1,5 @@
-// The host that is repaired, as the last runs have left it. Everything here comes from Pulumi's state, so no pending edit of the stack file
-// reaches the host.
+// The patient is the host that `kubeadm-ha repair` works on, as the last runs of `pulumi up` have left it. Everything here comes from
+// Pulumi's state, so no pending edit of the stack file reaches the host.
 import { unfinishedOf } from "../../../components/plan/unfinished";
 import { acceptedSource } from "../../../components/state/restoreProgress";
 import type { StackHost, StackState } from "../../../components/state/state";
@@ -16,18 +16,18 @@ export interface Patient {
   readonly name: string;
   readonly isNode: boolean;
   readonly clusterId: string;
-  /** What the steps `diagnose` and `repair` need to know of it. */
+  /** What the steps `diagnose` and `repair` need to know about the host. */
   readonly values: Pick<Values<"repair">, "ROLE" | "ADDRESS" | "MEMBERS">;
   /** The hosts with an etcd member. */
   readonly members: readonly HostAddress[];
   readonly applied: StackState;
-  /** The last successful call of one of its steps, such as `prepare`; `undefined` if the host has no such step. */
+  /** Returns the last successful call of one of the host's steps, such as `prepare`; `undefined` if the host has no such step. */
   callOf(step: string): RecordedCall | undefined;
-  /** What a run has left unfinished: a restore, or a change that has reached the cluster or this host, and not yet this host's update. */
+  /** What a run has left unfinished: a restore, or a change that has begun on the cluster or this host and has not reached its `update`. */
   readonly unfinished: "change" | "restore" | undefined;
 }
 
-/** @throws Failure if the host is in maintenance, or has never joined. */
+/** Looks a host up in Pulumi's state. @throws Failure if the host is in maintenance, or has never joined. */
 export function patientOf({ name, maintenance }: HostSpec, state: ClusterState): Patient {
   if (maintenance) {
     const fix = "remove `maintenance: true` from its entry, and then repair it before `pulumi up`";
@@ -70,16 +70,17 @@ function etcdMemberIn(
   return { name, address: machine.address };
 }
 
-/** A Command's outputs repeat the input of its last success. */
+/** Reads the call from the Command's outputs, which repeat the inputs of its last success. */
 function callIn(
   { component, resources }: ClusterState,
   host: string,
   step: string,
 ): RecordedCall | undefined {
   const resource = `${component}-${host}-${step}`;
-  const { create, stdin } =
-    resources.find(({ type, name }) => type === "command:remote:Command" && name === resource)
-      ?.outputs ?? {};
+  const command = resources.find(
+    ({ type, name }) => type === "command:remote:Command" && name === resource,
+  );
+  const { create, stdin } = command?.outputs ?? {};
   if (typeof create !== "string" || typeof stdin !== "string") return undefined;
   return { step, command: create, input: stdin };
 }

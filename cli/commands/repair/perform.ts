@@ -1,4 +1,5 @@
-// Carries out the actions of a repair on the hosts.
+// Carries out the actions of `kubeadm-ha repair`. An action either repeats one of the host's steps as `pulumi up` called it, or is a
+// remedy: a routine of the step `repair`, such as `restart:kubelet`.
 import { warningsIn } from "../../../components/programs/warnings";
 import type { Values } from "../../../components/steps/steps";
 import { assignments } from "../../../components/text/assignments";
@@ -26,7 +27,7 @@ export function mark(context: Context, point: "begin" | "end"): Promise<void> {
   return applyRemedies(context, point === "end" ? "end" : "");
 }
 
-/** @throws Failure with the message of the step that has failed. */
+/** Carries out one action. @throws Failure with the message of the step that has failed. */
 export async function perform(context: Context, action: Action): Promise<void> {
   const { hosts, patient } = context;
   if (action === "metadata") return applyMetadata(context);
@@ -37,7 +38,7 @@ export async function perform(context: Context, action: Action): Promise<void> {
   await hosts.repeat(patient.name, { ...call, input: assignments({ RUN_AGAIN }) + call.input });
 }
 
-/** Runs the step `repair`, and notes what it has put aside, also if it then fails. */
+/** Runs the step `repair`, and notes the directories into which it has moved damaged files, even if the step then fails. */
 async function applyRemedies(
   { hosts, patient, report }: Context,
   REMEDIES: string,
@@ -52,6 +53,7 @@ async function applyRemedies(
   if (result instanceof Failure) throw result;
 }
 
+/** Returns the parameters that a remedy needs, as the host's steps got them in the last runs. */
 function valuesFor({ name, values, applied }: Patient, action: Action): Partial<Values<"repair">> {
   if (action === "binaries") {
     const prepare = applied.applied(`${name}-prepare`);
@@ -81,7 +83,7 @@ async function applyMetadata(context: Context): Promise<void> {
   const nodeLine = lastReconciliation.NODES?.split("\n").find((line) =>
     line.startsWith(`${patient.name} `),
   );
-  // The run that has joined this node has not got so far, and the next one does.
+  // The run that joined this node has stopped before the labels and taints, so the next run will set them.
   if (nodeLine === undefined) return;
   const values = { ...(lastReconciliation as Values<"reconcile-members">), NODES: `${nodeLine}\n` };
   const run = ({ name }: HostSpec): Promise<string> =>

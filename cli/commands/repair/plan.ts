@@ -1,4 +1,4 @@
-// Chooses the least that helps. It contacts no host.
+// Chooses the gentlest actions that help a damaged host, for `kubeadm-ha repair`. actions.ts describes each action. No host is contacted.
 import { Failure } from "../../../config/common/failure";
 import type { Difference, HostAnswer } from "../drift/hostAnswer";
 import { isManualUpgrade, stepsThatUndo } from "../drift/repair";
@@ -9,7 +9,7 @@ import type { Patient } from "./patient";
 /** The parts whose data a repair can put aside. */
 export const partsWithData = ["etcd", "containerd", "kubelet"] as const;
 
-/** What the user asks for, whatever the repair finds. */
+/** The options with which the user asks for actions, whatever the repair finds. */
 export interface Demands {
   readonly allSteps?: true | undefined;
   readonly putAside?: (typeof partsWithData)[number] | undefined;
@@ -18,11 +18,11 @@ export interface Demands {
 /** What a repair does next. */
 export interface Plan {
   readonly actions: readonly Action[];
-  /** The steps that the host needs, and that only a run may repeat now. */
+  /** The steps that the host needs, and that only `pulumi up` may repeat now. */
   readonly leftToPulumi: readonly string[];
 }
 
-/** The preparation pulls the images again. */
+/** The actions for each part whose data are damaged. After containerd's data are gone, `step:prepare` pulls the images again. */
 const actionsForDamage: Readonly<Record<string, readonly Action[]>> = {
   containerd: ["containerd", "step:prepare"],
   kubelet: ["checkpoints"],
@@ -44,17 +44,19 @@ const actionsForCause: Readonly<Record<CurableCode, (part: string) => readonly s
   credential: () => ["credential", "metadata"],
   certificate: () => ["certificates", "restart:etcd", ...staticPodRestarts],
   "lost-voter": () => ["etcd", "step:join"],
-  // The other members only show their quorum under a leader that they count. Then the next diagnosis finds a lost voter.
+  // The other members can only show their quorum under a leader that they count as a voter. The next diagnosis then finds `lost-voter`.
   "lost-leader": () => ["leadership"],
   "node-missing": () => ["registration", "metadata"],
   "pod-network": () => ["pod-network"],
 };
 
-/** These steps apply a version and settings, which must fit those of the host's other steps, and those of the other hosts. */
+/** These steps apply a version and settings, which must agree with the host's other steps and with the other hosts. */
 const versionedSteps = ["update", "static-pods", "join"];
 
 /**
- * @param drift what differs on the host; `undefined` if its scripts cannot tell, which the preparation installs again.
+ * Plans the next actions from a host's diagnosis and from its differences to the stack.
+ *
+ * @param drift what differs on the host; `undefined` if the host's scripts do not work, in which case `prepare` installs them again.
  * @throws Failure if the user asks to put a part aside that the host does not have.
  */
 export function planRepair(

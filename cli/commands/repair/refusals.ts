@@ -1,4 +1,4 @@
-// Why a repair does not begin, or cannot go on, and what the user does then.
+// The errors with which `kubeadm-ha repair` refuses to begin or gives up, each with what the user can do then.
 import { Failure } from "../../../config/common/failure";
 import { commandFor } from "../../shared/terminal/commandFor";
 import { withProgress } from "../../shared/terminal/progress";
@@ -25,7 +25,7 @@ export function obstacleIn(findings: readonly Finding[]): Finding | undefined {
   return findings.find(({ code }) => obstacles.includes(code));
 }
 
-/** The failure for a cause that no action cures, or that the actions have not cured. */
+/** Returns the failure for a cause that no action can fix, or that the actions have not fixed. */
 export async function incurable(context: Context, { part, code }: Finding): Promise<Failure> {
   const { patient, options, report } = context;
   const host = patient.name;
@@ -52,7 +52,7 @@ export async function incurable(context: Context, { part, code }: Finding): Prom
   return new Failure(`${part} still does not work`, { host, fix });
 }
 
-/** @throws Failure if the plan would start an etcd member that a restore has stopped, whose old data must not find a quorum. */
+/** Refuses to start an etcd member that an unfinished restore has stopped, because its old data must not find a quorum. @throws Failure */
 export function refuseDuringRestore({ patient }: Context, { actions }: Plan): void {
   const startsEtcd = actions.includes("etcd") || actions.includes("restart:etcd");
   if (patient.unfinished !== "restore" || !startsEtcd) return;
@@ -62,7 +62,7 @@ export function refuseDuringRestore({ patient }: Context, { actions }: Plan): vo
   });
 }
 
-/** The failure for the steps that the host needs, and that only a run may repeat now. */
+/** Returns the failure for steps that the host needs, and that only `pulumi up` may repeat now. */
 export function leftToPulumi({ patient, options }: Context, plan: Plan): Failure {
   const { name: host, unfinished, applied } = patient;
   if (unfinished === undefined) {

@@ -1,4 +1,5 @@
-// The course of a repair: examine, show, ask, act, and examine again, because one damage can hide another.
+// The course of `kubeadm-ha repair`: examine the host (the "patient"), show a plan, ask, act, and examine again, because one fault can
+// hide another.
 import { ignoreFailure } from "../../../config/common/failure";
 import { withProgress } from "../../shared/terminal/progress";
 import type { Diagnosis } from "../status/diagnosis";
@@ -11,7 +12,7 @@ import { planRepair, type Demands, type Plan } from "./plan";
 import { incurable, leftToPulumi, obstacleIn, refuseDuringRestore } from "./refusals";
 import { runSmokeTest } from "./smokeTest";
 
-/** The actions that may cure the host. */
+/** Returns the actions that may fix the host. `metadata` is left out: it needs the API, so it runs at the very end. */
 function remediesOf({ actions }: Plan): readonly Action[] {
   return actions.filter((action) => action !== "metadata");
 }
@@ -39,7 +40,10 @@ export async function repair(context: Context): Promise<void> {
   report.state = isNeeded ? "repaired" : "healthy";
 }
 
-/** Each further plan has only actions that are new, so this ends. After an action that fails, the host keeps the marker of an unfinished repair. */
+/**
+ * Carries out plans until the host works. This ends, because each further plan has only new actions. If an action fails, the host keeps
+ * its marker of an unfinished repair, from which the next repair continues.
+ */
 async function carryOutPlans(context: Context, first: Plan): Promise<void> {
   const giveUp = async (error: unknown): Promise<never> => {
     if (context.report.actions.some(({ done }) => done))
@@ -71,7 +75,7 @@ function showPutAside({ patient, report, say }: Context): void {
 /**
  * Finds and shows what is left to do about a diagnosis.
  *
- * @throws Failure if something is wrong that no further action cures, or if an action is not safe now.
+ * @throws Failure if something is wrong that no further action fixes, or if an action is not safe now.
  */
 async function nextPlan(context: Context, diagnosis: Diagnosis, demands: Demands): Promise<Plan> {
   const { patient, report } = context;

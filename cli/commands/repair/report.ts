@@ -1,13 +1,14 @@
+// The types of the JSON that `kubeadm-ha repair --json` prints.
 import type { Difference } from "../drift/hostAnswer";
 import type { Finding } from "../status/diagnosis";
 
-/** What a copy of etcd's data on a host is worth. */
+/** The state of a copy of etcd's data on a host: a member's database, or a snapshot. */
 export interface EtcdCopy {
   readonly host: string;
-  /** The value of `restore.from` for it; `null` if the host has not answered. */
+  /** The value of `restore.from` that selects this copy; `null` if the host has not answered. */
   readonly from: string | null;
   readonly state: "intact" | "damaged" | "empty" | "unchecked" | "unanswered";
-  /** As a text, because it may be too large for a number of JSON. It is 0 if it is unknown. */
+  /** etcd's revision, or "0" if it is unknown. It is a string, because it may be too large for a JSON number. */
   readonly revision: string;
 }
 

@@ -1,3 +1,4 @@
+// The last part of `kubeadm-ha repair`: test pods show whether the cluster works again.
 import { smokeTestParameters } from "../../../components/render/kubernetes/smokeTest";
 import type { Values } from "../../../components/steps/steps";
 import { asFailure, Failure } from "../../../config/common/failure";
@@ -7,7 +8,7 @@ import { requireProof } from "../status/probe";
 import { controlPlanesOf, type Context } from "./context";
 
 /**
- * Runs the smoke test of the last run, for the nodes that have joined.
+ * Runs the smoke test with the parameters of the last `pulumi up`, on the nodes that have joined.
  *
  * @returns whether every check has run.
  * @throws Failure if the cluster does not work.

@@ -1,4 +1,5 @@
-// Without quorum, no member may give up its data. The way on is a restore from the newest data that are intact.
+// What `kubeadm-ha repair` does if etcd has lost quorum. No member may then give up its data, so the command changes nothing. It finds the
+// newest intact data, and tells the user how to restore from there.
 import { asFailure, Failure, ignoreFailure } from "../../../config/common/failure";
 import { hostsOf, majorityOf } from "../../../config/facts/topology";
 import { inPool } from "../../shared/hosts/pool";
@@ -32,7 +33,7 @@ function mayAsk({ spec }: Context, host: string): boolean {
   return hostsOf(spec).some(({ name, maintenance }) => name === host && !maintenance);
 }
 
-/** Lets each member check its database and its snapshots. That changes none of them. */
+/** Lets each member check its database and its snapshots, without changing them. */
 export async function inspectMembers(context: Context, now: Date): Promise<WithoutQuorum> {
   const { hosts, patient } = context;
   const answers = await inPool(patient.members, async ({ name, address }): Promise<EtcdCopy[]> => {
@@ -55,7 +56,7 @@ export async function inspectMembers(context: Context, now: Date): Promise<Witho
   return { copies, restore: restoreFrom(copies, now) };
 }
 
-/** Of equally new data it prefers a member's, as `newest_etcd_data` does, by which the run checks the choice. */
+/** Picks the newest intact copy. In a tie, a member's data win, as in `newest_etcd_data`, with which `pulumi up` checks the choice. */
 function restoreFrom(copies: readonly EtcdCopy[], now: Date): RestoreSection | null {
   const [newest] = copies
     .filter(({ state }) => state === "intact")
@@ -69,7 +70,7 @@ function restoreFrom(copies: readonly EtcdCopy[], now: Date): RestoreSection | n
   return { from: newest.from, host: newest.host, reason: `quorum lost, ${minute} UTC` };
 }
 
-/** What each member has, and what to do. */
+/** Returns the failure that lists each member's data, and says what to do. */
 export function quorumFailure({ copies, restore }: WithoutQuorum, memberCount: number): Failure {
   const problem = [
     "etcd has no quorum, so no member's data are put aside",

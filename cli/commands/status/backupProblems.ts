@@ -1,3 +1,4 @@
+// The checks of `kubeadm-ha status` on etcd's backups. Each etcd host reports when the members last made a backup.
 import { failureText } from "../../../config/common/failure";
 import { duration } from "../../shared/terminal/duration";
 import { factsOf } from "./cluster";
@@ -5,7 +6,7 @@ import type { Answers, HostFacts } from "./facts";
 import { isInFuture, oldBackupOf } from "./limits";
 import type { Seen } from "./seen";
 
-/** The texts of BackupTooOld. */
+/** Returns the messages of the problem BackupTooOld. */
 export function oldBackups({ spec, answers, now }: Seen): readonly string[] {
   const newest = newestBackupOf(answers, now);
   if (!spec.backup.enabled || newest === undefined) return [];
@@ -18,7 +19,7 @@ export function oldBackups({ spec, answers, now }: Seen): readonly string[] {
   return age < oldBackupOf(spec) ? [] : [`the newest backup of etcd is ${duration(age)} old`];
 }
 
-/** A text for each member whose last backup has a date in the future. The record of a former member can never change, and is ignored. */
+/** Returns a message for each member whose last backup is dated in the future. A removed member is ignored: its record never changes. */
 export function futureBackups({ spec, answers, cluster, now }: Seen): readonly string[] {
   if (!spec.backup.enabled) return [];
   const times = new Map(
@@ -35,13 +36,12 @@ export function futureBackups({ spec, answers, cluster, now }: Seen): readonly s
   });
 }
 
-/** The time of etcd's newest backup, without those in the future: `null` if there is none, `undefined` if no member has answered. */
+/** Returns the time of the newest backup that is not in the future; `null` if there is none, `undefined` if no member has answered. */
 export function newestBackupOf(answers: Answers, now: Date): Date | null | undefined {
   const times = backupTimesOf(answers).filter((time) => !isInFuture(time, now));
   if (times.length > 0) return new Date(Math.min(Math.max(...times) * 1000, now.getTime()));
-  return allFacts(answers).some(({ newestBackup }) => newestBackup !== undefined)
-    ? null
-    : undefined;
+  const hasAnswer = allFacts(answers).some(({ newestBackup }) => newestBackup !== undefined);
+  return hasAnswer ? null : undefined;
 }
 
 function backupTimesOf(answers: Answers): readonly number[] {

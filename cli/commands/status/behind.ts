@@ -1,4 +1,5 @@
-// Finds the kubelets that are older than the control planes'. That is no problem: a pool holds them back, or an upgrade has not reached them.
+// Finds the workers whose kubelets are older than those of the control plane nodes. `kubeadm-ha status` shows them, but not as a problem:
+// either their pool holds them back, or an upgrade has not reached them yet.
 import { compare, lt, valid } from "semver";
 
 import { groupBy } from "../../../components/plan/groupBy";
@@ -8,13 +9,13 @@ import { namesOf, type NodePart } from "./cluster";
 
 /** Workers whose kubelets have the same older version for the same reason. */
 export interface Behind {
-  /** The pool that holds them at this version; `null` if the stack file asks for another one. */
+  /** The pool that holds the workers at this version; `null` if the stack file asks for another version. */
   readonly pool: string | null;
   readonly kubeletVersion: string;
   readonly hosts: readonly string[];
 }
 
-/** The workers that are behind, by the versions that the Nodes report. */
+/** Groups the workers that are behind, going by the versions that the Nodes report. */
 export function behindOf(spec: Spec, nodes: readonly NodePart[]): Behind[] {
   const versions = new Map(nodes.map(({ name, version }) => [name, valid(version)]));
   const newest = spec.controlPlanes
@@ -28,16 +29,16 @@ export function behindOf(spec: Spec, nodes: readonly NodePart[]): Behind[] {
     const holder = pool?.kubeletVersion === kubeletVersion ? pool.name : null;
     return [{ name: worker.name, pool: holder, kubeletVersion }];
   });
-  return groupBy(workers, (one) => `${one.kubeletVersion} ${one.pool ?? ""}`).flatMap(([, all]) =>
-    all.slice(0, 1).map(({ pool, kubeletVersion }) => ({
-      pool,
-      kubeletVersion,
-      hosts: all.map(({ name }) => name),
-    })),
-  );
+  const groups = groupBy(workers, ({ kubeletVersion, pool }) => `${kubeletVersion} ${pool ?? ""}`);
+  return groups.flatMap(([, group]) => {
+    const [first] = group;
+    if (first === undefined) return [];
+    const hosts = group.map(({ name }) => name);
+    return { pool: first.pool, kubeletVersion: first.kubeletVersion, hosts };
+  });
 }
 
-/** A line for each group. */
+/** Returns a line for each group, such as `w1, w2: 1.36.4, held by the pool gpu`. */
 export function behindLines(behind: readonly Behind[]): string[] {
   return behind.map(({ pool, kubeletVersion, hosts }) => {
     const why = pool === null ? "not upgraded yet" : `held by the pool ${pool}`;

@@ -1,4 +1,5 @@
-// Why the parts are down that `kubeadm-ha status` has found. Only the hosts of such parts are asked, so a healthy cluster costs nothing.
+// After `kubeadm-ha status` has found parts that are down (a load balancer, an etcd member, a node), this file asks their hosts why. No
+// other host is asked, so this takes no time in a healthy cluster.
 import { hostLines } from "../../../components/text/records";
 import { asFailure, Failure } from "../../../config/common/failure";
 import { etcdMembersOf } from "../../../config/facts/topology";
@@ -19,19 +20,19 @@ import { withoutSymptoms } from "./symptoms";
 
 export type { Cause };
 
-/** Which hosts may be asked, and how the commands name their stack. */
+/** Which hosts may be asked, and the options with which the suggested commands choose the stack. */
 export interface CauseOptions extends StackChoice {
-  /** Otherwise only as many workers are asked as can be at once. */
+  /** Asks all failing workers. By default, only as many are asked as can be asked in parallel. */
   readonly allWorkers?: boolean | undefined;
 }
 
-/** How long a host may take, in milliseconds. It asks several parts that do not answer, each for some seconds. */
+/** How long a host may take, in milliseconds. The host may wait some seconds for each of several parts that do not answer. */
 const diagnosisTimeout = 30_000;
 
-/** After its manual fix, such a cause may have left damage. Without quorum, `kubeadm-ha repair` names the data to restore. */
+/** The causes that need `kubeadm-ha repair` after their manual fix: they may have left damage, or `repair` names the data to restore. */
 const repairFollows = /^(disk-|clock|second-manifest|no-quorum)/;
 
-/** Asks the hosts with a part that is down. @returns the deepest cause on each, those that others depend on first. */
+/** Asks each host with a part that is down for its root cause. Hosts on which others depend, such as load balancers, come first. */
 export async function causesIn(
   seen: Seen,
   hosts: Pick<StackHosts, "run">,
@@ -47,7 +48,7 @@ export async function causesIn(
   const causes = await inPool(asked, async (host): Promise<Cause[]> => {
     const findings = await findingsOn(seen.spec, hosts, host);
     const [finding] = withLostVoters(host.name, findings, lostVoters);
-    // The host of the lost voter has the cause.
+    // The host of the lost etcd voter reports the real cause.
     if (finding === undefined || finding.code === "other-voter-lost") return [];
     const { code } = finding;
     if (code === "no-quorum" && seen.cluster.etcd.some(isUp))
@@ -65,7 +66,7 @@ export async function causesIn(
   return withoutSymptoms(seen, [...stuckMembersIn(seen), ...causes.flat()]);
 }
 
-/** The hosts to ask, in the order in which they should be repaired. HostUnreachable already has the reason of a host that does not answer. */
+/** Returns the hosts to ask, in the order for repairing them. Unreachable hosts are left out: HostUnreachable already has their reason. */
 function suspectsIn(seen: Seen, lostVoters: readonly LostVoter[]): readonly MaintainedHost[] {
   const { spec, answers, cluster } = seen;
   const down = (parts: readonly Part[]): string[] =>

@@ -1,3 +1,4 @@
+// The checks of `kubeadm-ha status` on the certificates of the hosts and their kubelets. Hosts report times in seconds since 1970.
 import { failureText } from "../../../config/common/failure";
 import { duration } from "../../shared/terminal/duration";
 import { factsOf, namesOf } from "./cluster";
@@ -6,7 +7,7 @@ import { unapprovedKubelets } from "./kubernetesProblems";
 import { isInFuture, kubeletSoonOf, soonOf } from "./limits";
 import type { Seen } from "./seen";
 
-/** The texts of CertificateExpiresSoon. */
+/** Returns the messages of the problem CertificateExpiresSoon. */
 export function certificateProblems(seen: Seen): readonly string[] {
   return [
     ...expiringCertificates(seen),
@@ -16,7 +17,7 @@ export function certificateProblems(seen: Seen): readonly string[] {
   ];
 }
 
-/** The texts about certificates that are not valid yet. */
+/** Returns the messages about certificates that are not valid yet, which belong to the problem ClockWrong. */
 export function futureCertificates(seen: Seen): readonly string[] {
   const { spec, answers, now } = seen;
   return hostFactsOf(seen).flatMap(([host, { kubeletCertificate }]) => {
@@ -25,7 +26,7 @@ export function futureCertificates(seen: Seen): readonly string[] {
       if (begins === undefined || !isInFuture(begins, now)) return [];
       const problem = `${what} only becomes valid in ${duration(begins * 1000 - now.getTime())}`;
       const renewal = isControlPlane ? renewalAdvice(host) : repairAdvice(host);
-      // Pulumi's machine has dated the certificates of an etcd host.
+      // An etcd host's certificates got their dates on the machine that runs Pulumi, so the host's clock is not the cause.
       const isEtcdHost = !isControlPlane && answers.has(host);
       const fix = isEtcdHost ? undefined : `when the host's clock is right, ${renewal}`;
       return [failureText(problem, fix, host)];
@@ -50,7 +51,7 @@ function expiringCertificates({ spec, answers, now }: Seen): readonly string[] {
   ];
 }
 
-/** A step that renews certificates restarts their components a little later, so a host that is being changed does not count. */
+/** Finds components that still use an old certificate. A host that is being changed is skipped: its restarts follow a little later. */
 function staleCertificates(seen: Seen): readonly string[] {
   return hostFactsOf(seen).flatMap(([host, { staleComponents = [], changing }]) =>
     (changing ? [] : staleComponents).map((component) =>

@@ -1,3 +1,5 @@
+// The check of `kubeadm-ha status` on the hosts' clocks. A login takes time, so each clock's offset from this machine's is only known as a
+// range, from `least` to `most` milliseconds. A clock only counts as wrong if its whole range is too far off.
 import { failureText } from "../../../config/common/failure";
 import { duration } from "../../shared/terminal/duration";
 import { futureBackups } from "./backupProblems";
@@ -10,7 +12,7 @@ import type { Seen } from "./seen";
 /** The clock of the machine that runs this command. */
 const localClock: ClockOffset = { least: 0, most: 0 };
 
-/** The texts of ClockWrong: clocks that differ, and the dates that a wrong clock has left. */
+/** Returns the messages of the problem ClockWrong: clocks that differ, and future dates that a wrong clock has left. */
 export function clockProblems(seen: Seen): readonly string[] {
   const clocks = hostFactsOf(seen).flatMap(([host, { clockOffset }]) =>
     clockOffset === undefined ? [] : [{ host, clockOffset }],

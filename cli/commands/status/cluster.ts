@@ -1,3 +1,5 @@
+// Turns the hosts' answers into the state of each part of the cluster: load balancers, API servers, etcd members and nodes. The rest of
+// `kubeadm-ha status` finds its problems in these states. A part is "unread" if it was only too slow, which does not prove that it is down.
 import { Failure } from "../../../config/common/failure";
 import {
   etcdMembersOf,
@@ -9,18 +11,18 @@ import {
 import type { Spec } from "../../../config/schema/spec";
 import type { Answers, HostFacts } from "./facts";
 
-/** Whether a part of the cluster works. `unknown`: its host (a worker: the API) does not answer, or it is unread. */
+/** Whether a part works. The state is `unknown` if the part is unread, or if its host (for a Node: the API) does not answer. */
 export type State = "up" | "down" | "unknown" | "maintenance";
 
 /** A part of the cluster. */
 export interface Part {
   readonly name: string;
   readonly state: State;
-  /** Only there if its state is unknown because it, or its host, has accepted the connection and has not answered in time. */
+  /** Only there if the part, or its host, has accepted the connection and has not answered in time. */
   readonly unread?: true;
 }
 
-/** A load balancer that the product has installed. */
+/** A load balancer that kubeadm-ha has installed. */
 export interface LoadBalancerPart extends Part {
   readonly hasVirtualIp: boolean;
 }
@@ -32,7 +34,7 @@ export const isUp = ({ state }: Part): boolean => state === "up";
 export interface EtcdPart extends Part {
   readonly leader: boolean;
   readonly version?: string | undefined;
-  /** The size of its database; it refuses writes at its quota. */
+  /** The size of the member's database. At its quota, etcd refuses writes. */
   readonly bytes?: number | undefined;
   readonly quotaBytes?: number | undefined;
 }
@@ -50,22 +52,22 @@ export interface Cluster {
   readonly apiAnswers: boolean;
   /** Only there if the API has not answered in time, although nothing shows that it is down. */
   readonly apiUnread?: true;
-  /** `up`: its API server is ready. */
+  /** `up` means that the API server is ready. */
   readonly apiServers: readonly Part[];
-  /** None with an existing etcd. */
+  /** This list is empty if the user manages etcd (`etcd.topology: existing`). */
   readonly etcd: readonly EtcdPart[];
-  /** Control planes and workers. `up`: Ready. */
+  /** Control plane nodes and workers. `up` means Ready. */
   readonly nodes: readonly NodePart[];
 }
 
-/** Names in a text: at most ten, and how many more there are. */
+/** Lists names for a message: at most ten, and then how many more there are. */
 export function namesOf(parts: readonly { readonly name: string }[]): string {
   const names = parts.map(({ name }) => name);
   const more = names.length > 10 ? ` and ${names.length - 10} more` : "";
   return `${names.slice(0, 10).join(", ")}${more}`;
 }
 
-/** What a host has answered; nothing if it has not. */
+/** Returns what a host has answered; an empty object if it has not answered. */
 export function factsOf(answers: Answers, name: string): HostFacts {
   const answer = answers.get(name);
   return answer === undefined || answer instanceof Failure ? {} : answer;
@@ -101,7 +103,7 @@ export function clusterOf(spec: Spec, answers: Answers): Cluster {
   const members = etcdMembersOf(spec);
   const hasLeader = ({ name }: { readonly name: string }): boolean =>
     ["leader", "follower"].includes(factsOf(answers, name).etcd?.role ?? "");
-  // A member that starts without a majority accepts connections and never answers, and so do the API servers. They are not slow, but down.
+  // A member that starts without quorum accepts connections and never answers, and so do the API servers. They count as down, not as slow.
   const unreadMembers = members.filter(
     (host) => partOf(host, false, isSlow(host.name, "etcd")).unread,
   );

@@ -61,7 +61,7 @@ export const clusterProblems = {
   StatusIncomplete: "A part of the cluster could not be read, so it is unknown whether it works.",
 } as const;
 
-/** Problems that take some time to see. Only alerts are about them: `kubeadm-ha status` looks once. */
+/** Problems that only show over time. They have alerts, but `kubeadm-ha status` cannot find them, because it looks only once. */
 export const lastingProblems = {
   ApiErrors: "More than 3 % of the requests to the Kubernetes API fail with a server error.",
   ApiSlow: "1 % of the requests to the Kubernetes API take longer than a second.",
@@ -75,13 +75,13 @@ export const lastingProblems = {
 /** The name of a problem that `kubeadm-ha status` shows. */
 export type ClusterProblem = keyof typeof clusterProblems;
 
-/** The name of a problem that has an alert: any. */
+/** The name of an alert. Every problem has one. */
 export type AlertName = ClusterProblem | keyof typeof lastingProblems;
 
-/** The path of the runbooks from the current folder: in a user's project, they are below node_modules. */
+/** The path of the runbooks from the current directory. In a user's project, they are below node_modules. */
 export const runbooksFile: string = path.relative("", path.join(packageFolder, "docs/runbooks.md"));
 
-/** The section of a problem in the documentation. */
+/** Returns the link to a problem's section in the runbooks. */
 export function runbookOf(problem: AlertName, page = runbooksFile): string {
   return `${page}#${problem.toLowerCase()}`;
 }

@@ -1,3 +1,4 @@
+// The command line of `kubeadm-ha status`. The work begins in report.ts.
 import type { Command } from "commander";
 
 import { Failure } from "../../../config/common/failure";
@@ -9,7 +10,7 @@ import type * as Report from "./report";
 
 const exitCodes = { healthy: 0, degraded: 1, unavailable: 2, failed: 3 } as const;
 
-/** The exit status after an error. */
+/** The exit code after an error, which cli/main.ts reads. */
 export const failed: number = exitCodes.failed;
 
 /** `kubeadm-ha status`. */
@@ -44,9 +45,9 @@ async function run(options: Report.StatusOptions): Promise<void> {
   const wait = options.wait === undefined ? 0 : secondsIn(options.wait, "--wait") * 1000;
   // Pulumi needs about as long to read the stack as Node.js needs to load the rest of this command, so both work at the same time.
   const chosen = chooseStack(options);
-  // eslint-disable-next-line @typescript-eslint/no-require-imports -- An import would load it before Pulumi has started.
+  // eslint-disable-next-line @typescript-eslint/no-require-imports -- An import would load the module before Pulumi has started.
   const { report } = require("./report") as typeof Report;
   const { text, state } = await report(options, chosen, wait);
-  // At once: a request to the internet may still be looking for its server.
+  // The process exits at once, because the request for the newest Kubernetes release may still be looking for its server.
   process.stdout.write(text, () => process.exit(exitCodes[state]));
 }

@@ -1,11 +1,12 @@
-// What waits for a dead node, and what is left when it has been declared to be off.
+// The checks of `kubeadm-ha status` about dead nodes: the pods and volumes that wait for such a node, and nodes that the user has declared
+// to be off with `kubeadm-ha out-of-service`.
 import { failureText } from "../../../config/common/failure";
 import { namesOf } from "./cluster";
 import type { ClusterProblem } from "./clusterProblems";
 import type { NodeFacts } from "./facts";
 import type { Seen } from "./seen";
 
-/** For each of these problems, the texts about it. */
+/** For each problem, a function that returns its messages. There are no messages if all is well. */
 export const deadNodeRules = {
   PodsStuck: (seen) =>
     nodesInUse(seen).flatMap(({ name, outOfService }) => {

@@ -4,7 +4,7 @@ import { printableLine } from "../../../components/text/printable";
 import type { StackHosts } from "../../shared/hosts/stackHosts";
 import { redactor } from "../../shared/secrets/redact";
 
-/** The causes that `kubeadm-ha repair` cures. */
+/** The causes that `kubeadm-ha repair` can fix. */
 export type CurableCode =
   /** A service or a static pod does not work, and its data are not known to be the reason. */
   | "down"
@@ -16,11 +16,11 @@ export type CurableCode =
   | "damaged"
   /** The kubelet's certificate, or another file of its join, is missing, damaged or out of date. */
   | "credential"
-  /** The same for a certificate of a control plane's component. */
+  /** The certificate of a control plane component is missing, damaged or out of date. */
   | "certificate"
   /** Some etcd members do not count this host's member as a voter. */
   | "lost-voter"
-  /** The same, while this host's member is the leader. */
+  /** Some etcd members do not count this host's member as a voter, and it is the leader. */
   | "lost-leader"
   | "node-missing"
   | "pod-network";
@@ -62,13 +62,13 @@ export interface Finding {
   readonly part: string;
   readonly code: CurableCode | keyof typeof manualFixes;
   readonly text: string;
-  /** The part's own last error, without what looks like a secret; `null` if it has reported none. */
+  /** The last error that the part itself has logged, with secrets redacted; `null` if there is none. */
   readonly error: string | null;
 }
 
 /** What the step `diagnose` has found. */
 export interface Diagnosis {
-  /** The deepest part first. There are none on a healthy host. */
+  /** The root cause comes first, and the parts that depend on it follow. A healthy host has no findings. */
   readonly findings: readonly Finding[];
   /** The remedies that an earlier repair has begun and not ended; `undefined` unless a repair is unfinished. */
   readonly unfinished: readonly string[] | undefined;
@@ -76,7 +76,7 @@ export interface Diagnosis {
   readonly emptyDirs: ReadonlyMap<string, string>;
 }
 
-/** Whether `kubeadm-ha repair` cures this cause. */
+/** Whether `kubeadm-ha repair` can fix this cause. */
 export function isCurable(code: Finding["code"]): code is CurableCode {
   return !Object.hasOwn(manualFixes, code);
 }
@@ -92,6 +92,7 @@ export async function diagnose(
   return diagnosisIn(await hosts.run(name, "diagnose", { ...values, NOW }, timeLimit));
 }
 
+/** Parses lines of tab-separated fields: `unfinished REMEDIES`, `empty-dir UID POD`, or a finding as `PART CODE TEXT ERROR`. */
 function diagnosisIn(printed: string): Diagnosis {
   const sanitized = (text: string): string => printableLine(redactor([])(text)).slice(0, 400);
   const findings: Finding[] = [];
@@ -109,7 +110,7 @@ function diagnosisIn(printed: string): Diagnosis {
   return { findings, unfinished, emptyDirs };
 }
 
-/** A finding for people: a line, and below it the part's error. */
+/** Formats a finding as a line, with the part's error below it. */
 export function findingLines(host: string, { text, error }: Finding): string[] {
   return [`${host}: ${text}`, ...(error === null ? [] : [`    ${error}`])];
 }

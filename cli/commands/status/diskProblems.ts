@@ -1,3 +1,4 @@
+// The checks of `kubeadm-ha status` on disks: file systems that are nearly full, and disks that are too slow for etcd.
 import { formatList } from "../../../components/plan/words";
 import { failureText } from "../../../config/common/failure";
 import { shellLine } from "../../shared/terminal/commandFor";
@@ -9,7 +10,7 @@ import { hostFactsOf } from "./hostFacts";
 import { lackOf } from "./lowDisks";
 import type { Seen } from "./seen";
 
-/** The texts of DiskSpaceLow. */
+/** Returns the messages of the problem DiskSpaceLow. For the disk with the local volumes, they name the largest claims. */
 export function diskProblems(seen: Seen): readonly string[] {
   return hostFactsOf(seen).flatMap(([host, { disks = [], volumeMount }]) =>
     disks.flatMap((disk) => {
@@ -45,7 +46,7 @@ export function slowDisksIn(answers: Answers): SlowDisk[] {
   });
 }
 
-/** The line of `kubeadm-ha status` about such a disk. */
+/** Returns the line that `kubeadm-ha status` shows about a slow disk. */
 export function slowDiskLine({ host, milliseconds }: SlowDisk): string {
   return `etcd's disk on ${host} takes ${milliseconds} ms to flush a write, and should take less than 10 (${runbookOf("EtcdDiskSlow")})`;
 }

@@ -1,3 +1,4 @@
+// Finds etcd's alarms in the errors that the members report, such as `memberID:123 alarm:CORRUPT`, for `kubeadm-ha status`.
 import { failureText } from "../../../config/common/failure";
 import { factsOf } from "./cluster";
 import type { Answers } from "./facts";
@@ -26,7 +27,7 @@ export function etcdAlarmsOf(answers: Answers): readonly EtcdAlarm[] {
   return [...alarms.values()];
 }
 
-/** The texts of EtcdAlarm. NOSPACE is the problem EtcdSpaceLow. */
+/** Returns the messages of the problem EtcdAlarm. The alarm NOSPACE is left to the problem EtcdSpaceLow. */
 export function etcdAlarmProblems({ answers }: Seen): readonly string[] {
   return etcdAlarmsOf(answers)
     .filter(({ alarm }) => alarm !== "NOSPACE")

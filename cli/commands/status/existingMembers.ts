@@ -1,10 +1,11 @@
-// The members of an existing etcd that only half work. No guard takes them out, so every API server keeps sending them requests.
+// For `kubeadm-ha status` with an etcd that the user manages: finds members that accept connections but answer no read. Nothing takes such
+// a member out of service, so every API server keeps sending it requests.
 import { isAtEndpoint } from "../../../config/facts/topology";
 import { factsOf } from "./cluster";
 import { manualFixes } from "./diagnosis";
 import type { Cause, Seen } from "./seen";
 
-/** The cause for each endpoint that accepts connections and serves no control plane node, while another endpoint serves. */
+/** Returns a cause for each endpoint that accepts connections and serves no control plane node, while another endpoint does serve. */
 export function stuckMembersIn({ spec, answers }: Seen): readonly Cause[] {
   const { etcd } = spec;
   if (etcd.topology !== "existing") return [];

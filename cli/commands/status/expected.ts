@@ -1,8 +1,7 @@
+// Says which components a cluster must have according to its stack file, so that `kubeadm-ha status` and the alerts expect the same.
 import { argumentsOf, argumentValues } from "../../../config/common/extraArgs";
 import { specOfHost, staticPods } from "../../../config/facts/ownSettings";
 import type { Spec } from "../../../config/schema/spec";
-
-// What a cluster must have by its stack file: `kubeadm-ha status` and the alerts expect the same.
 
 /** A component that elects a leader, and the name of its lease. */
 export type Leader = "kube-controller-manager" | "kube-scheduler";
@@ -13,7 +12,7 @@ export function isEnabled({ kubernetes }: Spec, addon: "dns" | "proxy"): boolean
   return settings?.disabled !== true;
 }
 
-/** Whether a component elects its leader with the usual lease, on any control plane. Its arguments can switch that off, or name another lease. */
+/** Whether a component uses its default lease on any control plane node. Its arguments can turn the election off, or name another lease. */
 export function usesLease(spec: Spec, leader: Leader): boolean {
   return spec.controlPlanes.some((node) => {
     const component = specOfHost(spec, node).kubernetes.cluster[staticPods[leader]];

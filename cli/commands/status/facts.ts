@@ -1,3 +1,5 @@
+// The facts that a host reports about itself and the cluster, from which `kubeadm-ha status` finds all problems. A guard is our service on
+// a host that keeps requests away from a server that hangs: it "takes the server out".
 import { z } from "zod";
 
 import type { Failure } from "../../../config/common/failure";
@@ -12,7 +14,10 @@ export type Guard = z.infer<typeof guard>;
 /** Why a guard has taken a server out. `takenOutReasons` in guardProblems.ts has their meanings. */
 export type TakenOutReason = z.infer<typeof takenOutReason>;
 
-/** What the step `observe` prints on a host. Parts that the host does not have, or that did not answer, are missing. partAnswer.ts lists those that a worker may print. */
+/**
+ * What the step `observe` prints on a host. A field is missing if the host does not have that part, or if the part did not answer.
+ * partAnswer.ts lists the fields that a worker may print.
+ */
 export interface HostFacts {
   /** Only there while a run, a maintenance, a backup or a drill changes the host. */
   readonly changing?: true;
@@ -94,9 +99,9 @@ export interface HostFacts {
     readonly version: string;
     readonly role: "leader" | "follower" | "learner" | "leaderless";
     readonly bytes: number;
-    /** Before etcd 3.6 it is not known. */
+    /** `null` before etcd 3.6, which does not report its quota. */
     readonly quotaBytes: number | null;
-    /** Alarms, for example. */
+    /** The errors that the member reports, such as alarms. */
     readonly errors: readonly string[];
   };
   /** How many milliseconds the disk of this host's etcd member needs at least to flush a write. Only there if that is too long. */
@@ -107,7 +112,7 @@ export interface HostFacts {
   readonly newestBackup?: number | null;
   /** By host: the time of its last backup, in seconds since 1970. */
   readonly lastBackups?: Readonly<Record<string, number>>;
-  /** When the last of the host's certificates has become valid, or will, in seconds since 1970. The kubelet's does not count. */
+  /** The latest start of validity among the host's certificates, in seconds since 1970. The kubelet's certificate does not count. */
   readonly certificatesBegin?: number;
   /** When the first of these certificates expires. */
   readonly certificatesExpire?: number;
@@ -139,7 +144,7 @@ export interface HostFacts {
 
 /** A file system. */
 export interface DiskFacts {
-  /** Its mount point. */
+  /** The mount point. */
   readonly mount: string;
   readonly usedKib: number;
   readonly freeKib: number;
@@ -167,7 +172,7 @@ export interface KeyReplacementFacts {
 export interface WaitingFacts {
   /** The packages whose update the system holds back. */
   readonly updates: readonly string[];
-  /** The cluster's services that run with a replaced program or library, or with former settings. */
+  /** The cluster's services that still run with a replaced program or library, or with outdated settings. */
   readonly restarts: readonly string[];
   readonly reboot: boolean;
 }
@@ -175,7 +180,7 @@ export interface WaitingFacts {
 /** A Node, as the API describes it. */
 export interface NodeFacts {
   readonly name: string;
-  /** The kubelet's, such as `v1.37.2`; `none` if the Node reports a text that is no version. */
+  /** The kubelet's version, such as `v1.37.2`; `none` if the Node reports a text that is no version. */
   readonly version: string;
   readonly ready: boolean;
   /** Only there if Kubernetes has not heard from the kubelet for the grace period. */
@@ -193,9 +198,9 @@ export interface NodeFacts {
 /** A lease, which a leader renews. */
 export interface LeaseFacts {
   readonly name: string;
-  /** Seconds since it was renewed. */
+  /** The seconds since the lease was renewed. */
   readonly age: number | null;
-  /** For how long it holds. */
+  /** For how many seconds the lease holds. */
   readonly seconds: number | null;
   /** Only there for the cluster's lock: who has it, and since when, in ISO 8601. */
   readonly holder?: string | null;
@@ -213,9 +218,9 @@ export interface PodFacts {
   /** Why a container does not run, such as `CrashLoopBackOff`. */
   readonly waitsFor: string | null;
   readonly restarts: number;
-  /** Seconds since it started; `null` if it does not run. */
+  /** The seconds since the container started; `null` if it does not run. */
   readonly runsFor: number | null;
-  /** For how many seconds it ran the time before. */
+  /** For how many seconds the container ran before its last restart. */
   readonly ranFor: number | null;
 }
 

@@ -1,11 +1,12 @@
-// The servers that the guards have taken out (docs/develop/design.md#the-guards), and the guards that do not run.
+// A guard is our service on a host that keeps requests away from an etcd member, an API server or a node that hangs: it "takes the server
+// out" (docs/develop/design.md#the-guards). `kubeadm-ha status` reports such servers, and the guards that do not run.
 import { failureText } from "../../../config/common/failure";
 import { factsOf, isUp, namesOf, type Cluster, type Part } from "./cluster";
 import type { Answers, Guard, TakenOutReason } from "./facts";
 import { groupsBy } from "./kubernetesProblems";
 import type { Seen } from "./seen";
 
-/** Why a guard has taken a server out, in words. A server that a command holds out has no fault. */
+/** Why a guard has taken a server out, in words. `held` is missing: a command holds that server out on purpose, so it has no fault. */
 export const takenOutReasons: Readonly<Record<Exclude<TakenOutReason, "held">, string>> = {
   unreachable: "it accepts no connection",
   silent: "it does not answer in time",
@@ -23,14 +24,14 @@ const withoutGuard: Readonly<Record<Guard, string>> = {
 export interface ServerOut {
   readonly kind: "etcd member" | "API server";
   readonly server: Part;
-  /** Each host that has taken it out, and why. */
+  /** Each host whose guard has taken the server out, and why. */
   readonly reports: readonly {
     readonly name: string;
     readonly reason: keyof typeof takenOutReasons;
   }[];
 }
 
-/** The stack's servers that are out, each one once. A guard may still name a server that has left the stack. */
+/** Returns each server of the stack that is out, once. A server that has left the stack is ignored, even if a guard still names it. */
 export function serversOutIn(answers: Answers, cluster: Cluster): readonly ServerOut[] {
   const allReports = [...answers.keys()].flatMap((name) =>
     (factsOf(answers, name).takenOut ?? []).flatMap(({ guard, server, reason }) => {
@@ -53,13 +54,13 @@ export function serversOutIn(answers: Answers, cluster: Cluster): readonly Serve
   return [...among("API server", cluster.apiServers), ...among("etcd member", cluster.etcd)];
 }
 
-/** The end of the text about a server that is down: who has taken it out, and why. It is empty if nobody has. */
+/** Returns the end of the message about a server that is down: who has taken it out, and why. The text is empty if nobody has. */
 export function takenOutNote({ answers, cluster }: Seen, part: Part): string {
   const out = serversOutIn(answers, cluster).find(({ server }) => server === part);
   return out === undefined ? "" : `; it is taken out ${byWhom(out)}`;
 }
 
-/** The texts of ServerTakenOut. Other problems already name a server that is down, or whose host does not answer. */
+/** Returns the messages of ServerTakenOut. Other problems already name a server that is down, or whose host does not answer. */
 export function serversTakenOut({ answers, cluster }: Seen): readonly string[] {
   return serversOutIn(answers, cluster)
     .filter(({ server }) => isUp(server) || server.unread)
@@ -68,7 +69,7 @@ export function serversTakenOut({ answers, cluster }: Seen): readonly string[] {
     );
 }
 
-/** The texts of GuardDown. */
+/** Returns the messages of the problem GuardDown. */
 export function stoppedGuards({ answers }: Seen): readonly string[] {
   return [...answers.keys()].flatMap((name) =>
     (factsOf(answers, name).stoppedGuards ?? []).map((guard) =>

@@ -2,7 +2,10 @@ import { factsOf } from "./cluster";
 import type { HostFacts } from "./facts";
 import type { Seen } from "./seen";
 
-/** The facts of each host by its name. They include the workers that were asked what waits for a maintenance. */
+/**
+ * Returns what each host has reported to `kubeadm-ha status`, by the host's name. Workers are missing from `answers`, because they are
+ * only asked later, about pending updates. Their facts are added here.
+ */
 export function hostFactsOf({ answers, waiting }: Seen): readonly (readonly [string, HostFacts])[] {
   const otherHosts = [...answers.keys()].map((name) => [name, factsOf(answers, name)] as const);
   const workers = [...(waiting?.facts ?? [])].filter(([name]) => !answers.has(name));

@@ -1,4 +1,4 @@
-// The certificates that Ingresses serve. Those of applications are no problem of the cluster, so they only get a warning.
+// Finds the expiring certificates that Ingresses serve. They belong to applications, so `kubeadm-ha status` only warns of them.
 import { X509Certificate } from "node:crypto";
 
 import { duration } from "../../shared/terminal/duration";
@@ -7,9 +7,9 @@ import { ingressSoonOf } from "./limits";
 
 /** A certificate that has expired, or is about to. */
 export interface ExpiringCertificate {
-  /** `namespace/name`. */
+  /** The Secret with the certificate, as `namespace/name`. */
   readonly secret: string;
-  /** ISO 8601. */
+  /** The end of the validity, in ISO 8601. */
   readonly expires: string;
 }
 
@@ -39,7 +39,7 @@ function validityOf(pem: string): { readonly from: number; readonly to: number }
   }
 }
 
-/** The lines of `kubeadm-ha status` about the first ten of them. */
+/** Returns the lines that `kubeadm-ha status` shows about the first ten certificates. */
 export function expiringLines(expiring: readonly ExpiringCertificate[], now: number): string[] {
   const lines = expiring.slice(0, 10).map(({ secret, expires }) => {
     const left = Date.parse(expires) - now;

@@ -1,4 +1,5 @@
-// How far a replacement of keys has come, and what to do next.
+// Tells the user of `kubeadm-ha status` how far a rotation of keys has come, and what to do next. The user leads a rotation through the
+// phases `trust`, `switch` and `drop` with the setting `keys.replace.phase`, and runs `pulumi up` for each.
 import { formatList } from "../../../components/plan/words";
 import type { ReplaceableKey, ReplacementPhase } from "../../../config/constants/keys";
 import type { Spec } from "../../../config/schema/spec";
@@ -18,7 +19,7 @@ export interface KeyReplacement {
   readonly next: string;
 }
 
-/** @returns `undefined` without `keys.replace`, and if the cluster's record could not be read. */
+/** Compares the stack file with the cluster's record. @returns `undefined` without `keys.replace`, or if the record could not be read. */
 export function keyReplacementOf(
   { keys }: Pick<Spec, "keys">,
   facts: KeyReplacementFacts | undefined,
@@ -35,10 +36,9 @@ function nextAfter(phase: ReplacementPhase, { keys, pods }: KeyReplacementFacts)
   if (phase === "drop")
     return "run `kubeadm-ha backup`, and remove keys.replace from the stack file";
   const isTrust = phase === "trust";
-  const tasks = [
-    ...(isTrust && keys.includes("ca") ? ["hand out new kubeconfigs"] : []),
-    ...(pods.length === 0 ? [] : ["restart these pods with `kubeadm-ha restart-pods`"]),
-  ];
+  const tasks: string[] = [];
+  if (isTrust && keys.includes("ca")) tasks.push("hand out new kubeconfigs");
+  if (pods.length > 0) tasks.push("restart these pods with `kubeadm-ha restart-pods`");
   const run = `run \`pulumi up\` with the phase ${isTrust ? "switch" : "drop"}`;
   return tasks.length === 0 ? run : `${formatList(tasks)}, then ${run}`;
 }

@@ -1,3 +1,5 @@
+// The checks of `kubeadm-ha status` on Kubernetes' own components: the leaders of the control plane, the kubelets, the pod network's
+// DaemonSets and CoreDNS. `Seen` has what the hosts have reported.
 import { podNetworkOf } from "../../../components/network/podNetwork";
 import { Failure } from "../../../config/common/failure";
 import { duration } from "../../shared/terminal/duration";
@@ -7,9 +9,8 @@ import { isEnabled, type Leader } from "./expected";
 import type { PodFacts } from "./facts";
 import type { Seen } from "./seen";
 
-/** In seconds. */
 const limitsInSeconds = {
-  /** For how long a lease holds by default. Another component gets as long again to take over one that has ended. */
+  /** For how long a lease holds by default. When a lease has ended, another component gets as long again to take it over. */
   lease: 15,
   /** For how long a pod may wait for the scheduler. */
   scheduling: 60,
@@ -17,11 +18,11 @@ const limitsInSeconds = {
 
 const leaders: readonly Leader[] = ["kube-controller-manager", "kube-scheduler"];
 
-/** For each problem of leaders, kubelets and pods, the texts about it. What only follows from another problem is left out. */
+/** For each problem, a function that returns its messages. What only follows from another problem is left out. */
 export const kubernetesRules = {
   ControllerManagerMissing: (seen) => missingLeaderTexts(seen, "kube-controller-manager"),
   SchedulerMissing: (seen) => missingLeaderTexts(seen, "kube-scheduler"),
-  // Only the host can tell a pod that does not run from one whose copy in the API a policy refuses.
+  // The API may lack a static pod only because a policy refuses its mirror pod, so the host's own diagnosis must confirm the problem.
   ControllerDown: (seen) =>
     missingControllers(seen)
       .filter(({ name, pod }) =>
@@ -51,17 +52,15 @@ export const kubernetesRules = {
         seen.readings.nodes?.find((node) => node.name === name)?.networkUnavailable === true &&
         !missing.some((daemon) => daemon.name === name),
     );
-    const texts = groupsBy(
+    const byMessage = groupsBy(
       missing,
       ({ app, pod }) =>
         `${app} ${pod === undefined ? "has no pod" : `is not ready${waitingReasonsOf([pod])}`}`,
     );
-    return [
-      ...[...texts].map(([text, nodes]) => `${text} on ${namesOf(nodes)}`),
-      ...(unavailable.length === 0
-        ? []
-        : [`the pod network reports that it is unavailable on ${namesOf(unavailable)}`]),
-    ];
+    const texts = [...byMessage].map(([text, nodes]) => `${text} on ${namesOf(nodes)}`);
+    if (unavailable.length > 0)
+      texts.push(`the pod network reports that it is unavailable on ${namesOf(unavailable)}`);
+    return texts;
   },
   DnsDown(seen) {
     const pods = failedDns(seen);
@@ -79,7 +78,7 @@ export const kubernetesRules = {
       ...(failedDns(seen) ?? []),
     ]);
     const working = new Set(workingNodes(seen).map(({ name }) => name));
-    // The other pods of a control plane fail with its etcd member.
+    // The other pods of a control plane node fail together with its etcd member.
     if (spec.etcd.topology === "stacked")
       cluster.etcd.filter((member) => !isUp(member)).forEach(({ name }) => working.delete(name));
     const pods = refusesWrites(seen)
@@ -147,7 +146,7 @@ export function failingNodes(seen: Seen): readonly string[] {
   ];
 }
 
-/** The controller managers and schedulers of working control planes of which the API has no pod. */
+/** Returns the controller managers and schedulers of working control plane nodes for which the API has no pod. */
 function missingControllers(seen: Seen): readonly { name: string; pod: Leader }[] {
   const { pods } = seen.readings;
   if (pods === undefined) return [];
@@ -157,7 +156,7 @@ function missingControllers(seen: Seen): readonly { name: string; pod: Leader }[
     .filter(({ name, pod }) => !pods.some(({ app, node }) => app === pod && node === name));
 }
 
-/** The text about kubelets that get no new serving certificate. Theirs is missing, or will expire. */
+/** Returns the message about kubelets that get no new serving certificate, so that their certificate is missing or will expire. */
 export function unapprovedKubelets({ cluster, readings }: Seen): readonly string[] {
   const nodes = cluster.nodes.filter(
     ({ name, state }) => state !== "maintenance" && readings.unapprovedKubelets?.includes(name),
@@ -170,7 +169,7 @@ export function unapprovedKubelets({ cluster, readings }: Seen): readonly string
 
 function missingLeaderTexts(seen: Seen, leader: Leader): readonly string[] {
   const { age = null, seconds = null } = seen.readings.leases.get(leader) ?? {};
-  // A leader that ends sets the lease's time to one second.
+  // A leader that shuts down sets the lease's duration to one second, so the default is the minimum.
   const limit = Math.max(seconds ?? 0, limitsInSeconds.lease) + limitsInSeconds.lease;
   if (age === null || age <= limit || refusesWrites(seen)) return [];
   return [
@@ -178,7 +177,7 @@ function missingLeaderTexts(seen: Seen, leader: Leader): readonly string[] {
   ];
 }
 
-/** With a full etcd no lease is renewed, and no pod is placed. */
+/** Whether etcd is full. No lease is renewed then, and no pod is placed. */
 function refusesWrites({ answers, cluster }: Seen): boolean {
   return cluster.etcd.some(({ name }) =>
     factsOf(answers, name).etcd?.errors.some((text) => text.includes("NOSPACE")),
@@ -189,7 +188,7 @@ function refusesWrites({ answers, cluster }: Seen): boolean {
 function readyNodes(seen: Seen): readonly Part[] {
   const { apiServers, nodes } = seen.cluster;
   const restarting = restartingKubelets(seen);
-  // The kubelet of a control plane uses the API server there.
+  // The kubelet of a control plane node uses the API server on the same node.
   const troubled = new Set(apiServers.filter((server) => !isUp(server)).map(({ name }) => name));
   return nodes.filter(
     (node) => isUp(node) && !troubled.has(node.name) && !restarting.has(node.name),
@@ -212,7 +211,7 @@ export function networkedNodes(seen: Seen): readonly Part[] {
   return workingNodes(seen).filter(({ name }) => !missing.has(name));
 }
 
-/** Why a request to a kubelet has failed; nothing if it has not, or was not made. */
+/** Turns the HTTP status of a request to a kubelet into a reason; `undefined` if the request has succeeded or was not made. */
 function kubeletFailureOf(code: number | undefined): string | undefined {
   if (code === undefined || code === 200) return undefined;
   if (code === 0) return "no answer";
@@ -267,7 +266,7 @@ function failedDns(seen: Seen): readonly PodFacts[] | undefined {
   return pods.length > 0 && pods.every(isExplained) ? undefined : pods;
 }
 
-/** Why pods do not run, in brackets; nothing if that is unknown. */
+/** Says in parentheses why pods do not run; empty if that is unknown. */
 function waitingReasonsOf(pods: readonly PodFacts[]): string {
   const reasons = new Set(
     pods.flatMap(({ node, waitsFor }) => (node === null ? "not scheduled" : (waitsFor ?? []))),
@@ -275,7 +274,7 @@ function waitingReasonsOf(pods: readonly PodFacts[]): string {
   return reasons.size === 0 ? "" : ` (${[...reasons].join(", ")})`;
 }
 
-/** Items by their key. Those without one are left out. */
+/** Groups items by a key. Items without a key are left out. */
 export function groupsBy<T>(
   items: readonly T[],
   keyOf: (item: T) => string | undefined,
@@ -291,8 +290,8 @@ export function groupsBy<T>(
   return groups;
 }
 
-// Counts of restarts say little: runs, reboots and restores raise them, too. Something is in a loop if its last lives were short, and
-// until it has outlived them. Times are in seconds.
+// Counts of restarts say little, because runs, reboots and restores raise them, too. A process is in a loop if its last lifetimes were
+// short, and until it has run for longer than those. Times are in seconds.
 /** The longest time from one start of a kubelet to the next that belongs to a loop. */
 const maxKubeletLifetime = 300;
 /** The longest life of a container that belongs to a loop. The kubelet itself reports slower loops, as `CrashLoopBackOff`. */
@@ -301,16 +300,16 @@ const maxContainerLifetime = 60;
 /**
  * Whether a kubelet is in a restart loop.
  *
- * @param starts how long ago it started, the newest first.
- * @param answers whether it answers now.
- * @param crashes how many of its last starts have followed a crash. If its host does not say, all may have.
+ * @param starts how many seconds ago the kubelet started, the newest start first.
+ * @param answers whether the kubelet answers now.
+ * @param crashes how many of the last starts followed a crash. If the host does not say, all of them may have.
  */
 function kubeletLoops(starts: readonly number[], answers: boolean, crashes = Infinity): boolean {
   const [age = Infinity, ...before] = starts.slice(0, 4);
   const lifetimes = before.map((start, i) => start - (starts[i] ?? 0));
   if (Math.min(lifetimes.length, crashes) < 3 || Math.max(...lifetimes) > maxKubeletLifetime)
     return false;
-  // Each of these lives includes the ten seconds for which systemd waits.
+  // Each lifetime includes the ten seconds for which systemd waits before a restart.
   return age < (answers ? Math.min(...lifetimes) : 2 * Math.max(...lifetimes));
 }
 

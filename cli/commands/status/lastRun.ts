@@ -1,3 +1,4 @@
+// Reads from Pulumi's history whether the last `pulumi up` or `pulumi destroy` has failed, which `kubeadm-ha status` reports.
 import { Failure } from "../../../config/common/failure";
 import type { Stack } from "../../shared/project/stack";
 
@@ -8,14 +9,14 @@ export interface LastRun {
   readonly ended: Date;
 }
 
-/** An entry of `pulumi stack history --json`. One that is under way has no end. */
+/** An entry of `pulumi stack history --json`. A run that is under way has no `endTime`. */
 interface HistoryEntry {
   readonly kind: string;
   readonly result?: string;
   readonly endTime?: string;
 }
 
-/** The last run that has ended: nothing if there is none, `unknown` if Pulumi cannot read its history. */
+/** Returns the last run that has ended; `undefined` if there is none, and `unknown` if Pulumi cannot read its history. */
 export async function lastRunOf(
   stack: Pick<Stack, "history">,
 ): Promise<LastRun | "unknown" | undefined> {

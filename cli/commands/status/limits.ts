@@ -1,16 +1,15 @@
+// The thresholds at which something becomes a problem. `kubeadm-ha status` and the alerts share them. Times are in milliseconds.
 import type { Spec } from "../../../config/schema/spec";
-
-// When something is a problem: `kubeadm-ha status` and alerts have the same limits. Times are in milliseconds.
 
 const hour = 3_600_000;
 const day = 24 * hour;
 
-/** The part of its quota that etcd may use. */
+/** The share of its quota that etcd may use. */
 export const fullness = 0.8;
 
 /**
- * A file system is low on space or inodes if less than this share is free. `kubeadm-ha status` also wants less than these amounts to be
- * free, because a tenth of a large disk lasts for long.
+ * A file system is low on space or inodes if less than this share is free. For `kubeadm-ha status`, the free amount must also be below
+ * `kib` or `inodes`, because a tenth of a large disk lasts a long time.
  */
 export const lowDisk = { share: 0.1, kib: 10 * 1024 ** 2, inodes: 500_000 } as const;
 
@@ -25,19 +24,19 @@ export function isInFuture(seconds: number, now: Date): boolean {
   return seconds * 1000 > now.getTime() + dateTolerance;
 }
 
-/** When a kubelet's client certificate expires soon. A kubelet renews it at the latest when a tenth of its validity is left. */
+/** How long before its expiry a kubelet's client certificate is reported. A kubelet renews it before the last tenth of its validity. */
 export function kubeletSoonOf(validity: number): number {
   return Math.min(21 * day, validity / 12);
 }
 
-/** When the certificate of an Ingress expires soon. cert-manager renews it when a third of its validity is left. */
+/** How long before its expiry an Ingress's certificate is reported. cert-manager renews it when a third of its validity is left. */
 export function ingressSoonOf(validity: number): number {
   return Math.min(21 * day, validity / 4);
 }
 
 /**
- * When a certificate expires soon. `renew-certificates` renews in the last 30 days, and runs every week. Of certificates that are valid for
- * a short time it is the last third.
+ * How long before its expiry a host's certificate is reported: 21 days, or the last third of a short validity. `renew-certificates` runs
+ * every week and renews in the last 30 days, so it has had its chance by then.
  */
 export function soonOf({ kubernetes, etcd }: Spec): number {
   const validities = [

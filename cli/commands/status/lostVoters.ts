@@ -1,5 +1,6 @@
-// The voters that etcd's members have lost (docs/develop/design.md#lost-voters). A member only knows which voters it lacks itself, and the
-// cure is on the host of the voter, so the answers of all members are needed.
+// A lost voter is an etcd member that some other members no longer count in their list of voters (docs/develop/design.md#lost-voters).
+// `kubeadm-ha status` and `repair` need the answers of all members to find it: a member only knows which voters it lacks itself, and the
+// fix is on the lost voter's host.
 import type { HostAddress } from "../../../config/schema/spec";
 import { factsOf } from "./cluster";
 import type { Finding } from "./diagnosis";
@@ -32,7 +33,7 @@ export function lostVoterText({ host, reportedBy }: LostVoter): string {
   return `etcd has lost the voter on ${host}: the list of voters is wrong on ${reportedBy.join(", ")}`;
 }
 
-/** Corrects a host's findings. A member that takes part in such a loss may answer no read, which its host takes for another fault. */
+/** Adds a lost voter to a host's findings. A member that is involved may answer no read, so "etcd is down" is dropped as a symptom. */
 export function withLostVoters(
   host: string,
   findings: readonly Finding[],

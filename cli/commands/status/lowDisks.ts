@@ -1,4 +1,4 @@
-// Decides when a file system counts as nearly full.
+// Decides when `kubeadm-ha status` counts a file system as nearly full.
 import type { DiskFacts, HostFacts } from "./facts";
 import { lowDisk } from "./limits";
 
@@ -7,7 +7,11 @@ export function isVolumeDiskLow({ disks = [], volumeMount }: HostFacts): boolean
   return disks.some((disk) => disk.mount === volumeMount && lackOf(disk) !== undefined);
 }
 
-/** What is left of the space or the inodes that a file system lacks, and the option with which `du` counts them. */
+/**
+ * Checks a file system for low space, and then for low inodes.
+ *
+ * @returns what is still free, and the option with which `du` shows what fills the disk; `undefined` if there is enough of both.
+ */
 export function lackOf(
   disk: DiskFacts,
 ): { amount: string; share: number; option: string } | undefined {

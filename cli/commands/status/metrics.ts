@@ -1,3 +1,4 @@
+// The output of `kubeadm-ha status --metrics`.
 import { clusterProblems } from "./clusterProblems";
 import type { Status } from "./status";
 import type { Waiting } from "./waiting";
@@ -5,7 +6,7 @@ import type { Waiting } from "./waiting";
 /** The metric that is 1 for each problem that `kubeadm-ha status` has found. */
 export const problemMetric = "kubeadm_ha_status_problem";
 
-/** A status in the text format of Prometheus. */
+/** Formats a status as metrics, in the text format of Prometheus. */
 export function metricsOf({ name: cluster, problems, probe, waiting }: Status): string {
   const lines = Object.keys(clusterProblems)
     .filter((problem) => problem !== "ProbeFailed" || probe !== null)
@@ -13,10 +14,11 @@ export function metricsOf({ name: cluster, problems, probe, waiting }: Status): 
       const value = problems.some(({ name }) => name === problem) ? 1 : 0;
       return `${problemMetric}{cluster="${cluster}",problem="${problem}"} ${value}\n`;
     });
-  return `# HELP ${problemMetric} Whether kubeadm-ha status has found this problem.\n# TYPE ${problemMetric} gauge\n${lines.join("")}${waiting === undefined ? "" : waitingMetrics(cluster, waiting)}`;
+  const header = gaugeHeader(problemMetric, "Whether kubeadm-ha status has found this problem.");
+  return header + lines.join("") + (waiting === undefined ? "" : waitingMetrics(cluster, waiting));
 }
 
-/** Hosts that were not checked have no values. */
+/** Returns the metrics about pending updates, restarts and reboots. Hosts that were not checked have no values. */
 function waitingMetrics(cluster: string, { hosts }: Waiting): string {
   const metric = "kubeadm_ha_status_waiting";
   const lines = hosts.flatMap(({ name, updates, restarts, reboot }) =>
@@ -28,5 +30,11 @@ function waitingMetrics(cluster: string, { hosts }: Waiting): string {
       ([what, count]) => `${metric}{cluster="${cluster}",host="${name}",what="${what}"} ${count}\n`,
     ),
   );
-  return `# HELP ${metric} How many updates, restarts of services and reboots wait for kubeadm-ha maintenance.\n# TYPE ${metric} gauge\n${lines.join("")}`;
+  const help =
+    "How many updates, restarts of services and reboots wait for kubeadm-ha maintenance.";
+  return gaugeHeader(metric, help) + lines.join("");
+}
+
+function gaugeHeader(metric: string, help: string): string {
+  return `# HELP ${metric} ${help}\n# TYPE ${metric} gauge\n`;
 }

@@ -1,3 +1,4 @@
+// If the user brings a pod network as a manifest or a chart, this file finds its DaemonSets, so that `kubeadm-ha status` can check their pods.
 import { YAMLException } from "js-yaml";
 
 import { ignoreFailure } from "../../../config/common/failure";
@@ -11,7 +12,7 @@ import { appliedIn } from "../../shared/project/state";
 export interface NetworkDaemon {
   readonly namespace: string;
   readonly name: string;
-  /** Selects its pods by their labels. */
+  /** The label selector of the DaemonSet's pods, such as `app=weave`. */
   readonly selector: string;
 }
 
@@ -25,8 +26,8 @@ interface ManifestObject {
 }
 
 /**
- * The DaemonSets in the user's manifest or chart of the pod network. There are none with another `network.cni.plugin`. Those of a chart
- * are the ones that the last run has applied, so that no Helm is needed.
+ * Returns the DaemonSets in the user's manifest or chart of the pod network; none with another `network.cni.plugin`. A chart's DaemonSets
+ * are read from what the last run has applied, so that Helm is not needed.
  */
 export async function ownNetworkOf(
   { network: { cni } }: Spec,
@@ -39,7 +40,7 @@ export async function ownNetworkOf(
   return daemonsIn(applied?.["CNI_MANIFEST"] ?? "", cni.namespace);
 }
 
-/** The DaemonSets of a manifest that select their pods by labels. @param defaultNamespace the namespace of those that name none. */
+/** Returns the DaemonSets of a manifest that select their pods by labels. */
 export function daemonsIn(
   manifest: string,
   defaultNamespace = "default",
@@ -49,7 +50,7 @@ export function daemonsIn(
     // Like kubectl, this accepts a key that is there twice.
     objects = loadYamlDocuments(manifest, { json: true }) as (ManifestObject | null)[];
   } catch (error) {
-    // No run can have applied it.
+    // No run can have applied a manifest that is not valid YAML.
     if (error instanceof YAMLException) return [];
     throw error;
   }

@@ -1,3 +1,5 @@
+// Collects the facts for `kubeadm-ha status`, by running the step `observe` on the hosts. The first look has short time limits. If its
+// result is in doubt (secondLook.ts), some hosts get a second look with longer limits.
 import { gt, minor } from "semver";
 
 import { haproxyBackend } from "../../../components/render/loadBalancer/haproxy";
@@ -22,8 +24,9 @@ import type { NetworkDaemon } from "./networkDaemons";
 import { partFactsIn } from "./partAnswer";
 
 /**
- * How long to wait for the first host that answers, and then at least for the others, in seconds. The others get as long again as the first
- * one needed. So a silent host delays the status only a little, and slow connections to all hosts are no problem.
+ * The time limits of the first look, in seconds. Until one host has answered, `first` applies. From then on, the other hosts get that
+ * host's time twice, or its time plus `others` if that is more. So a silent host delays the status only a little, and slow connections
+ * to all hosts are no problem.
  */
 const firstLookLimits = { first: 10, others: 4 };
 
@@ -31,10 +34,10 @@ const firstLookLimits = { first: 10, others: 4 };
 const secondLookLimits = { reading: 6, host: 20, silentHost: 6 };
 
 /**
- * Asks all hosts but workers.
+ * Takes the first look: asks all hosts except the workers.
  *
- * @param ownNetwork see `ownNetworkOf`.
- * @param withWaiting hosts also say what waits for a maintenance if they know that at once, which spares them a second login.
+ * @param ownNetwork the DaemonSets of a pod network that the user has brought.
+ * @param withWaiting lets hosts also report pending updates and reboots if they know them at once, which spares a second login.
  */
 export async function observe(
   spec: Spec,
@@ -95,7 +98,7 @@ export async function observePart(
 ): Promise<HostFacts> {
   const unused = { BACKEND: "", VIRTUAL_IP: "", NODE_NAMES: "", NETWORK_PODS: "" };
   const values = { ADDRESS: address, PARTS: part, VOLUMES_DIRECTORY, ...unused };
-  // Only the other parts are asked of workers.
+  // A worker's answer is validated, and workers are never asked about etcd.
   const read = part === "etcd" ? factsIn : partFactsIn;
   const answer = await askHost(hosts, name, values, AbortSignal.timeout(milliseconds), read);
   return answer instanceof Failure ? {} : answer;
@@ -116,7 +119,7 @@ async function askHost(
   return { ...answer, clockOffset: { least: time - Date.now(), most: time + 1000 - asked } };
 }
 
-/** The values for each host that is not in maintenance, with everything that it has. */
+/** Returns the parameters of the step `observe` for each host that is not in maintenance. `PARTS` lists what runs on the host. */
 function valuesByHost(
   spec: Spec,
   ownNetwork: readonly NetworkDaemon[],
@@ -155,7 +158,7 @@ function valuesByHost(
     ]);
 }
 
-/** The newest patch release of the cluster's version, if it is newer. With a mirror for packages nobody is asked: the site may have no internet access. */
+/** Returns a newer patch release of the cluster's version, if any. A site with a package mirror may be offline, so nobody is asked then. */
 export async function newerPatchOf({ kubernetes, mirror }: Spec): Promise<string | undefined> {
   const { version } = kubernetes;
   if (mirror.apt !== undefined) return undefined;
@@ -163,7 +166,7 @@ export async function newerPatchOf({ kubernetes, mirror }: Spec): Promise<string
   return newest !== undefined && gt(newest, version) ? newest : undefined;
 }
 
-/** The answers of two looks. What has been read in either look is known, unless etcd has lost its leader meanwhile. */
+/** Combines the answers of two looks. What either look has read counts, unless etcd has lost its leader in between. */
 function combined(first: Answers, second: Answers): Answers {
   const roles = [...second.keys()].flatMap((name) => factsOf(second, name).etcd?.role ?? []);
   if (roles.length > 0 && roles.every((role) => role === "leaderless"))
@@ -183,7 +186,7 @@ function combinedFacts(before: HostFacts, after: HostFacts): HostFacts {
   return {
     ...before,
     ...Object.fromEntries(read),
-    // A host says nothing of a server that is back, or of a guard that runs again.
+    // A host does not mention a server that is back or a guard that runs again, so only the second answer counts here.
     takenOut: after.takenOut ?? [],
     stoppedGuards: after.stoppedGuards ?? [],
     slow: slow.filter((key) => before.slow?.includes(key) === true || before[key] === undefined),

@@ -1,4 +1,5 @@
-// Checks what a host has answered about a single part. That host may be a worker, whose wrong answer must not end the status of the others.
+// Validates what a host answers when `kubeadm-ha status` asks it about a single part. The host may be a worker, which is trusted less: its
+// wrong answer must not break the status of the other hosts.
 import { z } from "zod";
 
 import { jsonIn } from "../../../config/common/json";

@@ -1,3 +1,4 @@
+// Draws the text that `kubeadm-ha status` shows in a terminal.
 import { holderText } from "../../../components/lock/holder";
 import { isPartial } from "../../../components/programs/warnings";
 import { duration } from "../../shared/terminal/duration";
@@ -18,52 +19,39 @@ export type Paint = (color: "green" | "yellow" | "red" | "dim", text: string) =>
 const colors = { healthy: "green", degraded: "yellow", unavailable: "red" } as const;
 
 /**
- * A status as text, in the order in which a request passes the cluster: a line for everything in a layer that works, and one for each
- * other state.
+ * Formats a status as text. The layers stand in the order in which a request passes the cluster. Each layer has one line for all parts
+ * that work, and one line for each other state.
  */
 export function picture(status: Status, now: Date, paint: Paint): string {
   const { newestBackup, certificatesExpire, newerPatch, probe, unchecked } = status;
   const until = (time: string): number => Date.parse(time) - now.getTime();
   const validity = (left: number): string => (left > 0 ? `valid for ${duration(left)}` : "expired");
   const title = paint(colors[status.state], `${status.name} is ${status.state}`);
-  const lines = [
-    `${title}  ${status.endpoint}`,
-    "",
-    ...layersOf(status, paint),
-    ...row("ports", portLines(status.ports ?? [])),
-    ...row("under way", status.operation ? [paint("yellow", holderText(status.operation))] : []),
-    ...row("behind", behindLines(status.behind ?? [])),
-    ...(newestBackup === null ? [] : row("backup", [`${duration(-until(newestBackup))} ago`])),
-    ...(certificatesExpire === null
-      ? []
-      : row("certificates", [validity(until(certificatesExpire))])),
-    ...(status.keyReplacement === undefined
-      ? []
-      : row("keys", keyReplacementLines(status.keyReplacement))),
-    ...(newerPatch === null ? [] : row("upgrade", [`Kubernetes ${newerPatch} is available`])),
-    ...row("slow disk", status.slowDisks?.map((disk) => paint("yellow", slowDiskLine(disk))) ?? []),
-    ...row(
-      "ingress",
-      expiringLines(status.expiringCertificates ?? [], now.getTime()).map((line) =>
-        paint("yellow", line),
-      ),
-    ),
-    ...row("version", status.warnings?.map(({ problem }) => paint("yellow", problem)) ?? []),
-    ...(status.waiting === undefined
-      ? []
-      : row("maintenance", waitingLines(status.waiting, paint))),
-    ...(probe === null
-      ? []
-      : row("probe", [
-          probe.failure === null
-            ? `passed ${isPartial(probe.warnings) ? "only in part " : ""}on ${probe.host}`
-            : paint("red", `failed on ${probe.host}`),
-          ...probe.warnings.flatMap((text) => `warning: ${text}`.split("\n")),
-        ])),
-    ...row("not checked", [unchecked.length === 0 ? "" : paint("yellow", unchecked.join(", "))]),
-    ...problemSection(status, paint),
-    ...causeSection(status, paint),
-  ];
+  const yellow = (text: string): string => paint("yellow", text);
+  const lines = [`${title}  ${status.endpoint}`, "", ...layersOf(status, paint)];
+  const addRow = (label: string, texts: readonly string[]): void => {
+    lines.push(...row(label, texts));
+  };
+  addRow("ports", portLines(status.ports ?? []));
+  if (status.operation) addRow("under way", [yellow(holderText(status.operation))]);
+  addRow("behind", behindLines(status.behind ?? []));
+  if (newestBackup !== null) addRow("backup", [`${duration(-until(newestBackup))} ago`]);
+  if (certificatesExpire !== null) addRow("certificates", [validity(until(certificatesExpire))]);
+  if (status.keyReplacement) addRow("keys", keyReplacementLines(status.keyReplacement));
+  if (newerPatch !== null) addRow("upgrade", [`Kubernetes ${newerPatch} is available`]);
+  addRow("slow disk", (status.slowDisks ?? []).map(slowDiskLine).map(yellow));
+  addRow("ingress", expiringLines(status.expiringCertificates ?? [], now.getTime()).map(yellow));
+  addRow("version", status.warnings?.map(({ problem }) => yellow(problem)) ?? []);
+  if (status.waiting) addRow("maintenance", waitingLines(status.waiting, paint));
+  if (probe !== null) {
+    const result =
+      probe.failure === null
+        ? `passed ${isPartial(probe.warnings) ? "only in part " : ""}on ${probe.host}`
+        : paint("red", `failed on ${probe.host}`);
+    addRow("probe", [result, ...probe.warnings.flatMap((text) => `warning: ${text}`.split("\n"))]);
+  }
+  if (unchecked.length > 0) addRow("not checked", [yellow(unchecked.join(", "))]);
+  lines.push(...problemSection(status, paint), ...causeSection(status, paint));
   return `${lines.join("\n")}\n`;
 }
 
@@ -115,7 +103,7 @@ function layersOf({ loadBalancers, apiServers, etcd, nodes }: Status, paint: Pai
   ];
 }
 
-/** A line for all hosts where the same is waiting, and lines for those that were not looked at. */
+/** Returns one line for all hosts with the same pending updates, and lines for the hosts that were not checked. */
 function waitingLines({ hosts, unchecked, skipped }: Waiting, paint: Paint): string[] {
   const texts = hosts.map(({ name, updates, restarts, reboot }) => {
     const parts = [
@@ -138,19 +126,19 @@ function waitingLines({ hosts, unchecked, skipped }: Waiting, paint: Paint): str
   ];
 }
 
-/** An etcd without members in the stack is the user's. An API server is only ready while etcd serves it. */
+/** Describes an etcd that the user manages. An API server is only ready while etcd serves it, and nothing else is known. */
 function existingEtcd(ready: readonly Part[]): string {
   const serves = ready.length === 0 ? "" : `serves ${namesOf(ready)}; `;
   return `${serves}its members and backups are yours, and not checked`;
 }
 
-/** Lines with a label in front of the first one. Empty ones are left out. */
+/** Puts a label in front of the first line, and aligns the other lines. Empty lines are left out. */
 function row(label: string, texts: readonly string[]): string[] {
   const lines = texts.filter((text) => text !== "");
   return lines.map((text, i) => `  ${(i === 0 ? label : "").padEnd(14)}  ${text}`);
 }
 
-/** The problems, with a link below the last one of each name. */
+/** Lists the problems. The link to a runbook follows the last problem of each name. */
 function problemSection({ problems }: Status, paint: Paint): string[] {
   return problems.flatMap(({ name, text, runbook }, i) => [
     ...(i === 0 ? [""] : []),
@@ -159,7 +147,7 @@ function problemSection({ problems }: Status, paint: Paint): string[] {
   ]);
 }
 
-/** The cause on each host with its own error, and in the end the commands to run. */
+/** Lists the cause on each host with the host's error, and then the commands to run. */
 function causeSection({ causes = [] }: Status, paint: Paint): string[] {
   const lines = causes.flatMap((cause, i) => {
     const [text = "", ...error] = findingLines(cause.host, cause);
@@ -177,7 +165,7 @@ function noteOf({ name }: Part, applies: boolean, note: string): { readonly name
   return { name: applies ? `${name} (${note})` : name };
 }
 
-/** One version, unless the cluster is being upgraded or a pool is held back. */
+/** Lists the versions of some parts. There is only one, unless the cluster is being upgraded or a pool is held back. */
 function versions(parts: readonly { readonly version?: string | undefined }[]): string {
   const all = new Set(parts.flatMap(({ version }) => version ?? []));
   return all.size === 0 ? "" : `, ${[...all].sort().join(" and ")}`;

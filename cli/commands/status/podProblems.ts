@@ -1,3 +1,4 @@
+// The checks of `kubeadm-ha status` for what keeps applications from running although the cluster's own components work.
 import { networkDaemons } from "../../../components/network/daemons";
 import { isUp, namesOf } from "./cluster";
 import type { ClusterProblem } from "./clusterProblems";
@@ -5,7 +6,7 @@ import type { NodeFacts } from "./facts";
 import { groupsBy, networkedNodes } from "./kubernetesProblems";
 import type { Seen } from "./seen";
 
-/** For each problem that keeps applications from running in a cluster whose own parts work, the texts about it. */
+/** For each problem, a function that returns its messages. There are no messages if all is well. */
 export const podRules = {
   NodeUnderPressure({ cluster, readings }) {
     const nodes = (readings.nodes ?? []).filter(({ name }) =>
@@ -30,6 +31,7 @@ export const podRules = {
     const pods = namesOf(unplacedPods.map((name) => ({ name })));
     return [`no node accepts ordinary pods (${reasons.join("; ")}), and these wait: ${pods}`];
   },
+  // Each control plane node tries to reach every node through the pod network. A path is one such attempt.
   PodsUnreachable(seen) {
     const nodes = networkedNodes(seen).map(({ name }) => name);
     const paths = [...seen.readings.podsReached].flatMap(([from, reached]) =>
@@ -39,7 +41,7 @@ export const podRules = {
     );
     const working = paths.filter(({ works }) => works);
     const connected = new Set(working.flatMap(({ from, to }) => [from, to]));
-    // A control plane that is cut off reaches no node, which says nothing about those nodes.
+    // A control plane node that is cut off reaches no node, which says nothing about those nodes.
     const broken = paths.filter(
       ({ from, works }) => !works && (connected.has(from) || connected.size === 0),
     );
@@ -67,7 +69,7 @@ function obstacleOf({ ready, closedBy }: NodeFacts): string | undefined {
   return ready ? closedBy : "not Ready";
 }
 
-/** How to make the pod network set up its routes on these nodes again. */
+/** Says how to make the pod network set up its routes on these nodes again. */
 function networkRestartAdvice({ readings, ownNetwork }: Seen, nodes: readonly string[]): string {
   const apps = [...networkDaemons.map(({ daemonSet }) => daemonSet.name), ...ownNetwork];
   const pods = (readings.pods ?? [])

@@ -1,4 +1,4 @@
-// What the load balancers say about their forwarded ports.
+// Load balancers can forward ports such as 443 to the nodes. `kubeadm-ha status` shows which nodes pass their health checks.
 import { forwardedPortsOf } from "../../../config/facts/forwardedPorts";
 import type { Spec } from "../../../config/schema/spec";
 import { factsOf, isUp, namesOf } from "./cluster";
@@ -30,7 +30,7 @@ export function portsOf(spec: Spec, answers: Answers): PortStatus[] {
   });
 }
 
-/** A line for each port. */
+/** Returns a line for each port, such as `443 (https): 2 of 3 nodes answer; not w1`. */
 export function portLines(ports: readonly PortStatus[]): string[] {
   return ports.map(({ name, port, up, down }) => {
     if (up.length + down.length === 0) return `${port} (${name}): no load balancer reports a node`;
@@ -40,12 +40,12 @@ export function portLines(ports: readonly PortStatus[]): string[] {
   });
 }
 
-/** Single nodes that do not answer are no problem, because an application need not run on all of them. */
+/** Returns the messages of ForwardedPortDown. Single nodes that do not answer are no problem: an application need not run on all nodes. */
 export function portProblems({ spec, answers, cluster }: Seen): string[] {
   return forwardedPortsOf(spec).flatMap(({ name, port }) => {
     const cutOff = cluster.loadBalancers.filter((balancer) => {
       const checks = factsOf(answers, balancer.name).forwardedPorts ?? [];
-      // There are none before a run has applied the port, or if the load balancer has not reported them in time.
+      // A port has no checks before a run has applied it, or if the load balancer has not reported them in time.
       const ofPort = checks.filter((check) => check.name === name);
       return isUp(balancer) && ofPort.length > 0 && !ofPort.some(({ up }) => up);
     });

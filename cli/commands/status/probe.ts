@@ -1,3 +1,5 @@
+// Runs the smoke test from the command line: test pods on all nodes must start, and reach each other, a Service and DNS. The host's step
+// for that, and the option of `kubeadm-ha status`, are called `probe`.
 import { isPartial, warningsIn } from "../../../components/programs/warnings";
 import { smokeTestParameters } from "../../../components/render/kubernetes/smokeTest";
 import type { Values } from "../../../components/steps/steps";
@@ -6,28 +8,28 @@ import type { Spec } from "../../../config/schema/spec";
 import type { StackHosts } from "../../shared/hosts/stackHosts";
 import { withProgress } from "../../shared/terminal/progress";
 
-/** The result of the proof with test pods. */
+/** The result of the smoke test. */
 export interface Probe {
-  /** The control plane that has made it. */
+  /** The control plane node that has run the test. */
   readonly host: string;
-  /** What does not work, and what to do; `null` if the proof holds. */
+  /** What does not work, and what to do; `null` if the test has passed. */
   readonly failure: string | null;
-  /** What was left out, for example. */
+  /** The test's warnings, for example about checks that were left out. */
   readonly warnings: readonly string[];
 }
 
-/** Where the proof runs, and with what. */
+/** Where the smoke test runs, and with which parameters. */
 export interface ProbeOptions {
-  /** The control planes to try. Default: all that are not in maintenance. */
+  /** The control plane nodes to try. Default: all that are not in maintenance. */
   readonly names?: readonly string[];
-  /** Default: those of the settings. */
+  /** The step's parameters. By default, they follow from the settings. */
   readonly values?: Values<"probe">;
 }
 
 /**
- * Proves that the cluster works, on the first control plane that can be reached and has the step for it.
+ * Runs the smoke test on the first control plane node that can be reached and has the step.
  *
- * @throws Failure if none can make the proof.
+ * @throws Failure if no control plane node can run the test.
  */
 export async function probe(
   spec: Spec,
@@ -56,10 +58,10 @@ export async function probe(
 }
 
 /**
- * The end of a drill, a maintenance or a repair. On hosts of an earlier release these go without the proof, and say so.
+ * Runs the smoke test at the end of a drill, a maintenance or a repair. On hosts of an earlier release, the test is skipped with a warning.
  *
  * @returns whether every check has run.
- * @throws Failure if the cluster does not work, or if no control plane can be reached.
+ * @throws Failure if the cluster does not work, or if no control plane node can be reached.
  */
 export async function requireProof(
   spec: Spec,

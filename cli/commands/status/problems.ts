@@ -1,3 +1,5 @@
+// The rules with which `kubeadm-ha status` finds problems in what the hosts have reported (`Seen`). clusterProblems.ts has the meaning of
+// each problem. A part is `unread` if it was too slow to answer, so it may work or not.
 import { Failure, failureText } from "../../../config/common/failure";
 import {
   endpointText,
@@ -30,11 +32,11 @@ export interface Problem {
   readonly name: ClusterProblem;
   /** What is wrong, and where. */
   readonly text: string;
-  /** The documentation's section about it. */
+  /** The link to the problem's section in the runbooks. */
   readonly runbook: string;
 }
 
-/** Why an etcd member does not count. */
+/** Why an etcd member does not count toward quorum, by its role. */
 const withoutVote: Readonly<Record<string, string>> = {
   silent: "does not answer",
   learner: "is a learner, which has no vote",
@@ -45,7 +47,7 @@ const isDown = ({ state }: Part): boolean => state === "down";
 const hasAnswered = (part: Part): boolean => isUp(part) || isDown(part);
 const mayWork = (part: Part): boolean => isUp(part) || part.unread === true;
 
-/** For each problem, the texts about it. What only follows from another problem is left out. */
+/** For each problem, a function that returns its messages. What only follows from another problem is left out. */
 const rules: Readonly<Record<ClusterProblem, (seen: Seen) => readonly string[]>> = {
   ApiUnavailable({ spec, cluster }) {
     if (!isApiDown(cluster)) return [];
@@ -74,11 +76,11 @@ const rules: Readonly<Record<ClusterProblem, (seen: Seen) => readonly string[]>>
     const virtualIp = managedLoadBalancerOf(spec)?.virtualIp;
     if (virtualIp === undefined || loadBalancers.some(({ hasVirtualIp }) => hasVirtualIp))
       return [];
-    // One that has not answered may have it.
-    return loadBalancers.every(hasAnswered) ||
-      (isApiDown(cluster) && !loadBalancers.some(({ unread }) => unread))
-      ? [`no load balancer has the virtual IP ${virtualIp}`]
-      : [];
+    // A load balancer that has not answered may have the address.
+    const isCertain =
+      loadBalancers.every(hasAnswered) ||
+      (isApiDown(cluster) && !loadBalancers.some(({ unread }) => unread));
+    return isCertain ? [`no load balancer has the virtual IP ${virtualIp}`] : [];
   },
   VirtualIpDuplicate({ cluster }) {
     const holders = cluster.loadBalancers.filter(({ hasVirtualIp }) => hasVirtualIp);
@@ -101,7 +103,7 @@ const rules: Readonly<Record<ClusterProblem, (seen: Seen) => readonly string[]>>
     const { spec, cluster } = seen;
     if (spec.etcd.topology === "existing") {
       const cutOff = withoutExistingEtcd(seen);
-      // If none is ready, EtcdNoMajority names those.
+      // If no API server is ready, EtcdNoMajority names the servers that only lack etcd.
       const isOwnFault = (server: Part): boolean =>
         cluster.apiServers.some(mayWork) || !cutOff.includes(server);
       return cluster.apiServers
@@ -164,7 +166,7 @@ const rules: Readonly<Record<ClusterProblem, (seen: Seen) => readonly string[]>>
       cluster: { apiServers, nodes },
     } = seen;
     const restarting = restartingKubelets(seen);
-    // The kubelet of a control plane uses the API server there.
+    // The kubelet of a control plane node uses the API server on the same node.
     const isExplained = ({ name }: Part): boolean =>
       (answers.get(name) instanceof Failure && !isSlowHost(answers.get(name))) ||
       restarting.has(name) ||
@@ -217,7 +219,7 @@ const rules: Readonly<Record<ClusterProblem, (seen: Seen) => readonly string[]>>
       ...unreadTexts("the API server", cluster.apiServers),
       ...unreadTexts("the etcd member", cluster.etcd),
     ];
-    // Today's scripts print both or neither.
+    // The current scripts print both fields or neither.
     const isOutdated = [...answers.keys()]
       .map((name) => factsOf(answers, name))
       .some(({ waitingPods, unplacedPods }) => waitingPods && !unplacedPods);
@@ -239,7 +241,7 @@ export function problemsIn(seen: Seen): readonly Problem[] {
   );
 }
 
-/** The API servers that would be ready if an existing etcd served them. */
+/** Returns the API servers that would be ready if the etcd that the user manages served them. */
 function withoutExistingEtcd({ spec, answers, cluster }: Seen): readonly Part[] {
   if (spec.etcd.topology !== "existing") return [];
   return cluster.apiServers.filter(
@@ -247,12 +249,12 @@ function withoutExistingEtcd({ spec, answers, cluster }: Seen): readonly Part[] 
   );
 }
 
-/** Whether nothing shows that etcd has a leader, and the members that are unread could not have one. */
+/** Whether nothing shows that etcd has a leader, and the members that may work are too few for a quorum. */
 function lacksQuorum({ apiAnswers, etcd }: Cluster): boolean {
   return !apiAnswers && !etcd.some(isUp) && etcd.filter(mayWork).length < majorityOf(etcd.length);
 }
 
-/** A warning if etcd's majority has no member to spare. */
+/** Returns a warning for the end of a message if etcd's quorum has no member to spare. */
 function quorumWarning({ etcd }: Cluster): string {
   const needed = majorityOf(etcd.length);
   const isLast = etcd.length > 1 && etcd.filter(isUp).length === needed;
@@ -262,7 +264,6 @@ function quorumWarning({ etcd }: Cluster): string {
 /** For how many seconds an APIService may be unavailable: its pod takes some time to start, also after a drain. */
 const apiServiceGraceSeconds = 120;
 
-/** The texts about the APIServices that are unavailable. */
 function unavailableApiServices({ readings }: Seen): readonly string[] {
   return (readings.unavailableApis ?? [])
     .filter(({ age }) => age > apiServiceGraceSeconds)

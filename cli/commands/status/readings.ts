@@ -1,9 +1,11 @@
+// For `kubeadm-ha status`, each control plane node reads Nodes, pods, leases and more from its own API server. This file combines these
+// readings into one, and lists what nobody could read.
 import type { Spec } from "../../../config/schema/spec";
 import { factsOf, isUp, type Cluster } from "./cluster";
 import { usesLease, type Leader } from "./expected";
 import type { Answers, HostFacts, LeaseFacts } from "./facts";
 
-/** What the control planes have read from their API servers, combined. What none of them could read is missing. */
+/** The combined readings. A field is missing if no control plane node could read it. */
 export interface Readings extends Pick<
   HostFacts,
   | "nodes"
@@ -21,19 +23,19 @@ export interface Readings extends Pick<
   | "keyReplacement"
 > {
   readonly leases: ReadonlyMap<Leader, LeaseFacts>;
-  /** By control plane: see {@link HostFacts.kubelets}. */
+  /** By control plane node, and then by node: the HTTP status of a request through the API server to that node's kubelet. */
   readonly kubelets: ReadonlyMap<string, NonNullable<HostFacts["kubelets"]>>;
-  /** By control plane: see {@link HostFacts.podsReached}. */
+  /** By control plane node, and then by node: whether the pod network carries packets between the two. */
   readonly podsReached: ReadonlyMap<string, NonNullable<HostFacts["podsReached"]>>;
-  /** By control plane: see {@link HostFacts.reachedOnlyByIpv4}. */
+  /** By control plane node: the nodes that it reaches by IPv4, but not by IPv6. */
   readonly reachedOnlyByIpv4: ReadonlyMap<string, readonly string[]>;
-  /** What is missing, in words. Nothing if the API is unavailable, which says more. */
+  /** What could not be read, in words. The list is empty if the API is unavailable, which is the greater problem. */
   readonly unchecked: readonly string[];
 }
 
-/** Combines the answers of the control planes that work. */
+/** Combines the answers of the control plane nodes that work. */
 export function readingsOf(spec: Spec, answers: Answers, cluster: Cluster): Readings {
-  // An API server without its etcd is ready for some more seconds, and answers some requests from its memory, but none for leases.
+  // An API server that has lost etcd stays ready for some seconds, and answers from its cache. Only a server that has read leases counts.
   const sources = cluster.apiServers
     .filter((server) => cluster.apiAnswers && isUp(server))
     .map(({ name }) => ({ name, ...factsOf(answers, name) }))
@@ -47,7 +49,7 @@ export function readingsOf(spec: Spec, answers: Answers, cluster: Cluster): Read
     leaders.flatMap((leader) =>
       sources
         .flatMap((source) => source.leases?.filter(({ name }) => name === leader) ?? [])
-        // The leader's clock has written the time. The lowest age is its own or less, however wrong the other clocks are.
+        // The leader's clock has written the time. Whatever the other clocks say, the lowest age is at most what the leader's host reports.
         .sort((a, b) => (a.age ?? Infinity) - (b.age ?? Infinity))
         .slice(0, 1)
         .map((lease) => [leader, lease] as const),
@@ -56,8 +58,8 @@ export function readingsOf(spec: Spec, answers: Answers, cluster: Cluster): Read
   const kubelets = new Map(
     sources.flatMap(({ name, kubelets: statuses, slow = [] }) => {
       if (statuses === undefined) return [];
-      // If an API server is slow itself, its silence says nothing about a kubelet.
-      // A cluster may have more certificates than a quick API server can list in time.
+      // If an API server is slow itself, a missing answer says nothing about a kubelet. A slow list of certificates is no such sign,
+      // because a cluster may have more of them than a quick API server can list in time.
       const isSlow = slow.some((reading) => reading !== "ingressCertificates");
       const answered = Object.entries(statuses).filter(([, code]) => code !== 0 || !isSlow);
       return [[name, Object.fromEntries(answered)] as const];
@@ -90,24 +92,19 @@ export function readingsOf(spec: Spec, answers: Answers, cluster: Cluster): Read
   };
   const wasAsked = ({ name }: { readonly name: string }): boolean =>
     [...kubelets.values()].some((statuses) => Object.hasOwn(statuses, name));
+  // These readings may be missing in a healthy cluster, so they only count as unchecked after a timeout.
+  const isReadOrAbsent = (key: keyof typeof readings): boolean =>
+    readings[key] !== undefined || !sources.some(({ slow }) => slow?.includes(key));
   const checked = {
     leaders: leaders.every((leader) => leases.has(leader)),
     kubelets: readings.kubeletStarts !== undefined && cluster.nodes.filter(isUp).every(wasAsked),
     "system pods": readings.pods !== undefined,
     "waiting pods": readings.waitingPods !== undefined && readings.unplacedPods !== undefined,
     "the pod network": podsReached.size > 0,
-    "the kubelets' requests for certificates":
-      readings.unapprovedKubelets !== undefined ||
-      !sources.some(({ slow }) => slow?.includes("unapprovedKubelets")),
-    APIServices:
-      readings.unavailableApis !== undefined ||
-      !sources.some(({ slow }) => slow?.includes("unavailableApis")),
-    "the moves of volumes":
-      readings.volumeMoves !== undefined ||
-      !sources.some(({ slow }) => slow?.includes("volumeMoves")),
-    Ingresses:
-      readings.unsafeIngresses !== undefined ||
-      !sources.some(({ slow }) => slow?.includes("unsafeIngresses")),
+    "the kubelets' requests for certificates": isReadOrAbsent("unapprovedKubelets"),
+    APIServices: isReadOrAbsent("unavailableApis"),
+    "the moves of volumes": isReadOrAbsent("volumeMoves"),
+    Ingresses: isReadOrAbsent("unsafeIngresses"),
     "the replacement of keys":
       spec.keys?.replace === undefined || readings.keyReplacement !== undefined,
     "HAProxy's servers": hosts.every(({ loadBalancer }) => loadBalancer?.down !== null),

@@ -1,3 +1,4 @@
+// The main function of `kubeadm-ha status`. It is apart from command.ts, which loads it only after Pulumi has been started.
 import { styleText } from "node:util";
 
 import { withPrintableTexts } from "../../../components/text/printable";
@@ -38,14 +39,15 @@ export async function report(
     waiting: { allWorkers: options.allWorkers === true },
     causes: options,
   });
-  // A plain look says nothing on standard error, because scheduled jobs report what is written there.
+  // Without --wait and --probe, nothing goes to standard error, because scheduled jobs report whatever is written there.
   const progressText =
     wait > 0 ? "waiting until the cluster is healthy" : options.probe && "running test pods";
   const status = await (progressText === undefined ? looking : withProgress(progressText, looking));
-  const text = options.json
-    ? jsonText(status)
-    : options.metrics
-      ? metricsOf(status)
-      : picture(withPrintableTexts(status), new Date(), (color, words) => styleText(color, words));
-  return { text, state: status.state };
+  return { text: formatStatus(status, options), state: status.state };
+}
+
+function formatStatus(status: Status, { json, metrics }: StatusOptions): string {
+  if (json) return jsonText(status);
+  if (metrics) return metricsOf(status);
+  return picture(withPrintableTexts(status), new Date(), (color, text) => styleText(color, text));
 }

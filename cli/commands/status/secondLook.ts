@@ -1,11 +1,10 @@
+// Chooses the hosts that `kubeadm-ha status` asks a second time. A cluster in trouble is slow, so a single timeout proves nothing.
 import { Failure } from "../../../config/common/failure";
 import { factsOf, isSlowHost, isUp } from "./cluster";
 import type { ClusterProblem } from "./clusterProblems";
 import type { Answers } from "./facts";
 import { serversOutIn } from "./guardProblems";
 import type { Status } from "./status";
-
-// A cluster in trouble is a slow one, so a time limit that has passed once proves nothing.
 
 /** The problems that a slow answer or a lost packet can cause. */
 const doubtfulProblems: readonly ClusterProblem[] = [
@@ -22,13 +21,13 @@ export function hostsInDoubt(
 ): readonly string[] {
   const isDoubtful =
     problems.some(({ name }) => doubtfulProblems.includes(name)) ||
-    // A member of an existing etcd counts as down if a read has reached its time limit.
+    // A member of an etcd that the user manages counts as down as soon as a read has timed out.
     (etcd.length === 0 && problems.some(({ name }) => name === "EtcdMemberDown")) ||
     (problems.length > 0 && problems.every(({ name }) => name === "ApiUnavailable"));
   const reached = [...answers].flatMap(([name, answer]) =>
     !(answer instanceof Failure) || isSlowHost(answer) ? [name] : [],
   );
-  // If no host has answered, all have had a long time.
+  // If no host has answered, all of them have already had the longest time limit.
   if (reached.length === 0) return [];
   const isKnownDown = (host: string): boolean => {
     const kubeletStatuses = reached.flatMap(
@@ -46,10 +45,13 @@ export function hostsInDoubt(
   return [...(isDoubtful ? reached : []), ...silent];
 }
 
-/** How long a guard may need to take back a server that has recovered, in milliseconds: two good answers, a second apart, and a margin. */
+/**
+ * A guard is our service that keeps requests away from a server that hangs. This is how many milliseconds a guard may need to take back a
+ * server that has recovered: two good answers, a second apart, and a margin.
+ */
 export const takingBack = 3000;
 
-/** The hosts that have taken out a server which works. It may just have recovered, so they are asked again after {@link takingBack}. */
+/** Returns the hosts whose guard has taken out a server that works. The server may just have recovered, so they are asked again later. */
 export function guardsInDoubt(status: Status, answers: Answers): readonly string[] {
   const working = serversOutIn(answers, status).filter(({ server }) => isUp(server));
   return [...new Set(working.flatMap(({ reports }) => reports.map(({ name }) => name)))];

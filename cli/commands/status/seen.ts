@@ -1,3 +1,4 @@
+// The input of the rules with which `kubeadm-ha status` finds problems.
 import type { NamedSpec } from "../../../config/schema/spec";
 import type { Cluster } from "./cluster";
 import type { Finding } from "./diagnosis";
@@ -16,11 +17,14 @@ export interface Cause extends Finding {
   readonly command: string | null;
 }
 
-/** What problems are found in. */
+/** Everything that `kubeadm-ha status` has learned about a cluster. */
 export interface Seen {
   readonly spec: NamedSpec;
+  /** What each host has reported. Workers are not asked at first. */
   readonly answers: Answers;
+  /** Whether each load balancer, API server, etcd member and node works. */
   readonly cluster: Cluster;
+  /** What the control plane nodes have read from the Kubernetes API. */
   readonly readings: Readings;
   readonly kubeletCrashes: KubeletCrashes;
   /** The names of the DaemonSets in the user's manifest of the pod network. */
@@ -28,9 +32,11 @@ export interface Seen {
   readonly lastRun: LastRun | undefined;
   /** What could not be read, in words. */
   readonly unchecked: readonly string[];
+  /** The result of the smoke test, if it has run. */
   readonly probe: Probe | undefined;
+  /** The hosts' pending updates and reboots, if the hosts were asked for them. */
   readonly waiting: WaitingAnswers | undefined;
-  /** Empty until the hosts have been asked. */
+  /** This list is empty until the failing hosts have been asked for a diagnosis. */
   readonly causes: readonly Cause[];
   readonly now: Date;
 }

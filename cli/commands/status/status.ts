@@ -1,3 +1,4 @@
+// Computes a cluster's status from what the hosts have answered. No host is contacted here: waitForHealth.ts collects the answers.
 import { plain, type Held } from "../../../components/lock/holder";
 import { versionWarnings, type VersionWarning } from "../../../config/checks/versionWarnings";
 import { endpointText } from "../../../config/facts/topology";
@@ -22,7 +23,7 @@ export interface Status extends Cluster {
   /** The version of this format. It changes when something is removed or gets another meaning. */
   readonly version: 1;
   readonly name: string;
-  /** `unavailable`: the API does not answer. */
+  /** `unavailable` means that the API does not answer. */
   readonly state: "healthy" | "degraded" | "unavailable";
   readonly endpoint: string;
   readonly problems: readonly Problem[];
@@ -30,7 +31,7 @@ export interface Status extends Cluster {
   readonly causes?: readonly Cause[];
   /** Only there if the load balancers forward ports to the nodes. */
   readonly ports?: readonly PortStatus[];
-  /** ISO 8601; `null` if there is none, or if it is unknown. So are the next ones. */
+  /** The time of etcd's newest backup, in ISO 8601. This field and the next two are `null` if there is no such value, or it is unknown. */
   readonly newestBackup: string | null;
   /** When the first certificate expires. */
   readonly certificatesExpire: string | null;
@@ -40,17 +41,17 @@ export interface Status extends Cluster {
   readonly changing: readonly string[];
   /** Only there while an operation has the cluster's lock, which is no problem. */
   readonly operation?: Held;
-  /** What could not be read although the API answers. Its problems are missing, and StatusIncomplete says so. */
+  /** What could not be read although the API answers. Problems there go unnoticed, and StatusIncomplete says so. */
   readonly unchecked: readonly string[];
-  /** `null` without `--probe`, and if the API is unavailable. */
+  /** The result of the smoke test; `null` without `--probe`, or if the API is unavailable. */
   readonly probe: Probe | null;
   /** What waits for `kubeadm-ha maintenance`, which is no problem. Only `kubeadm-ha status` asks for it. */
   readonly waiting?: Waiting;
-  /** Only there while the stack file has `keys.replace`. That is no problem either. */
+  /** Only there while the stack file has `keys.replace`. This field and the following ones are information, and not problems. */
   readonly keyReplacement?: KeyReplacement;
-  /** Only there while kubelets of workers are older than the control planes'. Nor is that a problem. */
+  /** Only there while kubelets of workers are older than those of the control plane nodes. */
   readonly behind?: readonly Behind[];
-  /** Only there while a version or a setting is at or near its end, has a known fault, or is unknown. Nor is that a problem. */
+  /** Only there while a version or a setting is at or near its end of support, has a known fault, or is unknown. */
   readonly warnings?: readonly VersionWarning[];
   /** Only there while the disk of an etcd member is slow. A moment's load can cause that, so it is no problem. */
   readonly slowDisks?: readonly SlowDisk[];
@@ -58,12 +59,12 @@ export interface Status extends Cluster {
   readonly expiringCertificates?: readonly ExpiringCertificate[];
 }
 
-/** The problems for a message, a line each. */
+/** Formats problems for an error message, one on each line. */
 export function problemLines(problems: readonly Problem[]): string {
   return problems.map(({ name, text }) => `  ${name}: ${text}`).join("\n");
 }
 
-/** What is known about a cluster. */
+/** What has been collected about a cluster so far. */
 export interface Known {
   readonly spec: NamedSpec;
   readonly answers: Answers;
@@ -71,7 +72,7 @@ export interface Known {
   /** The names of the DaemonSets in the user's manifest of the pod network. */
   readonly ownNetwork?: readonly string[];
   readonly kubeletCrashes?: KubeletCrashes;
-  /** Missing if there is none, or if it does not matter. */
+  /** The last run of Pulumi. It is missing if there is none, or if the caller does not care. */
   readonly lastRun?: LastRun | "unknown" | undefined;
   readonly probe?: Probe | undefined;
   readonly waiting?: WaitingAnswers | undefined;
@@ -79,7 +80,7 @@ export interface Known {
   readonly now: Date;
 }
 
-/** What the rules of the problems look at. */
+/** Prepares the collected answers for the rules that find problems. */
 export function seenIn(known: Known): Seen {
   const { spec, answers, ownNetwork = [], probe, waiting, causes = [], now } = known;
   const cluster = clusterOf(spec, answers);
@@ -143,12 +144,12 @@ export function statusOf(known: Known): Status {
   };
 }
 
-/** Finds the lock among the leases that the control planes have read; `undefined` if it is free. */
+/** Finds the cluster's lock among the leases that the control plane nodes have read; `undefined` if the lock is free. */
 function operationOf(answers: Answers): Held | undefined {
-  const { holder, since } =
-    [...answers.keys()]
-      .flatMap((name) => factsOf(answers, name).leases ?? [])
-      .find(({ holder, age, seconds }) => holder && Math.abs(age ?? Infinity) < (seconds ?? 0)) ??
-    {};
+  const leases = [...answers.keys()].flatMap((name) => factsOf(answers, name).leases ?? []);
+  const lock = leases.find(
+    ({ holder, age, seconds }) => holder && Math.abs(age ?? Infinity) < (seconds ?? 0),
+  );
+  const { holder, since } = lock ?? {};
   return holder && since ? { holder: plain(holder), since } : undefined;
 }

@@ -1,10 +1,10 @@
-// A server that accepts connections and cannot work makes its clients fail on healthy hosts. Those hosts cannot know that, and report a
-// fault of their own, which no repair there would cure.
+// Keeps `kubeadm-ha status` from blaming the wrong host. An etcd member or an API server that accepts connections and cannot work makes its
+// clients fail on healthy hosts. Those hosts cannot know that, and report a fault of their own, which no repair there would fix.
 import { factsOf, isUp } from "./cluster";
 import { restartingKubelets } from "./kubernetesProblems";
 import type { Cause, Seen } from "./seen";
 
-/** Leaves out the causes that may only follow from such a server. A real one appears again as soon as that server works, or is stopped. */
+/** Leaves out the causes that may only follow from such a server. A real cause shows again as soon as that server works, or is stopped. */
 export function withoutSymptoms(seen: Seen, causes: readonly Cause[]): readonly Cause[] {
   const { spec, answers, cluster, readings } = seen;
   const hasSickMember =
@@ -21,7 +21,7 @@ export function withoutSymptoms(seen: Seen, causes: readonly Cause[]): readonly 
         ({ host, part }) => host === name && (part === "kube-apiserver" || part === "host"),
       ),
   );
-  // A stacked member only serves the API server beside it, as that one only serves the scheduler and the controller manager beside it.
+  // A stacked member only serves the API server on its own node, which in turn only serves that node's scheduler and controller manager.
   const harmsControlPlanes = hasSickMember && spec.etcd.topology !== "stacked";
   const harmsKubelets = hasSickMember || hasFrozenApiServer;
   const restarting = restartingKubelets(seen);

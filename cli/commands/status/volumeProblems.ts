@@ -1,10 +1,10 @@
-// What keeps pods from their local volumes.
+// The checks of `kubeadm-ha status` for what keeps pods from their local volumes.
 import { failureText } from "../../../config/common/failure";
 import type { ClusterProblem } from "./clusterProblems";
 import { hostFactsOf } from "./hostFacts";
 import type { Seen } from "./seen";
 
-/** For each of these problems, the texts about it. */
+/** For each problem, a function that returns its messages. There are no messages if all is well. */
 export const volumeRules = {
   VolumeMoveUnfinished: ({ readings }) =>
     (readings.volumeMoves ?? []).map(({ claim, from, to }) =>

@@ -1,3 +1,5 @@
+// The loop behind `kubeadm-ha status`, which other commands also use to wait for a healthy cluster. One round asks the hosts, asks again
+// where an answer is in doubt, and then does the slower checks that the caller wants.
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { nodesOf } from "../../../config/facts/topology";
@@ -19,20 +21,20 @@ import { guardsInDoubt, hostsInDoubt, takingBack } from "./secondLook";
 import { seenIn, statusOf, type Status } from "./status";
 import { waitingIn } from "./waiting";
 
-/** What else a healthy cluster needs. */
+/** The optional checks that a caller wants. */
 export interface Demands {
-  /** That the last run of Pulumi has not failed. */
+  /** The last run of Pulumi must not have failed. */
   readonly lastRun?: boolean;
-  /** That test pods work in it. */
+  /** The smoke test must pass. */
   readonly probe?: boolean;
-  /** That the hosts are asked in the end what waits there, and whether containerd's drop-ins are right: see {@link waitingIn}. */
+  /** In the end, the hosts are asked for pending updates, and whether containerd's drop-ins are right. */
   readonly waiting?: { readonly allWorkers: boolean };
-  /** That hosts are asked in the end why their parts are down. */
+  /** In the end, the hosts with parts that are down are asked why. */
   readonly causes?: CauseOptions;
 }
 
 /**
- * Looks until the cluster is healthy or the time is over, at least once. Reports to standard error what it waits for.
+ * Looks at the cluster until it is healthy or the time is over, at least once. What it waits for is reported on standard error.
  *
  * @param deadline milliseconds since 1970.
  */
@@ -83,7 +85,7 @@ export async function waitForHealth(
       status = statusOf(known);
     }
     const isOver = Date.now() >= deadline;
-    // In a cluster that does not work the proof takes minutes, so it is not made while there is something else to wait for.
+    // In a cluster that does not work, the smoke test takes minutes, so it only runs when there is nothing else to wait for.
     if (checks.probe && status.state !== "unavailable" && (status.state === "healthy" || isOver)) {
       status = statusOf({
         ...known,
@@ -97,7 +99,7 @@ export async function waitForHealth(
         checks.causes && causesIn(seenIn(known), hosts, checks.causes),
       ]);
       const all = { ...known, probe: status.probe ?? undefined, causes };
-      // A cause may show that a part is still starting. What waits for a maintenance does not change by waiting.
+      // A cause may show that a part is still starting, so the loop may go on. Pending updates are only added to the final status.
       status = statusOf(all);
       if (status.state === "healthy" || isLast) return statusOf({ ...all, waiting });
     }
@@ -108,7 +110,7 @@ export async function waitForHealth(
   }
 }
 
-/** The control planes that have answered. The best come first: those that work, and where no other step has the host's lock. */
+/** Returns the control plane nodes that have answered. The best come first: they work, and no other step has the host's lock. */
 function smokeTestHostsOf({ apiServers, changing }: Status): readonly string[] {
   const best = apiServers.filter((server) => isUp(server) && !changing.includes(server.name));
   const others = apiServers.filter(
@@ -121,8 +123,8 @@ function smokeTestHostsOf({ apiServers, changing }: Status): readonly string[] {
 const crashQueryTimeout = 6000;
 
 /**
- * Asks the nodes whose kubelets have started several times in a row. A kubelet's events do not say why it has started, and only the host's
- * systemd can tell a crash from a restart by a run. Nodes that do not say it are missing in the result.
+ * Asks the nodes whose kubelets have started several times in a row how often they have crashed. A kubelet's events do not say why it has
+ * started, and only the host's systemd can tell a crash from a restart by a run. Nodes that do not answer are missing in the result.
  */
 async function kubeletCrashesOf(
   spec: Spec,

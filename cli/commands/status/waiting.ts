@@ -1,3 +1,5 @@
+// Asks the hosts what waits for `kubeadm-ha maintenance`: updates of packages, restarts of services, and reboots. `kubeadm-ha status`
+// shows the answers.
 import { volumesDirectoryOf } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";
 import { maintainedHostsOf } from "../../shared/hosts/maintainedHosts";
@@ -25,24 +27,24 @@ export interface Waiting {
   readonly skipped: readonly string[];
 }
 
-/** What waits, and all else that the hosts have said with it. */
+/** What waits, and the other facts that the hosts have sent with that answer. */
 export interface WaitingAnswers extends Waiting {
   /** By host. Only here do workers say something about their disks, clocks and certificates. */
   readonly facts?: ReadonlyMap<string, HostFacts>;
 }
 
-/** How long a host may take, in milliseconds. Its apt gets three seconds. */
+/** How long a host may take, in milliseconds. On the host, apt gets three seconds. */
 const answerTimeout = 6000;
 
-/** How long a node may take to find its largest volumes. Its `du` gets 20 seconds. */
+/** How long a node may take to find its largest volumes, in milliseconds. On the node, `du` gets 20 seconds. */
 const measuringTimeout = 25_000;
 
 /**
- * Asks the hosts what waits there. This follows the look at the cluster, so that it neither slows that look nor waits for hosts that are
- * known to be down.
+ * Asks the hosts what waits there. This runs after the cluster's health has been checked, so that it neither slows that check nor waits for
+ * hosts that are known to be down.
  *
- * @param allWorkers otherwise only as many workers are asked as can be at once, so that the time does not grow with the cluster.
- * @param earlierAnswers the answers of that look. Hosts that have said there what waits are not asked again.
+ * @param allWorkers by default, only as many workers are asked as can be in parallel, so that the time does not grow with the cluster.
+ * @param earlierAnswers the answers of the health check. Hosts that have already said what waits are not asked again.
  */
 export async function waitingIn(
   spec: Spec,
