@@ -3,7 +3,7 @@
 import { ignoreFailure } from "../../../config/common/failure";
 import { withProgress } from "../../shared/terminal/progress";
 import type { Diagnosis } from "../status/diagnosis";
-import { actions, shortText, type Action } from "./actions";
+import { fullText, shortText, type Action } from "./actions";
 import type { Context } from "./context";
 import { lostEmptyDirs } from "./emptyDirs";
 import { examine, examineAgain, findDifferences } from "./examine";
@@ -101,8 +101,8 @@ async function showPlan(context: Context, plan: Plan, diagnosis: Diagnosis): Pro
   const { patient, report, say } = context;
   if (plan.actions.length > 0) say(`\nThe repair of ${patient.name} will:`);
   for (const [i, name] of plan.actions.entries()) {
-    report.actions.push({ name, text: actions[name], done: false });
-    say(`  ${i + 1}. ${actions[name]}`);
+    report.actions.push({ name, text: fullText(name), done: false });
+    say(`  ${i + 1}. ${fullText(name)}`);
   }
   if (plan.leftToPulumi.length > 0)
     say(`These steps are left to \`pulumi up\`: ${plan.leftToPulumi.join(", ")}.`);
