@@ -19,16 +19,16 @@ export interface Backup {
  * @returns the newest first. A date in the future counts as the oldest, and among snapshots the revision decides, as for `from: latest`.
  */
 export function backupsIn(printed: readonly string[], now: Date): readonly Backup[] {
-  const found = new Map<string, { bytes: number; places: Set<string>; beforeUpgrade?: string }>();
+  const byName = new Map<string, { bytes: number; places: Set<string>; beforeUpgrade?: string }>();
   for (const line of printed.flatMap((text) => text.split("\n")).filter(Boolean)) {
     const [place = "", name = "", bytes = "", upgrade] = line.split(" ");
-    const entry = found.get(name) ?? { bytes: Number(bytes), places: new Set() };
-    found.set(name, entry);
+    const entry = byName.get(name) ?? { bytes: Number(bytes), places: new Set() };
+    byName.set(name, entry);
     entry.places.add(place);
     if (upgrade !== undefined) entry.beforeUpgrade = upgrade;
   }
   const rankOf = ({ name }: Backup): string => `${isInFuture(name, now) ? 0 : 1}${name}`;
-  const byDate = [...found]
+  const byDate = [...byName]
     .map(([name, entry]) => ({ name, ...entry, places: [...entry.places].sort() }))
     .sort((a, b) => (rankOf(a) < rankOf(b) ? 1 : -1));
   const snapshots = byDate

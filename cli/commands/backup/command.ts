@@ -100,11 +100,11 @@ async function create(
     print(`sent Pulumi's state and the stack file to ${repository}: ${name.trim()}-*`);
     return;
   }
-  const folder = path.join("backups", stack.name, new Date().toISOString().replaceAll(":", "-"));
-  mkdirSync(folder, { recursive: true, mode: 0o700 });
-  writeFileSync(path.join(folder, "state.json"), state, { mode: 0o600 });
-  writeFileSync(path.join(folder, `Pulumi.${stack.name}.yaml`), stack.file, { mode: 0o600 });
-  print(`saved Pulumi's state and the stack file in ${folder}: copy them to another machine`);
+  const directory = path.join("backups", stack.name, new Date().toISOString().replaceAll(":", "-"));
+  mkdirSync(directory, { recursive: true, mode: 0o700 });
+  writeFileSync(path.join(directory, "state.json"), state, { mode: 0o600 });
+  writeFileSync(path.join(directory, `Pulumi.${stack.name}.yaml`), stack.file, { mode: 0o600 });
+  print(`saved Pulumi's state and the stack file in ${directory}: copy them to another machine`);
 }
 
 async function list(

@@ -25,8 +25,8 @@ const takesHosts = ({ registeredArguments: [first], options }: Command): boolean
 
 /** The script for bash. It also runs in the bash 3.2 of macOS, and in zsh's imitation of bash. Where it offers nothing, the shell offers files. */
 function bash(program: Command): string {
-  const all = commandsIn(program);
-  const withValue = all.flatMap((command) =>
+  const commands = commandsIn(program);
+  const optionsWithValue = commands.flatMap((command) =>
     optionsOf(command)
       .filter(({ required }) => required)
       .map((option) => ({
@@ -39,27 +39,27 @@ function bash(program: Command): string {
   const offer = (pattern: string, words: readonly string[]): string[] =>
     words.length === 0 ? [] : [`    ${pattern}) words=${shellQuote(words.join(" "))} ;;`];
   const offers = [
-    ...withValue.flatMap(({ option, pattern }) =>
+    ...optionsWithValue.flatMap(({ option, pattern }) =>
       option.long === "--stack"
         ? [`    ${pattern}) words=$(_kubeadm_ha_stacks) ;;`]
         : offer(pattern, option.argChoices ?? []),
     ),
-    ...all.filter(takesHosts).map((command) => {
+    ...commands.filter(takesHosts).map((command) => {
       const onlyFirst = command.registeredArguments[0]?.variadic ? "" : "[[ -n $argument ]] || ";
       return `    ${shellQuote(`${pathOf(command)} `)}) ${onlyFirst}words=$(kubeadm-ha completion bash --hosts "$stack" 2>/dev/null) ;;`;
     }),
-    ...all.flatMap((command) => [
+    ...commands.flatMap((command) => [
       ...offer(
         shellQuote(`${pathOf(command)} -`),
         optionsOf(command).flatMap(({ long }) => long ?? []),
       ),
       ...offer(shellQuote(`${pathOf(command)} `), [
-        ...command.commands.map((one) => one.name()),
+        ...command.commands.map((subcommand) => subcommand.name()),
         ...choicesOf(command),
       ]),
     ]),
   ];
-  const below = all.slice(1).map((command) => shellQuote(pathOf(command)));
+  const commandPatterns = commands.slice(1).map((command) => shellQuote(pathOf(command)));
   return String.raw`_kubeadm_ha_stacks() {
   # compgen runs what it finds in its words, so only names that Pulumi accepts are passed on.
   command ls | sed -n 's/^Pulumi\.\([A-Za-z0-9_.-]*\)\.yaml$/\1/p'
@@ -78,8 +78,8 @@ _kubeadm_ha() {
     fi
     case "$at $word" in
       *" --") return ;;
-      ${below.join(" | ")}) at="$at $word" ;;
-      ${withValue.map(({ pattern }) => pattern).join(" | ")}) option=$word ;;
+      ${commandPatterns.join(" | ")}) at="$at $word" ;;
+      ${optionsWithValue.map(({ pattern }) => pattern).join(" | ")}) option=$word ;;
       "kubeadm-ha -s" | "kubeadm-ha --stack") option=$word ;;
       *" --stack="*) stack=${"${word#*=}"} ;;
       *" -"*) ;;
@@ -109,12 +109,12 @@ function fish(program: Command): string {
     ];
     const line = (rest: string, ...others: string[]): string =>
       `complete -c kubeadm-ha -n ${quote([...conditions, ...others].join("; and "))} ${rest}`;
-    const names = command.commands.map((one) => one.name());
+    const names = command.commands.map((subcommand) => subcommand.name());
     const choices = choicesOf(command);
     const noneYet = `not __fish_seen_subcommand_from ${names.join(" ")}`;
     return [
-      ...command.commands.map((one) =>
-        line(`-f -a ${one.name()} -d ${quote(one.summary())}`, noneYet),
+      ...command.commands.map((subcommand) =>
+        line(`-f -a ${subcommand.name()} -d ${quote(subcommand.summary())}`, noneYet),
       ),
       ...(choices.length === 0 ? [] : [line(`-f -a ${quote(choices.join(" "))}`)]),
       ...(takesHosts(command) ? [line("-f -a '(__kubeadm_ha_hosts)'")] : []),

@@ -45,7 +45,7 @@ export function appliedManifests(state: StackState): AppliedManifest[] {
         manager: "kubeadm-ha-addons",
         step,
         objects,
-        manifest: inState.find((one) => one.name === name)?.manifest,
+        manifest: inState.find((addon) => addon.name === name)?.manifest,
         ...(namespace !== undefined && { namespace }),
       })),
   ];

@@ -39,19 +39,19 @@ export function changedFields({ live, applied }: DryRun, manager: string): Chang
     wanted: unknown,
   ): ChangedField[] => {
     if (isDeepStrictEqual(found, wanted)) return [];
-    const below = Object.keys(fields).filter((key) => key !== ".");
-    if (below.length === 0 || found === undefined) {
+    const childKeys = Object.keys(fields).filter((key) => key !== ".");
+    if (childKeys.length === 0 || found === undefined) {
       const managers = managedFieldsOf(live)
         .filter(({ fieldsV1 }) => keys.reduce<unknown>(childOf, fieldsV1) !== undefined)
-        .map((one) => one.manager);
+        .map((entry) => entry.manager);
       const isOmittedZero = found === undefined && isZero(wanted);
       return [{ path: path.replace(/^\./, ""), managers, isOmittedZero }];
     }
-    return below.flatMap((key) => {
-      const before = placeOf(found, key);
-      const after = placeOf(wanted, key);
-      const inner = [childOf(found, before), childOf(wanted, after)] as const;
-      return visit(fields[key] as Tree, [...keys, key], path + suffixOf(before), ...inner);
+    return childKeys.flatMap((key) => {
+      const placeInCluster = placeOf(found, key);
+      const placeInDryRun = placeOf(wanted, key);
+      const inner = [childOf(found, placeInCluster), childOf(wanted, placeInDryRun)] as const;
+      return visit(fields[key] as Tree, [...keys, key], path + suffixOf(placeInCluster), ...inner);
     });
   };
   const fields = fieldsOf(applied, manager);
@@ -60,10 +60,10 @@ export function changedFields({ live, applied }: DryRun, manager: string): Chang
 
 /** What the manifest sets, without the object's status. */
 function fieldsOf(applied: Tree, manager: string): Tree {
-  const own = managedFieldsOf(applied).find(
-    (one) => one.manager === manager && one.operation === "Apply",
+  const managersEntry = managedFieldsOf(applied).find(
+    (entry) => entry.manager === manager && entry.operation === "Apply",
   );
-  const fields: Record<string, unknown> = { ...own?.fieldsV1 };
+  const fields: Record<string, unknown> = { ...managersEntry?.fieldsV1 };
   delete fields["f:status"];
   // The API stores a Secret's `stringData` in `data`.
   if (applied["kind"] === "Secret" && isTree(fields["f:stringData"]))
@@ -79,11 +79,13 @@ function managedFieldsOf(object: Tree): readonly ManagedFields[] {
 function placeOf(value: unknown, key: string): string | number {
   if (key.startsWith("f:")) return key.slice(2);
   const sought: unknown = JSON.parse(key.slice(2));
-  const isIt = (entry: unknown): boolean =>
+  const matches = (entry: unknown): boolean =>
     key.startsWith("k:")
-      ? Object.entries(sought as Tree).every(([name, one]) => childOf(entry, name) === one)
+      ? Object.entries(sought as Tree).every(
+          ([name, keyValue]) => childOf(entry, name) === keyValue,
+        )
       : isDeepStrictEqual(entry, sought);
-  return Array.isArray(value) ? value.findIndex(isIt) : -1;
+  return Array.isArray(value) ? value.findIndex(matches) : -1;
 }
 
 function childOf(value: unknown, place: string | number): unknown {

@@ -14,10 +14,10 @@ interface Options extends StackOptions {
   readonly json?: true;
 }
 
-const exitStatus = { clean: 0, drifted: 1, incomplete: 2 } as const;
+const exitCodes = { clean: 0, drifted: 1, incomplete: 2 } as const;
 
 /** The exit status after an error. */
-export const failed: number = exitStatus.incomplete;
+export const failed: number = exitCodes.incomplete;
 
 /** `kubeadm-ha drift`. */
 export function createCommand(): Command {
@@ -51,5 +51,5 @@ async function run(names: readonly string[], options: Options): Promise<void> {
   process.stdout.write(
     options.json ? jsonText(drift) : report(drift, (color, text) => styleText(color, text)),
   );
-  process.exitCode = exitStatus[drift.state];
+  process.exitCode = exitCodes[drift.state];
 }

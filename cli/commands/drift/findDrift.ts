@@ -51,7 +51,7 @@ export interface DriftSource extends Omit<RepairTarget, "component"> {
 }
 
 /** A host's result, and the resources that repair it. */
-type Checked = HostDrift & { readonly repairs: readonly string[] };
+type CheckedHost = HostDrift & { readonly repairs: readonly string[] };
 
 /** The step may wait a minute for a boot, and another for a step that runs. */
 const secondsPerHost = 180;
@@ -70,12 +70,14 @@ export async function findDrift(source: DriftSource, names: readonly string[]): 
     throw new Failure(`there is no host ${unknown.join(", ")}`, `choose of ${all.join(", ")}`);
   const secrets = knownSecretsIn(source.state, source.spec);
   const wanted = all.filter((name) => names.length === 0 || names.includes(name));
-  const checked = await inPool(wanted, (name) => check(source, name, applied.get(name), secrets));
+  const checked = await inPool(wanted, (name) =>
+    checkHost(source, name, applied.get(name), secrets),
+  );
   const inCluster = names.length === 0 ? await checkObjects(source, checked) : undefined;
-  const repairs = [...checked, inCluster].flatMap((one) => one?.repairs ?? []);
+  const repairs = [...checked, inCluster].flatMap((result) => result?.repairs ?? []);
   const target = { ...source, component: source.state.component };
-  const worst = (["incomplete", "drifted"] as const).find((one) =>
-    [...checked, inCluster?.objects].some((part) => part?.state === one),
+  const worst = (["incomplete", "drifted"] as const).find((state) =>
+    [...checked, inCluster?.objects].some((part) => part?.state === state),
   );
   return {
     state: worst ?? "clean",
@@ -94,7 +96,7 @@ export async function findDrift(source: DriftSource, names: readonly string[]): 
 /** `kubeadm-ha repair` leaves the cluster's objects to a run, and also a host whose baselines are missing or that was upgraded by hand. */
 function commandsFor(
   target: RepairTarget,
-  checked: readonly Checked[],
+  checked: readonly CheckedHost[],
   inCluster: CheckedObjects | undefined,
 ): readonly string[] {
   const hosts = checked.filter(
@@ -102,9 +104,9 @@ function commandsFor(
       state === "drifted" && repairs.length > 0 && !differences.some(isManualUpgrade),
   );
   const others = [...checked.filter((host) => !hosts.includes(host)), inCluster];
-  const ofRun = others.flatMap((part) => part?.repairs ?? []);
+  const leftToPulumi = others.flatMap((part) => part?.repairs ?? []);
   const commands = hosts.map(({ name }) => commandFor(target, "repair", name));
-  return ofRun.length === 0 ? commands : [...commands, repairCommand(target, ofRun)];
+  return leftToPulumi.length === 0 ? commands : [...commands, repairCommand(target, leftToPulumi)];
 }
 
 /** Asks a control plane whose own check has shown that it is the stack's machine, and that no step is changing it. */
@@ -112,57 +114,60 @@ async function checkObjects(
   { spec, state, hosts }: DriftSource,
   checked: readonly HostDrift[],
 ): Promise<CheckedObjects> {
-  const without = (state: "incomplete" | "skipped", reason: string): CheckedObjects => ({
+  const unchecked = (state: "incomplete" | "skipped", reason: string): CheckedObjects => ({
     objects: { state, reason, compared: 0, differences: [], ignored: [] },
     repairs: [],
   });
-  const planesThatAre = (...states: HostDrift["state"][]): HostSpec[] =>
+  const controlPlanesThatAre = (...states: HostDrift["state"][]): HostSpec[] =>
     spec.controlPlanes.filter(({ name }) =>
       checked.some((host) => host.name === name && states.includes(host.state)),
     );
-  if (planesThatAre("skipped").length === spec.controlPlanes.length)
-    return without("skipped", "all control planes are in maintenance");
+  if (controlPlanesThatAre("skipped").length === spec.controlPlanes.length)
+    return unchecked("skipped", "all control planes are in maintenance");
   const applied = appliedIn(state);
   if (applied.applied("addons") === undefined)
-    return without(
+    return unchecked(
       "incomplete",
       failureText("no run has got as far as the pod network", "run `pulumi up`"),
     );
   const ask = async (APPLIED_MANIFESTS: string): Promise<string> => {
-    const planes = planesThatAre("clean", "drifted");
-    if (planes.length === 0)
+    const controlPlanes = controlPlanesThatAre("clean", "drifted");
+    if (controlPlanes.length === 0)
       throw new Failure("no control plane could be checked", {
         fix: "follow the advice for one of them, then try again",
       });
     const run = ({ name }: HostSpec): Promise<string> =>
       hosts.run(name, "compare-objects", { APPLIED_MANIFESTS });
-    return (await onFirst(planes, run)).printed;
+    return (await onFirst(controlPlanes, run)).printed;
   };
   try {
     return await compareObjects(appliedManifests(applied), ask);
   } catch (error) {
-    return without("incomplete", asFailure(error).message.replaceAll(": compare-objects: ", ": "));
+    return unchecked(
+      "incomplete",
+      asFailure(error).message.replaceAll(": compare-objects: ", ": "),
+    );
   }
 }
 
-async function check(
+async function checkHost(
   { spec, hosts }: DriftSource,
   name: string,
   applied: AppliedHost | undefined,
   secrets: readonly string[],
-): Promise<Checked> {
-  const without = (state: "incomplete" | "skipped", reason: string): Checked => ({
+): Promise<CheckedHost> {
+  const unchecked = (state: "incomplete" | "skipped", reason: string): CheckedHost => ({
     name,
     state,
     reason,
     differences: [],
     repairs: [],
   });
-  const pending = (why: string): Checked =>
-    without("incomplete", failureText(why, "run `pulumi up`"));
+  const pending = (why: string): CheckedHost =>
+    unchecked("incomplete", failureText(why, "run `pulumi up`"));
   const entry = hostsOf(spec).find((host) => host.name === name);
   if (entry === undefined) return pending("it has left the settings, but no run has removed it");
-  if (entry.maintenance) return without("skipped", "it has `maintenance: true`");
+  if (entry.maintenance) return unchecked("skipped", "it has `maintenance: true`");
   if (applied === undefined) return pending("no run has prepared it");
   if (applied.isOfOlderVersion)
     return pending(
@@ -173,10 +178,10 @@ async function check(
     const limit = AbortSignal.timeout(secondsPerHost * 1000);
     const answer = answerIn(await hosts.run(name, "drift", parameters, limit), secrets);
     return answer.inMaintenance
-      ? without("skipped", "`kubeadm-ha maintenance` has begun its maintenance, and not ended it")
-      : compared(name, applied, answer);
+      ? unchecked("skipped", "`kubeadm-ha maintenance` has begun its maintenance, and not ended it")
+      : resultOfHost(name, applied, answer);
   } catch (error) {
-    return without("incomplete", reasonIn(asFailure(error), name));
+    return unchecked("incomplete", reasonIn(asFailure(error), name));
   }
 }
 
@@ -189,15 +194,15 @@ function reasonIn({ code, message }: Failure, host: string): string {
   return message.replace(`${host}: drift: `, "").replace(`${host}: `, "");
 }
 
-function compared(name: string, applied: AppliedHost, answer: HostAnswer): Checked {
+function resultOfHost(name: string, applied: AppliedHost, answer: HostAnswer): CheckedHost {
   const found = [...answer.baselines].flatMap(([baseline, differences]) =>
     differences.map((difference) => ({ baseline, difference })),
   );
   // A package is expected with and without its version, and a control plane with a load balancer gets its CA from two steps.
   const differences = found
     .map(({ difference }) => difference)
-    .filter((one, i, all) => i === all.findLastIndex((other) => isSame(one, other)))
-    .map((one) => ({ ...one, ...noteOn(one, answer) }));
+    .filter((difference, i, all) => i === all.findLastIndex((other) => isSame(difference, other)))
+    .map((difference) => ({ ...difference, ...noteOn(difference, answer) }));
   const lacking = applied.withBaseline.filter((step) => !answer.baselines.has(step));
   const repairs = [
     ...found.flatMap(({ baseline, difference }) => repairOf(name, baseline, difference)),
@@ -214,10 +219,10 @@ function compared(name: string, applied: AppliedHost, answer: HostAnswer): Check
   return { name, state: differences.length > 0 ? "drifted" : "clean", differences, repairs };
 }
 
-function isSame(one: Difference, other: Difference): boolean {
+function isSame(a: Difference, b: Difference): boolean {
   // A unit may be both stopped and disabled.
   const aspect = ({ kind, expected }: Difference): string => (kind === "unit" ? expected : "");
-  return one.kind === other.kind && one.name === other.name && aspect(one) === aspect(other);
+  return a.kind === b.kind && a.name === b.name && aspect(a) === aspect(b);
 }
 
 function noteOn(difference: Difference, answer: HostAnswer): { note?: string } {

@@ -64,7 +64,7 @@ export async function compareObjects(
   }));
   const printed = manifests.length === 0 ? "" : await ask(JSON.stringify(parameter));
   const answers = objectAnswersIn(printed);
-  const nameOf = namer(manifests);
+  const nameOf = objectNamer(manifests);
   const differences: ObjectDifference[] = [];
   const ignored: TakenFields[] = [];
   const unchecked: string[] = [];
@@ -75,23 +75,23 @@ export async function compareObjects(
     if (source === undefined || answer.result === "same") continue;
     const { owner, addon, manager, step } = source;
     const object = { name: nameOf(answer), owner, ...(addon !== undefined && { addon }) };
-    const differs = (how: Omit<ObjectDifference, keyof NamedObject>): void => {
+    const addDifference = (how: Omit<ObjectDifference, keyof NamedObject>): void => {
       differences.push({ ...object, ...how });
       repairs.add(step);
     };
     if (answer.result === "different") {
       const changed = changedFields(answer, manager).filter((field) => !isExpected(answer, field));
-      const taken = changed.filter((field) => isTaken(field, manager));
+      const taken = changed.filter((field) => isTakenOver(field, manager));
       const fields = [
         ...new Set(changed.filter((field) => !taken.includes(field)).map(({ path }) => path)),
       ];
       const managers = [...new Set(taken.flatMap((field) => field.managers))];
-      if (fields.length > 0) differs({ found: "changed", fields });
+      if (fields.length > 0) addDifference({ found: "changed", fields });
       if (taken.length > 0)
         ignored.push({ ...object, fields: taken.map(({ path }) => path), managers });
-    } else if (answer.result === "missing") differs({ found: "missing", fields: [] });
+    } else if (answer.result === "missing") addDifference({ found: "missing", fields: [] });
     else if (answer.result === "invalid")
-      differs({ found: "changed", fields: [], note: cannotBeSetBack });
+      addDifference({ found: "changed", fields: [], note: cannotBeSetBack });
     else unchecked.push(`${object.name}: ${refusals[answer.result]}`);
   }
 
@@ -112,20 +112,21 @@ function lostManifest(source: AppliedManifest | undefined): string {
 const cannotBeSetBack =
   "the API refuses to revert it, for example because a field is immutable: delete the object if it holds no data that you need, or change its manifest";
 
-const wholeAnswer =
+const dryRunAdvice =
   "`kubectl apply --server-side --force-conflicts --dry-run=server` with its manifest shows the API's answer";
 
 const refusals: Readonly<Record<Exclude<Refusal, "invalid">, string>> = {
   webhook:
     "a webhook does not answer\n  fix: see why its pod does not run (`kubectl get pods -A`), then try again",
-  denied: failureText("an admission policy or a webhook denies the dry run", wholeAnswer),
-  failed: failureText("the API does not answer for it", `try again; ${wholeAnswer}`),
+  denied: failureText("an admission policy or a webhook denies the dry run", dryRunAdvice),
+  failed: failureText("the API does not answer for it", `try again; ${dryRunAdvice}`),
 };
 
 /** Whether only programs have set the field. People use kubectl or Helm, and each of kubectl's commands has a manager of its own. */
-function isTaken({ managers }: ChangedField, own: string): boolean {
+function isTakenOver({ managers }: ChangedField, ourManager: string): boolean {
   return (
-    managers.length > 0 && !managers.some((one) => one === own || /^(kubectl|helm$)/.test(one))
+    managers.length > 0 &&
+    !managers.some((manager) => manager === ourManager || /^(kubectl|helm$)/.test(manager))
   );
 }
 
@@ -144,7 +145,7 @@ function isExpected(answer: ObjectAnswer, { path, isOmittedZero }: ChangedField)
   );
 }
 
-function namer(manifests: readonly AppliedManifest[]): (answer: ObjectAnswer) => string {
+function objectNamer(manifests: readonly AppliedManifest[]): (answer: ObjectAnswer) => string {
   let known: readonly AppliedObject[] | undefined;
   return (answer) => {
     // Large manifests take seconds to parse, and most clusters have no object to name.
@@ -156,7 +157,7 @@ function namer(manifests: readonly AppliedManifest[]): (answer: ObjectAnswer) =>
     );
     const { kind, group } = typeOf(answer);
     const hasNoNamespace = known.some(
-      (one) => one.kind === kind && one.group === group && one.namespace === "",
+      (object) => object.kind === kind && object.group === group && object.namespace === "",
     );
     return [
       isCustom({ kind, group }) ? `${kind}.${group}` : kind,

@@ -28,10 +28,10 @@ export function isManualUpgrade({ kind, name, found }: Difference): boolean {
 
 /** The resources that undo a difference in a run, by their names after the component's. */
 export function repairOf(host: string, baseline: string, difference: Difference): string[] {
-  const own = stepsThatUndo(baseline, difference).map((step) => `${host}-${step}`);
+  const ofHost = stepsThatUndo(baseline, difference).map((step) => `${host}-${step}`);
   // After a manual `kubeadm upgrade`, this check keeps the control planes from going back to an older minor version.
   const isKubeadm = difference.kind === "package" && difference.name === "kubeadm";
-  return isKubeadm ? [...own, "check-members"] : own;
+  return isKubeadm ? [...ofHost, "check-members"] : ofHost;
 }
 
 /** Which stack and which of its clusters a command is for. */

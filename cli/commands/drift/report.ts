@@ -48,8 +48,8 @@ function aboutObjects(
 ): string[] {
   const label = state === "skipped" ? "skipped" : "not checked";
   const title = ({ name, owner, addon }: NamedObject): string => {
-    const own = owner === "pod-network" ? "the pod network" : owner;
-    return `${name} of ${addon === undefined ? own : `the add-on ${addon}`}`;
+    const ownerText = owner === "pod-network" ? "the pod network" : owner;
+    return `${name} of ${addon === undefined ? ownerText : `the add-on ${addon}`}`;
   };
   const paths = (fields: readonly string[]): string[] => fields.map((field) => `  ${field}`);
   const lines = [

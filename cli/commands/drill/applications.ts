@@ -53,16 +53,17 @@ export function costsIn(printed: string): ApplicationCosts {
     }),
   );
   const outage = longestOutage(attempts.filter(({ kind }) => kind === "replica"));
-  const since = (kind: string): ClientAttempt[] =>
+  const attemptsSinceFault = (kind: string): ClientAttempt[] =>
     attempts.filter((attempt) => attempt.kind === kind && attempt.end > outage.from);
-  const failures = (kind: string): ClientAttempt[] => since(kind).filter(({ failed }) => failed);
+  const failures = (kind: string): ClientAttempt[] =>
+    attemptsSinceFault(kind).filter(({ failed }) => failed);
   const lastFailure = (kind: string): number =>
     (Math.max(outage.from, ...failures(kind).map(({ begin }) => begin)) - outage.from) / 1000;
-  const hangs = since("ingress").map(({ begin, end }) => (end - begin) / 1000);
+  const hangs = attemptsSinceFault("ingress").map(({ begin, end }) => (end - begin) / 1000);
   return {
     dns: {
       failed: failures("dns").length,
-      asked: since("dns").length,
+      asked: attemptsSinceFault("dns").length,
       seconds: lastFailure("dns"),
     },
     service: lastFailure("service"),
@@ -120,7 +121,7 @@ export function crowdedIn(printed: string): CrowdedApplication[] {
 
 /** Names the applications that the loss of a node would interrupt. @param node default: any node. */
 export function crowdedLines(all: readonly CrowdedApplication[], node?: string): string[] {
-  const crowded = all.filter((one) => node === undefined || one.node === node);
+  const crowded = all.filter((application) => node === undefined || application.node === node);
   if (crowded.length === 0) return [`No application has all its pods on ${node ?? "one node"}.`];
   const rows = crowded.map(({ application, replicas, node: on }) => [
     application,

@@ -55,11 +55,11 @@ async function run(fault: Fault, node: string | undefined, options: Options): Pr
   checkArguments(spec, fault, node, options);
   const seconds = secondsOf(fault, spec);
   const hosts = new StackHosts(stack, `interrupted; a fault ends after ${seconds} s\n`);
-  const drill = fault === "node" ? new NodeDrill(spec, hosts, node) : undefined;
-  for (const line of (await drill?.crowdedApplications()) ?? []) print(line);
+  const nodeDrill = fault === "node" ? new NodeDrill(spec, hosts, node) : undefined;
+  for (const line of (await nodeDrill?.crowdedApplications()) ?? []) print(line);
   if (options.dryRun === true) return;
   // Before the cluster is looked at: the answer may take long.
-  const what = drill
+  const what = nodeDrill
     ? `takes ${node} away for ${seconds} s, and its pods are evicted`
     : faults[fault];
   const question = `This drill ${what}. Go on?`;
@@ -75,7 +75,7 @@ async function run(fault: Fault, node: string | undefined, options: Options): Pr
     const planned = planFault(fault, spec, before, node);
     const isolates = planned.parameters.PEERS !== "";
     if (isolates) await guardExistingEtcd(spec, hosts, planned.host, "fault");
-    await drill?.begin(planned);
+    await nodeDrill?.begin(planned);
     // The load balancer spreads connections that are kept: the failing API server probably has one of them.
     clients.push(
       new Client(access, "new-connections", false),
@@ -89,10 +89,10 @@ async function run(fault: Fault, node: string | undefined, options: Options): Pr
         if (isolates) await guardExistingEtcd(spec, hosts, planned.host, "return");
         await requireProof(spec, hosts, print);
       },
-      watch: drill && (() => drill.report(planned, print)),
+      watch: nodeDrill && (() => nodeDrill.report(planned, print)),
       print,
     });
-    drill?.requireReplica();
+    nodeDrill?.requireReplica();
   } finally {
     await Promise.all(clients.map((client) => client.stop()));
   }

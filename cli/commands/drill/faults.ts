@@ -51,7 +51,7 @@ export interface PlannedFault {
 export function planFault(fault: Fault, spec: Spec, status: Status, node = ""): PlannedFault {
   requireHealth(status);
   const { loadBalancers, apiServers, etcd } = status;
-  const majority = majorityOf(etcd.length);
+  const quorum = majorityOf(etcd.length);
   const balancer = managedLoadBalancerOf(spec);
   const plan = (host: string, ACTION: Action, TARGET: string, PEERS = ""): PlannedFault => ({
     host,
@@ -61,7 +61,7 @@ export function planFault(fault: Fault, spec: Spec, status: Status, node = ""): 
   const disconnect = (host: string, action: Action): PlannedFault => {
     const has = (parts: readonly Part[]): boolean => parts.some(({ name }) => name === host);
     if (has(apiServers)) requireOthers(apiServers, 1, "API server");
-    if (has(etcd)) requireOthers(etcd, majority, "etcd member");
+    if (has(etcd)) requireOthers(etcd, quorum, "etcd member");
     const hasKeepalived = balancer?.virtualIp !== undefined && has(loadBalancers);
     return plan(host, action, hasKeepalived ? "keepalived" : "", peersOf(host, spec));
   };
@@ -78,18 +78,18 @@ export function planFault(fault: Fault, spec: Spec, status: Status, node = ""): 
     }
     case "api-server":
       requireOthers(apiServers, 1, "API server");
-      return plan(anyOf(apiServers), "kill", "kube-apiserver");
+      return plan(randomWorkingHost(apiServers), "kill", "kube-apiserver");
     case "etcd-leader": {
       refuseExistingEtcd(spec, "causes no faults in it", "choose another fault");
-      requireOthers(etcd, majority, "etcd member");
+      requireOthers(etcd, quorum, "etcd member");
       const leader = etcd.find((member) => member.leader);
       if (leader === undefined) throw new Failure("etcd has no leader now; try again");
       return plan(leader.name, "kill", "etcd");
     }
     case "control-plane":
-      return disconnect(anyOf(apiServers), "isolate");
+      return disconnect(randomWorkingHost(apiServers), "isolate");
     case "node":
-      if (!status.nodes.some((one) => one.name === node && isUp(one)))
+      if (!status.nodes.some((candidate) => candidate.name === node && isUp(candidate)))
         throw new Failure(`${node} is in maintenance, so no fault was caused`);
       return disconnect(node, "remove");
   }
@@ -128,7 +128,7 @@ function requireOthers(parts: readonly Part[], needed: number, what: string): vo
   );
 }
 
-function anyOf(parts: readonly Part[]): string {
+function randomWorkingHost(parts: readonly Part[]): string {
   const up = parts.filter(isUp);
   return up[Math.floor(Math.random() * up.length)]?.name ?? "";
 }
@@ -138,5 +138,7 @@ function peersOf(host: string, spec: Spec): string {
   const others = hostsOf(spec).flatMap(({ name, address }) => (name === host ? [] : [address]));
   // The endpoint may be a DNS name.
   const addresses = [...others, managedLoadBalancerOf(spec)?.virtualIp, endpointOf(spec).host];
-  return [...new Set(addresses)].filter((one) => one !== undefined && isIPv4(one)).join(",");
+  return [...new Set(addresses)]
+    .filter((address) => address !== undefined && isIPv4(address))
+    .join(",");
 }

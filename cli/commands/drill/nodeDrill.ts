@@ -13,7 +13,7 @@ import {
 import type { PlannedFault } from "./faults";
 
 /** How long the clients may run before the fault begins, in seconds. */
-const lead = 60;
+const leadSeconds = 60;
 
 /** What the drill `node` does beside the other drills: it watches test applications from a control plane node that stays. */
 export class NodeDrill {
@@ -50,7 +50,7 @@ export class NodeDrill {
   async begin({ host, seconds }: PlannedFault): Promise<void> {
     const { spec, hosts, watcher } = this;
     this.cancelCleanup = hosts.runAtExit(watcher, "watch-drill", { ACTION: "end" });
-    const values = watchValues(spec, host, seconds + lead);
+    const values = watchValues(spec, host, seconds + leadSeconds);
     await withProgress("starting test pods", hosts.run(watcher, "watch-drill", values));
   }
 

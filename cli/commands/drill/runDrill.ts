@@ -72,7 +72,7 @@ export async function runDrill(
 async function requireWrites(clients: DrillContext["clients"]): Promise<void> {
   const deadline = Date.now() + 10_000;
   for (;;) {
-    const problem = clients.map((client) => client.problem).find((one) => one !== undefined);
+    const problem = clients.map((client) => client.problem).find((text) => text !== undefined);
     if (problem === undefined) return;
     if (Date.now() > deadline) {
       throw new Failure(

@@ -51,14 +51,14 @@ async function run(
     const question = "Each etcd member stops answering while it is defragmented. Go on?";
     await confirm({ cluster: spec, question, yes: options.yes, withoutTerminal: "go on" });
   }
-  const all = etcdMembersOf(spec);
+  const memberHosts = etcdMembersOf(spec);
   const hosts = new StackHosts(
     stack,
     action === "defragment" ? "a defragmentation that has begun continues on its host\n" : "",
   );
-  const MEMBERS = hostLines(all);
+  const MEMBERS = hostLines(memberHosts);
   const { host, printed } = await onFirst(
-    all.filter(({ maintenance }) => !maintenance),
+    memberHosts.filter(({ maintenance }) => !maintenance),
     ({ name }) =>
       withProgress(
         `${name}: asking etcd's members`,
@@ -66,7 +66,7 @@ async function run(
       ),
   );
   if (action === "defragment") return defragment(hosts, spec, host.name);
-  const members = membersIn(printed, all);
+  const members = membersIn(printed, memberHosts);
   const json = jsonText({ version: 1, members });
   write(options.json === true ? json : memberTable(members));
 }

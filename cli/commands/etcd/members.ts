@@ -23,7 +23,7 @@ export interface Member {
 }
 
 /** A line `status ADDRESS HEALTH QUOTA USED FIELDS`. */
-interface Report {
+interface StatusLine {
   readonly isHealthy: boolean;
   readonly quota: string;
   readonly used: string;
@@ -46,27 +46,29 @@ export function membersIn(printed: string, hosts: readonly HostAddress[]): reado
     const report = reports.get(address);
     const field = (name: string): string | undefined => report?.fields.get(name);
     const id = entry?.id ?? hexadecimal(field("MemberID"));
-    const own = alarms.filter(([, of]) => hexadecimal(of) === id).map(([, , name = ""]) => name);
+    const alarmNames = alarms
+      .filter(([, of]) => hexadecimal(of) === id)
+      .map(([, , name = ""]) => name);
     const isLearner = (entry?.learner ?? field("IsLearner")) === "true";
     const leader = field("Leader") ?? "0";
-    const voter = leader === "0" ? null : hexadecimal(leader) === id ? "leader" : "follower";
+    const voterRole = leader === "0" ? null : hexadecimal(leader) === id ? "leader" : "follower";
     return {
       name: names.get(address) ?? entry?.name ?? "-",
       address,
       id,
       state: entry === undefined && listed.size > 0 ? "absent" : stateOf(report),
-      role: isLearner ? "learner" : voter,
+      role: isLearner ? "learner" : voterRole,
       inStack: names.has(address),
       version: field("Version") ?? null,
       bytes: numberOf(field("DBSize")),
       bytesInUse: numberOf(report?.used),
       quotaBytes: numberOf(report?.quota),
-      alarms: [...new Set(own)],
+      alarms: [...new Set(alarmNames)],
     };
   });
 }
 
-function reportsIn(printed: string): ReadonlyMap<string, Report> {
+function reportsIn(printed: string): ReadonlyMap<string, StatusLine> {
   return new Map(
     [...printed.matchAll(/^status (\S+) (\S+) (\S+) (\S+) (.*)$/gm)].map(
       ([, address = "", health, quota = "", used = "", rest = ""]) => {
@@ -78,7 +80,7 @@ function reportsIn(printed: string): ReadonlyMap<string, Report> {
   );
 }
 
-function stateOf(report: Report | undefined): Member["state"] {
+function stateOf(report: StatusLine | undefined): Member["state"] {
   if (report === undefined) return "unreachable";
   return report.isHealthy ? "healthy" : "unhealthy";
 }

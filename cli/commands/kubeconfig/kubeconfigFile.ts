@@ -52,7 +52,7 @@ export class KubeconfigFile {
   /** The fields of an entry; `undefined` if there is none with this name. */
   find(list: List, name: string): Fields | undefined {
     const all = this.value() as Partial<Record<List, (Fields | null)[] | null>>;
-    const entry = all[list]?.find((one) => one?.["name"] === name);
+    const entry = all[list]?.find((candidate) => candidate?.["name"] === name);
     return entry === undefined ? undefined : ((entry?.[lists[list]] ?? {}) as Fields);
   }
 
@@ -69,10 +69,10 @@ export class KubeconfigFile {
       if (entries.items.length === 0) entries.flow = false;
       entries.add(document.createNode({ name, [lists[list]]: fields }));
     } else {
-      const found = valueIn(entry, lists[list]);
-      const own = isMap(found) ? found : new YAMLMap();
-      setIn(entry, lists[list], own);
-      for (const [key, value] of Object.entries(fields)) setIn(own, key, value);
+      const existing = valueIn(entry, lists[list]);
+      const fieldMap = isMap(existing) ? existing : new YAMLMap();
+      setIn(entry, lists[list], fieldMap);
+      for (const [key, value] of Object.entries(fields)) setIn(fieldMap, key, value);
     }
     this.isChanged = true;
   }

@@ -27,7 +27,7 @@ export interface Merged {
 export function kubeconfigPaths(variable = process.env["KUBECONFIG"] ?? ""): readonly string[] {
   const named = variable.split(path.delimiter).filter(Boolean);
   const paths = named.length > 0 ? named : [path.join(homedir(), ".kube", "config")];
-  return [...new Set(paths.map((one) => path.resolve(one)))];
+  return [...new Set(paths.map((file) => path.resolve(file)))];
 }
 
 /**
@@ -36,14 +36,14 @@ export function kubeconfigPaths(variable = process.env["KUBECONFIG"] ?? ""): rea
  * of the same user of that cluster, are replaced.
  */
 export function merge(kubeconfig: string, paths: readonly string[]): Merged {
-  const main = paths.find((one) => existsSync(one)) ?? paths.at(-1) ?? "";
+  const main = paths.find((file) => existsSync(file)) ?? paths.at(-1) ?? "";
   if (statSync(main, { throwIfNoEntry: false })?.isFile() === false) {
     throw new Failure(`${main} is not a regular file`, "name a file in $KUBECONFIG");
   }
   mkdirSync(path.dirname(main), { recursive: true, mode: 0o700 });
   return whileLocked(main, () => {
     const target = new KubeconfigFile(main);
-    const others = paths.filter((one) => one !== main).map((one) => new KubeconfigFile(one));
+    const others = paths.filter((file) => file !== main).map((file) => new KubeconfigFile(file));
     return mergeInto(accessIn(kubeconfig), target, others);
   });
 }
@@ -90,14 +90,15 @@ function namesFor(
   find: (list: List, name: string) => Fields | undefined,
 ): { readonly cluster: string; readonly context: string } {
   const cas = authoritiesIn(access.cluster);
-  const own = certificateIn(access.user);
+  const newCertificate = certificateIn(access.user);
   // A CA keeps its key when it is extended, and stays beside its successor during a replacement.
   const isOurCluster = (fields: Fields): boolean =>
     authoritiesIn(fields).some(({ publicKey }) => cas.some((ca) => ca.publicKey.equals(publicKey)));
   const isOurUser = (fields: Fields): boolean => {
-    const found = certificateIn(fields);
-    if (found === undefined || !cas.some((ca) => found.verify(ca.publicKey))) return false;
-    return found.toLegacyObject().subject.CN === own?.toLegacyObject().subject.CN;
+    const certificate = certificateIn(fields);
+    if (certificate === undefined || !cas.some((ca) => certificate.verify(ca.publicKey)))
+      return false;
+    return certificate.toLegacyObject().subject.CN === newCertificate?.toLegacyObject().subject.CN;
   };
   for (let count = 1; ; count++) {
     const cluster = count === 1 ? access.clusterName : `${access.clusterName}-${count}`;
@@ -109,11 +110,11 @@ function namesFor(
     if (
       fits("clusters", cluster, isOurCluster) &&
       fits("users", user, isOurUser) &&
-      fits("contexts", user, (one) => {
+      fits("contexts", user, (context) => {
         // The context of a kubeconfig that was copied there has the user's short name.
-        const named = find("users", String(one["user"]));
-        const isOurs = one["user"] === user || (named !== undefined && isOurUser(named));
-        return one["cluster"] === cluster && isOurs;
+        const named = find("users", String(context["user"]));
+        const isOurs = context["user"] === user || (named !== undefined && isOurUser(named));
+        return context["cluster"] === cluster && isOurs;
       })
     ) {
       return { cluster, context: user };

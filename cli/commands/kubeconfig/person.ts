@@ -85,7 +85,7 @@ export function issueParameters(
 /** What whoever hands out the kubeconfig must know. */
 export function adviceFor({ user, groups }: Person, expires: Date): string {
   const [group] = groups;
-  const subject = group === undefined ? `--user=${word(user)}` : `--group=${word(group)}`;
+  const subject = group === undefined ? `--user=${shellWord(user)}` : `--group=${shellWord(group)}`;
   const binding = `${(group ?? user).toLowerCase().replace(/[^a-z0-9]+/g, "-")}-view`;
   return `The certificate of ${user} is valid until ${expires.toISOString().replace(/\.\d+/, "")}, and cannot be revoked.
 Its rights come from the bindings of ${group === undefined ? "this user" : "this user and its groups"}; delete these to end its access. To let it read:
@@ -93,6 +93,6 @@ Its rights come from the bindings of ${group === undefined ? "this user" : "this
 `;
 }
 
-function word(text: string): string {
+function shellWord(text: string): string {
   return /^[\w@:.-]+$/.test(text) ? text : shellQuote(text);
 }

@@ -43,17 +43,18 @@ export function createCommand(): Command {
 }
 
 /** The exit statuses of `timeout`, of a writer whose reader has left, and of `ssh`. */
-const statuses = { timeIsOver: 124, notRead: 141, noConnection: 255 } as const;
+const exitCodes = { timeIsOver: 124, notRead: 141, noConnection: 255 } as const;
 
 async function run(name: string, log: string, options: StackOptions & LogOptions): Promise<void> {
   const stack = await readStack(options);
   const { settings } = stack;
   const parameters = logParameters(namedHost(settings, name), settings.spec, log, options);
-  const status = await new StackHosts(stack).watch(name, "show-logs", parameters);
-  if (status === statuses.noConnection) throw new Failure(`${name}: no connection by SSH`);
-  if (status === statuses.timeIsOver) throw new Failure(`${name}: a log is followed for one hour`);
+  const exitCode = await new StackHosts(stack).watch(name, "show-logs", parameters);
+  if (exitCode === exitCodes.noConnection) throw new Failure(`${name}: no connection by SSH`);
+  if (exitCode === exitCodes.timeIsOver)
+    throw new Failure(`${name}: a log is followed for one hour`);
   // The host has said why.
-  if (status !== 0 && status !== statuses.notRead) process.exitCode = 1;
+  if (exitCode !== 0 && exitCode !== exitCodes.notRead) process.exitCode = 1;
 }
 
 /** Which part of a log is wanted. */

@@ -73,7 +73,7 @@ export async function previewMaintenance(
 
 /** A preview in words. */
 export function maintenanceLines(preview: MaintenancePreview): string[] {
-  const ofHosts = preview.hosts.map(({ name, reboot, updates, restarts, apiAway }) => {
+  const hostLines = preview.hosts.map(({ name, reboot, updates, restarts, apiAway }) => {
     const parts = [
       updates > 0 && `installs package updates: ${updates}`,
       reboot && "reboots",
@@ -83,7 +83,7 @@ export function maintenanceLines(preview: MaintenancePreview): string[] {
     return `${name}: ${parts.filter(Boolean).join("; ")}`;
   });
   return [
-    ...(ofHosts.length === 0 ? ["no host has anything to do"] : ofHosts),
+    ...(hostLines.length === 0 ? ["no host has anything to do"] : hostLines),
     ...previewLines(preview, withMayInterrupt),
   ];
 }

@@ -70,14 +70,14 @@ const repeatSmokeTest =
   "the maintenance of the hosts is done; `kubeadm-ha status --probe` repeats this smoke test";
 
 /** What each host needs, or why it does not say so. */
-interface Survey {
+interface NeedsOfHosts {
   readonly plans: ReadonlyMap<string, Needs>;
   /** Only those of wanted hosts. */
   readonly failures: readonly string[];
 }
 
 /** A wanted host that does not answer is noticed before another host is out of service. */
-function requireAnswers({ failures }: Survey): void {
+function requireAnswers({ failures }: NeedsOfHosts): void {
   if (failures.length === 0) return;
   throw new Failure(failures.join("\n"), {
     fix: "if a host is rebooting, wait; otherwise bring it back, or set `maintenance: true` in its entry; nothing else was changed",
@@ -106,7 +106,7 @@ class Round {
     this.wanted = chosenHosts(maintainedHostsOf(spec), options.names);
   }
 
-  async askAllHosts(): Promise<Survey> {
+  async askAllHosts(): Promise<NeedsOfHosts> {
     const plans = new Map<string, Needs>();
     const failures: string[] = [];
     await inPool(maintainedHostsOf(this.spec), async (host) => {
@@ -118,7 +118,7 @@ class Round {
   }
 
   /** Also finishes hosts that are not wanted now. */
-  async finishInterruptedHosts({ plans }: Survey): Promise<void> {
+  async finishInterruptedHosts({ plans }: NeedsOfHosts): Promise<void> {
     // The API may be down until an interrupted host is back.
     const inTurn = (await this.turns.unfinished().catch(ignoreFailure)) ?? [];
     for (const host of maintainedHostsOf(this.spec)) {
@@ -131,7 +131,7 @@ class Round {
   }
 
   /** The last host is asked last: if it was asked before, then all were, and those that no longer know it have been rebooted. */
-  async askForReboots({ plans }: Survey): Promise<void> {
+  async askForReboots({ plans }: NeedsOfHosts): Promise<void> {
     const last = this.wanted.slice(-1);
     if (last.some(({ name }) => plans.get(name)?.asked === true)) {
       return this.print(
@@ -144,8 +144,8 @@ class Round {
 
   async maintainWantedHosts(): Promise<void> {
     for (const [i, host] of this.wanted.entries()) {
-      const left = this.wanted.slice(i).map(({ name }) => name);
-      const stopped = `stopped; the same command continues here. Not done: ${left.join(", ")}`;
+      const remaining = this.wanted.slice(i).map(({ name }) => name);
+      const stopped = `stopped; the same command continues here. Not done: ${remaining.join(", ")}`;
       await this.maintainHost(host).catch(stopWith(stopped));
     }
   }
@@ -193,8 +193,8 @@ class Round {
       if (printed !== "") print(`${name}: rebooting`);
     } catch (error) {
       // The first failure is reported, whatever becomes of the return.
-      const isAway = error instanceof Failure && error.isUnreachable;
-      if (!isAway) await this.returnToService(host).catch(ignoreFailure);
+      const isUnreachable = error instanceof Failure && error.isUnreachable;
+      if (!isUnreachable) await this.returnToService(host).catch(ignoreFailure);
       throw error;
     }
     await this.finish(host);
@@ -225,13 +225,15 @@ class Round {
     const { name } = host;
     const deadline = Date.now() + wait.limit;
     for (;;) {
-      const said = await hosts.run(name, "verify-host", parametersOf(spec, host)).catch(reasonOf);
-      warningsIn(said).forEach((text) => this.print(`warning: ${text}`));
-      const waits = withoutWarnings(said);
-      if (waits === "") break;
+      const output = await hosts
+        .run(name, "verify-host", parametersOf(spec, host))
+        .catch(unreachableReasonOf);
+      warningsIn(output).forEach((text) => this.print(`warning: ${text}`));
+      const waitingFor = withoutWarnings(output);
+      if (waitingFor === "") break;
       if (Date.now() > deadline) {
         throw new Failure(
-          `${name}: has not come back from its reboot within ${wait.limit / 60_000} minutes: ${waits.trim()}`,
+          `${name}: has not come back from its reboot within ${wait.limit / 60_000} minutes: ${waitingFor.trim()}`,
           "look at the console of this machine",
         );
       }
@@ -253,7 +255,7 @@ class Round {
 }
 
 /** Why a host cannot be reached. @throws every other error. */
-function reasonOf(error: unknown): string {
+function unreachableReasonOf(error: unknown): string {
   if (error instanceof Failure && error.isUnreachable) return error.message;
   throw error;
 }
