@@ -1,3 +1,5 @@
+// Builds the list that `kubeadm-ha backup list` prints. A backup is a snapshot of etcd, whose name begins with its time and ends with
+// `-rREVISION.db`, or a copy of Pulumi's state or of the stack file, whose name has no revision.
 import { jsonText } from "../../../config/common/json";
 import { duration } from "../../shared/terminal/duration";
 import { table } from "../../shared/terminal/table";
@@ -7,7 +9,7 @@ import { dateTolerance } from "../status/limits";
 export interface Backup {
   readonly name: string;
   readonly bytes: number;
-  /** Hosts, and `repository`. */
+  /** The names of the hosts that have a copy, and `repository` if the backup repository has one. */
   readonly places: readonly string[];
   /** The minor version, such as `1.34`, if the snapshot is kept from before the upgrade to it. */
   readonly beforeUpgrade?: string;
@@ -16,7 +18,8 @@ export interface Backup {
 /**
  * Combines what the step `list-backups` has printed on several hosts: a line `place name bytes [upgrade]` for each backup.
  *
- * @returns the newest first. A date in the future counts as the oldest, and among snapshots the revision decides, as for `from: latest`.
+ * @returns the backups, the newest first. A date in the future counts as the oldest. Among snapshots, the revision decides, as it does for
+ * `restore.from: latest`.
  */
 export function backupsIn(printed: readonly string[], now: Date): readonly Backup[] {
   const byName = new Map<string, { bytes: number; places: Set<string>; beforeUpgrade?: string }>();
@@ -34,13 +37,13 @@ export function backupsIn(printed: readonly string[], now: Date): readonly Backu
   const snapshots = byDate
     .filter(({ name }) => revisionOf(name) !== undefined)
     .sort((a, b) => Number(revisionOf(b.name)) - Number(revisionOf(a.name)));
-  // The copies of the stack have no revision, and keep their places.
+  // The snapshots change places among each other. The copies of the stack have no revision, and stay where their dates put them.
   return byDate.map((backup) =>
     revisionOf(backup.name) === undefined ? backup : (snapshots.shift() ?? backup),
   );
 }
 
-/** The backups as a table: name, age, etcd's revision, size, places. */
+/** Formats the backups as a table. */
 export function backupTable(backups: readonly Backup[], now: Date): string {
   const rows = [
     ["NAME", "AGE", "REVISION", "SIZE", "WHERE"],
@@ -56,7 +59,7 @@ export function backupTable(backups: readonly Backup[], now: Date): string {
   return table(rows);
 }
 
-/** The backups as docs/reference/json.md describes them. @param failedHosts those whose lists are missing or incomplete. */
+/** Formats the backups as docs/reference/json.md describes. @param failedHosts the hosts whose lists are missing or incomplete. */
 export function backupsJson(backups: readonly Backup[], failedHosts: readonly string[]): string {
   const entries = backups.map(({ name, bytes, places, beforeUpgrade = null }) => {
     const revision = revisionOf(name);
@@ -80,7 +83,7 @@ function isInFuture(name: string, now: Date): boolean {
   return ageOf(name, now) < -dateTolerance;
 }
 
-/** In milliseconds. */
+/** Returns a backup's age in milliseconds. */
 function ageOf(name: string, now: Date): number {
   return now.getTime() - Date.parse(timeOf(name));
 }

@@ -1,3 +1,4 @@
+// `kubeadm-ha backup` creates a snapshot of etcd on a member's host, lists the backups, or tries a restore into a temporary etcd.
 import { mkdirSync, writeFileSync } from "node:fs";
 import path from "node:path";
 
@@ -39,7 +40,7 @@ export function createCommand(): Command {
     .action(run);
 }
 
-/** Runs a step, and shows its warnings. @returns the rest of what it printed. */
+/** Runs a step (one of our scripts) on a host, and shows its warnings. @returns the rest of the output. */
 async function runStep<S extends Step>(
   hosts: StackHosts,
   host: string,
@@ -119,7 +120,7 @@ async function list(
         const failure = asFailure(error);
         failed.push(name);
         note(failure.message);
-        // The host's own snapshots, if only the repository does not answer.
+        // If only the repository has failed, the output still lists the host's own snapshots.
         return withoutWarnings(failure.printed);
       }),
     ),
@@ -149,7 +150,7 @@ interface ExportedState {
 }
 
 /**
- * Why a copy of Pulumi's state may be useless on the day when it is needed.
+ * Warns if a copy of Pulumi's state may be useless on the day when it is needed.
  *
  * @param state what `pulumi stack export` prints.
  * @returns the warning with its fix; `undefined` if the key of the state's secrets outlives the stack.

@@ -1,3 +1,5 @@
+// `kubeadm-ha completion SHELL` prints a completion script. That script later calls the same command with the hidden option `--hosts`, to
+// complete the names of hosts.
 import { Argument, Option, type Command } from "commander";
 
 import { documentedCommand } from "../../shared/terminal/commandLine";

@@ -15,9 +15,10 @@ const hostLists = [
 ];
 
 /**
- * The hosts' names in a stack file, read without Pulumi. Invalid names are left out, because bash expands the words that it completes.
+ * Returns the hosts' names for a shell's completion, read from the stack file without Pulumi. Invalid names are left out, because bash
+ * expands the words that it completes. A file that cannot be read gives no names.
  *
- * @param stack empty for the selected stack, or for all if none is selected.
+ * @param stack the stack's name. If it is empty, the selected stack counts, or all stacks if none is selected.
  */
 export function hostNames(stack: string): string[] {
   try {

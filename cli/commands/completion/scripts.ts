@@ -1,9 +1,10 @@
+// Generates the shells' completion scripts from the commands and options that `kubeadm-ha` has declared with the library commander.
 import type { Command, Option } from "commander";
 
 import { shellQuote } from "../../../components/text/assignments";
 import { commandsIn, pathOf } from "../../shared/terminal/commandLine";
 
-/** The script of each shell for a program. It has all words but the hosts' names in it, so that only those wait for Node.js to start. */
+/** The generator for each shell. A script contains all words except the hosts' names, so that only those wait for Node.js to start. */
 export const completionScripts = {
   bash,
   zsh: (program: Command): string =>
@@ -19,11 +20,15 @@ const flagsOf = ({ short, long }: Option): string[] => [short ?? [], long ?? []]
 const choicesOf = (command: Command): string[] =>
   command.registeredArguments.flatMap(({ argChoices = [] }) => argChoices);
 
-/** Whether a command's first argument names hosts of the stack. Those of `init`, `adopt` and `convert`, which lack --cluster, are addresses. */
+/** Whether a command's first argument names hosts of the stack. `init`, `adopt` and `convert` take addresses, and have no --cluster. */
 const takesHosts = ({ registeredArguments: [first], options }: Command): boolean =>
   /^hosts?$/.test(first?.name() ?? "") && options.some(({ long }) => long === "--cluster");
 
-/** The script for bash. It also runs in the bash 3.2 of macOS, and in zsh's imitation of bash. Where it offers nothing, the shell offers files. */
+/**
+ * Generates the script for bash, which also runs in the bash 3.2 of macOS and in zsh's imitation of bash. The script finds the command
+ * typed so far (`at`) and the option that waits for a value, and looks both up in a `case`: `kubeadm-ha status -` gives the options of
+ * `status`. Where the script offers nothing, the shell offers files.
+ */
 function bash(program: Command): string {
   const commands = commandsIn(program);
   const optionsWithValue = commands.flatMap((command) =>

@@ -1,3 +1,4 @@
+// Reads from Pulumi's state which Kubernetes manifests the stack has applied, so that `kubeadm-ha drift` can compare them with the cluster.
 import { appliedAddons } from "../../../components/state/addonSummaries";
 import type { StackState } from "../../../components/state/state";
 import type { ListedObject } from "../../../config/sources/addonContents";
@@ -5,23 +6,26 @@ import type { Addon } from "../../../config/sources/addons";
 
 /** A manifest as the last run that succeeded has applied it. */
 export interface AppliedManifest {
-  /** As in the annotation `kubeadm-ha/owner`. */
+  /** The value of the objects' annotation `kubeadm-ha/owner`. */
   readonly owner: "pod-network" | "metrics-server" | "addons";
   /** The add-on's name, if the owner is `addons`. */
   readonly addon?: string;
-  /** The field manager with which `scripts/addons/manifests.sh` applies it. */
+  /** The field manager with which `scripts/addons/manifests.sh` applies the manifest. */
   readonly manager: string;
-  /** The resource that applies it, by its name after the component's. */
+  /** The name of the resource that applies the manifest, without the component's name in front. */
   readonly step: string;
-  /** Its text, which may have secrets; `undefined` for an add-on whose text the cluster keeps. */
+  /** The manifest's text, which may have secrets; `undefined` for an add-on whose text is stored in the cluster. */
   readonly manifest: string | undefined;
   /** The objects of an add-on. */
   readonly objects?: readonly ListedObject[];
-  /** Where its objects go that name no namespace. Default: `default`. */
+  /** The namespace for objects that name none. Default: `default`. */
   readonly namespace?: string;
 }
 
-/** The manifests of the pod network, metrics-server and the add-ons but for bootstraps. Changes of the settings that no run has applied do not count. */
+/**
+ * Returns the manifests of the pod network, metrics-server and the add-ons, except add-ons with `bootstrap`. Changes of the settings that
+ * no run has applied do not count.
+ */
 export function appliedManifests(state: StackState): AppliedManifest[] {
   const { CNI_MANIFEST = "", CNI_CHART = "{}" } = state.applied("addons") ?? {};
   const chart = JSON.parse(CNI_CHART) as Pick<Addon, "namespace">;

@@ -1,5 +1,8 @@
-// The API server notes in `metadata.managedFields` which program has set which field. Each program's fields are a tree, whose keys are
-// `f:NAME` for a field, `k:KEYS` for the entry of a list that has these keys, `v:VALUE` for that of a set, and `.` for the node itself.
+// `kubeadm-ha drift` applies a manifest again as a server-side dry run. This file lists the fields that the dry run has changed.
+//
+// The API server notes in `metadata.managedFields` which program (field manager) has set which field. Each manager's fields are a tree.
+// Its keys are `f:NAME` for a field, `k:KEYS` for the entry of a list that has these keys, `v:VALUE` for a member of a set, and `.` for
+// the node itself: `{ "f:spec": { "f:ports": { 'k:{"port":80}': { ".": {}, "f:name": {} } } } }`.
 import { isDeepStrictEqual } from "node:util";
 
 import { isTree, valueAt, type Tree } from "../../../config/common/tree";
@@ -8,13 +11,13 @@ import type { DryRun } from "./objectAnswer";
 /** A field of a manifest that has another value in the cluster, or none. */
 export interface ChangedField {
   /**
-   * Such as `spec.template.spec.containers[0].image`. It names the entries of lists by their position in the cluster, because their keys
-   * are values. An entry that the cluster lacks has the path of its list.
+   * A path such as `spec.template.spec.containers[0].image`. Entries of lists are named by their position in the cluster, because their
+   * keys are values, which must not be shown. An entry that the cluster lacks has the path of its list.
    */
   readonly path: string;
-  /** The field managers that have set its present value; none if the field was removed. */
+  /** The field managers that have set the field's present value; none if the field was removed. */
   readonly managers: readonly string[];
-  /** The cluster lacks it, and the manifest has nothing but `false`, `0` or empty values in it. */
+  /** The cluster lacks the field, and in the manifest it has nothing but `false`, `0` or empty values. */
   readonly isOmittedZero: boolean;
 }
 
@@ -25,12 +28,13 @@ interface ManagedFields {
 }
 
 /**
- * The fields that a dry run has changed. Only those that the manifest sets count: controllers change others at any time, also between
- * the reading of the object and the dry run.
+ * Returns the fields that a dry run has changed. Only fields that the manifest sets count: controllers change others at any time, also
+ * between the reading of the object and the dry run.
  *
  * @param manager the field manager of the dry run.
  */
 export function changedFields({ live, applied }: DryRun, manager: string): ChangedField[] {
+  // Walks the manager's tree together with both objects. `found` is the value in the cluster, and `wanted` the value after the dry run.
   const visit = (
     fields: Tree,
     keys: readonly string[],
@@ -58,7 +62,7 @@ export function changedFields({ live, applied }: DryRun, manager: string): Chang
   return Object.keys(fields).length === 0 ? [] : visit(fields, [], "", live, applied);
 }
 
-/** What the manifest sets, without the object's status. */
+/** Returns the tree of the fields that the manifest sets, without the object's status. */
 function fieldsOf(applied: Tree, manager: string): Tree {
   const managersEntry = managedFieldsOf(applied).find(
     (entry) => entry.manager === manager && entry.operation === "Apply",
@@ -75,7 +79,7 @@ function managedFieldsOf(object: Tree): readonly ManagedFields[] {
   return (valueAt(object, "metadata.managedFields") ?? []) as readonly ManagedFields[];
 }
 
-/** The name or the position of what a key of the fields' tree means in a value; -1 if a list lacks it. */
+/** Translates a key of the fields' tree into a property's name, or into an index of the list `value`; -1 if the list lacks the entry. */
 function placeOf(value: unknown, key: string): string | number {
   if (key.startsWith("f:")) return key.slice(2);
   const sought: unknown = JSON.parse(key.slice(2));

@@ -1,3 +1,4 @@
+// The command line of `kubeadm-ha drift`, which finds manual changes on the hosts and in the cluster. findDrift.ts does the work.
 import { styleText } from "node:util";
 
 import type { Command } from "commander";
@@ -16,7 +17,7 @@ interface Options extends StackOptions {
 
 const exitCodes = { clean: 0, drifted: 1, incomplete: 2 } as const;
 
-/** The exit status after an error. */
+/** The exit code after an error, which cli/main.ts reads. */
 export const failed: number = exitCodes.incomplete;
 
 /** `kubeadm-ha drift`. */

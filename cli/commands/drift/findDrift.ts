@@ -1,3 +1,6 @@
+// The work of `kubeadm-ha drift`. Each step of `pulumi up` leaves a baseline on its host: a record of the files, packages and services
+// that it has set up. This file lets the hosts compare themselves with their baselines, compares the cluster's objects with their
+// manifests, and finds the commands that undo the differences.
 import { asFailure, Failure, failureText } from "../../../config/common/failure";
 import { hostsOf } from "../../../config/facts/topology";
 import type { HostSpec, Spec } from "../../../config/schema/spec";
@@ -22,7 +25,7 @@ import {
 /** What was found on a host. */
 export interface HostDrift {
   readonly name: string;
-  /** An `incomplete` host could not be checked, or only in part. A `skipped` one is in maintenance. */
+  /** An `incomplete` host could not be checked, or only in part. A `skipped` host is in maintenance. */
   readonly state: "clean" | "drifted" | "incomplete" | "skipped";
   /** Why the host is incomplete or skipped, and what to do. */
   readonly reason?: string;
@@ -50,10 +53,10 @@ export interface DriftSource extends Omit<RepairTarget, "component"> {
   readonly hosts: Pick<StackHosts, "run">;
 }
 
-/** A host's result, and the resources that repair it. */
+/** A host's result, and the resources that `pulumi up --replace` must run again to repair the host. */
 type CheckedHost = HostDrift & { readonly repairs: readonly string[] };
 
-/** The step may wait a minute for a boot, and another for a step that runs. */
+/** The step `drift` may wait a minute for the host to boot, and another minute for a step that is running. */
 const secondsPerHost = 180;
 
 /**
@@ -93,7 +96,7 @@ export async function findDrift(source: DriftSource, names: readonly string[]): 
   };
 }
 
-/** `kubeadm-ha repair` leaves the cluster's objects to a run, and also a host whose baselines are missing or that was upgraded by hand. */
+/** Advises `kubeadm-ha repair` for each host, and `pulumi up` for the rest: objects, and hosts without baselines or upgraded by hand. */
 function commandsFor(
   target: RepairTarget,
   checked: readonly CheckedHost[],
@@ -109,7 +112,7 @@ function commandsFor(
   return leftToPulumi.length === 0 ? commands : [...commands, repairCommand(target, leftToPulumi)];
 }
 
-/** Asks a control plane whose own check has shown that it is the stack's machine, and that no step is changing it. */
+/** Asks a control plane node whose own check has shown that it is the stack's machine, and that no step is changing it. */
 async function checkObjects(
   { spec, state, hosts }: DriftSource,
   checked: readonly HostDrift[],
@@ -186,7 +189,7 @@ async function checkHost(
 }
 
 function reasonIn({ code, message }: Failure, host: string): string {
-  // An ordinary run would not notice this: the state says that the host is prepared.
+  // An ordinary run would not notice the missing scripts, because the state says that the host is prepared.
   if (code === "not-installed") {
     const fix = `run \`kubeadm-ha repair ${host}\`; if it was reinstalled, raise its \`generation\` instead`;
     return failureText("it was prepared, but kubeadm-ha's scripts are gone", fix);
@@ -198,7 +201,8 @@ function resultOfHost(name: string, applied: AppliedHost, answer: HostAnswer): C
   const found = [...answer.baselines].flatMap(([baseline, differences]) =>
     differences.map((difference) => ({ baseline, difference })),
   );
-  // A package is expected with and without its version, and a control plane with a load balancer gets its CA from two steps.
+  // Duplicates are dropped: a package is expected with and without its version, and a control plane node with a load balancer gets its CA
+  // from two steps.
   const differences = found
     .map(({ difference }) => difference)
     .filter((difference, i, all) => i === all.findLastIndex((other) => isSame(difference, other)))

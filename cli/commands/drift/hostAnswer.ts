@@ -1,3 +1,5 @@
+// Parses a host's answer to `kubeadm-ha drift`. The host compares itself with its baselines: the records in which each step of `pulumi up`
+// has noted what it set up.
 import { redactor } from "../../shared/secrets/redact";
 
 /** One thing on a host that is not as the stack put it there. */
@@ -15,7 +17,7 @@ export interface Difference {
     | "nftables"
     | "drop-in"
     | "manifest";
-  /** The path of the file or of the drop-ins' folder, or the name of the package, setting, module, unit or table. */
+  /** The path of the file or of the drop-ins' directory, or the name of the package, setting, module, unit or table. */
   readonly name: string;
   readonly expected: string;
   readonly found: string;
@@ -26,16 +28,16 @@ export interface Difference {
 /** What the step `drift` has printed. */
 export interface HostAnswer {
   readonly inMaintenance: boolean;
-  /** The differences from each baseline that the host has, by its name. */
+  /** The differences from each baseline that the host has, by the name of the baseline's step. */
   readonly baselines: ReadonlyMap<string, readonly Difference[]>;
   /** Somebody has added settings to containerd's configuration, which no run overwrites. */
   readonly hasAddedSettings: boolean;
 }
 
 /**
- * Reads the output of `scripts/host/steps/drift.sh`.
+ * Reads the output of `scripts/host/steps/drift.sh`. A line `baseline NAME` is followed by a line `differs …` for each difference.
  *
- * @param secrets the stack's, which are removed from diffs.
+ * @param secrets the stack's secrets, which are removed from diffs.
  */
 export function answerIn(printed: string, secrets: readonly string[]): HostAnswer {
   const lines = printed.split("\n");
@@ -63,10 +65,10 @@ export function answerIn(printed: string, secrets: readonly string[]): HostAnswe
 }
 
 /**
- * A diff without what looks like a secret. The stack puts none into the files whose diffs are shown, but a manual change may have: a
- * password for HAProxy's statistics, for example, or for a registry.
+ * Removes what looks like a secret from a diff. The stack puts no secret into the files whose diffs are shown, but a manual change may
+ * have added one: a password for HAProxy's statistics, for example, or for a registry.
  *
- * @param secrets those that the stack knows.
+ * @param secrets the secrets that the stack knows.
  */
 export function withoutSecrets(diff: string, secrets: readonly string[]): string {
   const redact = redactor(secrets);
@@ -75,6 +77,6 @@ export function withoutSecrets(diff: string, secrets: readonly string[]): string
     .replace(/(?<=^.).+/gm, (line) => redact(line))
     // The name of a container's variable is in another line, which the diff may not have.
     .replace(/^(.\s*(?:- )?value: ).*/gm, "$1[redacted]");
-  // A key has several lines.
+  // A private key spans several lines, so the whole text is redacted once more.
   return redact(lines);
 }

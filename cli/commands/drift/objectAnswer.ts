@@ -1,9 +1,10 @@
+// For `kubeadm-ha drift`, a control plane node applies the stack's manifests again as a dry run. This file parses the result.
 import type { Tree } from "../../../config/common/tree";
 
-/** Why the API has not tried an object: it is `invalid`, a policy has `denied` it, a `webhook` does not answer, or anything else has `failed`. */
+/** Why a dry run has no result: the object is `invalid`, a policy has `denied` it, a `webhook` does not answer, or it has `failed`. */
 export type Refusal = "invalid" | "denied" | "webhook" | "failed";
 
-/** An object as the cluster has it, and as it would be if its manifest were applied again. Their values may be secret: never show them. */
+/** An object as the cluster has it, and as it would be if its manifest were applied again. Never show the values: they may be secret. */
 export interface DryRun {
   readonly live: Tree;
   readonly applied: Tree;
@@ -11,7 +12,7 @@ export interface DryRun {
 
 /** What the step `compare-objects` has printed of one object of a manifest. */
 export type ObjectAnswer = {
-  /** The position of its manifest in the step's list. */
+  /** The index of the object's manifest in the list that the step was given. */
   readonly source: number;
   readonly apiVersion: string;
   readonly kind: string;
@@ -32,7 +33,7 @@ export function objectAnswersIn(printed: string): ObjectAnswer[] {
     .map((line) => JSON.parse(line.slice(prefix.length)) as ObjectAnswer);
 }
 
-/** The positions of the manifests of which that script has said that the cluster no longer keeps them. */
+/** Returns the indexes of the manifests that the script could not compare, because the cluster no longer stores their text. */
 export function unknownSourcesIn(printed: string): number[] {
   return [...printed.matchAll(/^unknown\t(\d+)$/gm)].map(([, position]) => Number(position));
 }

@@ -1,3 +1,5 @@
+// The part of `kubeadm-ha drift` that finds manual changes of Kubernetes objects. A control plane node applies each manifest again as a
+// dry run. An object has drifted if that would change a field, unless a controller has taken the field over.
 import { networkDaemons } from "../../../components/network/daemons";
 import { manifestObjects, type AppliedObject } from "../../../components/render/addons/objects";
 import { failureText } from "../../../config/common/failure";
@@ -9,7 +11,7 @@ import { objectAnswersIn, unknownSourcesIn, type ObjectAnswer, type Refusal } fr
 
 /** An object, and the manifest that has it. */
 export interface NamedObject extends Pick<AppliedManifest, "owner" | "addon"> {
-  /** As in `addonsMayDelete`, such as `Deployment/shop/web`. */
+  /** The object's name as the setting `addonsMayDelete` writes it, such as `Deployment/shop/web`. */
   readonly name: string;
 }
 
@@ -33,7 +35,7 @@ export interface TakenFields extends NamedObject {
 export interface ObjectDrift {
   /** The state of the objects: `incomplete` if some or all could not be checked. */
   readonly state: "clean" | "drifted" | "incomplete" | "skipped";
-  /** Why they are incomplete or skipped, and what to do. */
+  /** Why the check is incomplete or skipped, and what to do. */
   readonly reason?: string;
   /** How many objects were compared. */
   readonly compared: number;
@@ -41,14 +43,14 @@ export interface ObjectDrift {
   readonly ignored: readonly TakenFields[];
 }
 
-/** The objects' result, and the resources that repair it. */
+/** The objects' result, and the resources that `pulumi up --replace` must run again to repair the objects. */
 export interface CheckedObjects {
   readonly objects: ObjectDrift;
   readonly repairs: readonly string[];
 }
 
 /**
- * Judges the objects of these manifests. The result has no value of any object.
+ * Compares the objects of these manifests with the cluster. The result contains no value of any object, because values may be secret.
  *
  * @param ask runs the step `compare-objects` with its parameter `APPLIED_MANIFESTS`.
  */
@@ -122,7 +124,7 @@ const refusals: Readonly<Record<Exclude<Refusal, "invalid">, string>> = {
   failed: failureText("the API does not answer for it", `try again; ${dryRunAdvice}`),
 };
 
-/** Whether only programs have set the field. People use kubectl or Helm, and each of kubectl's commands has a manager of its own. */
+/** Whether only other programs have set the field. People use kubectl or Helm, and each of kubectl's commands has its own manager. */
 function isTakenOver({ managers }: ChangedField, ourManager: string): boolean {
   return (
     managers.length > 0 &&
@@ -145,6 +147,7 @@ function isExpected(answer: ObjectAnswer, { path, isOmittedZero }: ChangedField)
   );
 }
 
+/** Returns a function that names an object. Only the manifests tell which kinds have no namespace. */
 function objectNamer(manifests: readonly AppliedManifest[]): (answer: ObjectAnswer) => string {
   let known: readonly AppliedObject[] | undefined;
   return (answer) => {

@@ -1,22 +1,24 @@
+// Says how to undo a difference that `kubeadm-ha drift` has found on a host: which steps of `pulumi up` must run again, and the command
+// line for that. `kubeadm-ha repair` repeats the same steps by itself.
 import { shellLine } from "../../shared/terminal/commandFor";
 import type { Difference } from "./hostAnswer";
 
 /** containerd's configuration. */
 export const containerdFile = "/etc/containerd/config.toml";
 
-/** The host's steps that undo a difference. The step that wrote the baseline does it, and sometimes others must follow. */
+/** Returns the host's steps that undo a difference. @param baseline the step that set the changed thing up, and so comes first. */
 export function stepsThatUndo(baseline: string, { kind, name }: Difference): string[] {
   // The node joins again, for which it needs the join credential.
   if (kind === "credential") return [baseline, "certificates", "join"];
-  // The preparation only brings these. Nodes get them one after the other.
+  // The step `prepare` only puts these on the host. The step `update` makes the nodes use them, one node after the other.
   if (kind === "file" && name === containerdFile) return [baseline, "update"];
   if (kind === "package" && ["kubelet", "kubectl", "containerd", "containerd.io"].includes(name))
     return [baseline, "update"];
-  // No run changes the files of others.
+  // No run changes files that others have added.
   if (kind === "drop-in" || kind === "manifest") return [];
-  // It starts the member at once. Other members may need it for a majority while they restart.
+  // The step `certificates` starts the member at once. Other members may need it for quorum while they restart.
   if (kind === "unit" && name === "etcd") return [baseline, "certificates"];
-  // It reports a keepalived that cannot stay up, because it does not hear the others.
+  // The step `verify` reports a keepalived that cannot stay up because it does not hear the other load balancers.
   if (kind === "unit" && name === "keepalived") return [baseline, "verify"];
   return [baseline];
 }
@@ -26,17 +28,17 @@ export function isManualUpgrade({ kind, name, found }: Difference): boolean {
   return kind === "package" && name === "kubeadm" && found !== "missing";
 }
 
-/** The resources that undo a difference in a run, by their names after the component's. */
+/** Returns the resources that undo a difference in a run. Their names are without the component's name in front. */
 export function repairOf(host: string, baseline: string, difference: Difference): string[] {
   const ofHost = stepsThatUndo(baseline, difference).map((step) => `${host}-${step}`);
-  // After a manual `kubeadm upgrade`, this check keeps the control planes from going back to an older minor version.
+  // After a manual `kubeadm upgrade`, `check-members` keeps the control plane from going back to an older minor version.
   const isKubeadm = difference.kind === "package" && difference.name === "kubeadm";
   return isKubeadm ? [...ofHost, "check-members"] : ofHost;
 }
 
 /** Which stack and which of its clusters a command is for. */
 export interface RepairTarget {
-  /** As the user has named it, so with its organization. */
+  /** The stack's name as the user has given it, perhaps with its organization. */
   readonly stack: string;
   readonly configFile: string | undefined;
   /** The option `--cluster`, if the user has given it. */
@@ -45,19 +47,15 @@ export interface RepairTarget {
 }
 
 /**
- * The command line that runs these resources' steps again. It has no `--target`, so Pulumi keeps the order of a whole run, with one
- * control plane after the other.
+ * Returns the command line that runs these resources' steps again. It has no `--target`, so Pulumi keeps the order of a whole run, with
+ * one control plane node after the other.
  */
 export function repairCommand(
   { stack, configFile, component }: RepairTarget,
   resources: readonly string[],
 ): string {
-  return shellLine([
-    "pulumi",
-    "up",
-    "--stack",
-    stack,
-    ...(configFile === undefined ? [] : ["--config-file", configFile]),
-    ...[...new Set(resources)].flatMap((name) => ["--replace", `**Command::${component}-${name}`]),
-  ]);
+  const words = ["pulumi", "up", "--stack", stack];
+  if (configFile !== undefined) words.push("--config-file", configFile);
+  for (const name of new Set(resources)) words.push("--replace", `**Command::${component}-${name}`);
+  return shellLine(words);
 }

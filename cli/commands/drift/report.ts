@@ -1,3 +1,4 @@
+// The text that `kubeadm-ha drift` prints in a terminal.
 import { withPrintableTexts } from "../../../components/text/printable";
 import type { Drift, HostDrift } from "./findDrift";
 import type { Difference } from "./hostAnswer";
@@ -6,7 +7,7 @@ import type { NamedObject, ObjectDrift } from "./objectDrift";
 /** Colors a text, where the output is a terminal. */
 export type Paint = (color: "red" | "green" | "yellow", text: string) => string;
 
-/** The result for people: each host and each object that is not clean, a summary, and the repair. */
+/** Formats each host and each object that is not clean, then a summary, and then the commands for the repair. */
 export function report(drift: Drift, paint: Paint): string {
   const { hosts, objects, commands } = withPrintableTexts(drift);
   const count = (wanted: (host: HostDrift) => boolean): number => hosts.filter(wanted).length;
@@ -19,29 +20,32 @@ export function report(drift: Drift, paint: Paint): string {
   const summary = counts
     .filter(([number]) => number > 0)
     .map(([number, what]) => `${number} ${number === 1 ? "host" : "hosts"} ${what}`);
-  const paragraphs = [
-    ...hosts.filter(({ state }) => state !== "clean").map((host) => aboutHost(host, paint)),
-    ...(objects === null ? [] : aboutObjects(objects, paint)),
-    [summary.join(", "), ...(objects === null ? [] : objectSummary(objects))].join("\n"),
-    ...(commands === undefined ? [] : [`To repair it, run:\n${indented(commands.join("\n"))}`]),
-  ];
+  const paragraphs = hosts
+    .filter(({ state }) => state !== "clean")
+    .map((host) => aboutHost(host, paint));
+  const summaryLines = [summary.join(", ")];
+  if (objects !== null) {
+    paragraphs.push(...aboutObjects(objects, paint));
+    summaryLines.push(...objectSummary(objects));
+  }
+  paragraphs.push(summaryLines.join("\n"));
+  if (commands !== undefined)
+    paragraphs.push(`To repair it, run:\n${indented(commands.join("\n"))}`);
   return `${paragraphs.join("\n\n")}\n`;
 }
 
 function aboutHost({ name, state, reason, differences }: HostDrift, paint: Paint): string {
   const label = state === "skipped" ? "skipped" : "not checked";
-  const lines = [
-    ...(reason === undefined ? [] : [`${paint("yellow", label)}: ${reason}`]),
-    ...differences.flatMap(({ diff, note, ...difference }) => [
-      differenceText(difference),
-      ...(diff === undefined ? [] : [indented(colored(diff.trimEnd(), paint))]),
-      ...(note === undefined ? [] : [`  ${paint("yellow", "note")}: ${note}`]),
-    ]),
-  ];
+  const lines = reason === undefined ? [] : [`${paint("yellow", label)}: ${reason}`];
+  for (const { diff, note, ...difference } of differences) {
+    lines.push(differenceText(difference));
+    if (diff !== undefined) lines.push(indented(colored(diff.trimEnd(), paint)));
+    if (note !== undefined) lines.push(`  ${paint("yellow", "note")}: ${note}`);
+  }
   return `${name}\n${indented(lines.join("\n"))}`;
 }
 
-/** A paragraph, or none if there is nothing to say. */
+/** Returns the paragraph about the cluster's objects, or none if there is nothing to say. */
 function aboutObjects(
   { state, reason, differences, ignored }: ObjectDrift,
   paint: Paint,
@@ -67,7 +71,7 @@ function aboutObjects(
   return lines.length === 0 ? [] : [`objects in the cluster\n${indented(lines.join("\n"))}`];
 }
 
-/** A line, or none if the stack has applied no object. */
+/** Returns a line that counts the objects, or none if the stack has applied no object. */
 function objectSummary({ state, compared, differences }: ObjectDrift): string[] {
   const counts = [
     [differences.length, "with drift"],

@@ -1,4 +1,5 @@
-// What applications notice of the drill `node`: the step `watch-drill` has the clients, and this file evaluates their attempts.
+// Measures what applications notice when `kubeadm-ha drill node` takes a node away. On a control plane node, the step `watch-drill` runs
+// test clients against test pods. This file evaluates the clients' attempts.
 import { smokeTestParameters } from "../../../components/render/kubernetes/smokeTest";
 import type { Values } from "../../../components/steps/steps";
 import { forwardedPortsOf } from "../../../config/facts/forwardedPorts";
@@ -16,10 +17,11 @@ interface ClientAttempt {
 
 /** What the loss of a node has cost. Times are seconds. */
 export interface ApplicationCosts {
+  /** How many DNS queries have failed, out of how many, and for how long. */
   readonly dns: { readonly failed: number; readonly asked: number; readonly seconds: number };
   /** For how long connections to a Service have failed, although another of its pods lived. */
   readonly service: number;
-  /** When the single replica answered again; `undefined` if it did not. */
+  /** After how long the test application with a single replica answered again; `undefined` if it did not. */
   readonly replica: number | undefined;
   /** For how long the worst open connection has hung; `undefined` if no client has reached the ingress. */
   readonly ingress: number | undefined;
@@ -28,7 +30,7 @@ export interface ApplicationCosts {
 /** Enough connections that the load balancer gives each node some, and few enough for a shell. */
 const ingressConnections = { perNode: 2, most: 60 };
 
-/** The values with which `watch-drill` begins to watch a node for so many seconds. */
+/** Returns the parameters with which `watch-drill` begins to watch a node for so many seconds. */
 export function watchValues(spec: Spec, node: string, seconds: number): Values<"watch-drill"> {
   const { DNS_ADDRESS, DNS_DOMAIN } = smokeTestParameters(spec);
   const values = { NODE: node, LIMIT_SECONDS: String(seconds), DNS_ADDRESS, DNS_DOMAIN };
@@ -72,7 +74,7 @@ export function costsIn(printed: string): ApplicationCosts {
   };
 }
 
-/** The longest time between two successes. It has no end if the attempts end with it. */
+/** Finds the longest time between two successes. `to` is missing if that outage lasts until the last attempt. */
 function longestOutage(attempts: readonly ClientAttempt[]): { from: number; to?: number } {
   const successes = attempts.filter(({ failed }) => !failed).map(({ end }) => end);
   const last = attempts.at(-1)?.end ?? 0;
@@ -81,7 +83,7 @@ function longestOutage(attempts: readonly ClientAttempt[]): { from: number; to?:
   return gaps.toSorted((a, b) => lengthOf(b) - lengthOf(a))[0] ?? { from: 0 };
 }
 
-/** The table of the costs. */
+/** Formats the costs as a table. */
 export function costLines({ dns, service, replica, ingress }: ApplicationCosts): string[] {
   const seconds = (value: number): string => `${value.toFixed(1)} s`;
   const during = dns.failed === 0 ? "" : `, for ${seconds(dns.seconds)}`;
@@ -108,7 +110,7 @@ export interface CrowdedApplication {
   readonly replicas: number;
 }
 
-/** Reads what the step has listed. */
+/** Reads the output of the action `list` of `watch-drill`: a line `NODE APPLICATION REPLICAS` for each such application. */
 export function crowdedIn(printed: string): CrowdedApplication[] {
   return [...printed.matchAll(/^(\S+) (\S+) (\d+)$/gm)].map(
     ([, node = "", application = "", replicas]) => ({

@@ -1,3 +1,4 @@
+// `kubeadm-ha drill` causes a fault, and measures the downtime of the Kubernetes API with these clients, which run on the user's machine.
 import { Agent, request } from "node:https";
 import { setTimeout as sleep } from "node:timers/promises";
 
@@ -13,7 +14,7 @@ const labels = {
   "app.kubernetes.io/managed-by": "kubeadm-ha",
 };
 
-/** Milliseconds from the start of a client's write to that of the next one, and how long it waits for an answer. */
+/** In milliseconds: the time from the start of one write to the start of the next, and how long a client waits for an answer. */
 const times = { interval: 250, timeout: 1000 };
 
 /** Where the cluster's API is, and the certificates for it. */
@@ -41,7 +42,7 @@ interface Kubeconfig {
   ];
 }
 
-/** The access that a stack's kubeconfig describes. */
+/** Reads the API's address and the certificates from a stack's kubeconfig. */
 export function accessOf(kubeconfig: string): Access {
   const { clusters, users } = loadYaml(kubeconfig) as Kubeconfig;
   const [{ cluster }] = clusters;
@@ -68,8 +69,8 @@ export class Client {
   private error = "no answer yet";
 
   /**
-   * @param name ends the ConfigMap's name.
-   * @param keepAlive whether it uses its connections again. Otherwise it opens one for each write.
+   * @param name the end of the ConfigMap's name.
+   * @param keepAlive whether the client reuses its connections. Otherwise it opens a connection for each write.
    */
   constructor(
     private readonly access: Access,
@@ -82,20 +83,20 @@ export class Client {
     this.writes = this.writeUntilStopped();
   }
 
-  /** Why there was no successful write yet; undefined after one. */
+  /** Why no write has succeeded yet; `undefined` after the first success. */
   get problem(): string | undefined {
     return this.attempts.some(acknowledged) ? undefined : this.error;
   }
 
-  /** The longest time without a successful write from then until now, in seconds. @param begin milliseconds since 1970. */
+  /** Returns the longest time without a successful write since `begin`, in seconds. @param begin milliseconds since 1970. */
   downtimeSince(begin: number): number {
     return longestGap(this.attempts, { from: begin, to: Date.now() }).seconds;
   }
 
-  /** Ends it, and deletes its ConfigMap. If that fails, the next drill uses and deletes it. */
+  /** Stops writing, and deletes the ConfigMap. If that fails, the next drill uses and deletes the ConfigMap. */
   async stop(): Promise<void> {
     this.stopped = true;
-    // A late write would create it again.
+    // A late write would create the ConfigMap again.
     await this.writes;
     await this.send("DELETE", this.path, 10 * times.timeout);
     this.agent.destroy();
@@ -112,7 +113,7 @@ export class Client {
   private async write(): Promise<void> {
     const start = Date.now();
     const data = { written: new Date(start).toISOString() };
-    // Server-side apply, which creates the ConfigMap if it is missing.
+    // A server-side apply creates the ConfigMap if it is missing.
     const apply = `${this.path}?fieldManager=kubeadm-ha&force=true`;
     const metadata = { name: this.name, labels };
     const body = JSON.stringify({ apiVersion: "v1", kind: "ConfigMap", metadata, data });
@@ -125,7 +126,7 @@ export class Client {
     const { server, ...certificates } = this.access;
     const headers = { "Content-Type": "application/apply-patch+yaml" };
     const signal = AbortSignal.timeout(timeout);
-    // The cluster's CA may be an intermediate one.
+    // The cluster's CA may be an intermediate CA.
     const tls = { ...certificates, allowPartialTrustChain: true };
     const options = { ...tls, method, headers, agent: this.agent, signal };
     return new Promise((resolve) => {
@@ -168,9 +169,9 @@ export interface Window {
 }
 
 /**
- * The longest time without a successful request: between the ends of two acknowledged ones, or between one and the edge of the window.
+ * Finds the longest time without a successful request: between the ends of two successes, or between a success and the window's edge.
  *
- * @returns its length, and when it began in milliseconds since 1970.
+ * @returns the gap's length, and when it began in milliseconds since 1970.
  */
 export function longestGap(
   attempts: readonly Attempt[],

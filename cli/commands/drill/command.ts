@@ -1,3 +1,4 @@
+// `kubeadm-ha drill` tests a cluster's failover on purpose. faults.ts chooses the host for a fault, and runDrill.ts causes the fault.
 import { Argument, type Command } from "commander";
 
 import { Failure } from "../../../config/common/failure";
@@ -58,7 +59,7 @@ async function run(fault: Fault, node: string | undefined, options: Options): Pr
   const nodeDrill = fault === "node" ? new NodeDrill(spec, hosts, node) : undefined;
   for (const line of (await nodeDrill?.crowdedApplications()) ?? []) print(line);
   if (options.dryRun === true) return;
-  // Before the cluster is looked at: the answer may take long.
+  // The question comes before the health check, because the user may take long to answer.
   const what = nodeDrill
     ? `takes ${node} away for ${seconds} s, and its pods are evicted`
     : faults[fault];
@@ -76,7 +77,7 @@ async function run(fault: Fault, node: string | undefined, options: Options): Pr
     const isolates = planned.parameters.PEERS !== "";
     if (isolates) await guardExistingEtcd(spec, hosts, planned.host, "fault");
     await nodeDrill?.begin(planned);
-    // The load balancer spreads connections that are kept: the failing API server probably has one of them.
+    // The load balancer spreads connections that are kept alive, so the failing API server probably has one of these clients.
     clients.push(
       new Client(access, "new-connections", false),
       ...spec.controlPlanes.map(({ name }) => new Client(access, name, true)),

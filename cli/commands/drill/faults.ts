@@ -1,3 +1,4 @@
+// The faults that `kubeadm-ha drill` can cause on purpose, and the checks that the cluster can survive each of them.
 import { isIPv4 } from "node:net";
 
 import type { Values } from "../../../components/steps/steps";
@@ -27,7 +28,7 @@ export const faults = {
 /** In seconds: long enough for elections and health checks, and too short for Kubernetes to evict a pod. */
 export const shortFault = 30;
 
-/** In seconds. A step ends after an hour. */
+/** In seconds. A step on a host is ended after an hour, so a fault must be shorter. */
 const longestFault = 1800;
 
 /** The name of a fault. */
@@ -36,7 +37,7 @@ export type Fault = keyof typeof faults;
 /** A fault on a host. */
 export interface PlannedFault {
   readonly host: string;
-  /** For the step `begin-drill`. */
+  /** The parameters of the step `begin-drill`. `PEERS` has the addresses from which the host is disconnected. */
   readonly parameters: Pick<Values<"begin-drill">, "ACTION" | "TARGET" | "PEERS">;
   /** After how many seconds the host ends the fault. */
   readonly seconds: number;
@@ -95,7 +96,7 @@ export function planFault(fault: Fault, spec: Spec, status: Status, node = ""): 
   }
 }
 
-/** How long a fault lasts. Only that of a node is long enough for Kubernetes to move pods, also if a new leader has to do that. */
+/** Returns how long a fault lasts. Only the fault `node` is long enough for Kubernetes to move pods, even after a change of leader. */
 export function secondsOf(fault: Fault, spec: Spec): number {
   const { leaderLease, grace, toleration } = timersOf(spec);
   // A node that returns needs up to 25 seconds to be Ready, and must keep its pods.
@@ -119,7 +120,7 @@ function requireHealth({ state, problems, changing }: Status): void {
   );
 }
 
-/** Parts in maintenance are no problem for the cluster's health, but cannot replace another one. */
+/** Requires that enough parts work without the one that will fail. Parts in maintenance are no health problem, but cannot take over. */
 function requireOthers(parts: readonly Part[], needed: number, what: string): void {
   const others = parts.filter(isUp).length - 1;
   if (others >= needed) return;
@@ -133,7 +134,7 @@ function randomWorkingHost(parts: readonly Part[]): string {
   return up[Math.floor(Math.random() * up.length)]?.name ?? "";
 }
 
-/** The addresses of all other hosts, and those of the API. */
+/** Returns the addresses of all other hosts and of the API's endpoint, separated by commas. */
 function peersOf(host: string, spec: Spec): string {
   const others = hostsOf(spec).flatMap(({ name, address }) => (name === host ? [] : [address]));
   // The endpoint may be a DNS name.

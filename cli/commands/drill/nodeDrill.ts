@@ -1,3 +1,4 @@
+// `kubeadm-ha drill node` takes a node away. Beyond the API's downtime, which all drills measure, it shows what applications notice.
 import { Failure } from "../../../config/common/failure";
 import type { Spec } from "../../../config/schema/spec";
 import type { StackHosts } from "../../shared/hosts/stackHosts";
@@ -12,10 +13,10 @@ import {
 } from "./applications";
 import type { PlannedFault } from "./faults";
 
-/** How long the clients may run before the fault begins, in seconds. */
+/** For how many seconds the test clients may run before the fault begins. */
 const leadSeconds = 60;
 
-/** What the drill `node` does beside the other drills: it watches test applications from a control plane node that stays. */
+/** Watches test applications from a control plane node that stays up. One of them has a single replica, on the node that fails. */
 export class NodeDrill {
   private readonly watcher: string;
   private cancelCleanup?: () => void;
@@ -46,7 +47,7 @@ export class NodeDrill {
     return crowdedLines(crowdedIn(printed), this.node);
   }
 
-  /** Creates the test pods, and starts their clients. Both go when this process ends. */
+  /** Creates the test pods, and starts their clients. Both are removed when this process ends. */
   async begin({ host, seconds }: PlannedFault): Promise<void> {
     const { spec, hosts, watcher } = this;
     this.cancelCleanup = hosts.runAtExit(watcher, "watch-drill", { ACTION: "end" });
@@ -57,7 +58,7 @@ export class NodeDrill {
   /** Waits until the single replica has been replaced, or until the fault ends, and prints the table. */
   async report({ seconds }: PlannedFault, print: (line: string) => void): Promise<void> {
     const { hosts, watcher } = this;
-    // When the node returns, the replica may answer from there.
+    // The watch ends just before the node returns, because the old replica could then answer from there.
     const values = { ACTION: "report", LIMIT_SECONDS: String(seconds - 3) } as const;
     const printed = await withProgress(
       "waiting until Kubernetes has replaced a pod",

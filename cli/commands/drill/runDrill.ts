@@ -1,3 +1,4 @@
+// The course of `kubeadm-ha drill`: cause a fault on purpose, measure the API's downtime, and check that the cluster recovers.
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { Failure } from "../../../config/common/failure";
@@ -9,22 +10,22 @@ import type { PlannedFault } from "./faults";
 
 /** Time limits of a drill, in seconds. */
 export const limits = {
-  /** For a cluster to be healthy before the fault: one slow answer is no reason to refuse. */
+  /** How long the cluster may take to look healthy before the fault. One slow answer is no reason to refuse. */
   health: 15,
-  /** For which writes may fail without the drill failing. */
+  /** For how long writes may fail before the drill counts as failed. */
   downtime: 10,
-  /** For the cluster's recovery after the fault. */
+  /** How long the cluster may take to recover after the fault. */
   recovery: 300,
 } as const;
 
 /** What a drill needs. */
 export interface DrillContext {
   readonly hosts: Pick<StackHosts, "run">;
-  /** Clients that write already. */
+  /** The clients that are already writing to the API. */
   readonly clients: readonly Pick<Client, "problem" | "downtimeSince">[];
   /** Waits until the cluster is healthy, or until a time in milliseconds since 1970. */
   readonly waitForHealth: (deadline: number) => Promise<Status>;
-  /** Proves that the cluster works. @throws Failure if it does not. */
+  /** Runs the smoke test. @throws Failure if the cluster does not work. */
   readonly requireProof: () => Promise<void>;
   /** Is called when the fault has begun, and reports what applications notice of it. */
   readonly watch?: (() => Promise<void>) | undefined;
@@ -68,7 +69,7 @@ export async function runDrill(
     throw new Failure(`the API accepted no writes for more than ${limits.downtime} s`);
 }
 
-/** Waits until each client has written. @throws Failure if one cannot. */
+/** Waits until each client has written once. @throws Failure if a client cannot write. */
 async function requireWrites(clients: DrillContext["clients"]): Promise<void> {
   const deadline = Date.now() + 10_000;
   for (;;) {

@@ -1,3 +1,4 @@
+// `kubeadm-ha etcd` lists or defragments etcd's members. It uses etcdctl on a member's host, and so needs no Kubernetes API.
 import { Argument, type Command } from "commander";
 
 import { hostLines } from "../../../components/text/records";

@@ -1,4 +1,5 @@
-// `kubeadm-ha etcd defragment`: the members take turns, and the API servers of an external etcd avoid the member whose turn it is.
+// `kubeadm-ha etcd defragment` works on one member at a time, because a member does not answer meanwhile. With an external etcd, each
+// control plane node "holds" that member: its guard, our service beside the API server, keeps requests away from the member.
 import { warningsIn, withoutWarnings } from "../../../components/programs/warnings";
 import { yesIf } from "../../../components/steps/definition";
 import type { Values } from "../../../components/steps/steps";
@@ -16,7 +17,7 @@ const memberLine = /^member (\S+) (\S+) (\S+)\n/gm;
 /**
  * Defragments the members, one at a time.
  *
- * @param host runs etcdctl. No other host tries after a failure, because this one may still be at work.
+ * @param host the host that runs etcdctl. No other host tries after a failure, because this host may still be at work.
  * @throws Failure at the first member that fails.
  */
 export async function defragment(hosts: StackHosts, spec: Spec, host: string): Promise<void> {
@@ -38,7 +39,7 @@ export async function defragment(hosts: StackHosts, spec: Spec, host: string): P
   await step("checking etcd's alarms", { ACTION: "end" });
 }
 
-/** Runs the step `defragment-etcd`, and prints its results and warnings. @returns all that it has printed. */
+/** Runs the step `defragment-etcd`, and prints its results and warnings. @returns the step's whole output. */
 async function runAndPrint(
   hosts: StackHosts,
   host: string,
@@ -53,7 +54,7 @@ async function runAndPrint(
   throw new Failure(result.message, `the work may go on there; see \`kubeadm-ha logs ${host}\``);
 }
 
-/** The control plane nodes that are asked to keep requests away from a member. It warns about what they cannot cover. */
+/** Returns the control plane nodes that are asked to keep requests away from a member, and warns about what they cannot cover. */
 function nodesThatHold(spec: Spec, memberCount: number): readonly string[] {
   if (memberCount === 1) warn("etcd has only one member, so the API pauses meanwhile");
   if (memberCount === 1 || spec.etcd.topology !== "external") return [];
@@ -63,8 +64,8 @@ function nodesThatHold(spec: Spec, memberCount: number): readonly string[] {
 }
 
 /**
- * Keeps the requests of these nodes' API servers away from a member during some work. If the work succeeds, it waits until they use the
- * member again. A node that fails only causes a warning, because a full etcd must be cured in any case.
+ * Keeps the requests of these nodes' API servers away from a member during some work. If the work succeeds, this waits until the API
+ * servers use the member again. A node that fails only causes a warning, because a full etcd must be defragmented in any case.
  */
 async function whileHeld(
   hosts: StackHosts,
@@ -74,7 +75,7 @@ async function whileHeld(
 ): Promise<void> {
   const held = { MEMBER_NAME: member.name, MEMBER_ADDRESS: member.address };
   const release = { ...held, ACTION: "release" } as const;
-  /** By node, how many connections its API server had to the member. A node that has failed may have a hold, too. */
+  /** By node, how many connections its API server had to the member. A node that has failed is missing here, but may still have a hold. */
   const connections = new Map<string, string>();
 
   const holdOn = async (node: string): Promise<void> => {

@@ -1,19 +1,20 @@
+// Parses and formats the list that `kubeadm-ha etcd members` prints.
 import type { HostAddress } from "../../../config/schema/spec";
 import { table } from "../../shared/terminal/table";
 
-/** What is known of a member of etcd. All that it does not report is `null`. */
+/** What is known about a member of etcd. Whatever the member does not report is `null`. */
 export interface Member {
   readonly name: string;
   readonly address: string;
-  /** Hexadecimal, as etcdctl takes it. */
+  /** The member's id in hexadecimal, as etcdctl takes it. */
   readonly id: string | null;
-  /** `unhealthy`: it runs, but answers no read. `absent`: the host is in the stack, but etcd does not list it. */
+  /** `unhealthy`: the member runs, but answers no read. `absent`: the host is in the stack, but etcd does not list it. */
   readonly state: "healthy" | "unhealthy" | "unreachable" | "absent";
   readonly role: "leader" | "follower" | "learner" | null;
-  /** Whether the stack has its host. */
+  /** Whether the stack has the member's host. */
   readonly inStack: boolean;
   readonly version: string | null;
-  /** The size of its database. */
+  /** The size of the member's database. */
   readonly bytes: number | null;
   /** The size that a defragmentation would leave. */
   readonly bytesInUse: number | null;
@@ -27,11 +28,11 @@ interface StatusLine {
   readonly isHealthy: boolean;
   readonly quota: string;
   readonly used: string;
-  /** Of `endpoint status -w fields`. Its JSON is of no use, because ids have 64 bits. */
+  /** The output of `etcdctl endpoint status -w fields`. The JSON output is of no use, because ids have 64 bits. */
   readonly fields: ReadonlyMap<string, string>;
 }
 
-/** Reads what the step `list-etcd-members` has printed. @param hosts those with a member, by the stack's settings. */
+/** Reads what the step `list-etcd-members` has printed. @param hosts the hosts that have a member according to the stack's settings. */
 export function membersIn(printed: string, hosts: readonly HostAddress[]): readonly Member[] {
   const listed = new Map(
     [...printed.matchAll(/^member (\S+) (\S+) https?:\/\/([^\s:]+)\S* (true|false)$/gm)].map(
@@ -47,7 +48,7 @@ export function membersIn(printed: string, hosts: readonly HostAddress[]): reado
     const field = (name: string): string | undefined => report?.fields.get(name);
     const id = entry?.id ?? hexadecimal(field("MemberID"));
     const alarmNames = alarms
-      .filter(([, of]) => hexadecimal(of) === id)
+      .filter(([, memberId]) => hexadecimal(memberId) === id)
       .map(([, , name = ""]) => name);
     const isLearner = (entry?.learner ?? field("IsLearner")) === "true";
     const leader = field("Leader") ?? "0";
@@ -93,7 +94,7 @@ function numberOf(text = ""): number | null {
   return /^\d+$/.test(text) ? Number(text) : null;
 }
 
-/** The members as a table. */
+/** Formats the members as a table. */
 export function memberTable(members: readonly Member[]): string {
   const size = (bytes: number | null): string =>
     bytes === null ? "-" : `${Math.round(bytes / 1024 ** 2)} MiB`;

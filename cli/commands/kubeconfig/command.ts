@@ -1,3 +1,4 @@
+// `kubeadm-ha kubeconfig` gets the administrator's kubeconfig from Pulumi's state, or lets a control plane node issue one for a person.
 import { existsSync, readFileSync, statSync } from "node:fs";
 
 import { Option, type Command } from "commander";
@@ -91,7 +92,7 @@ async function issue(person: Person, stack: Stack): Promise<string> {
   return printed;
 }
 
-/** A file that is empty, as `mktemp` creates it, or that has this text already, has nothing to lose. */
+/** Writes a file, but overwrites nothing of value: only a file that is empty, as `mktemp` creates it, or that has this text already. */
 function writeNew(file: string, text: string): void {
   if (existsSync(file) && statSync(file).isFile()) {
     if (!["", text].includes(readFileSync(file, "utf8"))) {

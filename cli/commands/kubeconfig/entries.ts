@@ -1,3 +1,4 @@
+// The entries of a kubeconfig (clusters, users and contexts) and their certificates, for `kubeadm-ha kubeconfig`.
 import { X509Certificate } from "node:crypto";
 
 import { parseYamlValue } from "../../../config/common/yamlDocument";
@@ -20,7 +21,7 @@ export interface Access {
   readonly user: Fields;
 }
 
-/** Reads such a kubeconfig. */
+/** Reads a kubeconfig with one cluster and one user. */
 export function accessIn(kubeconfig: string): Access {
   const { clusters, users } = parseYamlValue(kubeconfig) as {
     clusters: [{ name: string; cluster: Fields }];
@@ -31,7 +32,7 @@ export function accessIn(kubeconfig: string): Access {
   return { clusterName, cluster, userName, user };
 }
 
-/** The certificate of a cluster's CA, or that of a user; `undefined` if the entry does not contain one. */
+/** Returns the CA certificate of a cluster's entry, or the client certificate of a user's; `undefined` if the entry has none. */
 export function certificateIn(fields: Fields): X509Certificate | undefined {
   const data = fields["certificate-authority-data"] ?? fields["client-certificate-data"];
   try {
@@ -41,7 +42,7 @@ export function certificateIn(fields: Fields): X509Certificate | undefined {
   }
 }
 
-/** The certificates of a cluster's CAs, of which there are two during a replacement. */
+/** Returns the certificates of a cluster's CAs. There are two while the CA is being rotated. */
 export function authoritiesIn(cluster: Fields): readonly X509Certificate[] {
   const data = cluster["certificate-authority-data"];
   if (typeof data !== "string") return [];

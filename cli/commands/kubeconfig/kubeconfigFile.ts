@@ -1,3 +1,4 @@
+// Edits one of the user's kubeconfig files for `kubeadm-ha kubeconfig --merge`.
 import { readFileSync, statSync } from "node:fs";
 
 import { isMap, isScalar, isSeq, parseDocument, YAMLMap, type Document, type Pair } from "yaml";
@@ -11,8 +12,8 @@ import { writePrivateFile } from "../../shared/project/privateFile";
 import { lists, type Fields, type List } from "./entries";
 
 /**
- * A user's kubeconfig, which keeps its comments and all that is not changed. As for kubectl, only the first YAML document counts, and
- * of a repeated key only the last value.
+ * A user's kubeconfig, which keeps its comments and everything that is not changed. As for kubectl, only the first YAML document counts,
+ * and only the last value of a repeated key.
  */
 export class KubeconfigFile {
   private readonly document: Document;
@@ -22,7 +23,7 @@ export class KubeconfigFile {
   private readonly isJson: boolean;
   private isChanged = false;
 
-  /** A file that does not exist is like an empty one. @throws Failure if it is no kubeconfig. */
+  /** A file that does not exist is treated as empty. @throws Failure if the file is not a kubeconfig. */
   constructor(readonly path: string) {
     const text = this.read();
     this.isJson = /^\s*\{\s*"/.test(text);
@@ -56,14 +57,14 @@ export class KubeconfigFile {
     return entry === undefined ? undefined : ((entry?.[lists[list]] ?? {}) as Fields);
   }
 
-  /** Adds an entry, or sets these fields of the one that has this name. */
+  /** Adds an entry, or sets these fields of the existing entry with this name. */
   set(list: List, name: string, fields: Fields): void {
     const { document, top } = this;
     if (!isSeq(valueIn(top, list))) setIn(top, list, document.createNode([]));
     const entries = valueIn(top, list);
     if (!isSeq(entries)) return;
     const entry = entries.items.find(
-      (one): one is YAMLMap => isMap(one) && valueIn(one, "name") === name,
+      (item): item is YAMLMap => isMap(item) && valueIn(item, "name") === name,
     );
     if (entry === undefined) {
       if (entries.items.length === 0) entries.flow = false;
@@ -77,7 +78,7 @@ export class KubeconfigFile {
     this.isChanged = true;
   }
 
-  /** Empty if the file names none. */
+  /** The name of the current context; empty if the file names none. */
   get currentContext(): string {
     const name = valueIn(this.top, "current-context");
     return typeof name === "string" ? name : "";
@@ -135,7 +136,7 @@ function valueIn(map: YAMLMap, key: string): unknown {
   return isScalar(value) ? value.value : value;
 }
 
-/** A single value keeps its comment. */
+/** Sets a key. A scalar is changed in place, so that it keeps its comment. */
 function setIn(map: YAMLMap, key: string, value: unknown): void {
   const pair = lastPair(map, key);
   if (pair === undefined) map.set(key, value);

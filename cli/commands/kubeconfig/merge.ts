@@ -1,3 +1,4 @@
+// `kubeadm-ha kubeconfig --merge` adds the cluster to the files that kubectl reads, without touching the entries of other clusters.
 import { existsSync, mkdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
 import path from "node:path";
@@ -19,7 +20,7 @@ export interface Merged {
   readonly file: string;
   /** The merged context, which is the current context now. */
   readonly context: string;
-  /** The one that was current before; empty if there was none. */
+  /** The context that was current before; empty if there was none. */
   readonly formerContext: string;
 }
 
@@ -32,8 +33,8 @@ export function kubeconfigPaths(variable = process.env["KUBECONFIG"] ?? ""): rea
 
 /**
  * Adds a kubeconfig to the user's files by kubectl's rules: the first file with an entry's name counts, and new entries go into the
- * first file that exists, or else into the last one. Of the existing entries, only the CAs of the same cluster, and an earlier certificate
- * of the same user of that cluster, are replaced.
+ * first file that exists, or else into the last file. Only two things in existing entries are replaced: the CAs of the same cluster, and
+ * an earlier certificate of the same user of that cluster.
  */
 export function merge(kubeconfig: string, paths: readonly string[]): Merged {
   const main = paths.find((file) => existsSync(file)) ?? paths.at(-1) ?? "";
@@ -82,8 +83,8 @@ function mergeInto(
 }
 
 /**
- * The first names that belong to nothing else. The user has the context's name, because all clusters of kubeadm call their
- * administrator the same.
+ * Returns the first names that belong to no other cluster or user: `prod`, or else `prod-2`, and so on. The user's entry gets the
+ * context's name, because all clusters of kubeadm call their administrator the same.
  */
 function namesFor(
   access: Access,
@@ -91,7 +92,7 @@ function namesFor(
 ): { readonly cluster: string; readonly context: string } {
   const cas = authoritiesIn(access.cluster);
   const newCertificate = certificateIn(access.user);
-  // A CA keeps its key when it is extended, and stays beside its successor during a replacement.
+  // A CA keeps its key when its validity is extended, and stays beside its successor during a rotation.
   const isOurCluster = (fields: Fields): boolean =>
     authoritiesIn(fields).some(({ publicKey }) => cas.some((ca) => ca.publicKey.equals(publicKey)));
   const isOurUser = (fields: Fields): boolean => {
@@ -111,7 +112,7 @@ function namesFor(
       fits("clusters", cluster, isOurCluster) &&
       fits("users", user, isOurUser) &&
       fits("contexts", user, (context) => {
-        // The context of a kubeconfig that was copied there has the user's short name.
+        // In a kubeconfig that was copied rather than merged, the context has the user's short name.
         const named = find("users", String(context["user"]));
         const isOurs = context["user"] === user || (named !== undefined && isOurUser(named));
         return context["cluster"] === cluster && isOurs;

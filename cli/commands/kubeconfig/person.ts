@@ -1,3 +1,4 @@
+// `kubeadm-ha kubeconfig --user NAME` issues a client certificate for a person. This file checks the options and prepares the request.
 import type { Values } from "../../../components/steps/steps";
 import { shellQuote } from "../../../components/text/assignments";
 import { yamlDocuments } from "../../../components/text/yaml";
@@ -27,7 +28,7 @@ export const defaultTtl = "24h";
 /** Users and groups of Kubernetes, kubeadm and kubeadm-ha. Their rights cannot be taken away, or not without breaking the cluster. */
 const reserved = /^(system:|kubeadm:|kubeadm-ha[:-]|kube-apiserver|kubernetes-(super-)?admin$)/;
 
-/** @returns `undefined` if the options ask for the administrator's kubeconfig. @throws Failure if they are wrong. */
+/** Checks the options. @returns `undefined` if they ask for the administrator's kubeconfig. @throws Failure if they are wrong. */
 export function personOf({ user, group = [], ttl }: PersonOptions): Person | undefined {
   if (user === undefined) {
     if (group.length === 0 && ttl === undefined) return undefined;
@@ -43,7 +44,7 @@ export function personOf({ user, group = [], ttl }: PersonOptions): Person | und
 }
 
 function checkName(option: string, name: string): void {
-  // kubeadm reads groups as CSV, so a comma would begin another one. X.509 allows 64 characters.
+  // kubeadm reads groups as CSV, so a comma would begin another group. X.509 allows 64 characters.
   if (!/^[^\p{C},"]{1,64}$/u.test(name) || name !== name.trim()) {
     throw new Failure(
       `${option} ${JSON.stringify(name)}: a name has 1 to 64 characters, without commas, double quotes, control characters, or spaces at its ends`,
@@ -57,7 +58,7 @@ function checkName(option: string, name: string): void {
   }
 }
 
-/** The parameters with which a control plane issues the person's kubeconfig. */
+/** Returns the parameters with which a control plane node issues the person's kubeconfig. */
 export function issueParameters(
   { user, groups, seconds }: Person,
   spec: NamedSpec,
@@ -82,7 +83,7 @@ export function issueParameters(
   };
 }
 
-/** What whoever hands out the kubeconfig must know. */
+/** Returns what the administrator must know when handing out the kubeconfig: its expiry, and how to grant rights. */
 export function adviceFor({ user, groups }: Person, expires: Date): string {
   const [group] = groups;
   const subject = group === undefined ? `--user=${shellWord(user)}` : `--group=${shellWord(group)}`;

@@ -1,3 +1,4 @@
+// `kubeadm-ha logs HOST [LOG]` shows a journal or log files by SSH. cli/shared/hosts/logSources.ts says where each log is.
 import type { Command } from "commander";
 
 import type { Values } from "../../../components/steps/steps";
@@ -42,7 +43,7 @@ export function createCommand(): Command {
     .action(run);
 }
 
-/** The exit statuses of `timeout`, of a writer whose reader has left, and of `ssh`. */
+/** The exit codes of `timeout`, of a writer whose reader has left (SIGPIPE), and of `ssh`. */
 const exitCodes = { timeIsOver: 124, notRead: 141, noConnection: 255 } as const;
 
 async function run(name: string, log: string, options: StackOptions & LogOptions): Promise<void> {
@@ -53,7 +54,7 @@ async function run(name: string, log: string, options: StackOptions & LogOptions
   if (exitCode === exitCodes.noConnection) throw new Failure(`${name}: no connection by SSH`);
   if (exitCode === exitCodes.timeIsOver)
     throw new Failure(`${name}: a log is followed for one hour`);
-  // The host has said why.
+  // The host has already printed the reason.
   if (exitCode !== 0 && exitCode !== exitCodes.notRead) process.exitCode = 1;
 }
 
@@ -68,7 +69,7 @@ export interface LogOptions {
 /** How many lines are shown without `--lines` and `--since`. */
 const defaultLines = "200";
 
-/** The parameters that show a log of a host. @throws Failure if it has no such log, or if an option is wrong. */
+/** Returns the parameters of the step `show-logs`. @throws Failure if the host has no such log, or if an option is wrong. */
 export function logParameters(
   { role, host }: HostEntry,
   spec: Spec,

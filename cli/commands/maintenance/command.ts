@@ -1,3 +1,4 @@
+// The command line of `kubeadm-ha maintenance`, which patches and reboots the hosts one at a time. maintain.ts does the work.
 import { Option, type Command } from "commander";
 
 import { formatList } from "../../../components/plan/words";
@@ -90,7 +91,7 @@ async function run(names: string[], options: Options): Promise<void> {
   if (isBlocked(preview)) process.exitCode = 1;
 }
 
-/** @throws Failure for a name that no host has, so that nobody confirms it first. */
+/** Words the confirmation. @throws Failure for a name that no host has, so that the user is not asked to confirm it first. */
 function questionOf(spec: Spec, names: readonly string[], { reboot }: Options): string {
   const hosts = formatList(
     chosenHosts(maintainedHostsOf(spec), names).map(({ name }) => name),

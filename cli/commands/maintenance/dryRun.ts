@@ -1,4 +1,5 @@
-// What a maintenance would do, for `--dry-run`. The command prints these types as JSON, so their fields must keep their meaning.
+// `kubeadm-ha maintenance --dry-run` says what each host would get, and what its drain would do to applications. The command prints these
+// types as JSON, so their fields must keep their meaning.
 import type { Spec } from "../../../config/schema/spec";
 import { inPool } from "../../shared/hosts/pool";
 import {
@@ -44,7 +45,7 @@ export async function previewMaintenance(
     host,
     needs: await askNeeds(hosts, host, { PACKAGES, REBOOT: "needed" }),
   }));
-  // An interrupted round of reboots goes on where it was.
+  // An interrupted `--reboot always` goes on where it stopped: only the hosts that are still marked (`asked`) reboot.
   const isContinued = answers.at(-1)?.needs.asked === true;
   const due = answers
     .map(({ host, needs }) => {
@@ -71,7 +72,7 @@ export async function previewMaintenance(
   };
 }
 
-/** A preview in words. */
+/** Formats a preview as lines of text. */
 export function maintenanceLines(preview: MaintenancePreview): string[] {
   const hostLines = preview.hosts.map(({ name, reboot, updates, restarts, apiAway }) => {
     const parts = [

@@ -1,3 +1,5 @@
+// The work of `kubeadm-ha maintenance`. Each host in turn is drained, updated, and rebooted or restarted, and must work again before the
+// next host begins. The time in which a node is drained is its "turn".
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { warningsIn, withoutWarnings } from "../../../components/programs/warnings";
@@ -43,7 +45,7 @@ export interface RebootWait {
 const defaultRebootWait: RebootWait = { limit: 20 * 60_000, pause: 2000 };
 
 /**
- * Maintains the hosts of a stack, one at a time. All that must outlive an interruption is on the hosts and the Nodes, so the next call continues.
+ * Maintains the hosts of a stack, one at a time. The progress is kept on the hosts and the Nodes, so a call after an interruption goes on.
  *
  * @param print gets a line for each thing that happens.
  * @throws Failure at the first host that cannot be maintained, and if the cluster does not work in the end.
@@ -62,21 +64,21 @@ export async function maintain(
   requireAnswers(survey);
   if (options.always) await round.askForReboots(survey);
   await round.maintainWantedHosts();
-  // Also if no host needed anything: the call before may have failed here.
+  // The smoke test also runs if no host needed anything, because the call before may have failed here.
   await requireProof(spec, hosts, print).catch(stopWith(repeatSmokeTest));
 }
 
 const repeatSmokeTest =
   "the maintenance of the hosts is done; `kubeadm-ha status --probe` repeats this smoke test";
 
-/** What each host needs, or why it does not say so. */
+/** What each host needs, or why it has not answered. */
 interface NeedsOfHosts {
   readonly plans: ReadonlyMap<string, Needs>;
-  /** Only those of wanted hosts. */
+  /** The errors of the hosts that are to be maintained. Other hosts may fail to answer. */
   readonly failures: readonly string[];
 }
 
-/** A wanted host that does not answer is noticed before another host is out of service. */
+/** Stops for a wanted host that does not answer, before another host is taken out of service. */
 function requireAnswers({ failures }: NeedsOfHosts): void {
   if (failures.length === 0) return;
   throw new Failure(failures.join("\n"), {
@@ -84,7 +86,7 @@ function requireAnswers({ failures }: NeedsOfHosts): void {
   });
 }
 
-/** Throws a failure again, with a further line. */
+/** Returns an error handler that throws the failure again, with a further line. */
 function stopWith(line: string): (error: unknown) => never {
   return (error) => {
     throw new Failure(`${asFailure(error).message}\n${line}`);
@@ -117,7 +119,7 @@ class Round {
     return { plans, failures };
   }
 
-  /** Also finishes hosts that are not wanted now. */
+  /** Returns the hosts of an interrupted call to service, even if they are not wanted now. */
   async finishInterruptedHosts({ plans }: NeedsOfHosts): Promise<void> {
     // The API may be down until an interrupted host is back.
     const inTurn = (await this.turns.unfinished().catch(ignoreFailure)) ?? [];
@@ -130,7 +132,10 @@ class Round {
     }
   }
 
-  /** The last host is asked last: if it was asked before, then all were, and those that no longer know it have been rebooted. */
+  /**
+   * Marks each host for a reboot; a host loses its mark when it has rebooted. The last host is marked last, so if it has a mark, an
+   * interrupted call has marked all hosts, and the hosts without a mark have been rebooted since.
+   */
   async askForReboots({ plans }: NeedsOfHosts): Promise<void> {
     const last = this.wanted.slice(-1);
     if (last.some(({ name }) => plans.get(name)?.asked === true)) {
@@ -192,7 +197,7 @@ class Round {
       const printed = await withProgress(`${name}: ${what}`, beginning);
       if (printed !== "") print(`${name}: rebooting`);
     } catch (error) {
-      // The first failure is reported, whatever becomes of the return.
+      // The first failure is reported, whether or not the host can be returned to service.
       const isUnreachable = error instanceof Failure && error.isUnreachable;
       if (!isUnreachable) await this.returnToService(host).catch(ignoreFailure);
       throw error;
@@ -207,7 +212,7 @@ class Round {
   }
 
   /**
-   * Waits until a host has rebooted, if it does, and works. Then it returns to service, and its applications are awaited.
+   * Waits until a host has rebooted, if it does, and works. Then returns the host to service, and waits for its applications.
    *
    * @param hasLeft whether the host itself has left service, and not only its pods.
    */
@@ -254,7 +259,7 @@ class Round {
   }
 }
 
-/** Why a host cannot be reached. @throws every other error. */
+/** Returns why a host cannot be reached, which is expected during a reboot. Every other error is thrown again. */
 function unreachableReasonOf(error: unknown): string {
   if (error instanceof Failure && error.isUnreachable) return error.message;
   throw error;

@@ -1,3 +1,4 @@
+// Asks a host what `kubeadm-ha maintenance` has to do there: updates, restarts of services, or a reboot.
 import type { Values } from "../../../components/steps/steps";
 import type { MaintainedHost } from "../../shared/hosts/maintainedHosts";
 import type { StackHosts } from "../../shared/hosts/stackHosts";
@@ -6,11 +7,12 @@ import type { StackHosts } from "../../shared/hosts/stackHosts";
 export interface Needs {
   /** An earlier call was interrupted while the host was out of service. */
   readonly begun: boolean;
-  /** The host belongs to a round of reboots that was interrupted. */
+  /** An interrupted `--reboot always` has marked the host, and has not rebooted it yet. */
   readonly asked: boolean;
   readonly reboot: boolean;
+  /** How many packages would be updated. */
   readonly updates: number;
-  /** The services that run with replaced files. Older scripts do not report them. */
+  /** The services that run with replaced files. The scripts of older releases do not report them. */
   readonly restarts?: readonly string[];
 }
 
