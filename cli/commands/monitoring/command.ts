@@ -43,7 +43,7 @@ export function createCommand(): Command {
     .action(run);
 }
 
-async function run({ out: folder, runbooks, ...options }: Options): Promise<void> {
+async function run({ out: directory, runbooks, ...options }: Options): Promise<void> {
   const stack = await readStack(options);
   const { spec } = stack.settings;
   if (spec.monitoring === undefined) {
@@ -56,12 +56,12 @@ async function run({ out: folder, runbooks, ...options }: Options): Promise<void
   if (access === undefined)
     throw new Failure("the last `pulumi up` ran without `monitoring`", "run `pulumi up`");
   const files = monitoringFiles(spec, access, runbooks);
-  mkdirSync(folder, { recursive: true });
+  mkdirSync(directory, { recursive: true });
   for (const [name, text] of Object.entries(files)) {
-    const file = path.join(folder, name);
+    const file = path.join(directory, name);
     // Only a new file gets the mode.
     rmSync(file, { force: true });
     writeFileSync(file, text, { mode: name.endsWith(".key") ? 0o600 : 0o644 });
   }
-  print(`wrote ${Object.keys(files).join(", ")} to ${folder}`);
+  print(`wrote ${Object.keys(files).join(", ")} to ${directory}`);
 }

@@ -75,18 +75,18 @@ export function componentRules(spec: NamedSpec): Rules {
 function memberRules(spec: NamedSpec, onReachableHost: string): Rules {
   const series = seriesOf(spec);
   const members = etcdMembersOf(spec).length;
-  const majority = majorityOf(members);
+  const quorum = majorityOf(members);
   const hasLeader = etcdHealthOf(spec);
   const working = `sum(${hasLeader})`;
   return {
     EtcdNoMajority: {
-      expr: `(${working} or vector(0)) < ${majority}`,
+      expr: `(${working} or vector(0)) < ${quorum}`,
       for: "1m",
       severity: "critical",
-      summary: `{{ $value }} of ${members} etcd members have a leader, and ${majority} are needed`,
+      summary: `{{ $value }} of ${members} etcd members have a leader, and ${quorum} are needed`,
     },
     EtcdMemberDown: {
-      expr: `(${series("up", ofJob(jobs.etcd))} == 0 ${onReachableHost} or ${hasLeader} == 0) and on () ${working} >= ${majority}`,
+      expr: `(${series("up", ofJob(jobs.etcd))} == 0 ${onReachableHost} or ${hasLeader} == 0) and on () ${working} >= ${quorum}`,
       for: "3m",
       severity: "warning",
       summary: `the etcd member on ${host} does not work`,

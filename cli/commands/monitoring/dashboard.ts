@@ -14,7 +14,7 @@ interface Panel {
 }
 
 const host = "{{host}}";
-const slowest = (buckets: string, by: string): string =>
+const percentile99 = (buckets: string, by: string): string =>
   `histogram_quantile(0.99, sum by (le, ${by}) (rate(${buckets}[5m])))`;
 
 /** What the dashboard shows, in the order in which requests flow. */
@@ -64,7 +64,7 @@ function panelsOf(spec: NamedSpec): readonly Panel[] {
     },
     {
       title: "Slowest 1 % of the requests to the API",
-      expr: slowest(
+      expr: percentile99(
         series("apiserver_request_duration_seconds_bucket", 'verb!~"WATCH|CONNECT"'),
         "verb",
       ),
@@ -81,7 +81,7 @@ function panelsOf(spec: NamedSpec): readonly Panel[] {
           },
           {
             title: "etcd: slowest 1 % of the writes to disk",
-            expr: slowest(series("etcd_disk_wal_fsync_duration_seconds_bucket"), "host"),
+            expr: percentile99(series("etcd_disk_wal_fsync_duration_seconds_bucket"), "host"),
             legend: host,
             unit: "s",
           },
@@ -137,7 +137,7 @@ function panelsOf(spec: NamedSpec): readonly Panel[] {
 }
 
 /** Grafana's grid is 24 units wide. */
-const size = { w: 12, h: 8 };
+const panelSize = { w: 12, h: 8 };
 
 /** A dashboard that Grafana can import. It asks for the data source. */
 export function dashboard(spec: NamedSpec): unknown {
@@ -157,7 +157,7 @@ export function dashboard(spec: NamedSpec): unknown {
       type: "timeseries",
       title,
       datasource,
-      gridPos: { ...size, x: (i % 2) * size.w, y: Math.floor(i / 2) * size.h },
+      gridPos: { ...panelSize, x: (i % 2) * panelSize.w, y: Math.floor(i / 2) * panelSize.h },
       fieldConfig: { defaults: { unit, min: 0 }, overrides: [] },
       targets: [{ refId: "A", datasource, expr, legendFormat: legend }],
     })),

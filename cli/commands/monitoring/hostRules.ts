@@ -184,7 +184,7 @@ function virtualIpRules(spec: NamedSpec, virtualIp: string): Rules {
 }
 
 function guardRules(series: SeriesOf): Rules {
-  const out = (reasons: string): string => series("kubeadm_ha_server_taken_out", reasons);
+  const takenOut = (reasons: string): string => series("kubeadm_ha_server_taken_out", reasons);
   // A host writes its metrics every two minutes, so it may still name a server that has come back.
   const wasZero = (health: string): string => `min_over_time(${health}[3m]) == 0`;
   const scraped = series("up", `job=~"${jobs.host}|${jobs.apiServer}|${jobs.etcd}"`);
@@ -195,7 +195,7 @@ function guardRules(series: SeriesOf): Rules {
   return {
     ServerTakenOut: {
       // A server that is down has an alert of its own. But that of an API server which has taken itself out would not say why.
-      expr: `${out('reason="no-etcd"')} or (${out('reason!="held"')} unless on (server) label_replace(${down}, "server", "$1", "host", "(.*)"))`,
+      expr: `${takenOut('reason="no-etcd"')} or (${takenOut('reason!="held"')} unless on (server) label_replace(${down}, "server", "$1", "host", "(.*)"))`,
       for: "5m",
       severity: "warning",
       summary: `${host} has taken the {{ if or (eq $labels.guard "api") (eq $labels.reason "no-etcd") }}API server{{ else }}etcd member{{ end }} on {{ $labels.server }} out, because ${reasons.join("")}`,

@@ -71,29 +71,29 @@ export function scrapeJobs(spec: NamedSpec): readonly ScrapeJob[] {
   const nodes = nodesOf(spec);
   return [
     {
-      ...secured(
+      ...withTls(
         issuedByCa,
-        plain(name, jobs.endpoint, [{ name: "endpoint", address: endpoint.host }], endpoint.port),
+        httpJob(name, jobs.endpoint, [{ name: "endpoint", address: endpoint.host }], endpoint.port),
       ),
       // The shortest answer that needs a working API server.
       metrics_path: "/metrics/slis",
     },
-    secured(issuedByCa, plain(name, jobs.apiServer, controlPlanes, apiServerPort)),
-    secured(
+    withTls(issuedByCa, httpJob(name, jobs.apiServer, controlPlanes, apiServerPort)),
+    withTls(
       selfSigned,
-      plain(name, jobs.controllerManager, controlPlanes, metricsPorts.controllerManager),
+      httpJob(name, jobs.controllerManager, controlPlanes, metricsPorts.controllerManager),
     ),
-    secured(selfSigned, plain(name, jobs.scheduler, controlPlanes, metricsPorts.scheduler)),
+    withTls(selfSigned, httpJob(name, jobs.scheduler, controlPlanes, metricsPorts.scheduler)),
     // Older API servers do not let the client certificate read a kubelet's metrics. The version of a pool's kubelets does not matter.
     ...(lt(kubernetes.version, "1.34.0")
       ? []
-      : [secured(selfSigned, plain(name, jobs.kubelet, nodes, metricsPorts.kubelet))]),
+      : [withTls(selfSigned, httpJob(name, jobs.kubelet, nodes, metricsPorts.kubelet))]),
     ...(isEnabled(spec, "proxy")
-      ? [plain(name, jobs.kubeProxy, nodes, metricsPorts.kubeProxy)]
+      ? [httpJob(name, jobs.kubeProxy, nodes, metricsPorts.kubeProxy)]
       : []),
     ...(spec.etcd.topology === "existing"
       ? []
-      : [plain(name, jobs.etcd, etcdMembersOf(spec), etcdPorts.metrics)]),
+      : [httpJob(name, jobs.etcd, etcdMembersOf(spec), etcdPorts.metrics)]),
     ...hostJobs(spec),
   ];
 }
@@ -104,16 +104,16 @@ export function hostJobs(spec: NamedSpec): readonly ScrapeJob[] {
   const balancer = managedLoadBalancerOf(spec);
   return [
     ...(balancer?.kind === "haproxy"
-      ? [plain(name, jobs.haproxy, loadBalancerHostsOf(spec), balancer.metrics.port)]
+      ? [httpJob(name, jobs.haproxy, loadBalancerHostsOf(spec), balancer.metrics.port)]
       : []),
     ...(spec.ingress?.enabled
-      ? [plain(name, jobs.traefik, forwardedPortsOf(spec)[0]?.nodes ?? [], ingressPorts.health)]
+      ? [httpJob(name, jobs.traefik, forwardedPortsOf(spec)[0]?.nodes ?? [], ingressPorts.health)]
       : []),
-    plain(name, jobs.host, hostsOf(spec), metricsPorts.host),
+    httpJob(name, jobs.host, hostsOf(spec), metricsPorts.host),
   ];
 }
 
-function plain(
+function httpJob(
   cluster: string,
   job: string,
   targets: readonly HostAddress[],
@@ -133,7 +133,7 @@ const issuedByCa = { ca_file: accessFiles.caCertificate };
 /** The TLS settings for servers whose certificates no CA has issued. */
 const selfSigned = { insecure_skip_verify: true };
 
-function secured(verification: typeof issuedByCa | typeof selfSigned, job: ScrapeJob): ScrapeJob {
+function withTls(verification: typeof issuedByCa | typeof selfSigned, job: ScrapeJob): ScrapeJob {
   const { clientCertificate: cert_file, clientKey: key_file } = accessFiles;
   return { ...job, scheme: "https", tls_config: { ...verification, cert_file, key_file } };
 }

@@ -26,9 +26,9 @@ export function nodeAndPodRules(spec: NamedSpec): Rules {
     'code=~"5.."',
   );
   // Each control plane writes these every two minutes, if its API server answers. So the alerts wait for three of them.
-  const ready = (...matchers: string[]): string => series("kubeadm_ha_pod_ready", ...matchers);
+  const podReady = (...matchers: string[]): string => series("kubeadm_ha_pod_ready", ...matchers);
   const withoutPod = (app: string): string =>
-    `${reachableNodes} unless on (host) label_replace(${ready(`app="${app}"`)} == 1, "host", "$1", "node", "(.*)")`;
+    `${reachableNodes} unless on (host) label_replace(${podReady(`app="${app}"`)} == 1, "host", "$1", "node", "(.*)")`;
   const { daemonSets, needsKubeProxy } = podNetworkOf(spec);
   const withoutNetwork = [
     ...daemonSets.map(withoutPod),
@@ -36,7 +36,7 @@ export function nodeAndPodRules(spec: NamedSpec): Rules {
     ...(isEnabled(spec, "proxy")
       ? [
           withoutPod("kube-proxy") +
-            (needsKubeProxy ? "" : ` and on () ${ready('app="kube-proxy"')}`),
+            (needsKubeProxy ? "" : ` and on () ${podReady('app="kube-proxy"')}`),
         ]
       : []),
   ];
@@ -65,7 +65,7 @@ export function nodeAndPodRules(spec: NamedSpec): Rules {
     },
     ...(withoutNetwork.length > 0 && {
       NodeNetworkDown: {
-        expr: `(${withoutNetwork.join(" or ")}) and on () ${ready()} ${unlessNodesDown}`,
+        expr: `(${withoutNetwork.join(" or ")}) and on () ${podReady()} ${unlessNodesDown}`,
         for: "6m",
         severity: "critical",
         summary: `${host} has no working pod of the pod network or of kube-proxy`,
@@ -73,7 +73,7 @@ export function nodeAndPodRules(spec: NamedSpec): Rules {
     }),
     ...(isEnabled(spec, "dns") && {
       DnsDown: {
-        expr: `count(${ready()}) unless on () ${ready('app="kube-dns"')} == 1`,
+        expr: `count(${podReady()}) unless on () ${podReady('app="kube-dns"')} == 1`,
         for: "6m",
         severity: "critical",
         summary: "no CoreDNS pod is ready",

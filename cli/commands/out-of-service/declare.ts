@@ -25,8 +25,8 @@ export async function declareOff(
   node: DeadNode,
   confirm: (pods: readonly string[]) => Promise<void>,
 ): Promise<void> {
-  const looks = Promise.all([onControlPlane(node, "check"), refuseLogin(node)]);
-  const [printed] = await withProgress(`checking that ${node.host.name} does not answer`, looks);
+  const checks = Promise.all([onControlPlane(node, "check"), requireNoLogin(node)]);
+  const [printed] = await withProgress(`checking that ${node.host.name} does not answer`, checks);
   await confirm(printed.split("\n").filter(Boolean));
   await onControlPlane(node, "begin");
 }
@@ -37,7 +37,7 @@ export async function endDeclaration(node: DeadNode): Promise<void> {
 }
 
 /** A node that is only cut off from the cluster may still answer this machine. */
-async function refuseLogin({ host: { name, address }, hosts }: DeadNode): Promise<void> {
+async function requireNoLogin({ host: { name, address }, hosts }: DeadNode): Promise<void> {
   const unused = { BACKEND: "", VIRTUAL_IP: "", NODE_NAMES: "", NETWORK_PODS: "" };
   const values = { ADDRESS: address, PARTS: "kubelet", ...unused };
   const failure = await hosts

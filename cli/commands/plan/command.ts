@@ -22,10 +22,10 @@ interface Options {
 /** A plan as it is printed. It has answers with `--live`, unless it is refused or its cluster has left the program. */
 type ShownPlan = Plan & Answers;
 
-const exitStatus = { accepted: 0, refused: 1, failed: 2 } as const;
+const exitCodes = { accepted: 0, refused: 1, failed: 2 } as const;
 
 /** The exit status after an error. */
-export const failed: number = exitStatus.failed;
+export const failed: number = exitCodes.failed;
 
 /** `kubeadm-ha plan`. */
 export function createCommand(): Command {
@@ -55,8 +55,8 @@ export function createCommand(): Command {
 async function run(options: Options): Promise<void> {
   const plans: ShownPlan[] = [];
   for (const { run, ...plan } of await withProgress("running the preview", plansOf(options))) {
-    const asks = options.live === true && run !== undefined && !isRefused(plan);
-    plans.push({ ...plan, ...(asks && (await answersFor(run, options))) });
+    const asksCluster = options.live === true && run !== undefined && !isRefused(plan);
+    plans.push({ ...plan, ...(asksCluster && (await answersFor(run, options))) });
   }
   const asText = (plan: ShownPlan): string =>
     [
@@ -77,7 +77,7 @@ async function run(options: Options): Promise<void> {
     : plans.map(options.markdown ? asMarkdown : asText).join("\n\n");
   print(text);
   const stops = plans.some((plan) => isRefused(plan) || stopsTheRun(plan));
-  process.exitCode = exitStatus[stops ? "refused" : "accepted"];
+  process.exitCode = exitCodes[stops ? "refused" : "accepted"];
 }
 
 function isRefused({ refusals }: Plan): boolean {

@@ -30,13 +30,13 @@ const keyResources: Readonly<Record<ReplaceableKey, string>> = {
 /** The plans of the program's clusters, and then those of the clusters that have left it. */
 export function checkedPlans({ plans, steps }: Preview): CheckedPlan[] {
   const losses = steps.flatMap((step) => lossIn(step) ?? []);
-  const of = (name: string): Loss[] => losses.filter(({ component }) => component === name);
-  const left = new Set(losses.map(({ component }) => component));
-  for (const { run } of plans) left.delete(run.component);
+  const lossesOf = (name: string): Loss[] => losses.filter(({ component }) => component === name);
+  const removedClusters = new Set(losses.map(({ component }) => component));
+  for (const { run } of plans) removedClusters.delete(run.component);
   return [
-    ...plans.map((plan) => withLosses(plan, of(plan.run.component))),
-    ...[...left].map((cluster) =>
-      withLosses({ cluster, ...withActions([]), warnings: [], refusals: [] }, of(cluster)),
+    ...plans.map((plan) => withLosses(plan, lossesOf(plan.run.component))),
+    ...[...removedClusters].map((cluster) =>
+      withLosses({ cluster, ...withActions([]), warnings: [], refusals: [] }, lossesOf(cluster)),
     ),
   ];
 }
@@ -58,20 +58,22 @@ function lossIn({ op, urn, oldState }: PreviewStep): Loss | undefined {
   }
   if (!/:ClusterPki\$[^$]*:(PrivateKey|RandomPassword)::/.test(urn)) return undefined;
   const component = nameIn(parent).replace(/-pki$/, "");
-  const own = name.slice(`${component}-`.length).replace(/-\d+$/, "");
-  const key = replaceableKeys.find((one) => keyResources[one] === own);
+  const keyResource = name.slice(`${component}-`.length).replace(/-\d+$/, "");
+  const key = replaceableKeys.find((candidate) => keyResources[candidate] === keyResource);
   return key && { component, key };
 }
 
 function withLosses(plan: CheckedPlan, losses: readonly Loss[]): CheckedPlan {
-  const named = plan.actions.flatMap(({ kind, hosts }) => (kind === "erase" ? hosts : []));
-  const hosts = losses.flatMap(({ host }) => (host && !named.includes(host) ? host : [])).sort();
-  const keys = replaceableKeys.filter((one) => losses.some(({ key }) => key === one));
-  const whole = losses.find(({ isWhole }) => isWhole)?.component;
+  const alreadyPlanned = plan.actions.flatMap(({ kind, hosts }) => (kind === "erase" ? hosts : []));
+  const hosts = losses
+    .flatMap(({ host }) => (host && !alreadyPlanned.includes(host) ? host : []))
+    .sort();
+  const keys = replaceableKeys.filter((candidate) => losses.some(({ key }) => key === candidate));
+  const deletedCluster = losses.find(({ isWhole }) => isWhole)?.component;
   const added: Action[] = [];
-  if (whole !== undefined) {
-    const on = hosts.length > 0 ? `: ${formatList(hosts)}` : "";
-    const text = `${wholeCluster} with all its data${on}`;
+  if (deletedCluster !== undefined) {
+    const hostList = hosts.length > 0 ? `: ${formatList(hosts)}` : "";
+    const text = `${wholeCluster} with all its data${hostList}`;
     added.push(action("erase", text, hosts, { interrupts: true }));
   } else if (hosts.length > 0) {
     added.push(
@@ -85,12 +87,12 @@ function withLosses(plan: CheckedPlan, losses: readonly Loss[]): CheckedPlan {
       }),
     );
   const removal = {
-    problem: `the program no longer has the component ${whole ?? ""} with its previous name and parent`,
+    problem: `the program no longer has the component ${deletedCluster ?? ""} with its previous name and parent`,
     fix: "to keep the cluster, put the component back; to keep it running without this stack, first run `kubeadm-ha release` (kubeadm-ha/docs/operate/releasing.md)",
   };
   return {
     ...plan,
     ...withActions([...added, ...plan.actions]),
-    warnings: [...plan.warnings, ...(whole === undefined ? [] : [removal])],
+    warnings: [...plan.warnings, ...(deletedCluster === undefined ? [] : [removal])],
   };
 }

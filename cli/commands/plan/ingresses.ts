@@ -20,7 +20,7 @@ export interface IngressFinding {
   readonly why: string;
 }
 
-const prefix = "nginx.ingress.kubernetes.io/";
+const nginxPrefix = "nginx.ingress.kubernetes.io/";
 
 /** Reads the cluster's Ingresses, and judges them. @throws Failure */
 export async function askAboutIngresses(
@@ -62,11 +62,11 @@ export function findingsOf(
   const served = ingresses.filter((ingress) => classOf(ingress) === nginxClass);
   const withoutClass = ingresses.filter((ingress) => {
     const keys = Object.keys(ingress.metadata.annotations ?? {});
-    const needsNginx = !question.isDefault || keys.some((key) => key.startsWith(prefix));
+    const needsNginx = !question.isDefault || keys.some((key) => key.startsWith(nginxPrefix));
     return classOf(ingress) === undefined && needsNginx;
   });
   return [
-    ...served.flatMap((ingress) => ownFindingsOf(ingress, question, externalServices)),
+    ...served.flatMap((ingress) => findingsOfIngress(ingress, question, externalServices)),
     ...shadowedPaths(served).map(({ ingress, path, by }) =>
       differs(
         ingress,
@@ -82,20 +82,28 @@ export function findingsOf(
   ];
 }
 
-function ownFindingsOf(
+function findingsOfIngress(
   ingress: Ingress,
   { refused, isBehindProxies }: Omit<Question, "host">,
   externalServices: ReadonlySet<string>,
 ): IngressFinding[] {
   const { metadata, spec } = ingress;
-  const { namespace, annotations: all = {} } = metadata;
-  const own = Object.entries(all).filter(([key]) => key.startsWith(prefix));
-  const annotations = new Map(own.map(([key, value]) => [key.slice(prefix.length), value]));
+  const { namespace, annotations: allAnnotations = {} } = metadata;
+  const nginxEntries = Object.entries(allAnnotations).filter(([key]) =>
+    key.startsWith(nginxPrefix),
+  );
+  const annotations = new Map(
+    nginxEntries.map(([key, value]) => [key.slice(nginxPrefix.length), value]),
+  );
   const findings: Omit<IngressFinding, "ingress">[] = [];
-  for (const [annotation, value] of Object.entries(all)) {
-    const rule = refused.find((one) => refuses(one, ingress, annotation, value));
-    const difference = annotation.startsWith(prefix)
-      ? differenceOf(annotation.slice(prefix.length), { namespace, annotations, isBehindProxies })
+  for (const [annotation, value] of Object.entries(allAnnotations)) {
+    const rule = refused.find((candidate) => refuses(candidate, ingress, annotation, value));
+    const difference = annotation.startsWith(nginxPrefix)
+      ? differenceOf(annotation.slice(nginxPrefix.length), {
+          namespace,
+          annotations,
+          isBehindProxies,
+        })
       : undefined;
     if (rule) findings.push({ annotation, effect: "blocks", why: `${rule.problem}; ${rule.fix}` });
     else if (difference) findings.push({ annotation, effect: "differs", why: difference });
@@ -117,7 +125,7 @@ function refuses(rule: AnnotationRule, ingress: Ingress, key: string, value: str
     "default-backend": defaultBackend !== undefined,
     "any-host": rules.some(({ host = "*" }) => host.startsWith("*")),
     passthrough:
-      (ingress.metadata.annotations?.[`${prefix}ssl-passthrough`] ?? "false") !== "false",
+      (ingress.metadata.annotations?.[`${nginxPrefix}ssl-passthrough`] ?? "false") !== "false",
   };
   return (
     (rule.onlyWith === undefined || has[rule.onlyWith]) &&

@@ -42,9 +42,9 @@ interface Digest {
 
 /** Only the program knows its arguments, and only the engine knows what the program has left out. @throws Failure */
 export async function preview({ stack, configFile }: StackOptions): Promise<Preview> {
-  const folder = mkdtempSync(join(tmpdir(), "kubeadm-ha-"));
-  const file = join(folder, "plans");
-  const written = (): WrittenPlan[] =>
+  const directory = mkdtempSync(join(tmpdir(), "kubeadm-ha-"));
+  const file = join(directory, "plans");
+  const writtenPlans = (): WrittenPlan[] =>
     (readLocalFile(file)?.match(/.+/g) ?? []).map((line) => JSON.parse(line) as WrittenPlan);
   const args = [
     // Unlike an event log, this goes through a pipe, so the resources' inputs get into no file.
@@ -59,16 +59,16 @@ export async function preview({ stack, configFile }: StackOptions): Promise<Prev
   const variables = { [planFileVariable]: file, PULUMI_ENABLE_STREAMING_JSON_PREVIEW: "false" };
   try {
     const digest = jsonIn(await runPulumi(args, "", variables)) as Digest | undefined;
-    if (digest !== undefined) return { plans: written(), steps: digest.steps ?? [] };
+    if (digest !== undefined) return { plans: writtenPlans(), steps: digest.steps ?? [] };
     throw new Failure("Pulumi's preview does not say what a run would delete", {
       fix: "check that `pulumi preview --json` prints one JSON document",
     });
   } catch (error) {
-    const plans = written();
+    const plans = writtenPlans();
     if (plans.some(({ refusals }) => refusals.length > 0)) return { plans, steps: [] };
     throw withDiagnostics(error);
   } finally {
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(directory, { recursive: true, force: true });
   }
 }
 

@@ -89,17 +89,19 @@ async function restartPods(spec: Spec, turns: Turns, print: (line: string) => vo
   }
   for (const { nodes, applications } of (await previewRestarts(spec, turns)).turns) {
     const [node = ""] = nodes;
-    const due = applications.flatMap((one) => (one.effect === "stays" ? [] : one.application));
+    const due = applications.flatMap((affected) =>
+      affected.effect === "stays" ? [] : affected.application,
+    );
     if (due.length === 0) continue;
     print(`${node}: restarting the pods of ${formatList(due, 10)}`);
     await turns.end(node, "pods", await turns.begin(node, "pods"));
   }
-  const left = (await previewRestarts(spec, turns)).turns
+  const remaining = (await previewRestarts(spec, turns)).turns
     .flatMap(({ applications }) => applications)
     .map(({ kind, application }) => `the ${kind} ${application}`);
   print(
-    left.length === 0
+    remaining.length === 0
       ? "no pod depends on an old key"
-      : `warning: these still have pods that may depend on an old key: ${formatList([...new Set(left)], 20)}\n  fix: let them finish, or create them again yourself, if they call the Kubernetes API`,
+      : `warning: these still have pods that may depend on an old key: ${formatList([...new Set(remaining)], 20)}\n  fix: let them finish, or create them again yourself, if they call the Kubernetes API`,
   );
 }

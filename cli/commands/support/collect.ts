@@ -31,7 +31,7 @@ import { waitForHealth } from "../status/waitForHealth";
 import { resourcesText, runsText, settingsText } from "./stackFacts";
 
 /** In seconds. A host starts nothing new after 90 seconds, so it answers within its limit. */
-const limits = { here: 60, host: 150 } as const;
+const timeLimits = { here: 60, host: 150 } as const;
 
 /** What {@link collect} has got. */
 export interface Collected {
@@ -62,15 +62,15 @@ export async function collect(
       return undefined;
     }
   };
-  const state = await attempt("Pulumi's state", () => inTime(stack.state()));
+  const state = await attempt("Pulumi's state", () => withTimeLimit(stack.state()));
   const redact = redactor(state === undefined ? [] : knownSecretsIn(state, spec));
   const archive = new Archive(name, redact);
   const add = (file: string, text: () => Promise<string>): Promise<unknown> =>
-    attempt(file, async () => archive.add(file, await inTime(text())));
-  const addAll = (folder: string, printed: () => Promise<string>): Promise<unknown> =>
-    attempt(folder, async () => {
+    attempt(file, async () => archive.add(file, await withTimeLimit(text())));
+  const addAll = (directory: string, printed: () => Promise<string>): Promise<unknown> =>
+    attempt(directory, async () => {
       for (const [file, text] of sectionsIn(await printed()))
-        archive.add(`${folder}/${file}`, text);
+        archive.add(`${directory}/${file}`, text);
     });
 
   archive.add("settings.yaml", settingsText(stack.settings));
@@ -80,13 +80,13 @@ export async function collect(
     const status = await waitForHealth(stack, hosts, 0, { lastRun: true });
     return jsonText(status);
   });
-  const ofCluster = Promise.all([
+  const readingCluster = Promise.all([
     add("versions.txt", versionsText),
     add("pulumi/runs.txt", async () => runsText(await stack.history())),
     addAll("cluster", () => describeCluster(spec, hosts)),
   ]);
-  await withProgress("reading the cluster's objects", ofCluster);
-  const ofHosts = inPool(wanted, (entry) =>
+  await withProgress("reading the cluster's objects", readingCluster);
+  const readingHosts = inPool(wanted, (entry) =>
     addAll(`hosts/${entry.host.name}`, () =>
       hosts.run(entry.host.name, "describe-host", hostParameters(entry, spec), hostLimit()),
     ),
@@ -94,9 +94,9 @@ export async function collect(
   const names = wanted.map(({ host }) => host.name);
   await withProgress(
     `reading ${names.length > 8 ? formatList(names, 8) : names.join(", ")}`,
-    ofHosts,
+    readingHosts,
   );
-  const lines = missing.map((one) => `${one}\n`).join("");
+  const lines = missing.map((reason) => `${reason}\n`).join("");
   archive.add("missing.txt", lines || "Nothing is missing.\n");
   return { archive, missing: missing.map(redact) };
 }
@@ -140,13 +140,13 @@ Node.js ${process.version} on ${process.platform} ${process.arch}
 }
 
 function hostLimit(): AbortSignal {
-  return AbortSignal.timeout(limits.host * 1000);
+  return AbortSignal.timeout(timeLimits.host * 1000);
 }
 
-function inTime<T>(work: Promise<T>): Promise<T> {
+function withTimeLimit<T>(work: Promise<T>): Promise<T> {
   return new Promise((resolve, reject) => {
-    const late = new Failure(`no answer within ${limits.here} s`);
-    setTimeout(() => reject(late), limits.here * 1000).unref();
+    const late = new Failure(`no answer within ${timeLimits.here} s`);
+    setTimeout(() => reject(late), timeLimits.here * 1000).unref();
     work.then(resolve, reject);
   });
 }

@@ -46,7 +46,7 @@ async function run(
   accessSync(path.dirname(file), constants.W_OK);
   const { archive, missing } = await collect(stack, new StackHosts(stack), wanted, name);
   archive.save(file);
-  for (const one of missing) warn(`the archive lacks ${one}`);
+  for (const item of missing) warn(`the archive lacks ${item}`);
   // At once: a program that has passed its time limit may still be running.
   process.stdout.write(`wrote ${file}; look through it before you pass it on\n`, () =>
     process.exit(0),

@@ -65,19 +65,21 @@ function run(files: readonly string[], options: Options): void {
 }
 
 function targetsOf(files: readonly string[], { stack, configFile }: Options): readonly Target[] {
-  const here = (): Project => projectAt(process.cwd()) ?? noProject();
-  const named = (file: string, project: Project): Target =>
+  const currentProject = (): Project => projectAt(process.cwd()) ?? noProject();
+  const targetOfFile = (file: string, project: Project): Target =>
     targetOf(project, file, stack ?? stackOfFile(file) ?? selectedStack(project));
   const targets = [
     // A hook runs at the top of a repository, which may have several projects.
-    ...files.map((file) => named(file, projectAt(path.dirname(path.resolve(file))) ?? here())),
-    ...(configFile === undefined ? [] : [named(configFile, here())]),
+    ...files.map((file) =>
+      targetOfFile(file, projectAt(path.dirname(path.resolve(file))) ?? currentProject()),
+    ),
+    ...(configFile === undefined ? [] : [targetOfFile(configFile, currentProject())]),
   ];
-  return targets.length > 0 ? targets : usualTargets(here(), stack);
+  return targets.length > 0 ? targets : defaultTargets(currentProject(), stack);
 }
 
 /** The file of the named or selected stack, or else all stack files. */
-function usualTargets(project: Project, stack = selectedStack(project)): readonly Target[] {
+function defaultTargets(project: Project, stack = selectedStack(project)): readonly Target[] {
   const all = stacksOf(project);
   const fileOf = (name: string): string => fileOfStack(project, name);
   const names = stack === undefined ? all : [shortName(stack)];

@@ -39,14 +39,14 @@ export function resultsJson(results: readonly Result[]): string {
   const files = results.map(({ file, verdict, failure, warnings = [], unchecked = [] }) => ({
     file,
     verdict,
-    problems: failure === undefined ? [] : problemsOf(failure),
+    problems: failure === undefined ? [] : jsonProblemsOf(failure),
     warnings: warnings.map(splitFix),
     unchecked,
   }));
   return jsonText({ version: 1, files });
 }
 
-function problemsOf(failure: Failure): object[] {
+function jsonProblemsOf(failure: Failure): object[] {
   if (!(failure instanceof InvalidStackFile))
     return [{ path: null, line: null, message: failure.message }];
   return sortProblems(failure.problems).map(({ path, line = null, message }) => ({

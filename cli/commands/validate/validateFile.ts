@@ -36,11 +36,11 @@ export function validateFile(
   if (sealed === undefined || !(project.readsStackFile ?? "controlPlanes" in sealed.values)) {
     return { file: fileName, verdict: "unchecked" };
   }
-  const file = localFiles ? withOpenedKeys(sealed, project, stack) : sealed;
+  const file = localFiles ? withDecryptedPki(sealed, project, stack) : sealed;
   const isChecked = (key: SecretKey): boolean =>
     file[key] === undefined || (key === "pki" && file.unreadSecrets?.includes(key) !== true);
   const hasEnvironment = file.text !== undefined && "environment" in file.text.top;
-  const here = process.cwd();
+  const previousDirectory = process.cwd();
   let hasCharts: boolean;
   let warnings: string[];
   process.chdir(project.programFolder);
@@ -51,11 +51,14 @@ export function validateFile(
     warnings = [...warningsOf(file, spec), ...objections.map(objectionText)];
   } catch (error) {
     if (!(error instanceof InvalidStackFile)) throw error;
-    const doubt =
+    const environmentNote =
       "\nWhat the file's `environment` adds was not read; if settings are there, only `pulumi preview` can check them.";
-    throw new InvalidStackFile(error.message + (hasEnvironment ? doubt : ""), error.problems);
+    throw new InvalidStackFile(
+      error.message + (hasEnvironment ? environmentNote : ""),
+      error.problems,
+    );
   } finally {
-    process.chdir(here);
+    process.chdir(previousDirectory);
   }
   const unchecked = [
     ...secretKeys.filter((key) => !isChecked(key)).map((key) => `the content of ${key}`),
@@ -69,7 +72,7 @@ export function validateFile(
 }
 
 /** The stack file with its secret `pki` decrypted. If Pulumi is missing or cannot do that without asking, the secret stays unread. */
-function withOpenedKeys(file: StackFile, project: Project, stack: string): StackFile {
+function withDecryptedPki(file: StackFile, project: Project, stack: string): StackFile {
   if (file.unreadSecrets?.includes("pki") !== true) return file;
   const selected = ["--stack", stack, "--config-file", path.resolve(file.fileName)];
   const { status, stdout } = spawnSync(

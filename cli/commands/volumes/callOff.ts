@@ -34,19 +34,19 @@ export async function planCallOff(
   const claims = claimsOf(volumes);
   const paths = volumes.map(({ path }) => path);
   const source = await copiesOn(site, from, paths);
-  const everyHas = (...names: string[]): boolean =>
+  const sourceHasAllAs = (...names: string[]): boolean =>
     paths.every((_, i) => source[i]?.some((copy) => names.includes(copy)));
-  const bound = claims.some((claim) => isBound(inventory, to, claim));
-  if (everyHas("live", "outgoing")) {
+  const isBoundToTarget = claims.some((claim) => isBound(inventory, to, claim));
+  if (sourceHasAllAs("live", "outgoing")) {
     const rebinds = !claims.every((claim) => isBound(inventory, from, claim));
     return { move, rebinds, hasSource: true, losesWrites: false };
   }
 
-  const hasSource = everyHas("live", "outgoing", `sent-to-${to}`);
+  const hasSource = sourceHasAllAs("live", "outgoing", `sent-to-${to}`);
   const targetPaths = volumes.map(({ targetPath }) => targetPath);
   const target = await copiesOn(site, to, targetPaths);
   const isVerified = targetPaths.every((_, i) => target[i]?.includes("verified"));
-  if (target.flat().includes("live") || (bound && isVerified && deleted.length === 0))
+  if (target.flat().includes("live") || (isBoundToTarget && isVerified && deleted.length === 0))
     throw new Failure(
       `the move cannot be called off, because ${to} has taken the data over`,
       `finish it with ${site.command("move", claims[0] ?? "", "--to", to)}`,
@@ -58,7 +58,12 @@ export async function planCallOff(
       `the move cannot be called off, because ${from} no longer has the data`,
       `finish it with ${site.command("move", claims[0] ?? "", "--to", to)}`,
     );
-  return { move, rebinds: true, hasSource, losesWrites: bound && hasSource && !isVerified };
+  return {
+    move,
+    rebinds: true,
+    hasSource,
+    losesWrites: isBoundToTarget && hasSource && !isVerified,
+  };
 }
 
 function retained(volume: MovingVolume): MovingVolume {

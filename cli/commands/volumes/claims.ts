@@ -56,7 +56,7 @@ export interface Judgement {
 }
 
 /** A line of the action `list`. */
-interface Entry {
+interface ListLine {
   readonly pod?: PodWithClaims;
   readonly volume?: PersistentVolume;
   readonly claim?: { readonly uid: string; readonly isScratch: boolean };
@@ -78,14 +78,14 @@ export class ClusterClaims {
 
   async list(): Promise<Inventory> {
     const lines = (await this.run("list", {})).split("\n").filter(Boolean);
-    const entries = lines.map((line) => JSON.parse(line) as Entry);
+    const entries = lines.map((line) => JSON.parse(line) as ListLine);
     const claims = entries.flatMap(({ claim }) => claim ?? []);
     const lasting = new Set(claims.flatMap(({ uid, isScratch }) => (isScratch ? [] : uid)));
     const volumes = entries
       .flatMap(({ volume }) => (volume && localVolumeOf(volume)) ?? [])
       .filter(({ object }) => lasting.has(object.spec.claimRef?.uid ?? ""));
     return {
-      volumes: volumes.toSorted((one, other) => one.claim.localeCompare(other.claim, "en")),
+      volumes: volumes.toSorted((a, b) => a.claim.localeCompare(b.claim, "en")),
       pods: entries.flatMap(({ pod }) => pod ?? []),
       moves: entries.flatMap(({ move }) => move ?? []),
       claims: lasting,

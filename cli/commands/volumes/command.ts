@@ -26,7 +26,7 @@ import { volumeSiteOf, type VolumeSite } from "./site";
 
 type Options = StackOptions & TurnOptions & DryRunOptions & YesOption & { readonly to?: string };
 
-const page = "kubeadm-ha/docs/operate/volumes.md";
+const manualPage = "kubeadm-ha/docs/operate/volumes.md";
 
 /** `kubeadm-ha volumes`. */
 export function createCommand(): Command {
@@ -37,7 +37,7 @@ export function createCommand(): Command {
   }).option("--json", "print it as JSON");
   const move = movingCommand("move", {
     summary: "move a claim's data to another node",
-    description: `Stops the pods of a claim, copies its data through this machine, and binds the same claim to the new place. The other local volumes of these pods move too. The pods are down for the whole copy.\n\nIn a terminal it names the cluster and asks first. If it stops, run the same command again to continue. See ${page}.`,
+    description: `Stops the pods of a claim, copies its data through this machine, and binds the same claim to the new place. The other local volumes of these pods move too. The pods are down for the whole copy.\n\nIn a terminal it names the cluster and asks first. If it stops, run the same command again to continue. See ${manualPage}.`,
     examples: [
       ["volumes move shop/data-db-0 --to w2 --dry-run", "see the size, and what would pause"],
       ["volumes move shop/data-db-0 --to w2", "move it, or finish its move"],
@@ -47,7 +47,7 @@ export function createCommand(): Command {
     .requiredOption("--to <node>", "the node that gets the data");
   const empty = movingCommand("empty", {
     summary: "move all volumes off a node",
-    description: `Moves the volumes of a node as \`volumes move\` does, for one application at a time. It names those that must stay, and moves the others. See ${page}.`,
+    description: `Moves the volumes of a node as \`volumes move\` does, for one application at a time. It names those that must stay, and moves the others. See ${manualPage}.`,
     examples: [["volumes empty w1 --stack prod", "before you remove w1 from the stack file"]],
   })
     .argument("<node>", "the node's name")
@@ -80,14 +80,17 @@ function movingCommand(name: string, help: Help): Command {
   return withTurnOptions(command).addOption(yesOption());
 }
 
-interface Opened {
+interface Session {
   readonly site: VolumeSite;
   /** Takes the cluster's lock. */
   lock(): Promise<unknown>;
 }
 
 /** @param nodes those that the command line names. */
-async function open(options: Options, ...nodes: readonly (string | undefined)[]): Promise<Opened> {
+async function openSession(
+  options: Options,
+  ...nodes: readonly (string | undefined)[]
+): Promise<Session> {
   const stack = await readStack(options);
   for (const name of nodes.filter((node) => node !== undefined)) {
     if (!isKubernetesNode(namedHost(stack.settings, name).role))
@@ -102,7 +105,7 @@ async function open(options: Options, ...nodes: readonly (string | undefined)[])
 }
 
 async function runList(options: Options): Promise<void> {
-  const { site } = await open(options);
+  const { site } = await openSession(options);
   const listing = listVolumes(site, await site.claims.list());
   const volumes = await withProgress("measuring the volumes", listing);
   if (options.json) write(jsonText({ version: 1, volumes }));
@@ -111,8 +114,8 @@ async function runList(options: Options): Promise<void> {
 }
 
 async function runMove(claim: string, options: Options): Promise<void> {
-  const opened = await open(options, options.to);
-  await moveClaims(opened, options, `${claim} is on ${options.to} already`, (inventory) => {
+  const session = await openSession(options, options.to);
+  await moveClaims(session, options, `${claim} is on ${options.to} already`, (inventory) => {
     const isThere = inventory.volumes.some(
       (volume) => volume.claim === claim && volume.node === options.to,
     );
@@ -122,20 +125,20 @@ async function runMove(claim: string, options: Options): Promise<void> {
 
 async function runEmpty(node: string, options: Options): Promise<void> {
   if (node === options.to) throw new Failure(`--to must name another node than ${node}`);
-  const opened = await open(options, node, options.to);
-  await moveClaims(opened, options, `${node} has no local volumes`, (inventory) =>
+  const session = await openSession(options, node, options.to);
+  await moveClaims(session, options, `${node} has no local volumes`, (inventory) =>
     groupsOn(inventory, node),
   );
 }
 
 /** @param choose gives a claim of each group that has to move. */
 async function moveClaims(
-  opened: Opened,
+  session: Session,
   options: Options,
   nothingToMove: string,
   choose: (inventory: Inventory) => readonly string[],
 ): Promise<void> {
-  const { site } = opened;
+  const { site } = session;
   const inventory = await site.claims.list();
   const planning = planMoves(site, inventory, choose(inventory), options.to);
   const moves = await withProgress("checking the volumes and the nodes", planning);
@@ -147,16 +150,16 @@ async function moveClaims(
   if (options.dryRun || staying.length === moves.length) return;
   const question = "This stops the pods of each volume until its data are copied. Go on?";
   await confirm({ cluster: site.spec, question, yes: options.yes, withoutTerminal: "go on" });
-  await opened.lock();
+  await session.lock();
   await carryOutAll(site, moves);
   if (staying.length > 0)
     print("", `not moved: ${formatList(staying.flatMap(({ claims }) => claims))}`);
 }
 
 async function runCancel(claim: string, options: Options): Promise<void> {
-  const opened = await open(options);
-  const { site } = opened;
-  await opened.lock();
+  const session = await openSession(options);
+  const { site } = session;
+  await session.lock();
   const inventory = await site.claims.list();
   const move = recordedMoveOf(inventory, claim) ?? (await unrecordedMoveOf(site, inventory, claim));
   if (move === undefined) return print(`${claim} has no unfinished move`);

@@ -71,9 +71,9 @@ export class Directories {
   /**
    * Sends a volume's archive through this process, so that the nodes need no keys to each other.
    *
-   * @param passed gets the length of each part of the archive, and may throw a Failure, which ends the copy.
+   * @param onBytes gets the length of each part of the archive, and may throw a Failure, which ends the copy.
    */
-  async copy(move: Move, volume: MovingVolume, passed: (bytes: number) => void): Promise<void> {
+  async copy(move: Move, volume: MovingVolume, onBytes: (bytes: number) => void): Promise<void> {
     const step = "volume-directories";
     const sender = this.hosts.stream(move.from, step, { ACTION: "send", PATHS: volume.path });
     const receiver = this.hosts.stream(move.to, step, {
@@ -91,7 +91,7 @@ export class Directories {
     };
     async function* counted(): AsyncGenerator<Buffer> {
       for await (const part of sender.output) {
-        passed(part.length);
+        onBytes(part.length);
         yield part;
       }
       // The receiver must not see the end of a broken archive before the sender has said why it is broken.

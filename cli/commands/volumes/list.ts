@@ -41,22 +41,22 @@ export async function listVolumes(site: VolumeSite, inventory: Inventory): Promi
       movable.filter((volume) => volume.node === node),
     ),
   );
-  const found = new Map(answers.flat());
+  const answerByClaim = new Map(answers.flat());
   const absent = movable.filter(({ claim }) => {
-    const answer = found.get(claim);
+    const answer = answerByClaim.get(claim);
     return answer === undefined || (answer instanceof Failure && answer.isUnreachable);
   });
   const holders = await holdersOf(site, absent);
   for (const [i, volume] of absent.entries()) {
-    const isSilent = found.get(volume.claim) !== undefined;
+    const isSilent = answerByClaim.get(volume.claim) !== undefined;
     const nodes = holders[i] ?? [];
     if (!isSilent || nodes.length > 0)
-      found.set(volume.claim, elsewhere(site, volume, nodes, isSilent));
+      answerByClaim.set(volume.claim, misplacedDataFailure(site, volume, nodes, isSilent));
   }
   return [...moving, ...resting].map((volume) => {
     const { claim, node, path, object } = volume;
     const move = recordedMoveOf(inventory, claim);
-    const answer = move === undefined ? found.get(claim) : unfinished(site, move);
+    const answer = move === undefined ? answerByClaim.get(claim) : unfinished(site, move);
     const fixed = whyFixed(volume);
     return {
       claim,
@@ -105,7 +105,7 @@ async function askNode(
 }
 
 /** The problem of a volume whose own node does not have the data, or does not answer. */
-function elsewhere(
+function misplacedDataFailure(
   site: VolumeSite,
   { claim, node }: LocalVolume,
   holders: readonly string[],

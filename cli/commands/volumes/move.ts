@@ -45,12 +45,15 @@ export async function carryOut(site: VolumeSite, plan: MovePlan): Promise<void> 
       await directories.change("drop-source", move);
     }
     await claims.forget(move);
-    const isWhole = !plan.isRecorded && plan.toCopy.length > 0 && move.running > 0;
-    say(`now on ${move.to}${isWhole ? `; the pods were down for at most ${seconds} s` : ""}`);
+    const knowsDowntime = !plan.isRecorded && plan.toCopy.length > 0 && move.running > 0;
+    say(`now on ${move.to}${knowsDowntime ? `; the pods were down for at most ${seconds} s` : ""}`);
   } catch (error) {
     const { problem, host, fix } = asFailure(error);
-    const wayOn = `no data are lost; ${finish} finishes the move`;
-    throw new Failure(problem, { host, fix: fix === undefined ? wayOn : `${fix}; ${wayOn}` });
+    const howToFinish = `no data are lost; ${finish} finishes the move`;
+    throw new Failure(problem, {
+      host,
+      fix: fix === undefined ? howToFinish : `${fix}; ${howToFinish}`,
+    });
   }
 }
 
@@ -65,7 +68,7 @@ async function copyData(
   await claims.stop(move);
   say(`copying ${sizeText(bytes)} to ${move.to}`);
   let sent = 0;
-  const count = (part: number): void => {
+  const countBytes = (part: number): void => {
     sent += part;
     if (sent <= room + (files + 64) * headerBytes) return;
     throw new Failure(
@@ -74,7 +77,8 @@ async function copyData(
     );
   };
   const progress = (): string => `copied ${sizeText(sent)} of about ${sizeText(bytes)}`;
-  for (const volume of toCopy) await withProgress(progress, directories.copy(move, volume, count));
+  for (const volume of toCopy)
+    await withProgress(progress, directories.copy(move, volume, countBytes));
   say(`flushing the copy to its disk, and comparing both sides`);
   for (const volume of toCopy) await withProgress("comparing", directories.verify(move, volume));
   await directories.change("approve", copying);

@@ -55,7 +55,7 @@ export async function planMoves(
       continue;
     }
     const { move, bytes, files, applications } = plan;
-    const blocked = blockage(applications.filter(({ effect }) => effect === "blocks"));
+    const blocked = blockingFailureOf(applications.filter(({ effect }) => effect === "blocks"));
     if (blocked === undefined) promised.set(move.to, (promised.get(move.to) ?? 0) + bytes);
     planned.push({
       claims: claimsOf(move.volumes),
@@ -70,7 +70,7 @@ export async function planMoves(
   return planned;
 }
 
-function blockage(blocking: readonly AffectedApplication[]): Failure | undefined {
+function blockingFailureOf(blocking: readonly AffectedApplication[]): Failure | undefined {
   if (blocking.length === 0) return undefined;
   const fixes = blocking.map(
     ({ fix, application }) =>
@@ -108,16 +108,16 @@ export async function carryOutAll(site: VolumeSite, moves: readonly PlannedMove[
 }
 
 /** Waits while a pod that is starting, such as that of the move before, may still clear the way. */
-async function awaitClearance(site: VolumeSite, wish: Wish): Promise<MovePlan> {
+async function awaitClearance(site: VolumeSite, request: Wish): Promise<MovePlan> {
   const deadline = Date.now() + (site.rules.readySeconds ?? 600) * 1000;
   let reported = "";
   for (;;) {
-    const plan = await planMove(site, await site.claims.list(), wish);
+    const plan = await planMove(site, await site.claims.list(), request);
     const blocking = plan.applications.filter(({ effect }) => ["blocks", "waits"].includes(effect));
-    const blocked = blockage(blocking);
+    const blocked = blockingFailureOf(blocking);
     if (blocked === undefined) return plan;
     if (Date.now() > deadline || blocking.some(({ effect }) => effect === "blocks"))
-      throw new Failure(`${wish.claim} stays: ${blocked.problem}`, { fix: blocked.fix });
+      throw new Failure(`${request.claim} stays: ${blocked.problem}`, { fix: blocked.fix });
     if (blocked.problem !== reported) note(`waiting for ${blocked.problem}`);
     reported = blocked.problem;
     await sleep(3000);

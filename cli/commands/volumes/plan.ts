@@ -41,26 +41,26 @@ export interface Wish {
 export async function planMove(
   site: VolumeSite,
   inventory: Inventory,
-  wish: Wish,
+  request: Wish,
 ): Promise<MovePlan> {
-  const recorded = recordedMoveOf(inventory, wish.claim);
-  const volumes = recorded?.volumes ?? movingVolumesOf(site, inventory, wish.claim);
+  const recorded = recordedMoveOf(inventory, request.claim);
+  const volumes = recorded?.volumes ?? movingVolumesOf(site, inventory, request.claim);
   const from = volumes[0]?.node ?? "";
-  const to = wish.to ?? recorded?.to;
+  const to = request.to ?? recorded?.to;
   if (recorded !== undefined && to !== recorded.to) throw unfinished(site, recorded);
   const source = await copiesOnSource(site, inventory, volumes, recorded);
   const toCopy = volumes.filter((_, i) => source[i]?.some(isUnsent));
   const sent = volumes.filter((volume) => !toCopy.includes(volume));
-  const isLive = await checkSent(site, { from, to, sent, volumes, source, recorded });
-  if (recorded !== undefined && !isLive) refuseDeletedClaims(site, inventory, recorded);
+  const isLiveOnTarget = await checkSent(site, { from, to, sent, volumes, source, recorded });
+  if (recorded !== undefined && !isLiveOnTarget) refuseDeletedClaims(site, inventory, recorded);
 
-  const users = podsOf(inventory, volumes);
-  const pods = users.filter(({ isEnding }) => !isEnding);
-  const rest =
+  const allPods = podsOf(inventory, volumes);
+  const pods = allPods.filter(({ isEnding }) => !isEnding);
+  const copyPlan =
     to !== undefined && toCopy.length === 0
       ? { node: to, room: 0, bytes: 0, files: 0, applications: [] }
-      : await planCopy(site, toCopy, volumes, { ...wish, to });
-  const { node, ...copy } = rest;
+      : await planCopy(site, toCopy, volumes, { ...request, to });
+  const { node, ...copy } = copyPlan;
   const move = recorded ?? {
     from,
     to: node,
@@ -69,7 +69,7 @@ export async function planMove(
     running: pods.filter(({ isPending }) => !isPending || toCopy.length === 0).length,
     ready: pods.filter(({ isReady }) => isReady).map(({ application }) => application),
   };
-  return { move, isRecorded: recorded !== undefined, toCopy, pods: users.length, ...copy };
+  return { move, isRecorded: recorded !== undefined, toCopy, pods: allPods.length, ...copy };
 }
 
 /** The failure for a claim whose earlier move is in the way. */
@@ -124,7 +124,7 @@ async function copiesOnSource(
   return places.map(({ copies }) => copies);
 }
 
-interface Sent {
+interface SentVolumes {
   readonly from: string;
   readonly to: string | undefined;
   /** The volumes that the source no longer has to send. */
@@ -143,7 +143,7 @@ interface Sent {
  */
 async function checkSent(
   site: VolumeSite,
-  { from, to, sent, volumes, source, recorded }: Sent,
+  { from, to, sent, volumes, source, recorded }: SentVolumes,
 ): Promise<boolean> {
   if (sent.length === 0) return false;
   const paths = sent.map(({ targetPath }) => targetPath);
@@ -183,7 +183,7 @@ async function planCopy(
   { to, promised = new Map() }: Wish,
 ): Promise<Pick<MovePlan, "bytes" | "files" | "room" | "applications"> & { node: string }> {
   const from = volumes[0]?.node ?? "";
-  const [sizes, judgement] = await Promise.all([
+  const [sizes, podCheck] = await Promise.all([
     site.directories.measure(
       from,
       toCopy.map(({ path }) => path),
@@ -201,6 +201,14 @@ async function planCopy(
   const bytes = sizes.reduce((sum, size) => sum + size.bytes, 0);
   const files = sizes.reduce((sum, size) => sum + size.files, 0);
   const paths = toCopy.map(({ targetPath }) => targetPath);
-  const target = await chooseTarget(site, { from, to, paths, bytes, files, judgement, promised });
-  return { ...target, bytes, files, applications: judgement.applications };
+  const target = await chooseTarget(site, {
+    from,
+    to,
+    paths,
+    bytes,
+    files,
+    judgement: podCheck,
+    promised,
+  });
+  return { ...target, bytes, files, applications: podCheck.applications };
 }

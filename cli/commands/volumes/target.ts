@@ -32,16 +32,16 @@ export interface Target {
 }
 
 /** @throws Failure with each node's reason if there is no target. */
-export async function chooseTarget(site: VolumeSite, demand: Demand): Promise<Target> {
-  const { from, to, judgement } = demand;
+export async function chooseTarget(site: VolumeSite, requirements: Demand): Promise<Target> {
+  const { from, to, judgement } = requirements;
   // Without a pod, nothing says which taints the application tolerates.
   const nodes = judgement.applications.length === 0 ? nodesForPods(site.spec) : nodesOf(site.spec);
   const others = nodes.filter(({ name, maintenance }) => name !== from && !maintenance);
   const names = to === undefined ? others.map(({ name }) => name) : [to];
-  const answers = await inPool(names, (node) => examine(site, node, demand));
+  const answers = await inPool(names, (node) => checkNode(site, node, requirements));
   const [best] = answers
     .filter((answer) => typeof answer !== "string")
-    .toSorted((one, other) => other.room - one.room);
+    .toSorted((a, b) => b.room - a.room);
   if (best !== undefined) return best;
   const reasons = answers.filter((answer) => typeof answer === "string").slice(0, 10);
   const fix = "remove that obstacle, or choose or add another node";
@@ -50,8 +50,12 @@ export async function chooseTarget(site: VolumeSite, demand: Demand): Promise<Ta
 }
 
 /** @returns the target, or why the node is none. */
-async function examine(site: VolumeSite, node: string, demand: Demand): Promise<Target | string> {
-  const { judgement, paths, bytes, files, promised } = demand;
+async function checkNode(
+  site: VolumeSite,
+  node: string,
+  requirements: Demand,
+): Promise<Target | string> {
+  const { judgement, paths, bytes, files, promised } = requirements;
   const obstacle = new Map(Object.entries(judgement.obstacles)).get(node);
   if (obstacle !== null)
     return `${node} cannot run the pods: ${obstacle ?? "it has not joined the cluster"}`;
