@@ -1,3 +1,4 @@
+// Assembles the alerts that `kubeadm-ha monitoring` writes for Prometheus. An alert has the same name as the problem in `kubeadm-ha status`.
 import type { NamedSpec } from "../../../config/schema/spec";
 import {
   clusterProblems,
@@ -19,10 +20,10 @@ export interface Alert {
 }
 
 /**
- * The alerts of a cluster, in the order of the runbooks.
+ * Returns the alerts of a cluster, in the order of the runbooks.
  *
- * @param source `hosts`: only those that kube-prometheus-stack does not have, and that need no other job than those of `hostJobs`.
- * @param runbooks address of the page with the runbooks.
+ * @param source with `hosts`, only the alerts that kube-prometheus-stack lacks, which need no scrape jobs but those of `hostJobs`.
+ * @param runbooks the address of the page with the runbooks.
  */
 export function alertsOf(
   spec: NamedSpec,

@@ -1,3 +1,4 @@
+// `kubeadm-ha monitoring` writes the files that tell the user's Prometheus and Grafana about the cluster. files.ts renders them.
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 
@@ -59,7 +60,7 @@ async function run({ out: directory, runbooks, ...options }: Options): Promise<v
   mkdirSync(directory, { recursive: true });
   for (const [name, text] of Object.entries(files)) {
     const file = path.join(directory, name);
-    // Only a new file gets the mode.
+    // An existing file is removed first, because only a new file gets the mode.
     rmSync(file, { force: true });
     writeFileSync(file, text, { mode: name.endsWith(".key") ? 0o600 : 0o644 });
   }

@@ -1,3 +1,4 @@
+// Alert rules that `kubeadm-ha monitoring` writes for Prometheus. `series(metric, ...matchers)` selects a metric of this cluster.
 import { etcdMembersOf, majorityOf, nodesOf } from "../../../config/facts/topology";
 import type { NamedSpec } from "../../../config/schema/spec";
 import { fullness } from "../status/limits";
@@ -5,7 +6,7 @@ import { problemMetric } from "../status/metrics";
 import { etcdHealthOf, jobs, seriesOf } from "./jobs";
 import { host, namePattern, ofHosts, ofJob, type Rules } from "./rule";
 
-/** About Kubernetes and etcd. */
+/** Returns the rules about the control plane's components and etcd. */
 export function componentRules(spec: NamedSpec): Rules {
   const series = seriesOf(spec);
   const nodes = namePattern(nodesOf(spec));
@@ -17,7 +18,7 @@ export function componentRules(spec: NamedSpec): Rules {
     ofApiServers,
     'verb!~"WATCH|CONNECT"',
   );
-  // HostUnreachable is about hosts of which nothing answers.
+  // A host that does not answer at all is left to the alert HostUnreachable.
   const onReachableHost = `and on (host) ${series("up", ofHosts)} == 1`;
   return {
     ApiUnavailable: {
@@ -36,14 +37,14 @@ export function componentRules(spec: NamedSpec): Rules {
       ? existingEtcdRules(spec)
       : memberRules(spec, onReachableHost)),
     NodeNotReady: {
-      // HostUnreachable and ApiServerDown are enough for their nodes: a control plane's kubelet uses the API server beside it.
+      // Nodes that HostUnreachable or ApiServerDown explain do not count: a control plane node's kubelet uses the API server beside it.
       expr: `sum(${series("node_collector_unhealthy_nodes_in_zone")}) > (count(count by (host) (${series("up", `job=~"${jobs.host}|${jobs.apiServer}"`, `host=~"${nodes}"`)} == 0)) or vector(0))`,
       for: "5m",
       severity: "warning",
       summary: "{{ $value }} nodes are not Ready",
     },
     ApiServiceUnavailable: {
-      // Each API server asks the aggregated ones itself.
+      // Each API server checks the aggregated APIs itself, so `max` combines their reports.
       expr: `max by (name) (${series("aggregator_unavailable_apiservice", ofApiServers)}) == 1`,
       for: "10m",
       severity: "warning",
@@ -71,7 +72,7 @@ export function componentRules(spec: NamedSpec): Rules {
   };
 }
 
-/** About the members of a stacked or an external etcd. */
+/** Returns the rules about the members of a stacked or an external etcd. */
 function memberRules(spec: NamedSpec, onReachableHost: string): Rules {
   const series = seriesOf(spec);
   const members = etcdMembersOf(spec).length;
@@ -112,7 +113,7 @@ function memberRules(spec: NamedSpec, onReachableHost: string): Rules {
   };
 }
 
-/** Prometheus does not read the members of an existing etcd. */
+/** Returns the rules about an etcd that the user manages. Prometheus does not scrape its members, so the rules use indirect signs. */
 function existingEtcdRules(spec: NamedSpec): Rules {
   return {
     EtcdNoMajority: {

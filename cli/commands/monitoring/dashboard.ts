@@ -1,3 +1,4 @@
+// The Grafana dashboard that `kubeadm-ha monitoring` writes.
 import { haproxyBackend } from "../../../components/render/loadBalancer/haproxy";
 import { managedLoadBalancerOf } from "../../../config/facts/topology";
 import type { NamedSpec } from "../../../config/schema/spec";
@@ -17,45 +18,45 @@ const host = "{{host}}";
 const percentile99 = (buckets: string, by: string): string =>
   `histogram_quantile(0.99, sum by (le, ${by}) (rate(${buckets}[5m])))`;
 
-/** What the dashboard shows, in the order in which requests flow. */
+/** Returns what the dashboard shows, in the order in which requests flow. */
 function panelsOf(spec: NamedSpec): readonly Panel[] {
   const series = seriesOf(spec);
   const balancer = managedLoadBalancerOf(spec);
   const hasMembers = spec.etcd.topology !== "existing";
   const inProxy = `proxy="${haproxyBackend}"`;
-  return [
+  const panels: Panel[] = [
     {
       title: "Alerts",
       expr: `sum by (alertname) (${series("ALERTS", 'alertstate="firing"')}) or vector(0)`,
       legend: "{{alertname}}",
       unit: "none",
     },
-    ...(balancer?.virtualIp === undefined
-      ? []
-      : [
-          {
-            title: "Who has the virtual IP",
-            expr: series("node_network_address_info", `address="${balancer.virtualIp}"`),
-            legend: host,
-            unit: "none",
-          },
-        ]),
-    ...(balancer?.kind === "haproxy"
-      ? [
-          {
-            title: "API servers that each load balancer reaches",
-            expr: series("haproxy_backend_active_servers", inProxy),
-            legend: host,
-            unit: "none",
-          },
-          {
-            title: "Connections through load balancers",
-            expr: series("haproxy_backend_current_sessions", inProxy),
-            legend: host,
-            unit: "none",
-          },
-        ]
-      : []),
+  ];
+  if (balancer?.virtualIp !== undefined) {
+    panels.push({
+      title: "Who has the virtual IP",
+      expr: series("node_network_address_info", `address="${balancer.virtualIp}"`),
+      legend: host,
+      unit: "none",
+    });
+  }
+  if (balancer?.kind === "haproxy") {
+    panels.push(
+      {
+        title: "API servers that each load balancer reaches",
+        expr: series("haproxy_backend_active_servers", inProxy),
+        legend: host,
+        unit: "none",
+      },
+      {
+        title: "Connections through load balancers",
+        expr: series("haproxy_backend_current_sessions", inProxy),
+        legend: host,
+        unit: "none",
+      },
+    );
+  }
+  panels.push(
     {
       title: "Requests to the API, by status",
       expr: `sum by (code) (rate(${series("apiserver_request_total", `job="${jobs.apiServer}"`)}[5m]))`,
@@ -71,28 +72,30 @@ function panelsOf(spec: NamedSpec): readonly Panel[] {
       legend: "{{verb}}",
       unit: "s",
     },
-    ...(hasMembers
-      ? [
-          {
-            title: "etcd: size of the database",
-            expr: series("etcd_mvcc_db_total_size_in_bytes"),
-            legend: host,
-            unit: "bytes",
-          },
-          {
-            title: "etcd: slowest 1 % of the writes to disk",
-            expr: percentile99(series("etcd_disk_wal_fsync_duration_seconds_bucket"), "host"),
-            legend: host,
-            unit: "s",
-          },
-          {
-            title: "etcd: who is the leader",
-            expr: series("etcd_server_is_leader"),
-            legend: host,
-            unit: "none",
-          },
-        ]
-      : []),
+  );
+  if (hasMembers) {
+    panels.push(
+      {
+        title: "etcd: size of the database",
+        expr: series("etcd_mvcc_db_total_size_in_bytes"),
+        legend: host,
+        unit: "bytes",
+      },
+      {
+        title: "etcd: slowest 1 % of the writes to disk",
+        expr: percentile99(series("etcd_disk_wal_fsync_duration_seconds_bucket"), "host"),
+        legend: host,
+        unit: "s",
+      },
+      {
+        title: "etcd: who is the leader",
+        expr: series("etcd_server_is_leader"),
+        legend: host,
+        unit: "none",
+      },
+    );
+  }
+  panels.push(
     {
       title: "Nodes that are not Ready",
       expr: `sum(${series("node_collector_unhealthy_nodes_in_zone")})`,
@@ -123,23 +126,22 @@ function panelsOf(spec: NamedSpec): readonly Panel[] {
       legend: host,
       unit: "s",
     },
-    ...(hasMembers
-      ? [
-          {
-            title: "Age of etcd's newest backup",
-            expr: backupAgeOf(spec),
-            legend: "age",
-            unit: "s",
-          },
-        ]
-      : []),
-  ];
+  );
+  if (hasMembers) {
+    panels.push({
+      title: "Age of etcd's newest backup",
+      expr: backupAgeOf(spec),
+      legend: "age",
+      unit: "s",
+    });
+  }
+  return panels;
 }
 
-/** Grafana's grid is 24 units wide. */
+/** Two panels fit side by side, because Grafana's grid is 24 units wide. */
 const panelSize = { w: 12, h: 8 };
 
-/** A dashboard that Grafana can import. It asks for the data source. */
+/** Returns a dashboard that Grafana can import. The user chooses the data source there. */
 export function dashboard(spec: NamedSpec): unknown {
   const datasource = { type: "prometheus", uid: "${datasource}" };
   return {

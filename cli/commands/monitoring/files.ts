@@ -9,9 +9,9 @@ import { dashboard } from "./dashboard";
 import { accessFiles, hostJobs, scrapeJobs } from "./jobs";
 
 /**
- * The files that make a cluster known to the user's monitoring, by name.
+ * Renders the files that `kubeadm-ha monitoring` writes for Prometheus and Grafana, by file name.
  *
- * @param runbooks address of the page with the runbooks, for the alerts' links.
+ * @param runbooks the address of the page with the runbooks, for the alerts' links.
  */
 export function monitoringFiles(
   spec: NamedSpec,
@@ -31,10 +31,10 @@ export function monitoringFiles(
 }
 
 /**
- * Values for the Helm chart kube-prometheus-stack. It finds Kubernetes' components and a stacked etcd itself, and has alerts for them. Here is
- * what it cannot know.
+ * Returns values for the Helm chart kube-prometheus-stack. The chart finds Kubernetes' components and a stacked etcd itself, and has alerts
+ * for them, so the values only add what the chart cannot know.
  *
- * @param alerts those about hosts.
+ * @param alerts the alerts about hosts.
  */
 function chartValues(spec: NamedSpec, alerts: readonly Alert[]): unknown {
   const etcd = etcdHostsOf(spec).map(({ address }) => address);

@@ -1,3 +1,5 @@
+// Alert rules that `kubeadm-ha monitoring` writes for Prometheus. `series(metric, ...matchers)` selects a metric of this cluster. The
+// hosts write the metrics `kubeadm_ha_*` into a text file for the node exporter, and `kubeadm-ha status --metrics` prints `problemMetric`.
 import { haproxyBackend } from "../../../components/render/loadBalancer/haproxy";
 import { portEntriesOf } from "../../../config/facts/forwardedPorts";
 import { hasGuards } from "../../../config/facts/guards";
@@ -13,12 +15,14 @@ import { problemMetric } from "../status/metrics";
 import { backupAgeOf, jobs, seriesOf, type SeriesOf } from "./jobs";
 import { host, namePattern, ofHosts, type Rule, type Rules } from "./rule";
 
-/** About hosts, load balancers, certificates, backups, and what only `kubeadm-ha status` knows. */
+/** Returns the rules about hosts, load balancers, certificates, backups, and what only `kubeadm-ha status` knows. */
 export function hostRules(spec: NamedSpec): Rules {
   const series = seriesOf(spec);
   const balancer = managedLoadBalancerOf(spec);
   const written = series("node_textfile_mtime_seconds", ofHosts);
   const writers = namePattern([...etcdHostsOf(spec), ...spec.controlPlanes]);
+  const foundByStatus = (problem: string): string =>
+    `${series(problemMetric, `problem="${problem}"`)} == 1`;
   const isLow = (free: string, all: string): string =>
     `${series(`node_filesystem_${free}`, 'fstype!~"tmpfs|overlay|squashfs|ramfs|iso9660"', ofHosts)} / ${series(`node_filesystem_${all}`)} < ${lowDisk.share}`;
   return {
@@ -57,7 +61,7 @@ export function hostRules(spec: NamedSpec): Rules {
       summary: `{{ $labels.name }} on ${host} starts again and again`,
     },
     PodsUnreachable: {
-      // Each control plane asks the other nodes every two minutes. One that is cut off itself reaches none of them.
+      // Each control plane node tries the other nodes every two minutes. `max` ignores a control plane node that is cut off itself.
       expr: `max by (node) (${series("kubeadm_ha_pods_reachable")}) == 0`,
       for: "6m",
       severity: "critical",
@@ -80,50 +84,50 @@ export function hostRules(spec: NamedSpec): Rules {
       }),
     ...(spec.etcd.topology !== "existing" && {
       EtcdVoterLost: {
-        expr: `${series(problemMetric, 'problem="EtcdVoterLost"')} == 1`,
+        expr: foundByStatus("EtcdVoterLost"),
         for: "15m",
         severity: "warning",
         summary: "an etcd member does not count one of the voters",
       },
       EtcdAlarm: {
-        expr: `${series(problemMetric, 'problem="EtcdAlarm"')} == 1`,
+        expr: foundByStatus("EtcdAlarm"),
         for: "1m",
         severity: "critical",
         summary: "etcd has raised an alarm, such as CORRUPT",
       },
     }),
     IngressUnsafe: {
-      expr: `${series(problemMetric, 'problem="IngressUnsafe"')} == 1`,
+      expr: foundByStatus("IngressUnsafe"),
       for: "15m",
       severity: "warning",
       summary: "an Ingress is served without its protection, or can take the requests of others",
     },
     ContainerdDropInConflict: {
-      expr: `${series(problemMetric, 'problem="ContainerdDropInConflict"')} == 1`,
+      expr: foundByStatus("ContainerdDropInConflict"),
       for: "15m",
       severity: "warning",
       summary: "a drop-in of containerd cannot be read, or undoes a setting of the stack",
     },
     StaticPodDuplicate: {
-      expr: `${series(problemMetric, 'problem="StaticPodDuplicate"')} == 1`,
+      expr: foundByStatus("StaticPodDuplicate"),
       for: "15m",
       severity: "warning",
       summary: "a static pod has a second manifest",
     },
     LastRunFailed: {
-      expr: `${series(problemMetric, 'problem="LastRunFailed"')} == 1`,
+      expr: foundByStatus("LastRunFailed"),
       for: "15m",
       severity: "warning",
       summary: "the last run of Pulumi has failed",
     },
     ProbeFailed: {
-      expr: `${series(problemMetric, 'problem="ProbeFailed"')} == 1`,
+      expr: foundByStatus("ProbeFailed"),
       for: "1m",
       severity: "critical",
       summary: "the test pods of `kubeadm-ha status --probe` do not work",
     },
     StatusIncomplete: {
-      expr: `${series(problemMetric, 'problem="StatusIncomplete"')} == 1`,
+      expr: foundByStatus("StatusIncomplete"),
       for: "15m",
       severity: "warning",
       summary: "`kubeadm-ha status` cannot read a part of the cluster",
@@ -168,7 +172,7 @@ function virtualIpRules(spec: NamedSpec, virtualIp: string): Rules {
   const holders = `count(${series("node_network_address_info", `address="${virtualIp}"`, ofHosts)})`;
   return {
     VirtualIpMissing: {
-      // One that does not answer may have it.
+      // A load balancer that does not answer may have the address.
       expr: `absent(${holders}) unless on () ${series("up", ofHosts, `host=~"${balancers}"`)} == 0`,
       for: "1m",
       severity: "critical",
@@ -183,6 +187,7 @@ function virtualIpRules(spec: NamedSpec, virtualIp: string): Rules {
   };
 }
 
+/** A guard is our service on a host that keeps requests away from a server that hangs: it "takes the server out". */
 function guardRules(series: SeriesOf): Rules {
   const takenOut = (reasons: string): string => series("kubeadm_ha_server_taken_out", reasons);
   // A host writes its metrics every two minutes, so it may still name a server that has come back.
@@ -194,7 +199,7 @@ function guardRules(series: SeriesOf): Rules {
   );
   return {
     ServerTakenOut: {
-      // A server that is down has an alert of its own. But that of an API server which has taken itself out would not say why.
+      // A server that is down has an alert of its own. But for an API server that has taken itself out, that alert would not say why.
       expr: `${takenOut('reason="no-etcd"')} or (${takenOut('reason!="held"')} unless on (server) label_replace(${down}, "server", "$1", "host", "(.*)"))`,
       for: "5m",
       severity: "warning",
@@ -214,7 +219,7 @@ function serverDown(series: SeriesOf): Rule {
   const isServer = [`proxy="${haproxyBackend}"`, 'server!~".*_unchecked"'];
   const up = series("haproxy_server_status", ...isServer, 'state="UP"');
   return {
-    // Another load balancer reaches it, so it is ready.
+    // If another load balancer reaches the API server, the server is ready, and the fault is on the way.
     expr: `${up} == 0 and on (server) ${up} == 1`,
     for: "5m",
     severity: "warning",

@@ -1,3 +1,4 @@
+// The scrape jobs that `kubeadm-ha monitoring` writes for Prometheus, and the pieces of PromQL that alerts and the dashboard share.
 import { lt } from "semver";
 
 import { forwardedPortsOf } from "../../../config/facts/forwardedPorts";
@@ -14,7 +15,7 @@ import type { HostAddress, NamedSpec } from "../../../config/schema/spec";
 import { dateTolerance } from "../status/limits";
 import { isEnabled } from "../status/expected";
 
-/** The files with which Prometheus logs in to Kubernetes' components, beside its configuration. */
+/** The files with which Prometheus logs in to Kubernetes' components. They lie beside its configuration. */
 export const accessFiles = {
   caCertificate: "ca.crt",
   clientCertificate: "client.crt",
@@ -37,7 +38,7 @@ export const jobs = {
 
 /** A job of Prometheus' scrape configuration. */
 export interface ScrapeJob {
-  /** Must be unique among all jobs of a Prometheus. */
+  /** The name must be unique among all jobs of a Prometheus. */
   readonly job_name: string;
   readonly scheme?: "https";
   readonly metrics_path?: string;
@@ -48,15 +49,15 @@ export interface ScrapeJob {
   }[];
 }
 
-/** Selects a cluster's time series of a metric: one Prometheus may read several clusters. @param matchers further ones, such as `job="apiserver"`. */
+/** Selects a metric of one cluster, since one Prometheus may read several: `up` and `job="x"` give `up{cluster="prod",job="x"}`. */
 export type SeriesOf = (metric: string, ...matchers: string[]) => string;
 
-/** See {@link SeriesOf}. */
+/** Returns the function that selects this cluster's time series. */
 export function seriesOf({ name }: NamedSpec): SeriesOf {
   return (metric, ...matchers) => `${metric}{${[`cluster="${name}"`, ...matchers].join(",")}}`;
 }
 
-/** Series that are 1 while etcd works, and otherwise 0. Of an existing etcd, only the API server at the endpoint can tell. */
+/** Selects series that are 1 while etcd works, and otherwise 0. For an etcd that the user manages, only the API server can tell. */
 export function etcdHealthOf(spec: NamedSpec): string {
   const series = seriesOf(spec);
   return spec.etcd.topology === "existing"
@@ -64,18 +65,18 @@ export function etcdHealthOf(spec: NamedSpec): string {
     : series("etcd_server_has_leader");
 }
 
-/** Everything of a cluster that Prometheus can read. */
+/** Returns the jobs for everything in a cluster that Prometheus can scrape. */
 export function scrapeJobs(spec: NamedSpec): readonly ScrapeJob[] {
   const { name, controlPlanes, kubernetes } = spec;
   const endpoint = endpointOf(spec);
   const nodes = nodesOf(spec);
-  return [
+  const list: ScrapeJob[] = [
     {
       ...withTls(
         issuedByCa,
         httpJob(name, jobs.endpoint, [{ name: "endpoint", address: endpoint.host }], endpoint.port),
       ),
-      // The shortest answer that needs a working API server.
+      // This is the shortest answer that needs a working API server.
       metrics_path: "/metrics/slis",
     },
     withTls(issuedByCa, httpJob(name, jobs.apiServer, controlPlanes, apiServerPort)),
@@ -84,33 +85,30 @@ export function scrapeJobs(spec: NamedSpec): readonly ScrapeJob[] {
       httpJob(name, jobs.controllerManager, controlPlanes, metricsPorts.controllerManager),
     ),
     withTls(selfSigned, httpJob(name, jobs.scheduler, controlPlanes, metricsPorts.scheduler)),
-    // Older API servers do not let the client certificate read a kubelet's metrics. The version of a pool's kubelets does not matter.
-    ...(lt(kubernetes.version, "1.34.0")
-      ? []
-      : [withTls(selfSigned, httpJob(name, jobs.kubelet, nodes, metricsPorts.kubelet))]),
-    ...(isEnabled(spec, "proxy")
-      ? [httpJob(name, jobs.kubeProxy, nodes, metricsPorts.kubeProxy)]
-      : []),
-    ...(spec.etcd.topology === "existing"
-      ? []
-      : [httpJob(name, jobs.etcd, etcdMembersOf(spec), etcdPorts.metrics)]),
-    ...hostJobs(spec),
   ];
+  // Older API servers do not let the client certificate read a kubelet's metrics. The version of a pool's kubelets does not matter.
+  if (!lt(kubernetes.version, "1.34.0"))
+    list.push(withTls(selfSigned, httpJob(name, jobs.kubelet, nodes, metricsPorts.kubelet)));
+  if (isEnabled(spec, "proxy"))
+    list.push(httpJob(name, jobs.kubeProxy, nodes, metricsPorts.kubeProxy));
+  if (spec.etcd.topology !== "existing")
+    list.push(httpJob(name, jobs.etcd, etcdMembersOf(spec), etcdPorts.metrics));
+  return [...list, ...hostJobs(spec)];
 }
 
-/** What the product installs besides Kubernetes: kube-prometheus-stack finds everything else itself. */
+/** Returns the jobs for what kubeadm-ha installs besides Kubernetes. kube-prometheus-stack finds everything else itself. */
 export function hostJobs(spec: NamedSpec): readonly ScrapeJob[] {
   const { name } = spec;
   const balancer = managedLoadBalancerOf(spec);
-  return [
-    ...(balancer?.kind === "haproxy"
-      ? [httpJob(name, jobs.haproxy, loadBalancerHostsOf(spec), balancer.metrics.port)]
-      : []),
-    ...(spec.ingress?.enabled
-      ? [httpJob(name, jobs.traefik, forwardedPortsOf(spec)[0]?.nodes ?? [], ingressPorts.health)]
-      : []),
-    httpJob(name, jobs.host, hostsOf(spec), metricsPorts.host),
-  ];
+  const list: ScrapeJob[] = [];
+  if (balancer?.kind === "haproxy")
+    list.push(httpJob(name, jobs.haproxy, loadBalancerHostsOf(spec), balancer.metrics.port));
+  if (spec.ingress?.enabled) {
+    const ingressNodes = forwardedPortsOf(spec)[0]?.nodes ?? [];
+    list.push(httpJob(name, jobs.traefik, ingressNodes, ingressPorts.health));
+  }
+  list.push(httpJob(name, jobs.host, hostsOf(spec), metricsPorts.host));
+  return list;
 }
 
 function httpJob(
@@ -128,7 +126,7 @@ function httpJob(
   };
 }
 
-/** How Prometheus checks a component's certificate. */
+/** The TLS settings for servers whose certificates the cluster's CA has issued. */
 const issuedByCa = { ca_file: accessFiles.caCertificate };
 /** The TLS settings for servers whose certificates no CA has issued. */
 const selfSigned = { insecure_skip_verify: true };
@@ -138,7 +136,7 @@ function withTls(verification: typeof issuedByCa | typeof selfSigned, job: Scrap
   return { ...job, scheme: "https", tls_config: { ...verification, cert_file, key_file } };
 }
 
-/** The age of etcd's newest backup in seconds. A date in the future, which a host with a wrong clock reports, counts as no backup. */
+/** Returns PromQL for the age of etcd's newest backup in seconds. A date in the future, from a wrong clock, counts as no backup. */
 export function backupAgeOf(spec: NamedSpec): string {
   const newest = seriesOf(spec)("kubeadm_ha_newest_backup_timestamp_seconds");
   return `time() - (max(${newest} <= time() + ${dateTolerance / 1000}) or max(${newest}) * 0)`;

@@ -1,3 +1,4 @@
+// Alert rules that `kubeadm-ha monitoring` writes for Prometheus. `series(metric, ...matchers)` selects a metric of this cluster.
 import { podNetworkOf } from "../../../components/network/podNetwork";
 import { nodesOf } from "../../../config/facts/topology";
 import type { NamedSpec } from "../../../config/schema/spec";
@@ -5,7 +6,7 @@ import { isEnabled, usesLease, type Leader } from "../status/expected";
 import { etcdHealthOf, jobs, seriesOf } from "./jobs";
 import { host, namePattern, ofHosts, ofJob, type Rule, type Rules } from "./rule";
 
-/** About what pods need to start and to work: the leaders, the kubelets, the network and DNS. */
+/** Returns the rules about what pods need to start and to work: the leaders, the kubelets, the network and DNS. */
 export function nodeAndPodRules(spec: NamedSpec): Rules {
   const series = seriesOf(spec);
   const leading = (job: string): string =>
@@ -25,21 +26,17 @@ export function nodeAndPodRules(spec: NamedSpec): Rules {
     'subresource=~"log|exec|attach|portforward"',
     'code=~"5.."',
   );
-  // Each control plane writes these every two minutes, if its API server answers. So the alerts wait for three of them.
+  // Each control plane node writes this metric every two minutes, if its API server answers. So the alerts wait for three values.
   const podReady = (...matchers: string[]): string => series("kubeadm_ha_pod_ready", ...matchers);
   const withoutPod = (app: string): string =>
     `${reachableNodes} unless on (host) label_replace(${podReady(`app="${app}"`)} == 1, "host", "$1", "node", "(.*)")`;
   const { daemonSets, needsKubeProxy } = podNetworkOf(spec);
-  const withoutNetwork = [
-    ...daemonSets.map(withoutPod),
-    // Another pod network may replace kube-proxy.
-    ...(isEnabled(spec, "proxy")
-      ? [
-          withoutPod("kube-proxy") +
-            (needsKubeProxy ? "" : ` and on () ${podReady('app="kube-proxy"')}`),
-        ]
-      : []),
-  ];
+  const withoutNetwork = daemonSets.map(withoutPod);
+  if (isEnabled(spec, "proxy")) {
+    // Another pod network may replace kube-proxy. Then a node only lacks it if some other node has it.
+    const ifAnyNodeHasIt = needsKubeProxy ? "" : ` and on () ${podReady('app="kube-proxy"')}`;
+    withoutNetwork.push(withoutPod("kube-proxy") + ifAnyNodeHasIt);
+  }
   return {
     ...(usesLease(spec, jobs.controllerManager) && {
       ControllerManagerMissing: noLeader(jobs.controllerManager),
@@ -58,6 +55,8 @@ export function nodeAndPodRules(spec: NamedSpec): Rules {
       summary: "{{ $value }} pods wait, and no node accepts ordinary pods",
     },
     KubeletUnreachable: {
+      // A kubelet cannot be scraped although its host can, or requests such as `kubectl logs` fail. Nodes that are not Ready, and kubelets
+      // that restart, have alerts of their own.
       expr: `(${series("up", ofJob(jobs.kubelet))} == 0 and on (host) ${reachableNodes} or sum by (host) (increase(${failedAtKubelets}[15m])) > 3) ${unlessNodesDown} unless on () increase(${series("node_systemd_service_restart_total", 'name="kubelet.service"')}[5m]) > 3`,
       for: "10m",
       severity: "warning",

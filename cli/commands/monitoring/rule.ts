@@ -1,3 +1,4 @@
+// What the files with the alert rules of `kubeadm-ha monitoring` share: the type of a rule, and small pieces of PromQL.
 import type { HostSpec } from "../../../config/schema/spec";
 import type { AlertName } from "../status/clusterProblems";
 import { jobs } from "./jobs";
@@ -7,7 +8,7 @@ export interface Rule {
   readonly expr: string;
   /** For how long the expression must be true. */
   readonly for: string;
-  /** `critical`: users notice it now, or will soon. */
+  /** `critical` means that users notice the problem now, or will soon. */
   readonly severity: "critical" | "warning";
   /** What is wrong, and where. */
   readonly summary: string;
@@ -16,18 +17,18 @@ export interface Rule {
 /** The rules of some alerts. */
 export type Rules = Readonly<Partial<Record<AlertName, Rule>>>;
 
-/** The host that an alert is about, in its summary. */
+/** The template for the name of the host in an alert's summary. */
 export const host = "{{ $labels.host }}";
 
-/** Selects the time series of a job. */
+/** Returns the matcher that selects the time series of a scrape job. */
 export function ofJob(job: string): string {
   return `job="${job}"`;
 }
 
-/** Selects what hosts say about themselves. */
+/** The matcher for what hosts report about themselves, through their node exporter. */
 export const ofHosts = ofJob(jobs.host);
 
-/** A regular expression for the label `host`. */
+/** Returns a regular expression that matches these hosts in the label `host`. */
 export function namePattern(hosts: readonly HostSpec[]): string {
   return hosts.map(({ name }) => name.replaceAll(".", "[.]")).join("|");
 }

@@ -1,3 +1,4 @@
+// The command line of `kubeadm-ha out-of-service`, which gives a dead node Kubernetes' taint of that name. declare.ts does the work.
 import type { Command } from "commander";
 
 import { formatList } from "../../../components/plan/words";

@@ -1,3 +1,5 @@
+// The work of `kubeadm-ha out-of-service`. The taint of that name lets Kubernetes delete a dead node's pods and detach their volumes. That
+// is only safe if the machine is really off, so the node must first fail to answer.
 import type { Values } from "../../../components/steps/steps";
 import { asFailure, Failure } from "../../../config/common/failure";
 import type { HostSpec, Spec } from "../../../config/schema/spec";
@@ -16,7 +18,7 @@ export interface DeadNode {
 const loginTime = 10_000;
 
 /**
- * Sets Kubernetes' taint `out-of-service`. It takes no lock, because a run may be waiting for one of the node's pods.
+ * Sets Kubernetes' taint `out-of-service`. The cluster's lock is not taken, because `pulumi up` may be waiting for one of the node's pods.
  *
  * @param confirm gets the pods that wait for the node, and throws unless the user goes on.
  * @throws Failure if the node answers this machine or a control plane node.
@@ -31,12 +33,12 @@ export async function declareOff(
   await onControlPlane(node, "begin");
 }
 
-/** Removes that taint, if the node has it. */
+/** Removes the taint `out-of-service`, if the node has it. */
 export async function endDeclaration(node: DeadNode): Promise<void> {
   await onControlPlane(node, "end");
 }
 
-/** A node that is only cut off from the cluster may still answer this machine. */
+/** Throws if the node accepts a login. A node that is only cut off from the cluster may still answer this machine. */
 async function requireNoLogin({ host: { name, address }, hosts }: DeadNode): Promise<void> {
   const unused = { BACKEND: "", VIRTUAL_IP: "", NODE_NAMES: "", NETWORK_PODS: "" };
   const values = { ADDRESS: address, PARTS: "kubelet", ...unused };
@@ -63,6 +65,6 @@ async function onControlPlane(
     );
   const values = { ACTION, NODE: host.name, NODE_ADDRESS: host.address };
   const run = ({ name }: HostSpec): Promise<string> => hosts.run(name, "out-of-service", values);
-  // The refusal of one control plane node counts, even if another one would not reach the node.
+  // A refusal by one control plane node is final, even if another one would not reach the node.
   return (await onFirst(others, run, ({ isUnreachable }) => isUnreachable)).printed;
 }

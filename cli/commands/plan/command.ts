@@ -1,3 +1,5 @@
+// `kubeadm-ha plan` runs `pulumi preview`, in which the program writes down in words what the run would do to each cluster. This command
+// adds what only Pulumi's engine knows (deletions.ts) and, with `--live`, what the running cluster says (live.ts).
 import { Option, type Command } from "commander";
 
 import type { Plan } from "../../../components/plan/plan";
@@ -19,12 +21,12 @@ interface Options {
   readonly live?: true;
 }
 
-/** A plan as it is printed. It has answers with `--live`, unless it is refused or its cluster has left the program. */
+/** A plan as it is printed. With `--live`, it has the cluster's answers, unless it is refused or its cluster has left the program. */
 type ShownPlan = Plan & Answers;
 
 const exitCodes = { accepted: 0, refused: 1, failed: 2 } as const;
 
-/** The exit status after an error. */
+/** The exit code after an error, which cli/main.ts reads. */
 export const failed: number = exitCodes.failed;
 
 /** `kubeadm-ha plan`. */
@@ -84,7 +86,7 @@ function isRefused({ refusals }: Plan): boolean {
   return refusals.length > 0;
 }
 
-/** The plan of each cluster that the program or the stack has. @throws Failure */
+/** Returns the plan of each cluster that the program or the stack has. @throws Failure */
 export async function plansOf(options: StackOptions): Promise<CheckedPlan[]> {
   const plans = checkedPlans(await preview(options));
   if (plans.length > 0) return plans;

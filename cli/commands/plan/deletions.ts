@@ -1,4 +1,5 @@
-// Adds to the plans what the engine would delete for good. A cluster's own plan cannot say that the program no longer has that cluster.
+// Adds to the plans of `kubeadm-ha plan` what Pulumi's engine would delete for good: a whole cluster, a host's data, or keys. The program
+// writes the plans, and cannot describe a cluster that it no longer has, so these losses are read from the steps of `pulumi preview`.
 import { action, withActions, type Action, type Plan } from "../../../components/plan/plan";
 import type { WrittenPlan } from "../../../components/plan/rollout";
 import { wholeCluster } from "../../../components/plan/text";
@@ -9,7 +10,7 @@ import { readAssignments } from "../../../components/text/assignments";
 import { keysInWords, replaceableKeys, type ReplaceableKey } from "../../../config/constants/keys";
 import type { Preview, PreviewStep } from "./preview";
 
-/** The plan of a cluster. One that has left the program has no `run`. */
+/** The plan of a cluster. A cluster that has left the program has no `run`. */
 export type CheckedPlan = Plan & Partial<Pick<WrittenPlan, "run">>;
 
 /** What the engine would take from the cluster whose component has this name. */
@@ -17,7 +18,7 @@ interface Loss {
   readonly component: string;
   /** The component itself is deleted. */
   readonly isWhole?: true;
-  /** The teardown of this host runs. */
+  /** The host whose teardown runs, which erases it. */
   readonly host?: string;
   readonly key?: ReplaceableKey;
 }
@@ -27,7 +28,7 @@ const keyResources: Readonly<Record<ReplaceableKey, string>> = {
   encryption: "encryption-key",
 };
 
-/** The plans of the program's clusters, and then those of the clusters that have left it. */
+/** Returns the plans of the program's clusters, and then plans for the clusters that have left the program. */
 export function checkedPlans({ plans, steps }: Preview): CheckedPlan[] {
   const losses = steps.flatMap((step) => lossIn(step) ?? []);
   const lossesOf = (name: string): Loss[] => losses.filter(({ component }) => component === name);
@@ -48,14 +49,17 @@ function lossIn({ op, urn, oldState }: PreviewStep): Loss | undefined {
   if (type === clusterType) return op === "delete" ? { component: name, isWhole: true } : undefined;
   if (!urn.includes(`${clusterType}$`)) return undefined;
   if (type === "command:remote:Command" && name.endsWith("-teardown")) {
-    // A claim keeps a replaced teardown from cleaning its host, and that of a lost host is dropped without running.
+    // A teardown that is only replaced does not clean its host, because the stack's claim on the host forbids that. The teardown of a lost
+    // host is dropped without running.
     if (op === "replace" || retainOnDelete === true) return undefined;
+    // The teardown's parent is called COMPONENT-HOST.
     const machine = nameIn(parent);
     const { stdin } = inputs;
     const { HOST_NAME: host } = readAssignments(typeof stdin === "string" ? stdin : "");
     if (host === undefined) return { component: machine, host: machine };
     return { component: machine.slice(0, -`-${host}`.length), host };
   }
+  // The only other loss is a key below the component ClusterPki.
   if (!/:ClusterPki\$[^$]*:(PrivateKey|RandomPassword)::/.test(urn)) return undefined;
   const component = nameIn(parent).replace(/-pki$/, "");
   const keyResource = name.slice(`${component}-`.length).replace(/-\d+$/, "");

@@ -1,6 +1,6 @@
-// An Ingress as the Kubernetes API has it.
+// The parts of a Kubernetes Ingress that `kubeadm-ha plan --live` checks before Traefik takes over from ingress-nginx.
 
-/** The fields of an object's metadata that are judged. */
+/** The fields of an object's metadata that are checked. */
 export interface Metadata {
   readonly namespace: string;
   readonly name: string;
@@ -17,7 +17,7 @@ interface Path {
   readonly backend: Backend;
 }
 
-/** The fields of an Ingress that are judged. */
+/** The fields of an Ingress that are checked. */
 export interface Ingress {
   readonly metadata: Metadata;
   readonly spec: {

@@ -1,4 +1,5 @@
-// What `plan --live` says about the Ingresses of the class `nginx`, before Traefik serves them.
+// Traefik can serve the Ingresses that were written for ingress-nginx, but treats some annotations differently. Before that change,
+// `kubeadm-ha plan --live` checks the cluster's Ingresses of the class `nginx` for such differences.
 import type { LiveQuestions } from "../../../components/plan/questions";
 import { printableLine } from "../../../components/text/printable";
 import type { AnnotationRule } from "../../../config/addons/ingressRules";
@@ -9,7 +10,7 @@ import { shadowedPaths } from "./shadowedPaths";
 
 type Question = NonNullable<LiveQuestions["ingresses"]>;
 
-/** Something of an Ingress that Traefik would treat differently. `--json` prints these, so their fields must keep their meaning. */
+/** A part of an Ingress that Traefik would treat differently. `--json` prints these, so their fields must keep their meaning. */
 export interface IngressFinding {
   /** `namespace/name`. */
   readonly ingress: string;
@@ -22,7 +23,7 @@ export interface IngressFinding {
 
 const nginxPrefix = "nginx.ingress.kubernetes.io/";
 
-/** Reads the cluster's Ingresses, and judges them. @throws Failure */
+/** Reads the cluster's Ingresses through a control plane node, and checks them. @throws Failure */
 export async function askAboutIngresses(
   hosts: Pick<StackHosts, "run">,
   question: Question,
@@ -44,7 +45,7 @@ const classOf = ({ metadata, spec }: Ingress): string | undefined =>
   spec.ingressClassName ?? metadata.annotations?.["kubernetes.io/ingress.class"];
 
 /**
- * Judges the cluster's Ingresses.
+ * Checks the cluster's Ingresses.
  *
  * @param externalServices the Services of the type ExternalName, as `namespace/name`.
  */
@@ -118,7 +119,7 @@ function findingsOfIngress(
   return findings.map((finding) => ({ ingress: nameOf(metadata), ...finding }));
 }
 
-/** The same judgement as that of the admission policy. */
+/** Whether a rule refuses this annotation. The cluster's admission policy must come to the same result. */
 function refuses(rule: AnnotationRule, ingress: Ingress, key: string, value: string): boolean {
   const { defaultBackend, rules = [] } = ingress.spec;
   const has = {
@@ -136,13 +137,13 @@ function refuses(rule: AnnotationRule, ingress: Ingress, key: string, value: str
   );
 }
 
-/** The rules are written for RE2, which has other marks for the case and for the ends of a text. */
+/** The rules are written for RE2, which has `(?i)` for ignoring case, and `\A` and `\z` for the ends of a text. */
 function regExpOf(pattern: string): RegExp {
   const source = pattern.replace("(?i)", "").replaceAll("\\A", "^").replaceAll("\\z", "$");
   return new RegExp(source, pattern.startsWith("(?i)") ? "i" : "");
 }
 
-/** The findings in words. */
+/** Formats the findings as lines of text. */
 export function ingressLines(findings: readonly IngressFinding[]): string[] {
   if (findings.length === 0)
     return [`no Ingress of the class ${nginxClass} would behave differently`];

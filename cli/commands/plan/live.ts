@@ -1,4 +1,5 @@
-// What `--live` adds to a plan: the answers of the running cluster and of its hosts.
+// What `kubeadm-ha plan --live` adds to a plan: the answers of the running cluster and of its hosts. A "turn" is the time in which a run
+// takes a node out of service, as for a drain or a restart of its kubelet.
 import type { Plan } from "../../../components/plan/plan";
 import type { Rollout, WrittenPlan } from "../../../components/plan/rollout";
 import type { Spec } from "../../../config/schema/spec";
@@ -15,14 +16,15 @@ import { askAboutRollback, blockersOf, rollbackLines, type RollbackFinding } fro
 
 /** The fields that `--live` adds to a plan in JSON. */
 export interface Answers {
+  /** What the run's turns would do to applications and volumes. */
   readonly live?: TurnPreview;
-  /** Only if the run rolls back while the API works. */
+  /** Only there if the run rolls back while the API works. */
   readonly rollback?: readonly RollbackFinding[] | undefined;
-  /** Only if the run restores a snapshot. */
+  /** Only there if the run restores a snapshot. */
   readonly restore?: RestorePreview | undefined;
-  /** Only with `ingress.nginxClass`: with `instead`, only if the run changes Traefik. */
+  /** Only there with `ingress.nginxClass`. If that is `instead`, the run must also change Traefik. */
   readonly ingresses?: readonly IngressFinding[] | undefined;
-  /** Only if the run downloads something, from a mirror or for a rollback. */
+  /** Only there if the run downloads something, from a mirror or for a rollback. */
   readonly downloads?: Gaps | undefined;
 }
 
@@ -31,7 +33,7 @@ interface Connected {
   readonly hosts: StackHosts;
 }
 
-/** Asks what concerns a run. @throws Failure */
+/** Asks the questions that the program has prepared for a run. The stack is only read if there is something to ask. @throws Failure */
 export async function answersFor(run: WrittenPlan["run"], options: StackOptions): Promise<Answers> {
   let connected: Promise<Connected> | undefined;
   const connect = (): Promise<Connected> =>
@@ -56,7 +58,7 @@ export function stopsTheRun({ live, rollback = [], ingresses = [], downloads }: 
   return obstacles.length > 0 || (live !== undefined && isBlocked(live));
 }
 
-/** The heading and the lines of each answer. */
+/** Formats each answer as a heading and lines. */
 export function sectionsOf(plan: Answers & Partial<Pick<Plan, "actions">>): [string, string[]][] {
   const { live, rollback, restore, ingresses, downloads, actions = [] } = plan;
   const sections: [string, string[]][] = [];
@@ -71,7 +73,7 @@ export function sectionsOf(plan: Answers & Partial<Pick<Plan, "actions">>): [str
   return sections;
 }
 
-/** Lets the cluster judge the turns and the removals of a plan. It contacts no host if the plan has none. @throws Failure */
+/** Lets the cluster check the turns and the removals of a plan. No host is contacted if the plan has none. @throws Failure */
 async function askAboutTurns(
   rollout: Rollout,
   connect: () => Promise<Connected>,
@@ -98,7 +100,6 @@ async function askAboutTurns(
   return { ...removals, turns: [...updates.turns, ...removals.turns] };
 }
 
-/** The answer in words. */
 function turnLines(preview: TurnPreview): string[] {
   return previewLines(
     preview,

@@ -1,4 +1,6 @@
-// Runs Pulumi's preview, for the plans that the program writes and for what the engine would do.
+// Runs `pulumi preview` for `kubeadm-ha plan`. The program writes its plans into a temporary file that an environment variable names, and
+// Pulumi prints what its engine would do. Both are needed: only the program knows its arguments, and only the engine knows what the
+// program has left out.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -28,9 +30,9 @@ export interface PreviewStep {
 
 /** What a preview has found. */
 export interface Preview {
-  /** One for each cluster that the program creates. */
+  /** A plan for each cluster that the program creates. */
   readonly plans: readonly WrittenPlan[];
-  /** Empty if a plan is refused, because such a run does not begin. */
+  /** This list is empty if a plan is refused, because such a run does not begin. */
   readonly steps: readonly PreviewStep[];
 }
 
@@ -40,22 +42,16 @@ interface Digest {
   readonly diagnostics?: readonly { readonly message?: string; readonly severity?: string }[];
 }
 
-/** Only the program knows its arguments, and only the engine knows what the program has left out. @throws Failure */
+/** Runs the preview. A preview that fails because a plan is refused still has a result. @throws Failure */
 export async function preview({ stack, configFile }: StackOptions): Promise<Preview> {
   const directory = mkdtempSync(join(tmpdir(), "kubeadm-ha-"));
   const file = join(directory, "plans");
   const writtenPlans = (): WrittenPlan[] =>
     (readLocalFile(file)?.match(/.+/g) ?? []).map((line) => JSON.parse(line) as WrittenPlan);
-  const args = [
-    // Unlike an event log, this goes through a pipe, so the resources' inputs get into no file.
-    "preview",
-    "--json",
-    "--color",
-    "never",
-    "--suppress-outputs",
-    ...(stack === undefined ? [] : ["--stack", stack]),
-    ...(configFile === undefined ? [] : ["--config-file", configFile]),
-  ];
+  // Unlike an event log, the JSON goes through a pipe, so the resources' inputs get into no file.
+  const args = ["preview", "--json", "--color", "never", "--suppress-outputs"];
+  if (stack !== undefined) args.push("--stack", stack);
+  if (configFile !== undefined) args.push("--config-file", configFile);
   const variables = { [planFileVariable]: file, PULUMI_ENABLE_STREAMING_JSON_PREVIEW: "false" };
   try {
     const digest = jsonIn(await runPulumi(args, "", variables)) as Digest | undefined;
@@ -72,7 +68,7 @@ export async function preview({ stack, configFile }: StackOptions): Promise<Prev
   }
 }
 
-/** The errors of the program are in the JSON. What Node.js prints of a crash is there as `info#err`. */
+/** Puts the program's errors, which are in Pulumi's JSON, into the failure. What Node.js prints of a crash is there as `info#err`. */
 function withDiagnostics(error: unknown): unknown {
   if (!(error instanceof Failure)) return error;
   const messages = ((jsonIn(error.printed) as Digest | undefined)?.diagnostics ?? [])

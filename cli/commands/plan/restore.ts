@@ -1,4 +1,5 @@
-// What a restore would undo. `plan --live --json` prints these types, so their fields must keep their meaning.
+// Says which objects a restore of etcd would lose or set back. `kubeadm-ha plan --live --json` prints these types, so their fields must
+// keep their meaning.
 import { groupBy } from "../../../components/plan/groupBy";
 import type { Question } from "../../../components/plan/questions";
 import { printableLine } from "../../../components/text/printable";
@@ -21,7 +22,7 @@ export interface NewerObjects {
   readonly claims: readonly string[];
 }
 
-/** A cluster that needs a restore often cannot answer, and that is no error. */
+/** The newer objects, or why they are unknown. A cluster that needs a restore often cannot answer, and that is no error. */
 export type RestorePreview = NewerObjects | { readonly unchecked: string };
 
 /** Compares the keys in the running etcd with the snapshot's revision. */
@@ -34,7 +35,7 @@ export async function askAboutRestore(
   return newerObjectsIn(printed);
 }
 
-/** Reads what the step `preview-restore` has printed. */
+/** Reads what the step `preview-restore` has printed: lines such as `created /registry/secrets/shop/db`. */
 export function newerObjectsIn(printed: string): NewerObjects {
   const objects = [...printed.matchAll(/^(created|changed) \/[^/]+\/(.+)$/gm)].map(
     ([, change, path = ""]) => ({ isNew: change === "created", ...objectAt(path) }),
@@ -63,14 +64,18 @@ const storedNames = new Map([
   ["services/endpoints", "endpoints"],
 ]);
 
-/** @param path a key without its prefix. That of a custom resource begins with its group, which has a dot. */
+/**
+ * Splits an etcd key into the resource and the object's name.
+ *
+ * @param path the key without its prefix, such as `secrets/shop/db`. A custom resource's key begins with its group, which has a dot.
+ */
 function objectAt(path: string): { resource: string; name: string } {
   const [, group, stored = path, name = ""] =
     /^(?:([^/]*\.[^/]*)\/)?((?<!\/)services\/[^/]+|[^/]+)\/(.*)$/.exec(path) ?? [];
   return { resource: group ? `${stored}.${group}` : (storedNames.get(stored) ?? stored), name };
 }
 
-/** The preview in words. */
+/** Formats the preview as lines of text. */
 export function restoreLines(preview: RestorePreview): string[] {
   if ("unchecked" in preview) return [printableLine(uncheckedLabel + preview.unchecked)];
   const { snapshot, resources, namespaces, volumes, claims } = preview;

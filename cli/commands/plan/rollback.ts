@@ -1,9 +1,10 @@
-// What the running cluster says about a rollback. `plan --live --json` prints these findings, so their fields must keep their meaning.
+// Asks the running cluster what stands in the way of rolling back to the previous minor version of Kubernetes.
+// `kubeadm-ha plan --live --json` prints these findings, so their fields must keep their meaning.
 import type { Question } from "../../../components/plan/questions";
 import { printableLine } from "../../../components/text/printable";
 import type { StackHosts } from "../../shared/hosts/stackHosts";
 
-/** Something that the previous minor version cannot carry. */
+/** Something in the cluster that the previous minor version does not support. */
 export interface RollbackFinding {
   /** An object as `kubernetes.rollback.accept` names it, or what was not checked. */
   readonly name: string;
@@ -31,7 +32,7 @@ const verdicts: Readonly<Record<RollbackFinding["effect"], string>> = {
   unchecked: "were not checked",
 };
 
-/** The findings in words. */
+/** Formats the findings as lines of text. */
 export function rollbackLines(findings: readonly RollbackFinding[]): string[] {
   if (findings.length === 0) return ["no object and no kubelet needs the newer version"];
   const lines = findings.map(({ name, effect, why }) => `${name} ${verdicts[effect]}: ${why}`);

@@ -1,4 +1,6 @@
-// ingress-nginx gives a request to the longest path that matches. Traefik gives it to the route whose rule has the longest text.
+// Finds the paths of Ingresses whose requests would go elsewhere after a change from ingress-nginx to Traefik, for `kubeadm-ha plan --live`.
+// ingress-nginx gives a request to the longest path that matches. Traefik gives it to the route whose rule has the longest text. For
+// example, the rule `PathPrefix("/")` is longer than `Path("/a")`, so the prefix `/` gets the requests for the exact path `/a`.
 import type { Ingress } from "./ingressObject";
 
 /** A path whose requests a shorter path of the same host would get. */
@@ -17,7 +19,7 @@ interface Route {
   readonly rank: number;
 }
 
-/** An alias, and a canary's header or cookie, are part of the rule. */
+/** These annotations make a rule longer, because an alias, and a canary's header or cookie, are part of it. */
 const lengthening = /^nginx\.ingress\.kubernetes\.io\/(server-alias|canary-by-.*)$/;
 
 function routesOf(ingress: Ingress): Route[] {
@@ -35,7 +37,7 @@ function routesOf(ingress: Ingress): Route[] {
   );
 }
 
-/** The paths of these Ingresses that Traefik may rank below a shorter path. */
+/** Returns the paths of these Ingresses that Traefik may rank below a shorter path. */
 export function shadowedPaths(ingresses: readonly Ingress[]): ShadowedPath[] {
   const routes = ingresses.flatMap(routesOf);
   return routes.flatMap((route) => {

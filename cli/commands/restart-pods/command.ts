@@ -1,3 +1,5 @@
+// `kubeadm-ha restart-pods` restarts the pods that may still use an old CA or key during a rotation. The nodes take turns: in a node's
+// turn, its pods are evicted, and their applications must recover before the next node begins.
 import type { Command } from "commander";
 
 import { formatList } from "../../../components/plan/words";
@@ -78,7 +80,7 @@ function previewRestarts(spec: Spec, turns: Turns): Promise<TurnPreview> {
 }
 
 /**
- * Gives each node that has such pods a turn. The pods that are left say where the next call continues.
+ * Gives a turn to each node that has such pods. No progress is stored: the next call finds the pods that are left.
  *
  * @throws Failure at the first node whose pods cannot be restarted.
  */
@@ -94,7 +96,8 @@ async function restartPods(spec: Spec, turns: Turns, print: (line: string) => vo
     );
     if (due.length === 0) continue;
     print(`${node}: restarting the pods of ${formatList(due, 10)}`);
-    await turns.end(node, "pods", await turns.begin(node, "pods"));
+    const isBegun = await turns.begin(node, "pods");
+    await turns.end(node, "pods", isBegun);
   }
   const remaining = (await previewRestarts(spec, turns)).turns
     .flatMap(({ applications }) => applications)

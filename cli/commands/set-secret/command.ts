@@ -1,3 +1,4 @@
+// `kubeadm-ha set-secret` encrypts a value into the stack file. Unlike `pulumi config set`, it keeps the file's comments and layout.
 import { chmodSync, statSync } from "node:fs";
 import path from "node:path";
 

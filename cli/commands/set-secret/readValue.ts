@@ -1,3 +1,4 @@
+// How `kubeadm-ha set-secret` gets the secret's value, which is never an argument of the command.
 import { isUtf8 } from "node:buffer";
 import { buffer } from "node:stream/consumers";
 
@@ -5,7 +6,7 @@ import { Failure } from "../../../config/common/failure";
 import type { SecretKey } from "../../../config/sources/stackFile";
 import { Questions } from "../../shared/setup/questions";
 
-/** A prompt takes one line, so the rest of a pasted key would go to the shell. */
+/** These secrets are never asked for. A prompt takes one line, so the rest of a pasted key would go to the shell. */
 const multilineSecrets: readonly SecretKey[] = [
   "sshPrivateKey",
   "backupCredentials",
@@ -35,6 +36,6 @@ async function readInput(): Promise<string> {
       "the value is not text in UTF-8; nothing was changed",
       "save the file as UTF-8",
     );
-  // `pulumi config set` drops the last line break, too. Another value for the same file would repeat steps on the hosts.
+  // `pulumi config set` drops the last line break, too. If the same file gave another value here, steps would run again on the hosts.
   return bytes.toString().replace(/\r?\n$/, "");
 }

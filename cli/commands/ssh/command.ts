@@ -1,3 +1,4 @@
+// `kubeadm-ha ssh HOST [COMMAND]` logs in to a host in the same way as Pulumi does.
 import type { Command } from "commander";
 
 import { Failure } from "../../../config/common/failure";
@@ -6,7 +7,7 @@ import { StackHosts } from "../../shared/hosts/stackHosts";
 import { readStack, type StackOptions } from "../../shared/project/stack";
 import { stackCommand } from "../../shared/terminal/commandLine";
 
-/** The exit status after an error: that of `ssh`, so that it differs from those of most commands. */
+/** The exit code after an error, which cli/main.ts reads. It is ssh's own, so that it differs from the exit codes of most commands. */
 export const failed: number = 255;
 
 /** `kubeadm-ha ssh`. */

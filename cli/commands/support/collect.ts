@@ -1,3 +1,4 @@
+// Collects the files for the archive of `kubeadm-ha support`: settings, status, Pulumi's runs, the cluster's objects and the hosts' logs.
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
@@ -30,7 +31,7 @@ import { withProgress } from "../../shared/terminal/progress";
 import { waitForHealth } from "../status/waitForHealth";
 import { resourcesText, runsText, settingsText } from "./stackFacts";
 
-/** In seconds. A host starts nothing new after 90 seconds, so it answers within its limit. */
+/** In seconds, for work on this machine and on a host. A host starts nothing new after 90 seconds, so it answers within its limit. */
 const timeLimits = { here: 60, host: 150 } as const;
 
 /** What {@link collect} has got. */
@@ -41,10 +42,10 @@ export interface Collected {
 }
 
 /**
- * Collects all that can be had. What fails is noted, and does not stop the rest.
+ * Collects everything that is available. What fails is noted in missing.txt, and does not stop the rest.
  *
  * @param wanted the hosts to describe.
- * @param name that of the archive's folder.
+ * @param name the name of the directory in the archive.
  */
 export async function collect(
   stack: Pick<Stack, "settings" | "state" | "history">,
@@ -101,7 +102,7 @@ export async function collect(
   return { archive, missing: missing.map(redact) };
 }
 
-/** The parameters that describe a host. */
+/** Returns the parameters of the step `describe-host`: the parts that the host has, and where their logs are. */
 export function hostParameters({ role, host }: HostEntry, spec: Spec): Values<"describe-host"> {
   const has = {
     "load-balancer": loadBalancerOfRole(role, spec) !== undefined,
@@ -151,12 +152,12 @@ function withTimeLimit<T>(work: Promise<T>): Promise<T> {
   });
 }
 
-/** A compressed tar archive with one folder. Every text passes the redaction before it reaches a disk. */
+/** A compressed tar archive with one directory. Every text is redacted before it reaches a disk. */
 class Archive {
-  /** The files wait here, because those of a large cluster may not fit into memory. */
+  /** The files are kept in a temporary directory, because those of a large cluster may not fit into memory. */
   private readonly folder = mkdtempSync(path.join(tmpdir(), "kubeadm-ha-"));
 
-  /** @param name that of the folder in the archive. */
+  /** @param name the name of the directory in the archive. */
   constructor(
     private readonly name: string,
     private readonly redact: (text: string) => string,

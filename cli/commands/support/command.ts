@@ -1,3 +1,4 @@
+// The command line of `kubeadm-ha support`, which writes an archive for a bug report. collect.ts gathers the contents.
 import { accessSync, constants, existsSync } from "node:fs";
 import path from "node:path";
 
@@ -42,12 +43,12 @@ async function run(
   const name = `support-${settings.spec.name}-${time}`;
   const file = options.output ?? `${name}.tar.gz`;
   if (existsSync(file)) throw new Failure(`${file} exists`, "choose another name");
-  // A wrong folder is reported before the minutes that the collection may take.
+  // A wrong directory is reported before the minutes that the collection may take.
   accessSync(path.dirname(file), constants.W_OK);
   const { archive, missing } = await collect(stack, new StackHosts(stack), wanted, name);
   archive.save(file);
   for (const item of missing) warn(`the archive lacks ${item}`);
-  // At once: a program that has passed its time limit may still be running.
+  // The process exits at once, because a program that has passed its time limit may still be running.
   process.stdout.write(`wrote ${file}; look through it before you pass it on\n`, () =>
     process.exit(0),
   );

@@ -1,10 +1,11 @@
+// The files about the stack in the archive of `kubeadm-ha support`. They leave out everything that may contain credentials.
 import { yamlDocument } from "../../../components/text/yaml";
 import type { ChartSpec } from "../../../config/schema/chart";
 import type { StackSettings } from "../../../config/settings/stackSettings";
 import type { ClusterState } from "../../shared/project/state";
 import { table } from "../../shared/terminal/table";
 
-/** The settings with their defaults. Of `kubernetes.files`, static pods, add-ons' manifests and charts' values there are only the sizes: they may have credentials. */
+/** Formats the settings with their defaults. `kubernetes.files`, static pods, manifests and charts' values only show their sizes. */
 export function settingsText({ spec, lostHosts }: StackSettings): string {
   const sizes = Object.entries(spec.kubernetes.files).map(([name, text]) => [
     name,
@@ -27,7 +28,7 @@ export function settingsText({ spec, lostHosts }: StackSettings): string {
     files: pod.files.map((file) => ({ ...file, text: `${file.text.length} characters` })),
   }));
   const gone = lostHosts.map(({ host }) => host.name);
-  // YAML has no `undefined`.
+  // The round trip through JSON drops each `undefined`, which YAML cannot express.
   return yamlDocument(
     JSON.parse(JSON.stringify({ ...spec, kubernetes, network, staticPods, addons, gone })),
   );
@@ -46,7 +47,7 @@ interface Run {
   readonly resourceChanges?: Readonly<Record<string, number>>;
 }
 
-/** Pulumi's last runs, without their configuration, messages and authors. */
+/** Formats Pulumi's last runs, without their configuration, messages and authors. */
 export function runsText(history: string): string {
   const rows = (JSON.parse(history) as readonly Run[]).map((run) => [
     ...[run.startTime, run.endTime, run.kind, run.result].map((text) => text ?? "-"),
@@ -57,7 +58,7 @@ export function runsText(history: string): string {
   return table([["BEGIN", "END", "KIND", "RESULT", "RESOURCES"], ...rows]);
 }
 
-/** The names of the resources that exist, which show how far a run has come. Their inputs and outputs are left out. */
+/** Lists the resources that exist, which show how far a run has come. Their inputs and outputs are left out. */
 export function resourcesText({ resources }: ClusterState): string {
   return table([
     ["NAME", "TYPE"],

@@ -1,3 +1,4 @@
+// The command line of `kubeadm-ha validate`, and the choice of the stack files to check. validateFile.ts checks each file.
 import { existsSync } from "node:fs";
 import path from "node:path";
 
@@ -69,7 +70,7 @@ function targetsOf(files: readonly string[], { stack, configFile }: Options): re
   const targetOfFile = (file: string, project: Project): Target =>
     targetOf(project, file, stack ?? stackOfFile(file) ?? selectedStack(project));
   const targets = [
-    // A hook runs at the top of a repository, which may have several projects.
+    // A Git hook runs at the top of a repository, which may have several projects, so each file's own project is looked up.
     ...files.map((file) =>
       targetOfFile(file, projectAt(path.dirname(path.resolve(file))) ?? currentProject()),
     ),
@@ -78,7 +79,7 @@ function targetsOf(files: readonly string[], { stack, configFile }: Options): re
   return targets.length > 0 ? targets : defaultTargets(currentProject(), stack);
 }
 
-/** The file of the named or selected stack, or else all stack files. */
+/** Returns the file of the named or selected stack, or else all stack files. */
 function defaultTargets(project: Project, stack = selectedStack(project)): readonly Target[] {
   const all = stacksOf(project);
   const fileOf = (name: string): string => fileOfStack(project, name);
@@ -93,7 +94,7 @@ function defaultTargets(project: Project, stack = selectedStack(project)): reado
   throw new Failure(`there is no ${missing}`, fix);
 }
 
-/** A file of no known stack is checked as that of a stack with a valid name. */
+/** If the file's stack is unknown, the stack gets the valid name `cluster`, so that the name causes no error. */
 function targetOf(project: Project, fileName: string, stack = "cluster"): Target {
   return { project, fileName, stack, defaultName: shortName(stack) };
 }

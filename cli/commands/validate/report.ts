@@ -1,3 +1,4 @@
+// The output of `kubeadm-ha validate`, as text and as JSON.
 import { sortProblems } from "../../../config/checks/sortProblems";
 import { failureText, splitFix, type Failure } from "../../../config/common/failure";
 import { jsonText } from "../../../config/common/json";
@@ -34,7 +35,7 @@ export function printResult({
   );
 }
 
-/** The results as docs/reference/json.md describes them. */
+/** Formats the results as docs/reference/json.md describes. */
 export function resultsJson(results: readonly Result[]): string {
   const files = results.map(({ file, verdict, failure, warnings = [], unchecked = [] }) => ({
     file,

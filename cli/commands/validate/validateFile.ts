@@ -1,3 +1,4 @@
+// Checks one stack file for `kubeadm-ha validate`. The file is read "sealed": with placeholders for its secrets, so no passphrase is needed.
 import { spawnSync } from "node:child_process";
 import path from "node:path";
 
@@ -12,7 +13,7 @@ import { sealedStackFile } from "../../shared/project/sealedStackFile";
 import type { Result } from "./report";
 import { virtualIpWarnings } from "./virtualIp";
 
-/** A stack file to check. Its name is its path from the current folder. */
+/** A stack file to check. `fileName` is its path from the current directory. */
 export interface Target extends Pick<StackFile, "fileName" | "defaultName"> {
   readonly project: Project;
   /** The stack's name for Pulumi, which may have an organization. */
@@ -33,6 +34,7 @@ export function validateFile(
     project.readsStackFile === false
       ? undefined
       : sealedStackFile(project, path.resolve(fileName), names);
+  // If the program's source does not tell whether it reads the stack file, the setting `controlPlanes` shows that it does.
   if (sealed === undefined || !(project.readsStackFile ?? "controlPlanes" in sealed.values)) {
     return { file: fileName, verdict: "unchecked" };
   }
@@ -60,18 +62,17 @@ export function validateFile(
   } finally {
     process.chdir(previousDirectory);
   }
-  const unchecked = [
-    ...secretKeys.filter((key) => !isChecked(key)).map((key) => `the content of ${key}`),
-    ...(hasEnvironment ? ["what `environment` adds"] : []),
-    ...(localFiles ? [] : ["the SSH key and local files"]),
-    ...(hasCharts ? ["the charts and their digests"] : []),
-    "the hosts",
-    "changes to a running cluster",
-  ];
+  const unchecked = secretKeys
+    .filter((key) => !isChecked(key))
+    .map((key) => `the content of ${key}`);
+  if (hasEnvironment) unchecked.push("what `environment` adds");
+  if (!localFiles) unchecked.push("the SSH key and local files");
+  if (hasCharts) unchecked.push("the charts and their digests");
+  unchecked.push("the hosts", "changes to a running cluster");
   return { file: fileName, verdict: "valid", warnings, unchecked };
 }
 
-/** The stack file with its secret `pki` decrypted. If Pulumi is missing or cannot do that without asking, the secret stays unread. */
+/** Decrypts the secret `pki` in a stack file. If Pulumi is missing or cannot do that without asking, the secret stays unread. */
 function withDecryptedPki(file: StackFile, project: Project, stack: string): StackFile {
   if (file.unreadSecrets?.includes("pki") !== true) return file;
   const selected = ["--stack", stack, "--config-file", path.resolve(file.fileName)];

@@ -4,7 +4,10 @@ import type { Objection } from "../../../config/common/failure";
 import { hostsOf, managedLoadBalancerOf } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";
 
-/** Warns of a virtual IP that is far from all hosts. A stack file has no netmask, so this is a guess. A run asks the hosts instead. */
+/**
+ * Lets `kubeadm-ha validate` warn of a virtual IP that is in the /24 network of no host. A stack file has no netmask, so this is a guess.
+ * `pulumi up` asks the hosts instead.
+ */
 export function virtualIpWarnings(spec: Spec): Objection[] {
   const virtualIp = managedLoadBalancerOf(spec)?.virtualIp;
   if (virtualIp === undefined) return [];

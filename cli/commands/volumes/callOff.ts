@@ -1,4 +1,6 @@
-// Calls a move off, which gives the data back to the pods on the source.
+// Calls off the move of local volumes between two nodes, after a failed copy or for `kubeadm-ha volumes cancel`: the pods on the source get
+// their data back. A volume's directory is `live` where pods can mount it. During a move, the source's is `outgoing` and then
+// `sent-to-NODE`, and the target's copy is `incoming` and then `verified`.
 import { asFailure, Failure } from "../../../config/common/failure";
 import { warn } from "../../shared/terminal/print";
 import { claimsOf, type Inventory, type Move, type MovingVolume } from "./claims";
@@ -18,7 +20,7 @@ export interface CallOffPlan {
   readonly losesWrites: boolean;
 }
 
-/** Checks that no other node has newer data than the source. It changes nothing. @throws Failure if the move can only be finished. */
+/** Checks that no other node has newer data than the source, without changing anything. @throws Failure if the move can only be finished. */
 export async function planCallOff(
   site: VolumeSite,
   inventory: Inventory,
@@ -51,7 +53,7 @@ export async function planCallOff(
       `the move cannot be called off, because ${to} has taken the data over`,
       `finish it with ${site.command("move", claims[0] ?? "", "--to", to)}`,
     );
-  // A verified copy may be the only one. It is stale if a third node has the data, as after a restore of etcd.
+  // A verified copy may be the only copy. But it is stale if a third node has the data, as after a restore of etcd.
   const isLastCopy = !hasSource && isVerified && deleted.length === 0;
   if (isLastCopy && (await holdersOf(site, volumes)).flat().length === 0)
     throw new Failure(
@@ -71,7 +73,7 @@ function retained(volume: MovingVolume): MovingVolume {
   return { ...volume, object: { ...volume.object, spec } };
 }
 
-/** A node's directories of each volume. A node that has left the stack has none. */
+/** Returns the states of a node's directories for each volume. A node that has left the stack has none. */
 async function copiesOn(
   site: VolumeSite,
   node: string,
@@ -86,7 +88,7 @@ async function copiesOn(
 export async function callOff(site: VolumeSite, plan: CallOffPlan): Promise<void> {
   const { claims, directories } = site;
   const { move, rebinds, hasSource } = plan;
-  // No claim may name the target once the source's data can change again.
+  // No claim may be bound to the target once the source's data can change again.
   if (rebinds) await claims.bind(move, "from");
   if (site.hasNode(move.from)) await directories.change("put-back", move);
   if (hasSource) await claims.restart(move, "from");
@@ -99,7 +101,7 @@ export async function callOff(site: VolumeSite, plan: CallOffPlan): Promise<void
   });
 }
 
-/** The move that has put a claim's data aside, if a restore of etcd has removed its record. Its target is unknown, and has no part in it. */
+/** Reconstructs a move whose record a restore of etcd has removed, from the `outgoing` directories. Its target is unknown, and unused. */
 export async function unrecordedMoveOf(
   site: VolumeSite,
   inventory: Inventory,

@@ -1,4 +1,5 @@
-// The cluster's side of a move, which the step `volume-claims` does on a control plane node.
+// The Kubernetes side of `kubeadm-ha volumes`: PersistentVolumeClaims, their volumes and their pods. The step `volume-claims` reads and
+// changes them on a control plane node. directories.ts has the nodes' side.
 import { warningsIn, withoutWarnings } from "../../../components/programs/warnings";
 import { rulesParameter, type TurnRules } from "../../../components/render/turns/rules";
 import type { Values } from "../../../components/steps/steps";
@@ -14,12 +15,12 @@ export interface MovingVolume extends LocalVolume {
   readonly targetPath: string;
 }
 
-/** The move of volumes whose pods must stay together. Until it has ended, the cluster stores it in JSON, so its fields must keep their meaning. */
+/** The move of volumes that must stay together. The cluster stores this as JSON until the move ends, so the fields must keep their meaning. */
 export interface Move {
   readonly from: string;
   readonly to: string;
   readonly volumes: readonly MovingVolume[];
-  /** How many of their pods ran before the move. */
+  /** How many of the volumes' pods ran before the move. */
   readonly running: number;
   /** The application of each pod that was Ready before the move, as in `mayInterrupt`. */
   readonly ready: readonly string[];
@@ -28,9 +29,9 @@ export interface Move {
 /** A pod that has claims. */
 export interface PodWithClaims {
   readonly name: string;
-  /** Each as `namespace/name`. */
+  /** The pod's claims, each as `namespace/name`. */
   readonly claims: readonly string[];
-  /** `namespace/name`, as in `mayInterrupt`. */
+  /** The pod's application as `namespace/name`, as in the setting `mayInterrupt`. */
   readonly application: string;
   readonly isEnding: boolean;
   readonly isPending: boolean;
@@ -39,7 +40,7 @@ export interface PodWithClaims {
 
 /** What the cluster says about its local volumes. */
 export interface Inventory {
-  /** Without the volumes that only live as long as their pod, and without those whose claim is deleted. */
+  /** Ephemeral volumes, which only live as long as their pod, are left out, and so are volumes whose claim is deleted. */
   readonly volumes: readonly LocalVolume[];
   readonly pods: readonly PodWithClaims[];
   /** The moves that have begun, and not ended. */
@@ -48,7 +49,7 @@ export interface Inventory {
   readonly claims: ReadonlySet<string>;
 }
 
-/** What stopping the pods of some claims would do. */
+/** What stopping the pods of some claims would do, and which nodes could run them. */
 export interface Judgement {
   readonly applications: readonly AffectedApplication[];
   /** By node: why it could not run these pods, or `null`. */
@@ -92,15 +93,17 @@ export class ClusterClaims {
     };
   }
 
+  /** Checks what stopping the pods of these volumes would do, without changing anything. */
   async judge(node: string, volumes: readonly LocalVolume[]): Promise<Judgement> {
     return JSON.parse(await this.run("judge", { node, claims: claimsOf(volumes) })) as Judgement;
   }
 
-  /** Stores a move, with the PersistentVolumes that it will delete. */
+  /** Stores a move in the cluster, together with the PersistentVolumes that the move will delete. */
   async record(move: Move): Promise<void> {
     await this.run("record", { name: recordName(move), move, volumes: objectsOn(move, "to") });
   }
 
+  /** Deletes the record of a move. */
   async forget(move: Move): Promise<void> {
     await this.run("forget", { name: recordName(move) });
   }
@@ -110,7 +113,7 @@ export class ClusterClaims {
     await this.run("stop", { claims: claimsOf(volumes) });
   }
 
-  /** Binds the claims to the directories on the target, or again to those on the source. */
+  /** Binds the claims to the directories on the target, or again to the directories on the source. */
   async bind(move: Move, side: "from" | "to"): Promise<void> {
     await this.run("bind", { node: move[side], volumes: objectsOn(move, side) });
   }
@@ -120,7 +123,7 @@ export class ClusterClaims {
     await this.run("restart", { node: move[side], claims: claimsOf(move.volumes) });
   }
 
-  /** Waits until so many pods run on the target, and until so many are Ready. */
+  /** Waits until `running` pods run on the target, and until `ready` pods are Ready. */
   async awaitPods({ to, volumes }: Move, running: number, ready: number): Promise<void> {
     await this.run("await", { node: to, claims: claimsOf(volumes), running, ready });
   }

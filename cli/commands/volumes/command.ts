@@ -1,3 +1,5 @@
+// The command lines of `kubeadm-ha volumes list`, `move`, `empty` and `cancel`. A local volume is a directory on one node, so its pods can
+// only run there until the data are moved.
 import type { Command } from "commander";
 
 import { formatList } from "../../../components/plan/words";
@@ -86,7 +88,7 @@ interface Session {
   lock(): Promise<unknown>;
 }
 
-/** @param nodes those that the command line names. */
+/** Reads the stack. @param nodes the names on the command line, which must be Kubernetes nodes. */
 async function openSession(
   options: Options,
   ...nodes: readonly (string | undefined)[]
@@ -131,7 +133,7 @@ async function runEmpty(node: string, options: Options): Promise<void> {
   );
 }
 
-/** @param choose gives a claim of each group that has to move. */
+/** Plans, shows, confirms and carries out moves. @param choose returns one claim of each group of volumes that has to move together. */
 async function moveClaims(
   session: Session,
   options: Options,

@@ -1,4 +1,5 @@
-// The nodes' side of a move, which the step `volume-directories` does. A worker may answer anything, so each answer is checked.
+// The nodes' side of `kubeadm-ha volumes`: the step `volume-directories` renames and copies the directories of local volumes. A worker may
+// answer anything, so each answer is validated.
 import { pipeline } from "node:stream/promises";
 
 import { z } from "zod";
@@ -12,7 +13,10 @@ import type { Move, MovingVolume } from "./claims";
 const count = z.number().nonnegative();
 
 const placeSchema = z.object({
-  /** `live`, `outgoing`, `sent-to-NODE`, `incoming` and `verified`: the step's script explains them. */
+  /**
+   * The directories that the node has for the volume. Pods can only mount `live`. During a move, the source's directory is `outgoing` and
+   * then `sent-to-NODE`, and the target's copy is `incoming` and then `verified`.
+   */
   copies: z.array(z.string()),
   disk: z.object({
     bytes: count,
@@ -35,7 +39,7 @@ export type Place = z.infer<typeof placeSchema>;
 /** What a volume takes on its disk, and how many devices and mount points it has. */
 export type Size = z.infer<typeof sizeSchema>;
 
-/** The actions that rename or delete directories, by the node on which they run. */
+/** The actions that rename or delete directories, each with the side of the move on which it runs. */
 const changes = {
   "put-aside": "from",
   "hand-over": "from",
@@ -50,12 +54,12 @@ const changes = {
 export class Directories {
   constructor(private readonly hosts: Pick<StackHosts, "run" | "stream">) {}
 
-  /** @returns an answer for each path. */
+  /** Returns for each path which directories the node has, and the state of their disk. */
   look(node: string, paths: readonly string[]): Promise<Place[]> {
     return this.read(node, "look", paths, placeSchema);
   }
 
-  /** @returns an answer for each path. */
+  /** Returns the size of each path. */
   measure(node: string, paths: readonly string[]): Promise<Size[]> {
     return this.read(node, "measure", paths, sizeSchema);
   }
@@ -71,7 +75,7 @@ export class Directories {
   /**
    * Sends a volume's archive through this process, so that the nodes need no keys to each other.
    *
-   * @param onBytes gets the length of each part of the archive, and may throw a Failure, which ends the copy.
+   * @param onBytes gets the length of each chunk of the archive. It may throw a Failure, which ends the copy.
    */
   async copy(move: Move, volume: MovingVolume, onBytes: (bytes: number) => void): Promise<void> {
     const step = "volume-directories";

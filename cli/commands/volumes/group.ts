@@ -1,4 +1,4 @@
-// Which volumes move together.
+// Finds the local volumes that `kubeadm-ha volumes` must move together: a pod can only run on a node that has all its volumes.
 import { Failure } from "../../../config/common/failure";
 import { claimsOf, type Inventory, type Move, type PodWithClaims } from "./claims";
 import type { LocalVolume } from "./volume";
@@ -15,8 +15,8 @@ export function podsOf({ pods }: Inventory, volumes: readonly LocalVolume[]): Po
 }
 
 /**
- * A claim's volume, and all volumes on its node that pods tie to that volume. For example, a pod with the claims a and b, and another pod
- * with b and c, make a group of all three.
+ * Returns a claim's volume, and all volumes on its node that pods tie to that volume. For example, a pod with the claims a and b, and
+ * another pod with b and c, make a group of all three.
  *
  * @throws Failure if the claim has no local volume.
  */
@@ -38,7 +38,7 @@ export function groupOf(inventory: Inventory, claim: string): readonly LocalVolu
   }
 }
 
-/** A claim of each group on a node, first those whose move from there is unfinished. */
+/** Returns one claim of each group on a node. Groups whose move away from that node is unfinished come first. */
 export function groupsOn(inventory: Inventory, node: string): string[] {
   const groups = inventory.moves
     .filter(({ from }) => from === node)

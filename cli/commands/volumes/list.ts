@@ -1,4 +1,5 @@
-// `kubeadm-ha volumes list`.
+// `kubeadm-ha volumes list` shows the local volumes, and checks that each node really has the data of its claims. A volume's directory is
+// `live` where pods can mount it, and `outgoing` while a move has put it aside.
 import { asFailure, Failure, failureText } from "../../../config/common/failure";
 import { inPool } from "../../shared/hosts/pool";
 import { sizeText } from "../../shared/terminal/sizeText";
@@ -12,7 +13,7 @@ import { whyFixed, type LocalVolume } from "./volume";
 
 /** A local volume. `--json` prints these, so their fields must keep their meaning. */
 export interface ListedVolume {
-  /** `namespace/name`. */
+  /** The PersistentVolumeClaim, as `namespace/name`. */
   readonly claim: string;
   /** The PersistentVolume's name. */
   readonly volume: string;
@@ -22,7 +23,7 @@ export interface ListedVolume {
   /** `null` if the volume cannot be moved, or has a problem. */
   readonly bytes: number | null;
   readonly pods: readonly string[];
-  /** Only there if the volume cannot be moved: why. */
+  /** Why the volume cannot be moved. The field is missing if it can. */
   readonly fixed?: string;
   /** Only there if pods cannot use the data, or if that is unknown. */
   readonly problem?: { readonly text: string; readonly fix: string | null };
@@ -42,6 +43,7 @@ export async function listVolumes(site: VolumeSite, inventory: Inventory): Promi
     ),
   );
   const answerByClaim = new Map(answers.flat());
+  // If a volume's node lacks the data or does not answer, all other nodes are searched.
   const absent = movable.filter(({ claim }) => {
     const answer = answerByClaim.get(claim);
     return answer === undefined || (answer instanceof Failure && answer.isUnreachable);
@@ -76,7 +78,7 @@ export async function listVolumes(site: VolumeSite, inventory: Inventory): Promi
   });
 }
 
-/** For each claim its bytes, why they are unknown, or `undefined` if the node does not have the data. */
+/** Returns for each claim its size in bytes, a Failure that says why the size is unknown, or `undefined` if the node lacks the data. */
 async function askNode(
   site: VolumeSite,
   node: string,
@@ -104,7 +106,7 @@ async function askNode(
   });
 }
 
-/** The problem of a volume whose own node does not have the data, or does not answer. */
+/** Describes a volume whose own node lacks the data or does not answer. @param holders the other nodes that have the data. */
 function misplacedDataFailure(
   site: VolumeSite,
   { claim, node }: LocalVolume,
@@ -123,7 +125,7 @@ function misplacedDataFailure(
   );
 }
 
-/** The volumes as a table, and below it their problems. */
+/** Formats the volumes as a table, with their problems below it. */
 export function volumeTable(volumes: readonly ListedVolume[]): string {
   if (volumes.length === 0) return "the cluster has no local volumes";
   const rows = volumes.map(({ claim, node, bytes, pods }) => [

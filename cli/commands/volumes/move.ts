@@ -1,5 +1,6 @@
-// Carries a move out. At each moment, pods can mount a volume on at most one node, and that node has the newest data
-// (docs/develop/design.md#moving-a-volume).
+// Moves local volumes to another node for `kubeadm-ha volumes`: stop the pods, copy and verify the data, bind the claims to the copy, start
+// the pods, and only then delete the source. At each moment, pods can mount a volume on at most one node, and that node has the newest
+// data (docs/develop/design.md#moving-a-volume).
 import { formatList } from "../../../components/plan/words";
 import { asFailure, Failure } from "../../../config/common/failure";
 import { print } from "../../shared/terminal/print";
@@ -10,10 +11,10 @@ import { claimsOf, type Move } from "./claims";
 import type { MovePlan } from "./plan";
 import type { VolumeSite } from "./site";
 
-/** What an archive has for each file besides its contents, at most, unless its name or its attributes are very long. */
+/** The most bytes that an archive adds for each file, unless the file's name or attributes are very long. */
 const headerBytes = 4096;
 
-/** Does what is left of a move. If the copy fails, the move is called off. @throws Failure with the cause, and with the way on. */
+/** Does what is left of a move. If the copy fails, the move is called off. @throws Failure with the cause, and with how to go on. */
 export async function carryOut(site: VolumeSite, plan: MovePlan): Promise<void> {
   const { claims, directories } = site;
   const { move } = plan;
@@ -21,7 +22,7 @@ export async function carryOut(site: VolumeSite, plan: MovePlan): Promise<void> 
   const say = (text: string): void => print(`${formatList(claimsOf(move.volumes))}: ${text}`);
   const begin = performance.now();
   if (!plan.isRecorded) {
-    // With a record, a verified copy would count as this move's, although an earlier move has left it.
+    // A verified copy that an earlier move has left must go first. Once this move is recorded, that copy would count as its own.
     if (plan.toCopy.length > 0)
       await directories.change("drop-copy", { ...move, volumes: plan.toCopy });
     await claims.record(move);
@@ -85,7 +86,7 @@ async function copyData(
   await directories.change("hand-over", copying);
 }
 
-/** The source's data stay until as many pods run and are Ready as before. The user may have scaled the application down meanwhile. */
+/** Waits until as many pods run and are Ready as before, but for no more pods than exist: the user may have scaled down meanwhile. */
 async function awaitPods({ claims, rules }: VolumeSite, { move, pods }: MovePlan): Promise<void> {
   if (rules.emergency) return;
   const ready = move.ready.filter((application) => !rules.mayInterrupt?.includes(application));

@@ -1,4 +1,5 @@
-// `kubeadm-ha volumes move` and `empty`: plans all moves, shows them, asks, and carries them out one at a time.
+// The part of `kubeadm-ha volumes move` and `empty` that handles several moves of local volumes: it plans all of them, formats the plans,
+// and carries them out one at a time. plan.ts and move.ts handle a single move.
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { formatList } from "../../../components/plan/words";
@@ -21,7 +22,7 @@ import type { VolumeSite } from "./site";
 export interface PlannedMove {
   /** The claims that move together, as `namespace/name`. */
   readonly claims: readonly string[];
-  /** These five are missing if the move is refused before a target is found. */
+  /** This field and the next four are missing if the move is refused before a target is found. */
   readonly from?: string;
   readonly to?: string;
   /** What is left to copy. Both are 0 if the target has the data already. */
@@ -32,7 +33,7 @@ export interface PlannedMove {
   readonly refusal?: { readonly problem: string; readonly fix: string | null };
 }
 
-/** Plans the move of each claim against the cluster as it is now. @param to default: the suitable node with the most room. */
+/** Plans the move of each claim against the cluster as it is now. @param to the target. Default: the suitable node with the most room. */
 export async function planMoves(
   site: VolumeSite,
   inventory: Inventory,
@@ -83,7 +84,7 @@ function blockingFailureOf(blocking: readonly AffectedApplication[]): Failure | 
   return new Failure(printableLine(reasons.join("; ")), [...new Set(fixes)].join("; "));
 }
 
-/** A planned move in words. */
+/** Formats a planned move as lines of text. */
 export function plannedLines(planned: PlannedMove): string[] {
   const { claims, from, to, bytes = 0, files = 0, applications = [], refusal } = planned;
   const names = formatList(claims);
@@ -99,7 +100,7 @@ export function plannedLines(planned: PlannedMove): string[] {
   return [...lines, "  its pods are down for the whole copy, which goes through this machine"];
 }
 
-/** Carries out the moves that are not refused. Each is planned again when its turn has come. @throws Failure at the first that fails. */
+/** Carries out the moves that are not refused. Each is planned again just before it begins. @throws Failure at the first that fails. */
 export async function carryOutAll(site: VolumeSite, moves: readonly PlannedMove[]): Promise<void> {
   for (const { claims, to } of moves.filter(({ refusal }) => refusal === undefined)) {
     print("");
@@ -107,7 +108,7 @@ export async function carryOutAll(site: VolumeSite, moves: readonly PlannedMove[
   }
 }
 
-/** Waits while a pod that is starting, such as that of the move before, may still clear the way. */
+/** Plans a move again, and waits while only a starting pod is in the way, such as a pod of the move before. */
 async function awaitClearance(site: VolumeSite, request: Wish): Promise<MovePlan> {
   const deadline = Date.now() + (site.rules.readySeconds ?? 600) * 1000;
   let reported = "";

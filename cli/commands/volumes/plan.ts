@@ -1,5 +1,7 @@
-// Finds out what a move still has to do, and whether that is safe. The nodes' directories say where the data are, because a restore of
-// etcd sets both the PersistentVolume and the record of the move back.
+// Finds out what the move of a local volume still has to do, and whether that is safe, for `kubeadm-ha volumes move`. The cluster keeps a
+// record of an unfinished move, but a restore of etcd sets both that record and the PersistentVolume back. So only the nodes' directories
+// say where the data are: pods can mount a `live` directory. During a move, the source's is `outgoing` and then `sent-to-NODE`, and the
+// target's copy is `incoming` and then `verified`.
 import { formatList } from "../../../components/plan/words";
 import { asFailure, Failure } from "../../../config/common/failure";
 import type { AffectedApplication } from "../../shared/turns/preview";
@@ -17,27 +19,27 @@ export interface MovePlan {
   readonly isRecorded: boolean;
   /** The volumes whose data are not on the target yet. */
   readonly toCopy: readonly MovingVolume[];
-  /** The size of those volumes. */
+  /** The size of the volumes that are still to copy. */
   readonly bytes: number;
   readonly files: number;
   /** How many bytes the target can take. */
   readonly room: number;
-  /** What stopping their pods does. */
+  /** What stopping the volumes' pods does to their applications. */
   readonly applications: readonly AffectedApplication[];
-  /** How many pods have the claims now, with those that are ending. */
+  /** How many pods have the claims now, including pods that are terminating. */
   readonly pods: number;
 }
 
 /** What the user asks for. */
 export interface Wish {
   readonly claim: string;
-  /** Default: the suitable node with the most room. */
+  /** The target. Default: the suitable node with the most room. */
   readonly to: string | undefined;
   /** By node: the bytes that earlier moves of the same plan will take. */
   readonly promised?: ReadonlyMap<string, number>;
 }
 
-/** Plans the move of a claim, and of those that must move with it. It changes nothing. @throws Failure if the move is not safe. */
+/** Plans the move of a claim, and of the claims that must move with it, without changing anything. @throws Failure if it is not safe. */
 export async function planMove(
   site: VolumeSite,
   inventory: Inventory,
@@ -65,14 +67,14 @@ export async function planMove(
     from,
     to: node,
     volumes,
-    // After a restore of etcd, the pods wait for their data.
+    // Pending pods count if nothing is left to copy: after a restore of etcd, they are waiting for their data.
     running: pods.filter(({ isPending }) => !isPending || toCopy.length === 0).length,
     ready: pods.filter(({ isReady }) => isReady).map(({ application }) => application),
   };
   return { move, isRecorded: recorded !== undefined, toCopy, pods: allPods.length, ...copy };
 }
 
-/** The failure for a claim whose earlier move is in the way. */
+/** Returns the failure for a claim whose earlier move is in the way. */
 export function unfinished(site: VolumeSite, { from, to, volumes }: Move): Failure {
   const [claim = ""] = claimsOf(volumes);
   return new Failure(
@@ -97,7 +99,7 @@ function movingVolumesOf(site: VolumeSite, inventory: Inventory, claim: string):
   });
 }
 
-/** The source's directories of each volume. A move whose claims are bound to the target goes on without the source. */
+/** Returns the source's directories of each volume. A move whose claims are bound to the target goes on if the source does not answer. */
 async function copiesOnSource(
   site: VolumeSite,
   inventory: Inventory,

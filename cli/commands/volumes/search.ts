@@ -5,9 +5,9 @@ import type { VolumeSite } from "./site";
 import { targetPathOf, type LocalVolume } from "./volume";
 
 /**
- * Asks all nodes for data that are not where the cluster says.
+ * Asks all nodes for the data of local volumes that are not where the cluster says, as after a restore of etcd.
  *
- * @returns for each volume, the nodes that answer and have its data, or to which its own node has sent them.
+ * @returns for each volume, the nodes that have a directory which pods can mount (`live`), or to which the volume's own node has sent it.
  */
 export async function holdersOf(
   site: VolumeSite,

@@ -7,25 +7,26 @@ import { withOverrides, type TurnOptions } from "../../shared/turns/options";
 import { ClusterClaims } from "./claims";
 import { Directories } from "./directories";
 
-/** What all forms of `kubeadm-ha volumes` work with. */
+/** What all subcommands of `kubeadm-ha volumes` work with: the settings, and the access to the cluster's claims and the nodes' directories. */
 export interface VolumeSite {
   readonly spec: NamedSpec;
+  /** The rules for stopping pods, such as which applications may be interrupted. */
   readonly rules: TurnRules;
   readonly claims: Pick<ClusterClaims, keyof ClusterClaims>;
   readonly directories: Pick<Directories, keyof Directories>;
-  /** Whether the stack file has this node. Nothing is asked of another machine. */
+  /** Whether the stack file has this node. No other machine is contacted. */
   hasNode(name: string): boolean;
-  /** A command line for the same cluster, between backticks. */
+  /** Returns a `kubeadm-ha volumes` command for the same cluster, between backticks, for messages. */
   command(...words: readonly string[]): string;
 }
 
-/** The site of a stack. */
+/** Creates the site for a stack. */
 export function volumeSiteOf(
   spec: NamedSpec,
   hosts: Pick<StackHosts, "run" | "stream">,
   options: StackChoice & TurnOptions,
 ): VolumeSite {
-  // An emergency in the stack file is about runs. Here it would delete the source before a pod runs.
+  // The stack file's `emergency` is meant for `pulumi up`. Here it would delete the source's data before a pod runs on the target.
   const rules = withOverrides({ ...rulesOf(spec), emergency: undefined }, options);
   return {
     spec,

@@ -1,4 +1,4 @@
-// Which node can take volumes and their pods.
+// Chooses the node to which `kubeadm-ha volumes` moves local volumes. The node must be able to run their pods, and have room for the data.
 import { asFailure, Failure } from "../../../config/common/failure";
 import { nodesForPods, nodesOf } from "../../../config/facts/topology";
 import { inPool } from "../../shared/hosts/pool";
@@ -13,7 +13,7 @@ const kubeletsShare = 0.15;
 /** What a move asks of its target. */
 export interface Demand {
   readonly from: string;
-  /** The node that the user has named. Default: the suitable one with the most room. */
+  /** The node that the user has named. Default: the suitable node with the most room. */
   readonly to: string | undefined;
   /** The volumes' directories on the target. */
   readonly paths: readonly string[];
@@ -27,11 +27,11 @@ export interface Demand {
 /** A node that can take the volumes. */
 export interface Target {
   readonly node: string;
-  /** How many bytes it can take. */
+  /** How many bytes the node can take. */
   readonly room: number;
 }
 
-/** @throws Failure with each node's reason if there is no target. */
+/** Checks the named node, or picks the suitable node with the most room. @throws Failure with each node's reason if none is suitable. */
 export async function chooseTarget(site: VolumeSite, requirements: Demand): Promise<Target> {
   const { from, to, judgement } = requirements;
   // Without a pod, nothing says which taints the application tolerates.
@@ -49,7 +49,7 @@ export async function chooseTarget(site: VolumeSite, requirements: Demand): Prom
   throw new Failure(["no other node can take the data", ...reasons].join("\n    "), fix);
 }
 
-/** @returns the target, or why the node is none. */
+/** @returns the node as a target, or a text that says why it is not suitable. */
 async function checkNode(
   site: VolumeSite,
   node: string,
@@ -61,7 +61,7 @@ async function checkNode(
     return `${node} cannot run the pods: ${obstacle ?? "it has not joined the cluster"}`;
   const places = await site.directories.look(node, paths).catch(asFailure);
   if (places instanceof Failure) return places.message;
-  // The copy of an interrupted move is deleted first.
+  // The copy that an interrupted move has left is deleted first, so its space counts as free.
   const isResumed = places.some(({ copies }) => copies.some(isCopy));
   const room =
     Math.min(...places.map(roomIn)) - (promised.get(node) ?? 0) + (isResumed ? bytes : 0);

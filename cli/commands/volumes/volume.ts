@@ -1,4 +1,4 @@
-// What a local volume is, and which of them can be moved.
+// Reads and rewrites PersistentVolumes for `kubeadm-ha volumes`: what a local volume is, and which local volumes can be moved.
 import { posix } from "node:path";
 
 import { localPathProvisioner } from "../../../config/constants/builtInAddons";
@@ -18,7 +18,7 @@ interface NodeSelectorTerm {
   }[];
 }
 
-/** The fields of a PersistentVolume that a move reads. It keeps all others. */
+/** The fields of a PersistentVolume that a move reads. A move keeps all other fields as they are. */
 export interface PersistentVolume {
   readonly apiVersion?: string;
   readonly kind?: string;
@@ -41,10 +41,10 @@ export interface PersistentVolume {
 
 /** A volume that has a claim, and that only one node can use. */
 export interface LocalVolume {
-  /** `namespace/name`. */
+  /** The PersistentVolumeClaim, as `namespace/name`. */
   readonly claim: string;
   readonly node: string;
-  /** Its directory on that node. Empty for a volume of a CSI driver. */
+  /** The volume's directory on that node. The path is empty for a volume of a CSI driver. */
   readonly path: string;
   readonly object: PersistentVolume;
 }
@@ -53,10 +53,10 @@ export interface LocalVolume {
 export function localVolumeOf(object: PersistentVolume): LocalVolume | undefined {
   const { claimRef, local, hostPath, nodeAffinity } = object.spec;
   const terms = nodeAffinity?.required?.nodeSelectorTerms ?? [];
-  const { values: [node, ...others] = [] } =
-    terms[0]?.matchExpressions?.find(
-      ({ key, operator }) => key === hostnameLabel && operator === "In",
-    ) ?? {};
+  const onHosts = terms[0]?.matchExpressions?.find(
+    ({ key, operator }) => key === hostnameLabel && operator === "In",
+  );
+  const [node, ...others] = onHosts?.values ?? [];
   if (claimRef === undefined || node === undefined || terms.length + others.length > 1)
     return undefined;
   const path = (local ?? hostPath)?.path ?? "";
@@ -70,18 +70,18 @@ export function whyFixed({ object, path }: LocalVolume): string | undefined {
     return "its volume has the type hostPath, so a pod could start on an empty directory during the move";
   if (metadata.annotations?.["pv.kubernetes.io/provisioned-by"] !== localPathProvisioner)
     return "local-path-provisioner has not created its volume, so kubeadm-ha does not know where another node would keep the data";
-  // Root renames and deletes this directory.
+  // Root will rename and delete this directory, so only the provisioner's usual paths are accepted.
   const isUsual = /^(\/\w[\w.-]*){2,}$/.test(path) && /^pvc-[0-9a-f-]+$/.test(metadata.name);
   if (isUsual && posix.basename(path).startsWith(`${metadata.name}_`)) return undefined;
   return `its directory ${path} does not have the name that the provisioner usually gives`;
 }
 
-/** Where a volume is kept after a move: in today's `localStorage.directory`, or without that setting at the same path. */
+/** Returns where a volume is kept after a move: in the current `localStorage.directory`, or at the same path without that setting. */
 export function targetPathOf(spec: Spec, { path }: LocalVolume): string {
   return posix.join(volumesDirectoryOf(spec) ?? posix.dirname(path), posix.basename(path));
 }
 
-/** The object to create for the same volume and claim at a place, without what the API server has set. */
+/** Returns the PersistentVolume to create for the same claim on another node or path, without the fields that the API server sets. */
 export function volumeAt(object: PersistentVolume, node: string, path: string): PersistentVolume {
   const { name, labels, annotations, finalizers } = object.metadata;
   const { namespace = "", name: claim = "", uid = "" } = object.spec.claimRef ?? {};
