@@ -209,7 +209,7 @@ async function planCopy(
     paths,
     bytes,
     files,
-    judgement: podCheck,
+    podCheck,
     promised,
   });
   return { ...target, bytes, files, applications: podCheck.applications };

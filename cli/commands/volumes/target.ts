@@ -19,7 +19,7 @@ export interface Demand {
   readonly paths: readonly string[];
   readonly bytes: number;
   readonly files: number;
-  readonly judgement: Judgement;
+  readonly podCheck: Judgement;
   /** By node: the bytes that earlier moves of the same plan will take. */
   readonly promised: ReadonlyMap<string, number>;
 }
@@ -33,9 +33,9 @@ export interface Target {
 
 /** Checks the named node, or picks the suitable node with the most room. @throws Failure with each node's reason if none is suitable. */
 export async function chooseTarget(site: VolumeSite, requirements: Demand): Promise<Target> {
-  const { from, to, judgement } = requirements;
+  const { from, to, podCheck } = requirements;
   // Without a pod, nothing says which taints the application tolerates.
-  const nodes = judgement.applications.length === 0 ? nodesForPods(site.spec) : nodesOf(site.spec);
+  const nodes = podCheck.applications.length === 0 ? nodesForPods(site.spec) : nodesOf(site.spec);
   const others = nodes.filter(({ name, maintenance }) => name !== from && !maintenance);
   const names = to === undefined ? others.map(({ name }) => name) : [to];
   const answers = await inPool(names, (node) => checkNode(site, node, requirements));
@@ -55,8 +55,8 @@ async function checkNode(
   node: string,
   requirements: Demand,
 ): Promise<Target | string> {
-  const { judgement, paths, bytes, files, promised } = requirements;
-  const obstacle = new Map(Object.entries(judgement.obstacles)).get(node);
+  const { podCheck, paths, bytes, files, promised } = requirements;
+  const obstacle = new Map(Object.entries(podCheck.obstacles)).get(node);
   if (obstacle !== null)
     return `${node} cannot run the pods: ${obstacle ?? "it has not joined the cluster"}`;
   const places = await site.directories.look(node, paths).catch(asFailure);
