@@ -1,4 +1,4 @@
-// Assembles the alerts that `kubeadm-ha monitoring` writes for Prometheus. An alert has the same name as the problem in `kubeadm-ha status`.
+// Assembles the alerts that `kubeadm-ha monitoring` writes for Prometheus. An alert is named after the problem in `kubeadm-ha status`.
 import type { NamedSpec } from "../../../config/schema/spec";
 import {
   clusterProblems,

@@ -1,4 +1,4 @@
-// Finds the paths of Ingresses whose requests would go elsewhere after a change from ingress-nginx to Traefik, for `kubeadm-ha plan --live`.
+// Finds the Ingress paths whose requests would go elsewhere after a change from ingress-nginx to Traefik, for `kubeadm-ha plan --live`.
 // ingress-nginx gives a request to the longest path that matches. Traefik gives it to the route whose rule has the longest text. For
 // example, the rule `PathPrefix("/")` is longer than `Path("/a")`, so the prefix `/` gets the requests for the exact path `/a`.
 import type { Ingress } from "./ingressObject";

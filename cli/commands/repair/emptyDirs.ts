@@ -10,7 +10,7 @@ interface PodList {
   readonly items: readonly { metadata: { uid: string; deletionTimestamp?: string } }[];
 }
 
-/** Returns the pods that will lose files in an `emptyDir`, as `namespace/name`. If the API does not answer, all pods with such files count. */
+/** Returns the pods that will lose files in an `emptyDir`, as `namespace/name`. Without the API, all pods with such files count. */
 export async function lostEmptyDirs(
   context: Context,
   { emptyDirs }: Diagnosis,

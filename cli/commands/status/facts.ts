@@ -106,7 +106,7 @@ export interface HostFacts {
   };
   /** How many milliseconds the disk of this host's etcd member needs at least to flush a write. Only there if that is too long. */
   readonly slowEtcdDisk?: number;
-  /** The addresses of the members that must join etcd again, so that this host's member has the right voters. Only there if there are any. */
+  /** The addresses of the members that must join etcd again, so that this member has the right voters. Only there if there are any. */
   readonly lostVoters?: readonly string[];
   /** The time of etcd's newest backup that is not in this host's future, in seconds since 1970; `null` if there is none. */
   readonly newestBackup?: number | null;

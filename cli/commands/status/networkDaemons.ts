@@ -1,4 +1,4 @@
-// If the user brings a pod network as a manifest or a chart, this file finds its DaemonSets, so that `kubeadm-ha status` can check their pods.
+// If the user brings a pod network as a manifest or a chart, this file finds the DaemonSets whose pods `kubeadm-ha status` checks.
 import { YAMLException } from "js-yaml";
 
 import { ignoreFailure } from "../../../config/common/failure";

@@ -35,7 +35,7 @@ const lineSchema = z
   })
   .partial();
 
-/** Reads what `observe` has printed for the part `waiting`, `kubelet` or `volumes`. Other facts, and lines with wrong values, are left out. */
+/** Reads what `observe` has printed for the part `waiting`, `kubelet` or `volumes`. Other facts and invalid lines are left out. */
 export function partFactsIn(printed: string): HostFacts {
   const parts = printed.split("\n").map((text) => lineSchema.safeParse(jsonIn(text)).data);
   return Object.assign({}, ...parts) as HostFacts;

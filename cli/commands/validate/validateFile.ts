@@ -1,4 +1,4 @@
-// Checks one stack file for `kubeadm-ha validate`. The file is read "sealed": with placeholders for its secrets, so no passphrase is needed.
+// Checks one stack file for `kubeadm-ha validate`. The file is read "sealed": with placeholders for its secrets, without a passphrase.
 import { spawnSync } from "node:child_process";
 import path from "node:path";
 

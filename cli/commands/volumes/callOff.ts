@@ -20,7 +20,7 @@ export interface CallOffPlan {
   readonly losesWrites: boolean;
 }
 
-/** Checks that no other node has newer data than the source, without changing anything. @throws Failure if the move can only be finished. */
+/** Checks that no other node has newer data than the source, and changes nothing. @throws Failure if the move can only be finished. */
 export async function planCallOff(
   site: VolumeSite,
   inventory: Inventory,

@@ -15,7 +15,7 @@ export interface MovingVolume extends LocalVolume {
   readonly targetPath: string;
 }
 
-/** The move of volumes that must stay together. The cluster stores this as JSON until the move ends, so the fields must keep their meaning. */
+/** The move of volumes that must stay together. The cluster stores this as JSON until the move ends, so its fields keep their meaning. */
 export interface Move {
   readonly from: string;
   readonly to: string;

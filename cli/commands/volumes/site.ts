@@ -7,7 +7,7 @@ import { withOverrides, type TurnOptions } from "../../shared/turns/options";
 import { ClusterClaims } from "./claims";
 import { Directories } from "./directories";
 
-/** What all subcommands of `kubeadm-ha volumes` work with: the settings, and the access to the cluster's claims and the nodes' directories. */
+/** What all subcommands of `kubeadm-ha volumes` work with: the settings, the cluster's claims, and the nodes' directories. */
 export interface VolumeSite {
   readonly spec: NamedSpec;
   /** The rules for stopping pods, such as which applications may be interrupted. */

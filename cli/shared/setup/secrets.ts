@@ -102,7 +102,7 @@ function setEncrypted(document: Document, keys: readonly string[], { secure }: T
   document.setIn([...keys, "secure"], secure);
 }
 
-/** Lets Pulumi encrypt into a temporary file. In the stack file, Pulumi would change the layout, and could fail with half the secrets set. */
+/** Lets Pulumi encrypt into a temporary file. Pulumi would change the stack file's layout, and could fail with only some secrets set. */
 async function encryptWithPulumi(
   encryption: Tree,
   stack: string,
