@@ -15,15 +15,15 @@ export async function inBatches<T, R>(
   create: (item: T) => R,
   lastOf: (created: R) => pulumi.Resource,
 ): Promise<R[]> {
-  const all: R[] = [];
+  const results: R[] = [];
   for (let begin = 0; begin < items.length; begin += batchSize) {
-    for (const item of items.slice(begin, begin + batchSize)) all.push(create(item));
-    if (pulumi.runtime.isDryRun()) await registered(all.slice(begin).map(lastOf));
+    for (const item of items.slice(begin, begin + batchSize)) results.push(create(item));
+    if (pulumi.runtime.isDryRun()) await untilRegistered(results.slice(begin).map(lastOf));
   }
-  return all;
+  return results;
 }
 
-async function registered(resources: readonly pulumi.Resource[]): Promise<void> {
+async function untilRegistered(resources: readonly pulumi.Resource[]): Promise<void> {
   await new Promise<void>((resolve) => {
     pulumi.all(resources.map(({ urn }) => urn)).apply(() => {
       resolve();

@@ -124,10 +124,11 @@ export function command(
 ): remote.Command {
   const dials = create !== undefined && !target.isOutOfReach;
   const hasDelete = args.delete !== undefined;
-  const first = step === "host-key" ? {} : runParameters(step, target.host.name, target.repeats);
-  const stdin = pulumi.concat(assignments(first), args.stdin);
+  const runValues =
+    step === "host-key" ? {} : runParameters(step, target.host.name, target.repeats);
+  const stdin = pulumi.concat(assignments(runValues), args.stdin);
   const warns = dials && publicOutput === true;
-  const own: pulumi.CustomResourceOptions = {
+  const outputOptions: pulumi.CustomResourceOptions = {
     ...(warns && hooked(order.parent, (hooks) => hooks.warn())),
     // Error output is never needed, and output only of the steps that say so. Pulumi keeps no output of a deletion.
     ...(!hasDelete && {
@@ -138,7 +139,7 @@ export function command(
     // The ledger's hook is first, so that it also knows of a step whose host does not answer.
     dials ? hooked(order.parent, ({ ledger }) => ledger.inOrder()) : {},
     optionsOnHost(target, order, { name, step, dials, hasDelete }),
-    own,
+    outputOptions,
     options,
   ].reduce<pulumi.CustomResourceOptions>((all, next) => pulumi.mergeOptions(all, next), {});
   const registered = new remote.Command(
@@ -155,8 +156,8 @@ export function command(
     },
     merged,
   );
-  const isKept = merged.ignoreChanges?.some((input) => ["*", "stdin"].includes(input));
-  ledgerOf(order.parent).watch(name, registered, isKept ? undefined : { create, stdin });
+  const ignoresChanges = merged.ignoreChanges?.some((input) => ["*", "stdin"].includes(input));
+  ledgerOf(order.parent).watch(name, registered, ignoresChanges ? undefined : { create, stdin });
   return registered;
 }
 
@@ -174,7 +175,7 @@ export function optionsOnHost(
   { parent, dependsOn }: Pick<StepOptions, "parent" | "dependsOn">,
   { name, step, dials, hasDelete }: ActionOnHost,
 ): pulumi.CustomResourceOptions {
-  const own = {
+  const options = {
     parent,
     dependsOn: dependsOn.filter((resource) => resource !== undefined),
     ...(isOutOfReach && {
@@ -184,7 +185,7 @@ export function optionsOnHost(
     ...(dials && hooked(parent, (hooks) => hooks.connection.of(name, { host, step }, hasDelete))),
   };
   // Each resource needs its own edge: Pulumi orders deletions only by those between the resources that it deletes.
-  return createdBy === undefined ? own : pulumi.mergeOptions(own, { dependsOn: createdBy });
+  return createdBy === undefined ? options : pulumi.mergeOptions(options, { dependsOn: createdBy });
 }
 
 /** The assignments that make all steps of a host run again for another machine. No script reads them. */
@@ -199,8 +200,8 @@ export function standardInput(
   values: object,
   { before = "", after = "" }: { before?: string; after?: pulumi.Input<string> } = {},
 ): pulumi.Output<string> {
-  const named = step === "claim" ? values : { ...values, HOST_NAME: target.host.name };
+  const allValues = step === "claim" ? values : { ...values, HOST_NAME: target.host.name };
   return pulumi
-    .all([pulumi.output(named), after])
+    .all([pulumi.output(allValues), after])
     .apply(([known, end]) => before + machineInput(target) + stepInput(step, known) + end);
 }

@@ -17,7 +17,7 @@ export interface DialledHost {
 }
 
 /** Whom a failure is about. */
-interface Party {
+interface FailedServer {
   /** Its name in a sentence: `the host at 10.0.1.11:22`. */
   readonly called: string;
   /** Which entries of the stack file say where it is, and as whom one logs in. */
@@ -31,10 +31,10 @@ interface Party {
 }
 
 /** Failures of connections, by the error text of the command plugin's SSH client or of Node.js. The first match counts. */
-const kinds: readonly {
+const knownFailures: readonly {
   readonly sign: RegExp;
-  readonly what: (party: Party) => string;
-  readonly remedy: (party: Party) => string;
+  readonly what: (server: FailedServer) => string;
+  readonly remedy: (server: FailedServer) => string;
 }[] = [
   {
     sign: /host key mismatch|key mismatch/,
@@ -114,13 +114,13 @@ export function connectionFailure(
 ): string | undefined {
   // The plugin repeats what a failed program has printed, which may contain anything.
   if (/Process exited with status/.test(error)) return undefined;
-  const failure = agentFailure(error) ?? ofParty(host, error);
+  const failure = agentFailure(error) ?? serverFailure(host, error);
   if (failure === undefined) return undefined;
   return `${host.name}: ${step}: ${failure.what}\n  fix: ${failure.remedy} run \`pulumi up\` again`;
 }
 
 /** How to continue without a host. */
-function withoutIt({ name, isLast = false, isRemoved = false }: DialledHost): string {
+function adviceIfHostStaysDown({ name, isLast = false, isRemoved = false }: DialledHost): string {
   if (isRemoved) return `If ${name} stays down, put its entry back with \`gone: true\`. Then`;
   if (isLast) {
     return `No other host can take the place of ${name}: if it is permanently lost, replace the machine (kubeadm-ha/docs/repair/replacing-hosts.md). Then`;
@@ -155,36 +155,52 @@ function agentFailure(error: string): { what: string; remedy: string } | undefin
   };
 }
 
-function ofParty(host: DialledHost, error: string): { what: string; remedy: string } | undefined {
+function serverFailure(
+  host: DialledHost,
+  error: string,
+): { what: string; remedy: string } | undefined {
   // The jump host's SSH server could not open the connection.
   const [, refusal] = /rejected: (.*)/.exec(error) ?? [];
   if (host.bastion !== undefined && refusal !== undefined) {
-    return beyondBastion(host, host.bastion, refusal);
+    return forwardingFailure(host, host.bastion, refusal);
   }
-  const kind = kinds.find(({ sign }) => sign.test(error));
+  const kind = knownFailures.find(({ sign }) => sign.test(error));
   if (kind === undefined) return undefined;
-  const party = partyOf(host, error);
-  return { what: kind.what(party), remedy: kind.remedy(party) };
+  const server = failedServerOf(host, error);
+  return { what: kind.what(server), remedy: kind.remedy(server) };
 }
 
 /** This machine only connects to the jump host: without an answer of any SSH server the failure is about that one. */
-function partyOf(host: DialledHost, error: string): Party {
+function failedServerOf(host: DialledHost, error: string): FailedServer {
   const { name, login, bastion } = host;
-  const itself = `the host at ${at(login)}`;
-  const own = { place: name, userKey: "ssh.user", login, bastion, ifDown: withoutIt(host) };
-  if (bastion === undefined) return { ...own, called: itself };
-  const jump = `the jump host at ${at(bastion)}`;
+  const hostText = `the host at ${hostAndPort(login)}`;
+  const hostDetails = {
+    place: name,
+    userKey: "ssh.user",
+    login,
+    bastion,
+    ifDown: adviceIfHostStaysDown(host),
+  };
+  if (bastion === undefined) return { ...hostDetails, called: hostText };
+  const jumpHostText = `the jump host at ${hostAndPort(bastion)}`;
   if (/dial tcp/.test(error)) {
     const place = "ssh.bastion";
     const userKey = `${place}.user`;
-    return { called: jump, place, userKey, login: bastion, bastion: undefined, ifDown: undefined };
+    return {
+      called: jumpHostText,
+      place,
+      userKey,
+      login: bastion,
+      bastion: undefined,
+      ifDown: undefined,
+    };
   }
   // Both have a login, and the message does not say which one failed.
   const place = `${name} and of ssh.bastion`;
-  return { ...own, called: `${itself}, or ${jump},`, place, ifDown: undefined };
+  return { ...hostDetails, called: `${hostText}, or ${jumpHostText},`, place, ifDown: undefined };
 }
 
-function beyondBastion(
+function forwardingFailure(
   host: DialledHost,
   bastion: SshLogin,
   refusal: string,
@@ -192,16 +208,16 @@ function beyondBastion(
   const { name, login } = host;
   if (refusal.includes("prohibited")) {
     return {
-      what: `the jump host at ${at(bastion)} is not allowed to connect to ${at(login)}`,
+      what: `the jump host at ${hostAndPort(bastion)} is not allowed to connect to ${hostAndPort(login)}`,
       remedy: "allow it in its sshd_config (AllowTcpForwarding, PermitOpen), and",
     };
   }
   return {
-    what: `the jump host at ${at(bastion)} cannot connect to ${at(login)}: ${refusal}`,
-    remedy: `check that ${name} is up, its SSH server runs, and the jump host can reach it. ${withoutIt(host)}`,
+    what: `the jump host at ${hostAndPort(bastion)} cannot connect to ${hostAndPort(login)}: ${refusal}`,
+    remedy: `check that ${name} is up, its SSH server runs, and the jump host can reach it. ${adviceIfHostStaysDown(host)}`,
   };
 }
 
-function at({ host, port }: SshLogin): string {
+function hostAndPort({ host, port }: SshLogin): string {
   return `${host}:${port}`;
 }

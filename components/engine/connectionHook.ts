@@ -14,7 +14,7 @@ export interface Dialling {
   readonly step: Step | "upload" | "host-key";
 }
 
-interface Remembered extends Dialling {
+interface TrackedCommand extends Dialling {
   /** When the plugin began to connect, in milliseconds since 1970. */
   connecting?: number;
 }
@@ -23,7 +23,7 @@ interface Remembered extends Dialling {
  * For how long connections are retried, in milliseconds: a host behind a jump host may still boot, and a jump host rejects some of
  * many connections at the same time (MaxStartups).
  */
-const retriedFor = 60_000;
+const retryMilliseconds = 60_000;
 
 /**
  * The hooks of all Commands of a cluster that run something. One waits until the SSH server answers, because the plugin would wait without a
@@ -34,7 +34,7 @@ export class ConnectionHooks {
   /** See `beforeEachStep`. */
   guard?: (step: Dialling["step"]) => Promise<void>;
 
-  private readonly remembered = new Map<string, Remembered>();
+  private readonly remembered = new Map<string, TrackedCommand>();
   private readonly contacts: Contacts = new Map();
   private before?: pulumi.ResourceHook[];
   private onError?: pulumi.ErrorHook[];
@@ -79,25 +79,25 @@ function requireAgent({ host, step }: Dialling): void {
   if (noAgent !== undefined) throw new Error(`${host.name}: ${step}: ${noAgent}`);
 }
 
-async function beforeConnecting(command: Remembered, contacts: Contacts): Promise<void> {
+async function beforeConnecting(command: TrackedCommand, contacts: Contacts): Promise<void> {
   const { host, step } = command;
   try {
     await firstContact(host.bastion ?? host.login, contacts);
   } catch (error) {
-    const said = String(error);
-    throw new Error(connectionFailure(host, step, said) ?? said);
+    const message = String(error);
+    throw new Error(connectionFailure(host, step, message) ?? message);
   }
   command.connecting = Date.now();
 }
 
 /** @param errors the last first. @returns whether the plugin is to retry. */
 async function afterError(
-  command: Remembered | undefined,
+  command: TrackedCommand | undefined,
   errors: readonly string[],
 ): Promise<boolean> {
   const [error = ""] = errors;
   if (command === undefined) return false;
-  if (mayPass(error) && Date.now() - (command.connecting ?? 0) < retriedFor) {
+  if (mayPass(error) && Date.now() - (command.connecting ?? 0) < retryMilliseconds) {
     // Longer each time: Pulumi warns of every try.
     await pause(errors.length * 1000);
     return true;

@@ -14,10 +14,10 @@ export interface Patience {
 }
 
 /** A machine may still boot: one that refuses connections gets half a minute, one that does not answer more than two. */
-const patience: Patience = { attempts: 11, pause: 3_000, answer: 10_000 };
+const defaultLimits: Patience = { attempts: 11, pause: 3_000, answer: 10_000 };
 
 /** For how long an SSH server that has answered is not checked again, in milliseconds. */
-const validFor = 60_000;
+const resultLifetime = 60_000;
 
 /** The recent checks of one run, by address and port. */
 export type Contacts = Map<string, Promise<void>>;
@@ -38,9 +38,9 @@ export function firstContact(
   const key = `${server.host}:${server.port}`;
   const known = contacts.get(key);
   if (known !== undefined) return known;
-  const contact = untilItAnswers(server, patience);
+  const contact = untilItAnswers(server, defaultLimits);
   contacts.set(key, contact);
-  const forget = () => setTimeout(() => contacts.delete(key), validFor).unref();
+  const forget = () => setTimeout(() => contacts.delete(key), resultLifetime).unref();
   contact.then(forget, forget);
   return contact;
 }
@@ -48,26 +48,26 @@ export function firstContact(
 /** Checks an SSH server until it answers. */
 export async function untilItAnswers(
   { host, port }: Pick<SshLogin, "host" | "port">,
-  { attempts, pause: between, answer }: Patience,
+  { attempts, pause: pauseMilliseconds, answer }: Patience,
 ): Promise<void> {
   for (let attempt = 1; ; attempt += 1) {
-    const said = await greeting(host, port, answer).catch((error: unknown) => error);
-    if (typeof said === "string" && said.startsWith("SSH-")) return;
+    const reply = await readGreeting(host, port, answer).catch((error: unknown) => error);
+    if (typeof reply === "string" && reply.startsWith("SSH-")) return;
     if (attempt === attempts) {
-      throw new Error(`dial tcp ${host}:${port}: ${trouble(said)}`);
+      throw new Error(`dial tcp ${host}:${port}: ${failureCause(reply)}`);
     }
-    await pause(between);
+    await pause(pauseMilliseconds);
   }
 }
 
 /** Errors of several addresses of one name have a code, and no text. */
-function trouble(said: unknown): string {
-  if (!(said instanceof Error)) return `handshake failed: ${String(said)}`;
-  return (said as NodeJS.ErrnoException).code ?? said.message;
+function failureCause(reply: unknown): string {
+  if (!(reply instanceof Error)) return `handshake failed: ${String(reply)}`;
+  return (reply as NodeJS.ErrnoException).code ?? reply.message;
 }
 
 /** The first that a server says; nothing where it hangs up. */
-async function greeting(host: string, port: number, limit: number): Promise<string> {
+async function readGreeting(host: string, port: number, limit: number): Promise<string> {
   const socket = connect({ host, port });
   socket.setTimeout(limit, () =>
     socket.destroy(new Error(socket.connecting ? "i/o timeout" : "no greeting")),

@@ -44,24 +44,24 @@ export class ClusterHooks {
   }
 }
 
-const hooksBelow = new WeakMap<pulumi.Resource, ClusterHooks>();
+const hooksByResource = new WeakMap<pulumi.Resource, ClusterHooks>();
 
 /** Gives a cluster's component the hooks that its resources use. */
 export function provideHooks(cluster: pulumi.Resource, hooks: ClusterHooks): void {
-  hooksBelow.set(cluster, hooks);
+  hooksByResource.set(cluster, hooks);
 }
 
 /** Lets a function run before each step of a cluster. If it throws, the step fails before its host is contacted. */
 export function beforeEachStep(cluster: pulumi.Resource, guard: ConnectionHooks["guard"]): void {
-  const hooks = hooksBelow.get(cluster);
+  const hooks = hooksByResource.get(cluster);
   if (hooks) hooks.connection.guard = guard;
 }
 
 /** Lets a resource inherit the hooks of its parent, as it inherits the providers, and enters it in the cluster's ledger. */
 export const inheritHooks: pulumi.ResourceTransformation = (args) => {
   const { parent } = args.opts;
-  const hooks = parent && hooksBelow.get(parent);
-  if (hooks) hooksBelow.set(args.resource, hooks);
+  const hooks = parent && hooksByResource.get(parent);
+  if (hooks) hooksByResource.set(args.resource, hooks);
   hooks?.ledger.note(args);
   return undefined;
 };
@@ -80,7 +80,7 @@ export function ledgerOf(resource: pulumi.Resource): Ledger {
 }
 
 function hooksOf(parent: pulumi.Resource | undefined): ClusterHooks {
-  const hooks = parent && hooksBelow.get(parent);
+  const hooks = parent && hooksByResource.get(parent);
   if (hooks === undefined) throw new Error("a resource with hooks must be a part of a cluster");
   return hooks;
 }

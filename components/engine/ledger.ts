@@ -80,7 +80,7 @@ export class Ledger {
    */
   async close(): Promise<boolean> {
     // This also waits for the steps that are registered in the meantime.
-    for (const verdict of this.verdicts) await verdict;
+    for (const check of this.verdicts) await check;
     const undone = [...this.undone.values()];
     if (undone.length === 0) return true;
     const failed = undone.filter((name) => this.begun.has(name));
@@ -90,10 +90,10 @@ export class Ledger {
         "correct what the step's error names and run `pulumi up` again, or revert the settings",
       );
     }
-    const dropped = [...this.existing].filter((urn) => this.isDropped(urn)).map(nameIn);
-    if (dropped.length > 0) {
+    const toBeDeleted = [...this.existing].filter((urn) => this.isDropped(urn)).map(nameIn);
+    if (toBeDeleted.length > 0) {
       throw new pulumi.RunError(
-        `this run has left out ${abridged(undone)}, so it must not delete ${abridged(dropped)}; no host was removed\n${runWhole}`,
+        `this run has left out ${abridged(undone)}, so it must not delete ${abridged(toBeDeleted)}; no host was removed\n${runWhole}`,
       );
     }
     await pulumi.log.warn(
@@ -121,8 +121,8 @@ export class Ledger {
 
   private isDropped(urn: string): boolean {
     const name = nameIn(urn);
-    const isOwn = isInCluster(urn) && name.startsWith(`${this.cluster}-`);
-    return isOwn && !this.registered.has(`${typeIn(urn)} ${name}`);
+    const isOfThisCluster = isInCluster(urn) && name.startsWith(`${this.cluster}-`);
+    return isOfThisCluster && !this.registered.has(`${typeIn(urn)} ${name}`);
   }
 }
 
@@ -131,10 +131,10 @@ export class Ledger {
  * step, are unknown, and with SDK 3.270 an error.
  */
 async function isDone(step: remote.Command, asked: Asked | undefined): Promise<boolean> {
-  const repeats = pulumi
+  const outputsMatch = pulumi
     .all([step.create, step.stdin, asked?.stdin])
     .apply(([create, stdin, wanted]) => !asked || (create === asked.create && stdin === wanted));
-  return settle(repeats).then(
+  return settle(outputsMatch).then(
     ({ known }) => known?.value === true,
     () => false,
   );

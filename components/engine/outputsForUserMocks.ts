@@ -5,9 +5,9 @@ import type * as pulumi from "@pulumi/pulumi";
 
 import { isMocked } from "./isMocked";
 
-const never = new Date(0).toISOString();
+const epoch = new Date(0).toISOString();
 
-const certificate = { certPem: "mocked", validityEndTime: never };
+const certificate = { certPem: "mocked", validityEndTime: epoch };
 
 const mockedOutputs: Readonly<Record<string, object>> = {
   "random:index/randomId:RandomId": { hex: "mocked" },
@@ -22,7 +22,7 @@ const nothingVerified = {
   controlPlanes: 0,
   etcdMembers: 0,
   podNetwork: false,
-  verifiedAt: never,
+  verifiedAt: epoch,
   unavailable: [],
 };
 

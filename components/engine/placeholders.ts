@@ -15,9 +15,9 @@ const byRun = new WeakMap<object, Placeholders>();
  */
 function placeholders(): Placeholders {
   const run = pulumi.runtime.getStackResource() ?? pulumi.runtime.getMonitor() ?? {};
-  const own = byRun.get(run) ?? new Map<string, pulumi.Output<unknown>>();
-  byRun.set(run, own);
-  return own;
+  const ofThisRun = byRun.get(run) ?? new Map<string, pulumi.Output<unknown>>();
+  byRun.set(run, ofThisRun);
+  return ofThisRun;
 }
 
 function mayHavePlaceholders(): boolean {
@@ -25,7 +25,7 @@ function mayHavePlaceholders(): boolean {
 }
 
 /** Whatever may be a placeholder: an address, or a word of {@link wordFor}. */
-const candidates = /\d+\.\d+\.\d+\.\d+|fdff:ffff:ffff:ffff::[0-9a-f]+|NotKnownYet\d+x/g;
+const placeholderPattern = /\d+\.\d+\.\d+\.\d+|fdff:ffff:ffff:ffff::[0-9a-f]+|NotKnownYet\d+x/g;
 
 /** A word that stands in for an unknown Output. It is also valid base64. */
 export function wordFor(unknown: pulumi.Output<unknown>): string {
@@ -56,7 +56,7 @@ function remember(text: string, unknown: pulumi.Output<unknown>): string {
 function unknownIn(text: string): pulumi.Output<unknown> | undefined {
   if (!mayHavePlaceholders()) return undefined;
   const known = placeholders();
-  for (const [candidate] of text.matchAll(candidates)) {
+  for (const [candidate] of text.matchAll(placeholderPattern)) {
     if (known.has(candidate)) return known.get(candidate);
   }
   return undefined;
@@ -69,7 +69,7 @@ export function hasPlaceholder(text: string): boolean {
 
 /** A text for the user, which says where a value is unknown. */
 export function withPlaceholdersNamed(text: string): string {
-  return text.replaceAll(candidates, (found) =>
+  return text.replaceAll(placeholderPattern, (found) =>
     hasPlaceholder(found) ? "(not known yet)" : found,
   );
 }

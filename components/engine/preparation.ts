@@ -46,15 +46,15 @@ export function runPreparation<S extends PrepareStep>(
   { parent, dependsOn }: Pick<StepOptions, "parent"> & { dependsOn: readonly pulumi.Resource[] },
 ): remote.Command {
   const name = `${host}-upload`;
-  const wanted = target.isOutOfReach ? wasUploaded : acceptsUpload;
+  const shouldUpload = target.isOutOfReach ? wasUploaded : acceptsUpload;
   // A preview that does not know it yet assumes an upload. With `apply` it would lack the upload, and could not show which lines of the
   // preparation's parameters change.
-  const uploaded = pulumi.output(
-    settle(pulumi.output(wanted)).then(({ known }) =>
+  const uploads = pulumi.output(
+    settle(pulumi.output(shouldUpload)).then(({ known }) =>
       known?.value !== false ? [upload(name, target, program, { parent, dependsOn: [claim] })] : [],
     ),
   );
-  const text = uploaded.apply(({ length }) =>
+  const programText = uploads.apply(({ length }) =>
     length === 0
       ? withoutComments(program.text)
       : assignments({
@@ -67,10 +67,10 @@ export function runPreparation<S extends PrepareStep>(
     `${host}-prepare`,
     step,
     target,
-    { parent, dependsOn: [claim, ...dependsOn], options: { dependsOn: uploaded } },
+    { parent, dependsOn: [claim, ...dependsOn], options: { dependsOn: uploads } },
     {
       create: broughtStep(step, target.host.login.user),
-      stdin: standardInput(step, target, parameters, { after: text }),
+      stdin: standardInput(step, target, parameters, { after: programText }),
     },
   );
 }
@@ -108,17 +108,17 @@ function remoteFile({ host: { login }, generation, machineId }: StepTarget): str
   return `.kubeadm-ha-${digestOf(JSON.stringify(machine), 8)}.sh`;
 }
 
-const written = new Map<string, string>();
+const filesByDigest = new Map<string, string>();
 
 /** Writes a program into a file that lasts as long as this process. Pulumi compares files by content, so its path may change. */
 function localFile({ text, digest }: Program): string {
-  const known = written.get(digest);
+  const known = filesByDigest.get(digest);
   // A process that serves many runs may outlast its temporary files.
   if (known !== undefined && existsSync(known)) return known;
-  const folder = mkdtempSync(join(tmpdir(), "kubeadm-ha-"));
-  process.once("exit", () => rmSync(folder, { recursive: true, force: true }));
-  const file = join(folder, "prepare.sh");
+  const directory = mkdtempSync(join(tmpdir(), "kubeadm-ha-"));
+  process.once("exit", () => rmSync(directory, { recursive: true, force: true }));
+  const file = join(directory, "prepare.sh");
   writeFileSync(file, text);
-  written.set(digest, file);
+  filesByDigest.set(digest, file);
   return file;
 }

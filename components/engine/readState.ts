@@ -12,7 +12,7 @@ import { isMocked } from "./isMocked";
 import { settle } from "./settle";
 
 /** What the engine says of a stack's resources, by URN. */
-type State = Readonly<Record<string, { readonly outputs?: Outputs }>>;
+type ResourcesByUrn = Readonly<Record<string, { readonly outputs?: Outputs }>>;
 
 const firstFormatRefusal =
   "The stack's state is that of kubeadm-ha 0.1.0; nothing was changed\n" +
@@ -29,17 +29,19 @@ const firstFormatRefusal =
 export async function readState(name: string, component: pulumi.Resource): Promise<StackState> {
   const state = isMocked() ? {} : await askEngine(stackName());
   if (Object.keys(state).some(isOfFirstFormat)) throw new pulumi.RunError(firstFormatRefusal);
-  const all = Object.entries(state).map(([urn, { outputs = {} }]) => ({
+  const allResources = Object.entries(state).map(([urn, { outputs = {} }]) => ({
     urn,
     type: typeIn(urn),
     name: nameIn(urn),
     outputs,
   }));
-  const refusal = newerStateRefusal(all);
+  const refusal = newerStateRefusal(allResources);
   if (refusal !== undefined) throw new pulumi.RunError(refusal);
   provideHooks(component, new ClusterHooks(name, new Set(Object.keys(state))));
-  const own = all.filter((resource) => isInCluster(resource.urn) && isRemembered(resource));
-  const resources = new Map(own.map((resource) => [resource.name, resource.outputs]));
+  const clusterResources = allResources.filter(
+    (resource) => isInCluster(resource.urn) && isRemembered(resource),
+  );
+  const resources = new Map(clusterResources.map((resource) => [resource.name, resource.outputs]));
   const surroundings = {
     kubernetesProviders: kubernetesProvidersIn(state),
     unaliasedUrn: await unaliasedUrn(name, component, Object.keys(state)),
@@ -66,12 +68,12 @@ function unreadableState(error: unknown): string {
 }
 
 /** At the start of a run the engine writes the state, and a file that is half written cannot be read: this is retried for two seconds. */
-async function askEngine(stackName: string, tries = 20): Promise<State> {
+async function askEngine(stackName: string, tries = 20): Promise<ResourcesByUrn> {
   try {
     const answer: unknown = await pulumi.runtime.invoke("pulumi:pulumi:readStackResourceOutputs", {
       stackName,
     });
-    return (answer as { readonly outputs: State }).outputs;
+    return (answer as { readonly outputs: ResourcesByUrn }).outputs;
   } catch (error) {
     if (tries === 1 || !String(error).includes("failed to load checkpoint")) {
       throw new pulumi.RunError(unreadableState(error));
@@ -82,9 +84,9 @@ async function askEngine(stackName: string, tries = 20): Promise<State> {
 }
 
 /** Pulumi's SDK has no public way to read these. The parent of a component in the plugin has neither. */
-interface Internals {
+interface PrivateResourceFields {
   readonly __aliases?: readonly pulumi.Input<string>[];
-  readonly __parentResource?: Internals;
+  readonly __parentResource?: PrivateResourceFields;
 }
 
 /**
@@ -99,24 +101,26 @@ async function unaliasedUrn(
   urns: readonly string[],
 ): Promise<string | undefined> {
   // A refused run leaves the new component in the state, so only a component with the cluster's id counts.
-  const id = `$kubeadm-ha:index:ClusterPki$random:index/randomId:RandomId::${name}-id`;
-  const former = urns
-    .filter((urn) => urn.endsWith(clusterType + id))
-    .map((urn) => `${urn.slice(0, -id.length)}::${name}`);
-  const own = component as Internals;
-  if (former.length === 0 || mayPassAliasesOn(own.__parentResource)) return undefined;
-  const { known } = await settle(pulumi.all([component.urn, ...(own.__aliases ?? [])]));
-  const isFound = known?.value.some((urn) => former.map(pathOf).includes(pathOf(urn)));
-  return isFound === false ? former[0] : undefined;
+  const idSuffix = `$kubeadm-ha:index:ClusterPki$random:index/randomId:RandomId::${name}-id`;
+  const previousUrns = urns
+    .filter((urn) => urn.endsWith(clusterType + idSuffix))
+    .map((urn) => `${urn.slice(0, -idSuffix.length)}::${name}`);
+  const internals = component as PrivateResourceFields;
+  if (previousUrns.length === 0 || mayPassAliasesOn(internals.__parentResource)) return undefined;
+  const { known } = await settle(pulumi.all([component.urn, ...(internals.__aliases ?? [])]));
+  const isFound = known?.value.some((urn) =>
+    previousUrns.map(typesAndNameOf).includes(typesAndNameOf(urn)),
+  );
+  return isFound === false ? previousUrns[0] : undefined;
 }
 
 /** Only the engine works out what the alias of an ancestor means for its descendants. */
-function mayPassAliasesOn(ancestor: Internals | undefined): boolean {
+function mayPassAliasesOn(ancestor: PrivateResourceFields | undefined): boolean {
   if (ancestor === undefined) return false;
   return ancestor.__aliases?.length !== 0 || mayPassAliasesOn(ancestor.__parentResource);
 }
 
 /** The types and the name in a URN. */
-function pathOf(urn: string): string {
+function typesAndNameOf(urn: string): string {
   return urn.split("::").slice(2).join("::");
 }

@@ -16,10 +16,10 @@ export function shortenStackTraces(): void {
   Error.stackTraceLimit = framesKept;
   const format = Error.prepareStackTrace?.bind(Error);
   if (format === undefined) return;
-  const isOwn = (frame: NodeJS.CallSite): boolean =>
+  const isOutsidePackages = (frame: NodeJS.CallSite): boolean =>
     !/[/\\]node_modules[/\\]/.test(frame.getFileName() ?? "");
   Error.prepareStackTrace = (error, frames): unknown =>
-    format(error, frames.filter(isOwn).slice(0, framesKept));
+    format(error, frames.filter(isOutsidePackages).slice(0, framesKept));
 }
 
 /** Shortens the stack traces if Pulumi has started this process. A test, or an inline program of the Automation API, keeps its traces. */
