@@ -1,14 +1,16 @@
 import * as pulumi from "@pulumi/pulumi";
 
-/** Keeps the engine busy, and is small compared with a thousand. */
+/** Fifty items keep Pulumi's engine busy, and need little memory compared with a thousand. */
 const batchSize = 50;
 
 /**
- * Creates one thing after the other. In a preview each batch waits until the engine has registered the one before: a resource that
- * is not registered yet takes about 150 KB of memory in Pulumi's SDK, which limits the number of hosts (docs/reference/performance.md). An
- * update does not wait, because there a resource is only registered when its work on the host has ended.
+ * Calls `create` for each item, like `items.map(create)`, but saves memory in the preview of a large cluster.
  *
- * @param lastOf the resource of each thing that is registered last.
+ * A resource that Pulumi's engine has not registered yet takes about 150 KB in Pulumi's SDK, which limits the number of hosts
+ * (docs/reference/performance.md). So in a preview, each batch waits until the previous batch is registered. A real run does not wait,
+ * because there a resource only counts as registered when its work on the host has ended.
+ *
+ * @param lastOf picks the resource that is registered last, from what `create` has returned.
  */
 export async function inBatches<T, R>(
   items: readonly T[],

@@ -1,3 +1,5 @@
+// Turns a step, which is a script that runs on one host over SSH, into a `remote.Command` of Pulumi's command plugin. The step's parameters
+// are shell assignments on the Command's standard input, so Pulumi runs the step again whenever a parameter changes.
 import { remote, type types } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
@@ -18,47 +20,45 @@ import type { DialledHost } from "./connectionFailure";
 import type { Dialling } from "./connectionHook";
 import { hooked, ledgerOf } from "./hooks";
 
-/** A step's parameters as Pulumi knows them: some only when other resources are there. */
+/** A step's parameters as Pulumi Inputs, because some values come from other resources. */
 export type StepInputs<S extends Step> = {
   readonly [K in keyof Values<S>]: pulumi.Input<Values<S>[K]>;
 };
 
-/** The Commands or other resources that something waits for. What is `undefined` is left out. */
+/** The resources that a step waits for. Entries that are `undefined` are left out, so an optional step needs no condition. */
 export type After = readonly (pulumi.Resource | undefined)[];
 
-/** Where and for whom a step runs. */
+/** The host on which a step runs, and how to reach it. */
 export interface StepTarget {
-  /** The connection, with its private key secret. */
+  /** The SSH connection. Its private key is a secret. */
   readonly connection: pulumi.Input<types.input.remote.ConnectionArgs>;
-  /** Its name and login, also for messages. */
+  /** The host's name and login, which error messages also use. */
   readonly host: DialledHost;
-  /** A control plane may be a load balancer, too. */
+  /** The host's roles. There are two if a control plane node is also a load balancer. */
   readonly roles: readonly Role[];
-  /** Raised by the user when the machine was reinstalled and has its old machine-id: then all steps run again. */
+  /** The user raises this number if a reinstalled machine has kept its machine-id. All steps then run again. */
   readonly generation: number;
-  /** The machine's name at its provider: all steps run again when it changes. */
+  /** The machine's id at its provider. All steps run again when this id changes. */
   readonly machineId?: string | undefined;
   /** The resources that the machine consists of, if the program creates it. Pulumi deletes them after the host's steps. */
   readonly createdBy?: pulumi.Input<pulumi.Resource[]> | undefined;
-  /** See `RunRecord.repeats`. */
+  /** Numbers that make steps run once more after a run that did not finish (`RunRecord.repeats`). */
   readonly repeats?: Readonly<Record<string, number>> | undefined;
   /**
-   * Nothing may contact the host now: what the state has of it stays as it is, and what is new is registered without being
-   * run. It runs with the first `pulumi up` that may contact the host again.
+   * True for a host that is in maintenance or gone, and must not be contacted. Its existing Commands stay as the state has them. New
+   * Commands are registered without running, and run in the first `pulumi up` that may contact the host again.
    */
   readonly isOutOfReach: boolean;
 }
 
-/** Order, parent and lifetime of a step. */
+/** The Pulumi options of a step, and how its input and output are treated. */
 export interface StepOptions {
   readonly parent: pulumi.Resource;
-  /** Leaf resources only: a component here would serialise everything below it. */
+  /** List single resources only. Pulumi would wait for all children of a component. */
   readonly dependsOn: After;
-  /** The parameters hold keys: standard input is encrypted in the state as a whole. Default: false. */
+  /** Whether the parameters have secrets. The state then encrypts the whole standard input. Default: false. */
   readonly secret?: boolean;
-  /**
-   * What the step prints is not secret and may be an input of other resources; warnings in it are shown. Default: false.
-   */
+  /** Whether the step's output is no secret. Other resources may then use the output, and its warnings are shown. Default: false. */
   readonly publicOutput?: boolean;
   /** Pulumi shows what the step writes to standard error while it runs. Those lines must be short, and have no secrets. Default: false. */
   readonly showsProgress?: boolean;
@@ -71,23 +71,23 @@ export function onlyIfDue(isDue: boolean): pulumi.CustomResourceOptions | undefi
   return isDue ? undefined : { ignoreChanges: ["*"] };
 }
 
-/** Where a step runs: a `Host`, or its `forCluster`. */
+/** Where a step runs: a `Host`, or `host.forCluster` for a step that concerns the whole cluster. */
 export interface StepSite {
-  /** What the logical name of the step's Command begins with. */
+  /** The prefix of the Command's logical name, such as `cluster-w1`. */
   readonly resourceName: string;
   readonly target: StepTarget;
 }
 
-/** What one Command of a step gets. */
+/** The arguments of one Command of a step. */
 export interface StepArgs<S extends Step> extends StepOptions {
-  /** What the Command's logical name ends with. Default: the first of `StepDefinition.resources`. */
+  /** The suffix of the Command's logical name, if a step has several Commands. Default: the first of `StepDefinition.resources`. */
   readonly resource?: CommandName<S>;
   readonly parameters: StepInputs<S>;
-  /** See `StepDefinition.runsAgainFor`. */
+  /** Values that no script reads. The step runs again when one of them changes. */
   readonly runsAgainFor?: Partial<Record<TriggerName<S>, pulumi.Input<string | undefined>>>;
 }
 
-/** The logical name of a step's Command. */
+/** Returns the logical name of a step's Command, such as `cluster-w1-join`. */
 export function nameOf({ resourceName }: StepSite, step: Step, resource?: string): string {
   return `${resourceName}-${resource ?? steps[step].resources?.[0] ?? step}`;
 }
@@ -98,7 +98,7 @@ type OrdinaryStep = Exclude<
   StepWith<{ isStartedOnHost: true }>
 >;
 
-/** Runs a step whenever one of its parameters or the connection changes. */
+/** Registers a step's Command. Pulumi runs it once, and again whenever a parameter or the connection changes. */
 export function runStep<S extends OrdinaryStep>(
   site: StepSite,
   step: S,
@@ -108,13 +108,14 @@ export function runStep<S extends OrdinaryStep>(
   const { roles } = steps[step];
   const { user } = target.host.login;
   const values = { ...parameters, ...runsAgainFor };
+  // A step with roles is installed on the hosts of these roles. Any other step sends its program after its parameters.
   return command(nameOf(site, step, resource), step, target, options, {
     create: roles ? installedStep(step, user) : broughtStep(step, user),
     stdin: standardInput(step, target, values, { after: roles ? "" : programOf(step) }),
   });
 }
 
-/** The only place that makes a remote Command: what holds for all of them stands here (docs/develop/design.md#steps-and-their-input). */
+/** Creates every `remote.Command` of the project, with the options that all share (docs/develop/design.md#steps-and-their-input). */
 export function command(
   name: string,
   step: Step | "host-key",
@@ -130,7 +131,7 @@ export function command(
   const warns = dials && publicOutput === true;
   const outputOptions: pulumi.CustomResourceOptions = {
     ...(warns && hooked(order.parent, (hooks) => hooks.warn())),
-    // Error output is never needed, and output only of the steps that say so. Pulumi keeps no output of a deletion.
+    // Standard error is always secret, and so is standard output unless the step says otherwise. Pulumi keeps no output of a deletion.
     ...(!hasDelete && {
       additionalSecretOutputs: publicOutput === true ? ["stderr"] : ["stdout", "stderr"],
     }),
@@ -149,9 +150,9 @@ export function command(
       ...(dials && { create }),
       connection: target.connection,
       stdin: secret === true ? pulumi.secret(stdin) : stdin,
-      // Live status lines would show what a script prints, and a long line makes the plugin hang.
+      // Logging is off, because Pulumi's status lines would show what a script prints, and a line of 64 KiB makes the plugin hang.
       logging: showsProgress === true ? remote.Logging.Stderr : remote.Logging.None,
-      // The plugin would send it as environment variables, which sshd refuses with a warning at every update.
+      // The plugin would send the previous output as environment variables, which sshd refuses with a warning at every update.
       addPreviousOutputInEnv: false,
     },
     merged,
@@ -165,7 +166,9 @@ export function command(
 interface ActionOnHost extends Pick<Dialling, "step"> {
   /** The resource's logical name. */
   readonly name: string;
+  /** Whether the resource connects to its host when Pulumi creates or updates it. */
   readonly dials: boolean;
+  /** Whether the resource runs something when Pulumi deletes it. */
   readonly hasDelete: boolean;
 }
 
@@ -184,7 +187,7 @@ export function optionsOnHost(
     }),
     ...(dials && hooked(parent, (hooks) => hooks.connection.of(name, { host, step }, hasDelete))),
   };
-  // Each resource needs its own edge: Pulumi orders deletions only by those between the resources that it deletes.
+  // Every resource must depend on the machine itself, because Pulumi orders deletions only by the dependencies among the deleted resources.
   return createdBy === undefined ? options : pulumi.mergeOptions(options, { dependsOn: createdBy });
 }
 
@@ -193,7 +196,7 @@ export function machineInput({ generation, machineId }: StepTarget): string {
   return assignments({ GENERATION: String(generation), MACHINE: machineId });
 }
 
-/** A step's values as shell assignments, with the text before and after them. */
+/** Builds a Command's standard input: `before`, then the step's values as shell assignments, then `after`. */
 export function standardInput(
   step: Step,
   target: StepTarget,

@@ -4,14 +4,14 @@ import type { ClusterConfig } from "../../config/clusterConfig";
 import { loginOf, type SshLogin } from "../../config/sources/logins";
 import { shortestKey } from "../../config/sources/sshPrivateKey";
 
-/** Seconds in which a TCP connection must come about. */
+/** The time limit for opening a TCP connection, in seconds. */
 const perDialTimeout = 10;
 
 /**
- * The SSH connection of a host, by way of the stack's jump host where there is one.
+ * Returns the command plugin's settings for the SSH connection to a host, through the stack's jump host if there is one.
  *
- * @param dialErrorLimit how often the plugin retries a failed connection. It also retries refused logins, and fail2ban bans after
- *   five. So by default `ConnectionHooks` retry instead, where that may help.
+ * @param dialErrorLimit how often the plugin retries a failed connection. The plugin also retries refused logins, and fail2ban bans a
+ *   client after five of them. So the default is 0, and `ConnectionHooks` retries only the failures that may be temporary.
  */
 export function connectionOf(
   config: Pick<ClusterConfig, "logins" | "bastion" | "sshPrivateKey" | "shortensKey">,

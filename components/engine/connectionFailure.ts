@@ -1,36 +1,41 @@
+// Turns the error of a failed SSH connection into a message with the host's name and a fix. The hooks in connectionHook.ts use it.
 import type { SshLogin } from "../../config/sources/logins";
 import { keyScan } from "../../config/sources/logins";
 
-/** A host as its administrator knows it. */
+/** What a message about a failed connection needs to know of a host. */
 export interface DialledHost {
-  /** Its name in the stack file. */
+  /** The host's name in the stack file. */
   readonly name: string;
   readonly login: SshLogin;
-  /** The jump host that leads to it, where the stack has one. */
+  /** The jump host in front of the host, if the stack has one. */
   readonly bastion?: SshLogin | undefined;
-  /** The login needs the SSH agent. Default: false. */
+  /** Whether the login needs the SSH agent. Default: false. */
   readonly usesAgent?: boolean;
   /** Whether this is the last available host of its role, so validation refuses `maintenance` for it. Default: false. */
   readonly isLast?: boolean;
-  /** Its entry has left the stack file. Default: false. */
+  /** Whether the host's entry has left the stack file. Default: false. */
   readonly isRemoved?: boolean;
 }
 
-/** Whom a failure is about. */
+/** The SSH server that a failure is about: the host, or its jump host. */
 interface FailedServer {
-  /** Its name in a sentence: `the host at 10.0.1.11:22`. */
+  /** How a sentence calls the server: `the host at 10.0.1.11:22`. */
   readonly called: string;
-  /** Which entries of the stack file say where it is, and as whom one logs in. */
+  /** The entry of the stack file that has the server's address: a host's name, or `ssh.bastion`. */
   readonly place: string;
+  /** The setting that has the login user. */
   readonly userKey: string;
   readonly login: SshLogin;
-  /** The jump host that leads to it. */
+  /** The jump host in front of the server. */
   readonly bastion: SshLogin | undefined;
-  /** What to do if the machine stays down; `undefined` if the failure may be another machine's. */
+  /** The advice for a machine that stays down; `undefined` if another machine may have caused the failure. */
   readonly ifDown: string | undefined;
 }
 
-/** Failures of connections, by the error text of the command plugin's SSH client or of Node.js. The first match counts. */
+/**
+ * Failures of connections, by the error text (`sign`) of the command plugin's SSH client or of Node.js. The first match counts.
+ * Each remedy ends in mid-sentence, because "run `pulumi up` again" follows.
+ */
 const knownFailures: readonly {
   readonly sign: RegExp;
   readonly what: (server: FailedServer) => string;
@@ -85,7 +90,7 @@ const knownFailures: readonly {
       "check its journal (`journalctl -u ssh`) for too many logins at once (MaxStartups) or a rule against this machine; then",
   },
   {
-    // Whatever else: no connection came about at all.
+    // This covers all other cases in which no connection was opened.
     sign: /dial tcp|after \d+ failed attempts/,
     what: ({ called }) => `${called} does not answer`,
     remedy: ({ ifDown }) =>
@@ -105,7 +110,7 @@ const knownFailures: readonly {
  *
  * @param error the plugin's message.
  * @param step the step that was to run there.
- * @returns undefined if the step itself has failed: its program reports why.
+ * @returns `undefined` for an unknown error, and if the step itself has failed, because its script then reports why.
  */
 export function connectionFailure(
   host: DialledHost,
@@ -119,7 +124,7 @@ export function connectionFailure(
   return `${host.name}: ${step}: ${failure.what}\n  fix: ${failure.remedy} run \`pulumi up\` again`;
 }
 
-/** How to continue without a host. */
+/** Tells the user how to continue without a host. */
 function adviceIfHostStaysDown({ name, isLast = false, isRemoved = false }: DialledHost): string {
   if (isRemoved) return `If ${name} stays down, put its entry back with \`gone: true\`. Then`;
   if (isLast) {
@@ -132,7 +137,7 @@ function adviceIfHostStaysDown({ name, isLast = false, isRemoved = false }: Dial
 }
 
 /**
- * Whether the same Command may succeed a little later: nothing has run there yet, and the login was not refused.
+ * Whether a retry may help and is safe: nothing has run on the host yet, and the login was not refused.
  *
  * @param error the plugin's message.
  */
@@ -170,7 +175,7 @@ function serverFailure(
   return { what: kind.what(server), remedy: kind.remedy(server) };
 }
 
-/** This machine only connects to the jump host: without an answer of any SSH server the failure is about that one. */
+/** With a jump host, the plugin opens TCP connections only to the jump host, so a `dial tcp` error is about the jump host. */
 function failedServerOf(host: DialledHost, error: string): FailedServer {
   const { name, login, bastion } = host;
   const hostText = `the host at ${hostAndPort(login)}`;
@@ -195,11 +200,12 @@ function failedServerOf(host: DialledHost, error: string): FailedServer {
       ifDown: undefined,
     };
   }
-  // Both have a login, and the message does not say which one failed.
+  // The plugin logs in to both servers, and its message does not say which login has failed.
   const place = `${name} and of ssh.bastion`;
   return { ...hostDetails, called: `${hostText}, or ${jumpHostText},`, place, ifDown: undefined };
 }
 
+/** Explains why the jump host has not forwarded the connection to the host. */
 function forwardingFailure(
   host: DialledHost,
   bastion: SshLogin,

@@ -1,3 +1,4 @@
+// The functions that Pulumi calls before a Command connects to its host, and after the connection has failed.
 import { AsyncResource } from "node:async_hooks";
 import { setTimeout as pause } from "node:timers/promises";
 
@@ -8,7 +9,7 @@ import { connectionFailure, mayPass, type DialledHost } from "./connectionFailur
 import { firstContact, type Contacts } from "./firstContact";
 import type { Step } from "../steps/steps";
 
-/** What a message about a Command needs. */
+/** The host and the step that a message about a Command names. */
 export interface Dialling {
   readonly host: DialledHost;
   readonly step: Step | "upload" | "host-key";
@@ -20,18 +21,18 @@ interface TrackedCommand extends Dialling {
 }
 
 /**
- * For how long connections are retried, in milliseconds: a host behind a jump host may still boot, and a jump host rejects some of
- * many connections at the same time (MaxStartups).
+ * Connections are retried for a minute, because a host behind a jump host may still boot, and because a jump host rejects some
+ * connections when many arrive at the same time (MaxStartups).
  */
 const retryMilliseconds = 60_000;
 
 /**
- * The hooks of all Commands of a cluster that run something. One waits until the SSH server answers, because the plugin would wait without a
- * limit. The other retries a failed connection if that may help, and explains why a host cannot be reached. A step that has begun is
+ * The two hooks that all Commands of a cluster share. The first waits until the SSH server answers, because the plugin would wait without
+ * a limit. The second retries a failed connection if that may help, or explains why the host cannot be reached. A step that has begun is
  * never retried.
  */
 export class ConnectionHooks {
-  /** See `beforeEachStep`. */
+  /** A check that runs before each step, and fails the step by throwing. `beforeEachStep` in hooks.ts sets it. */
   guard?: (step: Dialling["step"]) => Promise<void>;
 
   private readonly remembered = new Map<string, TrackedCommand>();
@@ -43,10 +44,10 @@ export class ConnectionHooks {
   constructor(private readonly cluster: string) {}
 
   /**
-   * The hooks of a Command.
+   * Returns the hooks for a Command.
    *
-   * @param name its logical name.
-   * @param hasDelete the Command has a `delete`. That runs without the program, and would fail if there were an error hook.
+   * @param name the Command's logical name.
+   * @param hasDelete whether the Command has a `delete`. Pulumi may run a deletion without the program, and an error hook would then fail.
    */
   of(name: string, command: Dialling, hasDelete: boolean): pulumi.ResourceHookBinding {
     this.remembered.set(name, { ...command });
@@ -62,7 +63,7 @@ export class ConnectionHooks {
     this.onError ??= [
       new pulumi.ErrorHook(
         `kubeadm-ha-connection-${this.cluster}`,
-        // In the plugin, `pulumi.log` only finds the engine in the context that has created the cluster.
+        // When kubeadm-ha runs as a plugin, `pulumi.log` only finds the engine in the async context that has created the cluster.
         AsyncResource.bind((args: pulumi.ErrorHookArgs) =>
           afterError(this.remembered.get(args.name), args.errors),
         ),
@@ -73,7 +74,7 @@ export class ConnectionHooks {
   }
 }
 
-/** Validation does not ask for the agent, because a preview and a run without changes log in nowhere. */
+/** The SSH agent is checked here and not in the validation, because a preview and a run without changes need no login. */
 function requireAgent({ host, step }: Dialling): void {
   const noAgent = host.usesAgent === true ? missingSshAgent() : undefined;
   if (noAgent !== undefined) throw new Error(`${host.name}: ${step}: ${noAgent}`);
@@ -90,7 +91,11 @@ async function beforeConnecting(command: TrackedCommand, contacts: Contacts): Pr
   command.connecting = Date.now();
 }
 
-/** @param errors the last first. @returns whether the plugin is to retry. */
+/**
+ * Decides whether the plugin tries again. If not, it logs the explanation.
+ *
+ * @param errors the errors of all attempts, the newest first.
+ */
 async function afterError(
   command: TrackedCommand | undefined,
   errors: readonly string[],
@@ -98,12 +103,12 @@ async function afterError(
   const [error = ""] = errors;
   if (command === undefined) return false;
   if (mayPass(error) && Date.now() - (command.connecting ?? 0) < retryMilliseconds) {
-    // Longer each time: Pulumi warns of every try.
+    // The pause grows, because Pulumi prints a warning for every attempt.
     await pause(errors.length * 1000);
     return true;
   }
   const text = connectionFailure(command.host, command.step, error);
-  // Not on the resource: a message would wait for its URN, which one that fails never gets.
+  // The message is not attached to the resource. It would wait for the resource's URN, which a failed resource never gets.
   if (text !== undefined) await pulumi.log.error(text);
   return false;
 }

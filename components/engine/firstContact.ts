@@ -1,3 +1,4 @@
+// Waits for a host's SSH server before Pulumi's command plugin connects. It only reads the server's greeting, and does not log in.
 import { connect } from "node:net";
 import { setTimeout as pause } from "node:timers/promises";
 
@@ -5,31 +6,31 @@ import type { SshLogin } from "../../config/sources/logins";
 
 /** How long a host may take to answer. */
 export interface Patience {
-  /** How often it is asked. */
+  /** How often the server is asked. */
   readonly attempts: number;
-  /** Between two attempts, in milliseconds. */
+  /** The pause between two attempts, in milliseconds. */
   readonly pause: number;
-  /** For one answer, in milliseconds. */
+  /** The time limit for one answer, in milliseconds. */
   readonly answer: number;
 }
 
-/** A machine may still boot: one that refuses connections gets half a minute, one that does not answer more than two. */
+/** A machine may still boot. A machine that refuses connections gets half a minute, and a silent machine more than two minutes. */
 const defaultLimits: Patience = { attempts: 11, pause: 3_000, answer: 10_000 };
 
-/** For how long an SSH server that has answered is not checked again, in milliseconds. */
+/** For how long the result of a check is reused, in milliseconds. */
 const resultLifetime = 60_000;
 
 /** The recent checks of one run, by address and port. */
 export type Contacts = Map<string, Promise<void>>;
 
 /**
- * Waits until the SSH server at an address answers. The command plugin would wait without a limit for one that accepts a connection
- * and then sends nothing, as on a machine without memory.
+ * Waits until the SSH server at an address answers. The command plugin would wait without a limit for a server that accepts a connection
+ * and then sends nothing, as on a machine that is out of memory.
  *
- * A server is checked once a minute at most: it logs each connection that ends before a login, and OpenSSH 9.8 rejects clients after
- * fifteen of them in a row (PerSourcePenalties). A jump host is checked once for all hosts behind it.
+ * A server is checked at most once a minute, because it logs each connection that ends before a login, and OpenSSH 9.8 rejects a client
+ * after fifteen such connections in a row (PerSourcePenalties). A jump host is checked once for all hosts behind it.
  *
- * @throws Error whose text {@link connectionFailure} knows.
+ * @throws Error with a text that `connectionFailure` can explain.
  */
 export function firstContact(
   server: Pick<SshLogin, "host" | "port">,
@@ -45,7 +46,7 @@ export function firstContact(
   return contact;
 }
 
-/** Checks an SSH server until it answers. */
+/** Connects to an SSH server until it sends its greeting, and throws after the last attempt. */
 export async function untilItAnswers(
   { host, port }: Pick<SshLogin, "host" | "port">,
   { attempts, pause: pauseMilliseconds, answer }: Patience,
@@ -60,13 +61,13 @@ export async function untilItAnswers(
   }
 }
 
-/** Errors of several addresses of one name have a code, and no text. */
+/** The code comes first, because Node.js gives an error no message if it has tried several addresses of one name. */
 function failureCause(reply: unknown): string {
   if (!(reply instanceof Error)) return `handshake failed: ${String(reply)}`;
   return (reply as NodeJS.ErrnoException).code ?? reply.message;
 }
 
-/** The first that a server says; nothing where it hangs up. */
+/** Returns the first text that a server sends, which is empty if the server closes the connection. */
 async function readGreeting(host: string, port: number, limit: number): Promise<string> {
   const socket = connect({ host, port });
   socket.setTimeout(limit, () =>

@@ -1,5 +1,8 @@
-// Each cluster has hooks of its own. A hook only exists in the run that has registered it, and one process may serve several runs: the
-// inline programs of the Automation API. The engine accepts each name once in a run, so the names end with the cluster's.
+// Hooks are functions of this program that Pulumi calls before or after it creates or updates a resource. kubeadm-ha uses them to wait
+// for SSH servers, to show warnings, to refuse replacements, and to keep steps in order. This file hands them to a cluster's resources.
+//
+// Hooks cannot be global: a hook only exists in the run that has registered it, and with the Automation API one process may serve several
+// runs. Pulumi accepts each name of a hook once in a run, so the names end with the cluster's name.
 import { AsyncResource } from "node:async_hooks";
 
 import * as pulumi from "@pulumi/pulumi";
@@ -10,7 +13,7 @@ import { isMocked } from "./isMocked";
 import { Ledger } from "./ledger";
 import { replacementHook, type KeptFor } from "./replacementHook";
 
-/** The hooks of one cluster in one run. Each is registered when a resource first needs it. */
+/** The hooks of one cluster in one run. A hook is registered when a resource first needs it. */
 export class ClusterHooks {
   readonly connection: ConnectionHooks;
   readonly ledger: Ledger;
@@ -66,7 +69,7 @@ export const inheritHooks: pulumi.ResourceTransformation = (args) => {
   return undefined;
 };
 
-/** The option that binds hooks of the cluster to a child of this parent; none on mocks, which cannot register hooks. */
+/** Returns the resource option `hooks` for a child of this parent. The option is empty on mocks, which cannot register hooks. */
 export function hooked(
   parent: pulumi.Resource | undefined,
   choose: (hooks: ClusterHooks) => pulumi.ResourceHookBinding,
@@ -74,7 +77,7 @@ export function hooked(
   return isMocked() ? {} : { hooks: choose(hooksOf(parent)) };
 }
 
-/** The ledger of the cluster that this resource is a part of. */
+/** Returns the ledger of the resource's cluster, which knows the steps that this run has done and left out. */
 export function ledgerOf(resource: pulumi.Resource): Ledger {
   return hooksOf(resource).ledger;
 }
@@ -86,15 +89,15 @@ function hooksOf(parent: pulumi.Resource | undefined): ClusterHooks {
 }
 
 /**
- * The hook of Commands that have just run and whose output is public: it shows the warnings that their step has printed. A
- * hook, because what a step printed stays in the state, and would be warned of long after it was fixed.
+ * Shows the warnings in the output of a Command that has just run. Reading `stdout` instead would repeat a warning in every run, long
+ * after its cause was fixed, because the state keeps the output.
  *
  * @param cluster the name of the cluster's component.
  */
 function warningHook(cluster: string): pulumi.ResourceHook {
   return new pulumi.ResourceHook(
     `kubeadm-ha-warnings-${cluster}`,
-    // In the plugin, `pulumi.log` only finds the engine in the context that has created the cluster.
+    // When kubeadm-ha runs as a plugin, `pulumi.log` only finds the engine in the async context that has created the cluster.
     AsyncResource.bind(async ({ newOutputs }: pulumi.ResourceHookArgs) => {
       for (const text of warningsIn(String(newOutputs?.["stdout"] ?? ""))) {
         await pulumi.log.warn(text);

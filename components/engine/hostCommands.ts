@@ -1,4 +1,5 @@
-// The Commands that come before a host has scripts, or that run something when they are deleted.
+// Registers the Commands that `runStep` cannot: those that run before a host has kubeadm-ha's scripts (the host key and the preflight), and
+// those that run something when Pulumi deletes them (the teardown, the claim and the monitoring).
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
@@ -16,10 +17,10 @@ import {
   type StepTarget,
 } from "./command";
 
-/** Where sshd has the key that Pulumi checks. Every user can read it. */
+/** The public host key that Pulumi checks. Every user of a host can read this file. */
 export const hostKeyFile = "/etc/ssh/ssh_host_ed25519_key.pub";
 
-/** Prints a host's public key. It runs again for whatever may mean another machine. */
+/** Registers a Command that prints a host's public key. It runs again after every change that may mean another machine. */
 export function readHostKey(name: string, target: StepTarget, order: StepOptions): remote.Command {
   // The plugin can fail with "EOF" if a command ends before its standard input has been sent.
   const create = `cat >/dev/null && cat ${hostKeyFile}`;
@@ -27,7 +28,7 @@ export function readHostKey(name: string, target: StepTarget, order: StepOptions
   return command(name, "host-key", target, { ...order, publicOutput: true }, script);
 }
 
-/** Runs the preflight. It is the first to use sudo on a host, so it also explains what sudo refuses. */
+/** Registers the preflight, which checks a host's requirements. As the first step that uses sudo, it also explains sudo's refusals. */
 export function runPreflight(
   site: StepSite,
   { resource, parameters, runsAgainFor, ...options }: StepArgs<"preflight">,
@@ -42,8 +43,8 @@ export function runPreflight(
 }
 
 /**
- * Registers what cleans a host when its entry leaves the stack file. Before that nothing runs, and the host is not contacted. Pulumi
- * also runs it after it has replaced the resource: {@link registerClaim} keeps the host from being cleaned then.
+ * Registers the teardown, which erases a host when Pulumi deletes the Command, because the host's entry has left the stack file. Creating
+ * the Command contacts no host. Pulumi also deletes a Command that it has replaced, and {@link registerClaim} protects the host then.
  */
 export function registerTeardown(
   site: StepSite,
@@ -57,9 +58,10 @@ export function registerTeardown(
 }
 
 /**
- * Registers the stack's claim on a host, without which a teardown would clean it. It depends on the teardown, and so is
- * released before that runs. When it is replaced, it is released and made again at once, because nothing may be deleted
- * after its replacement is there (docs/develop/design.md#claims).
+ * Registers the claim: a file on the host that makes the teardown do nothing (docs/develop/design.md#claims).
+ *
+ * The claim depends on the teardown, so when a host is removed, Pulumi deletes the claim first. In a replacement, Pulumi must delete the
+ * old claim before it creates the new one, or the deletion would remove the new file.
  */
 export function registerClaim(site: StepSite, args: StepArgs<"claim">): remote.Command {
   const { target } = site;
@@ -72,10 +74,8 @@ export function registerClaim(site: StepSite, args: StepArgs<"claim">): remote.C
 }
 
 /**
- * Makes a host readable for Prometheus, until the stack file no longer has `monitoring`. Pulumi then deletes the resource when everything else
- * has ended, so the rules that protect the metrics go last. When the host itself is removed, its teardown does it.
- *
- * @param teardown the host's.
+ * Registers the step that lets Prometheus read a host's metrics. When `monitoring` leaves the stack file, Pulumi deletes the Command after
+ * all other steps, so the rules that protect the metrics go last. When the host itself is removed, its teardown undoes the step.
  */
 export function registerMonitoring(
   site: StepSite,

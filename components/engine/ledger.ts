@@ -1,5 +1,8 @@
-// Pulumi does not tell a program its flags, and goes on after a step that it has left out or that has failed. So the program compares
-// what it has asked of each step with the step's outputs (docs/develop/design.md#runs-that-leave-steps-out).
+// The ledger lists the steps that the program has asked for in a run, and finds those that Pulumi has not done.
+//
+// With --target, --exclude or --continue-on-error, Pulumi goes on after a step that it has left out or that has failed, and does not tell
+// the program. It could then erase a removed worker that no step has drained. So the ledger compares the inputs that it has asked of each
+// Command with the Command's outputs, which repeat the inputs of its last run (docs/develop/design.md#runs-that-leave-steps-out).
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
@@ -7,7 +10,7 @@ import { isInCluster, nameIn, typeIn } from "../state/urns";
 import { runError } from "./plainError";
 import { settle } from "./settle";
 
-/** What a Command's outputs repeat once it has run. */
+/** The inputs of a Command. Its outputs have the same values once it has run. */
 export interface Asked {
   readonly create: string | undefined;
   readonly stdin: pulumi.Output<string>;
@@ -46,19 +49,20 @@ export class Ledger {
   }
 
   /**
-   * Finds out whether a step gets done.
+   * Begins to watch whether Pulumi runs a step.
    *
    * @param asked `undefined` for a step that ignores changes, and so is done once it exists.
    */
   watch(name: string, step: remote.Command, asked: Asked | undefined): void {
     if (pulumi.runtime.isDryRun()) return;
     this.steps.set(name, step);
-    this.verdicts.push(
-      isDone(step, asked).then((done) => void (done || this.undone.set(step, name))),
-    );
+    const check = isDone(step, asked).then((done) => {
+      if (!done) this.undone.set(step, name);
+    });
+    this.verdicts.push(check);
   }
 
-  /** The hooks that keep a step from running without the steps before it. Such a run then ends like one that was interrupted. */
+  /** Returns the hooks that fail a step if a step before it is not done. The cluster is then as after an interrupted run. */
   inOrder(): pulumi.ResourceHookBinding {
     this.hook ??= new pulumi.ResourceHook(`kubeadm-ha-order-${this.cluster}`, async ({ name }) => {
       this.begun.add(name);
@@ -72,9 +76,9 @@ export class Ledger {
   }
 
   /**
-   * Waits for all steps. Call it when the last one has been registered.
+   * Waits for all steps. Call this method when the last step has been registered.
    *
-   * @returns whether all are done; true in a preview.
+   * @returns whether all steps are done; true in a preview.
    * @throws RunError if a step has failed, or if Pulumi would delete a resource of the cluster although steps were left out. Pulumi deletes
    *   nothing after a program has failed.
    */
@@ -107,7 +111,7 @@ export class Ledger {
     return [...this.dependencies.keys()];
   }
 
-  /** The name of a step that is not done, and that a resource depends on, directly or not. */
+  /** Searches a resource's direct and indirect dependencies for a step that is not done, and returns its name. */
   private async undoneBefore(resource: pulumi.Resource): Promise<string | undefined> {
     const reached = new Set([resource]);
     for (const next of reached) {
@@ -119,6 +123,7 @@ export class Ledger {
     return undefined;
   }
 
+  /** Pulumi deletes each resource that the state has and that this run has not registered. */
   private isDropped(urn: string): boolean {
     const name = nameIn(urn);
     const isOfThisCluster = isInCluster(urn) && name.startsWith(`${this.cluster}-`);
@@ -127,8 +132,8 @@ export class Ledger {
 }
 
 /**
- * A step that was left out has its former outputs, or unknown ones if it is new. Those of a step that has failed, or that follows such a
- * step, are unknown, and with SDK 3.270 an error.
+ * A step that Pulumi has left out has its previous outputs, or unknown outputs if it is new. The outputs of a step that has failed, or that
+ * follows a failed step, are unknown. With SDK 3.270, reading them throws.
  */
 async function isDone(step: remote.Command, asked: Asked | undefined): Promise<boolean> {
   const outputsMatch = pulumi

@@ -1,6 +1,9 @@
 import * as pulumi from "@pulumi/pulumi";
 
-/** A resource that only exists in the state, and groups others in Pulumi's display. Its type is a part of their URNs, and must not change. */
+/**
+ * A component that does nothing on any host. It groups other resources in Pulumi's display, or shows its inputs in a preview.
+ * Its type is a part of its children's URNs, and must not change.
+ */
 export class Part extends pulumi.ComponentResource {
   constructor(
     type: string,

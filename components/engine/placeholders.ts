@@ -1,5 +1,7 @@
-// Validation and the renderers need plain text, but a preview does not know a new machine's address. So a text stands in for each
-// unknown value, and every input that contains one is unknown again when it is registered. An update has no placeholders.
+// Lets a preview work with values that it does not know, such as the address of a machine that the same program has yet to create.
+//
+// The validation and the renderers need plain text, so a placeholder such as `198.19.0.1` or `NotKnownYet0x` stands in for each unknown
+// value. When a resource is registered, each input that contains a placeholder is made unknown again. A real run has no placeholders.
 import * as pulumi from "@pulumi/pulumi";
 
 import { sha256Of } from "../../config/common/sha256";
@@ -10,8 +12,8 @@ type Placeholders = Map<string, pulumi.Output<unknown>>;
 const byRun = new WeakMap<object, Placeholders>();
 
 /**
- * The placeholders of this run. One process may serve several runs, and what stands in for a value in one may be a real address in another.
- * Pulumi's SDK knows which run is calling. In the plugin and on mocks a run has no stack resource, but a monitor of its own.
+ * Returns the placeholders of the calling run. One process may serve several runs, and one run's placeholder may be a real address in
+ * another. The stack resource identifies a run. In kubeadm-ha's plugin and on mocks there is none, but each run has its own monitor.
  */
 function placeholders(): Placeholders {
   const run = pulumi.runtime.getStackResource() ?? pulumi.runtime.getMonitor() ?? {};
@@ -24,7 +26,7 @@ function mayHavePlaceholders(): boolean {
   return pulumi.runtime.isDryRun() && placeholders().size > 0;
 }
 
-/** Whatever may be a placeholder: an address, or a word of {@link wordFor}. */
+/** Matches everything that may be a placeholder: an address, or a word of {@link wordFor}. */
 const placeholderPattern = /\d+\.\d+\.\d+\.\d+|fdff:ffff:ffff:ffff::[0-9a-f]+|NotKnownYet\d+x/g;
 
 /** A word that stands in for an unknown Output. It is also valid base64. */
@@ -33,7 +35,7 @@ export function wordFor(unknown: pulumi.Output<unknown>): string {
 }
 
 /**
- * An address that stands in for an unknown Output, and for no other one.
+ * Returns a unique IPv4 address that stands in for an unknown Output.
  *
  * @param network the first two numbers of a /16 that the settings do not use.
  */
@@ -52,7 +54,7 @@ function remember(text: string, unknown: pulumi.Output<unknown>): string {
   return text;
 }
 
-/** One of the unknown Outputs that a text depends on. */
+/** Returns the unknown Output of the first placeholder in a text. */
 function unknownIn(text: string): pulumi.Output<unknown> | undefined {
   if (!mayHavePlaceholders()) return undefined;
   const known = placeholders();
@@ -67,14 +69,14 @@ export function hasPlaceholder(text: string): boolean {
   return unknownIn(text) !== undefined;
 }
 
-/** A text for the user, which says where a value is unknown. */
+/** Replaces each placeholder with "(not known yet)", in a text for the user. */
 export function withPlaceholdersNamed(text: string): string {
   return text.replaceAll(placeholderPattern, (found) =>
     hasPlaceholder(found) ? "(not known yet)" : found,
   );
 }
 
-/** A value as an Output, which is unknown if the value contains a placeholder. */
+/** Returns a value as an Output, which is unknown if the value contains a placeholder. */
 export function withoutPlaceholders<T>(value: pulumi.Input<T>): pulumi.Output<T> {
   return pulumi
     .output(value)
@@ -92,7 +94,7 @@ export const hidePlaceholders: pulumi.ResourceTransformation = ({ props, opts })
 };
 
 /**
- * The SHA-256 of a text, for an input of a resource. That of a text with a placeholder is a placeholder, too.
+ * Returns the SHA-256 of a text, for an input of a resource. If the text has a placeholder, the result is a placeholder, too.
  *
  * @param digits how many of its hexadecimal digits are wanted. Default: all.
  */

@@ -1,3 +1,5 @@
+// Registers a host's step `prepare`, which installs packages, images and the scripts of all later steps. Its program is large, so it is
+// uploaded by SFTP if the host allows that, and otherwise sent on standard input.
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -21,23 +23,23 @@ import {
 import { digestOf } from "./placeholders";
 import { settle } from "./settle";
 
-/** A preparation, and how its program can get to the host. */
+/** The step that prepares a host, and how its program can get there. */
 export interface Preparation<S extends PrepareStep> {
   readonly step: S;
   readonly parameters: StepInputs<S> & { readonly HOST_NAME: string };
   readonly program: Program;
-  /** The host takes files by SFTP. Otherwise the program goes on standard input, of which Pulumi's state has two copies. */
+  /** Whether the host takes files by SFTP. Otherwise the program goes on standard input, of which Pulumi's state has two copies. */
   readonly acceptsUpload: pulumi.Input<boolean>;
-  /** The state has an upload for the host. */
+  /** Whether the state has an upload for the host. */
   readonly wasUploaded: boolean;
-  /** The upload waits for it: the teardown must be in the state before anything is on the host. */
+  /** The host's claim, which follows its teardown. The upload waits for it, so nothing is on a host that the stack could not erase. */
   readonly claim: remote.Command;
 }
 
 /**
- * Prepares a host whenever a parameter, one of its scripts or the connection changes. It also installs the scripts.
+ * Registers the upload and the step. The step runs again whenever a parameter, one of the host's scripts or the connection changes.
  *
- * @param host what the logical names of the host's resources begin with.
+ * @param host the prefix of the logical names of the host's resources.
  */
 export function runPreparation<S extends PrepareStep>(
   host: string,
@@ -47,8 +49,8 @@ export function runPreparation<S extends PrepareStep>(
 ): remote.Command {
   const name = `${host}-upload`;
   const shouldUpload = target.isOutOfReach ? wasUploaded : acceptsUpload;
-  // A preview that does not know it yet assumes an upload. With `apply` it would lack the upload, and could not show which lines of the
-  // preparation's parameters change.
+  // A preview that does not know yet whether the host takes SFTP assumes an upload. With `apply`, that preview would lack the upload, and
+  // could not show which lines of the preparation's parameters change.
   const uploads = pulumi.output(
     settle(pulumi.output(shouldUpload)).then(({ known }) =>
       known?.value !== false ? [upload(name, target, program, { parent, dependsOn: [claim] })] : [],
@@ -99,8 +101,8 @@ function upload(
 }
 
 /**
- * The upload's name in the login user's home. The plugin copies again only for another content or another name, so the name changes
- * with everything that may mean another machine or another home. `begin-teardown.sh` knows its form.
+ * Returns the upload's name in the login user's home. The plugin copies again only for another content or another name, so the name changes
+ * with everything that may mean another machine or another home. `begin-teardown.sh` relies on the form of this name.
  */
 function remoteFile({ host: { login }, generation, machineId }: StepTarget): string {
   const machine = [login.host, login.port, login.user, login.hostKey, generation];

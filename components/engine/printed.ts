@@ -1,17 +1,18 @@
+// Reads the standard output of steps, for the parameters of later steps.
 import type { remote } from "@pulumi/command";
 import type * as pulumi from "@pulumi/pulumi";
 
 import { ownOutput } from "../programs/ownOutput";
 import { asWord } from "../text/records";
 
-/** What the Command of an installed step has printed itself. */
+/** Returns what a step has printed, without the lines that the login user's shell may have printed before. */
 export function outputOf(step: remote.Command): pulumi.Output<string> {
   return step.stdout.apply(ownOutput);
 }
 
 /**
- * The id that a host's join has printed: `-` where it has never run, on a host in maintenance. It becomes a column in the lists that control
- * plane nodes get, so whatever a worker prints, it stays one word.
+ * Returns the id that a join has printed: a Node's UID, or an etcd member's id. It is `-` if the join has never run, because the host is in
+ * maintenance. The id becomes a column in lists that control plane nodes get, so it is made one word, whatever a worker has printed.
  */
 export function joinedAs(join: remote.Command): pulumi.Output<string> {
   return outputOf(join).apply((id) => asWord(id.trimEnd()) || "-");

@@ -1,3 +1,5 @@
+// Reads Pulumi's state at the start of a run, so that the program knows what earlier runs have done. Pulumi has no public API for that, so
+// this file calls a private function of the engine, and reads two private fields of the SDK.
 import { setTimeout } from "node:timers/promises";
 
 import * as pulumi from "@pulumi/pulumi";
@@ -11,7 +13,7 @@ import { ClusterHooks, provideHooks } from "./hooks";
 import { isMocked } from "./isMocked";
 import { settle } from "./settle";
 
-/** What the engine says of a stack's resources, by URN. */
+/** The engine's answer: the outputs of each resource of the stack. */
 type ResourcesByUrn = Readonly<Record<string, { readonly outputs?: Outputs }>>;
 
 const firstFormatRefusal =
@@ -19,12 +21,14 @@ const firstFormatRefusal =
   '  fix: follow "From version 0.1.0" in kubeadm-ha/docs/operate/updating.md. Do not run `pulumi destroy`, which would erase the cluster';
 
 /**
- * Reads what the stack has of a cluster, and gives the cluster's component its hooks. No resource of the cluster may be registered before:
- * a hook that waits for the engine occupies one of its parallel operations, and when hooks occupy all of them, none is ever answered.
+ * Reads a cluster's resources from the state, and gives the cluster's component its hooks.
  *
- * @param name that of the cluster's component.
- * @throws RunError for a state of format 1, whose teardowns this run would delete, and so run, and for a state of a later release.
- *   Pulumi deletes nothing after a program has failed.
+ * No resource of the cluster may be registered before. A hook that waited for the state would occupy one of the engine's parallel
+ * operations, and once hooks occupy all of them, the engine never answers.
+ *
+ * @param name the name of the cluster's component.
+ * @throws RunError for a state of a later release, and for a state of format 1, whose teardowns this run would delete, which erases the
+ *   hosts. Pulumi deletes nothing after a program has failed.
  */
 export async function readState(name: string, component: pulumi.Resource): Promise<StackState> {
   const state = isMocked() ? {} : await askEngine(stackName());
@@ -52,7 +56,7 @@ export async function readState(name: string, component: pulumi.Resource): Promi
 function stackName(): string {
   const organization = pulumi.getOrganization();
   const stack = pulumi.getStack();
-  // A file or object store has one organization, and an old one takes no other name than the stack's.
+  // A backend in a directory or a bucket only has the organization "organization". An old backend of that kind only accepts the bare name.
   return organization === "organization"
     ? stack
     : `${organization}/${pulumi.getProject()}/${stack}`;
@@ -83,17 +87,18 @@ async function askEngine(stackName: string, tries = 20): Promise<ResourcesByUrn>
   }
 }
 
-/** Pulumi's SDK has no public way to read these. The parent of a component in the plugin has neither. */
+/** Pulumi's SDK has no public way to read these fields. In kubeadm-ha's plugin, the component's parent has neither. */
 interface PrivateResourceFields {
   readonly __aliases?: readonly pulumi.Input<string>[];
   readonly __parentResource?: PrivateResourceFields;
 }
 
 /**
- * The URN under which the state has a cluster, if Pulumi will not take this component for that one.
+ * Detects a cluster that got another parent without an alias, so that Pulumi would take it for a new cluster.
  *
- * @param name that of the cluster's component.
- * @param urns all that the state has.
+ * @param name the name of the cluster's component.
+ * @param urns all URNs of the state.
+ * @returns the cluster's URN in the state; `undefined` if Pulumi will recognize the cluster, or if the program cannot tell.
  */
 async function unaliasedUrn(
   name: string,
@@ -120,7 +125,7 @@ function mayPassAliasesOn(ancestor: PrivateResourceFields | undefined): boolean 
   return ancestor.__aliases?.length !== 0 || mayPassAliasesOn(ancestor.__parentResource);
 }
 
-/** The types and the name in a URN. */
+/** Removes the stack and the project from a URN. */
 function typesAndNameOf(urn: string): string {
   return urn.split("::").slice(2).join("::");
 }

@@ -1,18 +1,20 @@
+// Refuses `pulumi up --replace` for resources whose replacement would harm the cluster.
 import * as pulumi from "@pulumi/pulumi";
 
 import { nameIn } from "../state/urns";
 
 /**
  * Why a resource must not be replaced.
- * `identity`: the cluster's keys, CAs and id are created once; new ones would break a running cluster.
- * `record`: see `RecordKeeper`.
- * `maintenance`: nothing may contact the host. Its claim would be released and not renewed, and the former teardown would clean the host.
+ *
+ * - `identity`: the cluster's keys, CAs and id are created once. New ones would break a running cluster.
+ * - `record`: the resource has outputs that later runs read, and that a failed replacement would lose (`RecordKeeper`).
+ * - `maintenance`: nothing may contact the host. Its claim would be released and not renewed, so the old teardown would erase the host.
  */
 export type KeptFor = "identity" | "record" | "maintenance";
 
 /**
- * The hook of resources that must not be replaced. Pulumi ignores every change of their inputs, but not `--replace` and `pulumi state
- * taint`. The hook refuses them in the preview already, before a host is contacted.
+ * Returns a hook that fails when Pulumi creates a resource that the state already has. `ignoreChanges` protects such resources from new
+ * inputs, but not from `--replace` and `pulumi state taint`. The hook already fails in the preview, before a host is contacted.
  *
  * @param cluster the name of the cluster's component.
  * @param existing the URNs that the state had when the run began.

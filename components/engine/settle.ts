@@ -1,16 +1,16 @@
 import * as pulumi from "@pulumi/pulumi";
 
-/** What has become of an Output. */
+/** The value of a Pulumi Output, once Pulumi has resolved it. */
 export interface Settled<T> {
-  /** `undefined` if it is unknown, as in a preview. */
+  /** The value in a box, because the value itself may be `undefined`. There is no box if the value is unknown, as in a preview. */
   readonly known: { readonly value: T } | undefined;
   readonly isSecret: boolean;
 }
 
-/** Waits for an Output. Unlike `apply`, this also goes on if the value is unknown. */
+/** Lets async code await a Pulumi Output. Unlike `apply`, which is skipped for an unknown value, the promise also resolves then. */
 export async function settle<T>(output: pulumi.Output<T>): Promise<Settled<T>> {
   let known: Settled<T>["known"];
-  // Pulumi knows whether the result is secret once the function has run, or is certain not to run.
+  // `isSecret` serves as the wait: it resolves once the function of `apply` has run, or is certain not to run.
   const isSecret = await pulumi.isSecret(output.apply((value) => void (known = { value })));
   return { known, isSecret };
 }

@@ -5,10 +5,10 @@ import { isMocked } from "./isMocked";
 const framesKept = 3;
 
 /**
- * Shortens the stack traces of this process: three frames at most, and none of npm packages.
+ * Shortens the stack traces of this process to three frames, and leaves out the frames of npm packages. There are three reasons:
  *
- * - Pulumi's SDK takes some fifty of them for each resource: with all their frames, a thousand hosts take twice as long.
- * - It lifts the limit for one of them, and writes what follows the first five frames into the state: a kilobyte for each resource.
+ * - Pulumi's SDK captures some fifty stack traces for each resource. With all their frames, a thousand hosts take twice as long.
+ * - For one of these traces the SDK lifts `stackTraceLimit`, and writes all but five frames into the state: a kilobyte for each resource.
  * - Pulumi gives each error that ends the program to `util.inspect`, which needs a minute and gigabytes for a frame of a package such as
  *   `@pulumi/pulumi` (https://github.com/nodejs/node/issues/64011).
  */
