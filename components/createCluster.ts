@@ -184,11 +184,11 @@ async function rollBackNodes(
  * With stacked etcd, each control plane node depends on the node before it, because etcd accepts only one new member at a time
  * (docs/develop/design.md#one-learner-at-a-time). With another etcd, all nodes join at once.
  */
-function joinControlPlanes(cluster: Cluster, after: remote.Command): ControlPlaneNode[] {
+function joinControlPlanes(cluster: Cluster, readyForJoins: remote.Command): ControlPlaneNode[] {
   const nodes: ControlPlaneNode[] = [];
   for (const node of cluster.controlPlanes) {
     const previous = cluster.spec.etcd.topology === "stacked" ? nodes.at(-1) : undefined;
-    const dependsOn = previous ? [after, previous.joined] : [after];
+    const dependsOn = previous ? [readyForJoins, previous.joined] : [readyForJoins];
     const options = { parent: cluster.parent, dependsOn };
     nodes.push(new ControlPlaneNode(node.host.resourceName, { cluster, ...node }, options));
   }

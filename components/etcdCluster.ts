@@ -107,10 +107,10 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
   /**
    * Removes the members that the stack file no longer has, and verifies that the others are healthy.
    *
-   * @param after the API servers' updates: no API server may use the removed members any more.
+   * @param apiServersUpdated the API servers' updates: no API server may use the removed members any more.
    * @returns a Command that prints the members' ids, one a line, and behind it the name of one that does not serve.
    */
-  reconcileMembers(after: readonly remote.Command[]): remote.Command {
+  reconcileMembers(apiServersUpdated: readonly remote.Command[]): remote.Command {
     const first = firstAvailable(this.members).host;
     const members = this.members.map(({ host: { name, address, mode }, joined }) => {
       return { name, address, id: joinedAs(joined), mode };
@@ -121,7 +121,7 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
         MEMBERS: pulumi.output(members).apply(joinedEtcdLines),
       },
       parent: this,
-      dependsOn: [...this.joined, ...after],
+      dependsOn: [...this.joined, ...apiServersUpdated],
       publicOutput: true,
       runsAgainFor: {
         // Hosts that joined or were removed in a failed run change nothing else here if the stack file is as it was before.
@@ -183,7 +183,10 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
     });
   }
 
-  private checkMembers({ host, secretsInstalled }: HostWithSecrets, after: After): remote.Command {
+  private checkMembers(
+    { host, secretsInstalled }: HostWithSecrets,
+    dependsOn: After,
+  ): remote.Command {
     return runStep(host.forCluster, "check-etcd-members", {
       parameters: {
         CLUSTER_ID: this.args.pki.clusterId,
@@ -195,7 +198,7 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
       },
       parent: this,
       runsAgainFor: { RESTORED: this.restoreId },
-      dependsOn: [secretsInstalled, ...after],
+      dependsOn: [secretsInstalled, ...dependsOn],
       publicOutput: true,
     });
   }

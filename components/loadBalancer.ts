@@ -55,15 +55,15 @@ export class LoadBalancer extends pulumi.ComponentResource {
   verify(controlPlanes: readonly JoinedNode[], verified: remote.Command): remote.Command[] {
     const { balancer } = this;
     if (balancer === undefined) return [];
-    const after = loadBalancerOnControlPlanes(this.args.spec) ? [verified] : [];
+    const smokeTest = loadBalancerOnControlPlanes(this.args.spec) ? [verified] : [];
     return this.hosts.map((host) =>
       runStep(host, "verify-load-balancer", {
         parameters: loadBalancerVerification(balancer, this.args.spec),
         parent: this,
         runsAgainFor: {
-          JOINED: pulumi.all(controlPlanes.map(({ uid }) => uid)).apply((all) => all.join(" ")),
+          JOINED: pulumi.all(controlPlanes.map(({ uid }) => uid)).apply((uids) => uids.join(" ")),
         },
-        dependsOn: [...this.configured, ...controlPlanes.map(({ joined }) => joined), ...after],
+        dependsOn: [...this.configured, ...controlPlanes.map(({ joined }) => joined), ...smokeTest],
         publicOutput: true,
       }),
     );
@@ -72,10 +72,10 @@ export class LoadBalancer extends pulumi.ComponentResource {
   private configure(balancer: ManagedLoadBalancerSpec): remote.Command[] {
     const { spec, state, pki } = this.args;
     // New hosts come last, because the host that has the virtual IP must know them before they start.
-    const formerHosts = this.hosts.filter((host) => state.has(`${host.name}-configure`));
-    const newHosts = this.hosts.filter((host) => !formerHosts.includes(host));
+    const existingHosts = this.hosts.filter((host) => state.has(`${host.name}-configure`));
+    const newHosts = this.hosts.filter((host) => !existingHosts.includes(host));
     const configured: remote.Command[] = [];
-    for (const host of [...formerHosts, ...newHosts]) {
+    for (const host of [...existingHosts, ...newHosts]) {
       const parameters = balancerParameters(balancer, spec, host, pki);
       const options = { parent: this, dependsOn: [host.prepared, configured.at(-1)] };
       configured.push(runStep(host, "configure-load-balancer", { parameters, ...options }));

@@ -189,11 +189,11 @@ function turnsOf(
 function effectsOf(situation: Situation, node: NodeSpec, step: DisturbingStep): UpdateEffects {
   const { state, wanted, rollback } = situation;
   if (step === "kubelet-rollback") return { kind: "drain" };
-  const before = state.applied(`${node.name}-update`);
-  if (step !== "update" || before === undefined) return { kind: "restart" };
-  const isKubeletBack = rollback === "in-turns" && before.KUBEADM_CONFIG !== undefined;
+  const lastUpdate = state.applied(`${node.name}-update`);
+  if (step !== "update" || lastUpdate === undefined) return { kind: "restart" };
+  const isKubeletBack = rollback === "in-turns" && lastUpdate.KUBEADM_CONFIG !== undefined;
   if (!isKubeletBack && changesMinor(situation, node)) return { kind: "drain" };
-  return updateEffects(before, wantedUpdate(state, wanted, node));
+  return updateEffects(lastUpdate, wantedUpdate(state, wanted, node));
 }
 
 /** Whether a node's kubelet gets another minor version, for which Kubernetes requires a drain. */
