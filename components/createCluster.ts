@@ -141,12 +141,15 @@ interface ChangedNodes {
   readonly workers: Members;
 }
 
-/** The usual order: the control plane nodes, then kube-proxy, then the workers. So nothing is ever newer than an API server. */
+/**
+ * The usual order: the control plane nodes, then kube-proxy, then the workers. So nothing is ever newer than an API server.
+ * `turnsOf` in plan/rollout.ts repeats the order of the steps that disturb nodes.
+ */
 async function updateAndJoinNodes(
   cluster: Cluster,
   membersChecked: remote.Command,
 ): Promise<ChangedNodes> {
-  // This only keeps the steps of a rollback that has ended in the state.
+  // No rollback is due here. The call only keeps the steps of a finished rollback in the state.
   const lastRollback = rollBackKubelets(cluster, membersChecked);
   const updates = updateControlPlanes(cluster, lastRollback);
   const keysPublished = publishKeys(cluster, updates.last);
@@ -163,7 +166,7 @@ async function updateAndJoinNodes(
   return { updates, keysPublished, controlPlanes, workers: await joinWorkers(cluster, before) };
 }
 
-/** A rollback has the reverse order, for the same reason: kube-proxy, then all kubelets, then the control plane's static pods. */
+/** A rollback keeps the same rule with the reverse order: kube-proxy, then all kubelets, then the control plane's static pods. */
 async function rollBackNodes(
   cluster: Cluster,
   membersChecked: remote.Command,

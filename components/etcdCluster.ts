@@ -2,7 +2,7 @@ import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
 import { etcdChecksumsOf } from "../config/checks/localFileProblems";
-import { etcdVersionOf } from "../config/facts/topology";
+import { etcdVersionOf, type HostEntry } from "../config/facts/topology";
 import type { ExternalEtcdSpec, Spec } from "../config/schema/spec";
 import { runStep, type After, type StepInputs } from "./engine/command";
 import { digestOf } from "./engine/placeholders";
@@ -10,7 +10,7 @@ import { joinedAs, outputOf } from "./engine/printed";
 import { memberParameters } from "./render/etcd/parameters";
 import { etcdDownload, proxyExceptions } from "./render/hosts/preparation";
 import { keysParameters } from "./render/keys/parameters";
-import { replaceEtcdCa, type CaReplacementArgs } from "./resources/etcd/caReplacement";
+import { replaceEtcdCa } from "./resources/etcd/caReplacement";
 import type { EtcdMember } from "./resources/etcd/etcdBackups";
 import { EtcdPki } from "./resources/etcd/etcdPki";
 import { prepareRestore } from "./resources/etcd/restore";
@@ -21,42 +21,57 @@ import type { Leaf } from "./resources/pki/certificates";
 import type { ClusterPki } from "./resources/pki/clusterPki";
 import { intermediateEtcd, type IntermediateEtcd } from "./state/intermediateEtcd";
 import { lastRestoreId } from "./state/restoreProgress";
+import type { StackState } from "./state/state";
 import { yesIf } from "./steps/definition";
 import { etcdMemberLines, joinedEtcdLines } from "./text/records";
 
 /** What an {@link EtcdCluster} needs. */
-export interface EtcdClusterArgs extends Pick<
-  CaReplacementArgs,
-  "state" | "lostHosts" | "endpointReady"
-> {
+export interface EtcdClusterArgs {
+  /** The settings of the whole cluster. */
   readonly spec: Spec;
-  /** The stack file's `etcd`. */
+  /** The section `etcd` of these settings, which lists the members. */
   readonly etcd: ExternalEtcdSpec;
+  /** What earlier runs have done. */
+  readonly state: StackState;
+  /** The cluster's id, and the CA that issues etcd's certificates. */
   readonly pki: ClusterPki;
+  /** All prepared hosts of the cluster. The control plane nodes are needed too, because they are etcd's clients. */
   readonly hosts: Hosts;
-  /** What the members know about backups (secret). */
+  /** The entries with `gone: true`, whose machines must not be contacted. */
+  readonly lostHosts: readonly HostEntry[];
+  /** The resources after which the API's endpoint accepts connections. A restore and the replacement of a lost CA wait for them. */
+  readonly endpointReady: readonly pulumi.Resource[];
+  /** The backup repository and its credentials, as the members' hosts get them (secret). */
   readonly backupSettings: pulumi.Input<string>;
 }
 
 /**
- * etcd on dedicated hosts. It is initialized or taken over once, by a resource that never changes again. Then every member joins, one after the
- * other: as a learner that is promoted when it is in sync. A join does nothing on a host that is a member already.
+ * An external etcd: a cluster on dedicated hosts, with one member on each.
+ *
+ * The first member is initialized once, or a running etcd is taken over once. Then one member after the other joins as a learner, and is
+ * promoted when it is in sync. On a host that is a member already, the join only applies a new version, settings or certificates.
+ * Members that have left the stack file are removed later in the run, by {@link reconcileMembers}.
  */
 export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtcd {
+  /** The step that records the wanted members, and refuses a change that would cost etcd its quorum. */
   readonly membersChecked: remote.Command;
+  /** The client certificate with which the API servers log in to etcd. */
   readonly apiServerClient: Leaf;
+  /** The last step of the replacement of a lost CA, if there is one. */
   readonly caReplaced: remote.Command | undefined;
+  /** With the setting `adopt`, the step that takes the running etcd over. */
   readonly takenOver: remote.Command | undefined;
-  /** The hosts, each with its join, after which it is a healthy member. */
+  /** The hosts, each with the join after which it is a healthy member. */
   readonly members: readonly EtcdMember[];
-  /** The id of the last restore; empty for none. */
-  private readonly restoreId: string;
 
+  /** The id of the last restore; empty if there has been no restore. */
+  private readonly restoreId: string;
   /** etcd's exact version. */
   private readonly version: string;
   /** The members' hosts, in the order of the stack file. */
   private readonly hosts: readonly Host[];
   private readonly pki: EtcdPki;
+  /** The patch release that members must run before they get the next minor version, if an upgrade needs one. */
   private readonly intermediate: IntermediateEtcd | undefined;
 
   constructor(
@@ -65,41 +80,34 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
     opts: pulumi.ComponentResourceOptions,
   ) {
     super("kubeadm-ha:index:EtcdCluster", name, {}, opts);
-    const { spec, etcd, pki, hosts } = args;
+    const { spec, etcd, state, hosts } = args;
     this.version = etcdVersionOf(spec, etcd);
-    this.intermediate = intermediateEtcd(args.state, spec);
+    this.intermediate = intermediateEtcd(state, spec);
+    this.restoreId = lastRestoreId(state, "etcd-check-members", spec.restore);
     this.hosts = hosts.of(etcd.hosts);
-    const pkiArgs = { etcd, trust: pki.etcdTrust, hostsReady: hosts.ready };
-    this.pki = new EtcdPki(name, pkiArgs, { parent: this });
-    this.apiServerClient = this.pki.apiServerClient;
-    this.restoreId = lastRestoreId(args.state, "etcd-check-members", spec.restore);
-    this.caReplaced = replaceEtcdCa({
-      ...args,
-      isAdopted: pki.isAdopted,
-      authority: pki.etcdTrust.signer,
-      pki: this.pki,
-      hosts: [...this.hosts, ...hosts.of(spec.controlPlanes)],
-      parent: this,
-    });
 
+    this.pki = this.createCertificates();
+    this.caReplaced = this.replaceLostCa();
     const members = this.hosts.map((host) => this.installSecrets(host));
     const first = firstAvailable(members);
     const initialized = this.initializeOn(first);
-    this.takenOver = spec.adopt && initialized;
     const restored = this.restore(members, initialized);
     this.membersChecked = this.checkMembers(first, [initialized, restored]);
-    const joins: EtcdMember[] = [];
-    let ready = this.membersChecked;
-    for (const member of members) ready = this.installIntermediate(member, ready);
-    for (const member of members) joins.push(this.join(member, joins.at(-1)?.joined ?? ready));
-    this.members = joins;
+    const readyForJoins = this.installIntermediateOnAll(members);
+    this.members = this.joinAll(members, readyForJoins);
+
+    this.apiServerClient = this.pki.apiServerClient;
+    this.takenOver = spec.adopt && initialized;
     this.registerOutputs();
   }
 
+  /** A text that changes when members were removed, so that the API servers' updates run again. */
   get membersRemoved(): pulumi.Output<string> {
+    // The check prints the time, and after a space the names of the members that it has removed.
     return outputOf(this.membersChecked).apply((printed) => (printed.includes(" ") ? printed : ""));
   }
 
+  /** The members' joins, after which all members are healthy. */
   get joined(): readonly remote.Command[] {
     return this.members.map(({ joined }) => joined);
   }
@@ -107,8 +115,8 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
   /**
    * Removes the members that the stack file no longer has, and verifies that the others are healthy.
    *
-   * @param apiServersUpdated the API servers' updates: no API server may use the removed members any more.
-   * @returns a Command that prints the members' ids, one a line, and behind it the name of one that does not serve.
+   * @param apiServersUpdated the Commands after which no API server uses the removed members any more.
+   * @returns a Command that prints a line for each member: its id, followed by its name if the member does not serve.
    */
   reconcileMembers(apiServersUpdated: readonly remote.Command[]): remote.Command {
     const first = firstAvailable(this.members).host;
@@ -124,10 +132,30 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
       dependsOn: [...this.joined, ...apiServersUpdated],
       publicOutput: true,
       runsAgainFor: {
-        // Hosts that joined or were removed in a failed run change nothing else here if the stack file is as it was before.
+        // A failed run may have added or removed members. If the user then reverts the stack file, only the check's output shows that.
         CHECKED: this.membersChecked.stdout,
         RESTORED: this.restoreId,
       },
+    });
+  }
+
+  private createCertificates(): EtcdPki {
+    const { etcd, pki, hosts } = this.args;
+    const args = { etcd, trust: pki.etcdTrust, hostsReady: hosts.ready };
+    return new EtcdPki(this.name, args, { parent: this });
+  }
+
+  private replaceLostCa(): remote.Command | undefined {
+    const { spec, state, pki, hosts, lostHosts, endpointReady } = this.args;
+    return replaceEtcdCa({
+      isAdopted: pki.isAdopted,
+      authority: pki.etcdTrust.signer,
+      pki: this.pki,
+      state,
+      hosts: [...this.hosts, ...hosts.of(spec.controlPlanes)],
+      lostHosts,
+      endpointReady,
+      parent: this,
     });
   }
 
@@ -141,7 +169,7 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
       },
       {
         dependsOn: [this.caReplaced],
-        // A member that is down then fails the run before the others are stopped.
+        // The step runs again before a restore, so that a host that is down fails the run before the other members are stopped.
         runsAgainFor: { RESTORED: this.restoreId },
       },
     );
@@ -159,6 +187,7 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
     });
   }
 
+  /** With the setting `restore`, stops all members and restores one of them. The others then join that member. */
   private restore(
     members: readonly HostWithSecrets[],
     initialized: remote.Command,
@@ -203,7 +232,13 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
     });
   }
 
-  /** Gives a member the release that it must run before the wanted one. @returns `previous` if it needs none. */
+  private installIntermediateOnAll(members: readonly HostWithSecrets[]): remote.Command {
+    let last = this.membersChecked;
+    for (const member of members) last = this.installIntermediate(member, last);
+    return last;
+  }
+
+  /** Gives a member the release that it must run before the wanted version. Returns `previous` if the member needs no such release. */
   private installIntermediate(
     { host, secretsInstalled }: HostWithSecrets,
     previous: remote.Command,
@@ -222,6 +257,13 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
       parent: this,
       dependsOn: [secretsInstalled, previous],
     });
+  }
+
+  /** Each join waits for the previous join, because etcd accepts only one learner at a time, and a restart must not cost the quorum. */
+  private joinAll(members: readonly HostWithSecrets[], ready: remote.Command): EtcdMember[] {
+    const joins: EtcdMember[] = [];
+    for (const member of members) joins.push(this.join(member, joins.at(-1)?.joined ?? ready));
+    return joins;
   }
 
   private join({ host, secretsInstalled }: HostWithSecrets, previous: remote.Command): EtcdMember {

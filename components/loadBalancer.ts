@@ -17,24 +17,30 @@ import type { StackState } from "./state/state";
 
 /** What a {@link LoadBalancer} needs. */
 export interface LoadBalancerArgs {
+  /** The settings of the whole cluster: the section `loadBalancer`, and the nodes that get the connections. */
   readonly spec: Spec;
+  /** What earlier runs have done. It tells new load balancers from running ones. */
   readonly state: StackState;
+  /** All prepared hosts of the cluster. The load balancer runs on dedicated hosts, or on the control plane nodes. */
   readonly hosts: Hosts;
-  /** Only API servers whose certificate the cluster's CA has issued are healthy. */
+  /** The cluster's CA. An API server only counts as healthy if this CA has issued its certificate. */
   readonly pki: Pick<ClusterPki, "caCertificate" | "hasOwnCa" | "droppedKeys">;
 }
 
 /**
- * The load balancer in front of the API servers, and the virtual IP that moves between its hosts. These are configured one
- * after the other, so that a change never takes all of them down at once. With an existing load balancer nothing is installed.
+ * The load balancer in front of the API servers: HAProxy or nginx on each of its hosts, and the virtual IP that moves between them.
+ *
+ * The hosts are configured one after the other, so that a change never takes all of them down at once. With `kind: existing`, the user
+ * manages the load balancer, and this component registers no step.
  */
 export class LoadBalancer extends pulumi.ComponentResource {
-  /** The configuration of each host: it answers on its port. What needs the endpoint depends on these. */
+  /** The Commands after which the hosts accept connections. Whatever needs the API's endpoint depends on these Commands. */
   readonly configured: readonly remote.Command[];
 
   private readonly args: LoadBalancerArgs;
+  /** The section `loadBalancer`; `undefined` for an existing load balancer. */
   private readonly balancer: ManagedLoadBalancerSpec | undefined;
-  /** In the order of the stack file; none with an existing load balancer. */
+  /** The load balancer's hosts, in the order of the stack file; empty for an existing load balancer. */
   private readonly hosts: readonly Host[];
 
   constructor(name: string, args: LoadBalancerArgs, opts: pulumi.ComponentResourceOptions) {
@@ -42,15 +48,17 @@ export class LoadBalancer extends pulumi.ComponentResource {
     this.args = args;
     this.hosts = args.hosts.of(loadBalancerHostsOf(args.spec));
     this.balancer = balancerOf(args.spec);
+
     this.configured = this.balancer ? this.configure(this.balancer) : [];
     this.registerOutputs();
   }
 
   /**
-   * Verifies, after the joins, that every load balancer reaches every API server, and that the virtual IP leads to them. When a control
-   * plane has joined again, it runs again.
+   * Verifies that every load balancer reaches every API server, and that the virtual IP leads to them. The steps follow the joins, and run
+   * again when a control plane node has joined again.
    *
-   * @param verified the verification of the cluster. It may run for long, and a host runs one step at a time.
+   * @param verified the cluster's smoke test. Load balancers on control plane nodes wait for it, because it may take long, and a host runs
+   *   one step at a time.
    */
   verify(controlPlanes: readonly JoinedNode[], verified: remote.Command): remote.Command[] {
     const { balancer } = this;
@@ -71,7 +79,7 @@ export class LoadBalancer extends pulumi.ComponentResource {
 
   private configure(balancer: ManagedLoadBalancerSpec): remote.Command[] {
     const { spec, state, pki } = this.args;
-    // New hosts come last, because the host that has the virtual IP must know them before they start.
+    // New hosts come last, so that the others, including the host with the virtual IP, already know them when they start.
     const existingHosts = this.hosts.filter((host) => state.has(`${host.name}-configure`));
     const newHosts = this.hosts.filter((host) => !existingHosts.includes(host));
     const configured: remote.Command[] = [];

@@ -1,4 +1,7 @@
-// Which nodes a run disturbs, and in which of their steps. The run gives each of these a turn, and `kubeadm-ha plan --live` previews them.
+// The part of the plan that says which nodes a run disturbs, and in which of their steps.
+//
+// Each such step gets a turn: the time in which one node is out of service, with checks of its applications before and after it.
+// resources/kubernetes/turns.ts registers the turns, and `kubeadm-ha plan --live` previews them.
 import { minor } from "semver";
 
 import { specOfHost } from "../../config/facts/ownSettings";
@@ -27,7 +30,7 @@ export interface PlannedTurn extends UpdateEffects {
 /** What a run does to the nodes that run pods. */
 export interface Rollout {
   readonly turns: readonly PlannedTurn[];
-  /** The nodes that are restored, or set back after a failed run. No gate blocks that, so they get no turn. */
+  /** The nodes that are restored, or get their previous settings back after a failed run. No check may block that, so they get no turn. */
   readonly repaired: readonly string[];
   /** The nodes that are drained and removed. */
   readonly leaving: readonly string[];
@@ -35,6 +38,7 @@ export interface Rollout {
   readonly lost: readonly string[];
   /** The nodes that join before any node leaves. */
   readonly joining: readonly (Pick<NodeSpec, "name" | "taints"> & { readonly labels: object })[];
+  /** The rules for the checks of applications: in a turn, and at the removal of a node. */
   readonly rules: Readonly<Record<"turns" | "removal", TurnRules>>;
 }
 
@@ -44,15 +48,15 @@ export interface WrittenPlan extends Plan {
     readonly component: string;
     readonly rollout: Rollout;
     readonly downloads?: Downloaders & {
-      /** The hosts among them that cannot be asked, because the preview does not know their addresses. */
+      /** The downloading hosts that cannot be asked, because the preview does not know their addresses. */
       readonly unknown: readonly string[];
-      /** Only if a program passes the settings as arguments. */
+      /** The cluster's settings, if a program passes them as arguments, so that there is no stack file to read. */
       readonly settings?: SettingsRecord;
     };
   };
 }
 
-/** The actions of a plan that restart kubelets, under the step that does so. Those of `keys` concern two steps. */
+/** The plan's actions that may restart kubelets, by step. The actions of `keys` concern two steps: `update` and `kubelet-keys`. */
 export type DisturbingActions = Readonly<
   Record<
     Exclude<DisturbingStep, "kubelet-keys" | "verify-kubelets" | "kubelet-rollback"> | "keys",
@@ -69,7 +73,7 @@ export function rolloutOf(
   const { wanted, erased, lost, replaced, added, isRestoring } = situation;
   const { spec } = wanted;
   const nodes = nodesOf(spec);
-  // A rollback that is given up is an upgrade again, with all its gates.
+  // A rollback that the user gives up is an upgrade again, and gets all checks.
   const isSetBack = (node: NodeSpec): boolean =>
     unfinished.setBack.has(node.name) && !changesMinor(situation, node);
   const repaired = nodes.filter((node) => isRestoring || isSetBack(node)).map(({ name }) => name);
@@ -107,90 +111,158 @@ const controlPlaneTaint = {
   effect: "NoSchedule",
 } as const;
 
+/**
+ * Lists the turns in the order in which they will run.
+ *
+ * The plan is made before any resource exists, so it cannot read that order from the resources' dependencies. The keys of `nodesByStep`
+ * repeat the order of createCluster.ts, and tests/components/plan/rollout.test.ts fails if the two differ.
+ */
 function turnsOf(
   situation: Situation,
   actions: DisturbingActions,
   unfinished: Unfinished,
 ): PlannedTurn[] {
-  const { state, wanted, kept, added, nodes, lost, replaced } = situation;
+  const { spec } = situation.wanted;
   // A new cluster has no applications, and the user's commands could wait for add-ons that come later.
-  const isVerified = state.applied("verify") !== undefined;
-  if (!isVerified && wanted.spec.adopt === undefined) return [];
-  // The API servers or the static pods restart for the replacement of a dead host that they name, which is a repair.
-  const isRepair = [...lost, ...replaced].some(({ role }) => role !== "worker");
-  const kubeletsIn = (all: readonly Action[]): string[] =>
-    all
-      .flatMap(({ restarts, mayRestart }) => (isRepair ? restarts : [...restarts, ...mayRestart]))
-      .flatMap(({ host, service }) => (service === "kubelet" ? host : []));
-  // The nodes of a cluster that is taken over run pods before the stack has any step of theirs.
-  const running = isVerified ? kept : [...kept, ...added];
-  const planes = namesOf(running, "control-plane");
-  const adoptees = isVerified ? [] : namesOf(running, "control-plane", "worker");
-  const lacks =
-    (step: DisturbingStep) =>
-    (name: string): boolean =>
-      state.applied(`${name}-${step}`) === undefined;
-  const { former, next, hasEnded } = wanted.keys;
-  const reached = next.stage === former.stage && hasEnded ? next.stage : next.stage - 1;
-  // A node that returns from maintenance may have missed a change of keys, which is then in no action.
-  const rekeyed = (step: DisturbingStep, all: readonly string[], due: string[]): string[] =>
-    all.filter((name) => {
-      const stage = Number(state.applied(`${name}-${step}`)?.KEYS_STAGE ?? 0);
-      return stage < (due.includes(name) ? next.stage : reached);
-    });
-  const restartedForKeys = actions.keys.flatMap(({ restarts }) => restarts.map(({ host }) => host));
-  // A repetition stays in the plan until a run ends, also for the nodes that have had it.
-  const isRepetition = ({ kind }: Action): boolean => kind === "repeat";
-  const hasToRepeat = (name: string): boolean =>
-    state.applied(`${name}-update`)?.REPEATED !== String(unfinished.next.begun.repeats[name]);
-  // So does a move of the endpoint.
-  const move = String(endpointMoveOf(state, wanted.spec, wanted.isUnknown)?.count);
-  const hasToMove = (name: string): boolean => state.applied(`${name}-use-endpoint`)?.MOVE !== move;
-  const isInTurns = situation.rollback === "in-turns";
-  const hasNewerKubelet = (name: string): boolean => {
-    const { version } = wanted.spec.kubernetes;
-    const back = state.applied(`${name}-kubelet-rollback`);
-    // An upgrade that has failed may lie between that step and this run.
-    if (back && back.REPEATED === unfinished.next.begun.repeats[name]?.toString()) return false;
-    return minor(state.applied(`${name}-update`)?.KUBERNETES_VERSION ?? version) > minor(version);
-  };
-  const disturbed: Readonly<Record<DisturbingStep, readonly string[]>> = {
-    "static-pods": kubeletsIn(actions["static-pods"]),
-    "use-endpoint": kubeletsIn(actions["use-endpoint"]).filter(hasToMove),
-    "kubelet-rollback": isInTurns ? planes.filter(hasNewerKubelet) : [],
-    "intermediate-etcd": kubeletsIn(actions["intermediate-etcd"]),
-    update: [
-      ...kubeletsIn(actions.update.filter((action) => !isRepetition(action))),
-      ...kubeletsIn(actions.update.filter(isRepetition)).filter(hasToRepeat),
-      ...adoptees.filter(lacks("update")),
-      ...rekeyed("update", nodes, restartedForKeys),
-    ],
-    encrypt: [
-      ...kubeletsIn(actions.encrypt),
-      ...(wanted.encryptsSecrets && !isVerified ? planes.filter(lacks("encrypt")) : []),
-    ],
-    "use-load-balancer": kubeletsIn(actions["use-load-balancer"]),
-    "kubelet-keys": rekeyed("kubelet-keys", planes, kubeletsIn(actions.keys)),
-    "verify-kubelets": wanted.kubeadm.verifiesKubelets
-      ? planes.filter(lacks("verify-kubelets"))
+  if (!wasVerified(situation) && spec.adopt === undefined) return [];
+
+  const restartedBy = (step: keyof DisturbingActions): string[] =>
+    restartedKubelets(situation, actions[step]);
+  const controlPlanes = runningControlPlanes(situation);
+  const nodesByStep: Readonly<Record<DisturbingStep, readonly string[]>> = {
+    "static-pods": restartedBy("static-pods"),
+    "use-endpoint": notYetMoved(situation, restartedBy("use-endpoint")),
+    "kubelet-rollback": kubeletsToRollBack(situation, unfinished),
+    "intermediate-etcd": restartedBy("intermediate-etcd"),
+    update: nodesToUpdate(situation, actions, unfinished),
+    encrypt: [...restartedBy("encrypt"), ...adopteesToEncrypt(situation)],
+    "use-load-balancer": restartedBy("use-load-balancer"),
+    "kubelet-keys": withOutdatedKeys(situation, "kubelet-keys", controlPlanes, restartedBy("keys")),
+    "verify-kubelets": situation.wanted.kubeadm.verifiesKubelets
+      ? withoutStep(situation, "verify-kubelets", controlPlanes)
       : [],
   };
-  const { workers, controlPlanes } = wanted.spec;
-  const ordered = isInTurns ? [...workers, ...controlPlanes] : nodesOf(wanted.spec);
-  // The keys are in the order of a run.
-  return (Object.keys(disturbed) as DisturbingStep[]).flatMap((step) => {
-    const names = new Set(disturbed[step]);
-    return ordered
+
+  const nodesInOrder =
+    situation.rollback === "in-turns" ? [...spec.workers, ...spec.controlPlanes] : nodesOf(spec);
+  return (Object.keys(nodesByStep) as DisturbingStep[]).flatMap((step) => {
+    const names = new Set(nodesByStep[step]);
+    return nodesInOrder
       .filter(({ name }) => names.has(name))
       .map((node) => ({ node: node.name, step, ...effectsOf(situation, node, step) }));
   });
 }
 
+/** Whether a run of this stack has passed the smoke test. If not, the cluster is new, or is being taken over. */
+function wasVerified({ state }: Situation): boolean {
+  return state.applied("verify") !== undefined;
+}
+
+/** The hosts that may run pods. In a takeover that includes the added hosts, which ran pods before the stack knew them. */
+function runningHosts(situation: Situation): Situation["kept"] {
+  const { kept, added } = situation;
+  return wasVerified(situation) ? kept : [...kept, ...added];
+}
+
+function runningControlPlanes(situation: Situation): string[] {
+  return namesOf(runningHosts(situation), "control-plane");
+}
+
+/** Picks the nodes on which a step has never run. */
+function withoutStep(
+  { state }: Situation,
+  step: DisturbingStep,
+  nodes: readonly string[],
+): string[] {
+  return nodes.filter((name) => state.applied(`${name}-${step}`) === undefined);
+}
+
+/** Lists the nodes whose kubelets these actions restart, or may restart. */
+function restartedKubelets({ lost, replaced }: Situation, actions: readonly Action[]): string[] {
+  // The API servers or the static pods may restart because a dead host that they name is replaced. No turn must block such a repair.
+  const isRepair = [...lost, ...replaced].some(({ role }) => role !== "worker");
+  return actions
+    .flatMap(({ restarts, mayRestart }) => (isRepair ? restarts : [...restarts, ...mayRestart]))
+    .flatMap(({ host, service }) => (service === "kubelet" ? host : []));
+}
+
+/** A move of the endpoint stays in the plan until a run ends, so the nodes that have moved already are left out here. */
+function notYetMoved({ state, wanted }: Situation, nodes: readonly string[]): string[] {
+  const move = String(endpointMoveOf(state, wanted.spec, wanted.isUnknown)?.count);
+  return nodes.filter((name) => state.applied(`${name}-use-endpoint`)?.MOVE !== move);
+}
+
+/** Lists the control plane nodes whose kubelets are still newer than the version to which the cluster rolls back. */
+function kubeletsToRollBack(situation: Situation, unfinished: Unfinished): string[] {
+  const { state, wanted, rollback } = situation;
+  if (rollback !== "in-turns") return [];
+  const { version } = wanted.spec.kubernetes;
+  return runningControlPlanes(situation).filter((name) => {
+    const rolledBack = state.applied(`${name}-kubelet-rollback`);
+    // That step only counts if it need not be repeated, because a failed upgrade may lie between the step and this run.
+    const repetition = unfinished.next.begun.repeats[name]?.toString();
+    if (rolledBack && rolledBack.REPEATED === repetition) return false;
+    return minor(state.applied(`${name}-update`)?.KUBERNETES_VERSION ?? version) > minor(version);
+  });
+}
+
+/** Lists the nodes that the step `update` disturbs: for a change, a repetition after an unfinished run, a takeover, or new keys. */
+function nodesToUpdate(
+  situation: Situation,
+  actions: DisturbingActions,
+  unfinished: Unfinished,
+): string[] {
+  const { state, nodes } = situation;
+  const changes = actions.update.filter(({ kind }) => kind !== "repeat");
+  const repetitions = actions.update.filter(({ kind }) => kind === "repeat");
+  // A repetition stays in the plan until a run ends, also for the nodes that have had it.
+  const hasToRepeat = (name: string): boolean =>
+    state.applied(`${name}-update`)?.REPEATED !== String(unfinished.next.begun.repeats[name]);
+  const adoptees = wasVerified(situation)
+    ? []
+    : namesOf(runningHosts(situation), "control-plane", "worker");
+  const restartedForKeys = actions.keys.flatMap(({ restarts }) => restarts.map(({ host }) => host));
+  return [
+    ...restartedKubelets(situation, changes),
+    ...restartedKubelets(situation, repetitions).filter(hasToRepeat),
+    ...withoutStep(situation, "update", adoptees),
+    ...withOutdatedKeys(situation, "update", nodes, restartedForKeys),
+  ];
+}
+
+/** Lists the control plane nodes that begin to encrypt Secrets during a takeover. */
+function adopteesToEncrypt(situation: Situation): string[] {
+  if (!situation.wanted.encryptsSecrets || wasVerified(situation)) return [];
+  return withoutStep(situation, "encrypt", runningControlPlanes(situation));
+}
+
+/**
+ * Picks the nodes whose step has yet to follow a change of keys. Each change has a number, its stage, which the step records.
+ *
+ * @param restarted the nodes that the present change restarts. Other nodes only count if they have missed an earlier stage in maintenance,
+ *   which no action of the plan shows.
+ */
+function withOutdatedKeys(
+  { state, wanted }: Situation,
+  step: DisturbingStep,
+  nodes: readonly string[],
+  restarted: readonly string[],
+): string[] {
+  const { former, next, hasEnded } = wanted.keys;
+  const finishedStage = next.stage === former.stage && hasEnded ? next.stage : next.stage - 1;
+  return nodes.filter((name) => {
+    const stage = Number(state.applied(`${name}-${step}`)?.KEYS_STAGE ?? 0);
+    return stage < (restarted.includes(name) ? next.stage : finishedStage);
+  });
+}
+
+/** Decides how much a step disturbs a node, such as by a restart of its kubelet, or by a drain. */
 function effectsOf(situation: Situation, node: NodeSpec, step: DisturbingStep): UpdateEffects {
   const { state, wanted, rollback } = situation;
   if (step === "kubelet-rollback") return { kind: "drain" };
   const lastUpdate = state.applied(`${node.name}-update`);
   if (step !== "update" || lastUpdate === undefined) return { kind: "restart" };
+  // In a rollback, a control plane node's kubelet has gone back in `kubelet-rollback`. Only such nodes have the parameter KUBEADM_CONFIG.
   const isKubeletBack = rollback === "in-turns" && lastUpdate.KUBEADM_CONFIG !== undefined;
   if (!isKubeletBack && changesMinor(situation, node)) return { kind: "drain" };
   return updateEffects(lastUpdate, wantedUpdate(state, wanted, node));
