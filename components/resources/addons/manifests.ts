@@ -24,16 +24,16 @@ import { sendingHooks } from "./send";
  * Applies and prunes metrics-server and the user's add-ons. A stack that has never had either gets no resource. One that has had them
  * keeps the step, which prunes them: also those of a first run that failed, and those that a restore brings back.
  *
- * @param after all other steps that end a run.
+ * @param dependsOn all other steps that end a run.
  */
-export function applyManifests(cluster: Cluster, after: After): remote.Command | undefined {
+export function applyManifests(cluster: Cluster, dependsOn: After): remote.Command | undefined {
   const { name, spec, state, config } = cluster;
   const first = cluster.first.host;
   if (!spec.metricsServer && config.addons.length === 0 && !state.has("manifests"))
     return undefined;
   const parent = new Part("Manifests", `${name}-manifests`, {}, { parent: cluster.parent });
   const wanted = summariesOf(config);
-  const delivery = (isNew: boolean): string => {
+  const buildDelivery = (isNew: boolean): string => {
     const { addons, allBecause } = dueAddons(state, spec, wanted);
     return deliveryOf(config.addons, {
       wanted,
@@ -46,23 +46,29 @@ export function applyManifests(cluster: Cluster, after: After): remote.Command |
   const applied = runStep(first.forCluster, "apply-manifests", {
     parameters: manifestParameters(spec, wanted, (nodes) => metricsServer(cluster, nodes, parent)),
     parent,
-    dependsOn: after,
+    dependsOn,
     secret: true,
     publicOutput: true,
-    options: hooked(parent, () => sendingHooks(name, config, first.target.host.name, delivery)),
+    options: hooked(parent, () =>
+      sendingHooks(name, config, first.target.host.name, buildDelivery),
+    ),
     runsAgainFor: { RESTORED: cluster.restoreId, KUBERNETES_VERSION: spec.kubernetes.version },
   });
 
   // The step's input is secret, so these show the changes in a preview. They follow it, and so still differ after it has failed.
-  const show = (type: string, own: string, shown: pulumi.Inputs): void => {
-    new Part(type, `${name}-${own}`, shown, { parent, dependsOn: [applied], protect: false });
+  const showInPreview = (type: string, suffix: string, shown: pulumi.Inputs): void => {
+    new Part(type, `${name}-${suffix}`, shown, { parent, dependsOn: [applied], protect: false });
   };
   if (spec.metricsServer) {
     const manifest = metricsServerWithoutKeys(nodesOf(spec).length);
-    show("MetricsServer", "metrics-server", previewOf(readContents({ name: "", manifest })));
+    showInPreview(
+      "MetricsServer",
+      "metrics-server",
+      previewOf(readContents({ name: "", manifest })),
+    );
   }
   for (const addon of config.addons) {
-    show(
+    showInPreview(
       "Addon",
       `addon-${addon.name}`,
       previewOf(contentsOf(addon, config.charts), addon.namespace),

@@ -22,7 +22,7 @@ import { printableLine } from "../../text/printable";
  * Bash reads only this line of its input, and `cat` the rest. The file is `DELIVERY_FILE` of scripts/addons/applied-addons.sh. It
  * may have secrets, so it is in memory, only root can read it, and the step deletes it.
  */
-const receiver = "umask 077; mkdir -p /run/kubeadm-ha && cat >/run/kubeadm-ha/addons; exit";
+const receivingScript = "umask 077; mkdir -p /run/kubeadm-ha && cat >/run/kubeadm-ha/addons; exit";
 
 /**
  * Ends a run at its beginning that could not send the manifests at its end. A preview sends nothing, and may run on another machine.
@@ -73,6 +73,6 @@ async function send(config: ClusterConfig, host: string, delivery: string): Prom
       const text = `${host}: the add-ons' manifests cannot be sent, and no add-on was changed: ${problem}`;
       reject(new Error(failureText(text, `${fix}, then run \`pulumi up\` again`)));
     });
-    child.stdin?.on("error", () => undefined).end(`${receiver}\n${delivery}\n`);
+    child.stdin?.on("error", () => undefined).end(`${receivingScript}\n${delivery}\n`);
   }).finally(() => access.remove());
 }

@@ -42,31 +42,31 @@ export function replaceEtcdCa(args: CaReplacementArgs): remote.Command | undefin
   if (isDue) refuseMaintenance(hosts);
 
   let last: remote.Command | undefined;
-  const inTurn = (): StepOptions => ({
+  const afterLastStep = (): StepOptions => ({
     parent,
     // What is missing on one host is known before the first is changed.
     dependsOn: last ? [last] : [...hosts.map(({ prepared }) => prepared), ...args.endpointReady],
     ...(!isDue && { options: { ignoreChanges: ["stdin"] } }),
   });
-  const common = (host: Host) =>
+  const commonParameters = (host: Host) =>
     ({
       ROLE: host.role === "etcd" ? "etcd" : "control-plane",
       ETCD_CA_CERTIFICATE: authority.certificate,
     }) as const;
-  const trust = (
+  const setTrustedCas = (
     host: Host,
     suffix: "trust-etcd-ca" | "drop-etcd-ca",
-    former: "keep" | "drop",
+    previousCa: "keep" | "drop",
   ): remote.Command =>
     runStep(host, "trust-etcd-ca", {
       resource: suffix,
       parameters: {
-        ...common(host),
+        ...commonParameters(host),
         ADDRESS: host.address,
-        FORMER: former,
+        FORMER: previousCa,
         GONE: args.lostHosts.map(({ host: { address } }) => address).join(" "),
       },
-      ...inTurn(),
+      ...afterLastStep(),
     });
   const { certificate, key } = pki.apiServerClient;
   const reissue = (host: Host): remote.Command =>
@@ -75,23 +75,23 @@ export function replaceEtcdCa(args: CaReplacementArgs): remote.Command | undefin
         ...(host.role === "etcd"
           ? pki.hostCertificates(host.name)
           : { CLIENT_CERTIFICATE: certificate, CLIENT_KEY: key }),
-        ...common(host),
+        ...commonParameters(host),
       },
-      ...inTurn(),
+      ...afterLastStep(),
       secret: true,
     });
 
-  for (const host of hosts) last = trust(host, "trust-etcd-ca", "keep");
+  for (const host of hosts) last = setTrustedCas(host, "trust-etcd-ca", "keep");
   for (const host of hosts) last = reissue(host);
-  for (const host of hosts) last = trust(host, "drop-etcd-ca", "drop");
+  for (const host of hosts) last = setTrustedCas(host, "drop-etcd-ca", "drop");
   return last;
 }
 
 function refuseMaintenance(hosts: readonly Host[]): void {
-  const away = hosts.find(({ mode }) => mode === "maintenance");
-  if (away === undefined) return;
+  const unavailable = hosts.find(({ mode }) => mode === "maintenance");
+  if (unavailable === undefined) return;
   throw runError(
-    `etcd's CA cannot be rotated while ${away.name} is in maintenance, because that host would be cut off from etcd`,
-    `bring ${away.name} back and remove \`maintenance: true\`, or switch it off for good and set \`gone: true\``,
+    `etcd's CA cannot be rotated while ${unavailable.name} is in maintenance, because that host would be cut off from etcd`,
+    `bring ${unavailable.name} back and remove \`maintenance: true\`, or switch it off for good and set \`gone: true\``,
   );
 }

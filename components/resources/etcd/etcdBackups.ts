@@ -24,7 +24,7 @@ export interface EtcdMember {
 export function scheduleBackups(
   cluster: { readonly name: string; readonly parent: pulumi.Resource; readonly spec: Spec },
   members: readonly EtcdMember[],
-  verified: remote.Command,
+  smokeTest: remote.Command,
 ): remote.Command[] {
   const { backup, restore, etcd } = cluster.spec;
   const parent = new Part("EtcdBackups", `${cluster.name}-backups`, {}, { parent: cluster.parent });
@@ -49,9 +49,9 @@ export function scheduleBackups(
   const checked = runStep(first.forCluster, "check-backups", {
     parameters: { MEMBERS: hostLines(hosts), INTERVAL_HOURS: String(backup.intervalHours) },
     parent,
-    dependsOn: [verified, ...scheduled],
+    dependsOn: [smokeTest, ...scheduled],
     publicOutput: true,
-    runsAgainFor: { VERIFIED: verified.stdout },
+    runsAgainFor: { VERIFIED: smokeTest.stdout },
   });
   return [...scheduled, checked];
 }

@@ -64,7 +64,10 @@ export class EtcdPki extends pulumi.ComponentResource {
         const server = {
           ...member,
           dnsNames: [
-            ...new Set([...member.dnsNames, ...serverNames.filter((one) => !isIPv4(one))]),
+            ...new Set([
+              ...member.dnsNames,
+              ...serverNames.filter((serverName) => !isIPv4(serverName)),
+            ]),
           ],
           ipAddresses: [...new Set([...member.ipAddresses, ...serverNames.filter(isIPv4)])],
         };

@@ -47,17 +47,17 @@ export function prepareRestore(
   const member =
     available.find(({ host }) => host.name === restore.host) ?? firstAvailable(members);
   const id = restoreId(restore);
-  const lines = hostLines(members.map(({ host }) => host));
+  const memberLines = hostLines(members.map(({ host }) => host));
   const others = available.filter((other) => other !== member).map(({ host }) => host);
   const ready = [...after, ...members.map(({ secretsInstalled }) => secretsInstalled)];
   const accepted = acceptedSource(state);
   const isAccepted = accepted.RESTORE === id;
   const inspections = inspectData(others, isAccepted, { parent, after: ready, state });
   // Once the source is accepted, the parameter stays as it is, or the step would run again in the middle of the restore.
-  const inspected = isAccepted ? accepted.INSPECTED : printedBy(inspections);
+  const inspected = isAccepted ? accepted.INSPECTED : joinedOutputOf(inspections);
   const fetched = runStep({ resourceName: name, target: member.host.target }, "fetch-snapshot", {
     parameters: {
-      MEMBERS: lines,
+      MEMBERS: memberLines,
       FROM: restore.from,
       RESTORE: id,
       EVEN_IF_HEALTHY: restore.evenIfHealthy ? "yes" : "no",
@@ -68,7 +68,7 @@ export function prepareRestore(
   });
   const stopped = others.map((host) =>
     runStep(host, "stop-etcd", {
-      parameters: { RESTORE: id, MEMBERS: lines },
+      parameters: { RESTORE: id, MEMBERS: memberLines },
       parent,
       dependsOn: [fetched],
     }),
@@ -104,7 +104,7 @@ function inspectData(
 }
 
 /** The lines of all inspections; `undefined` if there are none. */
-function printedBy(inspections: readonly remote.Command[]): pulumi.Output<string> | undefined {
+function joinedOutputOf(inspections: readonly remote.Command[]): pulumi.Output<string> | undefined {
   if (inspections.length === 0) return undefined;
   return pulumi
     .all(inspections.map(outputOf))

@@ -18,10 +18,10 @@ interface Peer extends CheckedHost {
 }
 
 /** What identifies a machine; anything else is not passed on to another host's shell. */
-const identity = /^(machine-id|product_uuid|hostname) [A-Za-z0-9._-]{1,64}$/;
+const identityLine = /^(machine-id|product_uuid|hostname) [A-Za-z0-9._-]{1,64}$/;
 
 /** A route that a preflight prints: where the host has no default route, or routes that lead nowhere. */
-const route = /^(route|no-route) ([\d.]+(?:\/\d+)?)$/;
+const routeLine = /^(route|no-route) ([\d.]+(?:\/\d+)?)$/;
 
 /**
  * Hosts that seem to conflict with others: clones of one machine, and hosts without a route to another one. Only the host itself can
@@ -30,19 +30,21 @@ const route = /^(route|no-route) ([\d.]+(?:\/\d+)?)$/;
  * @returns by host, the lines of the preflight's parameter `SUSPECTED`.
  */
 export function suspectedConflicts(hosts: readonly CheckedHost[]): ReadonlyMap<string, string> {
-  const found = new Map<string, string>();
-  const firstWith = new Map<string, string>();
+  const conflicts = new Map<string, string>();
+  const firstHostWith = new Map<string, string>();
   const peers = hosts.map((host) => ({ ...host, number: ip2long(host.address) }));
   for (const host of peers) {
     const lines = missingRoutes(host, peers);
-    for (const line of host.printed.split("\n").filter((one) => identity.test(one))) {
-      const first = firstWith.get(line);
-      if (first === undefined) firstWith.set(line, host.name);
+    for (const line of host.printed
+      .split("\n")
+      .filter((printedLine) => identityLine.test(printedLine))) {
+      const first = firstHostWith.get(line);
+      if (first === undefined) firstHostWith.set(line, host.name);
       else lines.push(`${line} ${first}`);
     }
-    if (lines.length > 0) found.set(host.name, lines.map((line) => `${line}\n`).join(""));
+    if (lines.length > 0) conflicts.set(host.name, lines.map((line) => `${line}\n`).join(""));
   }
-  return found;
+  return conflicts;
 }
 
 /** A line for each host that this one has to reach and seems to have no route to. */
@@ -50,31 +52,33 @@ function missingRoutes(host: Peer, all: readonly Peer[]): string[] {
   const routes = networksOf(host, "route");
   const blocked = networksOf(host, "no-route");
   if (routes.length + blocked.length === 0) return [];
-  const holds = (networks: readonly Netmask[], number: number): boolean =>
+  const contains = (networks: readonly Netmask[], number: number): boolean =>
     networks.some(({ maskLong, netLong }) => (number & maskLong) >>> 0 === netLong);
   return all
     .filter((peer) => peer !== host && communicate(host.role, peer.role))
-    .filter(({ number }) => holds(blocked, number) || (routes.length > 0 && !holds(routes, number)))
+    .filter(
+      ({ number }) => contains(blocked, number) || (routes.length > 0 && !contains(routes, number)),
+    )
     .map(({ name, address }) => `peer ${address} ${name}`);
 }
 
 function networksOf({ printed }: CheckedHost, kind: string): Netmask[] {
   return printed.split("\n").flatMap((line) => {
-    const [, found, network = ""] = route.exec(line) ?? [];
-    return found === kind ? [new Netmask(network)] : [];
+    const [, lineKind, network = ""] = routeLine.exec(line) ?? [];
+    return lineKind === kind ? [new Netmask(network)] : [];
   });
 }
 
 /** Whether hosts of two roles talk to each other: etcd's with etcd and control planes, all others with all others. */
-function communicate(one: Role, other: Role): boolean {
-  const ofEtcd = (role: Role): boolean => role === "etcd" || role === "control-plane";
-  return (one !== "etcd" || ofEtcd(other)) && (other !== "etcd" || ofEtcd(one));
+function communicate(first: Role, second: Role): boolean {
+  const talksToEtcd = (role: Role): boolean => role === "etcd" || role === "control-plane";
+  return (first !== "etcd" || talksToEtcd(second)) && (second !== "etcd" || talksToEtcd(first));
 }
 
 /** The machine's id in what a preflight has printed: a reinstalled machine prints another one. */
 export function machineId(printed: string): string {
   const line = printed
     .split("\n")
-    .find((one) => one.startsWith("machine-id ") && identity.test(one));
+    .find((printedLine) => printedLine.startsWith("machine-id ") && identityLine.test(printedLine));
   return line?.split(" ")[1] ?? "unknown";
 }

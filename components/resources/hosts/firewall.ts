@@ -44,11 +44,11 @@ export function admitOnRemovedHosts(
 /**
  * Makes each host drop the packets of the hosts that have left the stack file.
  *
- * @param after the last Commands of the run: a node needs its connections until it is drained and has left etcd.
+ * @param dependsOn the last Commands of the run: a node needs its connections until it is drained and has left etcd.
  */
 export function dismissFormerHosts(
   machines: readonly Machine[],
-  after: After,
+  dependsOn: After,
 ): Promise<remote.Command[]> {
   const dismiss = (machine: Machine): remote.Command => {
     const { args } = machine;
@@ -58,16 +58,17 @@ export function dismissFormerHosts(
       // A run that has failed may have admitted a host that the stack file has lost again since.
       runsAgainFor: { CLUSTER_REPEATED: args.config.repeats?.[clusterPart]?.toString() },
       parent: machine,
-      dependsOn: after,
+      dependsOn,
     });
   };
-  const guarded = machines.filter(({ args }) => hasFirewall(args.config.spec));
-  return inBatches(guarded, dismiss, (dismissed) => dismissed);
+  const withFirewall = machines.filter(({ args }) => hasFirewall(args.config.spec));
+  return inBatches(withFirewall, dismiss, (dismissed) => dismissed);
 }
 
 /** The machines that are new or have another address, if the other hosts have a firewall that must admit them first. */
 export function awaitingAdmission(machines: readonly Machine[], state: StackState): Set<Machine> {
-  const admitted = (name: string): string | undefined => state.applied(`${name}-firewall`)?.ADDRESS;
-  if (state.hosts.every(({ name }) => admitted(name) === undefined)) return new Set();
-  return new Set(machines.filter(({ name, address }) => admitted(name) !== address));
+  const admittedAddressOf = (name: string): string | undefined =>
+    state.applied(`${name}-firewall`)?.ADDRESS;
+  if (state.hosts.every(({ name }) => admittedAddressOf(name) === undefined)) return new Set();
+  return new Set(machines.filter(({ name, address }) => admittedAddressOf(name) !== address));
 }

@@ -33,13 +33,13 @@ export class Host {
 
   /**
    * @param protection what must exist before anything is changed on the host.
-   * @param after what else must have succeeded before the preparation.
+   * @param dependsOn what else must have succeeded before the preparation.
    */
   constructor(
     readonly machine: Machine,
     { teardown, claim }: Claimed,
     protection: readonly pulumi.Resource[],
-    after: readonly pulumi.Resource[] = [],
+    dependsOn: readonly pulumi.Resource[] = [],
   ) {
     const { resourceName: name, target } = machine;
     this.name = machine.name;
@@ -56,10 +56,13 @@ export class Host {
       name,
       target,
       { step, parameters, program, acceptsUpload, wasUploaded, claim },
-      { parent, dependsOn: [...after, ...(registries === undefined ? protection : [registries])] },
+      {
+        parent,
+        dependsOn: [...dependsOn, ...(registries === undefined ? protection : [registries])],
+      },
     );
-    const guarded = configureFirewall(machine, [prepared]) ?? prepared;
-    this.prepared = monitoringOf(machine, teardown, { dependsOn: [guarded] }) ?? guarded;
+    const withFirewall = configureFirewall(machine, [prepared]) ?? prepared;
+    this.prepared = monitoringOf(machine, teardown, { dependsOn: [withFirewall] }) ?? withFirewall;
   }
 
   /**
@@ -112,8 +115,8 @@ export interface HostWithSecrets {
 }
 
 /** The first that is not in maintenance. It runs the steps for all of them. */
-export function firstAvailable<T extends { readonly host: Host }>(all: readonly T[]): T {
-  const first = all.find(({ host }) => host.mode === "normal");
+export function firstAvailable<T extends { readonly host: Host }>(candidates: readonly T[]): T {
+  const first = candidates.find(({ host }) => host.mode === "normal");
   if (first === undefined) throw new Error("validation requires a host that is not in maintenance");
   return first;
 }

@@ -37,18 +37,25 @@ export async function withTrustedKeys(
   if (!spec.ssh.trustOnFirstUse) return pinned;
   // No host can have an underscore in its name.
   const bastion =
-    pinned.bastion && (await trusted(state, "jump_host", jumpHost(pinned, pinned.bastion), parent));
+    pinned.bastion &&
+    (await loginWithHostKey(state, "jump_host", jumpHostTarget(pinned, pinned.bastion), parent));
   const config = { ...pinned, bastion };
   const logins = hostEntriesOf(spec).map(async (entry) => {
     const target = targetOf({ ...entry, config }, retriesOfFirstLogin);
-    return [entry.host.name, await trusted(state, entry.host.name, target, parent)] as const;
+    return [
+      entry.host.name,
+      await loginWithHostKey(state, entry.host.name, target, parent),
+    ] as const;
   });
-  const known = { ...config, logins: new Map([...config.logins, ...(await Promise.all(logins))]) };
-  new Settings(state.cluster, "trusted-keys", known, { parent });
-  return known;
+  const withAllKeys = {
+    ...config,
+    logins: new Map([...config.logins, ...(await Promise.all(logins))]),
+  };
+  new Settings(state.cluster, "trusted-keys", withAllKeys, { parent });
+  return withAllKeys;
 }
 
-function jumpHost(config: ClusterConfig, login: SshLogin): StepTarget {
+function jumpHostTarget(config: ClusterConfig, login: SshLogin): StepTarget {
   const name = "ssh.bastion";
   const direct = { ...config, logins: new Map([[name, login]]), bastion: undefined };
   const connection = connectionOf(direct, name, retriesOfFirstLogin);
@@ -56,7 +63,7 @@ function jumpHost(config: ClusterConfig, login: SshLogin): StepTarget {
   return { connection, host, roles: [], generation: 1, isOutOfReach: false };
 }
 
-async function trusted(
+async function loginWithHostKey(
   state: StackState,
   host: string,
   target: StepTarget,
@@ -77,7 +84,7 @@ async function trusted(
     return { ...login, hostKey: `ssh-ed25519 ${wordFor(stdout)}` };
   }
   const hostKey = /^ssh-ed25519 [A-Za-z0-9+/=]+/m.exec(known?.value ?? "")?.[0];
-  if (hostKey !== undefined && !(await isOfFormerMachine(read, target)))
+  if (hostKey !== undefined && !(await isOfPreviousMachine(read, target)))
     return { ...login, hostKey };
   throw runError(
     `${target.host.name}: its host key could not be read from ${hostKeyFile}; nothing was changed`,
@@ -86,7 +93,7 @@ async function trusted(
 }
 
 /** A Command that `--target` leaves out keeps its outputs. The former machine's key must not be pinned for the new one. */
-async function isOfFormerMachine(read: remote.Command, target: StepTarget): Promise<boolean> {
+async function isOfPreviousMachine(read: remote.Command, target: StepTarget): Promise<boolean> {
   const { host, port } = target.host.login;
   const { known } = await settle(pulumi.all([read.stdin, read.connection]));
   if (known === undefined) return false;

@@ -37,12 +37,12 @@ export interface HostsArgs {
 }
 
 /** What the last check of each host has printed, by name. */
-type Results = pulumi.Output<Readonly<Record<string, string>>>;
+type PreflightOutputs = pulumi.Output<Readonly<Record<string, string>>>;
 
 /** Machines that are checked together. */
-interface Checked {
+interface CheckedMachines {
   readonly machines: readonly Machine[];
-  readonly results: Results;
+  readonly results: PreflightOutputs;
   /** Every machine has passed, and no two conflict. */
   readonly ready: pulumi.Resource;
 }
@@ -52,7 +52,7 @@ export class Hosts {
   /** Every host has passed, and no two conflict. */
   readonly ready: pulumi.Resource;
   /** What the last check of each host has printed, by name. */
-  readonly results: Results;
+  readonly results: PreflightOutputs;
 
   private readonly byName: ReadonlyMap<string, Host>;
 
@@ -60,7 +60,7 @@ export class Hosts {
   private constructor(
     private readonly name: string,
     private readonly parent: pulumi.Resource,
-    private readonly checked: Checked,
+    private readonly checked: CheckedMachines,
     hosts: readonly Host[],
     private readonly waiting: ReadonlyMap<string, HostArgs> = new Map(),
   ) {
@@ -83,34 +83,40 @@ export class Hosts {
       state,
       clusterId,
     });
-    const all = hostEntriesOf(spec).map(argsOf);
+    const allHosts = hostEntriesOf(spec).map(argsOf);
     const waiting = new Map(
-      all.filter(({ role }) => workersWait && role === "worker").map((one) => [one.host.name, one]),
+      allHosts
+        .filter(({ role }) => workersWait && role === "worker")
+        .map((worker) => [worker.host.name, worker]),
     );
-    const now = all.filter(({ host }) => !waiting.has(host.name));
-    const checked = await checkMachines(name, now, parent);
+    const notWaiting = allHosts.filter(({ host }) => !waiting.has(host.name));
+    const checked = await checkMachines(name, notWaiting, parent);
     const { machines, ready } = checked;
 
     // The protection of a cluster that is taken over needs all claims first. Other claims are registered with their hosts, in batches.
-    const claims = new Map(isAdopted ? machines.map((one) => [one, claimMachine(one, ready)]) : []);
+    const claims = new Map(
+      isAdopted ? machines.map((machine) => [machine, claimMachine(machine, ready)]) : [],
+    );
     const claimed = [...claims.values()].map(({ claim }) => claim);
     const protection = isAdopted ? [protectAdopted(name, spec, claimed, parent)] : [];
-    const hostOn = (machine: Machine, after: readonly pulumi.Resource[] = []): Host =>
-      new Host(machine, claims.get(machine) ?? claimMachine(machine, ready), protection, after);
+    const hostOn = (machine: Machine, dependsOn: readonly pulumi.Resource[] = []): Host =>
+      new Host(machine, claims.get(machine) ?? claimMachine(machine, ready), protection, dependsOn);
 
     // In a cluster that exists, one node shows first whether the new packages and images can be had, and whether containerd works with a new proxy.
     const { name: firstName } = firstControlPlaneOf(spec);
     const awaiting = awaitingAdmission(machines, state);
     const admitted = machines.filter((machine) => !awaiting.has(machine));
-    const first = admitted.filter((one) => one.name === firstName && one.wasPrepared);
-    const tried = first.map((machine) => hostOn(machine));
-    const prepared = tried.map((host) => host.prepared);
+    const canaryMachines = admitted.filter(
+      (machine) => machine.name === firstName && machine.wasPrepared,
+    );
+    const canaries = canaryMachines.map((machine) => hostOn(machine));
+    const canariesPrepared = canaries.map((host) => host.prepared);
     const others = await inBatches(
-      admitted.filter((machine) => !first.includes(machine)),
-      (machine) => hostOn(machine, isKubernetesNode(machine.role) ? prepared : []),
+      admitted.filter((machine) => !canaryMachines.includes(machine)),
+      (machine) => hostOn(machine, isKubernetesNode(machine.role) ? canariesPrepared : []),
       (host) => host.prepared,
     );
-    const admissions = [...tried, ...others].map((host) => host.prepared);
+    const admissions = [...canaries, ...others].map((host) => host.prepared);
     if (awaiting.size > 0)
       admissions.push(...admitOnRemovedHosts(state, config, { parent, dependsOn: [ready] }));
     const newcomers = await inBatches(
@@ -121,13 +127,16 @@ export class Hosts {
     for (const args of lostHosts.map(argsOf)) {
       new LostHost(`${name}-${args.host.name}`, args, ready, { parent });
     }
-    for (const old of supersededHosts(state, [...hostEntriesOf(spec), ...lostHosts])) {
+    for (const superseded of supersededHosts(state, [...hostEntriesOf(spec), ...lostHosts])) {
       // A lost host keeps the settings that the state has, so those of any entry will do.
-      const args = argsOf({ ...old.successor, host: { ...old.successor.host, gone: true } });
-      new LostHost(`${name}-${old.name}`, args, ready, { parent });
+      const args = argsOf({
+        ...superseded.successor,
+        host: { ...superseded.successor.host, gone: true },
+      });
+      new LostHost(`${name}-${superseded.name}`, args, ready, { parent });
     }
-    warnOfMaintenance(all);
-    return new Hosts(name, parent, checked, [...tried, ...others, ...newcomers], waiting);
+    warnOfMaintenance(allHosts);
+    return new Hosts(name, parent, checked, [...canaries, ...others, ...newcomers], waiting);
   }
 
   /** Whether {@link withWorkers} has anything to register. */
@@ -186,8 +195,8 @@ async function checkMachines(
   name: string,
   hosts: readonly HostArgs[],
   parent: pulumi.Resource,
-  earlier?: Checked & { readonly after: pulumi.Resource },
-): Promise<Checked> {
+  earlier?: CheckedMachines & { readonly after: pulumi.Resource },
+): Promise<CheckedMachines> {
   const machines = await inBatches(
     hosts,
     (args) => new Machine(`${name}-${args.host.name}`, args, { parent }, earlier?.after),
@@ -197,7 +206,7 @@ async function checkMachines(
   const preflights = machines.map(({ preflight }) => preflight);
   const checks = [
     ...preflights,
-    ...machines.flatMap((one) => checkRegistries(one) ?? []),
+    ...machines.flatMap((machine) => checkRegistries(machine) ?? []),
     ...machines.flatMap((machine) => checkRollback(machine) ?? []),
   ];
   // All hosts wait for this one resource, because an edge from every host to every other would be a million for a thousand hosts.
@@ -216,14 +225,15 @@ async function checkMachines(
  * @param earlier hosts that have passed before. They are compared with these, and not checked again.
  * @returns what the last check of each host has printed, by name; known when all have passed.
  */
-function checkTogether(all: readonly Machine[], earlier?: Checked): Results {
+function checkTogether(machines: readonly Machine[], earlier?: CheckedMachines): PreflightOutputs {
   // Of two clones the later one is checked again. One in maintenance cannot be, and one that was a clone before may be none any more.
   const rank = ({ target, wasRechecked }: Machine): number =>
     target.isOutOfReach ? 0 : wasRechecked ? 2 : 1;
-  const hosts = [...all].sort((one, other) => rank(one) - rank(other));
+  const hosts = [...machines].sort((first, second) => rank(first) - rank(second));
   const outputs = pulumi.all(hosts.map(({ preflight }) => preflight.stdout));
-  const former: Results = earlier?.results ?? pulumi.output<Record<string, string>>({});
-  return pulumi.all([outputs, former]).apply(([printed, before]) => {
+  const earlierResults: PreflightOutputs =
+    earlier?.results ?? pulumi.output<Record<string, string>>({});
+  return pulumi.all([outputs, earlierResults]).apply(([printed, before]) => {
     const passed = (earlier?.machines ?? []).map(({ name, role, address }) => ({
       name,
       role,
@@ -235,7 +245,7 @@ function checkTogether(all: readonly Machine[], earlier?: Checked): Results {
       const isUnknown = target.isOutOfReach && wasRechecked;
       return { name, role, address, printed: isUnknown ? "" : (printed[i] ?? "") };
     });
-    for (const [i, host] of hosts.entries()) warnOfOwnFirewall(host, printed[i] ?? "");
+    for (const [i, host] of hosts.entries()) warnOfUsersFirewall(host, printed[i] ?? "");
     const conflicts = suspectedConflicts([...passed, ...checked]);
     const results = hosts.map((host, i): [string, pulumi.Input<string>] => {
       const suspected = conflicts.get(host.name) ?? (host.wasRechecked ? "" : undefined);
@@ -249,7 +259,7 @@ function checkTogether(all: readonly Machine[], earlier?: Checked): Results {
 }
 
 /** The state keeps what a preflight has printed, so a host that is prepared gets the warning no more. */
-function warnOfOwnFirewall({ name, role, args, wasPrepared }: Machine, printed: string): void {
+function warnOfUsersFirewall({ name, role, args, wasPrepared }: Machine, printed: string): void {
   const advice = wasPrepared
     ? undefined
     : firewallAdvice({ name, role, printed }, args.config.spec);

@@ -60,7 +60,7 @@ export function configureRegistries(
 
 /** The parameter `FILES` of `configure-registries`, as a secret. */
 export function registryFilesOf(config: ClusterConfig): pulumi.Output<string> {
-  return registriesOf(config).apply((all) => fileLines(registryFiles(all)));
+  return registriesOf(config).apply((registries) => fileLines(registryFiles(registries)));
 }
 
 function registriesOf(config: ClusterConfig): pulumi.Output<Registries> {

@@ -15,7 +15,7 @@ import { hasRegistries } from "./registries";
 type NamedHost = Pick<Machine, "resourceName" | "args">;
 
 /** Deletions run without the program and its hooks, so the plugin itself has to retry connections. */
-function siteOf({ resourceName, args }: NamedHost): StepSite {
+function deletionSiteOf({ resourceName, args }: NamedHost): StepSite {
   const retriesWithoutHooks = 10;
   return { resourceName, target: targetOf(args, retriesWithoutHooks) };
 }
@@ -34,7 +34,7 @@ export function claimMachine(
   hostsReady: pulumi.Resource,
   options?: pulumi.CustomResourceOptions,
 ): Claimed {
-  const site = siteOf(parent);
+  const site = deletionSiteOf(parent);
   const { role, clusterId } = parent.args;
   const teardown = registerTeardown(site, {
     parameters: { ROLE: role, CLUSTER_ID: clusterId, LOGIN_USER: site.target.host.login.user },
@@ -58,7 +58,7 @@ export function monitoringOf(
   options: Pick<StepOptions, "dependsOn" | "options">,
 ): remote.Command | undefined {
   const { resourceName, args } = parent;
-  const site = siteOf(parent);
+  const site = deletionSiteOf(parent);
   const { spec } = args.config;
   const isWanted = site.target.isOutOfReach
     ? hasStep(args, resourceName, "monitoring")

@@ -9,9 +9,9 @@ import { supersededHosts } from "../../state/supersededHosts";
 /** The hosts that have left the stack file, and that do not count as lost, sorted by name. */
 export function removedHostsOf(state: StackState, config: ClusterConfig): StackHost[] {
   const entries = [...hostEntriesOf(config.spec), ...config.lostHosts];
-  const others = [...entries.map(({ host }) => host), ...supersededHosts(state, entries)];
+  const listedOrLost = [...entries.map(({ host }) => host), ...supersededHosts(state, entries)];
   return state.hosts
-    .filter(({ name }) => !others.some((other) => other.name === name))
+    .filter(({ name }) => !listedOrLost.some((other) => other.name === name))
     .sort((first, second) => (first.name < second.name ? -1 : 1));
 }
 

@@ -11,7 +11,7 @@ import type { Cluster } from "./cluster";
  * Registers the step `addons`, which installs kube-proxy, CoreDNS and the pod network. It follows the members' check, which refuses settings
  * that would break the network of a running cluster. The setting `addons` belongs to `components/addons/`.
  */
-export function installClusterNetwork(cluster: Cluster, after: After): remote.Command {
+export function installClusterNetwork(cluster: Cluster, dependsOn: After): remote.Command {
   const { name, config } = cluster;
   const { host } = cluster.first;
   const parameters = addonParameters(cluster.settings, config, host);
@@ -19,7 +19,7 @@ export function installClusterNetwork(cluster: Cluster, after: After): remote.Co
   const installed = runStep(host.forCluster, "addons", {
     parameters,
     parent: cluster.beforeJoins,
-    dependsOn: after,
+    dependsOn,
     secret: chart !== undefined || hasSecretData(readManifest(parameters.CNI_MANIFEST).objects),
     publicOutput: true,
     runsAgainFor: { RESTORED: cluster.restoreId },

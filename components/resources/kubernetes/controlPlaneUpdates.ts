@@ -31,14 +31,14 @@ export interface ControlPlaneUpdates {
  */
 export function updateControlPlanes(
   cluster: Cluster,
-  after: remote.Command,
+  previous: remote.Command,
   workersUpdated: readonly remote.Command[] = [],
 ): ControlPlaneUpdates {
   const { controlPlanes, turns, kubeadm, etcd } = cluster;
   // The first update waits for the secrets of all nodes, so that a failure there ends the run before any node has changed.
   const prepared = [...controlPlanes.map((node) => node.secretsInstalled), ...workersUpdated];
   const byNode = new Map<string, remote.Command>();
-  let last = installIntermediateEtcd(cluster, after, prepared);
+  let last = installIntermediateEtcd(cluster, previous, prepared);
   for (const node of controlPlanes) {
     const turnAfter = [last, ...prepared, ...(etcd?.joined ?? [])];
     last = turns.take(node.host, "update", turnAfter, (dependsOn) => {
@@ -63,15 +63,15 @@ export function updateControlPlanes(
  * that all nodes share.
  *
  * @param joined the control plane nodes, in the order of the stack file.
- * @param after a Command that follows the joins and updates of all nodes.
+ * @param nodesUpdated a Command that follows the joins and updates of all nodes.
  * @returns the last Command, which is `after` if no node has such settings.
  */
 export function applyOwnSettings(
   cluster: Cluster,
   joined: readonly JoinedNode[],
-  after: remote.Command,
+  nodesUpdated: remote.Command,
 ): remote.Command {
-  let last = after;
+  let last = nodesUpdated;
   for (const [index, node] of cluster.controlPlanes.entries()) {
     if (!hasEntries(node.spec.cluster) && !hasEntries(node.spec.patches)) continue;
     last = runStep(node.host, "update-control-plane", {
@@ -89,16 +89,16 @@ export function applyOwnSettings(
  * Lets each API server verify the kubelets' serving certificates (docs/develop/design.md#api-servers-verify-kubelets-last). An update
  * postpones that setting while kubelets have no such certificates yet, so the update runs once more here.
  *
- * @param after a Command that follows the updates of all nodes.
+ * @param nodesUpdated a Command that follows the updates of all nodes.
  * @returns the last Command; `undefined` if kubelets request no serving certificates.
  */
 export function verifyKubelets(
   cluster: Cluster,
   updates: ControlPlaneUpdates,
-  after: remote.Command,
+  nodesUpdated: remote.Command,
 ): remote.Command | undefined {
   if (!cluster.kubeadm.verifiesKubelets) return undefined;
-  let last = after;
+  let last = nodesUpdated;
   for (const node of cluster.controlPlanes) {
     const updated = updates.byNode.get(node.host.name);
     last = cluster.turns.take(node.host, "verify-kubelets", [last], (dependsOn) =>

@@ -18,16 +18,17 @@ import type { Cluster } from "./cluster";
  * @throws RunError if they are to begin while a control plane is in maintenance.
  */
 export function encryptsSecrets(state: StackState, spec: Spec, hasKey = false): boolean {
-  if (ownArguments(spec, "apiServer").some(([one]) => one === encryptionArgument)) return false;
+  if (ownArguments(spec, "apiServer").some(([argument]) => argument === encryptionArgument))
+    return false;
   const steps = [...spec.controlPlanes.map((node) => `${node.name}-encrypt`), "encrypt-secrets"];
   if (steps.some((step) => state.has(step))) return true;
-  const continues = hasKey && !state.has("verify");
-  if (spec.profile !== "hardened" && !continues) return false;
-  const away = spec.controlPlanes.find(({ maintenance }) => maintenance);
-  if (away === undefined) return true;
+  const encryptedBeforeTakeover = hasKey && !state.has("verify");
+  if (spec.profile !== "hardened" && !encryptedBeforeTakeover) return false;
+  const unavailable = spec.controlPlanes.find(({ maintenance }) => maintenance);
+  if (unavailable === undefined) return true;
   throw runError(
-    `profile: Secrets cannot be encrypted while ${away.name} is in maintenance, because its API server could not read them; nothing was changed`,
-    `remove \`maintenance: true\` from ${away.name}, or set the profile later`,
+    `profile: Secrets cannot be encrypted while ${unavailable.name} is in maintenance, because its API server could not read them; nothing was changed`,
+    `remove \`maintenance: true\` from ${unavailable.name}, or set the profile later`,
   );
 }
 
@@ -35,9 +36,9 @@ export function encryptsSecrets(state: StackState, spec: Spec, hasKey = false): 
 export function beginEncryption(
   { spec, turns, beforeJoins }: Cluster,
   host: Host,
-  after: remote.Command,
+  previous: remote.Command,
 ): remote.Command {
-  return turns.take(host, "encrypt", [after], (dependsOn) =>
+  return turns.take(host, "encrypt", [previous], (dependsOn) =>
     runStep(host, "encrypt", {
       parameters: { ADDRESS: host.address, ETCD_TOPOLOGY: spec.etcd.topology },
       parent: beforeJoins,

@@ -29,7 +29,7 @@ export function prepareEndpoint(cluster: Cluster): Cluster {
 }
 
 /** Gives the API servers certificates for the endpoint, and then moves the nodes there. None of that needs the former endpoint. */
-function moveToEndpoint(cluster: Cluster, served: After): remote.Command[] {
+function moveToEndpoint(cluster: Cluster, endpointServed: After): remote.Command[] {
   const { spec, hosts, kubeadm, move } = cluster;
   if (move === undefined) return [];
   const controlPlanes = hosts.of(spec.controlPlanes);
@@ -51,7 +51,12 @@ function moveToEndpoint(cluster: Cluster, served: After): remote.Command[] {
     }),
   );
   const workers = hosts.of(spec.workers.filter((worker) => !hosts.waits(worker)));
-  return moveNodes(cluster, move, [...controlPlanes, ...workers], [...certified, ...served]);
+  return moveNodes(
+    cluster,
+    move,
+    [...controlPlanes, ...workers],
+    [...certified, ...endpointServed],
+  );
 }
 
 /**
@@ -61,10 +66,10 @@ function moveToEndpoint(cluster: Cluster, served: After): remote.Command[] {
  */
 export function moveWaitingWorkers(
   cluster: Cluster,
-  after: remote.Command,
+  networkInstalled: remote.Command,
 ): readonly remote.Command[] {
   const { move, hosts, spec } = cluster;
-  return move ? moveNodes(cluster, move, hosts.of(spec.workers), [after]) : [];
+  return move ? moveNodes(cluster, move, hosts.of(spec.workers), [networkInstalled]) : [];
 }
 
 /** Every node must reach the endpoint before the first one uses it. */
@@ -72,9 +77,9 @@ function moveNodes(
   { spec, kubeadm, pki, turns, beforeJoins: parent }: Cluster,
   { count }: EndpointMove,
   nodes: readonly Host[],
-  after: After,
+  endpointReady: After,
 ): remote.Command[] {
-  const run = (step: "reach-endpoint" | "use-endpoint", host: Host, dependsOn: After) =>
+  const nodeStep = (step: "reach-endpoint" | "use-endpoint", host: Host, dependsOn: After) =>
     runStep(host, step, {
       parameters: {
         CLUSTER_ID: pki.clusterId,
@@ -86,7 +91,9 @@ function moveNodes(
       dependsOn,
       runsAgainFor: { MOVE: String(count) },
     });
-  const reached = nodes.map((host) => run("reach-endpoint", host, [host.prepared, ...after]));
+  const reached = nodes.map((host) =>
+    nodeStep("reach-endpoint", host, [host.prepared, ...endpointReady]),
+  );
   const order = rolloutOrder(spec, nodes);
   const moved = new Map<string, remote.Command>();
   for (const host of nodes) {
@@ -96,7 +103,7 @@ function moveNodes(
       host,
       "use-endpoint",
       earlier.length > 0 ? earlier : reached,
-      (dependsOn) => run("use-endpoint", host, dependsOn),
+      (dependsOn) => nodeStep("use-endpoint", host, dependsOn),
     );
     moved.set(host.name, last);
   }
@@ -106,16 +113,16 @@ function moveNodes(
 /**
  * Writes the endpoint into the cluster's own objects. A restore may bring the former one back, so the step follows it.
  *
- * @param after the initialization, and a restore.
+ * @param initialized the initialization, and a restore.
  */
-export function publishEndpoint(cluster: Cluster, after: After): remote.Command | undefined {
+export function publishEndpoint(cluster: Cluster, initialized: After): remote.Command | undefined {
   const { move } = cluster;
   const { host, secretsInstalled } = cluster.first;
   if (move === undefined) return undefined;
   return runStep(host.forCluster, "publish-endpoint", {
     parameters: { CLUSTER_ID: cluster.pki.clusterId, ENDPOINT: cluster.kubeadm.endpoint },
     parent: cluster.beforeJoins,
-    dependsOn: [...after, secretsInstalled, ...cluster.endpointReady],
+    dependsOn: [...initialized, secretsInstalled, ...cluster.endpointReady],
     runsAgainFor: { MOVE: String(move.count), RESTORED: cluster.restoreId },
   });
 }
@@ -123,17 +130,17 @@ export function publishEndpoint(cluster: Cluster, after: After): remote.Command 
 /**
  * Waits until kube-proxy and the pod network have left the former endpoint, and names the user's objects that have not.
  *
- * @param after all other steps, because add-ons may bring the new endpoint.
+ * @param dependsOn all other steps, because add-ons may bring the new endpoint.
  */
 export function leaveEndpoint(
   cluster: Cluster,
   members: Members,
-  after: After,
+  dependsOn: After,
 ): remote.Command | undefined {
   const { spec, kubeadm, move, first } = cluster;
   if (move === undefined) return undefined;
-  const kept = formerEndpointText(spec);
-  const former = kept ?? (move.from || kubeadm.endpoint);
+  const keptEndpoint = formerEndpointText(spec);
+  const former = keptEndpoint ?? (move.from || kubeadm.endpoint);
   return runStep(first.host.forCluster, "leave-endpoint", {
     parameters: {
       ENDPOINT: kubeadm.endpoint,
@@ -142,12 +149,12 @@ export function leaveEndpoint(
       FORMER_ADDRESSES: formerAddresses(spec).join(" "),
     },
     parent: cluster.afterJoins,
-    dependsOn: after,
+    dependsOn,
     publicOutput: true,
     runsAgainFor: {
       MOVE: String(move.count),
       // The plan reads KEPT.
-      ...(kept !== undefined && { KEPT: "yes", ...membershipOf(cluster, members) }),
+      ...(keptEndpoint !== undefined && { KEPT: "yes", ...membershipOf(cluster, members) }),
     },
   });
 }
@@ -157,9 +164,10 @@ function formerAddresses(spec: Spec): string[] {
   if (spec.network.hostsEntries) return [];
   const { virtualIp } = managedFormerOf(spec) ?? {};
   const separate = specOfSeparateFormer(spec);
-  const isLeft = virtualIp !== undefined && virtualIp !== managedLoadBalancerOf(spec)?.virtualIp;
+  const isAbandoned =
+    virtualIp !== undefined && virtualIp !== managedLoadBalancerOf(spec)?.virtualIp;
   return [
-    ...(isLeft ? [virtualIp] : []),
+    ...(isAbandoned ? [virtualIp] : []),
     ...(separate ? loadBalancerHostsOf(separate).map(({ address }) => address) : []),
   ];
 }

@@ -9,15 +9,15 @@ import type { JoinedNode } from "./join";
  * Points the kubelet and the controller manager of one control plane node after the other at the load balancer
  * (docs/develop/design.md#failover). Only a cluster that has or had `failover: fast` gets these steps.
  *
- * @param after a Command that follows the updates of all control plane nodes.
+ * @param controlPlanesUpdated a Command that follows the updates of all control plane nodes.
  * @returns the last Command, which is `after` without such steps.
  */
 export function useLoadBalancer(
   { spec, state, turns, restoreId, afterJoins: parent }: Cluster,
   controlPlanes: readonly JoinedNode[],
-  after: remote.Command,
+  controlPlanesUpdated: remote.Command,
 ): remote.Command {
-  let last = after;
+  let last = controlPlanesUpdated;
   for (const { host, uid, joined } of controlPlanes) {
     const parameters = failoverParameters(spec, host);
     if (!parameters.FAILOVER_SERVER && !state.has(`${host.name}-use-load-balancer`)) continue;

@@ -56,7 +56,7 @@ function takeClusterOver(cluster: Cluster): remote.Command | undefined {
   const { host, secretsInstalled } = cluster.first;
   // The step stays, so that the removal of the section is no change.
   if (spec.adopt === undefined && !state.has("take-over")) return undefined;
-  const wasOurs = adoptionDigestOf(spec, host.name) === undefined;
+  const wasManagedByKubeadmHa = adoptionDigestOf(spec, host.name) === undefined;
   return runStep(host.forCluster, "take-over", {
     parameters: {
       ADDRESS: host.address,
@@ -64,7 +64,7 @@ function takeClusterOver(cluster: Cluster): remote.Command | undefined {
       CREDENTIALS: String(cluster.pki.keys.credentials),
       ETCD_TOPOLOGY: spec.etcd.topology,
       ...(spec.backup.enabled && existingEtcdParameters(spec)),
-      RESTORE_FOLLOWS: yesIf(wasOurs && spec.restore !== undefined),
+      RESTORE_FOLLOWS: yesIf(wasManagedByKubeadmHa && spec.restore !== undefined),
     },
     parent: beforeJoins,
     dependsOn: [secretsInstalled, ...endpointReady, ...(etcd?.joined ?? [])],

@@ -40,7 +40,7 @@ export function endKeyChange(
   reconciled: remote.Command,
 ): remote.Command {
   if (keys.stage === 0) return reconciled;
-  const kubelets = controlPlanes.reduce(
+  const kubeletsUpdated = controlPlanes.reduce(
     (previous, { host, uid }) =>
       turns.take(host, "kubelet-keys", [previous], (dependsOn) =>
         runStep(host, "kubelet-keys", {
@@ -66,7 +66,7 @@ export function endKeyChange(
     },
     parent,
     runsAgainFor: { RESTORED: restoreId },
-    dependsOn: [kubelets],
+    dependsOn: [kubeletsUpdated],
     publicOutput: true,
   });
 }

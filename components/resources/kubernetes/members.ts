@@ -37,18 +37,18 @@ export function wantedMembers({ spec, hosts }: Cluster): pulumi.Output<string> {
  * Compares the stack file with the running cluster before any node changes. It refuses what would break the cluster, records the wanted
  * members, and removes the entries of machines that were replaced.
  *
- * @param after the initialization, and a restore.
- * @param what a restore repeats the check: for the workers that have waited, and at its end only for Pod Security.
+ * @param dependsOn the initialization, and a restore.
+ * @param scope a restore repeats the check: for the workers that have waited, and at its end only for Pod Security.
  */
 export function checkMembers(
   cluster: Cluster,
-  after: After,
-  what: "members" | "workers" | "pod-security" = "members",
+  dependsOn: After,
+  scope: "members" | "workers" | "pod-security" = "members",
 ): remote.Command {
   const { host, secretsInstalled } = cluster.first;
   const { kubernetes, etcd } = cluster.spec;
   return runStep(host.forCluster, "check-members", {
-    resource: `check-${what}`,
+    resource: `check-${scope}`,
     parameters: {
       CLUSTER_ID: cluster.pki.clusterId,
       SETTINGS: fixedSettings(cluster.kubeadm, etcd.topology),
@@ -57,7 +57,7 @@ export function checkMembers(
       KUBEADM_CONFIG: imagesConfiguration(kubernetes.version, kubernetes.cluster),
       IGNORED_CHECKS: kubernetes.ignorePreflightErrors.join(" "),
       EXEMPT_NAMESPACES: podSecurityExemptions(cluster.config.spec)?.join(" "),
-      ONLY_POD_SECURITY: yesIf(what === "pod-security"),
+      ONLY_POD_SECURITY: yesIf(scope === "pod-security"),
       ETCD_TOPOLOGY: etcd.topology,
       ...existingEtcdParameters(cluster.spec),
       ...accessParameters(cluster.pki.keys),
@@ -70,7 +70,12 @@ export function checkMembers(
       RESTORED: cluster.restoreId,
       ROLLED_BACK_TO: rolledBackTo(cluster.state, cluster.spec),
     },
-    dependsOn: [...after, secretsInstalled, ...cluster.endpointReady, cluster.etcd?.membersChecked],
+    dependsOn: [
+      ...dependsOn,
+      secretsInstalled,
+      ...cluster.endpointReady,
+      cluster.etcd?.membersChecked,
+    ],
     publicOutput: true,
   });
 }
@@ -78,11 +83,11 @@ export function checkMembers(
 /**
  * Warns of pods that the hardened profile refuses in a restored cluster, whose namespaces have the labels of the snapshot.
  *
- * @param after all other steps, because the pod network and add-ons may bring labels.
+ * @param dependsOn all other steps, because the pod network and add-ons may bring labels.
  */
-export function checkRestoredPods(cluster: Cluster, { hosts }: Members, after: After): void {
+export function checkRestoredPods(cluster: Cluster, { hosts }: Members, dependsOn: After): void {
   if (cluster.restoreId === "" || podSecurityExemptions(cluster.config.spec) === undefined) return;
-  checkMembers({ ...cluster, hosts }, after, "pod-security");
+  checkMembers({ ...cluster, hosts }, dependsOn, "pod-security");
 }
 
 /** The nodes of a cluster when all have joined. */
@@ -116,7 +121,9 @@ export function reconcileMembers(cluster: Cluster, members: Members): remote.Com
   const { nodes, updated } = members;
   const { rollout } = spec.kubernetes;
   const { drainSeconds, workersAtOnce } = rollout;
-  const away = nodes.flatMap(({ host }) => (host.mode === "maintenance" ? [host.name] : []));
+  const inMaintenance = nodes.flatMap(({ host }) =>
+    host.mode === "maintenance" ? [host.name] : [],
+  );
   const pools = (spec.pools ?? []).map((pool) => ({
     name: pool.name,
     limit: String(pool.workersAtOnce ?? "-"),
@@ -128,7 +135,7 @@ export function reconcileMembers(cluster: Cluster, members: Members): remote.Com
       DRAIN_SECONDS: String(drainSeconds),
       WORKERS_AT_ONCE: workersAtOnce > 1 ? String(workersAtOnce) : undefined,
       POOLS: poolLines(pools),
-      NODES_IN_MAINTENANCE: away.join(" "),
+      NODES_IN_MAINTENANCE: inMaintenance.join(" "),
       LOST_HOSTS: lostNodes(cluster).join(" "),
       ...rulesParameter(rulesOf(spec, true)),
       ...userCommandsOf(rollout),
@@ -150,10 +157,10 @@ export function reconcileMembers(cluster: Cluster, members: Members): remote.Com
 
 /** The names of the nodes that were given up as lost. A name stays until a node has it again, so deleting such an entry runs no step. */
 function lostNodes({ state, spec, config }: Cluster): string[] {
-  const former = state.registered("reconcile-members")?.LOST_HOSTS?.split(" ") ?? [];
+  const lostBefore = state.registered("reconcile-members")?.LOST_HOSTS?.split(" ") ?? [];
   const gone = config.lostHosts.flatMap(({ host, role }) =>
     role === "worker" || role === "control-plane" ? host.name : [],
   );
   const wanted = new Set(nodesOf(spec).map((node) => node.name));
-  return [...new Set([...former, ...gone])].filter((one) => !wanted.has(one)).sort();
+  return [...new Set([...lostBefore, ...gone])].filter((name) => !wanted.has(name)).sort();
 }

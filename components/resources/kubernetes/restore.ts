@@ -27,13 +27,13 @@ export function restoreCluster(
   if (spec.restore === undefined) return undefined;
   const after = [initialized, ...cluster.hosts.prepared, ...cluster.endpointReady];
   // An external etcd has been restored on its own hosts.
-  const stacked =
+  const stackedRestore =
     spec.etcd.topology === "stacked"
       ? prepareRestore(name, spec.restore, controlPlanes, { parent, after, state })
       : undefined;
-  const { host, secretsInstalled } = stacked?.member ?? firstAvailable(controlPlanes);
+  const { host, secretsInstalled } = stackedRestore?.member ?? firstAvailable(controlPlanes);
   const patches = firstPatches(spec, host);
-  const etcdReady = [...(stacked?.prepared ?? []), ...(etcd?.joined ?? [])];
+  const etcdReady = [...(stackedRestore?.prepared ?? []), ...(etcd?.joined ?? [])];
   const restored = runStep(host.forCluster, "restore-control-plane", {
     parameters: {
       ADDRESS: host.address,
@@ -45,7 +45,7 @@ export function restoreCluster(
       FROM: spec.restore.from,
       RESTORE: cluster.restoreId,
       ...accessParameters(cluster.pki.keys),
-      ...(stacked && cluster.pki.restoredKeys()),
+      ...(stackedRestore && cluster.pki.restoredKeys()),
       ...(cluster.pki.isAdopted && recordParameters(cluster)),
     },
     parent,

@@ -17,8 +17,8 @@ const resourceOf = { "in-turns": "kubelet-rollback", "in-place": "rollback-in-pl
  *
  * @returns the last Command, which is `after` without such a rollback.
  */
-export function rollBackKubelets(cluster: Cluster, after: remote.Command): remote.Command {
-  let last = after;
+export function rollBackKubelets(cluster: Cluster, previous: remote.Command): remote.Command {
+  let last = previous;
   for (const node of nodesWithRollback(cluster, "in-turns")) {
     const turnAfter = [last, node.secretsInstalled];
     last = cluster.turns.take(node.host, "kubelet-rollback", turnAfter, (dependsOn) =>
@@ -29,9 +29,9 @@ export function rollBackKubelets(cluster: Cluster, after: remote.Command): remot
 }
 
 /** Rolls the kubelets and the static pods of all nodes back at once and without the API, if a restore comes with a rollback. */
-export function rollBackInPlace(cluster: Cluster, after: After): remote.Command[] {
+export function rollBackInPlace(cluster: Cluster, etcdReady: After): remote.Command[] {
   return nodesWithRollback(cluster, "in-place").map((node) =>
-    rollBack(cluster, node, "in-place", [...after, node.secretsInstalled]),
+    rollBack(cluster, node, "in-place", [...etcdReady, node.secretsInstalled]),
   );
 }
 

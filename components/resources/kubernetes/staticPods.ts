@@ -27,7 +27,7 @@ export function installStaticPods(cluster: Cluster): readonly remote.Command[] {
     beforeJoins: parent,
   } = cluster;
   const prepared = [...controlPlanes.map((node) => node.secretsInstalled), ...endpointReady];
-  const steps = leave(cluster, prepared);
+  const steps = releaseVirtualIps(cluster, prepared);
   for (const node of controlPlanes) {
     // The step stays, because it also removes the last pod.
     if ((spec.staticPods ?? []).length === 0 && !state.has(`${node.host.name}-static-pods`))
@@ -52,13 +52,16 @@ export function installStaticPods(cluster: Cluster): readonly remote.Command[] {
 }
 
 /** Lets the removed control planes give their virtual IPs up, one after the other. */
-function leave(cluster: Cluster, after: readonly pulumi.Resource[]): remote.Command[] {
+function releaseVirtualIps(
+  cluster: Cluster,
+  dependsOn: readonly pulumi.Resource[],
+): remote.Command[] {
   const { state, config, kubeadm, beforeJoins: parent } = cluster;
   const steps: remote.Command[] = [];
-  for (const host of removedHolders(cluster)) {
+  for (const host of removedHostsWithVirtualIp(cluster)) {
     const options = {
       parent,
-      dependsOn: [...after, steps.at(-1)],
+      dependsOn: [...dependsOn, steps.at(-1)],
       // A run in between may have had this host again, and started its pods.
       runsAgainFor: { ATTEMPT: String(config.repeats?.[clusterPart] ?? 0) },
     };
@@ -73,7 +76,7 @@ function leave(cluster: Cluster, after: readonly pulumi.Resource[]): remote.Comm
 }
 
 /** The removed control planes that have a static pod with a virtual IP. */
-function removedHolders({ state, config }: Cluster): StackHost[] {
+function removedHostsWithVirtualIp({ state, config }: Cluster): StackHost[] {
   return removedHostsOf(state, config).filter(({ name }) =>
     readPodLines(state.applied(`${name}-static-pods`)?.PODS).some(({ kind }) => kind === "address"),
   );

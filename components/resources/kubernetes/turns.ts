@@ -30,14 +30,14 @@ export class Turns {
   /**
    * Registers a step of a node in that node's turn.
    *
-   * @param after what the turn waits for.
+   * @param dependencies what the turn waits for.
    * @param register registers the step, with these dependencies.
    * @returns the last Command, which the next node must wait for.
    */
   take(
     node: Host,
     step: DisturbingStep,
-    after: After,
+    dependencies: After,
     register: (dependsOn: After) => remote.Command,
   ): remote.Command {
     const { state } = this.cluster;
@@ -45,11 +45,11 @@ export class Turns {
     const key = `${step}-${node.name}`;
     const turn = this.planned.get(key);
     const isPlanned = turn !== undefined;
-    if (!isPlanned && !state.has(`begin-${key}`)) return register(after);
+    if (!isPlanned && !state.has(`begin-${key}`)) return register(dependencies);
 
     // A turn that the plan has again gets a new number, because a step that has failed must not run without a new beginning.
-    const former = state.registered(`begin-${key}`);
-    const number = String(Number(former?.TURN_NUMBER ?? 0) + (isPlanned ? 1 : 0));
+    const lastBeginning = state.registered(`begin-${key}`);
+    const number = String(Number(lastBeginning?.TURN_NUMBER ?? 0) + (isPlanned ? 1 : 0));
     const hasEnded = state.registered(`end-${key}`)?.TURN_NUMBER === number;
     const { BEFORE_NODE, AFTER_NODE } = userCommandsOf(spec.kubernetes.rollout);
     const shared = { NODE: node.name, CALLER: "pulumi up", ...rulesParameter(rulesOf(spec)) };
@@ -65,7 +65,7 @@ export class Turns {
         BEFORE_NODE,
         AFTER_NODE,
       },
-      ...this.optionsOf(number, isPlanned, [...after, this.judge.secretsInstalled]),
+      ...this.optionsOf(number, isPlanned, [...dependencies, this.judge.secretsInstalled]),
     });
 
     const isLeftOver = !isPlanned && !hasEnded;
@@ -74,11 +74,11 @@ export class Turns {
       resource: `end-${key}`,
       parameters: {
         ...shared,
-        KIND: isLeftOver ? (former?.KIND as TurnKind) : kind,
+        KIND: isLeftOver ? (lastBeginning?.KIND as TurnKind) : kind,
         TURN_BEGUN: isCalledOff ? "no" : begin.stdout.apply(hasBegun),
         AFTER_NODE,
       },
-      ...this.optionsOf(number, !hasEnded, [register([...after, begin])]),
+      ...this.optionsOf(number, !hasEnded, [register([...dependencies, begin])]),
     });
   }
 

@@ -27,7 +27,7 @@ import { membershipOf, type Members } from "./members";
 export function verifyCluster(
   cluster: Cluster,
   members: Members,
-  after: After,
+  dependsOn: After,
   etcdReconciled: remote.Command | undefined,
 ): remote.Command {
   const { spec, first } = cluster;
@@ -49,7 +49,7 @@ export function verifyCluster(
       ...keysParameters(cluster.pki.keys),
       CONFIGURATION: configurationDigest(cluster),
     },
-    dependsOn: [...after, etcdReconciled],
+    dependsOn: [...dependsOn, etcdReconciled],
     publicOutput: true,
   });
 }
@@ -81,8 +81,8 @@ function configurationDigest({ spec, config, kubeadm, first }: Cluster): string 
     ...(hasEntries(spec.kubernetes.patches) ? [JSON.stringify(spec.kubernetes.patches)] : []),
     ...allPodsOf(spec).map((pod) => JSON.stringify(pod)),
     ...nodesOf(spec).flatMap((node) => {
-      const own = ownSettingsOf(node);
-      return hasEntries(own) ? [JSON.stringify([node.name, own])] : [];
+      const ownSettings = ownSettingsOf(node);
+      return hasEntries(ownSettings) ? [JSON.stringify([node.name, ownSettings])] : [];
     }),
   ];
   return digestOf(texts.join(""));

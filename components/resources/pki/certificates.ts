@@ -113,11 +113,11 @@ export class Certificates {
   leaf(name: string, ca: Authority, args: LeafArgs): Leaf {
     const { commonName, organization, dnsNames, ipAddresses, validityHours, earlyRenewalHours } =
       args;
-    const renewed = earlyRenewalHours !== undefined;
+    const isRenewable = earlyRenewalHours !== undefined;
     const { parent, after = [] } = this.args;
     const options = {
       // Renewals replace it, which Pulumi refuses for a protected resource. A component's children inherit its protection.
-      ...(renewed ? { parent, protect: false } : this.deletable().permanent()),
+      ...(isRenewable ? { parent, protect: false } : this.deletable().permanent()),
       dependsOn: [...after],
     };
     const key = this.deletable().privateKey(name);
@@ -144,7 +144,7 @@ export class Certificates {
           "client_auth",
         ],
         validityPeriodHours: validityHours,
-        ...(renewed && { earlyRenewalHours }),
+        ...(isRenewable && { earlyRenewalHours }),
       },
       options,
     );

@@ -122,29 +122,32 @@ export class ClusterPki extends RecordKeeper {
     this.encryptionConfiguration = secretKeys?.configuration;
 
     // `pulumi destroy --continue-on-error` keeps the id while a host has not been cleaned. With its CA, that host can join again.
-    const identity = [this.ca, this.frontProxyCa, this.etcdTrust, this.serviceAccount].flatMap(
+    const keyResources = [this.ca, this.frontProxyCa, this.etcdTrust, this.serviceAccount].flatMap(
       ({ signer }) => signer.resource ?? [],
     );
-    const own = new Map(
+    const givenKeys = new Map(
       ownKeyNames.flatMap((key) => {
         const { given } = keys.versions[key];
         return given ? [[key, given] as const] : [];
       }),
     );
     const keepers = {
-      ...identityDigests(own, args.encryptionKey),
+      ...identityDigests(givenKeys, args.encryptionKey),
       ...(adoptedId !== undefined && { clusterId: adoptedId }),
       ...(etcdAccess && { etcd: "existing" }),
     };
     const id = new random.RandomId(
       `${name}-id`,
-      { byteLength: 8, ...((own.size > 0 || (args.encryptionKey ?? etcdAccess)) && { keepers }) },
-      { ...permanent, dependsOn: [...identity, ...(secretKeys?.resources ?? [])] },
+      {
+        byteLength: 8,
+        ...((givenKeys.size > 0 || (args.encryptionKey ?? etcdAccess)) && { keepers }),
+      },
+      { ...permanent, dependsOn: [...keyResources, ...(secretKeys?.resources ?? [])] },
     );
     this.isAdopted = adoptedId !== undefined;
     this.clusterId = adoptedId === undefined ? id.hex : id.hex.apply(() => adoptedId);
     // Until the id has recorded them, given keys may still change, and certificates that they had signed would be kept.
-    const after = own.size > 0 ? [id] : [];
+    const after = givenKeys.size > 0 ? [id] : [];
     this.certificates = new Certificates({ parent: this, prefix: name, after });
 
     this.caCertificate = this.ca.bundle;
@@ -161,8 +164,8 @@ export class ClusterPki extends RecordKeeper {
         (access) => kubeconfig({ clusterName, userName, endpoint, ...access }),
       );
     // kubeadm binds this group to cluster-admin, so the steps have their rights in every cluster and in every snapshot.
-    const steps = "kubeadm:cluster-admins";
-    this.stepsKubeconfig = kubeconfigOf("administrator", signer, administratorName, steps);
+    const stepsGroup = "kubeadm:cluster-admins";
+    this.stepsKubeconfig = kubeconfigOf("administrator", signer, administratorName, stepsGroup);
     this.kubeconfig = keys.sharesKubeconfig
       ? this.stepsKubeconfig
       : kubeconfigOf(
@@ -171,14 +174,17 @@ export class ClusterPki extends RecordKeeper {
           administratorName,
           adminGroup(credentials),
         );
-    const joiner = credentials === 1 ? "joiner" : `joiner-credential-${credentials}`;
+    const joinerResource = credentials === 1 ? "joiner" : `joiner-credential-${credentials}`;
     this.workerCertificates = {
       CA_CERTIFICATE: this.caCertificate,
-      JOIN_KUBECONFIG: kubeconfigOf(joiner, signer, joinerName, joinGroup(credentials)),
+      JOIN_KUBECONFIG: kubeconfigOf(joinerResource, signer, joinerName, joinGroup(credentials)),
     };
-    const reader = { commonName: "kubeadm-ha-monitoring", organization: "system:monitoring" };
+    const monitoringSubject = {
+      commonName: "kubeadm-ha-monitoring",
+      organization: "system:monitoring",
+    };
     const monitoring = isMonitored
-      ? this.accessWith(this.client("monitoring", newest, reader))
+      ? this.accessWith(this.client("monitoring", newest, monitoringSubject))
       : undefined;
     this.monitoringAccess = monitoring;
     // The commands read them here: a program need not export them, and a first run that fails has no stack outputs.

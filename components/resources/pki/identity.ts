@@ -17,7 +17,7 @@ import type { StackState } from "../../state/state";
 /** Digests of public keys and of certificates, by the name of the file in the secret `pki`. */
 export type Digests = Readonly<Record<string, string>>;
 
-const renewed: Objection = {
+const otherCertificate: Objection = {
   problem: "is another certificate for the cluster's key",
   fix: `set the previous one again (${whereToFind})`,
 };
@@ -34,16 +34,18 @@ export function ownIdentity(state: StackState, given: GivenKeys = new Map()): Gi
   const problems = ownKeyNames.flatMap((name): Problem[] => {
     const wasGiven = recorded !== undefined && `${name}.key` in recorded;
     const key = given.get(name);
-    if (key === undefined) return wasGiven ? [problem(name, "key", keyMistakes.removed)] : [];
+    if (key === undefined)
+      return wasGiven ? [keyFileProblem(name, "key", keyMistakes.removed)] : [];
     if (recorded === undefined && !state.has(generatedNames[name])) return [];
-    if (typeof key.publicPart !== "string") return [problem(name, "key", keyMistakes.unknown)];
-    const former = wasGiven ? recorded : generatedDigests(state, name);
-    const now = digestsOf(name, key.publicPart);
-    const differs = (file: string): boolean => former[file] !== now[file];
+    if (typeof key.publicPart !== "string")
+      return [keyFileProblem(name, "key", keyMistakes.unknown)];
+    const previousDigests = wasGiven ? recorded : generatedDigests(state, name);
+    const presentDigests = digestsOf(name, key.publicPart);
+    const differs = (file: string): boolean => previousDigests[file] !== presentDigests[file];
     if (differs(`${name}.key`)) {
-      return [problem(name, "key", wasGiven ? keyMistakes.changed : keyMistakes.added)];
+      return [keyFileProblem(name, "key", wasGiven ? keyMistakes.changed : keyMistakes.added)];
     }
-    return filesOf(name).some(differs) ? [problem(name, "crt", renewed)] : [];
+    return filesOf(name).some(differs) ? [keyFileProblem(name, "crt", otherCertificate)] : [];
   });
   if (problems.length > 0) {
     throw new pulumi.RunError(
@@ -54,8 +56,8 @@ export function ownIdentity(state: StackState, given: GivenKeys = new Map()): Gi
 }
 
 /** What the id of a new cluster keeps of the keys that are given instead of generated. */
-export function identityDigests(own: GivenKeys, encryption?: GivenEncryptionKey): Digests {
-  const digests = [...own].flatMap(([name, { publicPart }]) =>
+export function identityDigests(given: GivenKeys, encryption?: GivenEncryptionKey): Digests {
+  const digests = [...given].flatMap(([name, { publicPart }]) =>
     typeof publicPart === "string" ? Object.entries(digestsOf(name, publicPart)) : [],
   );
   if (encryption?.digest !== undefined) digests.push([encryptionKeyFile, encryption.digest]);
@@ -70,17 +72,17 @@ export function identityDigests(own: GivenKeys, encryption?: GivenEncryptionKey)
 export function refuseOtherEncryptionKey(state: StackState, given?: GivenEncryptionKey): void {
   const recorded = state.identity;
   if (recorded === undefined || (given !== undefined && given.digest === undefined)) return;
-  const former = recorded[encryptionKeyFile];
-  if (given?.digest === former) return;
+  const recordedDigest = recorded[encryptionKeyFile];
+  if (given?.digest === recordedDigest) return;
   const message =
-    former === undefined
+    recordedDigest === undefined
       ? "can only be given to a stack that has no cluster yet; remove it from pki"
       : `must stay the key with which the cluster encrypts its Secrets; set it again (the value of \`secret\` in /etc/kubernetes/files/kubeadm-ha-encryption.yaml on a control plane); ${toReplace}`;
   const problems = [{ path: pathOf(encryptionKeyFile), message }];
   throw new pulumi.RunError(problemsText("The secret pki", problems));
 }
 
-function problem(name: OwnKeyName, ending: "key" | "crt", mistake: Objection): Problem {
+function keyFileProblem(name: OwnKeyName, ending: "key" | "crt", mistake: Objection): Problem {
   return { path: pathOf(`${name}.${ending}`), message: `${mistake.problem}; ${mistake.fix}` };
 }
 
@@ -126,11 +128,11 @@ export function adoptedId(
     if (wanted !== undefined) requireKeys(spec, keys);
     return wanted;
   }
-  const kept = identity["clusterId"];
-  if (wanted === undefined || wanted === kept) return kept;
+  const recordedId = identity["clusterId"];
+  if (wanted === undefined || wanted === recordedId) return recordedId;
   throw runError(
     "adopt: this stack already has a cluster, and can take no other over; nothing was changed",
-    `${kept === undefined ? "remove the section adopt" : `revert adopt.clusterId to ${kept}`}, or use a new stack`,
+    `${recordedId === undefined ? "remove the section adopt" : `revert adopt.clusterId to ${recordedId}`}, or use a new stack`,
   );
 }
 

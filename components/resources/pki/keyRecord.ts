@@ -39,11 +39,11 @@ export function keyChangeIn(
   const exists = stack.identity !== undefined;
   const recorded = exists ? recordedState(stack) : undefined;
   refuseLostRecord(stack, recorded);
-  const state = recorded ?? firstState(stack, config, exists);
-  const ended = Number(stack.registered("keys-changed")?.KEYS_STAGE ?? 0);
-  const generated: FormerKeys["generated"] = (name, version) =>
+  const state = recorded ?? initialKeyState(stack, config, exists);
+  const endedStage = Number(stack.registered("keys-changed")?.KEYS_STAGE ?? 0);
+  const generatedPublicPart: FormerKeys["generated"] = (name, version) =>
     stack.publicPart(generatedNames[name] + certificateSuffix(version));
-  const former = { state, hasEnded: ended === state.stage, generated };
+  const former = { state, hasEnded: endedStage === state.stage, generated: generatedPublicPart };
   const hasCluster = stack.has("verify");
   if (spec.keys?.replace !== undefined && !hasCluster) {
     const problem = "keys.replace is for a running cluster, and this stack has none yet";
@@ -77,24 +77,24 @@ function refuseLostRecord(stack: StackState, recorded: KeyState | undefined): vo
 }
 
 /** The keys' state of a new cluster, or of one that has its first keys and no record of them. */
-function firstState(
+function initialKeyState(
   stack: StackState,
   { spec, pki }: Pick<ClusterConfig, "spec" | "pki">,
   exists: boolean,
 ): KeyState {
-  const own = ownIdentity(stack, pki);
-  const first = (name: OwnKeyName): KeyVersion => {
-    const given = own.get(name);
+  const givenKeys = ownIdentity(stack, pki);
+  const firstVersionOf = (name: OwnKeyName): KeyVersion => {
+    const given = givenKeys.get(name);
     return { generation: 1, ...(given && { given }) };
   };
   const settings = exists ? undefined : spec.keys;
   return {
     stage: 0,
     versions: {
-      ca: first("ca"),
-      "front-proxy-ca": first("front-proxy-ca"),
-      "etcd/ca": first("etcd/ca"),
-      sa: first("sa"),
+      ca: firstVersionOf("ca"),
+      "front-proxy-ca": firstVersionOf("front-proxy-ca"),
+      "etcd/ca": firstVersionOf("etcd/ca"),
+      sa: firstVersionOf("sa"),
     },
     secretKeys: { added: 0, writer: 0 },
     credentials: settings?.credentials ?? stack.credentials ?? 1,

@@ -34,18 +34,18 @@ export function secretKeysOf(
   { encryptsSecrets, keys, encryptionKey: given, state }: SecretKeysArgs,
   options: pulumi.CustomResourceOptions,
 ): SecretKeys | undefined {
-  const first = `${cluster}-encryption-key`;
+  const firstName = `${cluster}-encryption-key`;
   if (given === undefined && !encryptsSecrets && !state.has("encryption-key")) return undefined;
   const { added, writer } = keys.secretKeys;
-  const later = Array.from({ length: added }, (_, i) => `${first}-${i + 2}`);
+  const laterNames = Array.from({ length: added }, (_, i) => `${firstName}-${i + 2}`);
   // Not RandomBytes, whose id may be its value, and no id is secret.
-  const resources = [...(given ? [] : [first]), ...later].map(
+  const resources = [...(given ? [] : [firstName]), ...laterNames].map(
     (name) => new random.RandomPassword(name, { length: 64, special: false }, options),
   );
   const generated = resources.map(({ result }) => result.apply(encryptionKeyOf));
   const configuration = pulumi.all([...(given ? [given.key] : []), ...generated]).apply((texts) => {
-    const all = texts.flatMap((text) => text.split(" "));
-    return encryptionConfiguration(all, all.length - 1 - added + writer);
+    const allKeys = texts.flatMap((text) => text.split(" "));
+    return encryptionConfiguration(allKeys, allKeys.length - 1 - added + writer);
   });
   return { configuration, resources };
 }

@@ -32,8 +32,8 @@ const commonNames = { ca: "kubernetes", "front-proxy-ca": "front-proxy-ca", "etc
 export function trustOf(certificates: Certificates, state: KeyState, name: OwnKeyName): Trust {
   const { signer, newest, trusted } = keysInUse(state, name);
   // The run that ends a replacement deletes one of the two keys.
-  const issuing = trusted.length > 1 ? certificates.deletable() : certificates;
-  const [first, second] = trusted.map((version) => signerOf(issuing, name, version)) as [
+  const creator = trusted.length > 1 ? certificates.deletable() : certificates;
+  const [first, second] = trusted.map((version) => signerOf(creator, name, version)) as [
     Signer,
     Signer?,
   ];

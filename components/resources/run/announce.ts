@@ -72,19 +72,19 @@ export async function announcePlan(
       component: name,
       rollout,
       ...questions,
-      ...(downloaders && { downloads: withAccess(downloaders, config) }),
+      ...(downloaders && { downloads: withHostAccess(downloaders, config) }),
     },
   };
   if (file) appendFileSync(file, `${JSON.stringify(written)}\n`);
   if (plan.refusals.length > 0) throw new pulumi.RunError(refusalText(plan));
   if (!isMocked()) await pulumi.log.info(planText(plan, config.args !== undefined));
   for (const warning of plan.warnings) void pulumi.log.warn(objectionText(warning));
-  const { next } = unfinishedOf(runs, asked, await unreachable(config, unfinished));
+  const { next } = unfinishedOf(runs, asked, await unreachableRepetitions(config, unfinished));
   return { ...next, rollout, hasWork: plan.actions.length > 0 };
 }
 
 /** Adds what `kubeadm-ha plan --live` needs to reach these hosts. No placeholder may be taken for an address. */
-function withAccess(
+function withHostAccess(
   downloaders: Downloaders,
   config: ClusterConfig,
 ): NonNullable<WrittenPlan["run"]["downloads"]> {
@@ -100,7 +100,10 @@ function withAccess(
  * The parts that would only run once more, on a host that does not answer. That may be why the last run has failed, and the former file
  * must not fail for the same reason. A preview contacts no host, and a host behind a jump host cannot be asked.
  */
-async function unreachable(config: ClusterConfig, { repeated }: Unfinished): Promise<string[]> {
+async function unreachableRepetitions(
+  config: ClusterConfig,
+  { repeated }: Unfinished,
+): Promise<string[]> {
   if (pulumi.runtime.isDryRun() || config.bastion !== undefined) return [];
   const { name: first } = firstControlPlaneOf(config.spec);
   const hostOf = (part: string): string =>
@@ -108,12 +111,14 @@ async function unreachable(config: ClusterConfig, { repeated }: Unfinished): Pro
   const silent = new Set<string>();
   const ask = async (host: string): Promise<void> => {
     const login = config.logins.get(host);
-    const patience = { attempts: 2, pause: 1_000, answer: 5_000 };
-    if (login) await untilItAnswers(login, patience).catch(() => silent.add(host));
+    const limits = { attempts: 2, pause: 1_000, answer: 5_000 };
+    if (login) await untilItAnswers(login, limits).catch(() => silent.add(host));
   };
-  const away = hostsOf(config.spec).filter(({ maintenance }) => maintenance);
+  const inMaintenance = hostsOf(config.spec).filter(({ maintenance }) => maintenance);
   const hosts = new Set([...repeated].map(hostOf));
-  await Promise.all([...hosts].filter((host) => !away.some(({ name }) => name === host)).map(ask));
+  await Promise.all(
+    [...hosts].filter((host) => !inMaintenance.some(({ name }) => name === host)).map(ask),
+  );
   for (const host of silent) {
     void pulumi.log.warn(
       `${host} does not answer, and may have a part of the changes of the last run, which did not finish\n` +

@@ -69,11 +69,15 @@ export async function beginRun(
   refuseOtherEncryptionKey(state, given.encryptionKey);
   const encrypts = encryptsSecrets(state, given.spec, given.encryptionKey !== undefined);
   const keys = keyChangeIn(state, given, encrypts);
-  const known = withFormerKeys(state, given);
-  const plan = await announcePlan(name, state, known, encrypts, keys);
+  const withKnownHosts = withFormerKeys(state, given);
+  const plan = await announcePlan(name, state, withKnownHosts, encrypts, keys);
   requireSshForAddons(state, given);
 
-  const pinned = { ...known, repeats: plan.begun.repeats, shortensKey: !state.hasOpenSshKey };
+  const pinned = {
+    ...withKnownHosts,
+    repeats: plan.begun.repeats,
+    shortensKey: !state.hasOpenSshKey,
+  };
   new FormatMark(name, { parent });
   new Settings(name, "settings", pinned, { parent });
   const config = await withTrustedKeys(state, pinned, parent);
@@ -161,24 +165,24 @@ export function clusterContextOf(
  */
 export function refuseRenamedCluster(state: StackState, settings: StackSettings): void {
   if (state.identity !== undefined || settings.spec.adopt !== undefined) return;
-  const now = recordOf(settings);
-  for (const { cluster: former, hosts, settings: before } of state.otherClusters()) {
+  const present = recordOf(settings);
+  for (const { cluster: otherCluster, hosts, settings: before } of state.otherClusters()) {
     // Behind different jump hosts, the same address is another machine's.
-    if (before === undefined || before.bastion?.host !== now.bastion?.host) continue;
+    if (before === undefined || before.bastion?.host !== present.bastion?.host) continue;
     const claimed = before.machines.filter(({ name }) => hosts.some((host) => host.name === name));
-    const shared = now.machines.find((machine) =>
-      claimed.some((former) => isSame(former, machine)),
+    const shared = present.machines.find((machine) =>
+      claimed.some((claimedMachine) => isSameMachine(claimedMachine, machine)),
     );
     if (shared === undefined) continue;
     throw runError(
-      `The cluster ${state.cluster} is new, but its host ${shared.name} belongs to the cluster ${former} of this stack. ` +
+      `The cluster ${state.cluster} is new, but its host ${shared.name} belongs to the cluster ${otherCluster} of this stack. ` +
         "A cluster's component cannot be renamed, not even with aliases; nothing was changed",
-      `call the component ${former} again; to erase ${former} and create a new cluster on its hosts, remove ${former} in a run of its own first`,
+      `call the component ${otherCluster} again; to erase ${otherCluster} and create a new cluster on its hosts, remove ${otherCluster} in a run of its own first`,
     );
   }
 }
 
-function isSame(before: RecordedMachine, now: RecordedMachine): boolean {
+function isSameMachine(before: RecordedMachine, now: RecordedMachine): boolean {
   const place = ({ address, login }: RecordedMachine): string =>
     `${address} ${login.host} ${login.port}`;
   return place(before) === place(now) && !isReplaced(before, now);

@@ -22,23 +22,28 @@ export interface Created {
 /**
  * Records that the run has ended, and gives the cluster's lock back.
  *
- * @param after the last Commands.
+ * @param lastSteps the last Commands.
  */
 export function endRun(
   { parent, config, state, plan, lock }: Run,
   pki: ClusterPki,
   verified: remote.Command,
-  after: After,
+  lastSteps: After,
 ): Created {
   // Pulumi deletes what has left the stack file once the program has ended without an error, also after `--continue-on-error` or `--target`.
-  const isWhole = ledgerOf(parent).close().catch(throwPlainly);
-  const hasEnded = isWhole.catch(() => false);
-  const end = markEnd(state, plan.ended, { parent, after, hasEnded, protect: config.spec.protect });
-  void hasEnded.then((whole) => whole && lock?.endsWith(end));
+  const allStepsDone = ledgerOf(parent).close().catch(throwPlainly);
+  const hasEnded = allStepsDone.catch(() => false);
+  const end = markEnd(state, plan.ended, {
+    parent,
+    after: lastSteps,
+    hasEnded,
+    protect: config.spec.protect,
+  });
+  void hasEnded.then((isComplete) => isComplete && lock?.endsWith(end));
   return {
     // Whatever uses the kubeconfig needs a cluster that works.
     kubeconfig: pulumi.all([pki.kubeconfig, verified.id]).apply(([text]) => text),
-    health: pulumi.output(isWhole).apply(() => outputOf(verified).apply(parseHealth)),
+    health: pulumi.output(allStepsDone).apply(() => outputOf(verified).apply(parseHealth)),
     monitoring: pki.monitoringAccess,
   };
 }

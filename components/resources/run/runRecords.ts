@@ -72,9 +72,12 @@ export function markEnd(
 }
 
 /** A cluster's other resources. They go by their URNs, because `dependsOn` takes a component for its children, and drops one without any. */
-function allBut(own: pulumi.Resource, cluster: pulumi.Resource): pulumi.Input<pulumi.Resource>[] {
+function allBut(
+  excluded: pulumi.Resource,
+  cluster: pulumi.Resource,
+): pulumi.Input<pulumi.Resource>[] {
   return ledgerOf(cluster)
-    .resources.filter((resource) => resource !== own)
+    .resources.filter((resource) => resource !== excluded)
     .map(({ urn }) => urn.apply((known) => new pulumi.DependencyResource(known)));
 }
 
