@@ -1,3 +1,4 @@
+// Registers the step that applies add-ons, which are the user's manifests and charts, at the end of a run.
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
@@ -21,10 +22,12 @@ import { caValidityHours, Certificates } from "../pki/certificates";
 import { sendingHooks } from "./send";
 
 /**
- * Applies and prunes metrics-server and the user's add-ons. A stack that has never had either gets no resource. One that has had them
- * keeps the step, which prunes them: also those of a first run that failed, and those that a restore brings back.
+ * Applies metrics-server and the user's add-ons, and deletes the objects of removed add-ons.
  *
- * @param dependsOn all other steps that end a run.
+ * A stack that has never had either gets no resource. Any other stack keeps the step, because there may be objects left to delete, also
+ * from a first run that failed, or from a restored snapshot.
+ *
+ * @param dependsOn all other steps at the end of a run.
  */
 export function applyManifests(cluster: Cluster, dependsOn: After): remote.Command | undefined {
   const { name, spec, state, config } = cluster;
@@ -33,6 +36,7 @@ export function applyManifests(cluster: Cluster, dependsOn: After): remote.Comma
     return undefined;
   const parent = new Part("Manifests", `${name}-manifests`, {}, { parent: cluster.parent });
   const wanted = summariesOf(config);
+  // The delivery is the text with the manifests that send.ts copies to the host. A new step gets all add-ons, an update only the due ones.
   const buildDelivery = (isNew: boolean): string => {
     const { addons, allBecause } = dueAddons(state, spec, wanted);
     return deliveryOf(config.addons, {
@@ -55,7 +59,8 @@ export function applyManifests(cluster: Cluster, dependsOn: After): remote.Comma
     runsAgainFor: { RESTORED: cluster.restoreId, KUBERNETES_VERSION: spec.kubernetes.version },
   });
 
-  // The step's input is secret, so these show the changes in a preview. They follow it, and so still differ after it has failed.
+  // The step's input is secret, so these components show the changes in a preview. They depend on the step, so after a failure of the
+  // step the next preview still shows the changes.
   const showInPreview = (type: string, suffix: string, shown: pulumi.Inputs): void => {
     new Part(type, `${name}-${suffix}`, shown, { parent, dependsOn: [applied], protect: false });
   };
@@ -78,8 +83,9 @@ export function applyManifests(cluster: Cluster, dependsOn: After): remote.Comma
 }
 
 /**
- * metrics-server has a CA of its own, because Kubernetes would accept a certificate of the cluster's CA as a user. That CA is replaced
- * whenever the front proxy's CA, which serves the same connection, is replaced or extended.
+ * Returns the manifest of metrics-server, with its certificate. metrics-server has a CA of its own, because Kubernetes would accept a
+ * certificate of the cluster's CA as a user. That CA is replaced whenever the front proxy's CA, which serves the same connection, is
+ * replaced or extended.
  */
 function metricsServer(
   { name: prefix, pki }: Cluster,

@@ -1,5 +1,5 @@
-// Brings the add-ons' manifests to a host. They are no resource's input, because the state would then have two encrypted copies of
-// them, and Pulumi writes the whole state after each step (docs/develop/design.md#add-ons).
+// Copies the add-ons' manifests to a host with `ssh`. The manifests are no resource's input, because the state would then have two
+// encrypted copies of them, and Pulumi writes the whole state after each step (docs/develop/design.md#add-ons).
 import { execFile } from "node:child_process";
 
 import * as pulumi from "@pulumi/pulumi";
@@ -19,13 +19,14 @@ import type { StackState } from "../../state/state";
 import { printableLine } from "../../text/printable";
 
 /**
- * Bash reads only this line of its input, and `cat` the rest. The file is `DELIVERY_FILE` of scripts/addons/applied-addons.sh. It
+ * Bash reads only this line of its input, and `cat` reads the rest. The file is `DELIVERY_FILE` of scripts/addons/applied-addons.sh. It
  * may have secrets, so it is in memory, only root can read it, and the step deletes it.
  */
 const receivingScript = "umask 077; mkdir -p /run/kubeadm-ha && cat >/run/kubeadm-ha/addons; exit";
 
 /**
- * Ends a run at its beginning that could not send the manifests at its end. A preview sends nothing, and may run on another machine.
+ * Fails a run at its beginning if it could not send the manifests at its end. A preview is not checked: it sends nothing, and may run on
+ * another machine.
  *
  * @throws RunError if the run applies manifests, and `ssh` cannot work on this machine.
  */
@@ -40,7 +41,8 @@ export function requireSshForAddons(state: StackState, config: ClusterConfig): v
 }
 
 /**
- * The hooks that send the manifests right before the step `apply-manifests` runs.
+ * Returns the hooks that send the manifests right before the step `apply-manifests` runs. Pulumi calls another hook for a new step than
+ * for an update, which tells `--replace` from a change.
  *
  * @param cluster the name of the cluster's component.
  * @param delivery builds what is sent. `isNew` is true for the step's first run, and for `pulumi up --replace`.

@@ -1,3 +1,5 @@
+// Replaces the CA of an external etcd whose CA key is lost. Only Pulumi's state has that key, so this is needed when a stack takes a
+// cluster over after the loss of its state.
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
@@ -17,24 +19,31 @@ export interface CaReplacementArgs {
   readonly authority: Authority;
   readonly pki: EtcdPki;
   readonly state: StackState;
-  /** The members, and then the control planes. */
+  /** etcd's members, followed by the control plane nodes. */
   readonly hosts: readonly Host[];
+  /** The entries with `gone: true`. */
   readonly lostHosts: readonly HostEntry[];
-  /** The endpoint answers once these are there. */
+  /** The resources after which the API's endpoint accepts connections. */
   readonly endpointReady: readonly pulumi.Resource[];
   readonly parent: pulumi.Resource;
 }
 
 /**
- * Gives a running external etcd the stack's new CA, if the key of its former one was lost with a state. In three rounds, one host after the
- * other, all come to trust both CAs, show certificates of the new one, and drop the former one. Afterwards the hosts are as the ordinary
- * steps want them, so those know nothing of it.
+ * Gives a running external etcd the stack's new CA, in three rounds over all hosts, one host at a time:
+ *
+ * 1. Each host trusts both CAs.
+ * 2. Each host gets certificates of the new CA.
+ * 3. Each host drops the previous CA.
+ *
+ * etcd and the API server read their trusted CAs only at their start, so the first and the last round restart them. Afterwards the hosts
+ * are as the ordinary steps expect them, so those steps need no special case.
  *
  * @returns the last Command; `undefined` for a stack that has never replaced a CA.
- * @throws RunError if a host in maintenance would be left with the former CA.
+ * @throws RunError if a host in maintenance would be left with the previous CA.
  */
 export function replaceEtcdCa(args: CaReplacementArgs): remote.Command | undefined {
   const { authority, pki, state, parent } = args;
+  // The replacement is due if a takeover has had to generate the CA, and has not got as far as etcd's first ordinary step.
   const isDue =
     args.isAdopted && authority.resource !== undefined && !state.has("etcd-check-members");
   // The steps stay in the state, so that the next run has nothing to delete. They do nothing on a host that has the new CA.
@@ -44,7 +53,7 @@ export function replaceEtcdCa(args: CaReplacementArgs): remote.Command | undefin
   let last: remote.Command | undefined;
   const afterLastStep = (): StepOptions => ({
     parent,
-    // What is missing on one host is known before the first is changed.
+    // The first step waits for the preparation of all hosts, so that a failure there ends the run before any certificate has changed.
     dependsOn: last ? [last] : [...hosts.map(({ prepared }) => prepared), ...args.endpointReady],
     ...(!isDue && { options: { ignoreChanges: ["stdin"] } }),
   });

@@ -12,14 +12,15 @@ import type { Host } from "../hosts/host";
 /** A host with an etcd member, stacked or external. */
 export interface EtcdMember {
   readonly host: Host;
-  /** The Command after which it is a healthy member. */
+  /** The Command after which the host is a healthy member. */
   readonly joined: remote.Command;
 }
 
 /**
- * Lets the hosts with etcd take snapshots by themselves, and warns when the newest snapshot is old. An existing etcd gets none.
+ * Gives each host with etcd a timer that takes snapshots, and registers a check that warns if the newest snapshot is old. An etcd that the
+ * user manages (`topology: existing`) gets neither.
  *
- * @returns all its Commands.
+ * @returns all Commands that were registered.
  */
 export function scheduleBackups(
   cluster: { readonly name: string; readonly parent: pulumi.Resource; readonly spec: Spec },
@@ -35,9 +36,10 @@ export function scheduleBackups(
     const step = runStep(host, "schedule-backups", {
       parameters: { ADDRESS: host.address, CALENDAR: calendar },
       parent,
-      // The repository's address and password came with the certificates. After a restore the newest backup is as old as its snapshot.
+      // The repository's address and password are installed with the certificates, so they are no parameters here.
+      // After a restore, the newest backup is as old as the restored snapshot.
       runsAgainFor: { REPOSITORY: backup.repository ?? "", RESTORED: restoreId(restore) },
-      // They run one after the other, because the first one creates the repository.
+      // The steps run one after the other, because the first step creates the repository.
       dependsOn: [joined, scheduled.at(-1)],
       publicOutput: true,
     });

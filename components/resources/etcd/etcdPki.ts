@@ -9,10 +9,11 @@ import type { Trust } from "../pki/signers";
 
 /** What an {@link EtcdPki} needs. */
 export interface EtcdPkiArgs {
+  /** The section `etcd` of the stack file. */
   readonly etcd: ExternalEtcdSpec;
   /** The cluster's etcd CA. */
   readonly trust: Trust;
-  /** All hosts have passed their preflights: a run that is refused issues no certificates. */
+  /** The resource after which all hosts have passed their preflights. Certificates wait for it, so a refused run issues none. */
   readonly hostsReady: pulumi.Resource;
 }
 
@@ -23,19 +24,18 @@ interface MemberCertificates {
 }
 
 /**
- * The certificates of an external etcd: a server's and a peer's for each member, one for the API servers, one for
- * etcdctl on the members' hosts. Unlike the CAs they are renewed: once one is within `earlyRenewalHours` of its end, the next
- * run renews it.
+ * The certificates of an external etcd: a server and a peer certificate for each member, a client certificate for the API servers, and
+ * another for etcdctl on the members' hosts. Unlike the CAs, a certificate is renewed, by the first run within `earlyRenewalHours` of its end.
  */
 export class EtcdPki extends pulumi.ComponentResource {
-  /** How API servers log in (the key is secret). */
+  /** The client certificate with which the API servers log in to etcd (the key is secret). */
   readonly apiServerClient: Leaf;
 
   private readonly members: ReadonlyMap<string, MemberCertificates>;
   private readonly client: Leaf;
   private readonly trust: Trust;
 
-  /** @param name what the logical names of all resources begin with. */
+  /** @param name the prefix of the logical names of all resources. */
   constructor(name: string, args: EtcdPkiArgs, opts: pulumi.ComponentResourceOptions) {
     const { etcd, trust, hostsReady } = args;
     super("kubeadm-ha:index:EtcdPki", `${name}-pki`, {}, opts);
@@ -85,7 +85,7 @@ export class EtcdPki extends pulumi.ComponentResource {
     this.registerOutputs();
   }
 
-  /** What is installed on a member's host. */
+  /** Returns the certificates and keys that are installed on a member's host. */
   hostCertificates(name: string): HostCertificates<"certificates-etcd"> {
     const { server, peer } = this.of(name);
     return {
@@ -99,7 +99,7 @@ export class EtcdPki extends pulumi.ComponentResource {
     };
   }
 
-  /** A member's certificates (PEM, not secret): the server's and the peer's. */
+  /** Returns a member's server and peer certificates (PEM, not secret). */
   memberCertificates(name: string): pulumi.Output<[server: string, peer: string]> {
     const { server, peer } = this.of(name);
     return pulumi.all([server.certificate, peer.certificate]);

@@ -1,3 +1,4 @@
+// The first part of a restore from a snapshot, which a stacked and an external etcd share. The caller registers the step that restores.
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
@@ -10,30 +11,31 @@ import type { StackState } from "../../state/state";
 import { hostLines } from "../../text/records";
 import { firstAvailable, type Host, type HostWithSecrets } from "../hosts/host";
 
-/** A restore of etcd that the stack file asks for. */
+/** A restore of etcd that is ready to begin. */
 export interface Restore {
-  /** What to restore. */
+  /** The source of the data: the setting `restore.from`. */
   readonly from: string;
-  /** The host whose etcd member is restored. The others join it. */
+  /** The host whose etcd member is restored. The other members then join this member. */
   readonly member: HostWithSecrets;
-  /** The source is there and intact, and etcd is stopped on all other hosts. */
+  /** After these Commands, the source is known to be intact, and etcd is stopped on all other hosts. */
   readonly prepared: readonly remote.Command[];
 }
 
-/** Where the steps of a restore belong. */
 interface RestoreOptions {
   readonly parent: pulumi.Resource;
+  /**
+   * The initialization of the cluster, which a restore does not repeat, and all steps that could otherwise fail while etcd is stopped.
+   * Pulumi starts no step after a failure.
+   */
   readonly after: readonly pulumi.Resource[];
   readonly state: StackState;
 }
 
 /**
- * Registers the first part of a restore: comparing its source with the data of all members, and then stopping etcd's other members.
+ * Registers the steps that compare the restore's source with the data of all members, and then stop all members but one.
  *
- * @param name what the logical names of its resources begin with.
+ * @param name the prefix of the logical names of the resources.
  * @param members the hosts with an etcd member.
- * @param after the initialization of the cluster, which a restore does not repeat, and all steps that could otherwise fail while etcd is
- *   stopped. Pulumi starts no step after a failure.
  * @returns `undefined` if the stack file asks for no restore.
  */
 export function prepareRestore(
@@ -50,6 +52,7 @@ export function prepareRestore(
   const memberLines = hostLines(members.map(({ host }) => host));
   const others = available.filter((other) => other !== member).map(({ host }) => host);
   const ready = [...after, ...members.map(({ secretsInstalled }) => secretsInstalled)];
+  // The source is accepted once `fetch-snapshot` has succeeded for this restore, perhaps in an earlier run that failed later.
   const accepted = acceptedSource(state);
   const isAccepted = accepted.RESTORE === id;
   const inspections = inspectData(others, isAccepted, { parent, after: ready, state });
@@ -78,7 +81,7 @@ export function prepareRestore(
 
 /**
  * Registers the steps that report which data these hosts have. The data may change between two attempts, so the steps run in every run
- * until the restore's source is accepted. From then on they neither run again nor are added.
+ * until the restore's source is accepted. From then on, no such step runs again or is added.
  */
 function inspectData(
   hosts: readonly Host[],

@@ -1,3 +1,4 @@
+// Compares the outputs of all hosts' preflights, to find problems that no host can see alone, such as two clones with the same machine-id.
 import { ip2long, Netmask } from "netmask";
 
 import type { Role } from "../../../config/facts/topology";
@@ -6,28 +7,31 @@ import type { Role } from "../../../config/facts/topology";
 export interface CheckedHost {
   readonly name: string;
   readonly role: Role;
-  /** The cluster address. */
+  /** The address at which the other hosts reach this host. */
   readonly address: string;
-  /** `kind value` a line. */
+  /** The preflight's output, with lines such as `hostname w1` or `route 10.0.1.0/24`. */
   readonly printed: string;
 }
 
-/** A host with its address as a number: parsing it for each pair of a thousand hosts takes seconds. */
+/** A host with its address as a number. Parsing the address for each pair of a thousand hosts would take seconds. */
 interface Peer extends CheckedHost {
   readonly number: number;
 }
 
-/** What identifies a machine; anything else is not passed on to another host's shell. */
+/** Matches a line that identifies a machine. The pattern is strict, because these lines are passed on to another host's shell. */
 const identityLine = /^(machine-id|product_uuid|hostname) [A-Za-z0-9._-]{1,64}$/;
 
-/** A route that a preflight prints: where the host has no default route, or routes that lead nowhere. */
+/** A host without a default route prints its networks as `route`. Any host prints its routes that lead nowhere as `no-route`. */
 const routeLine = /^(route|no-route) ([\d.]+(?:\/\d+)?)$/;
 
 /**
- * Hosts that seem to conflict with others: clones of one machine, and hosts without a route to another one. Only the host itself can
- * tell for certain: it is checked again with these lines.
+ * Finds hosts that seem to conflict with others: clones of one machine, and hosts without a route to another host. Only the host itself
+ * can tell for certain, so a conflict only registers a second preflight, `<host>-recheck`.
  *
- * @returns by host, the lines of the preflight's parameter `SUSPECTED`.
+ * An error thrown here would last forever, because the first preflights' outputs stay in the state. Pulumi does not store a failed
+ * Command, so the next run repeats a failed recheck.
+ *
+ * @returns the lines of the recheck's parameter `SUSPECTED`, by the name of the host.
  */
 export function suspectedConflicts(hosts: readonly CheckedHost[]): ReadonlyMap<string, string> {
   const conflicts = new Map<string, string>();
@@ -47,7 +51,7 @@ export function suspectedConflicts(hosts: readonly CheckedHost[]): ReadonlyMap<s
   return conflicts;
 }
 
-/** A line for each host that this one has to reach and seems to have no route to. */
+/** Returns a line for each peer that the host must reach, and seems to have no route to. */
 function missingRoutes(host: Peer, all: readonly Peer[]): string[] {
   const routes = networksOf(host, "route");
   const blocked = networksOf(host, "no-route");
@@ -69,13 +73,16 @@ function networksOf({ printed }: CheckedHost, kind: string): Netmask[] {
   });
 }
 
-/** Whether hosts of two roles talk to each other: etcd's with etcd and control planes, all others with all others. */
+/** Whether hosts of two roles talk to each other. etcd hosts only talk to etcd hosts and control plane nodes. All other pairs do. */
 function communicate(first: Role, second: Role): boolean {
   const talksToEtcd = (role: Role): boolean => role === "etcd" || role === "control-plane";
   return (first !== "etcd" || talksToEtcd(second)) && (second !== "etcd" || talksToEtcd(first));
 }
 
-/** The machine's id in what a preflight has printed: a reinstalled machine prints another one. */
+/**
+ * Returns the machine-id in a preflight's output, by which a reinstalled machine is recognized. The SSH host key is no part of a machine's
+ * identity, because cloud-init may renew it.
+ */
 export function machineId(printed: string): string {
   const line = printed
     .split("\n")

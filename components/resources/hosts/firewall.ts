@@ -1,4 +1,5 @@
-// The steps of the setting `firewall` (docs/develop/design.md#the-firewall). When the setting goes, the preparation removes the rules.
+// The steps of the setting `firewall` (docs/develop/design.md#the-firewall). Each host's firewall admits the other hosts by address. So a
+// run admits new hosts at its beginning, and dismisses removed hosts at its end. When the setting goes, the step `prepare` removes the rules.
 import type { remote } from "@pulumi/command";
 
 import type { ClusterConfig } from "../../../config/clusterConfig";
@@ -11,7 +12,7 @@ import { clusterPart } from "../../steps/repeats";
 import type { Machine } from "./machine";
 import { removedHostsOf, siteOfRemoved } from "./removedHosts";
 
-/** Gives a host the rules, and admits the hosts that are new; `undefined` without the setting. Hosts that leave stay admitted. */
+/** Gives a host the rules, and admits new hosts. Removed hosts stay admitted for now. Returns `undefined` without the setting. */
 export function configureFirewall(machine: Machine, dependsOn: After): remote.Command | undefined {
   const { args } = machine;
   if (!hasFirewall(args.config.spec)) return undefined;
@@ -23,7 +24,7 @@ export function configureFirewall(machine: Machine, dependsOn: After): remote.Co
   });
 }
 
-/** Lets the hosts that this run removes admit the new ones. A new etcd member, for example, must reach the member that it replaces. */
+/** Lets the hosts that this run removes admit the new hosts. A new etcd member, for example, must reach the member that it replaces. */
 export function admitOnRemovedHosts(
   state: StackState,
   config: ClusterConfig,
@@ -44,7 +45,7 @@ export function admitOnRemovedHosts(
 /**
  * Makes each host drop the packets of the hosts that have left the stack file.
  *
- * @param dependsOn the last Commands of the run: a node needs its connections until it is drained and has left etcd.
+ * @param dependsOn the last Commands of the run. A removed node needs its connections until it is drained and has left etcd.
  */
 export function dismissFormerHosts(
   machines: readonly Machine[],
@@ -55,7 +56,7 @@ export function dismissFormerHosts(
     return runStep(machine, "configure-firewall", {
       resource: "dismiss-hosts",
       parameters: { ...firewallParameters(args, args.config), DISMISS: "yes" },
-      // A run that has failed may have admitted a host that the stack file has lost again since.
+      // A failed run may have admitted a host that the user has since taken out of the stack file again.
       runsAgainFor: { CLUSTER_REPEATED: args.config.repeats?.[clusterPart]?.toString() },
       parent: machine,
       dependsOn,
@@ -65,7 +66,7 @@ export function dismissFormerHosts(
   return inBatches(withFirewall, dismiss, (dismissed) => dismissed);
 }
 
-/** The machines that are new or have another address, if the other hosts have a firewall that must admit them first. */
+/** Returns the machines that are new or have a new address, if the other hosts have a firewall that must admit them first. */
 export function awaitingAdmission(machines: readonly Machine[], state: StackState): Set<Machine> {
   const admittedAddressOf = (name: string): string | undefined =>
     state.applied(`${name}-firewall`)?.ADDRESS;

@@ -17,22 +17,25 @@ import type { Machine } from "./machine";
 import { configureRegistries } from "./registries";
 import { monitoringOf, type Claimed } from "./removable";
 
-/** A machine that the stack has claimed and prepared for its role. It is cleaned when its entry leaves the stack file. */
+/**
+ * A machine that is prepared for its role. The constructor registers the steps for that: registries, packages and images, the firewall and
+ * monitoring. `Machine` is the same host before any change, and is the Pulumi component that these steps belong to.
+ */
 export class Host {
-  /** The host's name, which is also its Node's. */
+  /** The host's name in the stack file, which is also the name of its Node. */
   readonly name: string;
-  /** What the logical names of its resources begin with. */
+  /** The prefix of the logical names of the host's resources, such as `cluster-w1`. */
   readonly resourceName: string;
-  /** The cluster address. */
+  /** The address at which the other hosts reach this host. */
   readonly address: string;
   readonly role: Role;
-  /** Where steps for this host run. */
+  /** How steps reach this host. */
   readonly target: StepTarget;
-  /** The host is ready for its role, and its ports and metrics are protected. */
+  /** After this Command, the host is ready for its role, and its ports and metrics are protected. */
   readonly prepared: remote.Command;
 
   /**
-   * @param protection what must exist before anything is changed on the host.
+   * @param protection in a takeover, the resource that carries the setting `protect`. It must exist before anything is changed on the host.
    * @param dependsOn what else must have succeeded before the preparation.
    */
   constructor(
@@ -66,22 +69,22 @@ export class Host {
   }
 
   /**
-   * Which machine this is: changes when the machine behind the name does. It has no spaces, for it is a word in a line.
+   * Returns a word that changes when another machine gets this host's name: `machine-id/address/generation`.
    *
-   * @param results what the last check of each host has printed, by name.
-   * @returns `-` for a host in maintenance, which counts as the machine that it was.
+   * @param results the output of each host's last preflight, by name.
+   * @returns `-` for a host in maintenance, which the steps take for the same machine as before.
    */
   identity(results: Readonly<Record<string, string>>): string {
     if (this.target.isOutOfReach) return "-";
     return `${machineId(results[this.name] ?? "")}/${this.address}/${this.target.generation}`;
   }
 
-  /** Where a step for the whole cluster runs on this host. Its Command has no host's name, so another host can take the step over. */
+  /** The site of a step for the whole cluster. Such a Command's name lacks the host's name, so another host can take the step over. */
   get forCluster(): StepSite {
     return { resourceName: this.machine.args.state.cluster, target: this.target };
   }
 
-  /** Whether steps for the whole cluster leave the host alone: a word in a line about it. */
+  /** Whether the host is in maintenance, as a word for the lists of hosts that steps get. */
   get mode(): "normal" | "maintenance" {
     return this.target.isOutOfReach ? "maintenance" : "normal";
   }
@@ -114,7 +117,7 @@ export interface HostWithSecrets {
   readonly secretsInstalled: remote.Command;
 }
 
-/** The first that is not in maintenance. It runs the steps for all of them. */
+/** Returns the first host that is not in maintenance. That host runs the steps for the whole group. */
 export function firstAvailable<T extends { readonly host: Host }>(candidates: readonly T[]): T {
   const first = candidates.find(({ host }) => host.mode === "normal");
   if (first === undefined) throw new Error("validation requires a host that is not in maintenance");

@@ -1,3 +1,4 @@
+// Describes a host before it has any resource: its entry in the stack file, and how steps reach it.
 import type * as pulumi from "@pulumi/pulumi";
 
 import type { ClusterConfig } from "../../../config/clusterConfig";
@@ -18,14 +19,14 @@ import type { StackState } from "../../state/state";
 export interface HostArgs extends HostEntry {
   readonly config: ClusterConfig;
   readonly state: StackState;
-  /** The cluster's id; the host's marker carries it. */
+  /** The cluster's id. A file on the host, the marker, has this id, so that no other stack changes the host. */
   readonly clusterId: pulumi.Input<string>;
 }
 
 /**
- * Where the steps of a host run.
+ * Returns the SSH connection of a host, and what else its steps need to know of it.
  *
- * @param dialErrorLimit see `connectionOf`.
+ * @param dialErrorLimit how often the command plugin itself retries a failed connection. Default: never.
  */
 export function targetOf(
   { host, role, config }: Omit<HostArgs, "clusterId" | "state">,
@@ -55,7 +56,7 @@ export function targetOf(
 /**
  * Whether the state has a step of a host.
  *
- * @param resourceName what the logical names of the host's resources begin with. A superseded host has another name than its entry.
+ * @param resourceName the prefix of the logical names of the host's resources. It has the old name if the host's entry was renamed.
  */
 export function hasStep({ state }: HostArgs, resourceName: string, step: string): boolean {
   return state.has(`${resourceName.slice(`${state.cluster}-`.length)}-${step}`);

@@ -1,3 +1,7 @@
+// The setting `ssh.trustOnFirstUse`: a Command reads the SSH host key of each new machine, and all later connections require that key.
+//
+// The key is pinned in the state's list of machines (`Settings`). The Command's output would not do, because `--replace` would make the
+// Command read and accept another key.
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
@@ -15,18 +19,18 @@ import type { StackState } from "../../state/state";
 import { targetOf } from "./hostArgs";
 import { Settings } from "./settings";
 
-/** About a minute: a machine that is seconds old may refuse logins until cloud-init has installed the key. */
+/** The retries take about a minute. A machine that is seconds old may refuse logins until cloud-init has installed the key. */
 const retriesOfFirstLogin = 20;
 
-/** Adds the host keys that the state pins, if the setting `ssh.trustOnFirstUse` says so. */
+/** Adds the host keys that earlier runs have pinned, if the stack file has `ssh.trustOnFirstUse`. */
 export function withFormerKeys(state: StackState, config: ClusterConfig): ClusterConfig {
   return withPinnedKeys(config, state.pins);
 }
 
 /**
- * With that setting, asks the machines without a key for theirs, and pins them all.
+ * With `ssh.trustOnFirstUse`, reads the host keys that are not known yet, and pins all keys in the state.
  *
- * @param pinned see {@link withFormerKeys}.
+ * @param pinned the configuration with the keys of earlier runs, from {@link withFormerKeys}.
  */
 export async function withTrustedKeys(
   state: StackState,
@@ -35,7 +39,7 @@ export async function withTrustedKeys(
 ): Promise<ClusterConfig> {
   const { spec } = pinned;
   if (!spec.ssh.trustOnFirstUse) return pinned;
-  // No host can have an underscore in its name.
+  // The name `jump_host` cannot collide with a host's name, which has no underscores.
   const bastion =
     pinned.bastion &&
     (await loginWithHostKey(state, "jump_host", jumpHostTarget(pinned, pinned.bastion), parent));
@@ -72,7 +76,7 @@ async function loginWithHostKey(
   const name = `${state.cluster}-${host}-host-key`;
   const { login } = target.host;
   if (login.hostKey !== undefined || target.isOutOfReach) {
-    // It stays as it is, so the run after the first has nothing to delete. What it prints if it is replaced does not count.
+    // An existing Command stays, so that the second run has nothing to delete. Its output is not used, even if the Command is replaced.
     if (state.has(`${host}-host-key`))
       readHostKey(name, target, { parent, dependsOn: [], options: { ignoreChanges: ["*"] } });
     return login;
@@ -92,7 +96,7 @@ async function loginWithHostKey(
   );
 }
 
-/** A Command that `--target` leaves out keeps its outputs. The former machine's key must not be pinned for the new one. */
+/** A Command that `--target` leaves out keeps its outputs. The previous machine's key must not be pinned for the new machine. */
 async function isOfPreviousMachine(read: remote.Command, target: StepTarget): Promise<boolean> {
   const { host, port } = target.host.login;
   const { known } = await settle(pulumi.all([read.stdin, read.connection]));

@@ -1,3 +1,5 @@
+// Takes all hosts from their entries in the stack file to prepared machines, in two phases. First every host is checked by its preflight,
+// and the results are compared. Only then is each host claimed, and gets its packages.
 import * as pulumi from "@pulumi/pulumi";
 import * as random from "@pulumi/random";
 
@@ -30,28 +32,28 @@ export interface HostsArgs {
   readonly clusterId: pulumi.Input<string>;
   /** Whether the stack has taken the cluster over, or is about to. */
   readonly isAdopted: boolean;
-  /** The workers are left out until {@link Hosts.withWorkers}. */
+  /** Whether the workers are left out until {@link Hosts.withWorkers}, because a restore must bring the control plane back first. */
   readonly workersWait: boolean;
   /** The component whose children the hosts are. */
   readonly parent: pulumi.Resource;
 }
 
-/** What the last check of each host has printed, by name. */
+/** The output of each host's last preflight, by the host's name. */
 type PreflightOutputs = pulumi.Output<Readonly<Record<string, string>>>;
 
 /** Machines that are checked together. */
 interface CheckedMachines {
   readonly machines: readonly Machine[];
   readonly results: PreflightOutputs;
-  /** Every machine has passed, and no two conflict. */
+  /** After this resource, every machine has passed its preflight, and no two machines conflict. */
   readonly ready: pulumi.Resource;
 }
 
-/** All hosts of a cluster. None is changed before every one has passed its preflight, except for workers that wait for a restore. */
+/** All hosts of a cluster. No host is changed before all have passed their preflights, except for workers that wait for a restore. */
 export class Hosts {
-  /** Every host has passed, and no two conflict. */
+  /** After this resource, every host has passed its preflight, and no two hosts conflict. */
   readonly ready: pulumi.Resource;
-  /** What the last check of each host has printed, by name. */
+  /** The output of each host's last preflight, by the host's name. */
   readonly results: PreflightOutputs;
 
   private readonly byName: ReadonlyMap<string, Host>;
@@ -72,7 +74,7 @@ export class Hosts {
   /**
    * Registers the preflight and the preparation of all hosts.
    *
-   * @param name what the logical names of all resources begin with.
+   * @param name the prefix of the logical names of all resources.
    */
   static async create(name: string, args: HostsArgs): Promise<Hosts> {
     const { config, state, clusterId, isAdopted, workersWait, parent } = args;
@@ -102,7 +104,8 @@ export class Hosts {
     const hostOn = (machine: Machine, dependsOn: readonly pulumi.Resource[] = []): Host =>
       new Host(machine, claims.get(machine) ?? claimMachine(machine, ready), protection, dependsOn);
 
-    // In a cluster that exists, one node shows first whether the new packages and images can be had, and whether containerd works with a new proxy.
+    // In a running cluster, the first control plane node is prepared before the other nodes, as a canary. It shows whether the new packages
+    // and images are available, and whether containerd works with a new proxy.
     const { name: firstName } = firstControlPlaneOf(spec);
     const awaiting = awaitingAdmission(machines, state);
     const admitted = machines.filter((machine) => !awaiting.has(machine));
@@ -116,6 +119,8 @@ export class Hosts {
       (machine) => hostOn(machine, isKubernetesNode(machine.role) ? canariesPrepared : []),
       (host) => host.prepared,
     );
+
+    // New hosts come last, when the firewalls of the other hosts admit them.
     const admissions = [...canaries, ...others].map((host) => host.prepared);
     if (awaiting.size > 0)
       admissions.push(...admitOnRemovedHosts(state, config, { parent, dependsOn: [ready] }));
@@ -124,6 +129,8 @@ export class Hosts {
       (machine) => hostOn(machine, admissions),
       (host) => host.prepared,
     );
+
+    // Machines that are gone, or whose entry now describes a successor, leave the state without being contacted.
     for (const args of lostHosts.map(argsOf)) {
       new LostHost(`${name}-${args.host.name}`, args, ready, { parent });
     }
@@ -190,7 +197,11 @@ export class Hosts {
   }
 }
 
-/** @param earlier the hosts that were checked before these, and what else these wait for. */
+/**
+ * Registers the preflights of some hosts, and the resource that waits for all of them.
+ *
+ * @param earlier for workers that have waited for a restore: the hosts that were checked before, and what the workers wait for.
+ */
 async function checkMachines(
   name: string,
   hosts: readonly HostArgs[],
@@ -209,11 +220,11 @@ async function checkMachines(
     ...machines.flatMap((machine) => checkRegistries(machine) ?? []),
     ...machines.flatMap((machine) => checkRollback(machine) ?? []),
   ];
-  // All hosts wait for this one resource, because an edge from every host to every other would be a million for a thousand hosts.
+  // All hosts wait for this one resource. If each host depended on every preflight, a thousand hosts would have a million dependencies.
   const ready = new random.RandomId(
     `${name}-${earlier === undefined ? "hosts" : "workers"}-ready`,
     { byteLength: 4 },
-    // The results are known when the checks that were repeated have passed, too.
+    // The results are only known when the rechecks have passed, so this also waits for the rechecks.
     { parent, dependsOn: results.apply(() => checks), ignoreChanges: ["*"] },
   );
   return { machines, results, ready };
@@ -222,11 +233,12 @@ async function checkMachines(
 /**
  * Compares what all preflights have printed, and checks those hosts again that seem to conflict with others.
  *
- * @param earlier hosts that have passed before. They are compared with these, and not checked again.
- * @returns what the last check of each host has printed, by name; known when all have passed.
+ * @param earlier hosts that have passed before. They take part in the comparison, but are not checked again.
+ * @returns the output of each host's last preflight, by name. The value is known when all hosts have passed.
  */
 function checkTogether(machines: readonly Machine[], earlier?: CheckedMachines): PreflightOutputs {
-  // Of two clones the later one is checked again. One in maintenance cannot be, and one that was a clone before may be none any more.
+  // Of two clones, the later one in the list is checked again. So hosts in maintenance, which cannot be checked, come first. Hosts that
+  // were rechecked before come last, because their first output may still show a conflict that has been fixed.
   const rank = ({ target, wasRechecked }: Machine): number =>
     target.isOutOfReach ? 0 : wasRechecked ? 2 : 1;
   const hosts = [...machines].sort((first, second) => rank(first) - rank(second));
@@ -241,7 +253,7 @@ function checkTogether(machines: readonly Machine[], earlier?: CheckedMachines):
       printed: before[name] ?? "",
     }));
     const checked = hosts.map(({ name, role, address, target, wasRechecked }, i) => {
-      // What it has printed is out of date, and nothing may ask the host again.
+      // The first output of such a host is out of date, and the host must not be asked again.
       const isUnknown = target.isOutOfReach && wasRechecked;
       return { name, role, address, printed: isUnknown ? "" : (printed[i] ?? "") };
     });
@@ -258,7 +270,7 @@ function checkTogether(machines: readonly Machine[], earlier?: CheckedMachines):
   });
 }
 
-/** The state keeps what a preflight has printed, so a host that is prepared gets the warning no more. */
+/** Warns of a firewall that the user runs on a new host. The state keeps a preflight's output, so a prepared host is no longer warned of. */
 function warnOfUsersFirewall({ name, role, args, wasPrepared }: Machine, printed: string): void {
   const advice = wasPrepared
     ? undefined

@@ -1,3 +1,4 @@
+// The stack's outputs that follow from the stack file alone: `endpoint`, `nodes`, `etcdEndpoints` and `inventory`.
 import type { ClusterConfig } from "../../../config/clusterConfig";
 import {
   endpointText,
@@ -15,7 +16,7 @@ export interface Addresses {
   /** The Kubernetes API: `https://host:port`. */
   readonly endpoint: string;
   readonly nodes: NodeAddress[];
-  /** Empty with stacked etcd. */
+  /** The addresses of an external or existing etcd; empty with stacked etcd. */
   readonly etcdEndpoints: string[];
 }
 
@@ -28,7 +29,7 @@ export function addressesOf({ spec }: ClusterConfig): Addresses {
   };
 }
 
-/** The inventory of a stack file's cluster. */
+/** Returns the cluster's name, versions and endpoint, and each host's role, address and login. */
 export function inventoryOf({ spec, logins, bastion }: ClusterConfig): Inventory {
   const virtualIp = managedLoadBalancerOf(spec)?.virtualIp;
   const ssh = ({ host, port, user }: SshLogin): string => `${user}@${host}:${port}`;

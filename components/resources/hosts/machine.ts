@@ -13,29 +13,29 @@ import { yesIf } from "../../steps/definition";
 import { targetOf, type HostArgs } from "./hostArgs";
 
 /**
- * The type of the component that is the parent of a host's own resources. It is not a child of its role's component, so its teardown
- * keeps its identity whatever the host is used for.
+ * The type of the component that is the parent of a host's own resources. It is no child of a role's component such as `WorkerNode`, so
+ * the URN of the teardown, whose deletion erases the host, does not depend on what the host is used for.
  */
 export const hostType = "kubeadm-ha:index:Host";
 
-/** A machine before anything is changed on it: it is checked against the requirements of its role. */
+/** A host before anything is changed on it. The preflight checks it against the requirements of its role, and `Host` then prepares it. */
 export class Machine extends pulumi.ComponentResource {
-  /** The host's name, which is also its Node's. */
+  /** The host's name in the stack file, which is also the name of its Node. */
   readonly name: string;
-  /** The cluster address. */
+  /** The address at which the other hosts reach this host. */
   readonly address: string;
   readonly role: Role;
-  /** Where steps for this machine run. */
+  /** How steps reach this machine. */
   readonly target: StepTarget;
-  /** The step that prepares it for its role. */
+  /** The name and the parameters of the step that will prepare the machine for its role. */
   readonly preparation: PrepareParameters<pulumi.Input<string>>;
   /** The program of that step. */
   readonly program: Program;
-  /** The check that changes nothing. Every machine's must pass before any is changed. */
+  /** The step that checks the requirements, and changes nothing. All preflights must pass before any machine is changed. */
   readonly preflight: remote.Command;
 
   /**
-   * @param resourceName what the logical names of its resources begin with: the cluster's name and the host's.
+   * @param resourceName the prefix of the logical names of the machine's resources, such as `cluster-w1`.
    * @param after what must have succeeded before the machine is contacted.
    */
   constructor(
@@ -56,8 +56,8 @@ export class Machine extends pulumi.ComponentResource {
   }
 
   /**
-   * Checks the machine again when the comparison of all preflights suspects a conflict with another one. The preflight has passed and
-   * does not run again; this check fails, and so it runs again until the conflict is fixed.
+   * Registers a second preflight, when the comparison of all preflights suspects a conflict with another machine. The first preflight has
+   * passed, and so does not run again. The second one fails for a real conflict, and so runs again until the conflict is fixed.
    *
    * @param suspected lines of the preflight's parameter `SUSPECTED`.
    */
@@ -65,23 +65,23 @@ export class Machine extends pulumi.ComponentResource {
     return this.check("recheck", suspected);
   }
 
-  /** Whether the preflight has found that {@link program} can be uploaded: see `announce_sftp`. */
+  /** Whether {@link program} can be uploaded by SFTP. The preflight's function `announce_sftp` prints that in its first line. */
   get acceptsUpload(): pulumi.Input<boolean> {
     if (!this.args.config.spec.ssh.sftp) return false;
     return this.preflight.stdout.apply((printed = "") => printed.startsWith("sftp yes\n"));
   }
 
-  /** An earlier run has checked the machine again, so what its preflight has printed may be out of date. */
+  /** Whether an earlier run has checked the machine a second time, so that the first preflight's output may be out of date. */
   get wasRechecked(): boolean {
     return this.args.state.has(`${this.name}-recheck`);
   }
 
-  /** An earlier run has uploaded the program of the preparation. */
+  /** Whether an earlier run has uploaded the program of the preparation. */
   get wasUploaded(): boolean {
     return this.args.state.has(`${this.name}-upload`);
   }
 
-  /** An earlier run has prepared the machine. */
+  /** Whether an earlier run has prepared the machine. */
   get wasPrepared(): boolean {
     return this.args.state.has(`${this.name}-prepare`);
   }
@@ -104,7 +104,7 @@ export class Machine extends pulumi.ComponentResource {
       parent: this,
       dependsOn: [this.after],
       publicOutput: true,
-      // SFTP may have been turned off since the last upload.
+      // A new program needs a new upload, and SFTP may have been turned off since the last upload.
       runsAgainFor: { PROGRAM_DIGEST: this.program.digest },
     });
   }

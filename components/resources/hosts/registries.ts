@@ -1,4 +1,5 @@
-// The steps for the setting `registries`. They come before a node's preparation, which pulls images, and so they bring their own programs.
+// The steps of the setting `registries`, which gives containerd mirrors, CAs and logins. They come before a node's preparation, which pulls
+// images and installs the scripts, so they send their own programs.
 // Their parameters have passwords, so their whole input is secret.
 import type { remote } from "@pulumi/command";
 import type * as pulumi from "@pulumi/pulumi";
@@ -16,14 +17,14 @@ import {
 import { hasStep, type HostArgs } from "./hostArgs";
 import type { Machine } from "./machine";
 
-/** Whether a host has the step that writes the files. It stays when the setting is removed, because it is also what removes them. */
+/** Whether a host has the step `configure-registries`. The step stays when the setting is removed, because it also removes the files. */
 export function hasRegistries(resourceName: string, args: HostArgs): boolean {
   const { role, config } = args;
   const isWanted = config.spec.registries.length > 0;
   return isKubernetesNode(role) && (isWanted || hasStep(args, resourceName, "registries"));
 }
 
-/** Tries the CAs and the logins from a node, and changes nothing; `undefined` without the setting, and for other hosts. */
+/** Tests the CAs and the logins from a node, and changes nothing. Returns `undefined` without the setting, or if the host is no node. */
 export function checkRegistries(machine: Machine): remote.Command | undefined {
   const { role, config } = machine.args;
   if (!isKubernetesNode(role) || config.spec.registries.length === 0) return undefined;

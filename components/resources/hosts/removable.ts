@@ -1,4 +1,5 @@
-// The resources of a host whose deletion runs something on it, and what keeps Pulumi from running that.
+// The resources whose deletion runs something on a host, and what keeps Pulumi from running that by mistake. Above all this is the teardown,
+// which erases the host, and the claim: a file on the host that makes the teardown do nothing (docs/develop/design.md#claims).
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 import * as random from "@pulumi/random";
@@ -11,7 +12,7 @@ import { hasStep, targetOf, type HostArgs } from "./hostArgs";
 import { hostType, type Machine } from "./machine";
 import { hasRegistries } from "./registries";
 
-/** A host's entry, under the name that its resources have. A superseded host has another name than the entry. */
+/** A host's entry, and the prefix of its resources' names. The prefix has the old name if the entry was renamed. */
 type NamedHost = Pick<Machine, "resourceName" | "args">;
 
 /** Deletions run without the program and its hooks, so the plugin itself has to retry connections. */
@@ -20,15 +21,19 @@ function deletionSiteOf({ resourceName, args }: NamedHost): StepSite {
   return { resourceName, target: targetOf(args, retriesWithoutHooks) };
 }
 
-/** What a host has before anything is changed on it. */
+/** The two Commands that a host must have before anything is changed on it. */
 export interface Claimed {
-  /** Cleans the host when its entry leaves the stack file. */
+  /** The deletion of this Command erases the host, when its entry leaves the stack file. */
   readonly teardown: remote.Command;
-  /** Keeps a replaced teardown from cleaning the host. */
+  /** This Command keeps the host from being erased when Pulumi only replaces the teardown. */
   readonly claim: remote.Command;
 }
 
-/** Registers a host's teardown and the claim on it. @param hostsReady all machines have passed their checks. */
+/**
+ * Registers a host's teardown and its claim.
+ *
+ * @param hostsReady the resource after which all machines have passed their preflights.
+ */
 export function claimMachine(
   parent: NamedHost & pulumi.Resource,
   hostsReady: pulumi.Resource,
@@ -49,8 +54,8 @@ export function claimMachine(
 }
 
 /**
- * What makes the host readable for Prometheus; `undefined` without the setting. If nothing may contact the host now, it keeps what it has:
- * the deletion of this resource would run on it.
+ * Registers the step that lets Prometheus read the host's metrics. Returns `undefined` without the setting `monitoring`. A host that must
+ * not be contacted keeps the step if it has one, because the step's deletion would run on the host.
  */
 export function monitoringOf(
   parent: NamedHost & pulumi.Resource,
@@ -69,8 +74,8 @@ export function monitoringOf(
 }
 
 /**
- * A machine that is permanently lost, under its old name: nothing contacts it, and its teardown is dropped instead of run. Its other
- * resources leave the state with this run.
+ * A machine that is permanently lost. Nothing contacts it. Its teardown gets `retainOnDelete`, so that a later run drops the teardown from
+ * the state without running it. The machine's other resources leave the state in this run.
  */
 export class LostHost extends pulumi.ComponentResource {
   constructor(
@@ -88,10 +93,10 @@ export class LostHost extends pulumi.ComponentResource {
 }
 
 /**
- * Carries the setting `protect` from before the first change of a host, whereas `protectCluster` only comes at the end of a run that has
- * succeeded. Pulumi deletes no claim, and so cleans no host, before this resource.
+ * Registers the resource that carries the setting `protect` in a takeover, before the first host is changed. `protectCluster` would be too
+ * late, because it comes at the end of a successful run. Pulumi deletes no claim, and so erases no host, before this resource.
  *
- * @param name that of the cluster's component.
+ * @param name the name of the cluster's component.
  */
 export function protectAdopted(
   name: string,

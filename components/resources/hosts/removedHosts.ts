@@ -1,4 +1,4 @@
-// Steps on hosts that have left the stack file, and that the run has yet to remove. The next run drops such a step's resource.
+// Lets a step run on a host that has left the stack file, and that this run has yet to remove. The next run drops that step's resource.
 import type { ClusterConfig } from "../../../config/clusterConfig";
 import { hostEntriesOf } from "../../../config/facts/topology";
 import type { StepSite } from "../../engine/command";
@@ -6,7 +6,7 @@ import { connectionOf } from "../../engine/connection";
 import type { StackHost, StackState } from "../../state/state";
 import { supersededHosts } from "../../state/supersededHosts";
 
-/** The hosts that have left the stack file, and that do not count as lost, sorted by name. */
+/** Returns the hosts that have left the stack file and do not count as lost, sorted by name. */
 export function removedHostsOf(state: StackState, config: ClusterConfig): StackHost[] {
   const entries = [...hostEntriesOf(config.spec), ...config.lostHosts];
   const listedOrLost = [...entries.map(({ host }) => host), ...supersededHosts(state, entries)];
@@ -16,9 +16,9 @@ export function removedHostsOf(state: StackState, config: ClusterConfig): StackH
 }
 
 /**
- * Where a step runs on a removed host.
+ * Returns the site with which `runStep` reaches a removed host.
  *
- * @param step an earlier step of that host, whose login is used, because the stack file no longer has one.
+ * @param step an earlier step of that host. Its login in the state is used, because the stack file no longer has the host's login.
  */
 export function siteOfRemoved(
   { name, role }: StackHost,

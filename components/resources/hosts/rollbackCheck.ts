@@ -7,10 +7,11 @@ import { rollbackMode } from "../../state/rollbackProgress";
 import type { Machine } from "./machine";
 
 /**
- * Asks the running cluster what a rollback would lose, before any host is prepared. Every run of the rollback asks again, because objects
- * may have been created in between.
+ * Registers the step that asks the running cluster what a rollback to the previous minor version of Kubernetes would lose. It runs before
+ * any host is prepared. Every run of the rollback asks again, because objects may have been created in between. When the rollback has
+ * ended, the step stays in the state without running.
  *
- * @returns `undefined` without a rollback, and for all hosts but the first control plane.
+ * @returns `undefined` without a rollback, and for all hosts but the first control plane node.
  */
 export function checkRollback(machine: Machine): remote.Command | undefined {
   const { state, config } = machine.args;

@@ -6,8 +6,10 @@ import { withoutPlaceholders } from "../../engine/placeholders";
 import { RecordKeeper } from "../../engine/recordKeeper";
 
 /**
- * Keeps a cluster's machines in the state, which the next run compares with its own. Of a program's cluster it also keeps the arguments
- * and the SSH key, for the commands. They are saved before any host is contacted, so a first run that fails has them, too.
+ * Stores the list of a cluster's machines in the state, so that the next run can tell which machines have changed.
+ *
+ * If a program passes the settings as arguments, there is no stack file that the commands of `kubeadm-ha` could read. The component then
+ * also stores the arguments and the SSH key. All is saved before any host is contacted, so a first run that fails has saved it, too.
  */
 export class Settings extends RecordKeeper {
   /** @param cluster the name of the cluster's component. */

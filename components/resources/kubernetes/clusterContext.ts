@@ -52,7 +52,7 @@ export interface ClusterContext {
   readonly settings: ClusterSettings;
   /** The id of the last restore of etcd; empty if there has been no restore. */
   readonly restoreId: string;
-  /** The parent of the add-ons, and of the steps that come before the joins. */
+  /** The parent of the steps that come before the joins, and of the step that installs the pod network. */
   readonly beforeJoins: pulumi.Resource;
   /** The parent of the steps that come after the joins. */
   readonly afterJoins: pulumi.Resource;

@@ -8,8 +8,10 @@ import { addonParameters } from "../../render/kubernetes/addonParameters";
 import type { Cluster } from "./cluster";
 
 /**
- * Registers the step `addons`, which installs kube-proxy, CoreDNS and the pod network. It follows the members' check, which refuses settings
- * that would break the network of a running cluster. The setting `addons` belongs to `components/addons/`.
+ * Registers the step that installs kube-proxy, CoreDNS and the pod network. It follows `check-members`, which refuses settings that would
+ * break the network of a running cluster.
+ *
+ * The step is called `addons`, after kubeadm's phase. The user's add-ons are something else, and are applied in ../addons/manifests.ts.
  */
 export function installClusterNetwork(cluster: Cluster, dependsOn: After): remote.Command {
   const { name, config } = cluster;
@@ -24,7 +26,7 @@ export function installClusterNetwork(cluster: Cluster, dependsOn: After): remot
     publicOutput: true,
     runsAgainFor: { RESTORED: cluster.restoreId },
   });
-  // With a chart the step's input is secret, so this shows the changes in a preview.
+  // With a chart, the step's input is secret. So a component that does nothing else shows the changes in a preview.
   const options = { parent: cluster.beforeJoins, dependsOn: [installed], protect: false };
   const shown = chart && previewOf(chart.contents, chart.shown.namespace);
   if (shown) new Part("PodNetwork", `${name}-pod-network`, shown, options);

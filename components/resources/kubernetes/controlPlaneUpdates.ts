@@ -64,7 +64,7 @@ export function updateControlPlanes(
  *
  * @param joined the control plane nodes, in the order of the stack file.
  * @param nodesUpdated a Command that follows the joins and updates of all nodes.
- * @returns the last Command, which is `after` if no node has such settings.
+ * @returns the last Command, which is `nodesUpdated` if no node has such settings.
  */
 export function applyOwnSettings(
   cluster: Cluster,

@@ -1,4 +1,5 @@
-// Encryption at rest with a generated key (docs/configure/hardening.md#encryption-at-rest).
+// Encrypts Kubernetes' Secrets in etcd with a generated key (docs/configure/hardening.md#encryption-at-rest). First all API servers learn to
+// read with the key, then each begins to write with it, and at last the older Secrets are rewritten.
 import type { remote } from "@pulumi/command";
 
 import { ownArguments } from "../../../config/presets/arguments";
@@ -11,11 +12,11 @@ import type { Host } from "../hosts/host";
 import type { Cluster } from "./cluster";
 
 /**
- * Whether the API servers encrypt Secrets with the generated key. Once they have begun, they go on without the profile, because nothing
- * else could read those Secrets. Only the user's own configuration ends it.
+ * Whether the API servers encrypt Secrets with the generated key. The profile `hardened` turns that on. It then stays on without the
+ * profile, because nothing else could read those Secrets. Only the user's own encryption configuration ends it.
  *
- * @param hasKey the secret `pki` has the key, so they have begun before this stack's first run.
- * @throws RunError if they are to begin while a control plane is in maintenance.
+ * @param hasKey whether the secret `pki` has the key, which means that the cluster encrypted before this stack's first run.
+ * @throws RunError if the encryption would begin while a control plane node is in maintenance.
  */
 export function encryptsSecrets(state: StackState, spec: Spec, hasKey = false): boolean {
   if (ownArguments(spec, "apiServer").some(([argument]) => argument === encryptionArgument))
@@ -32,7 +33,7 @@ export function encryptsSecrets(state: StackState, spec: Spec, hasKey = false): 
   );
 }
 
-/** Lets a control plane's API server write with the key. All others must be able to read with it, which their updates achieve. */
+/** Lets one API server write with the key. All API servers must be able to read with the key first, which their updates achieve. */
 export function beginEncryption(
   { spec, turns, beforeJoins }: Cluster,
   host: Host,
@@ -50,14 +51,14 @@ export function beginEncryption(
 /**
  * Encrypts the Secrets that are older than the key, also those of a restored backup.
  *
- * @param verified the user's admission webhooks see these writes, so the cluster must work.
+ * @param verified the smoke test. The user's admission webhooks see these writes, so the cluster must work.
  */
 export function encryptOlderSecrets(
   { spec, state, kubeadm, pki, afterJoins, restoreId, first }: Cluster,
   verified: remote.Command,
 ): remote.Command | undefined {
   if (!kubeadm.encryptsSecrets) return undefined;
-  // A control plane that went into maintenance before its turn writes plain text until the run after it.
+  // A control plane node that went into maintenance before its step `encrypt` writes plain text until a later run has done that step.
   const waiting = spec.controlPlanes.filter(
     (node) => node.maintenance && state.applied(`${node.name}-encrypt`) === undefined,
   );

@@ -1,4 +1,7 @@
-// What the API's endpoint needs, and the order in which a running cluster moves to another one (docs/develop/design.md#moving-the-endpoint).
+// Prepares the API's endpoint, and moves a running cluster to another endpoint (docs/develop/design.md#moving-the-endpoint).
+//
+// A move has five steps. The API servers get certificates for the new endpoint (`certify-endpoint`), all nodes test it (`reach-endpoint`),
+// one node after the other switches (`use-endpoint`), the cluster's objects follow (`publish-endpoint`), and so do the pods (`leave-endpoint`).
 import type { remote } from "@pulumi/command";
 
 import {
@@ -60,9 +63,9 @@ function moveToEndpoint(cluster: Cluster, endpointServed: After): remote.Command
 }
 
 /**
- * Moves the workers that have waited for a restore.
+ * Moves the workers that have waited for a restore to the new endpoint.
  *
- * @returns the last Commands.
+ * @returns the last Commands; none if the endpoint has never moved.
  */
 export function moveWaitingWorkers(
   cluster: Cluster,
@@ -98,7 +101,7 @@ function moveNodes(
   const moved = new Map<string, remote.Command>();
   for (const host of nodes) {
     const earlier = order.get(host.name)?.map((name) => moved.get(name)) ?? [];
-    // Only the nodes that go first need an edge to every proof.
+    // Only the nodes that go first must depend on every `reach-endpoint`. The other nodes wait for them.
     const last = turns.take(
       host,
       "use-endpoint",
@@ -111,9 +114,9 @@ function moveNodes(
 }
 
 /**
- * Writes the endpoint into the cluster's own objects. A restore may bring the former one back, so the step follows it.
+ * Writes the endpoint into the cluster's own objects. A restore may bring the former endpoint back, so the step follows the restore.
  *
- * @param initialized the initialization, and a restore.
+ * @param initialized the cluster's initialization, and the restore if there is one.
  */
 export function publishEndpoint(cluster: Cluster, initialized: After): remote.Command | undefined {
   const { move } = cluster;
@@ -128,9 +131,9 @@ export function publishEndpoint(cluster: Cluster, initialized: After): remote.Co
 }
 
 /**
- * Waits until kube-proxy and the pod network have left the former endpoint, and names the user's objects that have not.
+ * Waits until kube-proxy and the pod network have left the former endpoint, and warns of the user's objects that still mention it.
  *
- * @param dependsOn all other steps, because add-ons may bring the new endpoint.
+ * @param dependsOn all other steps, because an add-on's manifest may have the new endpoint.
  */
 export function leaveEndpoint(
   cluster: Cluster,
@@ -153,13 +156,13 @@ export function leaveEndpoint(
     publicOutput: true,
     runsAgainFor: {
       MOVE: String(move.count),
-      // The plan reads KEPT.
+      // KEPT tells the next run's plan that the stack file still had the former load balancer.
       ...(keptEndpoint !== undefined && { KEPT: "yes", ...membershipOf(cluster, members) }),
     },
   });
 }
 
-/** With `hostsEntries`, the hosts do not ask DNS, and follow the stack file. */
+/** Returns the addresses at which only the former load balancers answer, for a check of DNS. With `hostsEntries`, no host asks DNS. */
 function formerAddresses(spec: Spec): string[] {
   if (spec.network.hostsEntries) return [];
   const { virtualIp } = managedFormerOf(spec) ?? {};

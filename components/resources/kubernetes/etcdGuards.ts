@@ -5,9 +5,11 @@ import { etcdGuard } from "../../render/etcd/guard";
 import type { Cluster } from "./cluster";
 
 /**
- * Gives each API server of an external etcd its guard (docs/develop/design.md#the-guards).
+ * With an external etcd, installs a guard on each control plane node: a service that watches etcd's members, and resets the API server's
+ * connections to a sick member, so that the API server uses the others (docs/develop/design.md#the-guards).
  *
- * @param verified the smoke test. It keeps the first control plane node busy, and follows every change of etcd's members.
+ * @param verified the smoke test. The steps wait for it, because it follows every change of etcd's members, and keeps the first control
+ *   plane node busy.
  */
 export function guardApiServers(
   { spec, controlPlanes, afterJoins }: Cluster,

@@ -6,11 +6,10 @@ import type { Cluster } from "./cluster";
 import type { JoinedNode } from "./join";
 
 /**
- * Points the kubelet and the controller manager of one control plane node after the other at the load balancer
- * (docs/develop/design.md#failover). Only a cluster that has or had `failover: fast` gets these steps.
+ * Points each control plane node's kubelet and controller manager at the load balancer instead of the node's own API server, one node at
+ * a time (docs/develop/design.md#failover). Only a cluster that has `failover: fast` gets these steps, or one that had it and must undo that.
  *
- * @param controlPlanesUpdated a Command that follows the updates of all control plane nodes.
- * @returns the last Command, which is `after` without such steps.
+ * @returns the last Command, which is `controlPlanesUpdated` without such steps.
  */
 export function useLoadBalancer(
   { spec, state, turns, restoreId, afterJoins: parent }: Cluster,

@@ -1,3 +1,4 @@
+// The first step of Kubernetes, which runs once in a cluster's life: `kubeadm init`, or the takeover of a cluster that exists.
 import type { remote } from "@pulumi/command";
 
 import { adoptionDigestOf } from "../../../config/facts/topology";
@@ -10,7 +11,7 @@ import { firstPatches, patchesParameter, withPatches } from "../../render/kubern
 import { yesIf } from "../../steps/definition";
 import type { Cluster } from "./cluster";
 
-/** Runs `kubeadm init` on the first control plane, by a resource that never changes again. After a takeover it finds a member, and does nothing. */
+/** Runs `kubeadm init` on the first control plane node. After a takeover, the step finds that the host is a member, and does nothing. */
 export function initializeCluster(cluster: Cluster): remote.Command {
   const { spec, state, kubeadm, pki, etcd, endpointReady, beforeJoins } = cluster;
   const { host, secretsInstalled } = cluster.first;
@@ -37,7 +38,7 @@ export function initializeCluster(cluster: Cluster): remote.Command {
   });
 }
 
-/** What a step needs to give a cluster the record and the roles that `init` would have. */
+/** Returns the parameters with which a step creates kubeadm-ha's ConfigMap and RBAC roles in a cluster that `init` has not created. */
 export function recordParameters({
   spec,
   kubeadm,
@@ -54,7 +55,7 @@ export function recordParameters({
 function takeClusterOver(cluster: Cluster): remote.Command | undefined {
   const { spec, state, etcd, endpointReady, beforeJoins } = cluster;
   const { host, secretsInstalled } = cluster.first;
-  // The step stays, so that the removal of the section is no change.
+  // The step stays in the state, so that the removal of the section `adopt` is no change.
   if (spec.adopt === undefined && !state.has("take-over")) return undefined;
   const wasManagedByKubeadmHa = adoptionDigestOf(spec, host.name) === undefined;
   return runStep(host.forCluster, "take-over", {
@@ -68,7 +69,7 @@ function takeClusterOver(cluster: Cluster): remote.Command | undefined {
     },
     parent: beforeJoins,
     dependsOn: [secretsInstalled, ...endpointReady, ...(etcd?.joined ?? [])],
-    // It warns if such an etcd gives no snapshot.
+    // The step warns if an existing etcd gives no snapshot.
     publicOutput: spec.etcd.topology === "existing",
     // A cluster is taken over once, whatever changes later.
     options: { ignoreChanges: ["*"] },

@@ -1,3 +1,5 @@
+// Some upgrades of etcd to the next minor version are only safe from a late patch release. The members then run that release first, as an
+// intermediate step (docs/develop/design.md#etcd-between-minor-versions). This file does that for a stacked etcd.
 import type { remote } from "@pulumi/command";
 
 import { etcdImageOf } from "../../../config/facts/kubeadmImages";
@@ -6,16 +8,17 @@ import { defaultMirror, proxyExceptions } from "../../render/hosts/preparation";
 import { intermediateEtcd, type IntermediateEtcd } from "../../state/intermediateEtcd";
 import type { Cluster } from "./cluster";
 
-/** The intermediate release of a stacked etcd; `undefined` if no control plane has a step for one. */
+/** Returns the intermediate release of a stacked etcd; `undefined` if no control plane node has a step for such a release. */
 export function stackedIntermediate({ state, spec }: Cluster): IntermediateEtcd | undefined {
   if (spec.etcd.topology !== "stacked") return undefined;
   return intermediateEtcd(state, spec);
 }
 
 /**
- * Gives one member of a stacked etcd after the other the release that it must run before the wanted one.
+ * Installs the intermediate release on one member after the other.
  *
- * @param prepared the control planes' last steps before their updates.
+ * @param checked the Command that the first member waits for.
+ * @param prepared the control plane nodes' last steps before their updates.
  * @returns the last Command, which is `checked` if no member needs such a release.
  */
 export function installIntermediateEtcd(

@@ -1,3 +1,4 @@
+// The step `join`, which `ControlPlaneNode` and `WorkerNode` share.
 import type { remote } from "@pulumi/command";
 import type * as pulumi from "@pulumi/pulumi";
 
@@ -12,26 +13,26 @@ import { firstPatches, patchesParameter, withPatches } from "../../render/kubern
 import type { Host, HostWithSecrets } from "../hosts/host";
 import type { ClusterContext } from "./clusterContext";
 
-/** A member of the cluster. */
+/** A node of the cluster, with its join. */
 export interface JoinedNode {
   readonly spec: NodeSpec;
   readonly host: Host;
   /** The join, which does nothing on a host that is a member already. */
   readonly joined: remote.Command;
-  /** The Node's UID: a new one means that the host joined again. See {@link joinedAs}. */
+  /** The UID of the Node object. A new UID means that the host has joined again. It is `-` if the join has never run. */
   readonly uid: pulumi.Output<string>;
 }
 
-/** What differs between the joins of control planes and workers. */
+/** The options in which the joins of control plane nodes and workers differ. */
 export interface JoinOptions {
   readonly parent: pulumi.Resource;
   /** What must have ended before the join begins. */
   readonly dependsOn: After;
-  /** Changes when the join credential was written, which the join deletes. */
+  /** A text that changes whenever the join credential is written to the host. The join then runs again, and deletes the credential. */
   readonly credential?: pulumi.Input<string>;
 }
 
-/** Runs `kubeadm join` on a control plane or a worker. */
+/** Runs `kubeadm join` on a control plane node or a worker. */
 export function joinCluster(
   cluster: ClusterContext,
   { spec, host, secretsInstalled }: HostWithSecrets & { readonly spec: NodeSpec },
@@ -53,7 +54,7 @@ export function joinCluster(
   return { spec, host, joined, uid: joinedAs(joined) };
 }
 
-/** What the step `join` needs to know of a node. */
+/** Returns the parameters of the step `join` for a node. */
 export function joinParameters(
   cluster: ClusterContext,
   { spec, host }: Pick<JoinedNode, "spec" | "host">,
@@ -78,14 +79,17 @@ export function joinParameters(
 }
 
 /**
- * Makes a node get the join credential and run its join once more when its maintenance ends: its Node may have been deleted meanwhile.
- * The value comes from the last verification that has left the node out, and then stays, so that later runs do not repeat these steps.
+ * Returns a value for `runsAgainFor` that changes when a node returns from maintenance. The node then gets the join credential and runs its
+ * join once more, because its Node may have been deleted meanwhile.
+ *
+ * The value is a digest of the last smoke test that has left the node out. Later runs copy the value from the node's join in the state, so
+ * they do not repeat these steps.
  *
  * @returns `undefined` for a node that has never been in maintenance.
  */
 export function afterMaintenance({ state }: ClusterContext, host: Host): string | undefined {
   const nodes = state.registered("verify")?.NODES ?? "";
-  return new RegExp(`^${host.name.replaceAll(".", "\\.")} .* maintenance$`, "m").test(nodes)
-    ? digestOf(JSON.stringify(state.printed("verify")))
-    : state.registered(`${host.name}-join`)?.AFTER_MAINTENANCE;
+  const maintenanceLine = new RegExp(`^${host.name.replaceAll(".", "\\.")} .* maintenance$`, "m");
+  if (maintenanceLine.test(nodes)) return digestOf(JSON.stringify(state.printed("verify")));
+  return state.registered(`${host.name}-join`)?.AFTER_MAINTENANCE;
 }

@@ -1,5 +1,5 @@
-// The steps with which Kubernetes follows a change of its keys, besides the updates of its nodes (docs/develop/design.md#replacing-keys). A
-// cluster that still has its first keys has none of them.
+// The steps that a rotation of the cluster's keys needs besides the updates of the nodes (docs/develop/design.md#replacing-keys). Each change
+// of keys raises `keys.stage`. A cluster that still has its first keys is at stage 0, and has none of these steps.
 import type { remote } from "@pulumi/command";
 
 import { runStep } from "../../engine/command";
@@ -11,7 +11,7 @@ import type { JoinedNode } from "./join";
 /**
  * Tells the cluster's objects which CAs are trusted now.
  *
- * @param updated the update of the last control plane.
+ * @param updated the update of the last control plane node.
  * @returns the Command that joins must wait for.
  */
 export function publishKeys(
@@ -28,9 +28,9 @@ export function publishKeys(
 }
 
 /**
- * Lets the kubelets of the control planes follow, in turn, and ends the change of keys. A worker's kubelet follows in its update.
+ * Gives the kubelets of the control plane nodes the new keys, one node at a time, and ends the change of keys. A worker's kubelet gets the
+ * keys in the worker's update.
  *
- * @param controlPlanes after their joins.
  * @param reconciled a Command that follows the joins and updates of all nodes.
  * @returns the last Command.
  */
@@ -54,7 +54,7 @@ export function endKeyChange(
   );
   const { replacement } = keys;
   const underWay = isUnderWay(replacement) ? replacement : undefined;
-  // Pods read the cluster's CA when they start, and some never read their token again.
+  // The step looks for pods that depend on an old key. Pods read the cluster's CA when they start, and some never read their token again.
   const hasNewTokens = tokenParameters(keys).NEW_TOKENS !== undefined;
   const outdated = underWay?.phase === "trust" && !hasNewTokens ? "ca" : "sa";
   return runStep(first.host.forCluster, "end-key-change", {

@@ -1,3 +1,5 @@
+// Keeps the cluster's nodes equal to those of the stack file. `check-members` runs before any node changes, and `reconcile-members` removes
+// nodes after the new nodes have joined.
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
@@ -20,7 +22,7 @@ import type { Cluster } from "./cluster";
 import { stackedIntermediate } from "./intermediateEtcd";
 import type { JoinedNode } from "./join";
 
-/** The nodes of the stack file, each with the identity of its machine. A worker that waits for a restore counts as one in maintenance. */
+/** Lists the nodes of the stack file, each with the identity of its machine. A worker that waits for a restore counts as in maintenance. */
 export function wantedMembers({ spec, hosts }: Cluster): pulumi.Output<string> {
   return hosts.results.apply((results) =>
     memberLines(
@@ -37,8 +39,8 @@ export function wantedMembers({ spec, hosts }: Cluster): pulumi.Output<string> {
  * Compares the stack file with the running cluster before any node changes. It refuses what would break the cluster, records the wanted
  * members, and removes the entries of machines that were replaced.
  *
- * @param dependsOn the initialization, and a restore.
- * @param scope a restore repeats the check: for the workers that have waited, and at its end only for Pod Security.
+ * @param dependsOn the cluster's initialization, and the restore if there is one.
+ * @param scope a restore repeats the check twice: for the `workers` that have waited, and at its end only for `pod-security`.
  */
 export function checkMembers(
   cluster: Cluster,
@@ -83,7 +85,7 @@ export function checkMembers(
 /**
  * Warns of pods that the hardened profile refuses in a restored cluster, whose namespaces have the labels of the snapshot.
  *
- * @param dependsOn all other steps, because the pod network and add-ons may bring labels.
+ * @param dependsOn all other steps, because the pod network and add-ons may change the labels.
  */
 export function checkRestoredPods(cluster: Cluster, { hosts }: Members, dependsOn: After): void {
   if (cluster.restoreId === "" || podSecurityExemptions(cluster.config.spec) === undefined) return;
@@ -97,13 +99,13 @@ export interface Members {
   /** The updates of the workers, and of the pod network. */
   readonly updated: readonly remote.Command[];
   readonly nodes: readonly JoinedNode[];
-  /** See {@link checkMembers}. */
+  /** The last step of {@link checkMembers}. */
   readonly checked: remote.Command;
 }
 
 /**
- * What makes the steps after the joins run again. Hosts that joined or were removed in a failed run change nothing else in these steps
- * if the stack file is as it was before.
+ * Returns the values for which the steps after the joins run again. A failed run may have added or removed hosts. If the user then reverts
+ * the stack file, only the output of `check-members` shows that something has happened.
  */
 export function membershipOf(
   { restoreId }: Cluster,
@@ -113,8 +115,8 @@ export function membershipOf(
 }
 
 /**
- * Makes the Nodes and a stacked etcd's members equal to the stack file: it drains and deletes those that have left it, and sets
- * labels and taints.
+ * Makes the Nodes and a stacked etcd's members equal to the stack file. The step drains and deletes the nodes that have left the stack
+ * file, and sets labels and taints.
  */
 export function reconcileMembers(cluster: Cluster, members: Members): remote.Command {
   const { spec, first } = cluster;
@@ -155,7 +157,7 @@ export function reconcileMembers(cluster: Cluster, members: Members): remote.Com
   });
 }
 
-/** The names of the nodes that were given up as lost. A name stays until a node has it again, so deleting such an entry runs no step. */
+/** Lists the nodes that were given up as lost. A name stays until a new node has it, so deleting an entry with `gone: true` runs no step. */
 function lostNodes({ state, spec, config }: Cluster): string[] {
   const lostBefore = state.registered("reconcile-members")?.LOST_HOSTS?.split(" ") ?? [];
   const gone = config.lostHosts.flatMap(({ host, role }) =>

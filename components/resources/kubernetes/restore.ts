@@ -13,11 +13,13 @@ import { wantedMembers } from "./members";
 import { rollBackInPlace } from "./rollback";
 
 /**
- * Brings one control plane back on restored data, if the stack file asks for a restore. The others that have survived then return to it,
- * with the settings that they had. Updates and new machines follow.
+ * Restores the control plane from a snapshot of etcd, if the stack file has the section `restore`.
+ *
+ * One control plane node starts on the restored data. The other nodes that have survived then rejoin it, with the settings that they had.
+ * Updates and the joins of new machines follow later in the run.
  *
  * @param initialized the initialization of the cluster, which a restore does not repeat.
- * @returns the last Command.
+ * @returns the last Command; `undefined` without a restore.
  */
 export function restoreCluster(
   cluster: Cluster,
@@ -26,7 +28,7 @@ export function restoreCluster(
   const { name, spec, kubeadm, etcd, state, controlPlanes, beforeJoins: parent } = cluster;
   if (spec.restore === undefined) return undefined;
   const after = [initialized, ...cluster.hosts.prepared, ...cluster.endpointReady];
-  // An external etcd has been restored on its own hosts.
+  // `EtcdCluster` restores an external etcd, on etcd's own hosts.
   const stackedRestore =
     spec.etcd.topology === "stacked"
       ? prepareRestore(name, spec.restore, controlPlanes, { parent, after, state })
@@ -57,7 +59,7 @@ export function restoreCluster(
       ...rollBackInPlace(cluster, etcdReady),
     ],
   });
-  // They take turns, because etcd accepts one new member at a time.
+  // The nodes rejoin one after the other, because etcd accepts one new member at a time.
   return controlPlanes.reduce(
     (previous, node) =>
       runStep(node.host, "join", {

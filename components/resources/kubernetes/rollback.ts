@@ -15,7 +15,7 @@ const resourceOf = { "in-turns": "kubelet-rollback", "in-place": "rollback-in-pl
 /**
  * Rolls one kubelet after the other back, while the API works. The static pods follow later, in the usual update.
  *
- * @returns the last Command, which is `after` without such a rollback.
+ * @returns the last Command, which is `previous` without such a rollback.
  */
 export function rollBackKubelets(cluster: Cluster, previous: remote.Command): remote.Command {
   let last = previous;
@@ -44,7 +44,7 @@ function nodesWithRollback(
   return controlPlanes.filter(({ host }) => state.has(`${host.name}-${resourceOf[mode]}`));
 }
 
-/** The step's name `update-control-plane` and its parameter ROLLBACK are stored in users' states, so they stay. */
+/** A rollback is a mode of the step `update-control-plane`. That name and the parameter ROLLBACK are stored in users' states, so they stay. */
 function rollBack(
   cluster: Cluster,
   node: ControlPlaneWithSecrets,

@@ -1,3 +1,4 @@
+// The steps of the setting `staticPods`: the user's own static pods on the control plane nodes, such as kube-vip.
 import type { remote } from "@pulumi/command";
 import type * as pulumi from "@pulumi/pulumi";
 
@@ -9,11 +10,11 @@ import { removedHostsOf, siteOfRemoved } from "../hosts/removedHosts";
 import type { Cluster } from "./cluster";
 
 /**
- * Gives one control plane after the other the user's static pods. One that is no member yet only stores them for its join.
+ * Installs the user's static pods on one control plane node after the other. A host that has not joined yet only stores them for its join.
  *
- * Removed control planes give their virtual IPs up first: once the others no longer list such a host as a peer, it would claim the address.
+ * Removed nodes give their virtual IPs up first. Such a node would claim the address once the others no longer list it as a peer.
  *
- * @returns what every step that needs the API must wait for, because the pods may serve the endpoint.
+ * @returns the Commands that every step that needs the API must wait for, because the pods may serve the endpoint.
  */
 export function installStaticPods(cluster: Cluster): readonly remote.Command[] {
   const {
@@ -29,7 +30,7 @@ export function installStaticPods(cluster: Cluster): readonly remote.Command[] {
   const prepared = [...controlPlanes.map((node) => node.secretsInstalled), ...endpointReady];
   const steps = releaseVirtualIps(cluster, prepared);
   for (const node of controlPlanes) {
-    // The step stays, because it also removes the last pod.
+    // A node that has had the step keeps it, because the step also removes the last pod.
     if ((spec.staticPods ?? []).length === 0 && !state.has(`${node.host.name}-static-pods`))
       continue;
     const parameters = {
@@ -51,7 +52,7 @@ export function installStaticPods(cluster: Cluster): readonly remote.Command[] {
   return steps;
 }
 
-/** Lets the removed control planes give their virtual IPs up, one after the other. */
+/** Lets the removed control plane nodes give their virtual IPs up, one after the other. */
 function releaseVirtualIps(
   cluster: Cluster,
   dependsOn: readonly pulumi.Resource[],
@@ -62,7 +63,7 @@ function releaseVirtualIps(
     const options = {
       parent,
       dependsOn: [...dependsOn, steps.at(-1)],
-      // A run in between may have had this host again, and started its pods.
+      // An unfinished run in between may have had this host in its stack file again, and started its pods.
       runsAgainFor: { ATTEMPT: String(config.repeats?.[clusterPart] ?? 0) },
     };
     steps.push(
@@ -75,7 +76,6 @@ function releaseVirtualIps(
   return steps;
 }
 
-/** The removed control planes that have a static pod with a virtual IP. */
 function removedHostsWithVirtualIp({ state, config }: Cluster): StackHost[] {
   return removedHostsOf(state, config).filter(({ name }) =>
     readPodLines(state.applied(`${name}-static-pods`)?.PODS).some(({ kind }) => kind === "address"),

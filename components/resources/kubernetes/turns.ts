@@ -1,4 +1,8 @@
-// Puts a step that disturbs a node between the two steps of that node's turn (docs/develop/design.md#turns).
+// A turn is the time in which one node is out of service (docs/develop/design.md#turns). A step that disturbs a node runs between two
+// Commands: `begin-turn` checks the applications and drains the node if necessary, and `end-turn` waits until they are healthy again.
+//
+// Without a turn in the plan, the two Commands ignore all changes, so editing the user's commands for turns runs neither of them.
+// Each turn has a number. If the state has the number of `begin-turn` but not that of `end-turn`, the next run only repeats the end.
 import type { remote } from "@pulumi/command";
 import type * as pulumi from "@pulumi/pulumi";
 
@@ -11,13 +15,13 @@ import type { TurnKind } from "../../steps/turn";
 import type { Host, HostWithSecrets } from "../hosts/host";
 import type { ClusterContext } from "./clusterContext";
 
-/** The turns of one run. A turn's steps only exist once a run has needed them, and only run when the plan has that turn. */
+/** The turns of one run. A turn's two Commands only exist once a run has needed them, and only run when the plan has that turn. */
 export class Turns {
   private readonly planned: ReadonlyMap<string, PlannedTurn>;
   private readonly repaired: ReadonlySet<string>;
   private part?: pulumi.Resource;
 
-  /** @param judge the control plane that runs these steps, and the Command after which it has the administrator's credential. */
+  /** @param judge the node that runs both Commands of each turn, and the Command after which it has the administrator's credential. */
   constructor(
     private readonly cluster: ClusterContext,
     { turns, repaired }: Rollout,
@@ -31,7 +35,7 @@ export class Turns {
    * Registers a step of a node in that node's turn.
    *
    * @param dependencies what the turn waits for.
-   * @param register registers the step, with these dependencies.
+   * @param register registers the step, which must wait for the resources that this function gets.
    * @returns the last Command, which the next node must wait for.
    */
   take(
@@ -47,7 +51,7 @@ export class Turns {
     const isPlanned = turn !== undefined;
     if (!isPlanned && !state.has(`begin-${key}`)) return register(dependencies);
 
-    // A turn that the plan has again gets a new number, because a step that has failed must not run without a new beginning.
+    // Each planned turn gets a new number, so that `begin-turn` also runs again before the retry of a step that has failed.
     const lastBeginning = state.registered(`begin-${key}`);
     const number = String(Number(lastBeginning?.TURN_NUMBER ?? 0) + (isPlanned ? 1 : 0));
     const hasEnded = state.registered(`end-${key}`)?.TURN_NUMBER === number;
@@ -68,6 +72,7 @@ export class Turns {
       ...this.optionsOf(number, isPlanned, [...dependencies, this.judge.secretsInstalled]),
     });
 
+    // A turn is left over if an earlier run has begun it and not ended it. It is called off if its node is repaired or in maintenance.
     const isLeftOver = !isPlanned && !hasEnded;
     const isCalledOff = !isPlanned && (this.repaired.has(node.name) || node.mode === "maintenance");
     return runStep(this.judge.host.forCluster, "end-turn", {

@@ -1,3 +1,4 @@
+// The smoke test at the end of a run, and the resource that protects a working cluster from `pulumi destroy`.
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 import * as random from "@pulumi/random";
@@ -20,7 +21,7 @@ import type { Cluster } from "./cluster";
 import { membershipOf, type Members } from "./members";
 
 /**
- * Proves that the cluster works. The run fails if it does not. The Command prints what `parseHealth` reads.
+ * Registers the smoke test, which fails the run if the cluster does not work. `parseHealth` turns its output into the stack's `health`.
  *
  * @param etcdReconciled the step that reconciles the members of an external etcd, and prints their ids.
  */
@@ -55,8 +56,8 @@ export function verifyCluster(
 }
 
 /**
- * Registers the resource that carries the setting `protect`. Pulumi deletes it first, because it depends on all hosts. So where it
- * is protected, no host is cleaned, not even by a run without a preview.
+ * Registers the resource that carries the setting `protect`. It depends on all hosts, so Pulumi must delete it before any teardown. While
+ * it is protected, no host is erased, not even by a run without a preview.
  */
 export function protectCluster(
   { name, spec, afterJoins }: Cluster,
@@ -69,12 +70,12 @@ export function protectCluster(
   );
 }
 
-/** Changes with every setting that could keep the cluster from working. */
+/** Returns a digest of every setting that could keep the cluster from working, so that the smoke test runs again when one changes. */
 function configurationDigest({ spec, config, kubeadm, first }: Cluster): string {
   const texts = [
     containerdConfig(spec.containerd.settings),
     spec.containerd.package,
-    // The digest is plain text in the state, and a chart's secret values could be guessed from it.
+    // A chart counts without its secret values. The digest is plain text in the state, and the values could be guessed from it.
     podNetworkOf(spec).manifest(config.charts?.network?.shown.manifest ?? config.cniManifest) ?? "",
     initConfiguration(kubeadm, first.host),
     kubeletArguments(spec.kubernetes.kubeletArguments),

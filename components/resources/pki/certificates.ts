@@ -1,3 +1,4 @@
+// Creates keys, CAs and certificates as resources of Pulumi's tls provider, so that they are stored in the stack's state.
 import * as pulumi from "@pulumi/pulumi";
 import * as tls from "@pulumi/tls";
 
@@ -8,22 +9,22 @@ import { hooked } from "../../engine/hooks";
 export interface Authority {
   readonly key: pulumi.Output<string>;
   readonly certificate: pulumi.Output<string>;
-  /** The last of the resources that generate it; none if it was given. */
+  /** The last resource that generates the CA; `undefined` if the user has supplied the CA. */
   readonly resource?: pulumi.Resource;
 }
 
-/** What a certificate says of its owner, and for how long. */
+/** The subject, the use and the lifetime of a certificate that is no CA. */
 export interface LeafArgs {
   readonly commonName: string;
   readonly organization?: string;
   readonly dnsNames?: readonly string[];
   readonly ipAddresses?: readonly string[];
-  /** For connections that its owner makes (`client`), or for those as well as for those that it accepts (`both`). */
+  /** `client` makes a client certificate, and `both` a certificate for a client and a server. */
   readonly use: "client" | "both";
   readonly validityHours: number;
   /**
-   * How long before its end the next run replaces the certificate. Without it, nothing ever does: neither time nor a
-   * change of any other argument.
+   * How long before its end a run renews the certificate. Without this value, the certificate is never replaced, not even when another
+   * argument changes.
    */
   readonly earlyRenewalHours?: number;
 }
@@ -40,9 +41,9 @@ export const caValidityHours = 10 * 365 * 24;
 /** What all keys and certificates of {@link Certificates} have in common. */
 export interface CertificatesArgs {
   readonly parent: pulumi.Resource;
-  /** What their logical names begin with. */
+  /** The prefix of their logical names. */
   readonly prefix: string;
-  /** What must be there before a certificate is issued. Default: nothing. */
+  /** The resources that must exist before a certificate is issued. Default: none. */
   readonly after?: readonly pulumi.Resource[];
   /** Whether a later run may delete them. They then do not inherit a component's protection. Default: false. */
   readonly isDeletable?: boolean;
@@ -52,12 +53,12 @@ export interface CertificatesArgs {
 export class Certificates {
   constructor(private readonly args: CertificatesArgs) {}
 
-  /** A creator of keys and certificates that a change of keys deletes. */
+  /** Returns a copy whose keys and certificates a later run may delete, as a rotation of keys does. */
   deletable(): Certificates {
     return new Certificates({ ...this.args, isDeletable: true });
   }
 
-  /** Options of what must never be replaced. */
+  /** Returns the options of a resource that must never be replaced. */
   permanent(): pulumi.CustomResourceOptions {
     const { parent, isDeletable } = this.args;
     return {
@@ -89,7 +90,7 @@ export class Certificates {
   /**
    * A CA that is valid for ten years and never replaced.
    *
-   * @param certificateName with another one, the same key gets a new certificate.
+   * @param certificateName the name of the certificate's resource. With a new name, the same key gets a new certificate.
    */
   authority(name: string, commonName: string, certificateName = name): Authority {
     const key = this.privateKey(name);
@@ -116,7 +117,7 @@ export class Certificates {
     const isRenewable = earlyRenewalHours !== undefined;
     const { parent, after = [] } = this.args;
     const options = {
-      // Renewals replace it, which Pulumi refuses for a protected resource. A component's children inherit its protection.
+      // A renewal replaces the certificate, which Pulumi refuses if the certificate has inherited its component's protection.
       ...(isRenewable ? { parent, protect: false } : this.deletable().permanent()),
       dependsOn: [...after],
     };
@@ -157,11 +158,11 @@ export class Certificates {
 }
 
 /**
- * Registers a certificate that nobody uses. It is valid as long as those that kubeadm issues on the control planes. When it is due,
- * `pulumi preview` shows its replacement, and the control planes renew theirs.
+ * Registers a certificate that only serves as a timer. Pulumi does not know the certificates that kubeadm issues on the control plane
+ * nodes, so this one has the same lifetime. When it is due, `pulumi preview` shows its replacement, and the nodes renew their certificates.
  *
- * @param name what the logical names begin with.
- * @returns when the next renewal is due, in ISO 8601: certificates that expire before are renewed now.
+ * @param name the prefix of the logical names.
+ * @returns the time of the next renewal, in ISO 8601. The nodes renew each certificate that would expire before that time.
  */
 export function kubeadmRenewal(
   name: string,
@@ -178,7 +179,7 @@ export function kubeadmRenewal(
       validityPeriodHours: validityHours,
       earlyRenewalHours,
     },
-    // Replaced by each renewal: it must not inherit a component's protection.
+    // Each renewal replaces the certificate, so it must not inherit a component's protection.
     { parent, protect: false, dependsOn: [after] },
   );
   return certificate.validityEndTime.apply((end) =>

@@ -30,24 +30,25 @@ export type HostCertificates<S extends CertificatesStep> = Omit<
 export interface ClusterPkiArgs {
   /** The cluster's name in kubeconfigs. */
   readonly clusterName: string;
-  /** The control-plane endpoint, `host:port`: where kubeconfigs point. */
+  /** The API's endpoint in kubeconfigs, as `host:port`. */
   readonly endpoint: string;
-  /** The stack file has `monitoring`. */
+  /** Whether the stack file has `monitoring`. */
   readonly isMonitored: boolean;
-  /** The API servers need a key for Secrets. */
+  /** Whether the API servers need a key to encrypt Secrets. */
   readonly encryptsSecrets: boolean;
   /** The keys that the cluster is to have. */
   readonly keys: KeyState;
-  /** The key for Secrets, if it is given instead of generated. */
+  /** The key for Secrets, if the user supplies it in the secret `pki`. */
   readonly encryptionKey?: GivenEncryptionKey | undefined;
   /** The files for an existing etcd (secret). The cluster then has no CA for etcd. */
   readonly etcdAccess?: pulumi.Output<EtcdAccess> | undefined;
-  /** See `adoptedId`. */
+  /** The id of a cluster that the stack takes over, which is used instead of a random id. */
   readonly adoptedId?: string | undefined;
+  /** What earlier runs have done. */
   readonly state: StackState;
 }
 
-/** Client certificates are valid as long as a generated CA: a new one would change the input of every join. */
+/** Client certificates are valid as long as a generated CA, because a renewal would change the input of every join. */
 const clientValidityHours = caValidityHours;
 
 const administratorName = "kubernetes-admin";
@@ -61,28 +62,30 @@ const joinerName = "kubeadm-ha-joiner";
  * CAs and keys ignore every change of their inputs: nothing may ever replace them by accident. New keys are new resources.
  */
 export class ClusterPki extends RecordKeeper {
-  /** Random, hexadecimal; hosts and the cluster's record carry it. */
+  /** A random hexadecimal id, which tells this cluster's hosts and backups from those of another cluster. */
   readonly clusterId: pulumi.Output<string>;
   /** Whether the stack has taken the cluster over, or is about to. */
   readonly isAdopted: boolean;
+  /** Which version of each key the cluster uses, and how far a rotation has come. */
   readonly keys: KeyState;
-  /** With these, a host refuses a later run from an older state. */
+  /** The step parameter that lists the keys that rotations have dropped. With that list, a host refuses a run from an older state. */
   readonly droppedKeys: ValuesOf<typeof droppedKeys>;
-  /** The certificate of the Kubernetes CA, or those of both during a replacement (PEM, not secret). */
+  /** The certificate of the Kubernetes CA, or the old and the new one during a rotation (PEM, not secret). */
   readonly caCertificate: pulumi.Output<string>;
-  /** The certificate of the front proxy's CA, or those of both during a replacement (PEM, not secret). */
+  /** The certificate of the front proxy's CA, or the old and the new one during a rotation (PEM, not secret). */
   readonly frontProxyCertificate: pulumi.Output<string>;
-  /** Such a CA was given, so it may be an intermediate one. */
+  /** Whether the user has supplied such a CA, which may then be an intermediate CA. */
   readonly hasOwnCa: boolean;
   /** The stack's kubeconfig, for an administrator (secret). */
   readonly kubeconfig: pulumi.Output<string>;
   /**
-   * A client certificate that can read metrics and health checks, and nothing else: Kubernetes has a role for its group. There is none for
-   * etcd, whose client certificates give full access.
+   * A client certificate that can only read metrics and health checks, by a role that Kubernetes has for its group. etcd gets no such
+   * certificate, because its client certificates give full access.
    */
   readonly monitoringAccess: pulumi.Output<ClientAccess> | undefined;
-  /** Issues etcd's certificates: kubeadm does on stacked control planes, the stack itself with external etcd. That of an existing etcd has no key. */
+  /** etcd's CA. kubeadm issues the certificates of a stacked etcd, and the stack those of an external etcd. An existing etcd's CA has no key. */
   readonly etcdTrust: Trust;
+  /** What a worker needs to join: the CA's certificate, and the join credential. */
   readonly workerCertificates: HostCertificates<"certificates-worker">;
   readonly encryptsSecrets: boolean;
   /** The configuration with the keys for Secrets (secret). A stack that has had one keeps it, because its backups need it. */
@@ -93,10 +96,10 @@ export class ClusterPki extends RecordKeeper {
   private readonly serviceAccount: Trust;
   private readonly existingEtcdClient: Leaf | undefined;
   private readonly certificates: Certificates;
-  /** The kubeconfig of the steps on control planes (secret). */
+  /** The kubeconfig that the steps on control plane nodes use (secret). */
   private readonly stepsKubeconfig: pulumi.Output<string>;
 
-  /** @param name what the logical names of all resources begin with. */
+  /** @param name the prefix of the logical names of all resources. */
   constructor(name: string, args: ClusterPkiArgs, opts: pulumi.ComponentResourceOptions) {
     const { clusterName, endpoint, isMonitored, encryptsSecrets, keys, adoptedId, etcdAccess } =
       args;
@@ -121,7 +124,8 @@ export class ClusterPki extends RecordKeeper {
     this.encryptsSecrets = encryptsSecrets;
     this.encryptionConfiguration = secretKeys?.configuration;
 
-    // `pulumi destroy --continue-on-error` keeps the id while a host has not been cleaned. With its CA, that host can join again.
+    // The id depends on the keys, because `pulumi destroy --continue-on-error` keeps the id while a host has not been erased. That keeps
+    // the CAs too, so the host can join again.
     const keyResources = [this.ca, this.frontProxyCa, this.etcdTrust, this.serviceAccount].flatMap(
       ({ signer }) => signer.resource ?? [],
     );
@@ -131,6 +135,7 @@ export class ClusterPki extends RecordKeeper {
         return given ? [[key, given] as const] : [];
       }),
     );
+    // The id's `keepers` record what no later run may change. identity.ts compares them with the stack file.
     const keepers = {
       ...identityDigests(givenKeys, args.encryptionKey),
       ...(adoptedId !== undefined && { clusterId: adoptedId }),
@@ -146,7 +151,7 @@ export class ClusterPki extends RecordKeeper {
     );
     this.isAdopted = adoptedId !== undefined;
     this.clusterId = adoptedId === undefined ? id.hex : id.hex.apply(() => adoptedId);
-    // Until the id has recorded them, given keys may still change, and certificates that they had signed would be kept.
+    // Certificates wait for the id. Until the id has recorded the user's keys, these may still change, and their certificates would stay.
     const after = givenKeys.size > 0 ? [id] : [];
     this.certificates = new Certificates({ parent: this, prefix: name, after });
 
@@ -187,7 +192,7 @@ export class ClusterPki extends RecordKeeper {
       ? this.accessWith(this.client("monitoring", newest, monitoringSubject))
       : undefined;
     this.monitoringAccess = monitoring;
-    // The commands read them here: a program need not export them, and a first run that fails has no stack outputs.
+    // The commands of `kubeadm-ha` read these outputs, because a program need not export them, and a failed first run has no stack outputs.
     this.registerOutputs({
       kubeconfig: this.kubeconfig,
       ...(monitoring && { monitoring }),
@@ -196,8 +201,10 @@ export class ClusterPki extends RecordKeeper {
   }
 
   /**
-   * @param externalEtcdClient the API servers' certificate for an external etcd. With stacked etcd, control planes get
-   *   the key of its CA, with which kubeadm issues what the members need.
+   * Returns the keys and certificates that are installed on a control plane node.
+   *
+   * @param externalEtcdClient the API servers' certificate for an external etcd. With stacked etcd, the nodes get the key of etcd's CA
+   *   instead, with which kubeadm issues the members' certificates.
    */
   controlPlaneCertificates(
     externalEtcdClient: Leaf | undefined,
@@ -227,7 +234,7 @@ export class ClusterPki extends RecordKeeper {
     };
   }
 
-  /** What a restore of etcd needs to know of the keys. */
+  /** Returns the parameters that tell a restore whether keys have changed, because the snapshot may be older than that change. */
   restoredKeys(): Pick<
     StepInputs<"restore-etcd">,
     "CURRENT_CAS" | "CURRENT_PROXY_CAS" | "HAS_REVOKED"

@@ -1,4 +1,6 @@
-// What the resource of a cluster's id records, and no later run may change: its first keys, an adopted id, and whose etcd it uses.
+// Refuses a run that would change the cluster's identity: its first keys, the id of a cluster that was taken over, or whether its etcd is an
+// existing one. The resource of the cluster's id records these facts when it is created, and `state.identity` reads them back.
+// A key is "given" if the user supplies it in the secret `pki`. The stack generates all other keys.
 import * as pulumi from "@pulumi/pulumi";
 
 import type { GivenEncryptionKey, GivenKeys } from "../../../config/clusterConfig";
@@ -23,11 +25,11 @@ const otherCertificate: Objection = {
 };
 
 /**
- * Compares the secret `pki` with the keys that the cluster was created with, for a stack that has no record of its keys yet. A key that
- * the stack has generated may be given, too, and then stays a generated one.
+ * Compares the secret `pki` with the keys that the cluster was created with, in a stack that has no record of key changes yet. The user
+ * may also give a key that the stack has generated. That key still counts as generated.
  *
  * @returns the keys that the stack does not generate.
- * @throws RunError if one differs. Pulumi deletes nothing after a program has failed.
+ * @throws RunError if a key differs. Pulumi deletes nothing after a program has failed.
  */
 export function ownIdentity(state: StackState, given: GivenKeys = new Map()): GivenKeys {
   const recorded = state.identity;
@@ -55,7 +57,7 @@ export function ownIdentity(state: StackState, given: GivenKeys = new Map()): Gi
   return new Map([...given].filter(([name]) => !state.has(generatedNames[name])));
 }
 
-/** What the id of a new cluster keeps of the keys that are given instead of generated. */
+/** Returns the digests of the given keys, which the id of a new cluster records. */
 export function identityDigests(given: GivenKeys, encryption?: GivenEncryptionKey): Digests {
   const digests = [...given].flatMap(([name, { publicPart }]) =>
     typeof publicPart === "string" ? Object.entries(digestsOf(name, publicPart)) : [],
@@ -65,9 +67,9 @@ export function identityDigests(given: GivenKeys, encryption?: GivenEncryptionKe
 }
 
 /**
- * Keeps the given key for Secrets the same. With another key, no API server could read the Secrets, nor those in a backup.
+ * Refuses a change of the given key for Secrets. With another key, no API server could read the Secrets, nor those in a backup.
  *
- * @throws RunError if it differs from the one that the stack began with.
+ * @throws RunError if the key differs from the key that the stack began with.
  */
 export function refuseOtherEncryptionKey(state: StackState, given?: GivenEncryptionKey): void {
   const recorded = state.identity;
@@ -99,10 +101,10 @@ function digestsOf(name: OwnKeyName, publicPart: string): Digests {
 }
 
 /**
- * Refuses a change to or from an existing etcd. `check-members` would be too late: by then the API servers have the other etcd's files.
- * The cluster's id keeps whose etcd it is.
+ * Refuses a change to or from an existing etcd. The step `check-members` would be too late, because by then the API servers have the other
+ * etcd's files.
  *
- * @throws RunError
+ * @throws RunError for such a change.
  */
 export function refuseOtherEtcdOwner({ identity }: StackState, topology: EtcdTopology): void {
   if (identity === undefined) return;
@@ -113,10 +115,10 @@ export function refuseOtherEtcdOwner({ identity }: StackState, topology: EtcdTop
 }
 
 /**
- * The id of a cluster that the stack has taken over, or is about to; `undefined` for one that it creates. The state keeps it when the
- * section `adopt` is removed.
+ * Returns the id of a cluster that the stack has taken over, or is about to; `undefined` for a cluster that the stack creates. The state
+ * keeps the id when the section `adopt` is removed.
  *
- * @throws RunError if the stack already has another cluster, or lacks the keys of the running one.
+ * @throws RunError if the stack already has another cluster, or lacks the keys of the running cluster.
  */
 export function adoptedId(
   { identity }: StackState,
@@ -136,7 +138,7 @@ export function adoptedId(
   );
 }
 
-/** A stack would generate those that are missing, and no node would accept them. */
+/** The stack would generate the missing keys, and no running node would accept them. */
 function requireKeys({ etcd }: Spec, keys: GivenKeys): void {
   const needed = [
     "ca",

@@ -1,4 +1,5 @@
-// Keeps a cluster's KeyState in Pulumi's state, as an output of the component `pki`, and guards the changes of that record.
+// The key record says which version of each key the cluster uses, and how far a rotation has come (`KeyState`). It is an output of
+// `ClusterPki` in Pulumi's state. This file writes the record, reads it in the next run, and refuses runs that would corrupt it.
 import * as pulumi from "@pulumi/pulumi";
 import * as random from "@pulumi/random";
 
@@ -18,17 +19,16 @@ import {
 import type { StackState } from "../../state/state";
 import { ownIdentity } from "./identity";
 
-/** The output that keeps this state. It is secret, because it has the keys of the secret `pki`. */
+/** Returns the record as an Output. It is secret, because it has the keys of the secret `pki`. */
 export function keyRecordOf(state: KeyState): pulumi.Output<string> {
   return pulumi.secret(pulumi.output(state as object).apply((known) => JSON.stringify(known)));
 }
 
 /**
- * What this run does to the cluster's keys.
+ * Compares the record with the stack file, and returns what this run does to the cluster's keys.
  *
- * @param encryptsSecrets see the function of that name.
- * @throws RunError if the record of changed keys is lost, or if a stack without a record has other keys than those that its cluster was
- *   created with.
+ * @param encryptsSecrets whether the API servers encrypt Secrets in etcd.
+ * @throws RunError if the record of changed keys is lost, or if a stack without a record has other keys than its cluster was created with.
  */
 export function keyChangeIn(
   stack: StackState,
@@ -62,8 +62,9 @@ function recordedState({ keyRecord: text }: StackState): KeyState | undefined {
 }
 
 /**
- * A run of version 0.7.0 or earlier drops the record, and versions 0.8.0 and 0.9.0 then write that of the first keys. The steps that
- * have followed a change of keys outlast such runs if they fail. Going on would generate the first keys anew, and delete the present ones.
+ * A run of kubeadm-ha 0.7.0 or earlier drops the record, and 0.8.0 and 0.9.0 then write a record of the first keys. If such runs fail, the
+ * state still has the steps of the change of keys, which reveal the loss. Going on would generate the first keys anew, and delete the
+ * present keys.
  */
 function refuseLostRecord(stack: StackState, recorded: KeyState | undefined): void {
   const stages = (["publish-keys", "keys-changed"] as const).map((step) =>
@@ -76,7 +77,7 @@ function refuseLostRecord(stack: StackState, recorded: KeyState | undefined): vo
   );
 }
 
-/** The keys' state of a new cluster, or of one that has its first keys and no record of them. */
+/** Returns the record for a new cluster, or for a cluster that has its first keys and no record of them. */
 function initialKeyState(
   stack: StackState,
   { spec, pki }: Pick<ClusterConfig, "spec" | "pki">,
@@ -105,9 +106,10 @@ function initialKeyState(
 }
 
 /**
- * Lets a change of keys begin only in a run that creates the cluster's resources. The record of keys is saved before any host gets them, and
- * cannot be taken back. Pulumi also saves it in `refresh --run-program`, and if `--target` names something else. So each change first
- * creates a resource of its own, which such a run leaves out.
+ * Stops a change of keys in a run that leaves the cluster's resources out.
+ *
+ * The key record is saved before any host gets the keys, and cannot be taken back. Pulumi also saves it in `refresh --run-program`, and
+ * if `--target` names something else. So each change first registers a new resource, the gate, and checks that Pulumi has created it.
  *
  * @throws RunError if Pulumi has left that resource out.
  */
@@ -118,7 +120,7 @@ export async function passKeyGate(
 ): Promise<void> {
   const name = `key-change-${next.stage}-${next.credentials}`;
   const changes = next.stage !== former.stage || next.credentials !== former.credentials;
-  // It stays until the next change, so the run after this one has nothing to delete.
+  // The gate stays until the next change, so that the next run has nothing to delete.
   if (!changes && !state.has(name)) return;
   const gate = new random.RandomId(
     `${state.cluster}-${name}`,

@@ -1,3 +1,4 @@
+// The keys with which the API servers encrypt Kubernetes' Secrets in etcd. A rotation adds a key, and the older keys stay for reading.
 import * as pulumi from "@pulumi/pulumi";
 import * as random from "@pulumi/random";
 
@@ -8,16 +9,18 @@ import type { StackState } from "../../state/state";
 
 /** What {@link secretKeysOf} needs. */
 export interface SecretKeysArgs {
-  /** The API servers need a key for Secrets. */
+  /** Whether the API servers need a key for Secrets. */
   readonly encryptsSecrets: boolean;
+  /** `keys.secretKeys` says how many keys rotations have added, and with which key the API servers write. */
   readonly keys: KeyState;
+  /** The first key, if the user supplies it in the secret `pki`. */
   readonly encryptionKey?: GivenEncryptionKey | undefined;
   readonly state: StackState;
 }
 
 /** All keys for Secrets that a cluster has had. */
 export interface SecretKeys {
-  /** The API servers' configuration with them (secret). */
+  /** The API servers' EncryptionConfiguration with these keys (secret). */
   readonly configuration: pulumi.Output<string>;
   /** The resources of the keys that are generated. */
   readonly resources: readonly pulumi.Resource[];
@@ -27,7 +30,7 @@ export interface SecretKeys {
  * Registers the keys for Secrets.
  *
  * @param cluster the name of the cluster's component.
- * @returns `undefined` for a stack that has never had one.
+ * @returns `undefined` for a stack that has never had such a key.
  */
 export function secretKeysOf(
   cluster: string,
@@ -38,12 +41,13 @@ export function secretKeysOf(
   if (given === undefined && !encryptsSecrets && !state.has("encryption-key")) return undefined;
   const { added, writer } = keys.secretKeys;
   const laterNames = Array.from({ length: added }, (_, i) => `${firstName}-${i + 2}`);
-  // Not RandomBytes, whose id may be its value, and no id is secret.
+  // RandomBytes would not do: its resource id may be its value, and ids are never secret.
   const resources = [...(given ? [] : [firstName]), ...laterNames].map(
     (name) => new random.RandomPassword(name, { length: 64, special: false }, options),
   );
   const generated = resources.map(({ result }) => result.apply(encryptionKeyOf));
   const configuration = pulumi.all([...(given ? [given.key] : []), ...generated]).apply((texts) => {
+    // The given text may have several keys, separated by spaces. `writer` counts from the last key before the added ones.
     const allKeys = texts.flatMap((text) => text.split(" "));
     return encryptionConfiguration(allKeys, allKeys.length - 1 - added + writer);
   });

@@ -1,4 +1,5 @@
-// Registers the CAs and the keys of the service accounts that a KeyState asks for.
+// Registers the cluster's signing keys: its three CAs, and the key that signs the tokens of service accounts (`sa`). During a rotation,
+// each of them has an old and a new version. The `KeyState` says which versions exist, and which of them signs.
 import * as pulumi from "@pulumi/pulumi";
 
 import type { OwnKeyName } from "../../../config/sources/ownKeys";
@@ -12,26 +13,28 @@ import {
 } from "../../state/keyState";
 import type { Authority, Certificates } from "./certificates";
 
-/** A CA. For the service accounts it is their key, and `certificate` has its public half. */
+/** A CA, or the key of the service accounts, whose `certificate` is its public key. */
 export interface Signer extends Authority {
-  /** What the names of the certificates that it issues end with, so that another signer issues new ones. */
+  /** The suffix of the resource names of the certificates that this signer issues. A new signer so gets new certificates. */
   readonly suffix: string;
 }
 
-/** The keys for one purpose: see `KeysInUse`. */
+/** The versions of one signing key that are in use. Outside a rotation, there is only one. */
 export interface Trust {
+  /** The version that signs what the hosts use. */
   readonly signer: Signer;
+  /** The version that signs what people get, such as the kubeconfig. It is the new version from the beginning of a rotation. */
   readonly newest: Signer;
-  /** The certificates or public keys of all that are trusted, in one text. */
+  /** The certificates or public keys of all trusted versions, in one text. */
   readonly bundle: pulumi.Output<string>;
 }
 
 const commonNames = { ca: "kubernetes", "front-proxy-ca": "front-proxy-ca", "etcd/ca": "etcd-ca" };
 
-/** Registers what is generated of the keys for one purpose. */
+/** Registers the versions of one signing key, except those that the user supplies. */
 export function trustOf(certificates: Certificates, state: KeyState, name: OwnKeyName): Trust {
   const { signer, newest, trusted } = keysInUse(state, name);
-  // The run that ends a replacement deletes one of the two keys.
+  // The run that ends a rotation deletes one of the two keys.
   const creator = trusted.length > 1 ? certificates.deletable() : certificates;
   const [first, second] = trusted.map((version) => signerOf(creator, name, version)) as [
     Signer,
@@ -44,7 +47,7 @@ export function trustOf(certificates: Certificates, state: KeyState, name: OwnKe
   };
 }
 
-/** The trust in CAs whose keys the stack does not have. */
+/** Describes CAs whose keys the stack does not have, such as those of an existing etcd. */
 export function foreignTrust(authorities: pulumi.Output<string>): Trust {
   const signer = { key: pulumi.output(""), certificate: authorities, suffix: "" };
   return { signer, newest: signer, bundle: authorities };
@@ -56,7 +59,7 @@ function signerOf(certificates: Certificates, name: OwnKeyName, version: KeyVers
   if (given) return { key: given.privateKey, certificate: pulumi.output(given.publicPart), suffix };
   const keyName = generatedNames[name] + keySuffix(version);
   if (name === "sa") {
-    // As kubeadm's default: some identity services of clouds only accept tokens that are signed with RS256.
+    // The key is RSA, as kubeadm's default is, because some clouds' identity services only accept tokens that are signed with RS256.
     const resource = certificates.rsaKey(keyName);
     return { key: resource.privateKeyPem, certificate: resource.publicKeyPem, resource, suffix };
   }

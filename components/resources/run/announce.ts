@@ -1,4 +1,5 @@
-// Gives the plan what it needs from Pulumi, shows it, and ends a run that it refuses.
+// Makes and prints the plan: the summary of what a run will restart, erase or refuse. components/plan/ computes the plan from plain values.
+// This file gets these values out of Pulumi's Outputs, and ends a run that the plan refuses.
 import { appendFileSync } from "node:fs";
 
 import * as pulumi from "@pulumi/pulumi";
@@ -25,7 +26,7 @@ import type { StackState } from "../../state/state";
 import { addonsPart, clusterPart } from "../../steps/repeats";
 import { registryFilesOf } from "../hosts/registries";
 
-/** What a run records of itself, the turns of its nodes, and whether its plan has any action. */
+/** What the rest of a run needs from its plan: the records of its beginning and end, its turns, and whether it has anything to do. */
 export type AnnouncedPlan = Unfinished["next"] & {
   readonly rollout: Rollout;
   readonly hasWork: boolean;
@@ -34,8 +35,8 @@ export type AnnouncedPlan = Unfinished["next"] & {
 /**
  * Prints the plan of a run. No resource of the cluster may be registered before.
  *
- * @param name that of the cluster's component.
- * @param encryptsSecrets see the function of that name.
+ * @param name the name of the cluster's component.
+ * @param encryptsSecrets whether the API servers encrypt Secrets in etcd.
  * @throws RunError if the plan refuses the run.
  */
 export async function announcePlan(
@@ -65,6 +66,7 @@ export async function announcePlan(
   const { plan: planned, rollout, downloaders, questions } = planOf(state, wanted, unfinished);
   const plan = JSON.parse(withPlaceholdersNamed(JSON.stringify(planned))) as Plan;
 
+  // `kubeadm-ha plan` runs a preview, and names a file in this variable to get the plan as JSON.
   const file = process.env[planFileVariable];
   const written: WrittenPlan = {
     ...plan,
@@ -83,7 +85,7 @@ export async function announcePlan(
   return { ...next, rollout, hasWork: plan.actions.length > 0 };
 }
 
-/** Adds what `kubeadm-ha plan --live` needs to reach these hosts. No placeholder may be taken for an address. */
+/** Adds what `kubeadm-ha plan --live` needs to reach the hosts that download. It must not take a placeholder for an address. */
 function withHostAccess(
   downloaders: Downloaders,
   config: ClusterConfig,
@@ -97,8 +99,9 @@ function withHostAccess(
 }
 
 /**
- * The parts that would only run once more, on a host that does not answer. That may be why the last run has failed, and the former file
- * must not fail for the same reason. A preview contacts no host, and a host behind a jump host cannot be asked.
+ * After a run that did not finish, the steps of some parts (a host, the cluster or the add-ons) run once more. This function finds the parts
+ * whose host does not answer, so that their repetition can wait. That host may be why the last run has failed, and a run with the
+ * previous stack file must not fail for the same reason. A preview contacts no host, and a host behind a jump host cannot be asked.
  */
 async function unreachableRepetitions(
   config: ClusterConfig,

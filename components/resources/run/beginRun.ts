@@ -1,4 +1,5 @@
-// The first phases of a run: what refuses it, its plan and its lock, the cluster's keys, and the hosts.
+// The first phases of a run, in the order in which createCluster.ts calls them: the refusals, the plan and the lock, the cluster's keys, and
+// the hosts.
 import type * as pulumi from "@pulumi/pulumi";
 
 import type { ClusterConfig } from "../../../config/clusterConfig";
@@ -33,22 +34,24 @@ import { FormatMark, markBeginning } from "./runRecords";
 
 /** A run that the plan has accepted. */
 export interface Run {
-  /** That of the cluster's component. */
+  /** The name of the cluster's component. */
   readonly name: string;
   readonly parent: pulumi.Resource;
   /** The stack file, with the host keys that the stack trusts. */
   readonly config: ClusterConfig;
   readonly state: StackState;
   readonly plan: AnnouncedPlan;
+  /** The lock that keeps other runs and commands away from the cluster, if this run takes one. */
   readonly lock: Awaited<ReturnType<typeof lockForRun>>;
+  /** What this run does to the cluster's keys. */
   readonly keys: KeyChange;
-  /** See the function of this name. */
+  /** The id of a cluster that the stack has taken over, or is about to; `undefined` for a cluster that the stack creates. */
   readonly adoptedId: string | undefined;
-  /** See the function of this name. */
+  /** Whether the API servers encrypt Secrets in etcd. */
   readonly encryptsSecrets: boolean;
-  /** `undefined` for a cluster whose endpoint has never moved. */
+  /** The last move to another endpoint; `undefined` for a cluster whose endpoint has never moved. */
   readonly move: EndpointMove | undefined;
-  /** What the hosts with etcd know about backups (secret). */
+  /** The backup repository and its credentials, as the hosts with etcd get them (secret). */
   readonly backupSettings: pulumi.Output<string>;
 }
 
@@ -134,7 +137,7 @@ export async function prepareHosts(
   return hosts;
 }
 
-/** Gathers what all steps of Kubernetes share. Nothing runs on a host for it. */
+/** Gathers what all steps of Kubernetes share. This registers no step. */
 export function clusterContextOf(
   { name, parent, config, state, move }: Run,
   parts: Pick<ClusterContext, "pki" | "hosts" | "etcd" | "endpointReady">,
@@ -161,7 +164,7 @@ export function clusterContextOf(
  * Refuses a new cluster on the machines of another cluster in the stack, which is what a renamed component looks like. An alias does not
  * help: Pulumi only passes it on to a child whose name begins with its parent's, and so not to the keys and most steps.
  *
- * @throws RunError
+ * @throws RunError for such a cluster.
  */
 export function refuseRenamedCluster(state: StackState, settings: StackSettings): void {
   if (state.identity !== undefined || settings.spec.adopt !== undefined) return;

@@ -12,7 +12,7 @@ import { ClusterPki } from "../pki/clusterPki";
 import type { Run } from "./beginRun";
 import { markEnd } from "./runRecords";
 
-/** What is known of a cluster when all its resources have been registered. */
+/** The cluster's outputs that come from its resources. */
 export interface Created {
   readonly kubeconfig: pulumi.Output<string>;
   readonly health: pulumi.Output<Health>;
@@ -20,9 +20,9 @@ export interface Created {
 }
 
 /**
- * Records that the run has ended, and gives the cluster's lock back.
+ * Records that the run has ended, and releases the cluster's lock.
  *
- * @param lastSteps the last Commands.
+ * @param verified the smoke test.
  */
 export function endRun(
   { parent, config, state, plan, lock }: Run,
@@ -30,7 +30,8 @@ export function endRun(
   verified: remote.Command,
   lastSteps: After,
 ): Created {
-  // Pulumi deletes what has left the stack file once the program has ended without an error, also after `--continue-on-error` or `--target`.
+  // Once the program has ended without an error, Pulumi deletes what has left the stack file, even if steps have failed or were left out.
+  // So the ledger, which knows whether all steps are done, fails the program where such a deletion would do harm.
   const allStepsDone = ledgerOf(parent).close().catch(throwPlainly);
   const hasEnded = allStepsDone.catch(() => false);
   const end = markEnd(state, plan.ended, {
@@ -41,7 +42,7 @@ export function endRun(
   });
   void hasEnded.then((isComplete) => isComplete && lock?.endsWith(end));
   return {
-    // Whatever uses the kubeconfig needs a cluster that works.
+    // The kubeconfig waits for the smoke test, because whatever uses the kubeconfig needs a cluster that works.
     kubeconfig: pulumi.all([pki.kubeconfig, verified.id]).apply(([text]) => text),
     health: pulumi.output(allStepsDone).apply(() => outputOf(verified).apply(parseHealth)),
     monitoring: pki.monitoringAccess,
@@ -61,7 +62,7 @@ const healthSchema = z.strictObject({
 /**
  * Reads what the step `verify` has printed: a line of JSON, and then warnings.
  *
- * @throws Error where it is anything else: it becomes a public output.
+ * @throws Error for any other text, because the result becomes a public output of the stack.
  */
 export function parseHealth(printed: string): Health {
   const parsed = healthSchema.safeParse(JSON.parse(/^\{.*/.exec(printed)?.[0] ?? "null"));

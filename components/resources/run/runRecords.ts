@@ -1,4 +1,5 @@
-// Keeps in the state its format, whether a run has begun to change hosts, and whether that run has ended.
+// Three records that a run leaves in the state: that it has begun to change hosts, that it has ended, and the state's format. If the first
+// two differ, the next run knows that this run did not finish, and which steps it must repeat.
 import * as pulumi from "@pulumi/pulumi";
 
 import type { After } from "../../engine/command";
@@ -7,7 +8,7 @@ import { RecordKeeper } from "../../engine/recordKeeper";
 import { formatType, storedFormat } from "../../state/format";
 import type { RunRecord, StackState } from "../../state/state";
 
-/** Records that a run has got this far. After a failure before that, the state keeps the former record. */
+/** Records that a run has got this far. If the run fails earlier, the state keeps the previous record. */
 class RunMark extends RecordKeeper {
   constructor(
     name: string,
@@ -15,7 +16,7 @@ class RunMark extends RecordKeeper {
     opts: pulumi.ComponentResourceOptions,
   ) {
     super("kubeadm-ha:index:Run", name, opts);
-    // Secrets go into the digests, from which a short one could be guessed.
+    // The record is secret, because its digests cover secrets, and a short secret could be guessed from a digest.
     this.registerOutputs(
       record.then((known) => (known ? { record: pulumi.secret(JSON.stringify(known)) } : {})),
     );
@@ -41,17 +42,18 @@ export interface End {
   readonly parent: pulumi.Resource;
   /** The last steps. */
   readonly after: After;
-  /** Whether all steps are done: see `Ledger.close`. */
+  /** Whether all steps are done, as `Ledger.close` reports it. */
   readonly hasEnded: Promise<boolean>;
-  /** The setting of this name. */
+  /** The setting `protect` of the stack file. */
   readonly protect: boolean;
 }
 
 /**
- * Records that a run has ended. One that has left steps out keeps the former record.
+ * Records that a run has ended, in the resource `run-ended`. A run that has left steps out keeps the previous record.
  *
- * In a protected cluster this resource is protected, too, and depends on all others. A `pulumi destroy` without a preview deletes every
- * resource on which no protected one depends, and only then fails.
+ * In a protected cluster, `run-ended` is protected and depends on all other resources, because a `pulumi destroy` without a preview deletes
+ * every resource on which no protected resource depends, and only then fails. The resource `protection` cannot do that, because it must not
+ * wait for add-ons that may fail.
  */
 export function markEnd(
   state: StackState,
@@ -71,7 +73,7 @@ export function markEnd(
   return mark;
 }
 
-/** A cluster's other resources. They go by their URNs, because `dependsOn` takes a component for its children, and drops one without any. */
+/** Lists a cluster's other resources by URN, because `dependsOn` replaces a component with its children, and drops a childless one. */
 function allBut(
   excluded: pulumi.Resource,
   cluster: pulumi.Resource,
@@ -82,8 +84,8 @@ function allBut(
 }
 
 /**
- * Records the state's format. It waits for nothing, so a run that fails has saved it, too. It is a resource of its own, because a release
- * that does not know an output drops it as soon as it registers the resource.
+ * Records the state's format. It waits for nothing, so a run that fails has saved it, too. The format is a resource and not another
+ * resource's output, because an older release of kubeadm-ha drops unknown outputs as soon as it registers their resource.
  */
 export class FormatMark extends RecordKeeper {
   /** @param cluster the name of the cluster's component. */
