@@ -47,9 +47,11 @@ export class HighlyAvailableCluster extends pulumi.ComponentResource {
     const registered = register(name, args, this).catch(throwPlainly);
     this.registered = registered;
     const output = <T>(
-      pick: (all: Awaited<typeof registered>) => pulumi.Input<T>,
+      pick: (cluster: Awaited<typeof registered>) => pulumi.Input<T>,
     ): pulumi.Output<T> =>
-      pulumi.output(registered.then((all) => withoutPlaceholders(pick(all)))) as pulumi.Output<T>;
+      pulumi.output(
+        registered.then((cluster) => withoutPlaceholders(pick(cluster))),
+      ) as pulumi.Output<T>;
     this.endpoint = output(({ endpoint }) => endpoint);
     this.kubeconfig = output(({ kubeconfig }) => kubeconfig);
     this.nodes = output(({ nodes }) => nodes);

@@ -27,21 +27,24 @@ export async function configOfArgs(
   name: string,
   args: HighlyAvailableClusterArgs,
 ): Promise<ClusterConfig> {
-  const { secrets: given, settings } = splitSecrets<unknown>({ ...args });
-  const [settled, secrets] = await Promise.all([settleSettings(settings), settleSecrets(given)]);
+  const { secrets: givenSecrets, settings } = splitSecrets<unknown>({ ...args });
+  const [settled, secrets] = await Promise.all([
+    settleSettings(settings),
+    settleSecrets(givenSecrets),
+  ]);
   const { values, problems } = settled;
   const fileName = `The cluster ${name}`;
   const missing = pulumi.runtime.isDryRun() || isMocked() ? [] : secrets.unread;
-  const all = [
+  const allProblems = [
     ...problems,
     ...missing.map((path) => ({
       path,
       message: "is not known, because its resource has failed or was left out",
     })),
   ];
-  if (all.length > 0) throw new pulumi.RunError(problemsText(fileName, all));
+  if (allProblems.length > 0) throw new pulumi.RunError(problemsText(fileName, allProblems));
 
-  const config = resolved({
+  const config = resolveArgs({
     fileName,
     defaultName: pulumi.getStack(),
     values,
@@ -93,7 +96,7 @@ function unreadKeys(pki: NonNullable<HighlyAvailableClusterArgs["pki"]>): GivenK
 }
 
 /** The messages about secrets are written for a stack file. */
-function resolved(file: StackFile): ClusterConfig {
+function resolveArgs(file: StackFile): ClusterConfig {
   try {
     return resolveConfig(file);
   } catch (error) {
@@ -103,17 +106,17 @@ function resolved(file: StackFile): ClusterConfig {
   }
 }
 
-interface Secrets {
+interface SettledSecrets {
   /** As a stack file has them. */
   readonly texts: Readonly<Partial<Record<SecretKey, string>>>;
   /** The secrets that a preview does not know, or that mocks have made up. */
   readonly unread: readonly SecretKey[];
 }
 
-async function settleSecrets(given: Partial<Record<SecretKey, unknown>>): Promise<Secrets> {
+async function settleSecrets(given: Partial<Record<SecretKey, unknown>>): Promise<SettledSecrets> {
   const texts: Partial<Record<SecretKey, string>> = {};
   const unread: SecretKey[] = [];
-  for (const key of secretKeys.filter((one) => given[one] !== undefined)) {
+  for (const key of secretKeys.filter((secretKey) => given[secretKey] !== undefined)) {
     const { known } = await settle(pulumi.output(given[key]));
     if (known === undefined || isMocked()) unread.push(key);
     else texts[key] = typeof known.value === "string" ? known.value : JSON.stringify(known.value);

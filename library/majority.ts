@@ -15,41 +15,41 @@ import type { StackSettings } from "../config/settings/stackSettings";
  * @throws RunError
  */
 export function refuseLossOfEtcd(name: string, state: StackState, settings: StackSettings): void {
-  const before = state.settings;
-  const now = recordOf(settings);
-  if (before === undefined || !state.has("init")) return;
-  const restores = now.restore !== undefined && now.restore !== before.restore;
+  const previous = state.settings;
+  const present = recordOf(settings);
+  if (previous === undefined || !state.has("init")) return;
+  const restores = present.restore !== undefined && present.restore !== previous.restore;
   if (restores) return;
 
   const { etcd } = settings.spec;
   const isExisting = etcd.topology === "existing";
-  const members = before.machines.filter((one) =>
-    isExisting ? isAtEndpoint(one, etcd) : one.hasEtcd,
+  const members = previous.machines.filter((machine) =>
+    isExisting ? isAtEndpoint(machine, etcd) : machine.hasEtcd,
   );
   const size = isExisting ? etcd.endpoints.length : members.length;
   const replaced = members.filter((member) =>
-    now.machines.some((machine) => machine.name === member.name && isReplaced(member, machine)),
+    present.machines.some((machine) => machine.name === member.name && isReplaced(member, machine)),
   );
   const absent = [...settings.lostHosts, ...hostEntriesOf(settings.spec)]
     .filter(({ host }) => host.gone || host.maintenance)
     .map(({ host }) => host.name)
-    .filter((host) => members.some((one) => one.name === host && !replaced.includes(one)));
-  const spare = Math.max(0, size - majorityOf(size) - absent.length);
-  if (replaced.length <= spare) return;
+    .filter((host) => members.some((member) => member.name === host && !replaced.includes(member)));
+  const replaceable = Math.max(0, size - majorityOf(size) - absent.length);
+  if (replaced.length <= replaceable) return;
 
   const outcome = pulumi.runtime.isDryRun()
     ? "nothing was changed"
     : "no host of the cluster was changed";
-  const without = absent.length > 0 ? `, and it is without ${absent.join(", ")} already` : "";
-  const first =
+  const absentText = absent.length > 0 ? `, and it is without ${absent.join(", ")} already` : "";
+  const fixWithoutSpare =
     absent.length > 0
       ? `replace or bring back ${absent.join(", ")} first`
       : "add two members before you replace this one";
-  const gently = spare > 0 ? `replace at most ${spare} in a run` : first;
+  const fix = replaceable > 0 ? `replace at most ${replaceable} in a run` : fixWithoutSpare;
   throw runError(
-    `The cluster ${name} would lose its data: this run replaces the machines of ${replaced.map((one) => one.name).join(", ")}, ` +
-      `which are ${replaced.length} of etcd's ${size} members${without}; ${outcome}`,
-    `${gently}; ignoreChanges for image and user data keeps Pulumi from replacing the others\n` +
+    `The cluster ${name} would lose its data: this run replaces the machines of ${replaced.map((member) => member.name).join(", ")}, ` +
+      `which are ${replaced.length} of etcd's ${size} members${absentText}; ${outcome}`,
+    `${fix}; ignoreChanges for image and user data keeps Pulumi from replacing the others\n` +
       `  if no machine is replaced, give each host a machineId; if they are lost already, ${isExisting ? "restore your etcd, and leave them out of etcd.endpoints for this run" : "set restore, with a new reason"}`,
   );
 }

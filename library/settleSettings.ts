@@ -22,8 +22,8 @@ export async function settleSettings(settings: object): Promise<SettledSettings>
     const isLate = pulumi.Output.isInstance(value) || value instanceof Promise;
     if (isLate) outputs.set(path, pulumi.output<unknown>(value));
   });
-  const all = [...outputs].map(async ([path, output]) => [path, await settle(output)] as const);
-  const settled = new Map(await Promise.all(all));
+  const pending = [...outputs].map(async ([path, output]) => [path, await settle(output)] as const);
+  const settled = new Map(await Promise.all(pending));
   const known = mapLeaves(settings, (value, path) =>
     outputs.has(path) ? settled.get(path)?.known?.value : value,
   );
@@ -33,8 +33,8 @@ export async function settleSettings(settings: object): Promise<SettledSettings>
   const values = mapLeaves(settings, (value, path) => {
     const output = outputs.get(path);
     const result = settled.get(path)?.known;
-    if (output === undefined) return cleaned(value, path);
-    if (result !== undefined) return mapLeaves(result.value, cleaned, path);
+    if (output === undefined) return trimmedIfHostKey(value, path);
+    if (result !== undefined) return mapLeaves(result.value, trimmedIfHostKey, path);
     const placeholder = pulumi.runtime.isDryRun()
       ? placeholderFor(output, path, network)
       : undefined;
@@ -42,11 +42,11 @@ export async function settleSettings(settings: object): Promise<SettledSettings>
     return placeholder;
   });
   for (const [path, { isSecret }] of settled)
-    if (isSecret) problems.push({ path, message: secret });
+    if (isSecret) problems.push({ path, message: secretMessage });
   return { values: values as SettledSettings["values"], outputs, problems };
 }
 
-const secret =
+const secretMessage =
   "is a secret, but would be plain text in Pulumi's state; pass it through pulumi.unsecret() if it need not be one (for secret files on control planes, use secretFiles; for a chart's values, chartSecrets)";
 
 /** Going on without the cluster is no way out: Pulumi would delete its resources, and so clean all hosts. */
@@ -76,18 +76,20 @@ function placeholderFor(
 }
 
 /** Providers end a public key with a line break. */
-function cleaned(value: unknown, path: string): unknown {
+function trimmedIfHostKey(value: unknown, path: string): unknown {
   return typeof value === "string" && lateKindOf(path) === "hostKey" ? value.trim() : value;
 }
 
 /** The first two numbers of a /16 that no setting mentions or overlaps. */
 function unusedNetwork(settings: unknown): string {
   const text = JSON.stringify(settings);
-  const subnets = (text.match(/[\d.]+\/\d+/g) ?? []).filter((one) => cidr.safeParse(one).success);
+  const subnets = (text.match(/[\d.]+\/\d+/g) ?? []).filter(
+    (subnet) => cidr.safeParse(subnet).success,
+  );
   // A list of scrapers may have 0.0.0.0/0, but no subnet of a cluster is larger than a /8.
-  const used = subnets.map((one) => new Netmask(one)).filter(({ bitmask }) => bitmask >= 8);
+  const used = subnets.map((subnet) => new Netmask(subnet)).filter(({ bitmask }) => bitmask >= 8);
   const isUnused = (network: string): boolean =>
-    !text.includes(`${network}.`) && !used.some((one) => one.contains(`${network}.0.0`));
+    !text.includes(`${network}.`) && !used.some((subnet) => subnet.contains(`${network}.0.0`));
   return ["198.19", "100.126", "172.29", "192.18"].find(isUnused) ?? "192.19";
 }
 
@@ -97,7 +99,8 @@ function mapLeaves(
   convert: (leaf: unknown, path: string) => unknown,
   path = "",
 ): unknown {
-  if (Array.isArray(value)) return value.map((one, i) => mapLeaves(one, convert, `${path}[${i}]`));
+  if (Array.isArray(value))
+    return value.map((item, i) => mapLeaves(item, convert, `${path}[${i}]`));
   const isLeaf =
     typeof value !== "object" ||
     value === null ||
@@ -105,9 +108,10 @@ function mapLeaves(
     value instanceof Promise;
   if (isLeaf) return convert(value, path);
   const entries = Object.entries(value).map(
-    ([key, one]) => [key, mapLeaves(one, convert, path === "" ? key : `${path}.${key}`)] as const,
+    ([key, child]) =>
+      [key, mapLeaves(child, convert, path === "" ? key : `${path}.${key}`)] as const,
   );
-  return Object.fromEntries(entries.filter(([, one]) => one !== undefined));
+  return Object.fromEntries(entries.filter(([, child]) => child !== undefined));
 }
 
 /** The kinds of settings that a preview need not know: those that a new machine or load balancer only gets when it is created. */
@@ -115,7 +119,7 @@ type LateKind = "address" | "ipv6Address" | "hostKey" | "machineId";
 
 const anyHost = String.raw`(controlPlanes|workers|etcd\.hosts|(l|formerL)oadBalancer\.hosts)\[\d*\]`;
 
-const paths: readonly (readonly [LateKind, RegExp])[] = [
+const latePaths: readonly (readonly [LateKind, RegExp])[] = [
   ["address", new RegExp(String.raw`^${anyHost}\.(address|ssh\.host)$`)],
   ["address", /^(endpoint|(l|formerL)oadBalancer\.(endpoint|virtualIp)|ssh\.bastion\.host)$/],
   ["address", /^monitoring\.scrapers\[\d*\]$/],
@@ -130,5 +134,5 @@ const paths: readonly (readonly [LateKind, RegExp])[] = [
  * @param path such as `controlPlanes[0].address`, or `controlPlanes[].address` for any entry.
  */
 export function lateKindOf(path: string): LateKind | undefined {
-  return paths.find(([, pattern]) => pattern.test(path))?.[0];
+  return latePaths.find(([, pattern]) => pattern.test(path))?.[0];
 }

@@ -6,9 +6,9 @@ import { shortenStackTraces } from "../../components/engine/stackTraces";
 import { clusterProvider } from "./provider";
 
 // Pulumi ends a plugin with SIGINT, or is killed and leaves its standard input closed. Only `exit` removes the uploads' temporary files.
-const leave = (): void => process.exit();
-process.on("SIGINT", leave).on("SIGTERM", leave);
-process.stdin.on("end", leave).resume();
+const exit = (): void => process.exit();
+process.on("SIGINT", exit).on("SIGTERM", exit);
+process.stdin.on("end", exit).resume();
 
 void pulumi.provider.main(clusterProvider(), process.argv.slice(2));
 // After `main`, which installs its own format of stack traces.
