@@ -25,9 +25,9 @@ export class StackFileCluster extends pulumi.ComponentResource {
   readonly kubeconfig: pulumi.Output<string>;
   /** The names and addresses of the control plane nodes and the workers. */
   readonly nodes: readonly NodeAddress[];
-  /** Where an external etcd serves the API servers; empty with stacked etcd. */
+  /** Where an external or existing etcd serves the API servers; empty with stacked etcd. */
   readonly etcdEndpoints: readonly string[];
-  /** What the last verification found, and when. */
+  /** What the last smoke test found, and when. */
   readonly health: pulumi.Output<Health>;
   /** Hosts, roles and logins. */
   readonly inventory: Inventory;

@@ -1,3 +1,5 @@
+// The component that users create in their own Pulumi programs. It takes the settings of a stack file as arguments, and
+// components/createCluster.ts registers the resources.
 import * as pulumi from "@pulumi/pulumi";
 
 import { createCluster } from "../components/createCluster";
@@ -16,19 +18,19 @@ import { refuseLossOfEtcd } from "./majority";
 /**
  * A highly available Kubernetes cluster on Linux hosts that are reachable by SSH, which the same program may create.
  *
- * `dependsOn: [cluster]` and {@link kubeconfig} wait until the cluster works. The component's name is in the identity of all its
- * resources: with another name, Pulumi cleans the hosts.
+ * `dependsOn: [cluster]` and {@link kubeconfig} wait until the cluster works. The component's name is a part of the names of all its
+ * resources, so it cannot be changed later.
  */
 export class HighlyAvailableCluster extends pulumi.ComponentResource {
   /** Where the Kubernetes API is reached: `https://host:port`. */
   readonly endpoint: pulumi.Output<string>;
   /** An administrator's kubeconfig (secret). */
   readonly kubeconfig: pulumi.Output<string>;
-  /** The control planes and the workers. */
+  /** The names and addresses of the control plane nodes and the workers. */
   readonly nodes: pulumi.Output<NodeAddress[]>;
   /** Where an external or existing etcd serves the API servers; empty with stacked etcd. */
   readonly etcdEndpoints: pulumi.Output<string[]>;
-  /** What the last verification found, and when. */
+  /** What the last smoke test found, and when. */
   readonly health: pulumi.Output<Health>;
   /** Hosts, roles and logins. */
   readonly inventory: pulumi.Output<Inventory>;
@@ -42,7 +44,7 @@ export class HighlyAvailableCluster extends pulumi.ComponentResource {
     args: HighlyAvailableClusterArgs,
     opts?: pulumi.ComponentResourceOptions,
   ) {
-    // Pulumi would store the arguments in the state, also the secrets among them.
+    // `super` gets no inputs, because Pulumi would store the arguments in the state, including the secrets.
     super(clusterType, name, {}, clusterOptions(opts));
     const registered = register(name, args, this).catch(throwPlainly);
     this.registered = registered;
@@ -62,9 +64,9 @@ export class HighlyAvailableCluster extends pulumi.ComponentResource {
     this.registerOutputs({ endpoint: this.endpoint, health: this.health });
   }
 
-  /** `dependsOn` waits for this before it looks for the component's resources. */
+  /** `dependsOn` waits for this method before it looks for the component's resources. */
   protected override async initialize(): Promise<void> {
-    // `super` calls it before the constructor has set any field.
+    // `super` calls this method before the constructor has set any field.
     await Promise.resolve();
     await this.registered;
   }

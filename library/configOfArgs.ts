@@ -1,3 +1,5 @@
+// Turns the arguments of `HighlyAvailableCluster` into the same configuration that a stack file gives. Arguments may be Outputs, so they are
+// awaited first. A secret that a preview does not know, or that mocks have made up, is "unread": it is not validated, and stays an Output.
 import * as pulumi from "@pulumi/pulumi";
 
 import { isMocked } from "../components/engine/isMocked";
@@ -75,7 +77,7 @@ export async function configOfArgs(
     ...(isUnread("pki") && { pki: unreadKeys(args.pki ?? {}) }),
     ...(isUnread("pki") &&
       config.spec.etcd.topology === "existing" && {
-        // Only on mocks does this get a value.
+        // The function only runs on mocks. In a preview, the value stays unknown.
         etcdAccess: pulumi
           .secret(args.pki)
           .apply(() => ({ authorities: "mocked", certificate: "mocked", key: "mocked" })),
@@ -85,17 +87,17 @@ export async function configOfArgs(
   };
 }
 
-/** Keys that a preview does not know, or that mocks have made up. If not even their names are known, all count as given. */
+/** Returns stand-ins for the keys of an unread argument `pki`. If not even the names of its files are known, all keys count as given. */
 function unreadKeys(pki: NonNullable<HighlyAvailableClusterArgs["pki"]>): GivenKeys {
   const hasNames = !pulumi.Output.isInstance(pki) && !(pki instanceof Promise);
   const names = ownKeyNames.filter((name) => !hasNames || `${name}.key` in pki);
-  // Only on mocks does this get a value.
+  // The function only runs on mocks. In a preview, the value stays unknown.
   const privateKey = pulumi.secret(pki).apply(() => "mocked");
   const key = { privateKey, publicPart: pulumi.unsecret(privateKey) };
   return new Map(names.map((name) => [name, key]));
 }
 
-/** The messages about secrets are written for a stack file. */
+/** Validates the arguments. The messages about secrets are written for a stack file, so they get a hint for programs. */
 function resolveArgs(file: StackFile): ClusterConfig {
   try {
     return resolveConfig(file);
@@ -107,7 +109,7 @@ function resolveArgs(file: StackFile): ClusterConfig {
 }
 
 interface SettledSecrets {
-  /** As a stack file has them. */
+  /** The known secrets as texts, in the form that a stack file has. */
   readonly texts: Readonly<Partial<Record<SecretKey, string>>>;
   /** The secrets that a preview does not know, or that mocks have made up. */
   readonly unread: readonly SecretKey[];
@@ -124,7 +126,10 @@ async function settleSecrets(given: Partial<Record<SecretKey, unknown>>): Promis
   return { texts, unread };
 }
 
-/** A host needs the resources of the Outputs in its own entry, and of those in no entry, such as the jump host's address. */
+/**
+ * Finds the resources that each host's machine consists of, so that Pulumi deletes them only after the host's teardown. A host depends on
+ * the Outputs in its own entry, and on the Outputs outside all entries, such as the jump host's address.
+ */
 function resourcesByHost(
   { values, outputs }: SettledSettings,
   hosts: Iterable<string>,
@@ -136,7 +141,7 @@ function resourcesByHost(
     const host = entries[Number(index)]?.name;
     byHost.set(host, [...(byHost.get(host) ?? []), output]);
   }
-  // As `dependsOn`, an Output stands for the resources that it comes from, also if it is unknown.
+  // The list is empty, but in `dependsOn` an Output also stands for the resources that it comes from, even if its value is unknown.
   const resourcesOf = (host: string): pulumi.Output<pulumi.Resource[]> =>
     pulumi
       .all([...(byHost.get(host) ?? []), ...(byHost.get(undefined) ?? [])])

@@ -7,12 +7,14 @@ import { isReplaced, recordOf } from "../config/settings/settingsRecord";
 import type { StackSettings } from "../config/settings/stackSettings";
 
 /**
- * Refuses a plan that replaces so many of etcd's machines that the rest is no majority. Pulumi replaces machines before any step of the
- * cluster runs, so only a preview can prevent that. What it does not know of a machine yet counts as changed, and
- * members that are gone or in maintenance do not count as the rest.
+ * Refuses a run that replaces so many of etcd's machines that the remaining members have no quorum. A new image in a program that creates
+ * the machines, for example, would replace all of them at once.
  *
- * @param name that of the cluster's component.
- * @throws RunError
+ * Pulumi replaces machines before any step of the cluster runs, so only a preview can prevent that. A value that the preview does not know
+ * yet counts as changed. Members that are gone or in maintenance do not count as remaining.
+ *
+ * @param name the name of the cluster's component.
+ * @throws RunError for such a run, unless the run also restores etcd.
  */
 export function refuseLossOfEtcd(name: string, state: StackState, settings: StackSettings): void {
   const previous = state.settings;

@@ -1,3 +1,5 @@
+// Turns the arguments of `HighlyAvailableCluster`, which may contain Outputs, into plain values that can be validated. A preview does not
+// know the address of a machine that has yet to be created. Such a "late" value gets a placeholder (components/engine/placeholders.ts).
 import * as pulumi from "@pulumi/pulumi";
 import { Netmask } from "netmask";
 
@@ -9,9 +11,9 @@ import { cidr } from "../config/schema/values";
 /** Settings in which each Output is replaced: by its value or, in a preview, by a placeholder. */
 export interface SettledSettings {
   readonly values: Readonly<Record<string, unknown>>;
-  /** The Outputs that were in them, by path. */
+  /** The Outputs that the settings had, by path, such as `workers[0].address`. */
   readonly outputs: ReadonlyMap<string, pulumi.Output<unknown>>;
-  /** The Outputs that cannot be used. */
+  /** A problem for each Output that cannot be used, because it is unknown or secret. */
   readonly problems: readonly Problem[];
 }
 
@@ -49,7 +51,7 @@ export async function settleSettings(settings: object): Promise<SettledSettings>
 const secretMessage =
   "is a secret, but would be plain text in Pulumi's state; pass it through pulumi.unsecret() if it need not be one (for secret files on control planes, use secretFiles; for a chart's values, chartSecrets)";
 
-/** Going on without the cluster is no way out: Pulumi would delete its resources, and so clean all hosts. */
+/** An unknown setting must fail the run. If the program went on without the cluster, Pulumi would delete it, and so erase all hosts. */
 function whyUnknown(): string {
   return pulumi.runtime.isDryRun()
     ? "is not known in the preview; only addresses, host keys, machine ids and secrets may be unknown, each on its own: write lists and names as plain values"
@@ -80,20 +82,20 @@ function trimmedIfHostKey(value: unknown, path: string): unknown {
   return typeof value === "string" && lateKindOf(path) === "hostKey" ? value.trim() : value;
 }
 
-/** The first two numbers of a /16 that no setting mentions or overlaps. */
+/** Returns the first two numbers of a /16 that no setting mentions or overlaps, so that placeholders cannot collide with real addresses. */
 function unusedNetwork(settings: unknown): string {
   const text = JSON.stringify(settings);
   const subnets = (text.match(/[\d.]+\/\d+/g) ?? []).filter(
     (subnet) => cidr.safeParse(subnet).success,
   );
-  // A list of scrapers may have 0.0.0.0/0, but no subnet of a cluster is larger than a /8.
+  // `monitoring.scrapers` may have 0.0.0.0/0, which is ignored. No subnet of a cluster is larger than a /8.
   const used = subnets.map((subnet) => new Netmask(subnet)).filter(({ bitmask }) => bitmask >= 8);
   const isUnused = (network: string): boolean =>
     !text.includes(`${network}.`) && !used.some((subnet) => subnet.contains(`${network}.0.0`));
   return ["198.19", "100.126", "172.29", "192.18"].find(isUnused) ?? "192.19";
 }
 
-/** A copy of lists and plain objects in which everything else is converted. Keys whose value is `undefined` then are left out. */
+/** Copies nested lists and objects, and converts each leaf. An Output is a leaf. Keys whose new value is `undefined` are left out. */
 function mapLeaves(
   value: unknown,
   convert: (leaf: unknown, path: string) => unknown,
@@ -129,7 +131,7 @@ const latePaths: readonly (readonly [LateKind, RegExp])[] = [
 ];
 
 /**
- * Which kind of late value a setting is; `undefined` if a preview must know it.
+ * Returns the kind of a setting that a preview need not know; `undefined` if a preview must know the setting.
  *
  * @param path such as `controlPlanes[0].address`, or `controlPlanes[].address` for any entry.
  */

@@ -12,7 +12,7 @@ export interface StackOutputs {
   readonly nodes: readonly NodeAddress[];
   /** Where an external or existing etcd serves the API servers; empty with stacked etcd. */
   readonly etcdEndpoints: readonly string[];
-  /** What the last verification found, and when. */
+  /** What the last smoke test found, and when. */
   readonly health: pulumi.Output<Health>;
   /** Hosts, roles and logins. */
   readonly inventory: Inventory;

@@ -7,12 +7,12 @@ import { HighlyAvailableCluster } from "../cluster";
 import schema from "./schema.json";
 
 /**
- * The plugin's version, which does not follow the package's. Pulumi YAML refuses a schema of another version than a program's option
- * `version` names. A generated SDK has it in the name of its default provider, which a new version would replace in the state.
+ * The plugin's version stays the same when the package's version changes. Pulumi YAML refuses a schema whose version differs from a program's
+ * option `version`. And a generated SDK has the version in the name of its default provider, which a new version would replace in the state.
  */
 const version = "0.1.0";
 
-/** What lets programs in other languages use the component. */
+/** Returns the Pulumi provider through which programs in other languages create a `HighlyAvailableCluster`. main.ts serves it. */
 export function clusterProvider(): pulumi.provider.Provider {
   return { version, schema: JSON.stringify({ ...schema, version }), construct };
 }
@@ -24,11 +24,11 @@ async function construct(
   options: pulumi.ComponentResourceOptions,
 ): Promise<pulumi.provider.ConstructResult> {
   if (type !== clusterType) throw new Error(`there is no resource ${type}, only ${clusterType}`);
-  // The component validates them.
+  // The cast is safe, because the component validates its arguments.
   const cluster = new HighlyAvailableCluster(name, inputs as HighlyAvailableClusterArgs, options);
   const { endpoint, kubeconfig, nodes, etcdEndpoints, health, inventory, monitoring } = cluster;
   await settle(endpoint).catch((error: unknown) => {
-    // The engine prints the message that is thrown here, and the SDK the same error's `stack`, which would repeat it.
+    // The engine prints the error's message, and the SDK prints its `stack`, which would repeat the message.
     if (pulumi.RunError.isInstance(error)) error.stack = `the cluster ${name} was refused`;
     throw error;
   });
