@@ -179,7 +179,7 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
   private initializeOn({ host, secretsInstalled }: HostWithSecrets): remote.Command {
     const step = this.args.spec.adopt === undefined ? "init-etcd" : "take-over-etcd";
     return runStep(host.forCluster, step, {
-      parameters: this.member(host),
+      parameters: this.memberParametersOf(host),
       parent: this,
       dependsOn: [secretsInstalled],
       // A cluster is initialized or taken over once, whatever changes later.
@@ -200,8 +200,8 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
     const { host } = restore.member;
     return runStep(host.forCluster, "restore-etcd", {
       parameters: {
-        ...this.member(host),
-        MEMBERS: this.wanted(),
+        ...this.memberParametersOf(host),
+        MEMBERS: this.wantedMembers(),
         FROM: restore.from,
         RESTORE: this.restoreId,
         ...args.pki.restoredKeys(),
@@ -222,7 +222,7 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
         ETCD_VERSION: this.version,
         // The step creates a snapshot before this version changes.
         KUBERNETES_VERSION: this.args.spec.kubernetes.version,
-        MEMBERS: this.wanted(),
+        MEMBERS: this.wantedMembers(),
         INTERMEDIATE_ETCD: this.intermediate?.release,
       },
       parent: this,
@@ -249,7 +249,7 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
     return runStep(host, "join-etcd", {
       resource: "intermediate-etcd",
       parameters: {
-        ...this.member(host),
+        ...this.memberParametersOf(host),
         INTERMEDIATE_ETCD: intermediate.release,
         ...etcdDownload(spec, etcdChecksumsOf(spec, intermediate.release)),
         PROXY_EXCEPTIONS: proxyExceptions(spec).join(","),
@@ -268,7 +268,7 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
 
   private join({ host, secretsInstalled }: HostWithSecrets, previous: remote.Command): EtcdMember {
     const joined = runStep(host, "join-etcd", {
-      parameters: this.member(host),
+      parameters: this.memberParametersOf(host),
       parent: this,
       runsAgainFor: {
         // Members get renewed certificates one after the other.
@@ -285,7 +285,7 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
   }
 
   /** The members of the stack file, each with the identity of its machine. */
-  private wanted(): pulumi.Output<string> {
+  private wantedMembers(): pulumi.Output<string> {
     return this.args.hosts.results.apply((results) =>
       etcdMemberLines(
         this.hosts.map((host) => ({
@@ -297,7 +297,7 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
     );
   }
 
-  private member(host: Host): StepInputs<"init-etcd"> {
+  private memberParametersOf(host: Host): StepInputs<"init-etcd"> {
     const { spec, etcd, pki } = this.args;
     return memberParameters(spec, etcd, host, pki.clusterId);
   }

@@ -1,5 +1,6 @@
-// Turns the arguments of `HighlyAvailableCluster` into the same configuration that a stack file gives. Arguments may be Outputs, so they are
-// awaited first. A secret that a preview does not know, or that mocks have made up, is "unread": it is not validated, and stays an Output.
+// Turns the arguments of `HighlyAvailableCluster` into the same configuration that a stack file gives. Arguments may be Outputs, so they
+// are awaited first. A secret that a preview does not know, or that mocks have made up, is "unread": it is not validated, and stays an
+// Output.
 import * as pulumi from "@pulumi/pulumi";
 
 import { isMocked } from "../components/engine/isMocked";

@@ -123,12 +123,12 @@ export function command(
   { secret, publicOutput, showsProgress, options, ...order }: StepOptions,
   { create, ...args }: { create?: string; delete?: string; stdin: pulumi.Output<string> },
 ): remote.Command {
-  const dials = create !== undefined && !target.isOutOfReach;
+  const connects = create !== undefined && !target.isOutOfReach;
   const hasDelete = args.delete !== undefined;
   const runValues =
     step === "host-key" ? {} : runParameters(step, target.host.name, target.repeats);
   const stdin = pulumi.concat(assignments(runValues), args.stdin);
-  const warns = dials && publicOutput === true;
+  const warns = connects && publicOutput === true;
   const outputOptions: pulumi.CustomResourceOptions = {
     ...(warns && hooked(order.parent, (hooks) => hooks.warn())),
     // Standard error is always secret, and so is standard output unless the step says otherwise. Pulumi keeps no output of a deletion.
@@ -138,8 +138,8 @@ export function command(
   };
   const merged = [
     // The ledger's hook is first, so that it also knows of a step whose host does not answer.
-    dials ? hooked(order.parent, ({ ledger }) => ledger.inOrder()) : {},
-    optionsOnHost(target, order, { name, step, dials, hasDelete }),
+    connects ? hooked(order.parent, ({ ledger }) => ledger.inOrder()) : {},
+    optionsOnHost(target, order, { name, step, connects, hasDelete }),
     outputOptions,
     options,
   ].reduce<pulumi.CustomResourceOptions>((all, next) => pulumi.mergeOptions(all, next), {});
@@ -147,7 +147,7 @@ export function command(
     name,
     {
       ...args,
-      ...(dials && { create }),
+      ...(connects && { create }),
       connection: target.connection,
       stdin: secret === true ? pulumi.secret(stdin) : stdin,
       // Logging is off, because Pulumi's status lines would show what a script prints, and a line of 64 KiB makes the plugin hang.
@@ -167,7 +167,7 @@ interface ActionOnHost extends Pick<Dialling, "step"> {
   /** The resource's logical name. */
   readonly name: string;
   /** Whether the resource connects to its host when Pulumi creates or updates it. */
-  readonly dials: boolean;
+  readonly connects: boolean;
   /** Whether the resource runs something when Pulumi deletes it. */
   readonly hasDelete: boolean;
 }
@@ -176,7 +176,7 @@ interface ActionOnHost extends Pick<Dialling, "step"> {
 export function optionsOnHost(
   { host, isOutOfReach, createdBy }: StepTarget,
   { parent, dependsOn }: Pick<StepOptions, "parent" | "dependsOn">,
-  { name, step, dials, hasDelete }: ActionOnHost,
+  { name, step, connects, hasDelete }: ActionOnHost,
 ): pulumi.CustomResourceOptions {
   const options = {
     parent,
@@ -185,7 +185,8 @@ export function optionsOnHost(
       ignoreChanges: ["*"],
       ...hooked(parent, (hooks) => hooks.keep("maintenance")),
     }),
-    ...(dials && hooked(parent, (hooks) => hooks.connection.of(name, { host, step }, hasDelete))),
+    ...(connects &&
+      hooked(parent, (hooks) => hooks.connection.of(name, { host, step }, hasDelete))),
   };
   // Every resource must depend on the machine itself, because Pulumi orders deletions only by the dependencies among the deleted resources.
   return createdBy === undefined ? options : pulumi.mergeOptions(options, { dependsOn: createdBy });

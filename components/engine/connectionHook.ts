@@ -17,7 +17,7 @@ export interface Dialling {
 
 interface TrackedCommand extends Dialling {
   /** When the plugin began to connect, in milliseconds since 1970. */
-  connecting?: number;
+  connectingSince?: number;
 }
 
 /**
@@ -35,7 +35,7 @@ export class ConnectionHooks {
   /** A check that runs before each step, and fails the step by throwing. `beforeEachStep` in hooks.ts sets it. */
   guard?: (step: Dialling["step"]) => Promise<void>;
 
-  private readonly remembered = new Map<string, TrackedCommand>();
+  private readonly commands = new Map<string, TrackedCommand>();
   private readonly contacts: Contacts = new Map();
   private before?: pulumi.ResourceHook[];
   private onError?: pulumi.ErrorHook[];
@@ -50,10 +50,10 @@ export class ConnectionHooks {
    * @param hasDelete whether the Command has a `delete`. Pulumi may run a deletion without the program, and an error hook would then fail.
    */
   of(name: string, command: Dialling, hasDelete: boolean): pulumi.ResourceHookBinding {
-    this.remembered.set(name, { ...command });
+    this.commands.set(name, { ...command });
     this.before ??= [
       new pulumi.ResourceHook(`kubeadm-ha-contact-${this.cluster}`, async (args) => {
-        const command = this.remembered.get(args.name);
+        const command = this.commands.get(args.name);
         if (command === undefined) return;
         requireAgent(command);
         await this.guard?.(command.step);
@@ -65,7 +65,7 @@ export class ConnectionHooks {
         `kubeadm-ha-connection-${this.cluster}`,
         // When kubeadm-ha runs as a plugin, `pulumi.log` only finds the engine in the async context that has created the cluster.
         AsyncResource.bind((args: pulumi.ErrorHookArgs) =>
-          afterError(this.remembered.get(args.name), args.errors),
+          afterError(this.commands.get(args.name), args.errors),
         ),
       ),
     ];
@@ -88,7 +88,7 @@ async function beforeConnecting(command: TrackedCommand, contacts: Contacts): Pr
     const message = String(error);
     throw new Error(connectionFailure(host, step, message) ?? message);
   }
-  command.connecting = Date.now();
+  command.connectingSince = Date.now();
 }
 
 /**
@@ -102,7 +102,7 @@ async function afterError(
 ): Promise<boolean> {
   const [error = ""] = errors;
   if (command === undefined) return false;
-  if (mayPass(error) && Date.now() - (command.connecting ?? 0) < retryMilliseconds) {
+  if (mayPass(error) && Date.now() - (command.connectingSince ?? 0) < retryMilliseconds) {
     // The pause grows, because Pulumi prints a warning for every attempt.
     await pause(errors.length * 1000);
     return true;

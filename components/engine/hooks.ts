@@ -18,7 +18,7 @@ export class ClusterHooks {
   readonly connection: ConnectionHooks;
   readonly ledger: Ledger;
 
-  private readonly keeping = new Map<KeptFor, pulumi.ResourceHook>();
+  private readonly replacementHooks = new Map<KeptFor, pulumi.ResourceHook>();
   private warning?: pulumi.ResourceHook;
 
   /**
@@ -35,8 +35,9 @@ export class ClusterHooks {
 
   /** The hooks of a resource that must not be replaced. */
   keep(reason: KeptFor): pulumi.ResourceHookBinding {
-    const hook = this.keeping.get(reason) ?? replacementHook(this.cluster, reason, this.existing);
-    this.keeping.set(reason, hook);
+    const hook =
+      this.replacementHooks.get(reason) ?? replacementHook(this.cluster, reason, this.existing);
+    this.replacementHooks.set(reason, hook);
     return { beforeCreate: [hook] };
   }
 

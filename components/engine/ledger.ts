@@ -26,7 +26,7 @@ export class Ledger {
   /** Each resource of this run, as its type and name. */
   private readonly registered = new Set<string>();
   private readonly steps = new Map<string, remote.Command>();
-  private readonly verdicts: Promise<void>[] = [];
+  private readonly checks: Promise<void>[] = [];
   /** The steps that Pulumi has begun to run, by name. */
   private readonly begun = new Set<string>();
   /** The steps that are due and not done, with their names. */
@@ -59,7 +59,7 @@ export class Ledger {
     const check = isDone(step, asked).then((done) => {
       if (!done) this.undone.set(step, name);
     });
-    this.verdicts.push(check);
+    this.checks.push(check);
   }
 
   /** Returns the hooks that fail a step if a step before it is not done. The cluster is then as after an interrupted run. */
@@ -84,7 +84,7 @@ export class Ledger {
    */
   async close(): Promise<boolean> {
     // This also waits for the steps that are registered in the meantime.
-    for (const check of this.verdicts) await check;
+    for (const check of this.checks) await check;
     const undone = [...this.undone.values()];
     if (undone.length === 0) return true;
     const failed = undone.filter((name) => this.begun.has(name));
@@ -94,7 +94,7 @@ export class Ledger {
         "correct what the step's error names and run `pulumi up` again, or revert the settings",
       );
     }
-    const toBeDeleted = [...this.existing].filter((urn) => this.isDropped(urn)).map(nameIn);
+    const toBeDeleted = [...this.existing].filter((urn) => this.willBeDeleted(urn)).map(nameIn);
     if (toBeDeleted.length > 0) {
       throw new pulumi.RunError(
         `this run has left out ${abridged(undone)}, so it must not delete ${abridged(toBeDeleted)}; no host was removed\n${runWhole}`,
@@ -124,7 +124,7 @@ export class Ledger {
   }
 
   /** Pulumi deletes each resource that the state has and that this run has not registered. */
-  private isDropped(urn: string): boolean {
+  private willBeDeleted(urn: string): boolean {
     const name = nameIn(urn);
     const isOfThisCluster = isInCluster(urn) && name.startsWith(`${this.cluster}-`);
     return isOfThisCluster && !this.registered.has(`${typeIn(urn)} ${name}`);

@@ -94,7 +94,7 @@ function upload(
     optionsOnHost(target, order, {
       name,
       step: "upload",
-      dials: !target.isOutOfReach,
+      connects: !target.isOutOfReach,
       hasDelete: false,
     }),
   );

@@ -7,8 +7,9 @@ import { HighlyAvailableCluster } from "../cluster";
 import schema from "./schema.json";
 
 /**
- * The plugin's version stays the same when the package's version changes. Pulumi YAML refuses a schema whose version differs from a program's
- * option `version`. And a generated SDK has the version in the name of its default provider, which a new version would replace in the state.
+ * The plugin's version stays the same when the package's version changes. Pulumi YAML refuses a schema whose version differs from a
+ * program's option `version`. And a generated SDK has the version in the name of its default provider, which a new version would replace
+ * in the state.
  */
 const version = "0.1.0";
 

@@ -1,5 +1,5 @@
-// Replaces the CA of an external etcd whose CA key is lost. Only Pulumi's state has that key, so this is needed when a stack takes a
-// cluster over after the loss of its state.
+// Replaces the CA of an external etcd whose CA key is lost. The hosts do not have a key that the stack has generated, so
+// this is needed when a new stack takes a cluster over after the loss of Pulumi's state.
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 

@@ -25,7 +25,8 @@ interface MemberCertificates {
 
 /**
  * The certificates of an external etcd: a server and a peer certificate for each member, a client certificate for the API servers, and
- * another for etcdctl on the members' hosts. Unlike the CAs, a certificate is renewed, by the first run within `earlyRenewalHours` of its end.
+ * another for etcdctl on the members' hosts. Unlike the CAs, a certificate is renewed, by the first run within `earlyRenewalHours` of its
+ * end.
  */
 export class EtcdPki extends pulumi.ComponentResource {
   /** The client certificate with which the API servers log in to etcd (the key is secret). */
@@ -87,7 +88,7 @@ export class EtcdPki extends pulumi.ComponentResource {
 
   /** Returns the certificates and keys that are installed on a member's host. */
   hostCertificates(name: string): HostCertificates<"certificates-etcd"> {
-    const { server, peer } = this.of(name);
+    const { server, peer } = this.certificatesOf(name);
     return {
       ETCD_CA_CERTIFICATE: this.trust.bundle,
       SERVER_CERTIFICATE: server.certificate,
@@ -101,11 +102,11 @@ export class EtcdPki extends pulumi.ComponentResource {
 
   /** Returns a member's server and peer certificates (PEM, not secret). */
   memberCertificates(name: string): pulumi.Output<[server: string, peer: string]> {
-    const { server, peer } = this.of(name);
+    const { server, peer } = this.certificatesOf(name);
     return pulumi.all([server.certificate, peer.certificate]);
   }
 
-  private of(name: string): MemberCertificates {
+  private certificatesOf(name: string): MemberCertificates {
     const member = this.members.get(name);
     if (member === undefined) throw new Error(`no etcd member is called ${name}`);
     return member;

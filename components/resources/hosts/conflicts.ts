@@ -39,9 +39,7 @@ export function suspectedConflicts(hosts: readonly CheckedHost[]): ReadonlyMap<s
   const peers = hosts.map((host) => ({ ...host, number: ip2long(host.address) }));
   for (const host of peers) {
     const lines = missingRoutes(host, peers);
-    for (const line of host.printed
-      .split("\n")
-      .filter((printedLine) => identityLine.test(printedLine))) {
+    for (const line of identityLinesIn(host.printed)) {
       const first = firstHostWith.get(line);
       if (first === undefined) firstHostWith.set(line, host.name);
       else lines.push(`${line} ${first}`);
@@ -49,6 +47,10 @@ export function suspectedConflicts(hosts: readonly CheckedHost[]): ReadonlyMap<s
     if (lines.length > 0) conflicts.set(host.name, lines.map((line) => `${line}\n`).join(""));
   }
   return conflicts;
+}
+
+function identityLinesIn(printed: string): string[] {
+  return printed.split("\n").filter((line) => identityLine.test(line));
 }
 
 /** Returns a line for each peer that the host must reach, and seems to have no route to. */
@@ -84,8 +86,6 @@ function communicate(first: Role, second: Role): boolean {
  * identity, because cloud-init may renew it.
  */
 export function machineId(printed: string): string {
-  const line = printed
-    .split("\n")
-    .find((printedLine) => printedLine.startsWith("machine-id ") && identityLine.test(printedLine));
-  return line?.split(" ")[1] ?? "unknown";
+  const idLine = identityLinesIn(printed).find((line) => line.startsWith("machine-id "));
+  return idLine?.split(" ")[1] ?? "unknown";
 }

@@ -1,5 +1,6 @@
 // The steps of the setting `firewall` (docs/develop/design.md#the-firewall). Each host's firewall admits the other hosts by address. So a
-// run admits new hosts at its beginning, and dismisses removed hosts at its end. When the setting goes, the step `prepare` removes the rules.
+// run admits new hosts at its beginning, and dismisses removed hosts at its end. When the setting goes, the step `prepare` removes the
+// rules.
 import type { remote } from "@pulumi/command";
 
 import type { ClusterConfig } from "../../../config/clusterConfig";

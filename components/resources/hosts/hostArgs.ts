@@ -56,7 +56,8 @@ export function targetOf(
 /**
  * Whether the state has a step of a host.
  *
- * @param resourceName the prefix of the logical names of the host's resources. It has the old name if the host's entry was renamed.
+ * @param resourceName the prefix of the logical names of the host's resources. For a deleted host whose address another entry has got,
+ *   `args` is that other entry, and only this prefix has the host's name.
  */
 export function hasStep({ state }: HostArgs, resourceName: string, step: string): boolean {
   return state.has(`${resourceName.slice(`${state.cluster}-`.length)}-${step}`);

@@ -130,7 +130,7 @@ export class Hosts {
       (host) => host.prepared,
     );
 
-    // Machines that are gone, or whose entry now describes a successor, leave the state without being contacted.
+    // A host is lost if it has `gone: true`, or if its entry was deleted and another entry has its address. Lost hosts are not contacted.
     for (const args of lostHosts.map(argsOf)) {
       new LostHost(`${name}-${args.host.name}`, args, ready, { parent });
     }
@@ -239,8 +239,10 @@ async function checkMachines(
 function checkTogether(machines: readonly Machine[], earlier?: CheckedMachines): PreflightOutputs {
   // Of two clones, the later one in the list is checked again. So hosts in maintenance, which cannot be checked, come first. Hosts that
   // were rechecked before come last, because their first output may still show a conflict that has been fixed.
-  const rank = ({ target, wasRechecked }: Machine): number =>
-    target.isOutOfReach ? 0 : wasRechecked ? 2 : 1;
+  const rank = ({ target, wasRechecked }: Machine): number => {
+    if (target.isOutOfReach) return 0;
+    return wasRechecked ? 2 : 1;
+  };
   const hosts = [...machines].sort((first, second) => rank(first) - rank(second));
   const outputs = pulumi.all(hosts.map(({ preflight }) => preflight.stdout));
   const earlierResults: PreflightOutputs =
@@ -260,6 +262,7 @@ function checkTogether(machines: readonly Machine[], earlier?: CheckedMachines):
     for (const [i, host] of hosts.entries()) warnOfUsersFirewall(host, printed[i] ?? "");
     const conflicts = suspectedConflicts([...passed, ...checked]);
     const results = hosts.map((host, i): [string, pulumi.Input<string>] => {
+      // A recheck stays in the state after its conflict is fixed, because it has the host's newer output.
       const suspected = conflicts.get(host.name) ?? (host.wasRechecked ? "" : undefined);
       return [
         host.name,
@@ -270,7 +273,7 @@ function checkTogether(machines: readonly Machine[], earlier?: CheckedMachines):
   });
 }
 
-/** Warns of a firewall that the user runs on a new host. The state keeps a preflight's output, so a prepared host is no longer warned of. */
+/** Warns of the user's own firewall. Only a new host gets the warning, because the state keeps a preflight's output for later runs. */
 function warnOfUsersFirewall({ name, role, args, wasPrepared }: Machine, printed: string): void {
   const advice = wasPrepared
     ? undefined

@@ -1,5 +1,5 @@
-// The resources whose deletion runs something on a host, and what keeps Pulumi from running that by mistake. Above all this is the teardown,
-// which erases the host, and the claim: a file on the host that makes the teardown do nothing (docs/develop/design.md#claims).
+// The resources whose deletion runs something on a host, and what keeps Pulumi from running that by mistake. Above all this is the
+// teardown, which erases the host, and the claim: a file on the host that makes the teardown do nothing (docs/develop/design.md#claims).
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 import * as random from "@pulumi/random";
@@ -12,7 +12,7 @@ import { hasStep, targetOf, type HostArgs } from "./hostArgs";
 import { hostType, type Machine } from "./machine";
 import { hasRegistries } from "./registries";
 
-/** A host's entry, and the prefix of its resources' names. The prefix has the old name if the entry was renamed. */
+/** A host's entry, and the prefix of its resources' names. A deleted host whose address another entry has got borrows that entry. */
 type NamedHost = Pick<Machine, "resourceName" | "args">;
 
 /** Deletions run without the program and its hooks, so the plugin itself has to retry connections. */

@@ -11,7 +11,7 @@ import type { Cluster } from "./cluster";
  * Registers the step that installs kube-proxy, CoreDNS and the pod network. It follows `check-members`, which refuses settings that would
  * break the network of a running cluster.
  *
- * The step is called `addons`, after kubeadm's phase. The user's add-ons are something else, and are applied in ../addons/manifests.ts.
+ * Although the step is called `addons`, the user's add-ons are applied in ../addons/manifests.ts.
  */
 export function installClusterNetwork(cluster: Cluster, dependsOn: After): remote.Command {
   const { name, config } = cluster;

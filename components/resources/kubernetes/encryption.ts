@@ -1,5 +1,5 @@
-// Encrypts Kubernetes' Secrets in etcd with a generated key (docs/configure/hardening.md#encryption-at-rest). First all API servers learn to
-// read with the key, then each begins to write with it, and at last the older Secrets are rewritten.
+// Encrypts Kubernetes' Secrets in etcd with a generated key (docs/configure/hardening.md#encryption-at-rest). First all API servers learn
+// to read with the key, then each begins to write with it, and at last the older Secrets are rewritten.
 import type { remote } from "@pulumi/command";
 
 import { ownArguments } from "../../../config/presets/arguments";

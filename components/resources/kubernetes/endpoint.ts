@@ -1,7 +1,8 @@
 // Prepares the API's endpoint, and moves a running cluster to another endpoint (docs/develop/design.md#moving-the-endpoint).
 //
 // A move has five steps. The API servers get certificates for the new endpoint (`certify-endpoint`), all nodes test it (`reach-endpoint`),
-// one node after the other switches (`use-endpoint`), the cluster's objects follow (`publish-endpoint`), and so do the pods (`leave-endpoint`).
+// one node after the other switches (`use-endpoint`), the cluster's objects follow (`publish-endpoint`), and so do the pods
+// (`leave-endpoint`).
 import type { remote } from "@pulumi/command";
 
 import {

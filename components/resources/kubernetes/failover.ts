@@ -7,7 +7,8 @@ import type { JoinedNode } from "./join";
 
 /**
  * Points each control plane node's kubelet and controller manager at the load balancer instead of the node's own API server, one node at
- * a time (docs/develop/design.md#failover). Only a cluster that has `failover: fast` gets these steps, or one that had it and must undo that.
+ * a time (docs/develop/design.md#failover). Only a cluster that has `failover: fast` gets these steps, or one that had it and must undo
+ * that.
  *
  * @returns the last Command, which is `controlPlanesUpdated` without such steps.
  */

@@ -1,5 +1,5 @@
-// The steps that a rotation of the cluster's keys needs besides the updates of the nodes (docs/develop/design.md#replacing-keys). Each change
-// of keys raises `keys.stage`. A cluster that still has its first keys is at stage 0, and has none of these steps.
+// The steps that a rotation of the cluster's keys needs besides the updates of the nodes (docs/develop/design.md#replacing-keys). Each
+// change of keys raises `keys.stage`. A cluster that still has its first keys is at stage 0, and has none of these steps.
 import type { remote } from "@pulumi/command";
 
 import { runStep } from "../../engine/command";

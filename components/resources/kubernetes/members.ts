@@ -157,7 +157,7 @@ export function reconcileMembers(cluster: Cluster, members: Members): remote.Com
   });
 }
 
-/** Lists the nodes that were given up as lost. A name stays until a new node has it, so deleting an entry with `gone: true` runs no step. */
+/** Lists the lost nodes. A name stays in the list until a new node has it, so deleting an entry with `gone: true` runs no step. */
 function lostNodes({ state, spec, config }: Cluster): string[] {
   const lostBefore = state.registered("reconcile-members")?.LOST_HOSTS?.split(" ") ?? [];
   const gone = config.lostHosts.flatMap(({ host, role }) =>

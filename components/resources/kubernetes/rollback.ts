@@ -44,7 +44,7 @@ function nodesWithRollback(
   return controlPlanes.filter(({ host }) => state.has(`${host.name}-${resourceOf[mode]}`));
 }
 
-/** A rollback is a mode of the step `update-control-plane`. That name and the parameter ROLLBACK are stored in users' states, so they stay. */
+/** A rollback is a mode of the step `update-control-plane`. Users' states have that name and the parameter ROLLBACK, so both stay. */
 function rollBack(
   cluster: Cluster,
   node: ControlPlaneWithSecrets,

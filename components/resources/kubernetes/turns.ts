@@ -21,11 +21,11 @@ export class Turns {
   private readonly repaired: ReadonlySet<string>;
   private part?: pulumi.Resource;
 
-  /** @param judge the node that runs both Commands of each turn, and the Command after which it has the administrator's credential. */
+  /** @param firstControlPlane the node that runs both Commands of each turn, and the Command after which it has the administrator's credential. */
   constructor(
     private readonly cluster: ClusterContext,
     { turns, repaired }: Rollout,
-    private readonly judge: HostWithSecrets,
+    private readonly firstControlPlane: HostWithSecrets,
   ) {
     this.planned = new Map(turns.map((turn) => [`${turn.step}-${turn.node}`, turn]));
     this.repaired = new Set(repaired);
@@ -59,7 +59,7 @@ export class Turns {
     const shared = { NODE: node.name, CALLER: "pulumi up", ...rulesParameter(rulesOf(spec)) };
     // Without a turn, `pulumi up --replace` still runs these steps, and they must then do nothing.
     const kind = turn?.kind ?? "none";
-    const begin = runStep(this.judge.host.forCluster, "begin-turn", {
+    const begin = runStep(this.firstControlPlane.host.forCluster, "begin-turn", {
       resource: `begin-${key}`,
       parameters: {
         ...shared,
@@ -69,13 +69,16 @@ export class Turns {
         BEFORE_NODE,
         AFTER_NODE,
       },
-      ...this.optionsOf(number, isPlanned, [...dependencies, this.judge.secretsInstalled]),
+      ...this.optionsOf(number, isPlanned, [
+        ...dependencies,
+        this.firstControlPlane.secretsInstalled,
+      ]),
     });
 
     // A turn is left over if an earlier run has begun it and not ended it. It is called off if its node is repaired or in maintenance.
     const isLeftOver = !isPlanned && !hasEnded;
     const isCalledOff = !isPlanned && (this.repaired.has(node.name) || node.mode === "maintenance");
-    return runStep(this.judge.host.forCluster, "end-turn", {
+    return runStep(this.firstControlPlane.host.forCluster, "end-turn", {
       resource: `end-${key}`,
       parameters: {
         ...shared,

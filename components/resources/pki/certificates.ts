@@ -72,7 +72,7 @@ export class Certificates {
   /** An ECDSA key on the curve P-256, which is never replaced. */
   privateKey(name: string): tls.PrivateKey {
     return new tls.PrivateKey(
-      this.named(name),
+      this.resourceNameOf(name),
       { algorithm: "ECDSA", ecdsaCurve: "P256" },
       this.permanent(),
     );
@@ -81,7 +81,7 @@ export class Certificates {
   /** An RSA key of 2048 bits, which is never replaced: a stack that has an ECDSA key under this name keeps it. */
   rsaKey(name: string): tls.PrivateKey {
     return new tls.PrivateKey(
-      this.named(name),
+      this.resourceNameOf(name),
       { algorithm: "RSA", rsaBits: 2048 },
       this.permanent(),
     );
@@ -95,7 +95,7 @@ export class Certificates {
   authority(name: string, commonName: string, certificateName = name): Authority {
     const key = this.privateKey(name);
     const certificate = new tls.SelfSignedCert(
-      this.named(certificateName),
+      this.resourceNameOf(certificateName),
       {
         privateKeyPem: key.privateKeyPem,
         subject: { commonName },
@@ -123,7 +123,7 @@ export class Certificates {
     };
     const key = this.deletable().privateKey(name);
     const request = new tls.CertRequest(
-      this.named(name),
+      this.resourceNameOf(name),
       {
         privateKeyPem: key.privateKeyPem,
         subject: { commonName, ...(organization !== undefined && { organization }) },
@@ -133,7 +133,7 @@ export class Certificates {
       options,
     );
     const certificate = new tls.LocallySignedCert(
-      this.named(name),
+      this.resourceNameOf(name),
       {
         certRequestPem: request.certRequestPem,
         caPrivateKeyPem: ca.key,
@@ -152,7 +152,7 @@ export class Certificates {
     return { key: key.privateKeyPem, certificate: certificate.certPem };
   }
 
-  private named(name: string): string {
+  private resourceNameOf(name: string): string {
     return `${this.args.prefix}-${name}`;
   }
 }

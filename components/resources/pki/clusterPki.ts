@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import * as random from "@pulumi/random";
 
-import type { GivenEncryptionKey } from "../../../config/clusterConfig";
+import type { GivenEncryptionKey, GivenKeys } from "../../../config/clusterConfig";
 import type { EtcdAccess } from "../../../config/sources/etcdAccess";
 import { ownKeyNames } from "../../../config/sources/ownKeys";
 import type { StepInputs } from "../../engine/command";
@@ -83,7 +83,7 @@ export class ClusterPki extends RecordKeeper {
    * certificate, because its client certificates give full access.
    */
   readonly monitoringAccess: pulumi.Output<ClientAccess> | undefined;
-  /** etcd's CA. kubeadm issues the certificates of a stacked etcd, and the stack those of an external etcd. An existing etcd's CA has no key. */
+  /** etcd's CA, with which kubeadm signs for a stacked etcd, and the stack for an external one. For an existing etcd it has no key. */
   readonly etcdTrust: Trust;
   /** What a worker needs to join: the CA's certificate, and the join credential. */
   readonly workerCertificates: HostCertificates<"certificates-worker">;
@@ -129,26 +129,11 @@ export class ClusterPki extends RecordKeeper {
     const keyResources = [this.ca, this.frontProxyCa, this.etcdTrust, this.serviceAccount].flatMap(
       ({ signer }) => signer.resource ?? [],
     );
-    const givenKeys = new Map(
-      ownKeyNames.flatMap((key) => {
-        const { given } = keys.versions[key];
-        return given ? [[key, given] as const] : [];
-      }),
-    );
-    // The id's `keepers` record what no later run may change. identity.ts compares them with the stack file.
-    const keepers = {
-      ...identityDigests(givenKeys, args.encryptionKey),
-      ...(adoptedId !== undefined && { clusterId: adoptedId }),
-      ...(etcdAccess && { etcd: "existing" }),
-    };
-    const id = new random.RandomId(
-      `${name}-id`,
-      {
-        byteLength: 8,
-        ...((givenKeys.size > 0 || (args.encryptionKey ?? etcdAccess)) && { keepers }),
-      },
-      { ...permanent, dependsOn: [...keyResources, ...(secretKeys?.resources ?? [])] },
-    );
+    const givenKeys = givenKeysOf(keys);
+    const id = new random.RandomId(`${name}-id`, idArgsOf(args, givenKeys), {
+      ...permanent,
+      dependsOn: [...keyResources, ...(secretKeys?.resources ?? [])],
+    });
     this.isAdopted = adoptedId !== undefined;
     this.clusterId = adoptedId === undefined ? id.hex : id.hex.apply(() => adoptedId);
     // Certificates wait for the id. Until the id has recorded the user's keys, these may still change, and their certificates would stay.
@@ -165,9 +150,9 @@ export class ClusterPki extends RecordKeeper {
       userName: string,
       organization: string,
     ): pulumi.Output<string> =>
-      this.accessWith(this.client(resource, ca, { commonName: userName, organization })).apply(
-        (access) => kubeconfig({ clusterName, userName, endpoint, ...access }),
-      );
+      this.accessWith(
+        this.clientCertificate(resource, ca, { commonName: userName, organization }),
+      ).apply((access) => kubeconfig({ clusterName, userName, endpoint, ...access }));
     // kubeadm binds this group to cluster-admin, so the steps have their rights in every cluster and in every snapshot.
     const stepsGroup = "kubeadm:cluster-admins";
     this.stepsKubeconfig = kubeconfigOf("administrator", signer, administratorName, stepsGroup);
@@ -189,7 +174,7 @@ export class ClusterPki extends RecordKeeper {
       organization: "system:monitoring",
     };
     const monitoring = isMonitored
-      ? this.accessWith(this.client("monitoring", newest, monitoringSubject))
+      ? this.accessWith(this.clientCertificate("monitoring", newest, monitoringSubject))
       : undefined;
     this.monitoringAccess = monitoring;
     // The commands of `kubeadm-ha` read these outputs, because a program need not export them, and a failed first run has no stack outputs.
@@ -213,7 +198,9 @@ export class ClusterPki extends RecordKeeper {
     const etcdClient =
       externalEtcdClient ??
       this.existingEtcdClient ??
-      this.client("etcd-client", etcdTrust.signer, { commonName: "kubeadm-ha-etcd-client" });
+      this.clientCertificate("etcd-client", etcdTrust.signer, {
+        commonName: "kubeadm-ha-etcd-client",
+      });
     return {
       ...this.workerCertificates,
       CA_KEY: ca.signer.key,
@@ -259,7 +246,7 @@ export class ClusterPki extends RecordKeeper {
     );
   }
 
-  private client(
+  private clientCertificate(
     name: string,
     ca: Signer,
     subject: Pick<LeafArgs, "commonName" | "organization">,
@@ -271,4 +258,28 @@ export class ClusterPki extends RecordKeeper {
       validityHours,
     });
   }
+}
+
+/** Returns the keys that the user supplies in the secret `pki`, and that the stack therefore does not generate. */
+function givenKeysOf(keys: KeyState): GivenKeys {
+  return new Map(
+    ownKeyNames.flatMap((name) => {
+      const { given } = keys.versions[name];
+      return given ? [[name, given] as const] : [];
+    }),
+  );
+}
+
+/** The `keepers` of the cluster's id record what no later run may change. identity.ts compares them with the stack file. */
+function idArgsOf(
+  { encryptionKey, adoptedId, etcdAccess }: ClusterPkiArgs,
+  givenKeys: GivenKeys,
+): random.RandomIdArgs {
+  const keepers = {
+    ...identityDigests(givenKeys, encryptionKey),
+    ...(adoptedId !== undefined && { clusterId: adoptedId }),
+    ...(etcdAccess && { etcd: "existing" }),
+  };
+  const hasKeepers = givenKeys.size > 0 || encryptionKey !== undefined || etcdAccess !== undefined;
+  return { byteLength: 8, ...(hasKeepers && { keepers }) };
 }

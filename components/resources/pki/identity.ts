@@ -1,5 +1,5 @@
-// Refuses a run that would change the cluster's identity: its first keys, the id of a cluster that was taken over, or whether its etcd is an
-// existing one. The resource of the cluster's id records these facts when it is created, and `state.identity` reads them back.
+// Refuses a run that would change the cluster's identity: its first keys, the id of a cluster that was taken over, or whether its etcd is
+// an existing one. The resource of the cluster's id records these facts when it is created, and `state.identity` reads them back.
 // A key is "given" if the user supplies it in the secret `pki`. The stack generates all other keys.
 import * as pulumi from "@pulumi/pulumi";
 

@@ -99,8 +99,8 @@ function withHostAccess(
 }
 
 /**
- * After a run that did not finish, the steps of some parts (a host, the cluster or the add-ons) run once more. This function finds the parts
- * whose host does not answer, so that their repetition can wait. That host may be why the last run has failed, and a run with the
+ * After a run that did not finish, the steps of some parts (a host, the cluster or the add-ons) run once more. This function finds the
+ * parts whose host does not answer, so that their repetition can wait. That host may be why the last run has failed, and a run with the
  * previous stack file must not fail for the same reason. A preview contacts no host, and a host behind a jump host cannot be asked.
  */
 async function unreachableRepetitions(

@@ -1,5 +1,5 @@
-// The first phases of a run, in the order in which createCluster.ts calls them: the refusals, the plan and the lock, the cluster's keys, and
-// the hosts.
+// The first phases of a run, in the order in which createCluster.ts calls them: the refusals, the plan and the lock, the cluster's keys,
+// and the hosts.
 import type * as pulumi from "@pulumi/pulumi";
 
 import type { ClusterConfig } from "../../../config/clusterConfig";
