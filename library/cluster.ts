@@ -19,7 +19,7 @@ import { refuseLossOfEtcd } from "./majority";
  * A highly available Kubernetes cluster on Linux hosts that are reachable by SSH, which the same program may create.
  *
  * `dependsOn: [cluster]` and {@link kubeconfig} wait until the cluster works. The component's name is a part of the names of all its
- * resources, so never change it: Pulumi would take the component for a new cluster, and erase the hosts of the old one.
+ * resources, so it cannot change. A run refuses a new name for the same machines, because Pulumi would erase them.
  */
 export class HighlyAvailableCluster extends pulumi.ComponentResource {
   /** Where the Kubernetes API is reached: `https://host:port`. */

@@ -21,7 +21,7 @@ export class Turns {
   private readonly repaired: ReadonlySet<string>;
   private part?: pulumi.Resource;
 
-  /** @param firstControlPlane the node that runs both Commands of each turn, and the Command after which it has the administrator's credential. */
+  /** @param firstControlPlane the node that runs both Commands of each turn, once it has the administrator's credential. */
   constructor(
     private readonly cluster: ClusterContext,
     { turns, repaired }: Rollout,
