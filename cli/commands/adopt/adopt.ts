@@ -95,7 +95,7 @@ async function stackWithFile(logins: Logins, options: AdoptOptions): Promise<str
   const fileName = fileOf(path.basename(stack));
   if (!hasSettings(fileName)) return undefined;
   const words = readFileSync(fileName, "utf8").split(/[^\d.]+/);
-  const hasHost = logins.firstAddresses.some((one) => words.includes(one));
+  const hasHost = logins.firstAddresses.some((address) => words.includes(address));
   if (hasHost && (await isReleased(logins.first))) {
     throw new Failure(
       `${fileName} has the settings of a cluster that was released, and the takeover needs new ones; nothing was written`,
@@ -118,7 +118,7 @@ function refusal(count: number, isChecked: boolean): Failure {
 
 /** One that exists has this text: it is from a run that failed later. */
 function writeFiles(files: Readonly<Record<string, string>>): void {
-  for (const [name, text] of Object.entries(files).filter(([one]) => !existsSync(one))) {
+  for (const [name, text] of Object.entries(files).filter(([file]) => !existsSync(file))) {
     mkdirSync(path.dirname(name), { recursive: true });
     writeFileSync(name, text, { flag: "wx" });
   }

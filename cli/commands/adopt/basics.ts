@@ -12,7 +12,7 @@ const subnetKeys = ["podSubnet", "serviceSubnet"] as const;
 /** What the cluster has of the settings that the takeover cannot change, by their paths. */
 export function unchangeableSettings(cluster: FoundCluster): Tree {
   const { configuration, version } = cluster;
-  const direct = directSettings(cluster);
+  const direct = settingsWithoutLoadBalancer(cluster);
   const { host, port } = endpointIn(configuration);
   const networks = [
     ...networkIn(configuration).map(([key, value]) => [`network.${key}`, value] as const),
@@ -46,7 +46,7 @@ function basicSettings(cluster: FoundCluster): Tree {
     protect: true,
     kubernetes: { version },
     loadBalancer: { kind: "existing", endpoint: host, ...(port !== apiServerPort && { port }) },
-    ...directSettings(cluster),
+    ...settingsWithoutLoadBalancer(cluster),
     network: { ...Object.fromEntries(networks), cni: { plugin: "none" } },
     // It would replace a ~/.kube/config that has only this cluster, whatever its user and namespace are.
     loginUserKubeconfig: false,
@@ -61,7 +61,7 @@ export function describeBasics(cluster: FoundCluster): Description {
     settings: basicSettings(cluster),
     findings: [
       note(
-        directSettings(cluster)
+        settingsWithoutLoadBalancer(cluster)
           ? `the cluster has no load balancer, and you still manage the pod network: after the takeover, one edit gives it a virtual IP and more control planes (kubeadm-ha/docs/operate/endpoint.md)`
           : `you still manage the load balancer at ${host}:${port} and the pod network: tell the load balancer of every control plane that you add or remove, unless staticPods does that`,
       ),
@@ -70,7 +70,10 @@ export function describeBasics(cluster: FoundCluster): Description {
 }
 
 /** The settings of a cluster whose clients use its only API server; `undefined` for other clusters. */
-function directSettings({ configuration, controlPlanes }: FoundCluster): Tree | undefined {
+function settingsWithoutLoadBalancer({
+  configuration,
+  controlPlanes,
+}: FoundCluster): Tree | undefined {
   if (!isWithoutLoadBalancer(configuration, controlPlanes)) return undefined;
   const { host } = endpointIn(configuration);
   return {

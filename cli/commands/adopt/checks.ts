@@ -26,12 +26,15 @@ export async function check(
   description: WholeDescription,
   [access, connections]: readonly [Access, Connections],
 ): Promise<Finding[]> {
-  const inTheWay = Object.entries(description.files)
+  const fileConflicts = Object.entries(description.files)
     .filter(([name, text]) => existsSync(name) && readLocalFile(name) !== text)
     .map(([name]) => obstacle(`this directory has another ${name}`, "move that file away"));
-  const problems = problemsOf(file, description);
+  const problems = validationProblems(file, description);
   if (problems.length > 0)
-    return [...inTheWay, ...problems.flatMap((one) => invalid(one, description))];
+    return [
+      ...fileConflicts,
+      ...problems.flatMap((problem) => obstaclesOfProblem(problem, description)),
+    ];
   const settings = resolveSettings(file, false);
   const changes = Object.entries(unchangeableSettings(cluster))
     .filter(([path, value]) => valueAt(settings.spec, path) !== value)
@@ -42,12 +45,13 @@ export async function check(
       ),
     );
   const warnings = warningsOf(file, settings.spec).map((text) => findingIn("note", text));
-  const ofHosts = changes.length > 0 ? [] : await requirements(settings, access, connections);
-  return [...inTheWay, ...changes, ...warnings, ...ofHosts];
+  const hostFindings =
+    changes.length > 0 ? [] : await preflightFindings(settings, access, connections);
+  return [...fileConflicts, ...changes, ...warnings, ...hostFindings];
 }
 
 /** The files that the describers bring are not written yet. */
-function problemsOf(file: StackFile, { files }: WholeDescription): readonly Problem[] {
+function validationProblems(file: StackFile, { files }: WholeDescription): readonly Problem[] {
   const problems = (localFiles: boolean): readonly Problem[] => {
     try {
       resolveSettings(file, localFiles);
@@ -59,30 +63,30 @@ function problemsOf(file: StackFile, { files }: WholeDescription): readonly Prob
   };
   const isUnwritten = ({ path }: Problem): boolean =>
     Object.hasOwn(files, String(valueAt(file.values, path)));
-  const ofWritten = problems(true).filter((problem) => !isUnwritten(problem));
-  return ofWritten.length > 0 ? ofWritten : problems(false);
+  const otherProblems = problems(true).filter((problem) => !isUnwritten(problem));
+  return otherProblems.length > 0 ? otherProblems : problems(false);
 }
 
-function invalid({ path, message }: Problem, { findings }: WholeDescription): Finding[] {
+function obstaclesOfProblem({ path, message }: Problem, { findings }: WholeDescription): Finding[] {
   const [, key] = /^pki\["(.+)"\]$/.exec(path) ?? [];
   if (key === undefined) {
-    const isSet = ({ kind, fix }: Finding): boolean =>
+    const asksForSetting = ({ kind, fix }: Finding): boolean =>
       kind === "obstacle" && fix?.includes(`--set ${path}=`) === true;
-    if (findings.some(isSet)) return [];
+    if (findings.some(asksForSetting)) return [];
     const fix =
       "correct that in the cluster, or in the stack file with --set PATH=VALUE, where null removes a setting";
     return [obstacle(`the stack file would be invalid at ${path}: ${message}`, fix)];
   }
-  const isNamed = findings.some(
+  const isReported = findings.some(
     ({ kind, what }) => kind === "obstacle" && what.includes(`/${key}`),
   );
   const [what = ""] = message.split("; ");
   const fix =
     "kubeadm-ha only takes keys like those in kubeadm-ha/docs/operate/certificates.md#your-own-cas-and-keys; rotate that one in the cluster first";
-  return isNamed ? [] : [obstacle(`the cluster's ${key} (${path}) ${what}`, fix)];
+  return isReported ? [] : [obstacle(`the cluster's ${key} (${path}) ${what}`, fix)];
 }
 
-async function requirements(
+async function preflightFindings(
   settings: StackSettings,
   access: Access,
   connections: Connections,
@@ -90,17 +94,20 @@ async function requirements(
   try {
     const checking = preflight(settings, access, connections);
     const { problems, warnings } = await withProgress("checking the requirements", checking);
-    return [...problems.flatMap(unmet), ...warnings.map((text) => ofHost(findingIn("note", text)))];
+    return [
+      ...problems.flatMap(unmetRequirements),
+      ...warnings.map((text) => withHostSeparated(findingIn("note", text))),
+    ];
   } catch (error) {
     return [obstacleOf(error)];
   }
 }
 
 /** A preflight lists what a host lacks, each with its fix after a semicolon. */
-function unmet(problem: string): Finding[] {
+function unmetRequirements(problem: string): Finding[] {
   const usualFix = "correct that on the host";
   const [heading = "", ...entries] = problem.split("\n  - ");
-  if (entries.length === 0) return [ofHost(findingIn("obstacle", problem, usualFix))];
+  if (entries.length === 0) return [withHostSeparated(findingIn("obstacle", problem, usualFix))];
   const hosts = /^(\S+): does not meet/m.exec(heading)?.slice(1) ?? [];
   return entries.map((entry) => {
     const [, what = entry, fix = usualFix] = /^(.*?); ([^]*)$/.exec(entry) ?? [];
@@ -109,7 +116,7 @@ function unmet(problem: string): Finding[] {
 }
 
 /** Without the host's name in the text, equal findings can be joined. */
-function ofHost(finding: Finding): Finding {
+function withHostSeparated(finding: Finding): Finding {
   const [, host, what] = /^(\S+): preflight: ([^]*)$/.exec(finding.what) ?? [];
   return host === undefined || what === undefined ? finding : { ...finding, hosts: [host], what };
 }

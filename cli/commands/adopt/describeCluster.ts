@@ -78,29 +78,29 @@ export async function describeCluster(
   const hosts = [...nodes, ...parts.flatMap((part) => part.hosts ?? [])];
   await add(describeIdentity(hosts, digests));
 
-  const all = <T extends Tree>(pick: (part: Description) => T | undefined): T =>
+  const mergedField = <T extends Tree>(pick: (part: Description) => T | undefined): T =>
     parts.map((part) => pick(part) ?? {}).reduce(combined, {}) as T;
   return {
     hosts,
     isComplete,
-    settings: all((part) => part.settings),
-    entries: all((part) => part.entries),
-    secrets: all((part) => part.secrets),
-    files: all((part) => part.files),
+    settings: mergedField((part) => part.settings),
+    entries: mergedField((part) => part.entries),
+    secrets: mergedField((part) => part.secrets),
+    files: mergedField((part) => part.files),
     findings: parts.flatMap((part) => part.findings),
   };
 }
 
 /** Unlike `merge`, it keeps a `null`, which removes a generated key later, and the entries of both lists. */
-function combined(one: Tree, other: Tree): Tree {
+function combined(earlier: Tree, later: Tree): Tree {
   const both = (first: unknown, second: unknown): unknown => {
     if (isTree(first) && isTree(second)) return combined(first, second);
     if (!Array.isArray(first) || !Array.isArray(second)) return second;
     const isNew = (entry: unknown): boolean => !first.some((old) => isDeepStrictEqual(old, entry));
     return [...(first as unknown[]), ...(second as unknown[]).filter(isNew)];
   };
-  const entries = Object.entries(other).map(
-    ([key, value]) => [key, both(one[key], value)] as const,
+  const entries = Object.entries(later).map(
+    ([key, value]) => [key, both(earlier[key], value)] as const,
   );
-  return { ...one, ...Object.fromEntries(entries) };
+  return { ...earlier, ...Object.fromEntries(entries) };
 }

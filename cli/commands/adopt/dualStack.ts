@@ -11,11 +11,11 @@ import { moveWorkloads, setKubeletArgument } from "./fixes";
 import type { FoundCluster, FoundNode } from "./foundCluster";
 import { endpointIn, textAt } from "./record";
 
-const keys = ["podSubnet", "serviceSubnet"] as const;
+const subnetKeys = ["podSubnet", "serviceSubnet"] as const;
 
 /** The record with its IPv6 networks as the stack file will spell them, so that whatever the takeover renders differently is noticed. */
 export function withCanonicalSubnets(configuration: Tree): Tree {
-  const lists = keys
+  const lists = subnetKeys
     .map((key) => [key, textAt(configuration, `networking.${key}`)] as const)
     .filter(([, text]) => text.includes(":"))
     .map(([key, text]) => [key, canonicalList(text)] as const);
@@ -43,11 +43,11 @@ export function familyRefusals(
   configuration: Tree,
   nodes: readonly Pick<FoundNode, "name" | "node">[],
 ): Finding[] {
-  const first = [
-    ...keys.map((key) => ipv4SubnetIn(configuration, key)),
+  const mustBeIpv4 = [
+    ...subnetKeys.map((key) => ipv4SubnetIn(configuration, key)),
     endpointIn(configuration).host,
   ];
-  if (first.some((text) => text.includes(":"))) {
+  if (mustBeIpv4.some((text) => text.includes(":"))) {
     const what =
       "the cluster has only IPv6, or IPv6 as its first family; kubeadm-ha needs an IPv4 endpoint, and IPv4 first in podSubnet and serviceSubnet";
     return [obstacle(what, moveWorkloads)];
@@ -69,8 +69,8 @@ function addressRefusals(node: Pick<FoundNode, "name" | "node">): Finding[] {
 /** A Node's internal IPv6 address; `undefined` if it has none. */
 export function ipv6AddressIn({ node }: Pick<FoundNode, "node">): string | undefined {
   const found = listAt(node, "status.addresses")
-    .filter((one) => textAt(one, "type") === "InternalIP")
-    .map((one) => textAt(one, "address"))
+    .filter((entry) => textAt(entry, "type") === "InternalIP")
+    .map((entry) => textAt(entry, "address"))
     .find((address) => isIPv6(address));
   return found && canonicalAddress(found);
 }
@@ -86,7 +86,7 @@ export function describeDualStack({
     name: host.name,
     ipv6Address: ipv6AddressIn(host),
   }));
-  const subnets = keys
+  const subnets = subnetKeys
     .map((key) => [key, ipv6SubnetIn(configuration, key)] as const)
     .filter(([, subnet]) => subnet !== "");
   const sysctls = note(

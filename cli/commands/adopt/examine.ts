@@ -40,15 +40,15 @@ export async function examine(
   logins: Logins,
   { connections, overrides, stack, etcdCaKey, view }: Examiner,
 ): Promise<Examination> {
-  const { cluster, isDescribable, findings: ofNodes } = await readCluster(logins, view);
-  const obstacles = ofNodes.filter(({ kind }) => kind === "obstacle");
+  const { cluster, isDescribable, findings: nodeFindings } = await readCluster(logins, view);
+  const obstacles = nodeFindings.filter(({ kind }) => kind === "obstacle");
   if (cluster === undefined) return { findings: merged(obstacles), isChecked: false };
   const description = await describeCluster(cluster, overrides, etcdCaKey);
   const text = stackFileText(description, logins, overrides);
   const file = plannedStackFile(text, stack, description.secrets);
   const isChecked = isDescribable && description.isComplete;
   const findings = merged([
-    ...ofNodes,
+    ...nodeFindings,
     ...description.findings,
     ...(isChecked ? await check(file, cluster, description, [logins.access, connections]) : []),
     ...(obstacles.length === 0 && isChecked ? logins.unusedNames.map(unknownName) : []),

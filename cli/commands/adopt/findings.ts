@@ -80,6 +80,6 @@ export class Findings {
 
   /** What several hosts have in the same words is one finding. */
   get all(): readonly Finding[] {
-    return merged(this.found).map((one) => ({ ...one, hosts: one.hosts.toSorted() }));
+    return merged(this.found).map((finding) => ({ ...finding, hosts: finding.hosts.toSorted() }));
   }
 }

@@ -5,7 +5,7 @@ import type { FoundCluster, FoundNode } from "./foundCluster";
 import { ownerOf } from "./identity";
 import { textAt } from "./record";
 
-const fetchFile =
+const fetchStackFileFix =
   "fetch Pulumi.STACK.yaml from git, or from the copy that `kubeadm-ha backup` has made, and run `kubeadm-ha adopt --stack STACK`";
 
 const files = {
@@ -29,14 +29,14 @@ export async function describeFormerStack(
   if (first === undefined || id === undefined) return { settings: {}, findings: [] };
   const record = await cluster.get("/api/v1/namespaces/kube-system/configmaps/kubeadm-ha");
   const data = (record?.["data"] ?? {}) as Readonly<Record<string, string | undefined>>;
-  const has = (owner: string): boolean => (data[`objects.${owner}`] ?? "").trim() !== "";
-  const own = await first.readFiles([
+  const hasObjectsOf = (owner: string): boolean => (data[`objects.${owner}`] ?? "").trim() !== "";
+  const hostFiles = await first.readFiles([
     files.backup,
     files.firewall,
     files.monitoring,
     files.firstFormat,
   ]);
-  if (own.has(files.firstFormat)) {
+  if (hostFiles.has(files.firstFormat)) {
     const what =
       "the first version of kubeadm-ha has created this cluster, which is only converted with its stack file";
     return {
@@ -44,7 +44,7 @@ export async function describeFormerStack(
       findings: [obstacle(what, "follow kubeadm-ha/docs/operate/updating.md")],
     };
   }
-  const lost = (setting: string, isThere: boolean, what: string): Finding[] =>
+  const lossUnlessSet = (setting: string, isThere: boolean, what: string): Finding[] =>
     isThere && !overrides.has(setting)
       ? [
           loss(
@@ -56,18 +56,18 @@ export async function describeFormerStack(
   const findings: Finding[] = [
     loss(
       `this is the cluster ${id} of kubeadm-ha, and its hosts do not tell all of its stack file. Load balancers that kubeadm-ha has installed keep running, but are no longer managed. No other stack may still manage the cluster`,
-      `if you can, ${fetchFile}`,
+      `if you can, ${fetchStackFileFix}`,
     ),
     ...(await Promise.all(cluster.controlPlanes.map(installedBalancer))).flat(),
     ...(/^etcd\.topology=external$/m.test(textAt(record, "data.settings"))
       ? [
           obstacle(
             "kubeadm-ha has installed the external etcd, whose settings only the stack file has",
-            fetchFile,
+            fetchStackFileFix,
           ),
         ]
       : []),
-    ...(has("pod-network") && !overrides.has("network.cni.plugin")
+    ...(hasObjectsOf("pod-network") && !overrides.has("network.cni.plugin")
       ? [
           obstacle(
             "kubeadm-ha has installed the pod network, whose settings only the stack file has",
@@ -75,33 +75,33 @@ export async function describeFormerStack(
           ),
         ]
       : []),
-    ...lost(
+    ...lossUnlessSet(
       "backup.repository",
-      /^(export )?RESTIC_REPOSITORY=/m.test(own.get(files.backup) ?? ""),
+      /^(export )?RESTIC_REPOSITORY=/m.test(hostFiles.get(files.backup) ?? ""),
       "backups are no longer copied to their repository",
     ),
-    ...lost(
+    ...lossUnlessSet(
       "firewall",
-      own.has(files.firewall),
+      hostFiles.has(files.firewall),
       "the settings of the firewall are unknown, so the first run removes it, and opens the inner ports to everybody",
     ),
-    ...lost(
+    ...lossUnlessSet(
       "monitoring",
-      own.has(files.monitoring),
+      hostFiles.has(files.monitoring),
       "the settings of monitoring are unknown, so Prometheus may lose its access",
     ),
-    ...lost(
+    ...lossUnlessSet(
       "metricsServer",
-      has("metrics-server"),
+      hasObjectsOf("metrics-server"),
       "metrics-server keeps running, but its certificate is no longer renewed",
     ),
-    ...lost(
+    ...lossUnlessSet(
       "addons",
-      has("addons"),
+      hasObjectsOf("addons"),
       "the add-ons keep running unmanaged, and are deleted as soon as the stack has other ones",
     ),
     ...Object.entries(builtInPrograms).flatMap(([setting, program]) =>
-      lost(
+      lossUnlessSet(
         setting,
         (data["objects.addons"] ?? "").includes(` kubeadm-ha:${program}`),
         `${program} keeps running unmanaged, and is deleted as soon as the stack has add-ons`,
@@ -116,7 +116,7 @@ async function installedBalancer(host: FoundNode): Promise<Finding[]> {
   if (!texts.some((text) => text.includes("Written by kubeadm-ha"))) return [];
   const what =
     "kubeadm-ha has installed a load balancer on the control planes, whose settings only the stack file has";
-  return [obstacle(what, fetchFile, [host.name])];
+  return [obstacle(what, fetchStackFileFix, [host.name])];
 }
 
 /** With another generation, a node would count as a new machine, and be removed from the cluster. */

@@ -35,8 +35,10 @@ export class HostReader {
       const reading = runAsRoot(shell, "read-files", { PATTERNS: missing.join("\n") });
       const lines = reading.then((printed) => printed.split("\n").map((line) => line.split(" ")));
       for (const [i, pattern] of missing.entries()) {
-        const own = lines.then((all) => all.filter(([number]) => number === String(i)).map(fileIn));
-        this.files.set(pattern, own);
+        const matches = lines.then((all) =>
+          all.filter(([number]) => number === String(i)).map(fileIn),
+        );
+        this.files.set(pattern, matches);
       }
     }
     const files = await Promise.all(wanted.flatMap((pattern) => this.files.get(pattern) ?? []));

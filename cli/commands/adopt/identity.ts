@@ -4,21 +4,21 @@ import type { Description } from "./description";
 import { obstacle } from "./findings";
 import type { FoundHost } from "./foundCluster";
 
-const marker = "/var/lib/kubeadm-ha/marker";
+const markerFile = "/var/lib/kubeadm-ha/marker";
 
 /** The id of the cluster of kubeadm-ha that a host belongs to; `undefined` if it has none, or was released. */
 export async function ownerOf(host: FoundHost): Promise<string | undefined> {
-  const id = await markOf(host);
+  const id = await clusterIdInMarker(host);
   return id?.startsWith("released-") === true ? undefined : id;
 }
 
 /** Whether `kubeadm-ha release` has given a host up. */
 export async function isReleased(host: FoundHost): Promise<boolean> {
-  return (await markOf(host))?.startsWith("released-") === true;
+  return (await clusterIdInMarker(host))?.startsWith("released-") === true;
 }
 
-async function markOf(host: FoundHost): Promise<string | undefined> {
-  return /^cluster=(.+)$/m.exec((await host.readFiles([marker])).get(marker) ?? "")?.[1];
+async function clusterIdInMarker(host: FoundHost): Promise<string | undefined> {
+  return /^cluster=(.+)$/m.exec((await host.readFiles([markerFile])).get(markerFile) ?? "")?.[1];
 }
 
 /** The digest of a host's settings, which the preflight of the takeover compares. */
@@ -50,6 +50,6 @@ export async function describeIdentity(
     const what = `belongs to the cluster ${owner} of kubeadm-ha, and other hosts to ${clusterId}`;
     return obstacle(what, "remove the host from one of the two clusters", [name]);
   });
-  const own = unmarked.length > 0 && { hosts: Object.fromEntries(unmarked) };
-  return { settings: { adopt: { clusterId, ...own } }, findings };
+  const hostsToAdopt = unmarked.length > 0 && { hosts: Object.fromEntries(unmarked) };
+  return { settings: { adopt: { clusterId, ...hostsToAdopt } }, findings };
 }

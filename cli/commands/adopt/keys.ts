@@ -6,7 +6,7 @@ import type { Describer, Finding } from "./description";
 import { obstacle } from "./findings";
 import { isStacked } from "./record";
 
-const folder = "/etc/kubernetes/pki";
+const pkiDirectory = "/etc/kubernetes/pki";
 
 /** A file of that folder on one control plane. */
 interface Copy {
@@ -20,10 +20,13 @@ export const describeKeys: Describer = async ({ configuration, controlPlanes }) 
     (name) => name !== "etcd/ca" || isStacked(configuration),
   );
   const files = [...authorities.flatMap(filesOf), ...filesOf("sa")];
-  const paths = [...files, "sa.pub"].map((file) => `${folder}/${file}`);
+  const paths = [...files, "sa.pub"].map((file) => `${pkiDirectory}/${file}`);
   const read = await Promise.all(controlPlanes.map((host) => host.readFiles(paths)));
   const copiesOf = (file: string): Copy[] =>
-    controlPlanes.map(({ name }, i) => ({ host: name, text: read[i]?.get(`${folder}/${file}`) }));
+    controlPlanes.map(({ name }, i) => ({
+      host: name,
+      text: read[i]?.get(`${pkiDirectory}/${file}`),
+    }));
   const pki = Object.fromEntries(
     files.flatMap((file) => {
       const text = copiesOf(file).find((copy) => copy.text !== undefined)?.text;
@@ -32,16 +35,16 @@ export const describeKeys: Describer = async ({ configuration, controlPlanes }) 
   );
   const findings = [
     ...files.flatMap((file) => [
-      ...absences(file, copiesOf(file)),
-      ...differences(file, copiesOf(file)),
-      ...bundles(file, copiesOf(file)),
+      ...missingFileFindings(file, copiesOf(file)),
+      ...differenceFindings(file, copiesOf(file)),
+      ...bundleFindings(file, copiesOf(file)),
     ]),
     ...otherPublicKeys(pki["sa.key"] ?? "", copiesOf("sa.pub")),
   ];
   return { settings: {}, secrets: { pki }, findings };
 };
 
-function absences(file: string, copies: readonly Copy[]): Finding[] {
+function missingFileFindings(file: string, copies: readonly Copy[]): Finding[] {
   const hosts = copies.filter(({ text }) => text === undefined).map(({ host }) => host);
   if (hosts.length === 0) return [];
   if (hosts.length < copies.length) {
@@ -49,7 +52,7 @@ function absences(file: string, copies: readonly Copy[]): Finding[] {
       {
         kind: "note",
         hosts,
-        what: `the takeover adds ${folder}/${file}, which another control plane has`,
+        what: `the takeover adds ${pkiDirectory}/${file}, which another control plane has`,
       },
     ];
   }
@@ -58,13 +61,13 @@ function absences(file: string, copies: readonly Copy[]): Finding[] {
     : "";
   return [
     obstacle(
-      `no control plane has ${folder}/${file}${why}`,
-      `bring the file to one control plane, and run \`install -m 0600 FILE ${folder}/${file}\` there; the takeover gives it to the others`,
+      `no control plane has ${pkiDirectory}/${file}${why}`,
+      `bring the file to one control plane, and run \`install -m 0600 FILE ${pkiDirectory}/${file}\` there; the takeover gives it to the others`,
     ),
   ];
 }
 
-function differences(file: string, copies: readonly Copy[]): Finding[] {
+function differenceFindings(file: string, copies: readonly Copy[]): Finding[] {
   const [first, ...others] = copies.flatMap(({ host, text }) =>
     text === undefined ? [] : [{ host, content: contentOf(file, text) }],
   );
@@ -72,8 +75,8 @@ function differences(file: string, copies: readonly Copy[]): Finding[] {
     .filter(({ content }) => content !== first?.content)
     .map(({ host }) =>
       obstacle(
-        `${folder}/${file} is not the same as on ${first?.host ?? ""}`,
-        `finish or undo the change of that key, until \`sha256sum ${folder}/${file}\` prints the same on all control planes`,
+        `${pkiDirectory}/${file} is not the same as on ${first?.host ?? ""}`,
+        `finish or undo the change of that key, until \`sha256sum ${pkiDirectory}/${file}\` prints the same on all control planes`,
         [host],
       ),
     );
@@ -89,14 +92,14 @@ function contentOf(file: string, text: string): string {
   return "value" in key ? publicText(key.value) : text;
 }
 
-function bundles(file: string, copies: readonly Copy[]): Finding[] {
+function bundleFindings(file: string, copies: readonly Copy[]): Finding[] {
   return copies.flatMap(({ host, text = "" }) => {
     const certificates = certificatesIn(text);
     const count = "value" in certificates ? new Set(certificates.value.map(String)).size : 0;
     if (!file.endsWith(".crt") || count < 2) return [];
     return obstacle(
-      `${folder}/${file} has ${count} certificates; kubeadm-ha installs only the CA's own, so the clients of the others would be refused`,
-      `when nothing needs the others any more, keep only the first on all control planes: \`sed -i '/END CERTIFICATE/q' ${folder}/${file}\``,
+      `${pkiDirectory}/${file} has ${count} certificates; kubeadm-ha installs only the CA's own, so the clients of the others would be refused`,
+      `when nothing needs the others any more, keep only the first on all control planes: \`sed -i '/END CERTIFICATE/q' ${pkiDirectory}/${file}\``,
       [host],
     );
   });
@@ -106,15 +109,16 @@ function otherPublicKeys(privateKey: string, copies: readonly Copy[]): Finding[]
   const key = privateKeyIn(privateKey);
   // The validation of the secret reports such a key.
   if ("mistake" in key) return [];
-  const isOwn = (block: string): boolean => publicText(block) === publicText(key.value);
+  const matchesKey = (block: string): boolean => publicText(block) === publicText(key.value);
   return copies
     .filter(
-      ({ text = "" }) => !(text.match(/-----BEGIN [^]*?-----END [^-]*-----/g) ?? []).every(isOwn),
+      ({ text = "" }) =>
+        !(text.match(/-----BEGIN [^]*?-----END [^-]*-----/g) ?? []).every(matchesKey),
     )
     .map(({ host }) =>
       obstacle(
-        `${folder}/sa.pub has another key than the public half of sa.key; the takeover would make the tokens of that key invalid`,
-        `when no token needs it any more, run \`openssl pkey -in ${folder}/sa.key -pubout -out ${folder}/sa.pub\``,
+        `${pkiDirectory}/sa.pub has another key than the public half of sa.key; the takeover would make the tokens of that key invalid`,
+        `when no token needs it any more, run \`openssl pkey -in ${pkiDirectory}/sa.key -pubout -out ${pkiDirectory}/sa.pub\``,
         [host],
       ),
     );

@@ -15,7 +15,7 @@ export const calicoEndpoint =
 export const apiVariable = "KUBERNETES_SERVICE_HOST";
 
 /** Where a container gets its API's host from. */
-interface Source {
+interface ApiHostSource {
   readonly host: string;
   /** The ConfigMap's name; empty if the container itself has the value. */
   readonly map: string;
@@ -25,20 +25,22 @@ interface Source {
 export const describeLocalClients: Describer = async (cluster) => {
   try {
     const findings: Finding[] = [];
-    for (const daemons of listAt(await cluster.get("/apis/apps/v1/daemonsets"), "items"))
-      findings.push(...(await findingsOf(cluster, daemons)));
+    for (const daemonSet of listAt(await cluster.get("/apis/apps/v1/daemonsets"), "items"))
+      findings.push(...(await findingsOf(cluster, daemonSet)));
     return { settings: {}, findings };
   } catch (error) {
     return { settings: {}, findings: [unchecked("whether DaemonSets ask localhost", error)] };
   }
 };
 
-async function findingsOf(cluster: FoundCluster, daemons: unknown): Promise<Finding[]> {
-  const namespace = textAt(daemons, "metadata.namespace");
-  const pod = valueAt(daemons, "spec.template.spec");
+async function findingsOf(cluster: FoundCluster, daemonSet: unknown): Promise<Finding[]> {
+  const namespace = textAt(daemonSet, "metadata.namespace");
+  const pod = valueAt(daemonSet, "spec.template.spec");
   if (valueAt(pod, "hostNetwork") !== true || isForControlPlanes(pod)) return [];
   const containers = [...listAt(pod, "initContainers"), ...listAt(pod, "containers")];
-  const sources = await Promise.all(containers.map((one) => sourceOf(cluster, namespace, one)));
+  const sources = await Promise.all(
+    containers.map((container) => sourceOf(cluster, namespace, container)),
+  );
   const local = sources.find((source) => source !== undefined && isLoopback(source.host));
   if (local === undefined) return [];
   const place = local.map === "" ? "the DaemonSet" : `the ConfigMap ${local.map}`;
@@ -48,7 +50,7 @@ async function findingsOf(cluster: FoundCluster, daemons: unknown): Promise<Find
     {
       kind: cluster.workers.length > 0 ? "obstacle" : "note",
       hosts: [],
-      what: `the DaemonSet ${namespace}/${textAt(daemons, "metadata.name")} asks the API at ${local.host}, where a new worker has no proxy`,
+      what: `the DaemonSet ${namespace}/${textAt(daemonSet, "metadata.name")} asks the API at ${local.host}, where a new worker has no proxy`,
       fix: isCalicos ? `${converting("A proxy on localhost", withEndpoint)}; or ${byHand}` : byHand,
     },
   ];
@@ -68,18 +70,20 @@ async function sourceOf(
   cluster: FoundCluster,
   namespace: string,
   container: unknown,
-): Promise<Source | undefined> {
-  const inMap = async (map: string, key: string): Promise<Source> => {
+): Promise<ApiHostSource | undefined> {
+  const inMap = async (map: string, key: string): Promise<ApiHostSource> => {
     const data = map === "" ? {} : (await cluster.get(mapPath(namespace, map)))?.["data"];
     return { map, host: (data as Record<string, string> | undefined)?.[key] ?? "" };
   };
-  const own = listAt(container, "env").findLast((one) => textAt(one, "name") === apiVariable);
-  if (own !== undefined) {
-    const reference = valueAt(own, "valueFrom.configMapKeyRef");
-    if (reference === undefined) return { map: "", host: textAt(own, "value") };
+  const variable = listAt(container, "env").findLast(
+    (entry) => textAt(entry, "name") === apiVariable,
+  );
+  if (variable !== undefined) {
+    const reference = valueAt(variable, "valueFrom.configMapKeyRef");
+    if (reference === undefined) return { map: "", host: textAt(variable, "value") };
     return inMap(textAt(reference, "name"), textAt(reference, "key"));
   }
-  const maps = listAt(container, "envFrom").map((one) => textAt(one, "configMapRef.name"));
+  const maps = listAt(container, "envFrom").map((entry) => textAt(entry, "configMapRef.name"));
   const all = await Promise.all(maps.map((map) => inMap(map, apiVariable)));
   return all.findLast(({ host }) => host !== "");
 }

@@ -8,7 +8,7 @@ import { parseTarget, targetText, type Target } from "../../shared/setup/target"
 import type { FoundHost } from "./foundCluster";
 import { HostReader } from "./hostReader";
 
-type Wanted = Pick<FoundHost, "name" | "address" | "role">;
+type WantedHost = Pick<FoundHost, "name" | "address" | "role">;
 
 /** Reads the values of `--ssh`: where to log in, by a host's name or cluster address. @throws Failure */
 export function parseTargets(values: readonly string[] = []): ReadonlyMap<string, Target> {
@@ -78,7 +78,7 @@ export class Logins {
    *
    * @param endpoint the API's host. A login there leads to whichever control plane has that address at the moment.
    */
-  identifyFirst(host: Wanted, endpoint: string): void {
+  identifyFirst(host: WantedHost, endpoint: string): void {
     const { target, login } = this.entry;
     if (this.targetOf(host) !== undefined || [target.host, login.host].includes(endpoint)) return;
     // A new reader has no file from before the digest of the settings was taken.
@@ -86,7 +86,7 @@ export class Logins {
   }
 
   /** Logs in to those of the hosts that are new. @throws Failure with the problems of all of them. */
-  async reach(hosts: readonly Wanted[]): Promise<FoundHost[]> {
+  async reach(hosts: readonly WantedHost[]): Promise<FoundHost[]> {
     const wanted = hosts
       .map((host) => ({ ...host, target: this.targetOf(host) ?? { host: host.address } }))
       .filter(({ address }) => !this.readers.has(address))
@@ -96,9 +96,9 @@ export class Logins {
       }));
     const found =
       wanted.length === 0 ? [] : (await surveyMore(wanted, this.access, this.context)).hosts;
-    const mistaken = found.flatMap(mistakeOf);
-    if (mistaken.length > 0) {
-      const { problem, fix } = joinFailures(mistaken);
+    const failures = found.flatMap(wrongMachineFailures);
+    if (failures.length > 0) {
+      const { problem, fix } = joinFailures(failures);
       throw new Failure(problem, { fix, code: "wrong-machine" });
     }
     for (const { address = "", login } of found) this.readers.set(address, this.readerOf(login));
@@ -106,7 +106,7 @@ export class Logins {
   }
 
   /** How a host was reached. */
-  loginOf({ address }: Wanted): SshLogin {
+  loginOf({ address }: WantedHost): SshLogin {
     return this.known(address).login;
   }
 
@@ -116,7 +116,7 @@ export class Logins {
     return reader;
   }
 
-  private targetOf({ name, address }: Wanted): Target | undefined {
+  private targetOf({ name, address }: WantedHost): Target | undefined {
     this.usedNames.add(name).add(address);
     return this.targets.get(name) ?? this.targets.get(address);
   }
@@ -133,8 +133,8 @@ export class Logins {
 }
 
 /** Another machine may answer at a private address, and `--ssh` may be mistyped. */
-function mistakeOf({ name = "", address = "", login, facts }: SurveyedHost): Failure[] {
-  const has = facts.addresses.map((one) => one.address);
+function wrongMachineFailures({ name = "", address = "", login, facts }: SurveyedHost): Failure[] {
+  const has = facts.addresses.map((entry) => entry.address);
   if (has.includes(address) || !ipv4.safeParse(address).success) return [];
   const problem = `${targetText(login)} is not ${name}: it has ${has.join(", ")}, but not ${address}`;
   return [new Failure(problem, `name the right machine with --ssh ${name}=[USER@]ADDRESS[:PORT]`)];

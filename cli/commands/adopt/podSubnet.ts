@@ -14,9 +14,9 @@ import { note, obstacle, unchecked } from "./findings";
 import type { FoundCluster } from "./foundCluster";
 import { textAt } from "./record";
 
-const what = "the ConfigMap kubeadm-config has no podSubnet";
+const missingSubnet = "the ConfigMap kubeadm-config has no podSubnet";
 const fix = "name the network that your pods have: --set network.podSubnet=10.244.0.0/16";
-const fixOfBoth = `${fix} --set network.ipv6.podSubnet=fd00:10:244::/56`;
+const dualStackFix = `${fix} --set network.ipv6.podSubnet=fd00:10:244::/56`;
 
 /** The cluster with the user's pod subnet, if its record has none. @throws Failure if that is invalid. */
 export function withPodSubnet(cluster: FoundCluster, overrides: Overrides): FoundCluster {
@@ -32,12 +32,13 @@ export async function describePodSubnet(
 ): Promise<Description> {
   if (hasPodSubnet(cluster)) return { settings: {}, findings: [] };
   const subnet = givenSubnets(cluster, overrides);
-  if (subnet === undefined) return { settings: {}, findings: [obstacle(what, fixFor(cluster))] };
-  const ofPods = await podsOutside(cluster, subnet).catch((error: unknown) => [
+  if (subnet === undefined)
+    return { settings: {}, findings: [obstacle(missingSubnet, fixFor(cluster))] };
+  const podFindings = await podsOutside(cluster, subnet).catch((error: unknown) => [
     unchecked(`whether the pods' addresses are in ${subnet}`, error),
   ]);
-  const change = `${what}, and gets ${subnet}; the pod network keeps its own settings`;
-  return { settings: {}, findings: [note(change), ...ofPods] };
+  const change = `${missingSubnet}, and gets ${subnet}; the pod network keeps its own settings`;
+  return { settings: {}, findings: [note(change), ...podFindings] };
 }
 
 /** The user's pod subnet as kubeadm takes it; `undefined` unless the user has named one for each family of the cluster. */
@@ -50,7 +51,7 @@ function givenSubnets({ configuration }: FoundCluster, overrides: Overrides): st
 }
 
 function fixFor({ configuration }: FoundCluster): string {
-  return isDualStack(configuration) ? fixOfBoth : fix;
+  return isDualStack(configuration) ? dualStackFix : fix;
 }
 
 function hasPodSubnet({ configuration }: FoundCluster): boolean {
@@ -59,7 +60,7 @@ function hasPodSubnet({ configuration }: FoundCluster): boolean {
 
 async function podsOutside(cluster: FoundCluster, subnet: string): Promise<Finding[]> {
   const pods = await cluster.get("/api/v1/pods?fieldSelector=status.phase%3DRunning");
-  const networks = subnet.split(",").map((one) => new Netmask(one));
+  const networks = subnet.split(",").map((network) => new Netmask(network));
   const outside = listAt(pods, "items")
     .filter((pod) => valueAt(pod, "spec.hostNetwork") !== true)
     .flatMap((pod) => [textAt(pod, "status.podIP"), textAt(listAt(pod, "status.podIPs")[1], "ip")])

@@ -44,7 +44,7 @@ export type View = (host: FoundHost) => FoundHost;
 export const kubesprayVariables = "/etc/kubernetes/kubelet.env";
 
 /** Only kubespray writes both. */
-const ofKubespray = ["/etc/kubernetes/ssl/ca.crt", kubesprayVariables];
+const kubesprayFiles = ["/etc/kubernetes/ssl/ca.crt", kubesprayVariables];
 
 /**
  * Reads kubeadm's record and the Nodes from the first host, and logs in to all nodes.
@@ -53,7 +53,7 @@ const ofKubespray = ["/etc/kubernetes/ssl/ca.crt", kubesprayVariables];
  */
 export async function readCluster(logins: Logins, view: View = (host) => host): Promise<Reading> {
   const refused = (...findings: Finding[]): Reading => ({ isDescribable: false, findings });
-  const foreign = await foreignHost(view(logins.first));
+  const foreign = await foreignHostObstacle(view(logins.first));
   if (foreign !== undefined) return refused(foreign);
 
   const get = apiOf(view(logins.first));
@@ -61,29 +61,29 @@ export async function readCluster(logins: Logins, view: View = (host) => host): 
   const nodes = nodesIn(list);
   const version = versionIn(record);
   const configuration = withImpliedEndpoint(withCanonicalSubnets(record), nodes);
-  const fit = nodes.filter((node) => unfitNode(node).length === 0);
-  const ofRecord = recordRefusals(configuration, nodes);
-  const ofNodes = [
+  const fitNodes = nodes.filter((node) => unfitNode(node).length === 0);
+  const recordObstacles = recordRefusals(configuration, nodes);
+  const nodeObstacles = [
     ...endpointRefusals(configuration, nodes),
     ...nodeRefusals(configuration, nodes),
   ];
   const findings = [
-    ...ofRecord,
+    ...recordObstacles,
     ...nodes.flatMap(unfitNode),
-    ...ofNodes,
-    ...versionDifferences(version, fit),
-    ...fit.flatMap(pressureRefusals),
+    ...nodeObstacles,
+    ...versionDifferences(version, fitNodes),
+    ...fitNodes.flatMap(pressureRefusals),
   ];
   // Without one of the control planes, or with two nodes for one address, the describers would report what is not so.
   const lacksControlPlane = nodes.some(
-    (node) => node.role === "control-plane" && !fit.includes(node),
+    (node) => node.role === "control-plane" && !fitNodes.includes(node),
   );
-  const isAmbiguous = new Set(fit.map(({ address }) => address)).size < fit.length;
+  const isAmbiguous = new Set(fitNodes.map(({ address }) => address)).size < fitNodes.length;
   const lacksEndpoint = endpointIn(configuration).host === "";
-  if (ofRecord.length > 0 || lacksEndpoint || lacksControlPlane || isAmbiguous)
+  if (recordObstacles.length > 0 || lacksEndpoint || lacksControlPlane || isAmbiguous)
     return refused(...findings);
 
-  const first = fit.find(
+  const first = fitNodes.find(
     ({ role, address }) => role === "control-plane" && logins.firstAddresses.includes(address),
   );
   if (first === undefined) {
@@ -98,7 +98,7 @@ export async function readCluster(logins: Logins, view: View = (host) => host): 
     nodes.filter(({ role }) => role === "control-plane"),
   );
   logins.identifyFirst(first, isDirect ? "" : endpointIn(configuration).host);
-  const ordered = [first, ...fit.filter((node) => node !== first)];
+  const ordered = [first, ...fitNodes.filter((node) => node !== first)];
   let hosts: readonly FoundHost[];
   try {
     hosts = (await logins.reach(ordered)).map(view);
@@ -118,13 +118,13 @@ export async function readCluster(logins: Logins, view: View = (host) => host): 
     workers: found.filter(({ role }) => role === "worker"),
     reach: (others) => logins.reach(others),
   };
-  return { cluster, isDescribable: ofNodes.length === 0, findings };
+  return { cluster, isDescribable: nodeObstacles.length === 0, findings };
 }
 
-async function foreignHost(host: FoundHost): Promise<Finding | undefined> {
+async function foreignHostObstacle(host: FoundHost): Promise<Finding | undefined> {
   const needed = [apiServerManifest, "/etc/kubernetes/admin.conf"];
-  const files = await host.readFiles([...needed, ...ofKubespray]);
-  if (ofKubespray.every((file) => files.has(file))) {
+  const files = await host.readFiles([...needed, ...kubesprayFiles]);
+  if (kubesprayFiles.every((file) => files.has(file))) {
     return obstacle(
       "kubespray has built this cluster: its keys, programs and proxies on localhost are not where kubeadm-ha manages them",
       `${converting("A cluster of kubespray", withEndpoint)}; or ${moveWorkloads}`,

@@ -67,6 +67,6 @@ export const usualKeysFolder = "/etc/kubernetes/pki";
 
 /** The folder of the cluster's keys; empty if it is the usual one. */
 export function otherKeysFolder(configuration: Tree): string {
-  const folder = textAt(configuration, "certificatesDir").replace(/\/+$/, "");
-  return folder === usualKeysFolder ? "" : folder;
+  const directory = textAt(configuration, "certificatesDir").replace(/\/+$/, "");
+  return directory === usualKeysFolder ? "" : directory;
 }

@@ -53,8 +53,8 @@ function versionRefusals(version: string): Finding[] {
 
 /** Why no stack file can have the record's endpoint. */
 export function endpointRefusals(configuration: Tree, nodes: readonly NodeFacts[]): Finding[] {
-  const planes = nodes.filter(({ role }) => role === "control-plane");
-  if (isWithoutLoadBalancer(configuration, planes)) return [];
+  const controlPlanes = nodes.filter(({ role }) => role === "control-plane");
+  if (isWithoutLoadBalancer(configuration, controlPlanes)) return [];
   const { host } = endpointIn(configuration);
   const fix = `put a load balancer or a DNS name in front of the API servers, ${converting("A proxy on localhost", withEndpoint)}; or ${moveWorkloads}`;
   const refusal = (why: string): Finding[] => [
@@ -66,7 +66,7 @@ export function endpointRefusals(configuration: Tree, nodes: readonly NodeFacts[
       obstacle(`the cluster's controlPlaneEndpoint, ${host}, is each host itself`, replaceProxy),
     ];
   }
-  const single = planes.find(({ name, address, addresses }) =>
+  const single = controlPlanes.find(({ name, address, addresses }) =>
     [name, address, ...addresses].includes(host),
   );
   return single === undefined

@@ -23,11 +23,11 @@ export function showCluster(
 ): void {
   const { host, port } = endpointIn(configuration);
   const { keyFile, bastion } = logins.access;
-  const rows = hosts.map((one) => [
-    one.name,
-    one.address,
-    one.role,
-    targetText(logins.loginOf(one)),
+  const rows = hosts.map((member) => [
+    member.name,
+    member.address,
+    member.role,
+    targetText(logins.loginOf(member)),
   ]);
   const through = bastion === undefined ? "" : `, through ${targetText(bastion)}`;
   const facts = [

@@ -51,7 +51,7 @@ export function stackFileText(
     workers: listOf("worker"),
   };
   const all = withAccess(overrides.applyTo(described), logins.access);
-  return stackText(inOrder(withItsNetworks(all)), docsFolder(), comments);
+  return stackText(inOrder(withConflictsAllowed(all)), docsFolder(), comments);
 }
 
 /** The losses that the user has accepted, as comments for the end of the stack file. */
@@ -65,7 +65,7 @@ export function lossesText(losses: readonly Finding[]): string {
 }
 
 /** A running cluster keeps its networks, even those that a new one would be refused. */
-function withItsNetworks(settings: Tree): Tree {
+function withConflictsAllowed(settings: Tree): Tree {
   const { network } = settings;
   if (!isTree(network) || conflictWarnings(validPartOf(settings)).length === 0) return settings;
   return {
@@ -78,6 +78,6 @@ function withItsNetworks(settings: Tree): Tree {
 function inOrder(settings: Tree): Tree {
   const keys = [...Object.keys(specSchema.shape).filter((key) => key !== "adopt"), "adopt"];
   return Object.fromEntries(
-    Object.entries(settings).sort(([one], [other]) => keys.indexOf(one) - keys.indexOf(other)),
+    Object.entries(settings).sort(([key], [other]) => keys.indexOf(key) - keys.indexOf(other)),
   );
 }

@@ -9,16 +9,16 @@ import type { FoundHost } from "./foundCluster";
 import { isStacked } from "./record";
 
 /** etcd's gateway leaves out what is empty or false, and prints ids in decimal. */
-const member = z.object({
+const memberSchema = z.object({
   ID: z.string().regex(/^\d+$/),
   name: z.string().default(""),
   peerURLs: z.array(z.string()).default([]),
   isLearner: z.boolean().default(false),
 });
-type Member = z.infer<typeof member>;
-const answer = z.object({ members: z.array(member).min(1) });
+type Member = z.infer<typeof memberSchema>;
+const memberListSchema = z.object({ members: z.array(memberSchema).min(1) });
 
-const keys = "/etc/kubernetes/pki/etcd";
+const pkiDirectory = "/etc/kubernetes/pki/etcd";
 
 /** Checks that the members of a stacked etcd are the control planes, as the steps on hosts expect. No setting comes from it. */
 export const describeStackedMembers: Describer = async ({ configuration, controlPlanes }) => {
@@ -34,34 +34,34 @@ const subject = "whether etcd's members are the control planes, with their names
 
 async function checkMembers(first: FoundHost, hosts: readonly FoundHost[]): Promise<Finding[]> {
   const printed = await first.inspect("list-stacked-members", { ADDRESS: first.address });
-  const members = answer.safeParse(jsonIn(printed)).data?.members;
+  const members = memberListSchema.safeParse(jsonIn(printed)).data?.members;
   if (members === undefined) return [unchecked(subject, "etcd's answer has no members")];
-  const etcdctl = `kubectl -n kube-system exec etcd-${first.name} -- etcdctl --cacert ${keys}/ca.crt --cert ${keys}/healthcheck-client.crt --key ${keys}/healthcheck-client.key member`;
-  const own = hosts.map(
+  const etcdctl = `kubectl -n kube-system exec etcd-${first.name} -- etcdctl --cacert ${pkiDirectory}/ca.crt --cert ${pkiDirectory}/healthcheck-client.crt --key ${pkiDirectory}/healthcheck-client.key member`;
+  const matched = hosts.map(
     (host) =>
       members.find(({ peerURLs }) => peerURLs.includes(peerUrlOf(host))) ??
       members.find(({ name }) => name === host.name),
   );
-  const strangers = members.filter((one) => !own.includes(one));
+  const strangers = members.filter((member) => !matched.includes(member));
   return [
-    ...hosts.flatMap((host, i) => ofControlPlane(host, own[i], etcdctl)),
-    ...strangers.map((one) => {
-      const removal = `${etcdctl} remove ${idOf(one)}`;
+    ...hosts.flatMap((host, i) => memberFindings(host, matched[i], etcdctl)),
+    ...strangers.map((member) => {
+      const removal = `${etcdctl} remove ${idOf(member)}`;
       return obstacle(
-        `etcd's member ${one.name || idOf(one)} at ${one.peerURLs.join(", ")} is no control plane`,
+        `etcd's member ${member.name || idOf(member)} at ${member.peerURLs.join(", ")} is no control plane`,
         // The removal of a member that runs under another name and URL would end it.
-        own.includes(undefined)
-          ? `if it runs on one, run \`${etcdctl} update ${idOf(one)} --peer-urls=https://ADDRESS:${etcdPorts.peers}\`; if its host is gone, \`${removal}\``
+        matched.includes(undefined)
+          ? `if it runs on one, run \`${etcdctl} update ${idOf(member)} --peer-urls=https://ADDRESS:${etcdPorts.peers}\`; if its host is gone, \`${removal}\``
           : removal,
       );
     }),
   ];
 }
 
-function ofControlPlane(host: FoundHost, own: Member | undefined, etcdctl: string): Finding[] {
+function memberFindings(host: FoundHost, member: Member | undefined, etcdctl: string): Finding[] {
   const refusal = (what: string, fix: string): Finding => obstacle(what, fix, [host.name]);
   const url = peerUrlOf(host);
-  if (own === undefined) {
+  if (member === undefined) {
     return [
       refusal(
         `etcd has no member with this name or the peer URL ${url}`,
@@ -71,20 +71,25 @@ function ofControlPlane(host: FoundHost, own: Member | undefined, etcdctl: strin
   }
   const checks: readonly (readonly [boolean, Finding])[] = [
     [
-      own.peerURLs.join() !== url,
+      member.peerURLs.join() !== url,
       refusal(
-        `its etcd member has the peer URL ${own.peerURLs.join(", ")}, and not ${url}`,
-        `${etcdctl} update ${idOf(own)} --peer-urls=${url}`,
+        `its etcd member has the peer URL ${member.peerURLs.join(", ")}, and not ${url}`,
+        `${etcdctl} update ${idOf(member)} --peer-urls=${url}`,
       ),
     ],
     [
-      own.name !== host.name,
+      member.name !== host.name,
       refusal(
-        own.name === "" ? "its etcd member has never started" : `its etcd member is ${own.name}`,
+        member.name === ""
+          ? "its etcd member has never started"
+          : `its etcd member is ${member.name}`,
         `let it run with --name=${host.name} in /etc/kubernetes/manifests/etcd.yaml`,
       ),
     ],
-    [own.isLearner, refusal("its etcd member is a learner", `${etcdctl} promote ${idOf(own)}`)],
+    [
+      member.isLearner,
+      refusal("its etcd member is a learner", `${etcdctl} promote ${idOf(member)}`),
+    ],
   ];
   return checks.flatMap(([holds, finding]) => (holds ? [finding] : []));
 }

@@ -20,13 +20,13 @@ const balancerFiles = ["/etc/keepalived/keepalived.conf", "/etc/haproxy/haproxy.
 export const describeWayToApi: Describer = async ({ configuration, controlPlanes, workers }) => {
   const { host } = endpointIn(configuration);
   const findings = await Promise.all([
-    ...controlPlanes.map(ofControlPlane),
-    ...workers.map((worker) => ofWorker(worker, host)),
+    ...controlPlanes.map(controlPlaneFindings),
+    ...workers.map((worker) => workerFindings(worker, host)),
   ]);
   return { settings: {}, findings: findings.flat() };
 };
 
-async function ofControlPlane(host: FoundNode): Promise<Finding[]> {
+async function controlPlaneFindings(host: FoundNode): Promise<Finding[]> {
   const hosts = [host.name];
   const manifest = (await host.readFiles([apiServerManifest])).get(apiServerManifest);
   if (manifest === undefined) {
@@ -61,7 +61,7 @@ async function ofControlPlane(host: FoundNode): Promise<Finding[]> {
   return findings;
 }
 
-async function ofWorker(host: FoundNode, endpoint: string): Promise<Finding[]> {
+async function workerFindings(host: FoundNode, endpoint: string): Promise<Finding[]> {
   const hosts = [host.name];
   const files = await host.readFiles([kubeletConf, apiServerManifest]);
   if (files.has(apiServerManifest)) {

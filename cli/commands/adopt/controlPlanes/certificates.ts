@@ -36,11 +36,11 @@ function namesIn(certificate: X509Certificate | undefined): readonly string[] {
   const names = (certificate?.subjectAltName ?? "").matchAll(
     /(?:^|, )(?:DNS|IP Address):([\w.:*-]+)/g,
   );
-  return [...names].map(([, name = ""]) => spelled(name));
+  return [...names].map(([, name = ""]) => canonicalName(name));
 }
 
 /** A name or an address in the one spelling in which they are compared. A certificate shows an IPv6 address with all its zeros. */
-function spelled(name: string): string {
+function canonicalName(name: string): string {
   return canonicalAddress(name).toLowerCase();
 }
 
@@ -59,44 +59,51 @@ function hasWildcardFor(names: readonly string[], host: string): boolean {
 
 /** The part of the ClusterConfiguration with the names that certificates have, and that new ones would lack. */
 export function certificateNameSettings(
-  planes: readonly Certified[],
-  frame: KubeadmCluster,
+  nodes: readonly Certified[],
+  kubeadmCluster: KubeadmCluster,
   record: Tree,
   report: Report,
 ): Tree {
-  const further = (file: string, path: string, usual: readonly string[]): readonly string[] => {
-    const all = planes.flatMap(({ certificates }) => namesIn(certificates.get(file)));
+  const extraNames = (
+    file: string,
+    path: string,
+    defaultNames: readonly string[],
+  ): readonly string[] => {
+    const certified = nodes.flatMap(({ certificates }) => namesIn(certificates.get(file)));
     const unused = [valueAt(record, path) ?? []]
       .flat()
       .map(String)
-      .filter((name) => !all.includes(spelled(name)));
+      .filter((name) => !certified.includes(canonicalName(name)));
     if (unused.length > 0) {
       report(
         "note",
         `the ConfigMap kubeadm-config has ${unused.join(", ")} in ${path}, which no certificate has; the stack file follows the certificates`,
       );
     }
-    const own = planes.flatMap(({ host, certificates }) =>
+    const extra = nodes.flatMap(({ host, certificates }) =>
       namesIn(certificates.get(file)).filter(
-        (name) => ![host.name, host.address, "127.0.0.1", ...usual].includes(name),
+        (name) => ![host.name, host.address, "127.0.0.1", ...defaultNames].includes(name),
       ),
     );
-    return [...new Set(own)];
+    return [...new Set(extra)];
   };
   const service = "kubernetes.default.svc";
-  const certSANs = further("apiserver.crt", "apiServer.certSANs", [
+  const certSANs = extraNames("apiserver.crt", "apiServer.certSANs", [
     "kubernetes",
     "kubernetes.default",
     service,
-    `${service}.${frame.dnsDomain}`,
-    addressIn(frame.serviceSubnet, 1),
-    endpointHostOf(frame),
+    `${service}.${kubeadmCluster.dnsDomain}`,
+    addressIn(kubeadmCluster.serviceSubnet, 1),
+    endpointHostOf(kubeadmCluster),
   ]);
-  const ofEtcd = (kind: string): readonly string[] =>
-    frame.etcdEndpoints
+  const extraEtcdNames = (kind: string): readonly string[] =>
+    kubeadmCluster.etcdEndpoints
       ? []
-      : further(`etcd/${kind}.crt`, `etcd.local.${kind}CertSANs`, ["localhost", "::1"]);
-  const local = filled({ serverCertSANs: ofEtcd("server"), peerCertSANs: ofEtcd("peer") });
+      : extraNames(`etcd/${kind}.crt`, `etcd.local.${kind}CertSANs`, ["localhost", "::1"]);
+  const local = filled({
+    serverCertSANs: extraEtcdNames("server"),
+    peerCertSANs: extraEtcdNames("peer"),
+  });
   return filled({ apiServer: filled({ certSANs }), etcd: filled({ local }) });
 }
 
@@ -108,23 +115,23 @@ export function certificateNameSettings(
  */
 export function reportRenewals(
   { certificates }: Certified,
-  frame: KubeadmCluster,
+  kubeadmCluster: KubeadmCluster,
   certSANs: readonly string[],
   { validityHours, earlyRenewalHours }: Spec["kubernetes"]["certificates"],
   report: Report,
 ): readonly Component[] {
-  const own = namesIn(certificates.get("apiserver.crt"));
-  const missing = [endpointHostOf(frame), "127.0.0.1", ...certSANs].filter(
-    (name) => !own.includes(canonicalAddress(name)),
+  const presentNames = namesIn(certificates.get("apiserver.crt"));
+  const missing = [endpointHostOf(kubeadmCluster), "127.0.0.1", ...certSANs].filter(
+    (name) => !presentNames.includes(canonicalAddress(name)),
   );
   if (
-    own.length > 0 &&
-    missing.includes(endpointHostOf(frame)) &&
-    !hasWildcardFor(own, endpointHostOf(frame))
+    presentNames.length > 0 &&
+    missing.includes(endpointHostOf(kubeadmCluster)) &&
+    !hasWildcardFor(presentNames, endpointHostOf(kubeadmCluster))
   ) {
     report(
       "obstacle",
-      uncertifiedEndpoint(endpointHostOf(frame)),
+      uncertifiedEndpoint(endpointHostOf(kubeadmCluster)),
       "run `kubectl -n kube-system edit configmap kubeadm-config`, and set controlPlaneEndpoint to the server in /etc/kubernetes/admin.conf; change the endpoint after the takeover (kubeadm-ha/docs/operate/endpoint.md)",
     );
   }
@@ -143,7 +150,7 @@ export function reportRenewals(
         Date.parse(validTo) < limit && !(file === "apiserver.crt" && missing.length > 0),
     )
     .map(([file]) => file)
-    .filter((file) => !frame.etcdEndpoints || !file.includes("etcd"));
+    .filter((file) => !kubeadmCluster.etcdEndpoints || !file.includes("etcd"));
   if (due.length > 0) {
     report(
       "note",
@@ -151,7 +158,7 @@ export function reportRenewals(
     );
   }
   return [
-    ...(due.includes("apiserver.crt") && minor(frame.kubernetesVersion) < 36
+    ...(due.includes("apiserver.crt") && minor(kubeadmCluster.kubernetesVersion) < 36
       ? (["kube-apiserver"] as const)
       : []),
     ...(["controller-manager", "scheduler"] as const)

@@ -36,11 +36,11 @@ export const describeControlPlanes: Describer = async (cluster) => {
   const findings = new Findings();
   const recorded = recordedSettings(cluster, findings.about());
   const read = await readPlanes(cluster, findings);
-  const description = read && (await describePlanes(cluster, read, recorded, findings.about()));
+  const description = read && (await describeManifests(cluster, read, recorded, findings.about()));
   return { settings: {}, ...description, findings: findings.all };
 };
 
-async function describePlanes(
+async function describeManifests(
   cluster: FoundCluster,
   { planes, frame }: Planes,
   recorded: Tree,
@@ -51,7 +51,7 @@ async function describePlanes(
   // One after the other, so that the files get the same names in every run.
   const intended = [];
   for (const plane of planes) {
-    const changes = await changesOf(plane, frame, files);
+    const changes = await intendedChanges(plane, frame, files);
     const extras = changes.flatMap(({ intent }) =>
       extrasOf(intent, plane.plain.of(intent.component), frame.api),
     );
@@ -66,18 +66,18 @@ async function describePlanes(
     report,
   );
 
-  const exact = planes.find(({ plain }) => plain.kubeadmVersion === version);
-  const names = certificateNameSettings(planes, frame, cluster.configuration, report);
+  const nodeWithSameVersion = planes.find(({ plain }) => plain.kubeadmVersion === version);
+  const certificateNames = certificateNameSettings(planes, frame, cluster.configuration, report);
   const images = imageSettings(
     running,
     version,
-    frame.etcdEndpoints ? undefined : exact?.plain.of("etcd"),
+    frame.etcdEndpoints ? undefined : nodeWithSameVersion?.plain.of("etcd"),
     report,
   );
   const commonExtras = commonOf(intended.map(({ extras }) => extras));
   const certificates = certificateSettings(cluster, report);
   const unpatched = filled({
-    cluster: [recorded, images, names, clusterOf(commonExtras)].reduce(merge, {}),
+    cluster: [recorded, images, certificateNames, clusterOf(commonExtras)].reduce(merge, {}),
     allowUnknownKeys: unknownKeysOf(
       intended.flatMap(({ extras }) => extras),
       version,
@@ -87,14 +87,14 @@ async function describePlanes(
 
   const edited = await Promise.all(
     intended.map(async (plane) => {
-      const own = filled({ cluster: clusterOf(beyond(commonExtras, plane.extras)) });
-      const rendering = await plane.renderer.render(unpatched, own);
-      const changes = plane.changes.map((change) => followingKubeadm(change, plane, rendering));
+      const ownSettings = filled({ cluster: clusterOf(beyond(commonExtras, plane.extras)) });
+      const rendering = await plane.renderer.render(unpatched, ownSettings);
+      const changes = plane.changes.map((change) => withDerivedFields(change, plane, rendering));
       const edits = changes.flatMap(({ intent }) =>
         podEditsOf(intent, rendering.of(intent.component)),
       );
       reportSecrets(plane.extras, edits, plane.report);
-      return { ...plane, own, changes, edits };
+      return { ...plane, own: ownSettings, changes, edits };
     }),
   );
   const commonEdits = commonEditsOf(edited.map(({ edits }) => edits));
@@ -103,14 +103,14 @@ async function describePlanes(
     ...filled({ patches: patchesOf(commonEdits), files: files.of("plain") }),
   };
 
-  const certSANs = (valueAt(names, "apiServer.certSANs") ?? []) as readonly string[];
+  const certSANs = (valueAt(certificateNames, "apiServer.certSANs") ?? []) as readonly string[];
   const entries = await Promise.all(
     edited.map(async (plane) => {
-      const own = {
+      const ownSettings = {
         ...plane.own,
         ...filled({ patches: patchesOf(beyond(commonEdits, plane.edits)) }),
       };
-      const rendering = await plane.renderer.render(shared, own);
+      const rendering = await plane.renderer.render(shared, ownSettings);
       const renewed = reportRenewals(plane, frame, certSANs, certificates.all, plane.report);
       const getsFiles = files.reportReplacing(plane.folder, plane.report);
       reportOutcome(
@@ -119,13 +119,13 @@ async function describePlanes(
         { renewed, getsFiles, isAlone: planes.length === 1 },
         plane.report,
       );
-      if (Object.keys(own).length > 0) {
+      if (Object.keys(ownSettings).length > 0) {
         plane.report(
           "note",
           "the manifests differ from those of other control planes; one that is added later does not get the `cluster` and `patches` of an entry",
         );
       }
-      return [plane.host.name, own] as const;
+      return [plane.host.name, ownSettings] as const;
     }),
   );
   return {
@@ -136,7 +136,7 @@ async function describePlanes(
 }
 
 /** What a control plane's static pods are to be, as far as that does not depend on other settings. */
-async function changesOf(
+async function intendedChanges(
   { host, running, plain, report }: Plane,
   frame: KubeadmCluster,
   files: StackFiles,
@@ -144,13 +144,13 @@ async function changesOf(
   const changes: Change[] = [];
   const sources: string[] = [];
   for (const manifest of running) {
-    const usual = plain.of(manifest.component);
-    const intent = intentOf(manifest, usual, frame.etcdEndpoints === undefined, report);
+    const defaultPod = plain.of(manifest.component);
+    const intent = intentOf(manifest, defaultPod, frame.etcdEndpoints === undefined, report);
     const moved = await moveFiles(host, intent, files, report);
     sources.push(...moved.sources);
     changes.push({
       running: manifest,
-      intent: withPortableVolumes(moved, manifest, usual, report),
+      intent: withPortableVolumes(moved, manifest, defaultPod, report),
     });
   }
   reportMovedFiles(sources, report);
@@ -158,13 +158,13 @@ async function changesOf(
 }
 
 /** Takes into an intent what kubeadm and the product derive from other settings. */
-function followingKubeadm(
+function withDerivedFields(
   { running, intent }: Change,
   { plain, report }: Plane,
   rendering: Rendering,
 ): Change {
-  const usual = plain.of(intent.component);
+  const defaultPod = plain.of(intent.component);
   const rendered = rendering.of(intent.component);
-  const derived = withDerivedProbes(withFilesVolume(intent, rendered), usual, rendered);
+  const derived = withDerivedProbes(withFilesVolume(intent, rendered), defaultPod, rendered);
   return { running, intent: withRenderedImage(derived, rendered, report) };
 }

@@ -20,7 +20,7 @@ const mergeKeys = new Map([
 ]);
 
 /** Values that kubeadm adds or leaves out as it likes. */
-const silent = new Map<string, unknown>([
+const emptyValues = new Map<string, unknown>([
   ["readOnly", false],
   ["resources", {}],
 ]);
@@ -36,21 +36,21 @@ export function keyed(value: unknown, name = ""): unknown {
   if (!isTree(value)) return value;
   return Object.fromEntries(
     Object.entries(value)
-      .filter(([key, inner]) => inner !== null && !isDeepStrictEqual(inner, silent.get(key)))
+      .filter(([key, inner]) => inner !== null && !isDeepStrictEqual(inner, emptyValues.get(key)))
       .map(([key, inner]) => [key, keyed(inner, key)]),
   );
 }
 
 /** The reverse of `keyed`. An item that is `null` becomes the order to delete it. */
-function listed(value: unknown, name = ""): unknown {
-  if (Array.isArray(value)) return value.map((item) => listed(item));
+function unkeyed(value: unknown, name = ""): unknown {
+  if (Array.isArray(value)) return value.map((item) => unkeyed(item));
   if (!isTree(value)) return value;
   const entries = Object.entries(value);
   const key = mergeKeys.get(name);
-  if (key === undefined) return Object.fromEntries(entries.map(([k, v]) => [k, listed(v, k)]));
+  if (key === undefined) return Object.fromEntries(entries.map(([k, v]) => [k, unkeyed(v, k)]));
   return entries.map(([id, item]) => ({
     [key]: name === "ports" ? Number(id) : id,
-    ...(item === null ? { $patch: "delete" } : (listed(item) as Tree)),
+    ...(item === null ? { $patch: "delete" } : (unkeyed(item) as Tree)),
   }));
 }
 
@@ -80,14 +80,16 @@ export function patchOf(component: string, edits: readonly Edit[]): Tree {
   // A patch's containers come first in its result, and kubeadm and kubectl take the first for the component.
   const hasContainers = edits.some(({ path }) => path[1] === "containers");
   const first = { path: ["spec", "containers", component, "name"], value: component };
-  return listed(treeOf(hasContainers ? [first, ...edits] : edits)) as Tree;
+  return unkeyed(treeOf(hasContainers ? [first, ...edits] : edits)) as Tree;
 }
 
 function treeOf(edits: readonly Edit[]): unknown {
   const whole = edits.find(({ path }) => path.length === 0);
   if (whole !== undefined) return whole.value ?? null;
   const below = (key: string): readonly Edit[] =>
-    edits.filter(({ path }) => path[0] === key).map((one) => ({ ...one, path: one.path.slice(1) }));
+    edits
+      .filter(({ path }) => path[0] === key)
+      .map((edit) => ({ ...edit, path: edit.path.slice(1) }));
   const keys = new Set(edits.map(({ path: [key = ""] }) => key));
   return Object.fromEntries([...keys].map((key) => [key, treeOf(below(key))]));
 }

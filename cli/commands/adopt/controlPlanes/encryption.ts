@@ -16,16 +16,16 @@ import { flagOf, type StaticPod } from "./staticPod";
  * Makes sure that all API servers get one configuration from the stack.
  *
  * @param pods those of all control planes, after their files have moved.
- * @param folders what each control plane has in the folder of the stack's files, by path.
+ * @param directories what each control plane has in the folder of the stack's files, by path.
  * @returns the entries of the secret `pki`. A cluster that kubeadm-ha has encrypted refuses a stack that lacks the generated key.
  */
 export function encryptionKeys(
   pods: readonly StaticPod[],
-  folders: readonly ReadonlyMap<string, string>[],
+  directories: readonly ReadonlyMap<string, string>[],
   report: Report,
 ): Readonly<Record<string, string>> {
   const apiServers = pods.filter(({ component }) => component === "kube-apiserver");
-  const paths = new Set(apiServers.map((one) => flagOf(one, encryptionArgument)));
+  const paths = new Set(apiServers.map((pod) => flagOf(pod, encryptionArgument)));
   const [path] = paths;
   if (paths.size > 1 || path?.startsWith(`${controlPlaneFilesPath}/`) === false) {
     report(
@@ -36,14 +36,14 @@ export function encryptionKeys(
   }
 
   const generated = `${controlPlaneFilesPath}/${encryptionFile}`;
-  const texts = folders.flatMap((files) => files.get(generated) ?? []);
+  const texts = directories.flatMap((files) => files.get(generated) ?? []);
   const secretsIn = (text: string): string[] => (text.match(/^ *secret: .*/gm) ?? []).sort();
-  const [text] = texts.filter((one) => secretsIn(one).length > 0);
+  const [text] = texts.filter((candidate) => secretsIn(candidate).length > 0);
   if (text === undefined) return {};
   const keys = encryptionKeyIn(encryptionKeysIn(text));
-  const ours = keys && secretsIn(encryptionConfiguration(keys.split(" "))).join();
+  const expectedSecrets = keys && secretsIn(encryptionConfiguration(keys.split(" "))).join();
   // Without a configuration of its own, a stack that has the key would begin to encrypt with it.
-  if (keys && path && texts.every((one) => secretsIn(one).join() === ours))
+  if (keys && path && texts.every((copy) => secretsIn(copy).join() === expectedSecrets))
     return { [encryptionKeyFile]: keys };
   report(
     "obstacle",

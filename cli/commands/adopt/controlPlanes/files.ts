@@ -13,7 +13,7 @@ import { isPublicFile } from "./secrets";
 import { onHost, type StaticPod } from "./staticPod";
 
 /** What kubeadm or the system puts on every control plane. */
-const everywhere = new RegExp(
+const standardFiles = new RegExp(
   "^/etc/(ssl/certs/ca-certificates\\.crt|kubernetes/((admin|controller-manager|scheduler)\\.conf|" +
     "pki/(sa\\.(key|pub)|(ca|front-proxy-(ca|client)|apiserver(-(kubelet|etcd)-client)?|etcd/(ca|server|peer|healthcheck-client))\\.(crt|key))))$",
 );
@@ -29,14 +29,14 @@ export class StackFiles {
 
   /** Takes a file under its own name, or with a number in front if another text has that. @returns its new path. */
   add(path: string, text: string): string {
-    const own =
+    const baseName =
       posix
         .basename(path)
         .replace(/[^\w.-]/g, "-")
         .replace(/^[_.-]+/, "")
         .slice(-90) || "file";
     // A cluster that was released has the generated key under the name that is reserved for it.
-    const wanted = own === encryptionFile ? "encryption.yaml" : own;
+    const wanted = baseName === encryptionFile ? "encryption.yaml" : baseName;
     let name = wanted;
     for (let i = 2; (this.texts.get(name) ?? text) !== text; i++) name = `${i}-${wanted}`;
     this.texts.set(name, text);
@@ -54,13 +54,13 @@ export class StackFiles {
   /**
    * Reports what a host loses when its folder gets exactly these files.
    *
-   * @param folder what it has there now, by path.
+   * @param directory what it has there now, by path.
    * @returns whether the folder changes.
    */
-  reportReplacing(folder: ReadonlyMap<string, string>, report: Report): boolean {
+  reportReplacing(directory: ReadonlyMap<string, string>, report: Report): boolean {
     const isKept = (path: string): boolean =>
-      this.texts.get(posix.basename(path)) === folder.get(path);
-    const others = [...folder.keys()].filter((path) => !isKept(path));
+      this.texts.get(posix.basename(path)) === directory.get(path);
+    const others = [...directory.keys()].filter((path) => !isKept(path));
     for (const path of others) {
       if (this.names.has(path) || posix.basename(path) === encryptionFile) continue;
       report(
@@ -69,7 +69,7 @@ export class StackFiles {
         "move it to another directory if anything needs it",
       );
     }
-    return others.length > 0 || folder.size < this.texts.size;
+    return others.length > 0 || directory.size < this.texts.size;
   }
 
   /** Names the files that are not the same on all hosts. */
@@ -105,14 +105,14 @@ export async function moveFiles(
 
   const move = async (path: string, parents: readonly string[]): Promise<string> => {
     const source = onHost(intent, path)?.path;
-    if (source === undefined || everywhere.test(source) || parents.includes(path)) return path;
+    if (source === undefined || standardFiles.test(source) || parents.includes(path)) return path;
     const text = (await host.readFiles([source])).get(source);
     if (text === undefined) {
       const what = `${component} needs the file ${source}, which is missing, so it would not start again`;
       report("obstacle", what, "put the file back, or remove the setting that names it");
       return path;
     }
-    const hindrance = hindranceOf(intent, text);
+    const hindrance = whyUnmovable(intent, text);
     if (hindrance !== undefined) {
       report(
         "note",
@@ -120,7 +120,7 @@ export async function moveFiles(
       );
       return path;
     }
-    const moved = await replaced(text, filesInText(text), async (named) =>
+    const moved = await withReplacedPaths(text, filesInText(text), async (named) =>
       JSON.stringify(await move(posix.resolve(posix.dirname(path), named), [...parents, path])),
     );
     sources.push(source);
@@ -133,7 +133,9 @@ export async function moveFiles(
   for (const [name, values] of intent.flags) {
     const moved: string[] = [];
     for (const value of values)
-      moved.push(await replaced(value, filesInFlag(name, value), (path) => move(path, [])));
+      moved.push(
+        await withReplacedPaths(value, filesInFlag(name, value), (path) => move(path, [])),
+      );
     flags.set(name, moved);
     inUse.push(...moved.flatMap(pathsIn));
     if (moved.join() !== values.join())
@@ -142,7 +144,7 @@ export async function moveFiles(
   return { intent: { ...intent, flags, reasons }, sources, inUse };
 }
 
-function hindranceOf({ component }: StaticPod, text: string): string | undefined {
+function whyUnmovable({ component }: StaticPod, text: string): string | undefined {
   if (component === "etcd") return "etcd does not see the stack's files";
   if (text === "") return "it is empty";
   if (text.includes("\0") || text.includes("\uFFFD")) return "it is not text";
@@ -150,7 +152,7 @@ function hindranceOf({ component }: StaticPod, text: string): string | undefined
 }
 
 /** A text with other paths. One that stays the same keeps its spelling. */
-async function replaced(
+async function withReplacedPaths(
   text: string,
   mentions: readonly Mention[],
   replace: (path: string) => Promise<string>,
@@ -158,9 +160,9 @@ async function replaced(
   let result = "";
   let done = 0;
   for (const { path, start, end } of mentions) {
-    const other = await replace(path);
-    if (other === JSON.stringify(path)) continue;
-    [result, done] = [result + text.slice(done, start) + other, end];
+    const replacement = await replace(path);
+    if (replacement === JSON.stringify(path)) continue;
+    [result, done] = [result + text.slice(done, start) + replacement, end];
   }
   return result + text.slice(done);
 }

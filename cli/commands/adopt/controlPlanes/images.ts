@@ -6,7 +6,7 @@ import type { Report } from "../findings";
 import { changed, type Intent } from "./intent";
 import { containerOf, type StaticPod } from "./staticPod";
 
-const upstream = "registry.k8s.io";
+const upstreamRegistry = "registry.k8s.io";
 
 interface Image {
   readonly repository: string;
@@ -26,12 +26,13 @@ function imageOf(staticPod: StaticPod): Image {
 
 /** Where most of the running components come from. kubeadm has one such setting for all control planes. */
 function commonRepository(pods: readonly StaticPod[]): string | undefined {
-  const all = pods.flatMap((one) => {
-    const { repository, name } = imageOf(one);
-    return name === one.component && repository !== "" ? [repository] : [];
+  const repositories = pods.flatMap((pod) => {
+    const { repository, name } = imageOf(pod);
+    return name === pod.component && repository !== "" ? [repository] : [];
   });
-  const count = (repository: string): number => all.filter((one) => one === repository).length;
-  return all.toSorted((a, b) => count(b) - count(a))[0];
+  const count = (repository: string): number =>
+    repositories.filter((other) => other === repository).length;
+  return repositories.toSorted((a, b) => count(b) - count(a))[0];
 }
 
 /**
@@ -47,30 +48,30 @@ export function imageSettings(
 ): Tree {
   const members = pods.filter(({ component }) => component === "etcd");
   const imageRepository =
-    commonRepository(pods.filter((one) => !members.includes(one))) ?? upstream;
+    commonRepository(pods.filter((pod) => !members.includes(pod))) ?? upstreamRegistry;
   const etcdRepository = commonRepository(members) ?? imageRepository;
-  const usualTag = (
+  const defaultTag = (
     kubeadmsEtcd ? imageOf(kubeadmsEtcd) : imageIn(kubeadmImages(version, {}, true).at(-1))
   ).tag;
   // The newest, because etcd may not read what a later release has written.
-  const [imageTag = usualTag] = members
-    .map((one) => imageOf(one).tag)
+  const [imageTag = defaultTag] = members
+    .map((member) => imageOf(member).tag)
     .filter((tag) => /^v?\d+\.\d+\.\d+/.test(tag))
     .toSorted((a, b) => b.localeCompare(a, "en", { numeric: true }));
-  if (imageTag !== usualTag) {
+  if (imageTag !== defaultTag) {
     // etcd's own repositories, such as quay.io/coreos, have none of kubeadm's tags.
     const hasOtherTags = imageTag.startsWith("v") && etcdRepository !== imageRepository;
     report(
       "note",
-      `etcd keeps the tag ${imageTag}, where kubeadm ${version} has ${usualTag}; upgrades leave it until you remove kubernetes.cluster.etcd.local.imageTag${hasOtherTags ? ", and imageRepository beside it" : ""}`,
+      `etcd keeps the tag ${imageTag}, where kubeadm ${version} has ${defaultTag}; upgrades leave it until you remove kubernetes.cluster.etcd.local.imageTag${hasOtherTags ? ", and imageRepository beside it" : ""}`,
     );
   }
   const local = {
     ...(etcdRepository !== imageRepository && { imageRepository: etcdRepository }),
-    ...(imageTag !== usualTag && { imageTag }),
+    ...(imageTag !== defaultTag && { imageTag }),
   };
   return {
-    ...(imageRepository !== upstream && { imageRepository }),
+    ...(imageRepository !== upstreamRegistry && { imageRepository }),
     ...(Object.keys(local).length > 0 && { etcd: { local } }),
   };
 }

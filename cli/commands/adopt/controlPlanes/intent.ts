@@ -42,10 +42,10 @@ const fixedFlags: Partial<Record<Component, readonly string[]>> = {
 };
 
 /** Values that say what a missing one of those flags says. */
-const implied = ["secure-port=10257", "secure-port=10259", "force-new-cluster=false"];
+const impliedValues = ["secure-port=10257", "secure-port=10259", "force-new-cluster=false"];
 
 /** kubeadm cannot leave out one of its flags. These values are the components' own defaults, so they have the same effect. */
-const ownDefaults: Readonly<Record<string, string>> = {
+const componentDefaults: Readonly<Record<string, string>> = {
   "allocate-node-cidrs": "false",
   "allow-privileged": "false",
   "bind-address": "0.0.0.0",
@@ -70,7 +70,7 @@ export function intentOf(
   const { component } = running;
   const flags = new Map(running.flags);
   const reasons: string[] = [];
-  const follow = (name: string, reason?: string): void => {
+  const useKubeadmValue = (name: string, reason?: string): void => {
     const values = plain.flags.get(name);
     if (reason !== undefined && !isDeepStrictEqual(values, flags.get(name))) reasons.push(reason);
     if (values === undefined) flags.delete(name);
@@ -80,28 +80,32 @@ export function intentOf(
   for (const name of fixedFlags[component] ?? []) {
     const has = flagOf(running, name);
     const needs = flagOf(plain, name);
-    if (has === needs || (needs === undefined && implied.includes(`${name}=${has}`))) continue;
+    if (has === needs || (needs === undefined && impliedValues.includes(`${name}=${has}`)))
+      continue;
     const what = `${component} has ${has === undefined ? `no --${name}` : `--${name}=${has}`}, and kubeadm-ha needs ${needs === undefined ? "it without this flag" : `--${name}=${needs}`}`;
     report("obstacle", what, fixOf(component, name));
-    follow(name);
+    useKubeadmValue(name);
   }
-  for (const [name, value] of Object.entries(ownDefaults)) {
+  for (const [name, value] of Object.entries(componentDefaults)) {
     if (flags.has(name) || !plain.flags.has(name)) continue;
     flags.set(name, [value]);
     reasons.push(`--${name} is written out with its default`);
   }
   if (component === "kube-apiserver") {
     const grace = "shutdown-watch-termination-grace-period";
-    if (!flags.has(grace)) follow(grace, `it gets --${grace}, with which it ends in seconds`);
+    if (!flags.has(grace))
+      useKubeadmValue(grace, `it gets --${grace}, with which it ends in seconds`);
     if (isStacked) reportOtherEtcd(running, plain, report);
-    else for (const name of etcdFlags) follow(name, `--${name} follows the stack file's etcd`);
+    else
+      for (const name of etcdFlags)
+        useKubeadmValue(name, `--${name} follows the stack file's etcd`);
     if (/^(0|f|false)$/i.test(flagOf(running, "anonymous-auth") ?? "")) {
       report(
         "loss",
         "kube-apiserver loses --anonymous-auth=false, because health checks ask for /readyz without a client certificate",
         "check that RBAC gives system:anonymous and system:unauthenticated no more than Kubernetes' defaults",
       );
-      follow("anonymous-auth", "it loses --anonymous-auth");
+      useKubeadmValue("anonymous-auth", "it loses --anonymous-auth");
     }
   }
   if (
@@ -109,24 +113,24 @@ export function intentOf(
     flags.get("allocate-node-cidrs")?.at(-1) === "false"
   ) {
     for (const name of ["cluster-cidr", "service-cluster-ip-range"].filter(
-      (one) => !flags.has(one),
+      (flag) => !flags.has(flag),
     )) {
-      follow(name, `it gets --${name}, which it does not use`);
+      useKubeadmValue(name, `it gets --${name}, which it does not use`);
     }
   }
   if (component === "etcd") {
     // The update keeps each member's list. None of the three matters to a member that has data.
-    follow("initial-cluster");
-    follow(
+    useKubeadmValue("initial-cluster");
+    useKubeadmValue(
       "initial-cluster-state",
       "it gets --initial-cluster-state=existing, so that it never starts a second cluster",
     );
-    follow(
+    useKubeadmValue(
       "initial-cluster-token",
       "it loses --initial-cluster-token, which only a new cluster reads",
     );
   }
-  refuseOtherFolders(running, plain, report);
+  refuseOtherDirectories(running, plain, report);
   return withKubeadmsMounts({ component, flags, pod: running.pod, reasons }, plain);
 }
 
@@ -150,10 +154,10 @@ const moveData =
 function reportOtherEtcd(running: StaticPod, plain: StaticPod, report: Report): void {
   const [servers = "", usual] = [running, plain].map((one) => flagOf(one, "etcd-servers"));
   if (servers === usual) return;
-  const own = ["127.0.0.1", "localhost", flagOf(plain, "advertise-address")].map(
+  const localUrls = ["127.0.0.1", "localhost", flagOf(plain, "advertise-address")].map(
     (host) => `https://${host}:2379`,
   );
-  if (servers.split(",").some((server) => own.includes(server))) {
+  if (servers.split(",").some((server) => localUrls.includes(server))) {
     report(
       "note",
       "kube-apiserver keeps its own --etcd-servers: correct that list when you replace a control plane",
@@ -168,7 +172,7 @@ function reportOtherEtcd(running: StaticPod, plain: StaticPod, report: Report): 
 }
 
 /** A volume can put another folder behind the usual path, as guides to restoring etcd do. Backups and renewals would miss it. */
-function refuseOtherFolders(running: StaticPod, plain: StaticPod, report: Report): void {
+function refuseOtherDirectories(running: StaticPod, plain: StaticPod, report: Report): void {
   for (const { name, mountPath } of hostMountsOf(plain)) {
     if (!["etcd-data", "etcd-certs", "k8s-certs"].includes(name)) continue;
     const isData = name === "etcd-data";
@@ -210,7 +214,7 @@ export function changed(intent: Intent, container: Tree, volumes: Tree = {}): In
 export function withDerivedProbes(intent: Intent, plain: StaticPod, rendered: StaticPod): Intent {
   const derived = ["livenessProbe", "readinessProbe", "startupProbe"].flatMap((probe) => {
     const [has, usual, gets] = [intent, plain, rendered].map(
-      (one) => treeAt(containerOf(one), `${probe}.httpGet`)["host"],
+      (pod) => treeAt(containerOf(pod), `${probe}.httpGet`)["host"],
     );
     const exists = probe in containerOf(intent) && "httpGet" in treeAt(containerOf(intent), probe);
     return exists && has === usual && has !== gets

@@ -37,7 +37,7 @@ export async function readPlanes(
 ): Promise<Planes | undefined> {
   const stacked = isStacked(cluster.configuration);
   const components = (Object.keys(staticPods) as Component[]).filter(
-    (one) => stacked || one !== "etcd",
+    (component) => stacked || component !== "etcd",
   );
   const manifests = await Promise.all(
     cluster.controlPlanes.map((host) =>
@@ -52,13 +52,13 @@ export async function readPlanes(
       async (host, i) =>
         manifests[i] &&
         manifests[0] &&
-        readPlane(host, manifests[i], frame, findings.about(host.name)),
+        readControlPlaneNode(host, manifests[i], frame, findings.about(host.name)),
     ),
   );
   return planes.every((plane) => plane !== undefined) ? { planes, frame } : undefined;
 }
 
-async function readPlane(
+async function readControlPlaneNode(
   host: FoundHost,
   running: readonly Manifest[],
   frame: KubeadmCluster,

@@ -11,10 +11,10 @@ import { differencesOf } from "./settings";
 import type { Component, StaticPod } from "./staticPod";
 
 /** Repeated flags whose order has no meaning. */
-const unordered = ["service-account-key-file", "oidc-required-claim"];
+const unorderedFlags = ["service-account-key-file", "oidc-required-claim"];
 
 /** A patch sets these, and kubeadm then leaves them out where they are the default. */
-const omitted = [false, 0, []];
+const omittedValues = [false, 0, []];
 
 /** One of a control plane's static pods, before and after the takeover. */
 export interface Change {
@@ -67,7 +67,7 @@ function reportLosses(intent: StaticPod, rendered: StaticPod, report: Report): b
   const losses = [
     ...[...names].flatMap((name) => flagLosses(name, intent, rendered)),
     ...differencesOf(intent, rendered)
-      .filter(({ value }) => !omitted.some((one) => isDeepStrictEqual(one, value)))
+      .filter(({ value }) => !omittedValues.some((omitted) => isDeepStrictEqual(omitted, value)))
       .map(({ path }): Loss => [
         `does not keep ${path.join(".")} of its manifest`,
         "correct this field in the manifest, or remove it",
@@ -80,10 +80,10 @@ function reportLosses(intent: StaticPod, rendered: StaticPod, report: Report): b
 function flagLosses(name: string, intent: StaticPod, rendered: StaticPod): Loss[] {
   const [has = [], gets = []] = [intent, rendered].map((one) => one.flags.get(name));
   const hasSameValues = isDeepStrictEqual(has.toSorted(), gets.toSorted());
-  if (isDeepStrictEqual(has, gets) || (hasSameValues && unordered.includes(name))) return [];
-  const set = `set the value that you want in kubernetes.cluster.${staticPods[intent.component]}.extraArgs`;
-  if (has.length === 0) return [[`gets --${name} back, because kubeadm cannot leave it out`, set]];
-  if (has.length === 1) return [[`does not keep its --${name}`, set]];
+  if (isDeepStrictEqual(has, gets) || (hasSameValues && unorderedFlags.includes(name))) return [];
+  const fix = `set the value that you want in kubernetes.cluster.${staticPods[intent.component]}.extraArgs`;
+  if (has.length === 0) return [[`gets --${name} back, because kubeadm cannot leave it out`, fix]];
+  if (has.length === 1) return [[`does not keep its --${name}`, fix]];
   const what = hasSameValues
     ? `gets the values of --${name} in another order`
     : `keeps only the last value of --${name}`;

@@ -81,7 +81,7 @@ export function reportUnusedRecord(
   report: Report,
 ): void {
   for (const [component, path] of Object.entries(staticPods)) {
-    const pods = running.filter((one) => one.component === component);
+    const pods = running.filter((pod) => pod.component === component);
     const recorded = treeAt(configuration, path);
     const itemsOf = (key: string): readonly Tree[] => [recorded[key]].flat().filter(isTree);
     const unused = [
@@ -103,7 +103,7 @@ export function reportUnusedRecord(
         )
         .map(({ name }) => `the volume ${String(name)}`),
       ...itemsOf("extraEnvs")
-        .filter(({ name }) => !pods.some((one) => String(name) in treeAt(containerOf(one), "env")))
+        .filter(({ name }) => !pods.some((pod) => String(name) in treeAt(containerOf(pod), "env")))
         .map(({ name }) => `the variable ${String(name)}`),
     ];
     if (pods.length === 0 || unused.length === 0) continue;

@@ -44,7 +44,7 @@ export function frameOf(
       ipv6: {
         podSubnet: ipv6SubnetIn(configuration, "podSubnet") || "fd00:10:244::/56",
         serviceSubnet: ipv6SubnetIn(configuration, "serviceSubnet"),
-        addresses: new Map(controlPlanes.map((one) => [one.name, ipv6AddressIn(one)])),
+        addresses: new Map(controlPlanes.map((node) => [node.name, ipv6AddressIn(node)])),
       },
     }),
     dnsDomain: recorded("networking.dnsDomain", defaults.dnsDomain),
@@ -74,11 +74,11 @@ export class Renderer {
   async render(shared: Tree, own: OwnSettings = {}): Promise<Rendering> {
     const { host, frame } = this;
     const given = kubernetes.parse({ ...shared, version: frame.kubernetesVersion });
-    const read = (cluster: Tree = {}): typeof given =>
+    const normalized = (cluster: Tree = {}): typeof given =>
       readKubernetes({ ...given, cluster }).settings;
     const { cluster } = specOfHost(
-      { kubernetes: read(given.cluster), containerd: containerd.parse({}) },
-      { name: host.name, address: host.address, cluster: read(own.cluster).cluster },
+      { kubernetes: normalized(given.cluster), containerd: containerd.parse({}) },
+      { name: host.name, address: host.address, cluster: normalized(own.cluster).cluster },
     ).kubernetes;
     const parameters = {
       KUBEADM_CONFIG: initConfiguration(

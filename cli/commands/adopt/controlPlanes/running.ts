@@ -18,10 +18,11 @@ export async function runningManifests(
   report: Report,
 ): Promise<readonly Manifest[] | undefined> {
   const files = await host.readFiles([`${manifestsFolder}/*`]);
-  const pathOf = (component: Component): string => `${manifestsFolder}/${component}.yaml`;
+  const manifestPathOf = (component: Component): string => `${manifestsFolder}/${component}.yaml`;
   for (const [path, text] of files) {
     // The kubelet ignores a name with a dot in front, and reads all others, whatever their ending.
-    if (posix.basename(path).startsWith(".") || components.map(pathOf).includes(path)) continue;
+    if (posix.basename(path).startsWith(".") || components.map(manifestPathOf).includes(path))
+      continue;
     const name = valueAt(podIn(text), "metadata.name");
     if (components.some((component) => component === name)) {
       const what = `${path} also defines the pod ${String(name)}, so the kubelet may run it instead of kubeadm's`;
@@ -33,7 +34,7 @@ export async function runningManifests(
     }
   }
   const manifests = components.flatMap((component) => {
-    const text = files.get(pathOf(component));
+    const text = files.get(manifestPathOf(component));
     const staticPod = text === undefined ? undefined : staticPodIn(component, text);
     if (text !== undefined && staticPod !== undefined) return [{ ...staticPod, text }];
     const fault =
@@ -44,7 +45,7 @@ export async function runningManifests(
       component === "etcd" ? "etcd local" : `control-plane ${component.replace("kube-", "")}`;
     report(
       "obstacle",
-      `${pathOf(component)} ${fault}`,
+      `${manifestPathOf(component)} ${fault}`,
       `give it the form that \`kubeadm init phase ${phase}\` writes`,
     );
     return [];

@@ -37,7 +37,7 @@ function secretFieldsOf({ path, value }: Edit): readonly string[] {
   if (Array.isArray(value))
     return secretFieldsOf({
       path,
-      value: value.map((one) => (isTree(one) ? JSON.stringify(one) : String(one))).join(" "),
+      value: value.map((item) => (isTree(item) ? JSON.stringify(item) : String(item))).join(" "),
     });
   if (!isTree(value)) return [];
   return Object.entries(value).flatMap(([key, inner]) =>

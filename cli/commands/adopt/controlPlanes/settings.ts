@@ -60,7 +60,7 @@ export function extrasOf(intent: StaticPod, plain: StaticPod, api: KubeadmApi): 
     name,
     items: [item as Tree],
   }));
-  return [...flags, ...volumes, ...variables].map((one) => ({ component, ...one }));
+  return [...flags, ...volumes, ...variables].map((extra) => ({ component, ...extra }));
 }
 
 /** What is left for a patch, after kubeadm has rendered a static pod with its extras. */
@@ -81,32 +81,36 @@ export function differencesOf(intent: StaticPod, rendered: StaticPod): readonly 
 
 /** What all control planes have. */
 export function commonOf<T>([first = [], ...others]: readonly (readonly T[])[]): readonly T[] {
-  return first.filter((one) => others.every((list) => has(list, one)));
+  return first.filter((item) => others.every((list) => has(list, item)));
 }
 
 /** The patches that all control planes have. A mount or a container may need a volume, so a pod whose volumes differ shares nothing. */
-export function commonEditsOf(ofHosts: readonly (readonly PodEdit[])[]): readonly PodEdit[] {
-  const common = commonOf(ofHosts);
-  const apart = beyond(common, ofHosts.flat()).filter(({ path }) => path[1] === "volumes");
-  return common.filter(({ component }) => !apart.some((one) => one.component === component));
+export function commonEditsOf(editsPerHost: readonly (readonly PodEdit[])[]): readonly PodEdit[] {
+  const common = commonOf(editsPerHost);
+  const unsharedVolumes = beyond(common, editsPerHost.flat()).filter(
+    ({ path }) => path[1] === "volumes",
+  );
+  return common.filter(
+    ({ component }) => !unsharedVolumes.some((edit) => edit.component === component),
+  );
 }
 
 /** What one control plane has in addition to the common things. */
-export function beyond<T>(common: readonly T[], own: readonly T[]): readonly T[] {
-  return own.filter((one) => !has(common, one));
+export function beyond<T>(common: readonly T[], items: readonly T[]): readonly T[] {
+  return items.filter((item) => !has(common, item));
 }
 
 function has<T>(list: readonly T[], item: T): boolean {
-  return list.some((one) => isDeepStrictEqual(one, item));
+  return list.some((other) => isDeepStrictEqual(other, item));
 }
 
 /** The part of the ClusterConfiguration with these extras. Flags are a map, which is shorter, unless one is repeated. */
 export function clusterOf(extras: readonly Extra[]): Tree {
-  const pathOf = ({ component, list }: Extra): string => `${staticPods[component]}.${list}`;
-  const parts = [...new Set(extras.map(pathOf))].map((path) => {
-    const own = extras.filter((one) => pathOf(one) === path);
-    const items = own.flatMap((one) => one.items);
-    const isMap = path.endsWith("extraArgs") && items.length === own.length;
+  const listPathOf = ({ component, list }: Extra): string => `${staticPods[component]}.${list}`;
+  const parts = [...new Set(extras.map(listPathOf))].map((path) => {
+    const inList = extras.filter((extra) => listPathOf(extra) === path);
+    const items = inList.flatMap((extra) => extra.items);
+    const isMap = path.endsWith("extraArgs") && items.length === inList.length;
     const value = isMap
       ? Object.fromEntries(items.map(({ name, value }) => [String(name), value]))
       : items;
@@ -131,8 +135,10 @@ export function patchesOf(edits: readonly PodEdit[]): Tree {
 
 /** The paths for `allowUnknownKeys`: a component that runs with a flag or a feature gate knows it. */
 export function unknownKeysOf(extras: readonly Extra[], version: string): readonly string[] {
-  const paths = extras.flatMap((one) =>
-    argumentNameProblems({ kubernetes: kubernetes.parse({ version, cluster: clusterOf([one]) }) }),
+  const paths = extras.flatMap((extra) =>
+    argumentNameProblems({
+      kubernetes: kubernetes.parse({ version, cluster: clusterOf([extra]) }),
+    }),
   );
   return [...new Set(paths.map(({ path }) => path))];
 }

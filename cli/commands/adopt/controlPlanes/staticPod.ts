@@ -32,7 +32,7 @@ export interface HostMount {
 }
 
 /** Flags whose repetition continues a list. As one flag they also fit v1beta3, and kubeadm cannot change their order. */
-const lists = [
+const listFlags = [
   "enable-admission-plugins",
   "disable-admission-plugins",
   "authorization-mode",
@@ -54,7 +54,7 @@ export function podIn(text: string): Tree | undefined {
       uniqueKeys: false,
       logLevel: "error",
       customTags: (tags) =>
-        tags.filter((one) => valueAt(one, "tag") !== "tag:yaml.org,2002:timestamp"),
+        tags.filter((tag) => valueAt(tag, "tag") !== "tag:yaml.org,2002:timestamp"),
     });
     return isTree(pod) && pod["kind"] === "Pod" ? pod : undefined;
   } catch {
@@ -84,9 +84,9 @@ function flagsIn(words: readonly string[], component: Component): Flags | undefi
     const value = inline ?? (isSwitch ? "true" : (words[++i] ?? ""));
     const name = written.replaceAll("_", "-");
     const values = [...(flags.get(name) ?? []), value];
-    const isList = component !== "etcd" && lists.includes(name);
+    const isList = component !== "etcd" && listFlags.includes(name);
     if (isList) flags.set(name, [values.filter(Boolean).join(",")]);
-    else flags.set(name, values.every((one) => one === value) ? [value] : values);
+    else flags.set(name, values.every((other) => other === value) ? [value] : values);
   }
   return flags;
 }

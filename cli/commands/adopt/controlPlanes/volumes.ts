@@ -17,7 +17,7 @@ import {
 } from "./staticPod";
 
 /** The types of a volume with which a pod also starts on a host that lacks the path. */
-const creating: Readonly<Record<string, string>> = {
+const creatingTypes: Readonly<Record<string, string>> = {
   Directory: "DirectoryOrCreate",
   File: "FileOrCreate",
 };
@@ -37,15 +37,16 @@ export function withPortableVolumes(
   const mountsOf = (paths: readonly string[]): ReadonlySet<string | undefined> =>
     new Set(paths.map((path) => onHost(intent, path)?.mount.name));
   const variables = pathsIn(JSON.stringify(containerOf(intent)["env"] ?? {}));
-  const needed = mountsOf(
+  const stillNeeded = mountsOf(
     [...inUse, ...variables].filter((path) => !path.startsWith(`${controlPlaneFilesPath}/`)),
   );
-  const named = mountsOf([...running.flags.values()].flat().flatMap(pathsIn));
-  const written = mountsOf(
+  const namedByFlags = mountsOf([...running.flags.values()].flat().flatMap(pathsIn));
+  const logVolumes = mountsOf(
     ["audit-log-path", "log-file"].flatMap((name) => flagOf(intent, name) ?? []),
   );
-  const brought = ({ name, hostPath }: HostMount): boolean =>
-    named.has(name) || sources.some((path) => !posix.relative(hostPath, path).startsWith(".."));
+  const providedFiles = ({ name, hostPath }: HostMount): boolean =>
+    namedByFlags.has(name) ||
+    sources.some((path) => !posix.relative(hostPath, path).startsWith(".."));
 
   return hostMountsOf(intent)
     .filter(({ name }) => !(name in treeAt(plain.pod, "spec.volumes")))
@@ -53,19 +54,21 @@ export function withPortableVolumes(
       const { name, hostPath, mountPath, pathType } = mount;
       // The product mounts this folder itself.
       const isReplaced =
-        posix.resolve(mountPath) === controlPlaneFilesPath || (brought(mount) && !needed.has(name));
+        posix.resolve(mountPath) === controlPlaneFilesPath ||
+        (providedFiles(mount) && !stillNeeded.has(name));
       if (isReplaced) {
         const rest = changed(result, { volumeMounts: { [mountPath]: null } });
         return isMounted(rest, name) ? rest : changed(rest, {}, { [name]: null });
       }
-      if (!written.has(name) && name !== "flexvolume-dir") {
+      if (!logVolumes.has(name) && name !== "flexvolume-dir") {
         report(
           "note",
           `${intent.component} keeps its volume ${hostPath}, whose contents you still manage: provide them on each new control plane before that joins`,
         );
       }
       // An empty file would hide that the right one is missing.
-      const type = pathType === "File" && !written.has(name) ? undefined : creating[pathType];
+      const type =
+        pathType === "File" && !logVolumes.has(name) ? undefined : creatingTypes[pathType];
       if (type === undefined) return result;
       const reasons = [...result.reasons, `its volume ${name} becomes ${type}`];
       return { ...changed(result, {}, { [name]: { hostPath: { type } } }), reasons };

@@ -27,16 +27,16 @@ export async function describeAuthority(
 ): Promise<Pick<Description, "secrets" | "findings">> {
   const leaves = [
     ...members.flatMap(({ server, peer }) => [server, peer]),
-    ...clients.flatMap(({ certificate }) => allIn(certificate.text).slice(0, 1)),
+    ...clients.flatMap(({ certificate }) => validCertificatesIn(certificate.text).slice(0, 1)),
   ];
   const bundles = [
     ...members.flatMap(({ trusted }) => trusted),
-    ...clients.map(({ authorities }) => allIn(authorities.text)),
+    ...clients.map(({ authorities }) => validCertificatesIn(authorities.text)),
   ];
   const authority = bundles[0]?.find(
-    (one) =>
-      leaves.every((leaf) => leaf.verify(one.publicKey)) &&
-      bundles.every((bundle) => bundle.some((other) => isSame(one, other))),
+    (candidate) =>
+      leaves.every((leaf) => leaf.verify(candidate.publicKey)) &&
+      bundles.every((bundle) => bundle.some((other) => isSameCa(candidate, other))),
   );
   if (authority === undefined) {
     throw new Unmanageable([
@@ -45,10 +45,10 @@ export async function describeAuthority(
   }
   const key =
     keyFile === undefined
-      ? await foundKey(authority, members, clients)
+      ? await keyOnHosts(authority, members, clients)
       : givenKey(authority, keyFile);
   const findings = members
-    .filter(({ trusted }) => trusted.flat().some((one) => !isSame(one, authority)))
+    .filter(({ trusted }) => trusted.flat().some((trustedCa) => !isSameCa(trustedCa, authority)))
     .map(({ host }): Finding =>
       loss(
         "etcd accepts the clients of further CAs, and will only accept those of its own",
@@ -62,14 +62,14 @@ export async function describeAuthority(
   };
 }
 
-function allIn(text: string): readonly X509Certificate[] {
+function validCertificatesIn(text: string): readonly X509Certificate[] {
   const parsed = certificatesIn(text);
   return "value" in parsed ? parsed.value : [];
 }
 
 /** A CA stays the same when its certificate is renewed. */
-function isSame(one: X509Certificate, other: X509Certificate): boolean {
-  return one.subject === other.subject && one.publicKey.equals(other.publicKey);
+function isSameCa(ca: X509Certificate, other: X509Certificate): boolean {
+  return ca.subject === other.subject && ca.publicKey.equals(other.publicKey);
 }
 
 function keyOf(authority: X509Certificate, text: string): string | undefined {
@@ -94,7 +94,7 @@ function givenKey(authority: X509Certificate, file: string): string {
 }
 
 /** Looks for the names that openssl's and cfssl's guides give it, beside each copy of the certificate. */
-async function foundKey(
+async function keyOnHosts(
   authority: X509Certificate,
   members: readonly Member[],
   clients: readonly Client[],
@@ -111,7 +111,7 @@ async function foundKey(
   const key = read
     .flatMap((files) => [...files.values()])
     .map((text) => keyOf(authority, text))
-    .find((one) => one !== undefined);
+    .find((match) => match !== undefined);
   if (key !== undefined) return key;
   throw new Unmanageable([
     "no host has the key of its CA beside the certificate, and --etcd-ca-key FILE was not given",

@@ -34,8 +34,8 @@ async function readClient(host: FoundHost): Promise<Client> {
   const pod = staticPodIn("kube-apiserver", (await host.readFiles([manifest])).get(manifest) ?? "");
   const written = (pod?.flags.get("etcd-servers") ?? []).flatMap((list) => list.split(","));
   const endpoints = written.map((url) => url.trim().toLowerCase().replace(/\/$/, ""));
-  const fits = (url: string): boolean => httpsAddress.safeParse(url).success;
-  if (pod === undefined || endpoints.length === 0 || !endpoints.every(fits)) {
+  const isHttpsAddress = (url: string): boolean => httpsAddress.safeParse(url).success;
+  if (pod === undefined || endpoints.length === 0 || !endpoints.every(isHttpsAddress)) {
     throw new Failure(
       `${host.name}: the API server's --etcd-servers are not all like https://HOST:PORT, with an IPv4 address or a name`,
       `let etcd serve TLS at such addresses, and put them into ${manifest}`,
@@ -66,12 +66,12 @@ export function endpointsOf(clients: readonly Client[]): string[] {
 export async function addressesBehind(clients: readonly Client[]): Promise<string[]> {
   const all = await forAll(clients, async ({ host, endpoints }) => {
     const hosts = endpoints.map((url) => new URL(url).hostname);
-    const names = hosts.filter((one) => !isIPv4(one)).join(" ");
+    const names = hosts.filter((hostname) => !isIPv4(hostname)).join(" ");
     const printed = names === "" ? "" : await host.inspect("resolve-names", { NAMES: names });
     const lines = printed.split("\n").map((line) => line.split(" "));
-    return hosts.flatMap((one) => {
-      const found = lines.flatMap(([name, address = ""]) => (name === one ? [address] : []));
-      return found.length > 0 ? found : [one];
+    return hosts.flatMap((hostname) => {
+      const found = lines.flatMap(([name, address = ""]) => (name === hostname ? [address] : []));
+      return found.length > 0 ? found : [hostname];
     });
   });
   return [...new Set(all.flat())];

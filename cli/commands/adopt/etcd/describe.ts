@@ -24,7 +24,7 @@ export interface EtcdChoices {
   readonly caKeyFile?: string | undefined;
 }
 
-const keepIt = "keep etcd yours with --set etcd.topology=existing";
+const keepExistingFix = "keep etcd yours with --set etcd.topology=existing";
 
 /**
  * Describes an external etcd: as ours if our service can take the place of the user's, else as an existing one. A stacked one is part of
@@ -45,27 +45,27 @@ export async function describeEtcd(
   }
   if (isStacked(cluster.configuration)) return { settings: {}, findings: [] };
   const clients = await readClients(cluster.controlPlanes);
-  if (wanted === "existing") return asExisting(clients, staysYours("as you have chosen"));
+  if (wanted === "existing") return asExisting(clients, unmanagedNote("as you have chosen"));
   try {
-    return await asOurs(cluster, clients, choices);
+    return await asManaged(cluster, clients, choices);
   } catch (error) {
     if (!(error instanceof Unmanageable)) {
       const { what, fix } = obstacleOf(error);
-      throw new Failure(`etcd cannot be taken over: ${what}`, `${fix}; or ${keepIt}`);
+      throw new Failure(`etcd cannot be taken over: ${what}`, `${fix}; or ${keepExistingFix}`);
     }
-    const why = `because kubeadm-ha cannot manage it:${error.reasons.map((one) => `\n- ${one}`).join("")}`;
+    const why = `because kubeadm-ha cannot manage it:${error.reasons.map((reason) => `\n- ${reason}`).join("")}`;
     if (wanted !== undefined || choices.overrides.has("etcd")) {
       throw new Failure(`etcd cannot be taken over, ${why}`, {
-        fix: `change that, or ${keepIt}, and without other settings of etcd`,
+        fix: `change that, or ${keepExistingFix}, and without other settings of etcd`,
       });
     }
     const fix =
       "if kubeadm-ha is to manage it, change that and run this command again; etcd.topology cannot change after `pulumi up`";
-    return asExisting(clients, { ...staysYours(why), fix });
+    return asExisting(clients, { ...unmanagedNote(why), fix });
   }
 }
 
-async function asOurs(
+async function asManaged(
   cluster: FoundCluster,
   clients: readonly Client[],
   { overrides, caKeyFile }: EtcdChoices,
@@ -79,7 +79,7 @@ async function asOurs(
   const download = `curl -fLo etcd-SHA256SUMS ${etcdReleases}/v${version}/SHA256SUMS`;
   const checksums = obstacle(
     `kubeadm-ha installs etcd ${version} from its release, and needs that release's checksums`,
-    `run \`${download}\`, and add --set etcd.checksumsFile=etcd-SHA256SUMS; or ${keepIt}`,
+    `run \`${download}\`, and add --set etcd.checksumsFile=etcd-SHA256SUMS; or ${keepExistingFix}`,
   );
   const pause = members.length === 1 ? ", and the API is unavailable meanwhile" : "";
   return {
@@ -94,8 +94,8 @@ async function asOurs(
         `etcd, as our service${pause}`,
         hosts.map(({ name }) => name),
       ),
-      ...members.flatMap(changesOf),
-      ...restartsOf(clients, endpoints),
+      ...members.flatMap(memberNotes),
+      ...apiServerRestarts(clients, endpoints),
       note(
         clients.map(({ host }) => host.name),
         `the API server gets a new certificate for etcd in ${externalEtcdFiles.certFile}, which \`pulumi up\` renews`,
@@ -104,7 +104,7 @@ async function asOurs(
   };
 }
 
-function changesOf({ host: { name }, service: { unit, data, options } }: Member): Finding[] {
+function memberNotes({ host: { name }, service: { unit, data, options } }: Member): Finding[] {
   const masked = unit === "etcd.service" ? "" : `, and ${unit} is masked`;
   return [
     `etcd.service becomes ours, without its drop-ins${masked}. It runs as the user etcd, who gets all of /var/lib/etcd, and has new certificates of the same CA; those that clients have stay valid`,
@@ -116,7 +116,7 @@ function changesOf({ host: { name }, service: { unit, data, options } }: Member)
   ].map((what) => note([name], what));
 }
 
-function staysYours(why: string): Finding {
+function unmanagedNote(why: string): Finding {
   return note(
     [],
     `you still manage etcd, with its backups, its upgrades and the API servers' certificate for it, ${why}`,
@@ -154,20 +154,24 @@ function asExisting(clients: readonly Client[], why: Finding): Description {
           `the API server gets the certificate for etcd that ${first.host.name} has`,
         ),
       ),
-      ...restartsOf(clients, endpoints.toSorted()),
+      ...apiServerRestarts(clients, endpoints.toSorted()),
     ],
   };
 }
 
 /** An API server restarts if kubeadm renders other flags for etcd than it has. */
-function restartsOf(clients: readonly Client[], endpoints: readonly string[]): Finding[] {
+function apiServerRestarts(clients: readonly Client[], endpoints: readonly string[]): Finding[] {
   const { caFile, certFile, keyFile } = externalEtcdFiles;
   const wanted = [...endpoints, caFile, certFile, keyFile].join(" ");
   return clients
     .filter(
-      (one) =>
-        [...one.endpoints, one.authorities.path, one.certificate.path, one.key.path].join(" ") !==
-        wanted,
+      (client) =>
+        [
+          ...client.endpoints,
+          client.authorities.path,
+          client.certificate.path,
+          client.key.path,
+        ].join(" ") !== wanted,
     )
     .map(({ host }) =>
       restart(

@@ -19,7 +19,7 @@ export interface Member {
 }
 
 /** With one of these, members of both services could not run side by side, or ours would not find all data. */
-const hindering =
+const unsupportedOptions =
   /^(wal-dir|force-new-cluster|(peer-)?auto-tls|(peer-)?client-cert-file|.*cert-allowed-.*|.*peer-skip-client-san-verification)$/;
 
 /** Reads the service of a host. @throws Unmanageable */
@@ -38,12 +38,14 @@ export async function readMember(host: FoundHost): Promise<Member> {
     return "value" in parsed ? parsed.value : [];
   });
   const [[server] = [], [peer] = [], ...trusted] = certificates;
-  const urls = [address, "0.0.0.0"].map((one) => `https://${one}:${etcdPorts.clients}`);
-  const isHindering = ([option, value]: readonly [string, string]): boolean =>
-    hindering.test(option) && value !== "false";
+  const urls = [address, "0.0.0.0"].map(
+    (listenAddress) => `https://${listenAddress}:${etcdPorts.clients}`,
+  );
+  const isUnsupported = ([option, value]: readonly [string, string]): boolean =>
+    unsupportedOptions.test(option) && value !== "false";
   const reasons = [
     ...service.hindrances,
-    ...[...service.options].filter(isHindering).map(([option]) => `has the setting ${option}`),
+    ...[...service.options].filter(isUnsupported).map(([option]) => `has the setting ${option}`),
     ...options
       .filter((_, i) => certificates[i]?.length === 0)
       .map((option) => `has no certificate as its ${option}`),

@@ -21,7 +21,7 @@ export interface RunningEtcd {
 }
 
 /** A line of `etcdctl member list`. */
-interface Entry {
+interface ListedMember {
   readonly name: string;
   readonly peerUrls: string;
   /** The address of the member's only peer URL, if that has the usual form; else empty. */
@@ -40,19 +40,21 @@ export async function findMembers(
   clients: readonly Client[],
 ): Promise<RunningEtcd> {
   const nodes = [...cluster.controlPlanes, ...cluster.workers];
-  const used = await addressesBehind(clients);
+  const endpointAddresses = await addressesBehind(clients);
   const isDedicated = (address: string): boolean =>
     machineAddress.safeParse(address).success && !nodes.some((node) => node.address === address);
   refuseFor([
     ...endpointsOf(clients)
       .filter((url) => !url.endsWith(`:${etcdPorts.clients}`))
       .map((url) => `${url} does not have the port ${etcdPorts.clients}`),
-    ...used.map((one) => !isDedicated(one) && `the endpoint ${one} is no dedicated host`),
+    ...endpointAddresses.map(
+      (endpoint) => !isDedicated(endpoint) && `the endpoint ${endpoint} is no dedicated host`,
+    ),
   ]);
 
-  const [address = ""] = used;
+  const [address = ""] = endpointAddresses;
   const [first] = await readMembers(cluster, [{ name: address, address }]);
-  const answers = await ask(first as Member);
+  const answers = await askEtcdctl(first as Member);
   const entries = entriesIn(answers.get("members") ?? "");
   const addresses = entries.map((entry) => entry.address);
   refuseFor([
@@ -61,7 +63,10 @@ export async function findMembers(
         !isDedicated(address) &&
         `the member ${name} has the peer URL ${peerUrls}, and not https://ADDRESS:${etcdPorts.peers} of a dedicated host`,
     ),
-    ...used.map((one) => !addresses.includes(one) && `the endpoint ${one} is no member's address`),
+    ...endpointAddresses.map(
+      (endpoint) =>
+        !addresses.includes(endpoint) && `the endpoint ${endpoint} is no member's address`,
+    ),
   ]);
   const versions = healthyVersions(entries, answers);
   refuseFor([
@@ -69,15 +74,18 @@ export async function findMembers(
     ...versionReasons(versions, cluster.version),
   ]);
   const taken = nodes.map(({ name }) => name);
-  return { version: versions[0] ?? "", members: await readMembers(cluster, named(entries, taken)) };
+  return {
+    version: versions[0] ?? "",
+    members: await readMembers(cluster, withStackNames(entries, taken)),
+  };
 }
 
 async function readMembers(
   cluster: FoundCluster,
-  wanted: readonly Pick<Entry, "name" | "address">[],
+  wanted: readonly Pick<ListedMember, "name" | "address">[],
 ): Promise<Member[]> {
   const hosts = await cluster
-    .reach(wanted.map((one) => ({ ...one, role: "etcd" })))
+    .reach(wanted.map((member) => ({ ...member, role: "etcd" })))
     .catch((error: unknown) => {
       const { what, fix } = obstacleOf(error);
       const other =
@@ -96,7 +104,7 @@ async function readMembers(
 }
 
 /** A member's certificate for its peers is also one for a client. */
-async function ask({ host, service }: Member): Promise<ReadonlyMap<string, string>> {
+async function askEtcdctl({ host, service }: Member): Promise<ReadonlyMap<string, string>> {
   const answers = sectionsIn(
     await host.inspect("ask-etcd", {
       ADDRESS: host.address,
@@ -123,7 +131,7 @@ async function ask({ host, service }: Member): Promise<ReadonlyMap<string, strin
   return answers;
 }
 
-function entriesIn(list: string): Entry[] {
+function entriesIn(list: string): ListedMember[] {
   const usual = new RegExp(`^https://([\\d.]+):${etcdPorts.peers}$`);
   return [...list.matchAll(/^[0-9a-f]+, (\w+), (.*), (\S*), \S*, (true|false)$/gm)].map(
     ([, status, name = "", peerUrls = "", learner]) => ({
@@ -137,10 +145,10 @@ function entriesIn(list: string): Entry[] {
 
 /** The members' versions, each once. @throws Failure unless all are healthy voters. */
 function healthyVersions(
-  entries: readonly Entry[],
+  entries: readonly ListedMember[],
   answers: ReadonlyMap<string, string>,
 ): string[] {
-  const versionOf = ({ address }: Entry): string =>
+  const versionOf = ({ address }: ListedMember): string =>
     /^"Version" : "(.+)"$/m.exec(answers.get(`status/${address}`) ?? "")?.[1] ?? "";
   const faults = [
     ...entries.flatMap((entry) => {
@@ -148,7 +156,7 @@ function healthyVersions(
       return versionOf(entry) === "" ? `the member at ${entry.address} does not answer` : [];
     }),
     ...(/^Error: /m.test(answers.get("alarms") ?? "") ? ["it does not list its alarms"] : []),
-    ...(answers.get("alarms")?.match(/alarm:\w+/g) ?? []).map((one) => `it has the ${one}`),
+    ...(answers.get("alarms")?.match(/alarm:\w+/g) ?? []).map((alarm) => `it has the ${alarm}`),
   ];
   if (faults.length === 0) return [...new Set(entries.map(versionOf))];
   throw new Failure(`etcd is not healthy: ${[...new Set(faults)].join(", ")}`, {
@@ -170,20 +178,20 @@ function versionReasons(versions: readonly string[], kubernetes: string): string
 }
 
 /** The members' names in the stack file: DNS labels that no other host has. */
-function named(
-  entries: readonly Entry[],
+function withStackNames(
+  entries: readonly ListedMember[],
   taken: readonly string[],
-): Pick<Entry, "name" | "address">[] {
+): Pick<ListedMember, "name" | "address">[] {
   const labelOf = (name: string): string =>
     name
       .toLowerCase()
       .replace(/[^a-z0-9]+/g, "-")
       .slice(0, 63)
       .replace(/^-|-$/g, "");
-  const all = ["", ...taken, ...entries.map(({ name }) => labelOf(name))];
+  const labels = ["", ...taken, ...entries.map(({ name }) => labelOf(name))];
   return entries
     .map(({ name, address }) => {
-      const isFree = all.filter((one) => one === labelOf(name)).length === 1;
+      const isFree = labels.filter((label) => label === labelOf(name)).length === 1;
       return { name: isFree ? labelOf(name) : `etcd-${labelOf(address)}`, address };
     })
     .sort((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));

@@ -59,7 +59,7 @@ export function listIn({ options }: Service, option: string): string[] {
     options
       .get(option)
       ?.split(",")
-      .map((one) => one.trim()) ?? []
+      .map((entry) => entry.trim()) ?? []
   );
 }
 
@@ -110,7 +110,7 @@ function directivesIn(definition: string): Map<string, string> {
   const directives = new Map<string, string>();
   let section = "";
   const joined = definition.replace(/^\s*[#;].*\n?/gm, "").replaceAll("\\\n", " ");
-  for (const line of joined.split("\n").map((one) => one.trim())) {
+  for (const line of joined.split("\n").map((text) => text.trim())) {
     section = /^\[(.+)\]$/.exec(line)?.[1] ?? section;
     const [, name, value = ""] = /^(\w+)\s*=\s*(.*)$/.exec(line) ?? [];
     if (name === undefined) continue;

@@ -13,35 +13,35 @@ import { listIn } from "./service";
 const mib = 1024 * 1024;
 
 /** The settings that are numbers, each with its option, etcd's default for that, and how many of its units are one of ours. */
-const numbers = {
+const numericSettings = {
   quotaMib: ["quota-backend-bytes", 2048 * mib, mib],
   heartbeatIntervalMs: ["heartbeat-interval", 100, 1],
   electionTimeoutMs: ["election-timeout", 1000, 1],
 } as const;
 
 /** Options that are described elsewhere, that only count at a member's first start, or that do nothing alone. */
-const settled =
+const ignoredOptions =
   /^(name|data-dir|config-file|(peer-)?(cert-file|key-file|trusted-ca-file|client-cert-auth)|(listen|advertise)-(client|peer|metrics)-urls|initial-(cluster.*|advertise-peer-urls)|discovery.*|proxy-.*|self-signed-cert-validity|auto-compaction-mode|logger|quota-backend-bytes|heartbeat-interval|election-timeout)$/;
 
 /** Options that work the same beside ours. They become variables of our unit. */
-const carried =
+const keptOptions =
   /^(max-(request-bytes|txn-ops|concurrent-streams|snapshots|wals)|cipher-suites|tls-max-version|metrics|log-(level|format)|enable-(pprof|grpc-gateway)|pre-vote|initial-election-tick-advance|backend-(batch-limit|bbolt-freelist-type)|(experimental-)?compaction-batch-limit)$/;
 
 /** Values with which an option is as good as absent. etcd's sample file has most of them. */
-const neutral = /^(false|0s?|off|default|stderr|stdout)$/;
+const neutralValues = /^(false|0s?|off|default|stderr|stdout)$/;
 
 /** Directives for resources, which our unit takes as they are. */
-const resources =
+const resourceDirectives =
   /^Service\.(Limit\w+|CPU\w+|IO\w+|Memory(Min|Low|High|Max|SwapMax)|Nice|OOM\w+|TasksMax|Slice)$/;
 
 /** Directives for which our unit has its own way. */
-const replaced =
+const replacedDirectives =
   /^(Install\.|Unit\.(Description|Documentation|After|Before|Wants|Conflicts|RequiresMountsFor|StartLimit)|Service\.(Environment|Restart|Timeout|StartLimit|WorkingDirectory|NotifyAccess|PermissionsStartOnly|ReadWritePaths|Standard|Syslog))/;
 
 /** The section `etcd` without its hosts, and the losses. */
 export function describeSettings(etcd: RunningEtcd): { settings: Tree; findings: Finding[] } {
   const { version, members } = etcd;
-  const common = sharedBy(members, serviceOf);
+  const common = sharedBy(members, keepableLines);
   const { Environment: variables, ...directives } = directivesOf(common);
   const ours = ourDirectives(version);
   const service = {
@@ -50,11 +50,11 @@ export function describeSettings(etcd: RunningEtcd): { settings: Tree; findings:
     ),
     ...(variables !== undefined && { Environment: variables }),
   };
-  const names = [...new Set(members.flatMap((member) => furtherNames(member, members)))].sort();
+  const names = [...new Set(members.flatMap((member) => extraServerNames(member, members)))].sort();
   const serverNames = names.filter((name) => serverName.safeParse(name).success);
-  const highest = Object.entries(numbers).flatMap(([key, number]) => {
+  const highest = Object.entries(numericSettings).flatMap(([key, number]) => {
     const value = Math.max(...members.map((member) => numberOf(member, number)));
-    const usual = externalEtcd.shape[key as keyof typeof numbers].parse(undefined);
+    const usual = externalEtcd.shape[key as keyof typeof numericSettings].parse(undefined);
     return value === usual ? [] : [[key, value] as const];
   });
   return {
@@ -79,10 +79,10 @@ function numberOf(
 }
 
 /** What `etcd.service` could keep of a member: `NAME=VALUE` by the name of its option, variable or directive. */
-function serviceOf({ service }: Member): ReadonlyMap<string, string> {
+function keepableLines({ service }: Member): ReadonlyMap<string, string> {
   const variables = [
     ...[...service.options]
-      .filter(([option]) => carried.test(option))
+      .filter(([option]) => keptOptions.test(option))
       .map(([option, value]) => [option, `${variableOf(option)}=${value}`] as const),
     ...service.runtime.map((line) => [line.replace(/=.*/, ""), line] as const),
   ];
@@ -90,7 +90,7 @@ function serviceOf({ service }: Member): ReadonlyMap<string, string> {
     // systemd would interpret other characters.
     ...variables.filter(([, line]) => /^[\w=,.-]+$/.test(line)),
     ...[...service.directives]
-      .filter(([name]) => resources.test(name))
+      .filter(([name]) => resourceDirectives.test(name))
       .map(([name, value]) => [name, `${name.replace("Service.", "")}=${value}`] as const),
   ]);
 }
@@ -105,13 +105,15 @@ function sharedBy(
 ): ReadonlyMap<string, string> {
   const [first = [], ...others] = members.map(entriesOf);
   return new Map(
-    [...first].filter(([name, value]) => others.every((one) => one.get(name) === value)),
+    [...first].filter(([name, value]) => others.every((entries) => entries.get(name) === value)),
   );
 }
 
 function directivesOf(common: ReadonlyMap<string, string>): Record<string, string> {
   const lines = (areDirectives: boolean): string[] =>
-    [...common].flatMap(([name, line]) => (resources.test(name) === areDirectives ? [line] : []));
+    [...common].flatMap(([name, line]) =>
+      resourceDirectives.test(name) === areDirectives ? [line] : [],
+    );
   const variables = lines(false).sort().join(" ");
   return {
     ...Object.fromEntries(assignmentsIn(lines(true).join("\n"))),
@@ -130,7 +132,7 @@ function assignmentsIn(text: string): ReadonlyMap<string, string> {
 }
 
 /** The names in a member's server certificate that ours would lack. Those of other members lead to these, and we serve no IPv6. */
-function furtherNames({ server }: Member, members: readonly Member[]): string[] {
+function extraServerNames({ server }: Member, members: readonly Member[]): string[] {
   const ours = [
     "localhost",
     "127.0.0.1",
@@ -153,20 +155,26 @@ function lossesOf(
       ? []
       : [{ kind: "loss", hosts: [host.name], what: `${what}: ${names.join(", ")}`, fix }];
   const anyNumbers = { quotaMib: 0, heartbeatIntervalMs: 0, electionTimeoutMs: 0 };
-  const ours = assignmentsIn(
+  const ourVariables = assignmentsIn(
     etcdEnvironment({ ...host, ...anyNumbers, version, isMonitored: false }),
   );
-  const own = serviceOf(member);
+  const keepable = keepableLines(member);
   const options = [...service.options]
-    .filter(([option]) => !settled.test(option) && !own.has(option))
-    .filter(([option, value]) => !neutral.test(value) && ours.get(variableOf(option)) !== value)
+    .filter(([option]) => !ignoredOptions.test(option) && !keepable.has(option))
+    .filter(
+      ([option, value]) =>
+        !neutralValues.test(value) && ourVariables.get(variableOf(option)) !== value,
+    )
     .map(([option]) => option);
   const ourUnit = ourDirectives(version);
   const directives = [...service.directives.keys()].filter(
-    (name) => !replaced.test(name) && !own.has(name) && !ourUnit.has(name.replace("Service.", "")),
+    (name) =>
+      !replacedDirectives.test(name) &&
+      !keepable.has(name) &&
+      !ourUnit.has(name.replace("Service.", "")),
   );
-  const lower = Object.values(numbers)
-    .filter((number) => members.some((one) => numberOf(one, number) > numberOf(member, number)))
+  const belowHighest = Object.values(numericSettings)
+    .filter((number) => members.some((other) => numberOf(other, number) > numberOf(member, number)))
     .map(([option]) => option);
   return [
     ...loss(
@@ -175,26 +183,26 @@ function lossesOf(
       "do without them; or add directives, or variables as Environment, to etcd.service, where ours have precedence",
     ),
     ...loss(
-      [...own.keys(), ...lower].filter((name) => !common.has(name)),
+      [...keepable.keys(), ...belowHighest].filter((name) => !common.has(name)),
       "all members of etcd get the same settings, and these differ between them",
       "make them equal; otherwise the highest quota and timeouts count, and the others are dropped",
     ),
     ...loss(
-      furtherUrls(member),
+      droppedUrls(member),
       `etcd will only serve at its address and at 127.0.0.1, with its metrics at port ${etcdPorts.metrics}, and no longer at`,
       "move the clients there; the setting monitoring opens the metrics to other hosts",
     ),
     ...loss(
-      furtherNames(member, members).filter((name) => !serverName.safeParse(name).success),
+      extraServerNames(member, members).filter((name) => !serverName.safeParse(name).success),
       "etcd's new certificate cannot have these names",
       "give the clients that use them other ones",
     ),
   ];
 }
 
-function furtherUrls({ host, service }: Member): string[] {
+function droppedUrls({ host, service }: Member): string[] {
   const ours = [
-    ...[host.address, "127.0.0.1"].map((one) => `https://${one}:${etcdPorts.clients}`),
+    ...[host.address, "127.0.0.1"].map((address) => `https://${address}:${etcdPorts.clients}`),
     `http://127.0.0.1:${etcdPorts.metrics}`,
   ];
   return ["listen-client-urls", "listen-metrics-urls"]

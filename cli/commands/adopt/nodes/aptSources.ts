@@ -5,10 +5,10 @@ import type { Description } from "../description";
 import { about, note } from "../findings";
 import { filesIn, linesOf, ownSourcesFile, type Inventory } from "./inventory";
 
-const keyFile = "apt-mirror.asc";
+const mirrorKeyFile = "apt-mirror.asc";
 
 /** One repository in a host's sources. */
-interface Source {
+interface AptSource {
   readonly url: string;
   readonly suite: string;
   readonly components: readonly string[];
@@ -18,17 +18,17 @@ interface Source {
 
 /** `mirror.apt` takes the place of all sources, so it only means the same if all nodes have a single one, which has Kubernetes. */
 export function describeAptSources(nodes: readonly Inventory[]): Description {
-  const elsewhere = nodes.filter((node) => !usesUpstream(node));
+  const withoutUpstream = nodes.filter((node) => !usesUpstream(node));
   const [first, ...others] = nodes.map(onlySourceOf);
-  if (first !== undefined && others.every((one) => isDeepStrictEqual(one, first))) {
+  if (first !== undefined && others.every((source) => isDeepStrictEqual(source, first))) {
     const { key, ...apt } = first;
-    return { settings: { mirror: { apt } }, files: { [keyFile]: key }, findings: [] };
+    return { settings: { mirror: { apt } }, files: { [mirrorKeyFile]: key }, findings: [] };
   }
   const remark = note(
     "apt has no source at pkgs.k8s.io, where upgrades and new nodes get the packages of Kubernetes",
     "let the nodes reach it, or set mirror.apt to a repository that also has the distribution's packages",
   );
-  const findings = elsewhere.flatMap(({ host }) => about([host.name], [remark]));
+  const findings = withoutUpstream.flatMap(({ host }) => about([host.name], [remark]));
   return { settings: {}, findings };
 }
 
@@ -45,7 +45,7 @@ function onlySourceOf(node: Inventory): { readonly key: string } | undefined {
     url: url.replace(/\/+$/, ""),
     ...(!["./", "/"].includes(suite) && { suite }),
     ...(components.length > 0 && { components }),
-    keyFile,
+    keyFile: mirrorKeyFile,
   };
   const key = keyOf(node, signedBy);
   const hasKubernetes = node.part("apt-origins").includes(apt.url);
@@ -56,7 +56,9 @@ function onlySourceOf(node: Inventory): { readonly key: string } | undefined {
 function keyOf(node: Inventory, signedBy: string): string | undefined {
   const begin = "-----BEGIN PGP PUBLIC KEY BLOCK-----";
   if (signedBy.startsWith(begin)) return `${signedBy.replace(/^[ \t]+\.?/gm, "")}\n`;
-  const line = linesOf(node.part("apt-keys")).find((one) => one.startsWith(`${signedBy} `));
+  const line = linesOf(node.part("apt-keys")).find((candidate) =>
+    candidate.startsWith(`${signedBy} `),
+  );
   const encoded = line?.slice(signedBy.length + 1);
   if (!encoded) return undefined;
   const text = Buffer.from(encoded, "base64").toString();
@@ -64,14 +66,14 @@ function keyOf(node: Inventory, signedBy: string): string | undefined {
   return `${begin}\n\n${encoded.replace(/.{1,64}/g, "$&\n")}${begin.replace("BEGIN", "END")}\n`;
 }
 
-function sourcesOf(node: Inventory): Source[] {
+function sourcesOf(node: Inventory): AptSource[] {
   return filesIn(node, "/etc/apt").flatMap((path) => {
     const text = node.files.get(path) ?? "";
     return path.endsWith(".sources") ? stanzasIn(text) : entriesIn(text);
   });
 }
 
-function entriesIn(text: string): Source[] {
+function entriesIn(text: string): AptSource[] {
   const found = text.matchAll(/^[ \t]*deb[ \t]+(\[.*?\][ \t]*)?([^#\n]+)/gm);
   return [...found].map(([, options = "", rest = ""]) => {
     const [url = "", suite = "", ...components] = rest.trim().split(/\s+/);
@@ -79,7 +81,7 @@ function entriesIn(text: string): Source[] {
   });
 }
 
-function stanzasIn(text: string): Source[] {
+function stanzasIn(text: string): AptSource[] {
   const stanzas = text.replace(/^#.*\n?/gm, "").split(/\n\s*\n/);
   return stanzas.flatMap((stanza) => {
     const field = (name: string): string =>

@@ -16,10 +16,10 @@ import { readDump, tomlTree, type Dump } from "./containerdDump";
 import { filesIn, linesOf, type Inventory } from "./inventory";
 import { isAmong, isAt, isZero, pathOf, treeOf, type Leaf, type Reading } from "./leaves";
 
-const file = "/etc/containerd/config.toml";
-const dropIns = "/etc/containerd/conf.d";
-const driver = "containerd.runtimes.runc.options.SystemdCgroup";
-const intoDropIn = `move them to a file in ${dropIns} that begins with the same version line`;
+const configFile = "/etc/containerd/config.toml";
+const dropInDirectory = "/etc/containerd/conf.d";
+const systemdCgroupKey = "containerd.runtimes.runc.options.SystemdCgroup";
+const intoDropIn = `move them to a file in ${dropInDirectory} that begins with the same version line`;
 
 /** The old way to configure registries, which containerd does not take beside our folder. */
 const registrySections = ["mirrors", "configs", "auths"].map((key) => `registry.${key}`);
@@ -40,43 +40,44 @@ export function readContainerd(inventory: Inventory, cluster: FoundCluster): Con
   );
   if (now === undefined || defaults === undefined) {
     const unread = obstacle(
-      `containerd is missing, or cannot read ${file} or what that imports`,
+      `containerd is missing, or cannot read ${configFile} or what that imports`,
       "`containerd config dump` on the host says why",
     );
     return { leaves: [], remarks: [unread], ofRegistries: [], readsOurFolder: false };
   }
-  const kept = withDropIns
-    ? [...changed(withDropIns.cri, defaults.cri), ...changedOthers(withDropIns, defaults)]
+  const fromDropIns = withDropIns
+    ? [...nonDefault(withDropIns.cri, defaults.cri), ...nonDefaultOutsideCri(withDropIns, defaults)]
     : [];
   const ours = readDump(containerdConfig({}))?.cri ?? [];
   const usual = [...defaults.cri.filter((leaf) => !hasKeys(ours, leaf)), ...ours];
-  const own = now.cri.filter((leaf) => !isAmong(leaf, usual) && !isAmong(leaf, kept));
-  const isOfRegistries = (leaf: Leaf): boolean => registrySections.some((one) => isAt(leaf, one));
+  const custom = now.cri.filter((leaf) => !isAmong(leaf, usual) && !isAmong(leaf, fromDropIns));
+  const isOfRegistries = (leaf: Leaf): boolean =>
+    registrySections.some((section) => isAt(leaf, section));
   const sandbox = sandboxOf(now, defaults, cluster);
-  const folder = folderOf(inventory, now, now.cri.some(isOfRegistries));
-  const special = ["sandbox_image", "registry.config_path", driver];
-  const plain = own.filter(
+  const registryDirectory = registryDirectoryOf(inventory, now, now.cri.some(isOfRegistries));
+  const special = ["sandbox_image", "registry.config_path", systemdCgroupKey];
+  const plain = custom.filter(
     (leaf) => !isOfRegistries(leaf) && !isSecret(leaf) && !special.includes(pathOf(leaf)),
   );
   return {
-    leaves: [...plain, ...sandbox.leaves, ...folder.leaves],
-    ofRegistries: own.filter(isOfRegistries),
-    readsOurFolder: folder.isOurs,
+    leaves: [...plain, ...sandbox.leaves, ...registryDirectory.leaves],
+    ofRegistries: custom.filter(isOfRegistries),
+    readsOurFolder: registryDirectory.isOurs,
     remarks: [
       ...serviceRemarks(inventory, now),
-      ...dropInRemarks(inventory, now, kept),
+      ...dropInRemarks(inventory, now, fromDropIns),
       ...otherRemarks(
         inventory,
-        changedOthers(now, defaults).filter((leaf) => !isAmong(leaf, kept)),
+        nonDefaultOutsideCri(now, defaults).filter((leaf) => !isAmong(leaf, fromDropIns)),
       ),
-      ...naming(own.filter(isSecret).map(pathOf), (list) =>
+      ...naming(custom.filter(isSecret).map(pathOf), (list) =>
         loss(
           `containerd's ${list} ends: it may be secret, and the stack file is not`,
           `move it to the registry's hosts.toml in ${registryConfigPath}`,
         ),
       ),
       ...sandbox.remarks,
-      ...folder.remarks,
+      ...registryDirectory.remarks,
     ],
   };
 }
@@ -87,41 +88,41 @@ export async function dropInObstacles(
   leaves: readonly Leaf[],
   cluster: FoundCluster,
 ): Promise<Finding[]> {
-  if (filesIn(inventory, dropIns).length === 0) return [];
+  if (filesIn(inventory, dropInDirectory).length === 0) return [];
   const rendered = (config: typeof containerdConfig): string =>
     config(treeOf(leaves)).replace(sandboxImagePlaceholder, () => pauseImageOf(cluster));
   const parameters = {
     CONTAINERD_CONFIG: rendered(containerdConfig),
     CONTAINERD_2_CONFIG: rendered(containerd2Config),
   };
-  const said = (await inventory.host.inspect("try-drop-ins", parameters)).trim();
-  const fix = `correct that file, or move its settings to ${file}; then restart containerd`;
-  return said === "" ? [] : [obstacle(said, fix)];
+  const complaint = (await inventory.host.inspect("try-drop-ins", parameters)).trim();
+  const fix = `correct that file, or move its settings to ${configFile}; then restart containerd`;
+  return complaint === "" ? [] : [obstacle(complaint, fix)];
 }
 
 /** The node's pause image after the takeover. */
 export function sandboxImageOf({ leaves }: Containerd, cluster: FoundCluster): string {
-  const own = valueIn(leaves, "sandbox_image");
-  return typeof own === "string" ? own : pauseImageOf(cluster);
+  const image = valueIn(leaves, "sandbox_image");
+  return typeof image === "string" ? image : pauseImageOf(cluster);
 }
 
 function hasKeys(leaves: readonly Leaf[], { keys }: Leaf): boolean {
-  return leaves.some((one) => isDeepStrictEqual(one.keys, keys));
+  return leaves.some((leaf) => isDeepStrictEqual(leaf.keys, keys));
 }
 
 function valueIn(leaves: readonly Leaf[], path: string): unknown {
   return leaves.find((leaf) => pathOf(leaf) === path)?.value;
 }
 
-function changed(leaves: readonly Leaf[], defaults: readonly Leaf[]): Leaf[] {
+function nonDefault(leaves: readonly Leaf[], defaults: readonly Leaf[]): Leaf[] {
   return leaves.filter(
     (leaf) => !isAmong(leaf, defaults) && (hasKeys(defaults, leaf) || !isZero(leaf.value)),
   );
 }
 
 /** A file that an older containerd has generated has sections of plugins that are gone. Those have no defaults, and no effect. */
-function changedOthers({ others }: Dump, defaults: Dump): Leaf[] {
-  return changed(others, defaults.others).filter(
+function nonDefaultOutsideCri({ others }: Dump, defaults: Dump): Leaf[] {
+  return nonDefault(others, defaults.others).filter(
     ({ keys: [top, plugin] }) =>
       top !== "plugins" || defaults.others.some(({ keys }) => keys[1] === plugin),
   );
@@ -149,7 +150,7 @@ function sandboxOf(now: Dump, defaults: Dump, cluster: FoundCluster): Reading {
 }
 
 /** The folders in which containerd looks for the files of registries. */
-function folderOf(
+function registryDirectoryOf(
   inventory: Inventory,
   now: Dump,
   hasSections: boolean,
@@ -185,23 +186,24 @@ function serviceRemarks(inventory: Inventory, now: Dump): Finding[] {
   const [, ...args] = linesOf(inventory.part("containerd-command"));
   const drivers = inventory.facts("driver");
   const isSystemd =
-    valueIn(now.cri, driver) === true && (drivers.length === 0 || drivers.includes("systemd"));
-  const [, other = file] = /(?:^| )--?(?:c|config)[ =](\S+)/.exec(args.join(" ")) ?? [];
+    valueIn(now.cri, systemdCgroupKey) === true &&
+    (drivers.length === 0 || drivers.includes("systemd"));
+  const [, usedFile = configFile] = /(?:^| )--?(?:c|config)[ =](\S+)/.exec(args.join(" ")) ?? [];
   const checks: readonly (readonly [boolean, Finding])[] = [
     [
       !isSystemd,
       obstacle(
         "containerd runs its containers without SystemdCgroup, which must not change under running pods",
         whileDrained(
-          `set \`SystemdCgroup = true\` in the options of the runtime runc in ${file} (\`containerd config dump\` shows the place)`,
+          `set \`SystemdCgroup = true\` in the options of the runtime runc in ${configFile} (\`containerd config dump\` shows the place)`,
         ),
       ),
     ],
     [
-      other !== file,
+      usedFile !== configFile,
       obstacle(
-        `containerd reads ${other}`,
-        `on the node, run \`cp ${shellLine([other])} ${file}\`, remove --config from the files that \`systemctl cat containerd\` shows, and run \`systemctl daemon-reload && systemctl restart containerd\``,
+        `containerd reads ${usedFile}`,
+        `on the node, run \`cp ${shellLine([usedFile])} ${configFile}\`, remove --config from the files that \`systemctl cat containerd\` shows, and run \`systemctl daemon-reload && systemctl restart containerd\``,
       ),
     ],
     [
@@ -213,22 +215,24 @@ function serviceRemarks(inventory: Inventory, now: Dump): Finding[] {
     ],
     [
       inventory.facts("edited").includes("containerd"),
-      note(`${file} is newer than the running containerd; the stack file has the file's settings`),
+      note(
+        `${configFile} is newer than the running containerd; the stack file has the file's settings`,
+      ),
     ],
   ];
   return checks.flatMap(([holds, remark]) => (holds ? [remark] : []));
 }
 
-function dropInRemarks(inventory: Inventory, now: Dump, kept: readonly Leaf[]): Finding[] {
-  const asleep = kept.filter((leaf) => !isAmong(leaf, [...now.cri, ...now.others]));
+function dropInRemarks(inventory: Inventory, now: Dump, fromDropIns: readonly Leaf[]): Finding[] {
+  const notYetInEffect = fromDropIns.filter((leaf) => !isAmong(leaf, [...now.cri, ...now.others]));
   return [
-    ...naming(filesIn(inventory, dropIns), (list) =>
+    ...naming(filesIn(inventory, dropInDirectory), (list) =>
       note(`you still manage containerd's drop-ins, and a new machine lacks them: ${list}`),
     ),
-    ...naming(asleep.map(pathOf), (list) =>
+    ...naming(notYetInEffect.map(pathOf), (list) =>
       loss(
-        `files in ${dropIns} that containerd does not use yet would change ${list}`,
-        `remove them, or try them first: add imports = ["${dropIns}/*.toml"] to ${file}`,
+        `files in ${dropInDirectory} that containerd does not use yet would change ${list}`,
+        `remove them, or try them first: add imports = ["${dropInDirectory}/*.toml"] to ${configFile}`,
       ),
     ),
   ];
@@ -236,7 +240,7 @@ function dropInRemarks(inventory: Inventory, now: Dump, kept: readonly Leaf[]): 
 
 /** About the settings outside the CRI's section, of which the preparation only keeps `root`. */
 function otherRemarks(inventory: Inventory, leaves: readonly Leaf[]): Finding[] {
-  const root = tomlTree(inventory.files.get(file) ?? "")?.["root"];
+  const root = tomlTree(inventory.files.get(configFile) ?? "")?.["root"];
   const isRoot = (leaf: Leaf): boolean => isAmong(leaf, [{ keys: ["root"], value: root }]);
   // Debian's file has it. Only `ctr install` puts anything there.
   const isDebians = (leaf: Leaf): boolean =>
@@ -259,14 +263,16 @@ function otherRemarks(inventory: Inventory, leaves: readonly Leaf[]): Finding[] 
     ),
     ...naming(
       leaves.filter(isRoot).map(({ value }) => String(value)),
-      (folder) =>
-        note(`containerd keeps its root ${folder}; a new machine needs that line in ${file}`),
+      (directory) =>
+        note(
+          `containerd keeps its root ${directory}; a new machine needs that line in ${configFile}`,
+        ),
     ),
     ...naming(
       leaves.filter(isDebians).map(({ value }) => String(value)),
-      (folder) =>
+      (directory) =>
         note(
-          `containerd looks for programs of \`ctr install\` in /opt/containerd, not in ${folder}`,
+          `containerd looks for programs of \`ctr install\` in /opt/containerd, not in ${directory}`,
         ),
     ),
   ];

@@ -19,13 +19,15 @@ export interface Dump {
 export function tomlTree(text: string): Tree | undefined {
   try {
     // The parser's tables have no prototype, and would differ from equal ones.
-    return JSON.parse(JSON.stringify(parse(text, { integersAsBigInt: "asNeeded" }), big)) as Tree;
+    return JSON.parse(
+      JSON.stringify(parse(text, { integersAsBigInt: "asNeeded" }), bigIntAsNumber),
+    ) as Tree;
   } catch {
     return undefined;
   }
 }
 
-function big(_key: string, value: unknown): unknown {
+function bigIntAsNumber(_key: string, value: unknown): unknown {
   return typeof value === "bigint" ? Number(value) : value;
 }
 
@@ -40,7 +42,7 @@ export function readDump(text: string): Dump | undefined {
   });
   return {
     isSplit: Number(tree["version"]) > 2,
-    cri: cri.filter((leaf) => !isUnset(leaf)).flatMap(usualForm),
+    cri: cri.filter((leaf) => !isUnset(leaf)).flatMap(normalized),
     others: all.filter((leaf) => criKeys(leaf) === undefined),
   };
 }
@@ -63,7 +65,7 @@ function isUnset(leaf: Leaf): boolean {
   return (isOfRuntime || isBinaries || isAt(leaf, "registry")) && isZero(leaf.value);
 }
 
-function usualForm(leaf: Leaf): Leaf[] {
+function normalized(leaf: Leaf): Leaf[] {
   const { keys, value } = leaf;
   if (pathOf(leaf) === "cni.bin_dirs" && Array.isArray(value)) {
     const single = {
@@ -76,6 +78,8 @@ function usualForm(leaf: Leaf): Leaf[] {
   if (!isAt(leaf, "containerd.runtimes") || keys[3] !== "options" || keys.length !== 5)
     return [leaf];
   // containerd also reads `systemdCgroup`.
-  const name = Object.keys(runcOptions).find((one) => one.toLowerCase() === keys[4]?.toLowerCase());
+  const name = Object.keys(runcOptions).find(
+    (option) => option.toLowerCase() === keys[4]?.toLowerCase(),
+  );
   return [name === undefined ? leaf : { keys: keys.with(4, name), value }];
 }

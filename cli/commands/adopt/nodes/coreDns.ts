@@ -32,7 +32,7 @@ export async function describeCoreDns(cluster: FoundCluster): Promise<Descriptio
     findings:
       dns === undefined
         ? [replaced, restart("CoreDNS, one pod at a time")]
-        : [...("imageTag" in dns ? [pinned] : []), ...(await spreading(cluster))],
+        : [...("imageTag" in dns ? [pinned] : []), ...(await spreadRestarts(cluster))],
   };
 }
 
@@ -53,7 +53,7 @@ function settingsFor(
 }
 
 /** See `spread_coredns` in components/scripts/cluster/steps/reconcile-members.sh. */
-async function spreading(cluster: FoundCluster): Promise<Finding[]> {
+async function spreadRestarts(cluster: FoundCluster): Promise<Finding[]> {
   const pods = await cluster.get(
     "/api/v1/namespaces/kube-system/pods?labelSelector=k8s-app%3Dkube-dns",
   );

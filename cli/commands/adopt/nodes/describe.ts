@@ -30,7 +30,7 @@ const sharedKeys = {
   containerdSettings: ["containerd", "settings"],
 } as const;
 type Key = keyof typeof sharedKeys;
-const keys = Object.keys(sharedKeys) as readonly Key[];
+const entryKeys = Object.keys(sharedKeys) as readonly Key[];
 
 /** Whether a setting only works on one machine, even if all nodes have it. containerd does not start without a runtime's spec. */
 function isOfOneMachine(leaf: Leaf): boolean {
@@ -49,17 +49,22 @@ interface ReadNode extends Readonly<Record<Key, Accepted>> {
 export const describeNodes: Describer = async (cluster) => {
   const hosts = [...cluster.controlPlanes, ...cluster.workers];
   const inventories = await forAll(hosts, inventoryOf);
-  const keepsV1 =
-    minor(cluster.version) >= 35 && inventories.some((one) => one.facts("cgroup").includes("v1"));
-  const nodes = await forAll(inventories, (one) => readNode(one, cluster, keepsV1));
+  const keepsCgroupV1 =
+    minor(cluster.version) >= 35 &&
+    inventories.some((inventory) => inventory.facts("cgroup").includes("v1"));
+  const nodes = await forAll(inventories, (inventory) =>
+    readNode(inventory, cluster, keepsCgroupV1),
+  );
   const services = "the kubelet and containerd, one node at a time; containers keep running";
   const addons = [await describeKubeProxy(cluster), await describeCoreDns(cluster)];
-  const ofAddons = addons.map(({ settings }) => settings);
+  const addonSettings = addons.map(({ settings }) => settings);
   const [first] = nodes;
   return combined([
     describeSettings(nodes),
     {
-      settings: keepsV1 ? { kubernetes: { ignorePreflightErrors: ["SystemVerification"] } } : {},
+      settings: keepsCgroupV1
+        ? { kubernetes: { ignorePreflightErrors: ["SystemVerification"] } }
+        : {},
       findings: [
         restart(
           services,
@@ -67,7 +72,7 @@ export const describeNodes: Describer = async (cluster) => {
         ),
         ...preparationRemarks,
         ...nodes.flatMap(({ inventory, containerd }) =>
-          about([inventory.host.name], imageRemarks(inventory, containerd, cluster, ofAddons)),
+          about([inventory.host.name], imageRemarks(inventory, containerd, cluster, addonSettings)),
         ),
         ...(first
           ? await admissionFindings(first.inventory.host, sandboxImageOf(first.containerd, cluster))
@@ -82,15 +87,18 @@ export const describeNodes: Describer = async (cluster) => {
   ]);
 };
 
-/** @param keepsV1 whether a node has cgroup v1, which the preflight only accepts if the settings of all nodes do. */
+/** @param keepsCgroupV1 whether a node has cgroup v1, which the preflight only accepts if the settings of all nodes do. */
 async function readNode(
   inventory: Inventory,
   cluster: FoundCluster,
-  keepsV1: boolean,
+  keepsCgroupV1: boolean,
 ): Promise<ReadNode> {
   const { version } = cluster;
   const found = readKubelet(inventory, cluster);
-  const leaves = leavesOf({ ...treeOf(found.leaves), ...(keepsV1 && { failCgroupV1: false }) });
+  const leaves = leavesOf({
+    ...treeOf(found.leaves),
+    ...(keepsCgroupV1 && { failCgroupV1: false }),
+  });
   const containerd = await withoutRuntimeSpec(inventory, readContainerd(inventory, cluster));
   const read = {
     kubelet: accepted("kubernetes.kubelet", { ...found, leaves }, version),
@@ -108,9 +116,9 @@ async function readNode(
     containerd,
     metadata: entry,
     remarks: [
-      ...keys.flatMap((key) => read[key].remarks),
+      ...entryKeys.flatMap((key) => read[key].remarks),
       ...(await dropInObstacles(inventory, read.containerdSettings.leaves, cluster)),
-      ...machineRemarks(keys.flatMap((key) => read[key].leaves)),
+      ...machineRemarks(entryKeys.flatMap((key) => read[key].leaves)),
       ...systemRemarks(inventory),
       ...remarks,
     ],
@@ -140,23 +148,25 @@ function machineRemarks(leaves: readonly Leaf[]): Finding[] {
 /** What all nodes have goes into the shared settings, and the rest into their entries. */
 function describeSettings(nodes: readonly ReadNode[]): Description {
   const shared = new Map(
-    keys.map((key) => [key, shareable(commonOf(nodes.map((node) => node[key].leaves)))]),
+    entryKeys.map((key) => [key, shareable(commonOf(nodes.map((node) => node[key].leaves)))]),
   );
   const entries = nodes.flatMap((node) => {
-    const own = keys.flatMap((key) =>
+    const ownSettings = entryKeys.flatMap((key) =>
       node[key].leaves
         .filter((leaf) => !isAmong(leaf, shared.get(key) ?? []))
         .map((leaf) => below([key], leaf)),
     );
-    const entry = { ...node.metadata, ...treeOf(own) };
+    const entry = { ...node.metadata, ...treeOf(ownSettings) };
     return Object.keys(entry).length > 0 ? [[node.inventory.host.name, entry] as const] : [];
   });
-  const unknown = nodes.flatMap((node) => keys.flatMap((key) => node[key].unknown));
+  const unknown = nodes.flatMap((node) => entryKeys.flatMap((key) => node[key].unknown));
   const allowed = ["kubernetes", "containerd"].flatMap((section) => {
     const value = [...new Set(unknown.filter((path) => path.startsWith(`${section}.`)))];
     return value.length > 0 ? [{ keys: [section, "allowUnknownKeys"], value }] : [];
   });
-  const common = [...shared].flatMap(([key, all]) => all.map((one) => below(sharedKeys[key], one)));
+  const common = [...shared].flatMap(([key, all]) =>
+    all.map((leaf) => below(sharedKeys[key], leaf)),
+  );
   // The setting holds for all nodes, so none gets a lower limit than it has.
   const limits = nodes.map(({ containerd }) => containerd.openFiles ?? Infinity);
   const openFiles = [Math.max(...limits)]
@@ -186,16 +196,16 @@ function below(parents: readonly string[], { keys, value }: Leaf): Leaf {
 /** The parts have different settings, except for `kubernetes.allowUnknownKeys`. */
 function combined(parts: readonly Description[]): Description {
   const value = parts.flatMap(({ settings }) => listAt(settings, "kubernetes.allowUnknownKeys"));
-  const all = <T>(pick: (part: Description) => Readonly<Record<string, T>> | undefined) =>
+  const mergedField = <T>(pick: (part: Description) => Readonly<Record<string, T>> | undefined) =>
     Object.fromEntries(parts.flatMap((part) => Object.entries(pick(part) ?? {})));
   return {
     settings: treeOf([
       ...parts.flatMap(({ settings }) => leavesOf(settings)),
       ...(value.length > 0 ? [{ keys: ["kubernetes", "allowUnknownKeys"], value }] : []),
     ]),
-    entries: all(({ entries }) => entries),
-    secrets: all(({ secrets }) => secrets),
-    files: all(({ files }) => files),
+    entries: mergedField(({ entries }) => entries),
+    secrets: mergedField(({ secrets }) => secrets),
+    files: mergedField(({ files }) => files),
     findings: merged(parts.flatMap(({ findings }) => findings)),
   };
 }
@@ -211,20 +221,20 @@ async function admissionFindings(host: FoundHost, image: string): Promise<Findin
     return [unchecked(subject, error)];
   }
   const [result = "", ...words] = printed.trim().split(/\s+/);
-  const said = words.join(" ");
+  const answer = words.join(" ");
   if (result === "") return [];
   if (result === "refused") {
     return [
       note(
-        `admission refuses kubeadm-ha's test pods, so no run will check that pods start and have a network: ${said}`,
+        `admission refuses kubeadm-ha's test pods, so no run will check that pods start and have a network: ${answer}`,
         "let that policy leave out what has the label app.kubernetes.io/name=kubeadm-ha-verify in kube-system",
       ),
     ];
   }
-  if (!said.includes("failed calling webhook")) return [unchecked(subject, said.slice(0, 300))];
+  if (!answer.includes("failed calling webhook")) return [unchecked(subject, answer.slice(0, 300))];
   return [
     obstacle(
-      `a webhook that must admit kubeadm-ha's test pods does not answer: ${said.slice(0, 600)}`,
+      `a webhook that must admit kubeadm-ha's test pods does not answer: ${answer.slice(0, 600)}`,
       "find it with `kubectl get validatingwebhookconfigurations,mutatingwebhookconfigurations`; repair it, or exempt the namespace kube-system in its namespaceSelector with `kubectl edit`",
     ),
   ];

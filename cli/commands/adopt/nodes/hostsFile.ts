@@ -18,7 +18,7 @@ export function mirrorsInFile(registry: string, text: string): readonly string[]
   const apis = Object.entries(host).map(([url, table]) => {
     const { capabilities = ["pull", "resolve"], override_path, ...others } = asTree(table);
     const serves = ["pull", "resolve"].every(
-      (one) => Array.isArray(capabilities) && capabilities.includes(one),
+      (capability) => Array.isArray(capabilities) && capabilities.includes(capability),
     );
     if (!serves || Object.values(others).some(Boolean)) return undefined;
     const root = url.replace(/\/+$/, "");

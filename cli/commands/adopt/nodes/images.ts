@@ -21,7 +21,7 @@ export function imageRemarks(
 ): Finding[] {
   const proxies = inventory.facts("proxy");
   const logins = inventory.facts("logins");
-  const unused = [
+  const unusedByCtr = [
     ...(proxies.includes("containerd") && !proxies.includes("host")
       ? ["containerd's HTTP proxy"]
       : []),
@@ -30,23 +30,25 @@ export function imageRemarks(
       .filter((leaf) => pathOf(leaf) === "registry.config_path")
       .map(({ value }) => `the files in ${String(value)}`),
   ].join(" and ");
-  if (unused === "") return [];
+  if (unusedByCtr === "") return [];
   const present = linesOf(inventory.part("images"));
   if (present.length === 0) {
     return [
       note(
-        `not checked: whether the node has kubeadm's images, which are pulled without ${unused}`,
+        `not checked: whether the node has kubeadm's images, which are pulled without ${unusedByCtr}`,
       ),
     ];
   }
-  const missing = wantedImages(inventory, cluster, addons).filter((one) => !present.includes(one));
+  const missing = wantedImages(inventory, cluster, addons).filter(
+    (image) => !present.includes(image),
+  );
   // Without a configuration, crictl does not know containerd's socket.
   const crictl = "crictl -r unix:///run/containerd/containerd.sock";
   const pulls = missing.map((image) => `${crictl} pull ${image}`).join(" && ");
   const login = logins.length > 0 ? "; if the registry needs a login, add -u USER after pull" : "";
   return naming(missing, (list) =>
     obstacle(
-      `the node lacks ${list}, which kubeadm-ha would pull without ${unused}`,
+      `the node lacks ${list}, which kubeadm-ha would pull without ${unusedByCtr}`,
       `run \`apt-get install cri-tools\` there, because kubeadm's package no longer brings crictl, and then \`${pulls}\`${login}`,
     ),
   );
@@ -59,7 +61,7 @@ function wantedImages(
   addons: readonly Tree[],
 ): readonly string[] {
   const setting = (key: string): unknown =>
-    addons.map((one) => valueAt(one, `kubernetes.cluster.${key}`)).find(Boolean);
+    addons.map((addon) => valueAt(addon, `kubernetes.cluster.${key}`)).find(Boolean);
   const planned = { ...configuration, dns: setting("dns"), proxy: setting("proxy") };
   const all = kubeadmImages(version, planned, !isStacked(configuration));
   return host.role === "worker"

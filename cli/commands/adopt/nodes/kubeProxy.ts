@@ -15,13 +15,13 @@ import { accepted } from "./refused";
 import { yamlTree } from "./yamlTree";
 
 /** The settings for which 0 or false is not the same as no value. */
-const optional =
+const zeroIsMeaningful =
   /^(oomScoreAdj|.*\.masqueradeBit|iptables\.localhostNodePorts|conntrack\.(maxPerCore|min|tcp(Established|CloseWait)Timeout))$/;
 
 /** What `kubernetes.kubeProxy` needs, and what kubeadm would undo when the step `addons` runs it. */
 export async function describeKubeProxy(cluster: FoundCluster): Promise<Description> {
-  const daemons = await cluster.get("/apis/apps/v1/namespaces/kube-system/daemonsets/kube-proxy");
-  if (daemons === undefined) return describeAbsent("proxy", cluster);
+  const daemonSet = await cluster.get("/apis/apps/v1/namespaces/kube-system/daemonsets/kube-proxy");
+  if (daemonSet === undefined) return describeAbsent("proxy", cluster);
   if (valueAt(cluster.configuration, "proxy.disabled") === true) {
     const disabled = obstacle(
       "kube-proxy runs, although the ConfigMap kubeadm-config has proxy.disabled",
@@ -29,28 +29,28 @@ export async function describeKubeProxy(cluster: FoundCluster): Promise<Descript
     );
     return { settings: {}, findings: [disabled] };
   }
-  const map = await cluster.get("/api/v1/namespaces/kube-system/configmaps/kube-proxy");
-  const data = isTree(map?.["data"]) ? map["data"] : {};
-  const found = yamlTree(typeof data["config.conf"] === "string" ? data["config.conf"] : "");
-  if (found === undefined) {
+  const configMap = await cluster.get("/api/v1/namespaces/kube-system/configmaps/kube-proxy");
+  const data = isTree(configMap?.["data"]) ? configMap["data"] : {};
+  const proxyConfig = yamlTree(typeof data["config.conf"] === "string" ? data["config.conf"] : "");
+  if (proxyConfig === undefined) {
     const foreign = obstacle(
       "kube-proxy is not kubeadm's: the ConfigMap kube-proxy has no config.conf in YAML",
       "install kubeadm's (kubeadm init phase addon kube-proxy), or give your DaemonSet another name",
     );
     return { settings: {}, findings: [foreign] };
   }
-  const usual = leavesOf(kubeadmDefaults(cluster));
-  const own = leavesOf(found).filter((leaf) => !isUnset(leaf) && !isAmong(leaf, usual));
+  const defaults = leavesOf(kubeadmDefaults(cluster));
+  const custom = leavesOf(proxyConfig).filter((leaf) => !isUnset(leaf) && !isAmong(leaf, defaults));
   const { leaves, remarks, unknown } = accepted(
     "kubernetes.kubeProxy",
-    { leaves: own, remarks: [] },
+    { leaves: custom, remarks: [] },
     cluster.version,
   );
   const image = kubeadmImages(cluster.version, cluster.configuration, false)[3] ?? "";
   const losses = [
     ...remarks,
-    ...mapLosses(cluster, data, found),
-    ...naming(editsOf(daemons, image), (list) =>
+    ...configMapLosses(cluster, data, proxyConfig),
+    ...naming(editsOf(daemonSet, image), (list) =>
       loss(
         `kubeadm replaces the DaemonSet kube-proxy, and these edits end: ${list}`,
         "move arguments to the ConfigMap kube-proxy; make other edits again after the takeover and after each upgrade",
@@ -59,11 +59,11 @@ export async function describeKubeProxy(cluster: FoundCluster): Promise<Descript
   ];
   const podSubnet = textAt(cluster.configuration, "networking.podSubnet");
   const reason =
-    podSubnet !== "" && isZero(found["clusterCIDR"])
+    podSubnet !== "" && isZero(proxyConfig["clusterCIDR"])
       ? `because it gets the clusterCIDR ${podSubnet}`
       : "if kubeadm writes its edited objects differently";
   const restarted = restart(`kube-proxy, ${reason}; its rules stay in the meantime`);
-  const isEdited = losses.length > 0 || [map, daemons].some(hasOtherAuthor);
+  const isEdited = losses.length > 0 || [configMap, daemonSet].some(hasOtherAuthor);
   return {
     settings: {
       kubernetes: {
@@ -89,10 +89,14 @@ function kubeadmDefaults({ version, configuration }: FoundCluster): Tree {
 function isUnset(leaf: Leaf): boolean {
   // kubespray writes one node's name there. The argument in kubeadm's DaemonSet goes over it.
   if (leaf.value === null || isAt(leaf, "hostnameOverride")) return true;
-  return isZero(leaf.value) && !optional.test(pathOf(leaf)) && !isAt(leaf, "featureGates");
+  return isZero(leaf.value) && !zeroIsMeaningful.test(pathOf(leaf)) && !isAt(leaf, "featureGates");
 }
 
-function mapLosses({ configuration }: FoundCluster, data: Tree, found: Tree): Finding[] {
+function configMapLosses(
+  { configuration }: FoundCluster,
+  data: Tree,
+  proxyConfig: Tree,
+): Finding[] {
   const kubeconfig = yamlTree(String(data["kubeconfig.conf"]));
   const server = textAt(listAt(kubeconfig, "clusters")[0], "cluster.server");
   const endpoint = textAt(configuration, "controlPlaneEndpoint");
@@ -105,11 +109,13 @@ function mapLosses({ configuration }: FoundCluster, data: Tree, found: Tree): Fi
         "see that all nodes reach the endpoint",
       ),
     ),
-    ...naming(podSubnet !== "" && isZero(found["clusterCIDR"]) ? [podSubnet] : [], (network) =>
-      loss(
-        `kube-proxy has no clusterCIDR, and kubeadm sets ${network}: what others send to a Service is then masqueraded`,
-        "try that value in the ConfigMap kube-proxy first",
-      ),
+    ...naming(
+      podSubnet !== "" && isZero(proxyConfig["clusterCIDR"]) ? [podSubnet] : [],
+      (network) =>
+        loss(
+          `kube-proxy has no clusterCIDR, and kubeadm sets ${network}: what others send to a Service is then masqueraded`,
+          "try that value in the ConfigMap kube-proxy first",
+        ),
     ),
     ...naming(
       Object.keys(data).filter((key) => !["config.conf", "kubeconfig.conf"].includes(key)),

@@ -74,7 +74,7 @@ function byNames(value: unknown): unknown {
   const entries = isNamed
     ? (value as Tree[]).map(({ name, ...rest }) => [String(name), rest] as const)
     : isTree(value) && Object.entries(value);
-  return entries ? Object.fromEntries(entries.map(([key, one]) => [key, byNames(one)])) : value;
+  return entries ? Object.fromEntries(entries.map(([key, inner]) => [key, byNames(inner)])) : value;
 }
 
 function isRestart({ keys }: Leaf): boolean {

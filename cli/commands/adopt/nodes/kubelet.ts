@@ -13,10 +13,10 @@ import { argumentsOf, thresholdArguments } from "./kubeletArguments";
 import { isAmong, isAt, isZero, leavesOf, pathOf, type Leaf, type Reading } from "./leaves";
 import { yamlTree } from "./yamlTree";
 
-const file = "/var/lib/kubelet/config.yaml";
+const configFile = "/var/lib/kubelet/config.yaml";
 
 /** The takeover cannot change these, or it has remarks of its own about them. */
-const decided = [
+const fixedKeys = [
   "apiVersion",
   "kind",
   "cgroupDriver",
@@ -29,7 +29,7 @@ const decided = [
 ];
 
 /** What kubeadm adds to a configuration that lacks it, and the kubelet does not. */
-const added = [
+const addedByKubeadm = [
   "staticPodPath",
   "clusterDNS",
   "clusterDomain",
@@ -39,34 +39,39 @@ const added = [
 
 /** What `kubelet` needs so that kubeadm writes a file with the meaning of this node's. */
 export function readKubelet(inventory: Inventory, cluster: FoundCluster): Reading {
-  const found = yamlTree(inventory.files.get(file));
+  const found = yamlTree(inventory.files.get(configFile));
   if (found === undefined) {
     const fix = "correct it, or let kubeadm write it: kubeadm upgrade node phase kubelet-config";
-    return { leaves: [], remarks: [obstacle(`${file} is missing, or is not YAML`, fix)] };
+    return { leaves: [], remarks: [obstacle(`${configFile} is missing, or is not YAML`, fix)] };
   }
   const args = argumentsOf(inventory);
   const configuration = {
     // Ours is another file only where systemd-resolved runs.
     ...(inventory.facts("resolver").length > 0 && { resolvConf: "/etc/resolv.conf" }),
     ...found,
-    ...emptied(found),
+    ...explicitlyEmpty(found),
     ...thresholds(args),
   };
   // In a stack file, the host's own address would keep the kubelet of any other machine from starting.
-  const bound = { keys: ["address"], value: inventory.host.address };
-  const usual = [...leavesOf(kubeletConfiguration(kubeadmDefaults(cluster))), bound];
+  const nodeAddress = { keys: ["address"], value: inventory.host.address };
+  const usual = [...leavesOf(kubeletConfiguration(kubeadmDefaults(cluster))), nodeAddress];
   const leaves = leavesOf(configuration).filter(
-    (leaf) => !isUnset(leaf) && !isAmong(leaf, usual) && !decided.some((one) => isAt(leaf, one)),
+    (leaf) => !isUnset(leaf) && !isAmong(leaf, usual) && !fixedKeys.some((key) => isAt(leaf, key)),
   );
   const unbound = note(
     "the kubelet listens only on its Node's address, and will listen on all of the host's, as with kubeadm",
     "to keep that, set kubelet.address in each node's entry",
   );
-  const ofAddress = found["address"] === bound.value ? [unbound] : [];
-  const ofResolver = resolverRemarks(inventory, found);
+  const addressNotes = found["address"] === nodeAddress.value ? [unbound] : [];
+  const resolverNotes = resolverRemarks(inventory, found);
   return {
     leaves,
-    remarks: [...obstacles(found, args), ...remarks(found, args), ...ofAddress, ...ofResolver],
+    remarks: [
+      ...obstacles(found, args),
+      ...remarks(found, args),
+      ...addressNotes,
+      ...resolverNotes,
+    ],
   };
 }
 
@@ -112,7 +117,7 @@ function isUnset(leaf: Leaf): boolean {
 }
 
 /** An empty value turns the defaults of these two off, but kubeadm would leave it out. */
-function emptied({ evictionHard, enforceNodeAllocatable: enforced }: Tree): Tree {
+function explicitlyEmpty({ evictionHard, enforceNodeAllocatable: enforced }: Tree): Tree {
   return {
     ...(isTree(evictionHard) &&
       Object.keys(evictionHard).length === 0 && { evictionHard: { "memory.available": "0%" } }),
@@ -131,7 +136,7 @@ function thresholds(args: ReadonlyMap<string, string>): Tree {
     return [[key, Object.fromEntries(pairs)] as const];
   });
   const tree = Object.fromEntries(maps);
-  return { ...tree, ...emptied(tree) };
+  return { ...tree, ...explicitlyEmpty(tree) };
 }
 
 function obstacles(found: Tree, args: ReadonlyMap<string, string>): Finding[] {
@@ -146,7 +151,7 @@ function obstacles(found: Tree, args: ReadonlyMap<string, string>): Finding[] {
           obstacle(
             "the kubelet's cgroup driver is not systemd, and it must not change under running pods",
             whileDrained(
-              `set \`cgroupDriver: systemd\` in ${file} and \`SystemdCgroup = true\` in /etc/containerd/config.toml, remove the kubelet's --cgroup-driver if it has one`,
+              `set \`cgroupDriver: systemd\` in ${configFile} and \`SystemdCgroup = true\` in /etc/containerd/config.toml, remove the kubelet's --cgroup-driver if it has one`,
             ),
           ),
         ]),
@@ -165,7 +170,7 @@ function obstacles(found: Tree, args: ReadonlyMap<string, string>): Finding[] {
       : [
           obstacle(
             `the kubelet's static pods are in ${pods}`,
-            `on the node, run \`cp -rT ${shellLine([pods])} /etc/kubernetes/manifests && sed -i 's|^staticPodPath:.*|staticPodPath: /etc/kubernetes/manifests|' ${shellLine([file])} && systemctl restart kubelet\``,
+            `on the node, run \`cp -rT ${shellLine([pods])} /etc/kubernetes/manifests && sed -i 's|^staticPodPath:.*|staticPodPath: /etc/kubernetes/manifests|' ${shellLine([configFile])} && systemctl restart kubelet\``,
           ),
         ]),
   ];
@@ -176,15 +181,15 @@ function remarks(found: Tree, args: ReadonlyMap<string, string>): Finding[] {
     ...(found["failSwapOn"] === false || args.has("fail-swap-on") ? ["failSwapOn"] : []),
     ...(textAt(found, "memorySwap.swapBehavior") === "" ? [] : ["memorySwap"]),
   ];
-  const asks =
+  const requestsServingCertificate =
     (args.get("rotate-server-certificates") ?? String(found["serverTLSBootstrap"])) === "true";
   return [
     ...naming(
-      added.filter((path) => isZero(valueAt(found, path))),
+      addedByKubeadm.filter((path) => isZero(valueAt(found, path))),
       (list) =>
         loss(
           `the kubelet does without ${list}, which kubeadm always sets`,
-          `try kubeadm's values in ${file} first`,
+          `try kubeadm's values in ${configFile} first`,
         ),
     ),
     ...naming(isTree(found["staticPodURLHeader"]) ? ["staticPodURLHeader"] : [], (name) =>
@@ -194,7 +199,7 @@ function remarks(found: Tree, args: ReadonlyMap<string, string>): Finding[] {
       ),
     ),
     ...naming(forSwap, (list) => note(`the kubelet's ${list} ends, because no node has swap`)),
-    ...(asks
+    ...(requestsServingCertificate
       ? [
           note(
             "the kubelet requests a serving certificate, and approving that stays your job, also for new nodes",

@@ -13,7 +13,7 @@ const kubeadmFile = "/var/lib/kubelet/kubeadm-flags.env";
 const usersFile = "/etc/default/kubelet";
 
 /** The arguments that the steps on hosts need as kubeadm gives them. */
-const fixed: Readonly<Record<string, RegExp>> = {
+const fixedArguments: Readonly<Record<string, RegExp>> = {
   config: /^\/var\/lib\/kubelet\/config\.yaml$/,
   kubeconfig: /^\/etc\/kubernetes\/kubelet\.conf$/,
   "bootstrap-kubeconfig": /^\/etc\/kubernetes\/bootstrap-kubelet\.conf$/,
@@ -21,9 +21,9 @@ const fixed: Readonly<Record<string, RegExp>> = {
 };
 
 /** A stack file has these in other words. The takeover gives the first two to kubeadm's file (components/scripts/host/adopted-node.sh). */
-const identity = ["node-ip", "hostname-override"];
-const elsewhere = [
-  ...identity,
+const identityArguments = ["node-ip", "hostname-override"];
+const coveredElsewhere = [
+  ...identityArguments,
   "node-labels",
   "register-with-taints",
   "pod-infra-container-image",
@@ -44,7 +44,10 @@ const additive =
 
 /** The arguments of the running kubelet, wherever they come from, and those that only its files have yet. */
 export function argumentsOf(inventory: Inventory): ReadonlyMap<string, string> {
-  return new Map([...argumentsIn(inventory, kubeadmFile, usersFile), ...running(inventory)]);
+  return new Map([
+    ...argumentsIn(inventory, kubeadmFile, usersFile),
+    ...runningArguments(inventory),
+  ]);
 }
 
 /** What `kubeletArguments` needs so that this node, and a machine that replaces it, have these arguments. */
@@ -53,18 +56,19 @@ export function readKubeletArguments(inventory: Inventory, isDualStack = false):
   const { host } = inventory;
   const ipv6 = isDualStack ? ipv6AddressIn(host) : undefined;
   const addresses = ipv6 === undefined ? [host.address] : [host.address, ipv6];
-  const own = [...all].filter(
-    ([name]) => !(elsewhere.includes(name) || name in fixed || name in thresholdArguments),
+  const custom = [...all].filter(
+    ([name]) =>
+      !(coveredElsewhere.includes(name) || name in fixedArguments || name in thresholdArguments),
   );
   const isPlain = ([name, value]: readonly [string, string]): boolean =>
     kubernetes.shape.kubeletArguments.safeParse({ [name]: value }).success;
-  const leaves = own.filter(isPlain).map(([name, value]) => ({ keys: [name], value }));
-  const others = own.filter((one) => !isPlain(one)).map(([name]) => `--${name}`);
+  const leaves = custom.filter(isPlain).map(([name, value]) => ({ keys: [name], value }));
+  const unsupported = custom.filter((argument) => !isPlain(argument)).map(([name]) => `--${name}`);
   return {
     leaves,
     remarks: [
       ...obstacles(inventory, all),
-      ...naming(others, (list) =>
+      ...naming(unsupported, (list) =>
         loss(
           `kubeletArguments cannot have the values of the kubelet's ${list}; they end when ${usersFile} or the machine is replaced`,
           "move them to /var/lib/kubelet/config.yaml, and restart the kubelet",
@@ -84,25 +88,25 @@ export function readKubeletArguments(inventory: Inventory, isDualStack = false):
 }
 
 function obstacles(inventory: Inventory, all: ReadonlyMap<string, string>): Finding[] {
-  if (running(inventory).size === 0) {
+  if (runningArguments(inventory).size === 0) {
     return [obstacle("the kubelet does not run as the service kubelet", "systemctl start kubelet")];
   }
-  const moved = Object.entries(fixed).flatMap(([name, usual]) => {
+  const otherPaths = Object.entries(fixedArguments).flatMap(([name, usual]) => {
     const value = all.get(name);
     return value === undefined || usual.test(value) ? [] : [`--${name}=${value}`];
   });
-  const ofKubeadm = argumentsIn(inventory, kubeadmFile);
-  const twice = identity.filter(
-    (name) => ofKubeadm.has(name) && ofKubeadm.get(name) !== all.get(name),
+  const inKubeadmFile = argumentsIn(inventory, kubeadmFile);
+  const conflicting = identityArguments.filter(
+    (name) => inKubeadmFile.has(name) && inKubeadmFile.get(name) !== all.get(name),
   );
   return [
-    ...naming(moved, (list) =>
+    ...naming(otherPaths, (list) =>
       obstacle(
         `the kubelet has other paths than kubeadm's: ${list}`,
         "copy these files to kubeadm's paths (/var/lib/kubelet/config.yaml, and kubelet.conf, bootstrap-kubelet.conf and manifests in /etc/kubernetes); correct the arguments in the files that `systemctl cat kubelet` names; then run `systemctl daemon-reload && systemctl restart kubelet`",
       ),
     ),
-    ...twice.map((name) =>
+    ...conflicting.map((name) =>
       obstacle(
         `the kubelet runs with another ${name} than ${kubeadmFile} has, which would count after the takeover`,
         setKubeletArgument(name, all.get(name) ?? ""),
@@ -143,7 +147,7 @@ function addressRemarks(
 
 /** About files that were edited after the kubelet's last start. */
 function pendingRemarks(inventory: Inventory): Finding[] {
-  const now = running(inventory);
+  const now = runningArguments(inventory);
   const waiting = [...argumentsIn(inventory, kubeadmFile, usersFile).keys()].filter(
     (name) => now.size > 0 && !now.has(name),
   );
@@ -167,7 +171,7 @@ function variableRemarks(inventory: Inventory, isReplaced: boolean): Finding[] {
   );
 }
 
-function running(inventory: Inventory): Map<string, string> {
+function runningArguments(inventory: Inventory): Map<string, string> {
   return parseArguments(linesOf(inventory.part("kubelet-command")).slice(1));
 }
 

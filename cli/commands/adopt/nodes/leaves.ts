@@ -44,7 +44,7 @@ export function isAt(leaf: Leaf, path: string): boolean {
 
 /** Whether a list has this setting with the same value. */
 export function isAmong(leaf: Leaf, leaves: readonly Leaf[]): boolean {
-  return leaves.some((one) => isDeepStrictEqual(one, leaf));
+  return leaves.some((other) => isDeepStrictEqual(other, leaf));
 }
 
 /** Whether a value is what Go writes for a field that nobody has set. */

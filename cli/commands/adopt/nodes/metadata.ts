@@ -5,17 +5,17 @@ import { naming, note } from "../findings";
 import type { FoundNode } from "../foundCluster";
 import { textAt } from "../record";
 
-const role = "node-role.kubernetes.io/control-plane";
-const excluding = "node.kubernetes.io/exclude-from-external-load-balancers";
+const controlPlaneRole = "node-role.kubernetes.io/control-plane";
+const excludeFromBalancers = "node.kubernetes.io/exclude-from-external-load-balancers";
 
-const ofKubelet = /^(beta\.)?kubernetes\.io\/(arch|os|hostname)$/;
-const ofCloud =
+const kubeletLabels = /^(beta\.)?kubernetes\.io\/(arch|os|hostname)$/;
+const cloudLabels =
   /^((beta|node)\.kubernetes\.io\/instance-type|failure-domain\.beta\.kubernetes\.io\/.*|topology\.kubernetes\.io\/region|k8s\.io\/cloud-provider-.*|topology\.k8s\.aws\/.*|instance\.hetzner\.cloud\/.*)$/;
 /** Programs that find out something about a machine, and say it in labels. For a new machine it may not be true. */
-const ofOperators =
+const operatorLabels =
   /^([^/]*\.)?(feature\.node\.kubernetes\.io|nvidia\.com|kubevirt\.io|csi(\.[^/]+)?|cluster\.x-k8s\.io|karpenter\.sh)\/|^topology\.(?!kubernetes\.io\/)[^/]+\//;
 /** Taints that say in which state a node is. */
-const ofStates =
+const stateTaints =
   /^(node\.kubernetes\.io|node\.cloudprovider\.kubernetes\.io|node\.cilium\.io|node\.cluster\.x-k8s\.io|karpenter\.sh|weave\.works)\/|ClusterAutoscaler$|not-ready$/;
 
 /** The keys of a node's entry that give a new machine this Node's labels and taints. */
@@ -27,19 +27,27 @@ export function readMetadata(host: FoundNode): { entry: Tree; remarks: readonly 
     ...(textAt(taint, "value") !== "" && { value: textAt(taint, "value") }),
     effect: textAt(taint, "effect"),
   }));
-  const dedicating = allTaints.find(
-    ({ key, effect }) => isControlPlane && key === role && effect === "NoSchedule",
+  const controlPlaneTaint = allTaints.find(
+    ({ key, effect }) => isControlPlane && key === controlPlaneRole && effect === "NoSchedule",
   );
-  const taints = allTaints.filter((taint) => taint !== dedicating && !ofStates.test(taint.key));
+  const taints = allTaints.filter(
+    (taint) => taint !== controlPlaneTaint && !stateTaints.test(taint.key),
+  );
 
   const found = valueAt(node, "metadata.labels");
   const all = asTree(found);
-  const ofKubeadm = [...(isControlPlane ? [role] : []), ...(dedicating ? [excluding] : [])];
+  const kubeadmLabels = [
+    ...(isControlPlane ? [controlPlaneRole] : []),
+    ...(controlPlaneTaint ? [excludeFromBalancers] : []),
+  ];
   const isForeign = (key: string): boolean =>
-    ofOperators.test(key) || (textAt(node, "spec.providerID") !== "" && ofCloud.test(key));
+    operatorLabels.test(key) || (textAt(node, "spec.providerID") !== "" && cloudLabels.test(key));
   const labels = Object.entries(all).filter(
     ([key]) =>
-      key !== zoneLabel && !ofKubeadm.includes(key) && !ofKubelet.test(key) && !isForeign(key),
+      key !== zoneLabel &&
+      !kubeadmLabels.includes(key) &&
+      !kubeletLabels.test(key) &&
+      !isForeign(key),
   );
   const foreign = Object.keys(all)
     .filter(isForeign)
@@ -47,7 +55,7 @@ export function readMetadata(host: FoundNode): { entry: Tree; remarks: readonly 
   return {
     entry: {
       ...(zoneLabel in all && { zone: all[zoneLabel] }),
-      ...(isControlPlane && dedicating === undefined && { schedulable: true }),
+      ...(isControlPlane && controlPlaneTaint === undefined && { schedulable: true }),
       ...(labels.length > 0 && { labels: Object.fromEntries(labels) }),
       ...(taints.length > 0 && { taints }),
     },
@@ -55,8 +63,10 @@ export function readMetadata(host: FoundNode): { entry: Tree; remarks: readonly 
       ...naming(foreign, (list) =>
         note(`the labels ${list} stay, and are left to the programs that have set them`),
       ),
-      ...naming(dedicating && !(excluding in all) ? [excluding] : [], (label) =>
-        note(`the Node stays without the label ${label}, but a machine that replaces it gets it`),
+      ...naming(
+        controlPlaneTaint && !(excludeFromBalancers in all) ? [excludeFromBalancers] : [],
+        (label) =>
+          note(`the Node stays without the label ${label}, but a machine that replaces it gets it`),
       ),
       ...(valueAt(node, "spec.unschedulable") === true ? [note("the Node stays cordoned")] : []),
     ],

@@ -30,13 +30,13 @@ function remarksOf(node: Inventory): Finding[] {
   const running = ["kubelet", "containerd"].flatMap((name) =>
     linesOf(node.part(`${name}-command`)).slice(0, 1),
   );
-  const foreign = [...node.facts("program"), ...running].filter(
+  const unpackaged = [...node.facts("program"), ...running].filter(
     (path) => !/^(\/usr)?\/bin\/\w+$/.test(path) || !packages.includes(basename(path)),
   );
   const names = node.facts("program").map((path) => basename(path));
   const missing = ["kubeadm", "kubectl"].filter((name) => !names.includes(name));
   return [
-    ...naming(foreign, (list) =>
+    ...naming(unpackaged, (list) =>
       obstacle(
         `these programs are not from a package, so no upgrade could replace them: ${list}`,
         converting("Programs from archives"),

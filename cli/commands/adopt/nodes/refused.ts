@@ -31,7 +31,7 @@ export function accepted(
   version: string,
 ): Accepted {
   const problemsWith = (allowed: readonly string[]): Problem[] =>
-    problemsOf(setting, leaves, version, allowed);
+    validationProblems(setting, leaves, version, allowed);
   const unknown = problemsWith([])
     .filter(isKnownToProgram)
     .map(({ path }) => withoutIndexes(path));
@@ -63,7 +63,7 @@ function isKnownToProgram({ path, code }: Problem): boolean {
   return code === (path.startsWith("containerd.") ? "unknown-key" : "unknown-name");
 }
 
-function problemsOf(
+function validationProblems(
   setting: string,
   leaves: readonly Leaf[],
   version: string,

@@ -15,7 +15,7 @@ import { filesIn, type Inventory } from "./inventory";
 import { leavesOf, pathOf, treeOf } from "./leaves";
 
 /** How a node reaches a registry, as far as `registries` can say it. */
-interface Access {
+interface RegistryAccess {
   readonly mirrors?: readonly string[];
   readonly ca?: string;
   readonly username?: string;
@@ -23,13 +23,13 @@ interface Access {
 }
 
 /** A file in the folder of registries, or a section of containerd's configuration. */
-interface Source {
+interface RegistrySource {
   readonly registry: string;
   readonly place: string;
   /** A section ends with the takeover, and so does a file of an earlier stack. */
   readonly kind: "file" | "former" | "section";
   /** `undefined` if `registries` cannot say it. */
-  readonly access: Access | undefined;
+  readonly access: RegistryAccess | undefined;
 }
 
 /** `registries` and `mirror.images` hold for all nodes, so they only get what all nodes have. */
@@ -38,17 +38,17 @@ export async function describeRegistries(
 ): Promise<Description> {
   const sources = await Promise.all(
     nodes.map(async ([inventory, containerd]) => [
-      ...(containerd.readsOurFolder ? folders(inventory) : []),
-      ...(await sections(inventory, containerd)),
+      ...(containerd.readsOurFolder ? sourcesInFiles(inventory) : []),
+      ...(await sourcesInSections(inventory, containerd)),
     ]),
   );
   const common = commonAccess(sources);
   const hasLogin = [...common.values()].some(({ username }) => username !== undefined);
   const findings = nodes.flatMap(([inventory], i) => {
     const replaced = inventory.facts("logins").filter((file) => hasLogin && file === kubeletLogins);
-    const left = (sources[i] ?? []).filter(({ registry }) => !common.has(registry));
-    const places = (kind: Source["kind"]): string[] =>
-      left.filter((one) => one.kind === kind).map(({ place }) => place);
+    const unshared = (sources[i] ?? []).filter(({ registry }) => !common.has(registry));
+    const places = (kind: RegistrySource["kind"]): string[] =>
+      unshared.filter((source) => source.kind === kind).map(({ place }) => place);
     return about(
       [inventory.host.name],
       [
@@ -76,7 +76,9 @@ export async function describeRegistries(
       ],
     );
   });
-  const moved = [...common.keys()].map((one) => (one === anyRegistry ? "all registries" : one));
+  const moved = [...common.keys()].map((registry) =>
+    registry === anyRegistry ? "all registries" : registry,
+  );
   const rewritten = naming(moved, (list) =>
     note(`the settings registries and mirror.images write containerd's files for ${list}`),
   );
@@ -94,49 +96,60 @@ export async function describeRegistries(
 }
 
 /** The registries whose logins the kubelet does not get, or that collide with the user's file of logins. */
-function limitedLogins(common: ReadonlyMap<string, Access>, hasOwnLogins: boolean): string[] {
+function limitedLogins(
+  common: ReadonlyMap<string, RegistryAccess>,
+  hasOwnLogins: boolean,
+): string[] {
   const mirrorHosts = [...common.values()].flatMap(({ mirrors = [] }) => mirrors.map(hostOf));
-  const isLimited = (host: string, { mirrors }: Access): boolean =>
+  const isLimited = (host: string, { mirrors }: RegistryAccess): boolean =>
     hasOwnLogins || mirrors !== undefined || mirrorHosts.includes(host) || common.has(anyRegistry);
   return [...common].flatMap(([host, access]) =>
     access.username !== undefined && isLimited(host, access) ? [host] : [],
   );
 }
 
-function commonAccess(sources: readonly (readonly Source[])[]): Map<string, Access> {
+function commonAccess(
+  sources: readonly (readonly RegistrySource[])[],
+): Map<string, RegistryAccess> {
   const names = new Set(sources.flat().map(({ registry }) => registry));
   const common = new Map(
     [...names].flatMap((name) => {
       const [first, ...others] = sources.map((ofNode) => accessTo(name, ofNode));
-      const isCommon = first !== undefined && others.every((one) => isDeepStrictEqual(one, first));
-      return isCommon && fits(name, first) ? [[name, first] as const] : [];
+      const isCommon =
+        first !== undefined && others.every((access) => isDeepStrictEqual(access, first));
+      return isCommon && fitsStackFile(name, first) ? [[name, first] as const] : [];
     }),
   );
-  const plain = [...common.values()]
+  const httpMirrors = [...common.values()]
     .flatMap(({ mirrors = [] }) => mirrors)
     .filter((url) => url.startsWith("http:"));
   for (const [name, { mirrors, username }] of common) {
     // Our file for this registry would hide the user's for all.
     const hides = mirrors === undefined && names.has(anyRegistry) && !common.has(anyRegistry);
-    const leaks = username !== undefined && plain.some((url) => hostOf(url) === name);
+    const leaks = username !== undefined && httpMirrors.some((url) => hostOf(url) === name);
     if (hides || leaks) common.delete(name);
   }
   return common;
 }
 
-function accessTo(registry: string, sources: readonly Source[]): Access | undefined {
-  const parts = sources.filter((one) => one.registry === registry).map(({ access }) => access);
+function accessTo(
+  registry: string,
+  sources: readonly RegistrySource[],
+): RegistryAccess | undefined {
+  const parts = sources
+    .filter((source) => source.registry === registry)
+    .map(({ access }) => access);
   if (parts.length === 0 || parts.includes(undefined)) return undefined;
-  return parts.reduce((all, one) => ({ ...all, ...one }));
+  return parts.reduce((all, part) => ({ ...all, ...part }));
 }
 
-function fits(host: string, { mirrors, username, ca }: Access): boolean {
+function fitsStackFile(host: string, { mirrors, username, ca }: RegistryAccess): boolean {
   if (host !== anyRegistry) return schema.safeParse([{ host, mirrors, username }]).success;
   const [url = "", ...more] = mirrors ?? [];
   return (username ?? ca) === undefined && more.length === 0 && /^$|\/v2$/.test(splitUrl(url)[1]);
 }
 
-function settingsOf(common: ReadonlyMap<string, Access>): Omit<Description, "findings"> {
+function settingsOf(common: ReadonlyMap<string, RegistryAccess>): Omit<Description, "findings"> {
   const images = common.get(anyRegistry)?.mirrors?.[0];
   const entries = [...common].filter(([host]) => host !== anyRegistry);
   const caFile = (host: string): string => `${host.replace(":", "-")}-ca.crt`;
@@ -158,10 +171,10 @@ function settingsOf(common: ReadonlyMap<string, Access>): Omit<Description, "fin
   };
 }
 
-function folders(inventory: Inventory): Source[] {
+function sourcesInFiles(inventory: Inventory): RegistrySource[] {
   return filesIn(inventory, registryConfigPath).map((place) => {
-    const [folder = "", name] = place.split("/").slice(-2);
-    const registry = folder.replace(/_(\d+)_$/, ":$1");
+    const [directory = "", name] = place.split("/").slice(-2);
+    const registry = directory.replace(/_(\d+)_$/, ":$1");
     const text = inventory.files.get(place) ?? "";
     const mirrors = name === "hosts.toml" ? mirrorsInFile(registry, text) : undefined;
     const kind = text.startsWith("# Written by kubeadm-ha") ? "former" : "file";
@@ -169,13 +182,20 @@ function folders(inventory: Inventory): Source[] {
   });
 }
 
-async function sections(inventory: Inventory, { ofRegistries }: Containerd): Promise<Source[]> {
+async function sourcesInSections(
+  inventory: Inventory,
+  { ofRegistries }: Containerd,
+): Promise<RegistrySource[]> {
   const tree = treeOf(ofRegistries);
   const tables = (section: string): [string, Tree][] => {
     const all = valueAt(tree, `registry.${section}`);
-    return Object.entries(asTree(all)).filter((one): one is [string, Tree] => isTree(one[1]));
+    return Object.entries(asTree(all)).filter((entry): entry is [string, Tree] => isTree(entry[1]));
   };
-  const source = (section: string, key: string, access: Access | undefined): Source => {
+  const source = (
+    section: string,
+    key: string,
+    access: RegistryAccess | undefined,
+  ): RegistrySource => {
     const name = key
       .replace(/^https:\/\/|\/$/g, "")
       .replace(/^registry-1\.docker\.io$/, "docker.io");
@@ -202,7 +222,7 @@ function endpointApi(url: string): string {
   return splitUrl(root)[1] === "" ? `${root}/v2` : root;
 }
 
-function configAccess(table: Tree, files: ReadonlyMap<string, string>): Access | undefined {
+function configAccess(table: Tree, files: ReadonlyMap<string, string>): RegistryAccess | undefined {
   const known = ["auth.username", "auth.password", "auth.auth", "tls.ca_file"];
   if (!leavesOf(table).every((leaf) => known.includes(pathOf(leaf)))) return undefined;
   const encoded = Buffer.from(textAt(table, "auth.auth"), "base64").toString();

@@ -31,8 +31,8 @@ export async function withoutRuntimeSpec(
 ): Promise<Containerd & { readonly openFiles?: number }> {
   const path = found.leaves.find((leaf) => pathOf(leaf) === setting)?.value;
   if (typeof path !== "string") return found;
-  const own = jsonIn((await inventory.host.readFiles([path])).get(path) ?? "");
-  const openFiles = onlyLimitIn(own, jsonIn(inventory.part("runtime-spec")));
+  const customSpec = jsonIn((await inventory.host.readFiles([path])).get(path) ?? "");
+  const openFiles = onlyLimitIn(customSpec, jsonIn(inventory.part("runtime-spec")));
   if (openFiles === undefined) return found;
   const replaced = note(
     `containerd.openFiles takes the place of containerd's base_runtime_spec ${path}, which only limits open files; keep that file until the takeover has ended`,

@@ -40,11 +40,11 @@ export function systemRemarks(inventory: Inventory): Finding[] {
       note(`you still manage the kubelet's logins in ${list}, and a new machine lacks them`),
     ),
     ...proxyRemarks(inventory.facts("proxy")),
-    ...lostNeeds(inventory),
+    ...lostModulesAndSysctls(inventory),
   ];
 }
 
-function lostNeeds({ files }: Inventory): Finding[] {
+function lostModulesAndSysctls({ files }: Inventory): Finding[] {
   return Object.entries(filesOfNeeds).flatMap(([setting, path]) => {
     const values = linesOf(files.get(path) ?? "").filter((line) => !line.startsWith("#"));
     return naming(values, (list) =>

@@ -38,7 +38,7 @@ export type OwnClusterOptions = Pick<StackOptions, "stack" | "configFile">;
 export async function adoptOwnCluster(options: OwnClusterOptions): Promise<void> {
   const stack = findStack(options);
   const { reference, name, fileName } = stack;
-  const former =
+  const previousState =
     (await ensureEmptyStack(stack)) === "first format"
       ? await readFormerState(reference)
       : undefined;
@@ -57,12 +57,12 @@ export async function adoptOwnCluster(options: OwnClusterOptions): Promise<void>
     );
   }
   const given = JSON.parse(stackFile.pki ?? "{}") as Readonly<Record<string, string>>;
-  const ofState = etcdCaOf(former, settings.spec);
-  const found = keysOf(settings.spec, { ...ofState, ...given }, hosts);
-  const keys = { ...found, added: { ...ofState, ...found.added } };
+  const keysInState = etcdCaOf(previousState, settings.spec);
+  const found = keysOf(settings.spec, { ...keysInState, ...given }, hosts);
+  const keys = { ...found, added: { ...keysInState, ...found.added } };
   const findings = [
     ...ownerFindings(settings, clusterId, hosts),
-    ...firstFormatFindings(settings.spec, clusterId, former, hosts),
+    ...firstFormatFindings(settings.spec, clusterId, previousState, hosts),
     ...keys.findings,
     ...(keys.lacksEtcdCa ? reinstalledFindings(hosts) : []),
   ];
@@ -79,14 +79,14 @@ export async function adoptOwnCluster(options: OwnClusterOptions): Promise<void>
   });
 
   const secrets: Secrets = Object.keys(keys.added).length > 0 ? { pki: keys.added } : {};
-  const whole = withSecrets(
-    withAdopt(text, stack, clusterId, digestsOf(hosts)),
+  const newText = withSecrets(
+    withAdoptSection(text, stack, clusterId, digestsOf(hosts)),
     reference,
     secrets,
   );
-  writeFileSync(fileName, await withProgress("encrypting the keys", whole));
+  writeFileSync(fileName, await withProgress("encrypting the keys", newText));
   report(stack, clusterId, [...findings, ...effectsOf(settings, keys, hosts)]);
-  sayNext(stack, former !== undefined);
+  sayNext(stack, previousState !== undefined);
 }
 
 /** Such a host keeps what the state has of it, and this state has nothing. */
@@ -99,7 +99,7 @@ function refuseMaintenance({ spec }: StackSettings): void {
   );
 }
 
-function withAdopt(
+function withAdoptSection(
   text: string,
   { project }: LostStack,
   clusterId: string,
@@ -110,7 +110,7 @@ function withAdopt(
   const keys = isMap(config)
     ? config.items.map(({ key }) => String(isScalar(key) && key.value))
     : [];
-  const key = keys.find((one) => settingOf(one, project.name) === "adopt") ?? "adopt";
+  const key = keys.find((candidate) => settingOf(candidate, project.name) === "adopt") ?? "adopt";
   // Pulumi would take some ids and digests for numbers.
   const quoted = (value: string): Scalar =>
     Object.assign(new Scalar(value), { type: Scalar.QUOTE_DOUBLE });
@@ -123,7 +123,7 @@ function withAdopt(
 
 function report({ fileName }: LostStack, id: string, all: readonly Finding[]): void {
   const listOf = (kind: Finding["kind"]): string[] =>
-    all.filter((one) => one.kind === kind).flatMap(linesOf);
+    all.filter((finding) => finding.kind === kind).flatMap(linesOf);
   const restarts = listOf("restart");
   const notes = listOf("note");
   say(`${fileName} now has the id and the keys of the cluster ${id}. No host was changed.`);
@@ -135,14 +135,14 @@ function report({ fileName }: LostStack, id: string, all: readonly Finding[]): v
   if (notes.length > 0) say("Notes:", ...notes);
 }
 
-function sayNext({ reference }: LostStack, hasFormerState: boolean): void {
+function sayNext({ reference }: LostStack, hasPreviousState: boolean): void {
   say(
-    hasFormerState
+    hasPreviousState
       ? "Do not run `pulumi destroy` now: the stack still has its previous state, which would erase the hosts. Save that state, and give it up."
       : "Never use a copy of the previous state again, should one turn up: it would manage the same hosts, and its `pulumi destroy` would erase them.",
   );
   const givingUp = ["pulumi stack export --file former-state.json", "pulumi state delete --all"];
-  const commands = [...(hasFormerState ? givingUp : []), "pulumi up", "kubeadm-ha backup"];
+  const commands = [...(hasPreviousState ? givingUp : []), "pulumi up", "kubeadm-ha backup"];
   say("Next:", ...commands.map((command) => `  ${command} --stack ${reference}`));
   say(
     "When `pulumi up` has succeeded, remove the section adopt: with it, a run on any empty state would take the hosts.",

@@ -23,28 +23,30 @@ export function effectsOf(
   hosts: readonly HostIdentity[],
 ): Finding[] {
   const controlPlanes = hosts.filter(({ texts }) => texts.has("api-server"));
-  const where = (test: (text: (section: string) => string) => boolean): string[] =>
+  const controlPlanesWhere = (test: (text: (section: string) => string) => boolean): string[] =>
     controlPlanes
       .filter(({ texts }) => test((section) => texts.get(section) ?? ""))
       .map(({ host }) => host.name);
   const { version } = spec.kubernetes;
-  const isKeyWanted = ownArguments(spec, "apiServer").every(([one]) => one !== encryptionArgument);
+  const isKeyWanted = ownArguments(spec, "apiServer").every(
+    ([name]) => name !== encryptionArgument,
+  );
   const reloads = spec.loadBalancer.kind === "haproxy" && "ca.crt" in keys.added;
   return [
     ...(keys.lacksEtcdCa ? etcdCaEffects(spec) : []),
-    ...on(
-      where((text) => !text("api-server").includes(`:v${version}\n`)),
+    ...findingFor(
+      controlPlanesWhere((text) => !text("api-server").includes(`:v${version}\n`)),
       "restart",
       `the whole cluster changes to Kubernetes ${version}, which the stack file has and these API servers do not`,
     ),
     ...kubeletEffects(spec, hosts),
-    ...on(
-      where((text) => isRenewed(spec, text("pki/apiserver.crt"))),
+    ...findingFor(
+      controlPlanesWhere((text) => isRenewed(spec, text("pki/apiserver.crt"))),
       "restart",
       "the certificates are renewed, because the stack no longer knows when they are due: the controller manager, the scheduler, and up to Kubernetes 1.35 the API server",
     ),
-    ...on(
-      where(
+    ...findingFor(
+      controlPlanesWhere(
         (text) =>
           isKeyWanted &&
           (text("encryption") !== "" || spec.profile === "hardened") &&
@@ -54,12 +56,12 @@ export function effectsOf(
       "the API server, twice, which begins to encrypt Secrets",
     ),
     ...(spec.metricsServer ? [restart("metrics-server, with a new certificate")] : []),
-    ...on(
+    ...findingFor(
       reloads ? loadBalancerHostsOf(spec).map(({ name }) => name) : [],
       "note",
       "HAProxy reloads its settings, and keeps its connections for up to 15 minutes",
     ),
-    ...on(
+    ...findingFor(
       spec.ssh.trustOnFirstUse
         ? [...logins].flatMap(([name, { hostKey }]) => (hostKey === undefined ? name : []))
         : [],
@@ -75,7 +77,7 @@ function etcdCaEffects(spec: Spec): Finding[] {
     enough: number,
     what: string,
   ): Finding[] =>
-    on(
+    findingFor(
       hosts.map(({ name }) => name),
       "restart",
       hosts.length < enough
@@ -99,7 +101,7 @@ function isRenewed({ kubernetes }: Spec, certificate: string): boolean {
   return certificate !== "" && Date.parse(new X509Certificate(certificate).validTo) < limit;
 }
 
-function on(hosts: readonly string[], kind: Finding["kind"], what: string): Finding[] {
+function findingFor(hosts: readonly string[], kind: Finding["kind"], what: string): Finding[] {
   return hosts.length === 0 ? [] : [{ kind, hosts, what }];
 }
 
@@ -112,7 +114,7 @@ function kubeletEffects(spec: Spec, hosts: readonly HostIdentity[]): Finding[] {
     return [{ ...effectOf(running, wanted), hosts: [host.name] }];
   });
   return groupBy(effects, ({ what }) => what).flatMap(([, all]) =>
-    all.slice(0, 1).map((one) => ({ ...one, hosts: all.flatMap((each) => each.hosts) })),
+    all.slice(0, 1).map((first) => ({ ...first, hosts: all.flatMap((each) => each.hosts) })),
   );
 }
 

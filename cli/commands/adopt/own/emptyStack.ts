@@ -99,12 +99,12 @@ async function createStack({ project, reference, name, fileName }: LostStack): P
   const { top } = readPulumiYaml(path.resolve(fileName), fileName);
   const provider = top["secretsprovider"] ?? ("encryptionsalt" in top ? "passphrase" : undefined);
   const options = typeof provider === "string" ? [`--secrets-provider=${provider}`] : [];
-  const usual = fileOfStack(project, name);
-  const former = existsSync(usual) ? readFileSync(usual) : undefined;
+  const usualFile = fileOfStack(project, name);
+  const previousContent = existsSync(usualFile) ? readFileSync(usualFile) : undefined;
   try {
     await runPulumi(["stack", "init", reference, ...options]);
   } finally {
-    if (former === undefined) rmSync(usual, { force: true });
-    else writeFileSync(usual, former);
+    if (previousContent === undefined) rmSync(usualFile, { force: true });
+    else writeFileSync(usualFile, previousContent);
   }
 }

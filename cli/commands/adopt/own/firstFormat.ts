@@ -47,11 +47,11 @@ function formerStateIn(exported: string): FormerState {
   const { deployment } = JSON.parse(exported) as {
     deployment: { resources: Partial<StateResource>[] };
   };
-  const own = deployment.resources.filter(({ urn = "" }) => isOfFirstFormat(urn));
-  const pki = own.find(({ type }) => type === "kubeadm-ha:index:ClusterPki");
+  const resources = deployment.resources.filter(({ urn = "" }) => isOfFirstFormat(urn));
+  const pki = resources.find(({ type }) => type === "kubeadm-ha:index:ClusterPki");
   const cluster = nameIn(pki?.urn ?? "").replace(/-pki$/, "");
   const output = (type: string, name: string, key: string): string | undefined => {
-    const found = own.find(({ urn }) => urn?.endsWith(`:${type}::${cluster}-${name}`));
+    const found = resources.find(({ urn }) => urn?.endsWith(`:${type}::${cluster}-${name}`));
     return revealed(found?.outputs?.[key]) as string | undefined;
   };
   const certificate = output("SelfSignedCert", "etcd-ca", "certPem");
@@ -75,26 +75,30 @@ export function firstFormatFindings(
   all: readonly HostIdentity[],
 ): Finding[] {
   const hosts = all.filter(({ texts }) => texts.has("first-format"));
-  const on = (those: readonly HostIdentity[], finding: Omit<Finding, "hosts">): Finding[] =>
-    those.length === 0 ? [] : [{ ...finding, hosts: those.map(({ host }) => host.name) }];
+  const findingFor = (
+    affected: readonly HostIdentity[],
+    finding: Omit<Finding, "hosts">,
+  ): Finding[] =>
+    affected.length === 0 ? [] : [{ ...finding, hosts: affected.map(({ host }) => host.name) }];
   const withRole = (...roles: Role[]): HostIdentity[] =>
     hosts.filter(({ role }) => roles.includes(role));
-  const restart = (those: readonly HostIdentity[], what: string): Finding[] =>
-    on(those, { kind: "restart", what });
-  const inTurn = (those: readonly HostIdentity[], enough: number, what: string): Finding[] =>
+  const restart = (affected: readonly HostIdentity[], what: string): Finding[] =>
+    findingFor(affected, { kind: "restart", what });
+  const inTurn = (affected: readonly HostIdentity[], enough: number, what: string): Finding[] =>
     restart(
-      those,
-      `${what}${those.length < enough ? "; the API is unavailable meanwhile" : ", one host at a time"}`,
+      affected,
+      `${what}${affected.length < enough ? "; the API is unavailable meanwhile" : ", one host at a time"}`,
     );
   const nodes = withRole("control-plane", "worker");
-  const isOfOthers = state !== undefined && idAfterFirstFormat(state.clusterId ?? "") !== clusterId;
+  const isOtherCluster =
+    state !== undefined && idAfterFirstFormat(state.clusterId ?? "") !== clusterId;
   return [
-    ...on(isOfOthers ? all.filter(({ role }) => role === "control-plane") : [], {
+    ...findingFor(isOtherCluster ? all.filter(({ role }) => role === "control-plane") : [], {
       kind: "obstacle",
       what: "the stack's state is that of another cluster than the one that runs here",
       fix: "correct the addresses in the stack file, or choose the right stack",
     }),
-    ...on(
+    ...findingFor(
       [...nodes, ...withRole("etcd")].filter(({ texts }) => !texts.has("member")),
       {
         kind: "obstacle",
@@ -104,7 +108,7 @@ export function firstFormatFindings(
     ),
     ...nodes.flatMap((node) => {
       const edited = node.texts.get("edited")?.trim().split("\n");
-      return on(edited === undefined ? [] : [node], {
+      return findingFor(edited === undefined ? [] : [node], {
         kind: "note",
         what: `changed after the join, and OVERWRITTEN by the first run: ${edited?.join(", ") ?? ""}`,
         fix: "move your edits into the stack file first (kubeadm-ha/docs/operate/changing-settings.md)",

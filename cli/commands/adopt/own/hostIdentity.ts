@@ -22,7 +22,7 @@ export interface HostIdentity extends HostEntry {
 }
 
 /** Milliseconds for one host. */
-const timeLimit = 120_000;
+const timeLimitMs = 120_000;
 
 /**
  * Asks all hosts of the stack file but the lost ones.
@@ -39,7 +39,7 @@ export function readIdentities(
       entry.role === "control-plane" ? [...ownKeyNames.flatMap(filesOf), "apiserver.crt"] : [];
     const parameters = { ADDRESS: address, FILES: files.join(" ") };
     const printed = await hosts
-      .run(name, "read-identity", parameters, AbortSignal.timeout(timeLimit))
+      .run(name, "read-identity", parameters, AbortSignal.timeout(timeLimitMs))
       .catch((error: unknown) => {
         if (!asFailure(error).isUnreachable) throw error;
         throw new Failure(asFailure(error).message, {

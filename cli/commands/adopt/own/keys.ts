@@ -32,8 +32,8 @@ export function keysOf(spec: Spec, given: Files, hosts: readonly HostIdentity[])
     void findings.push({ kind: "obstacle", hosts: names, what, fix });
 
   /** @returns the text that all control planes with this file have. */
-  const agreed = (file: string, texts: readonly (string | undefined)[]): string | undefined => {
-    const [text, ...others] = new Set(texts.filter((one) => one !== undefined));
+  const commonText = (file: string, texts: readonly (string | undefined)[]): string | undefined => {
+    const [text, ...others] = new Set(texts.filter((copy) => copy !== undefined));
     if (others.length > 0) {
       obstacle(`the control planes differ in ${file}`, "copy the right file to all of them");
     }
@@ -49,7 +49,7 @@ export function keysOf(spec: Spec, given: Files, hosts: readonly HostIdentity[])
   for (const file of wanted.flatMap(filesOf)) {
     const path = `/etc/kubernetes/pki/${file}`;
     const texts = members.map(({ texts }) => texts.get(`pki/${file}`));
-    const text = agreed(path, texts);
+    const text = commonText(path, texts);
     if (text !== undefined) found[file] = text;
     else obstacle(`no control plane has ${path}`, "put a copy of the file there");
   }
@@ -60,11 +60,11 @@ export function keysOf(spec: Spec, given: Files, hosts: readonly HostIdentity[])
     else if (own !== ofHosts?.get(name)?.publicPart) refuseGiven(`${name}.key`);
   }
   const etcdCa = isStacked ? undefined : ofStack?.get("etcd/ca")?.publicPart.trim();
-  const lacksIt = ({ texts }: HostIdentity): boolean =>
+  const hasOtherEtcdCa = ({ texts }: HostIdentity): boolean =>
     texts.get("pki/etcd/ca.crt")?.includes(etcdCa ?? "") === false;
-  if (members.some(lacksIt)) refuseGiven("etcd/ca.key");
+  if (members.some(hasOtherEtcdCa)) refuseGiven("etcd/ca.key");
 
-  const encryptionKey = agreed(
+  const encryptionKey = commonText(
     "the key for Secrets",
     members.map(({ texts }) => encryptionKeysIn(texts.get("encryption") ?? "")),
   );

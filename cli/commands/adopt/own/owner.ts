@@ -100,7 +100,7 @@ function memberFindings(
   }
   const entries = [...hostEntriesOf(spec), ...lostHosts].map(({ host }) => host);
   return [...recorded].flatMap(([name, { address, generation }]): Finding[] => {
-    const entry = entries.find((one) => one.name === name);
+    const entry = entries.find((host) => host.name === name);
     if (entry !== undefined && entry.generation >= generation) return [];
     const [what, fix] =
       entry === undefined

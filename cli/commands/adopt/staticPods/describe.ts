@@ -38,7 +38,9 @@ export const describeStaticPods: Describer = async (cluster) => {
   const addresses = shared.length === 0 ? [] : await endpointAddresses(cluster);
   const staticPods = shared.map((copies) => {
     const pod = entryOf(context, copies);
-    const virtualIp = addresses.find((address) => copies.every((copy) => moves(copy, address)));
+    const virtualIp = addresses.find((address) =>
+      copies.every((copy) => holdsVirtualIp(copy, address)),
+    );
     reportEffects(context, pod, copies);
     return { ...pod, ...(virtualIp !== undefined && { virtualIp }) };
   });
@@ -57,10 +59,10 @@ function onAllHosts<T>(
   { hosts, findings }: Context,
   lists: readonly (readonly T[])[],
   noun: string,
-  pathOf: (item: T) => string,
+  pathOfItem: (item: T) => string,
 ): T[][] {
-  return [...new Set(lists.flat().map(pathOf))].flatMap((path) => {
-    const copies = lists.map((list) => list.find((item) => pathOf(item) === path));
+  return [...new Set(lists.flat().map(pathOfItem))].flatMap((path) => {
+    const copies = lists.map((list) => list.find((item) => pathOfItem(item) === path));
     if (copies.every((copy) => copy !== undefined)) return [copies];
     const names = hosts.filter((_, i) => copies[i] !== undefined).map(({ name }) => name);
     const reason = "not all control planes have it";
@@ -76,8 +78,8 @@ function entryOf(context: Context, copies: readonly FoundPod[]): StaticPodSpec {
   const template = (texts: readonly string[]): string =>
     templateOf(texts, hosts, (word, variants) => context.values.add(word, variants, values));
   const manifest = template(copies.map(({ manifest: { path, text } }) => secrets.hide(path, text)));
-  const ofHosts = copies.map(({ files }) => files);
-  const files = onAllHosts(context, ofHosts, "the file", ({ path }) => path).map((all) => {
+  const filesPerHost = copies.map(({ files }) => files);
+  const files = onAllHosts(context, filesPerHost, "the file", ({ path }) => path).map((all) => {
     const { path = "", mode } = all[0] ?? {};
     const texts = all.map(({ text }) => secrets.hideInFile(path, text));
     const isUsual = mode === "0644" && placeholdersIn(texts.join(), "secret").length === 0;
@@ -96,14 +98,16 @@ async function endpointAddresses(cluster: FoundCluster): Promise<string[]> {
     : await controlPlanes[0]?.inspect("resolve-names", { NAMES: host });
   const isOfNode = (address: string): boolean =>
     address.startsWith("127.") ||
-    [...controlPlanes, ...workers].some((one) => one.address === address);
+    [...controlPlanes, ...workers].some((node) => node.address === address);
   return (printed ?? "").split(/\s+/).filter((word) => isIPv4(word) && !isOfNode(word));
 }
 
 /** Whether a pod names an address, and may give it to its host. */
-function moves({ manifest, files }: FoundPod, address: string): boolean {
+function holdsVirtualIp({ manifest, files }: FoundPod, address: string): boolean {
   const pod = objectIn(manifest.text);
-  const rights = JSON.stringify(listIn(pod, "containers").map((one) => one["securityContext"]));
+  const rights = JSON.stringify(
+    listIn(pod, "containers").map((container) => container["securityContext"]),
+  );
   return (
     valueAt(pod, "spec.hostNetwork") === true &&
     /NET_ADMIN|"privileged":true/.test(rights) &&
@@ -117,11 +121,11 @@ function reportEffects(context: Context, pod: StaticPodSpec, copies: readonly Fo
   for (const [i, host] of hosts.entries()) {
     const staticPodValues = values.ofHosts.get(host.name);
     const { manifest, files } = podFor(pod, { ...host, staticPodValues }, hosts);
-    const had = copies[i];
+    const current = copies[i];
     const changed = [
-      ...(withSecrets(manifest.text, secrets.entries) === had?.running ? [] : [manifest]),
+      ...(withSecrets(manifest.text, secrets.entries) === current?.running ? [] : [manifest]),
       ...files.filter(({ path, text, mode }) => {
-        const file = had?.files.find((one) => one.path === path);
+        const file = current?.files.find((candidate) => candidate.path === path);
         return file?.text !== withSecrets(text, secrets.entries) || file.mode !== mode;
       }),
     ].map(({ path }) => path);
@@ -136,9 +140,14 @@ function reportEffects(context: Context, pod: StaticPodSpec, copies: readonly Fo
     "note",
     `the static pod ${pod.name} and its files are in the setting staticPods, so change them there from now on`,
   );
-  const own = placeholdersIn(text, "values").filter((name) => pod.values?.[name] === undefined);
-  if (own.length > 0)
-    report("note", `a new control plane needs staticPodValues in its entry: ${own.join(", ")}`);
+  const withoutDefault = placeholdersIn(text, "values").filter(
+    (name) => pod.values?.[name] === undefined,
+  );
+  if (withoutDefault.length > 0)
+    report(
+      "note",
+      `a new control plane needs staticPodValues in its entry: ${withoutDefault.join(", ")}`,
+    );
   const everything = JSON.stringify([pod, ...values.ofHosts.values()]).replaceAll("\\n", " ");
   const named = hosts.filter(({ address }) => wordPattern(address).test(everything));
   if (named.length > 0) {

@@ -47,7 +47,7 @@ export async function readPods(host: FoundHost, report: Report): Promise<FoundPo
       "$1$2",
     );
     const name = posix.basename(path).replace(/\.yaml$/, "");
-    const hindrance = manifestHindrance(path, name, text);
+    const hindrance = whyManifestIsUnfit(path, name, text);
     if (hindrance !== undefined) {
       report("note", stillYours(`the static pod ${path}`, hindrance));
       continue;
@@ -55,7 +55,7 @@ export async function readPods(host: FoundHost, report: Report): Promise<FoundPo
     const files: PodFile[] = [];
     for (const mounted of new Set(hostPathsIn(objectIn(text)))) {
       const found = await mountedFiles(host, posix.resolve("/", mounted), report);
-      files.push(...found.filter((one) => !files.some((other) => other.path === one.path)));
+      files.push(...found.filter((file) => !files.some((other) => other.path === file.path)));
     }
     pods.push({ name, running, manifest: { path, text, mode: "0600" }, files });
   }
@@ -67,19 +67,19 @@ export function stillYours(what: string, reason: string): string {
   return `you still manage ${what}, because ${reason}: a control plane that is added or reset later does not get it`;
 }
 
-function manifestHindrance(path: string, name: string, text: string): string | undefined {
+function whyManifestIsUnfit(path: string, name: string, text: string): string | undefined {
   if (!/\.(ya?ml|json)$/.test(path) || !staticPods.safeParse([{ name, manifest: text }]).success)
     return "its name is not that of a file in YAML or JSON";
   try {
     const fault = faultOf(objectIn(text));
-    return textHindrance(text) ?? (fault && `a pod in staticPods ${fault}`);
+    return whyTextIsUnfit(text) ?? (fault && `a pod in staticPods ${fault}`);
   } catch (error) {
     if (!(error instanceof YAMLException)) throw error;
     return "it is not one valid YAML document";
   }
 }
 
-function textHindrance(text: string): string | undefined {
+function whyTextIsUnfit(text: string): string | undefined {
   if (text.includes("\0") || text.includes("\uFFFD")) return "it is not text";
   if (Buffer.byteLength(text) > largestBytes) return "it is too large for a stack file";
   return text.search(placeholders) < 0 ? undefined : "it has text that looks like a placeholder";
@@ -109,7 +109,7 @@ async function mountedFiles(host: FoundHost, mounted: string, report: Report): P
           ? "it does not belong to root"
           : staticPods.safeParse([{ name: "pod", manifest: "pod", files: [{ ...file, text: "" }] }])
                 .success
-            ? textHindrance(text)
+            ? whyTextIsUnfit(text)
             : "a stack file cannot have its name or its mode";
     if (hindrance === undefined) return [file];
     report("note", stillYours(`the file ${path}`, hindrance));

@@ -13,17 +13,17 @@ export class PodValues {
    * Adds a value. What most hosts have becomes the pod's, and so that of new hosts.
    *
    * @param texts one for each host.
-   * @param ofPod the pod's `values`.
+   * @param podValues the pod's `values`.
    * @returns its placeholder.
    */
-  add(word: string, texts: readonly string[], ofPod: Record<string, string>): string {
+  add(word: string, texts: readonly string[], podValues: Record<string, string>): string {
     let name = word;
     for (let i = 2; this.names.has(name); i++) name = `${word}${i}`;
     this.names.add(name);
     const usual = texts.find(
-      (one) => texts.filter((text) => text === one).length > texts.length / 2,
+      (candidate) => texts.filter((text) => text === candidate).length > texts.length / 2,
     );
-    if (usual !== undefined) ofPod[name] = usual;
+    if (usual !== undefined) podValues[name] = usual;
     for (const [i, { name: host }] of this.hosts.entries()) {
       const text = texts[i] ?? "";
       if (text !== usual) this.ofHosts.set(host, { ...this.ofHosts.get(host), [name]: text });
@@ -46,20 +46,24 @@ export function templateOf(
   const listed = hosts.map((host, i) => withLists((texts[i] ?? "").split("\n"), host, hosts));
   const isShared = (line: string): boolean =>
     hosts.length > 1 && listed.every((lines) => lines.includes(line));
-  const all = hosts.map((host, i) =>
-    (listed[i] ?? []).map((line) => (isShared(line) ? line : general(line, host, "host"))),
+  const linesPerHost = hosts.map((host, i) =>
+    (listed[i] ?? []).map((line) =>
+      isShared(line) ? line : withHostPlaceholders(line, host, "host"),
+    ),
   );
-  const [first = []] = all;
-  if (all.some(({ length }) => length !== first.length)) {
-    const { before, middles, after } = split(all);
+  const [first = []] = linesPerHost;
+  if (linesPerHost.some(({ length }) => length !== first.length)) {
+    const { before, middles, after } = splitCommonEnds(linesPerHost);
     const texts = middles.map((lines) => lines.map((line) => `${line}\n`).join(""));
     return before.map((line) => `${line}\n`).join("") + valueFor("lines", texts) + after.join("\n");
   }
   return first
     .map((line, n) => {
-      const variants = all.map((lines) => lines[n] ?? "");
-      if (variants.every((one) => one === line)) return line;
-      const { before, middles, after } = split(variants.map((one) => one.split(/(\s+|["'=,;])/)));
+      const variants = linesPerHost.map((lines) => lines[n] ?? "");
+      if (variants.every((variant) => variant === line)) return line;
+      const { before, middles, after } = splitCommonEnds(
+        variants.map((variant) => variant.split(/(\s+|["'=,;])/)),
+      );
       // The name of a container's variable is in the line before its value.
       const words = `${first[n - 1] ?? ""} ${before.join("").replace(/\bvalue:/, "")}`;
       const word =
@@ -74,7 +78,7 @@ export function templateOf(
 }
 
 /** Separates what all lists have at their beginning and at their end. */
-function split(lists: readonly (readonly string[])[]): {
+function splitCommonEnds(lists: readonly (readonly string[])[]): {
   readonly before: readonly string[];
   readonly middles: readonly (readonly string[])[];
   readonly after: readonly string[];
@@ -98,7 +102,7 @@ export function wordPattern(word: string): RegExp {
   return new RegExp(String.raw`(?<![\w.-])${word.replaceAll(".", "\\.")}(?![\w-]|\.\w)`, "g");
 }
 
-function general(line: string, { name, address }: HostAddress, kind: string): string {
+function withHostPlaceholders(line: string, { name, address }: HostAddress, kind: string): string {
   // The odd parts are placeholders, in which a host's name might occur.
   return line
     .split(/(\{\{.*?\}\})/)
@@ -118,21 +122,22 @@ const serverLine = /^(\s*server\s+)\S+(?=\s+\{\{)/;
 /** Replaces lines that list all control planes, or all others, with one line. */
 function withLists(
   lines: readonly string[],
-  own: HostAddress,
+  thisHost: HostAddress,
   hosts: readonly HostAddress[],
 ): string[] {
   const listAt = (n: number, kind: string, members: readonly HostAddress[]): string | undefined => {
     const run = lines.slice(n, n + members.length);
     const forms = members.map((member) => {
-      const line = run.find((one) => general(one, member, kind) !== one) ?? "";
-      return general(line, member, kind).replace(serverLine, `$1{{${kind}.name}}`);
+      const line =
+        run.find((candidate) => withHostPlaceholders(candidate, member, kind) !== candidate) ?? "";
+      return withHostPlaceholders(line, member, kind).replace(serverLine, `$1{{${kind}.name}}`);
     });
     const [form = ""] = forms;
     // With a single control plane, only a server's line is known to be a list.
     const isList = hosts.length > 1 || serverLine.test(form);
-    return form !== "" && isList && forms.every((one) => one === form) ? form : undefined;
+    return form !== "" && isList && forms.every((other) => other === form) ? form : undefined;
   };
-  const peers = hosts.filter((host) => host !== own);
+  const peers = hosts.filter((host) => host !== thisHost);
   const result: string[] = [];
   for (let n = 0; n < lines.length; n++) {
     const each = listAt(n, "each", hosts);
