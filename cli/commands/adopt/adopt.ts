@@ -1,3 +1,5 @@
+// The main flow of `kubeadm-ha adopt`, which prepares a stack for a cluster that already runs. The "takeover" is the first `pulumi up`
+// of that stack: only then does anything change on the hosts.
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 
@@ -21,10 +23,10 @@ import { showCluster, showFindings } from "./report";
 import { lossesText } from "./stackFileText";
 
 /**
- * Takes a folder from the address of a control plane to the `pulumi up` that takes its cluster over. It changes nothing on the hosts,
- * and writes only at the end, when nothing stands in the way.
+ * Reads the cluster of the control plane node at `address`, and writes a Pulumi project and a stack file that describe the cluster. The
+ * files are written last, and only if there is no obstacle and the user has accepted all losses.
  *
- * @param address without one, the stack file names the hosts.
+ * @param address if it is missing, an existing stack file names the hosts, and the command rebuilds that stack's lost state.
  * @throws Failure
  */
 export async function adopt(address: string | undefined, options: AdoptOptions): Promise<void> {
@@ -52,8 +54,8 @@ export async function adopt(address: string | undefined, options: AdoptOptions):
   const { findings, isChecked, found } = await examine(logins, examiner);
   if (found) showCluster(found.cluster, found.description.hosts, logins);
   showFindings(findings);
-  const { length: count } = findings.filter(({ kind }) => kind === "obstacle");
-  if (count > 0 || !found) throw refusal(count, isChecked);
+  const obstacles = findings.filter(({ kind }) => kind === "obstacle");
+  if (obstacles.length > 0 || !found) throw refusal(obstacles.length, isChecked);
   const { description, text } = found;
   const losses = findings.filter(({ kind }) => kind === "loss");
   if (losses.length > 0 && options.acceptLosses !== true) {
@@ -89,7 +91,7 @@ function adoptByStackFile(options: AdoptOptions): Promise<void> {
   return adoptOwnCluster({ stack, configFile });
 }
 
-/** The stack, if the first host is one of kubeadm-ha, and its file is still there. That file knows more than the hosts. */
+/** Returns the stack's name if kubeadm-ha owns the first host and the stack's file still exists. That file knows more than the hosts. */
 async function stackWithFile(logins: Logins, options: AdoptOptions): Promise<string | undefined> {
   const stack = options.stack ?? (process.env["PULUMI_STACK"] || proposedStack);
   const fileName = fileOf(path.basename(stack));
@@ -116,7 +118,7 @@ function refusal(count: number, isChecked: boolean): Failure {
   });
 }
 
-/** One that exists has this text: it is from a run that failed later. */
+/** Skips a file that exists. The checks have shown that it has the same text, left by an earlier attempt that failed afterwards. */
 function writeFiles(files: Readonly<Record<string, string>>): void {
   for (const [name, text] of Object.entries(files).filter(([file]) => !existsSync(file))) {
     mkdirSync(path.dirname(name), { recursive: true });

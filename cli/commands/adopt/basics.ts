@@ -1,3 +1,5 @@
+// Finds the basic settings of a cluster for `kubeadm-ha adopt`: its name, version, endpoint and networks. They come from kubeadm's
+// record, the ClusterConfiguration in the ConfigMap kubeadm-config.
 import type { Tree } from "../../../config/common/tree";
 import { apiServerPort } from "../../../config/facts/ports";
 import { network } from "../../../config/schema/network";
@@ -9,7 +11,7 @@ import { endpointIn, isWithoutLoadBalancer, textAt } from "./record";
 
 const subnetKeys = ["podSubnet", "serviceSubnet"] as const;
 
-/** What the cluster has of the settings that the takeover cannot change, by their paths. */
+/** The cluster's values of the settings that an adoption cannot change, by their paths in the stack file. */
 export function unchangeableSettings(cluster: FoundCluster): Tree {
   const { configuration, version } = cluster;
   const direct = settingsWithoutLoadBalancer(cluster);
@@ -48,12 +50,12 @@ function basicSettings(cluster: FoundCluster): Tree {
     loadBalancer: { kind: "existing", endpoint: host, ...(port !== apiServerPort && { port }) },
     ...settingsWithoutLoadBalancer(cluster),
     network: { ...Object.fromEntries(networks), cni: { plugin: "none" } },
-    // It would replace a ~/.kube/config that has only this cluster, whatever its user and namespace are.
+    // With true, the stack would replace a ~/.kube/config that has only this cluster, whatever its user and namespace are.
     loginUserKubeconfig: false,
   };
 }
 
-/** Describes what {@link basicSettings} has. */
+/** Returns the basic settings, with a note about what the user still manages. */
 export function describeBasics(cluster: FoundCluster): Description {
   const { configuration } = cluster;
   const { host, port } = endpointIn(configuration);
@@ -82,7 +84,7 @@ function settingsWithoutLoadBalancer({
   };
 }
 
-/** The keys directly below `network` that the record has values for. A value is empty if it has none. */
+/** The keys directly below `network`, each with its value in the record, or "" if the record has none. */
 function networkIn(
   configuration: Tree,
 ): readonly (readonly ["podSubnet" | "serviceSubnet" | "dnsDomain", string])[] {

@@ -1,3 +1,4 @@
+// Checks the stack file that `kubeadm-ha adopt` is about to write. Each problem becomes a finding for the report: an obstacle or a note.
 import { existsSync } from "node:fs";
 
 import { warningsOf } from "../../../config/checks/warnings";
@@ -50,7 +51,7 @@ export async function check(
   return [...fileConflicts, ...changes, ...warnings, ...hostFindings];
 }
 
-/** The files that the describers bring are not written yet. */
+/** Validates the stack file. A missing local file is no problem if it is one of those that `adopt` will write beside the stack file. */
 function validationProblems(file: StackFile, { files }: WholeDescription): readonly Problem[] {
   const problems = (localFiles: boolean): readonly Problem[] => {
     try {
@@ -67,6 +68,7 @@ function validationProblems(file: StackFile, { files }: WholeDescription): reado
   return otherProblems.length > 0 ? otherProblems : problems(false);
 }
 
+/** Turns a problem of the stack file into an obstacle, unless an obstacle about the same setting or key has been reported already. */
 function obstaclesOfProblem({ path, message }: Problem, { findings }: WholeDescription): Finding[] {
   const [, key] = /^pki\["(.+)"\]$/.exec(path) ?? [];
   if (key === undefined) {
@@ -103,7 +105,7 @@ async function preflightFindings(
   }
 }
 
-/** A preflight lists what a host lacks, each with its fix after a semicolon. */
+/** Splits a preflight's message into obstacles. The message lists what a host lacks, each item with its fix after a semicolon. */
 function unmetRequirements(problem: string): Finding[] {
   const usualFix = "correct that on the host";
   const [heading = "", ...entries] = problem.split("\n  - ");
@@ -115,7 +117,7 @@ function unmetRequirements(problem: string): Finding[] {
   });
 }
 
-/** Without the host's name in the text, equal findings can be joined. */
+/** Moves the host's name from the text into `hosts`, so that equal findings of several hosts can be merged. */
 function withHostSeparated(finding: Finding): Finding {
   const [, host, what] = /^(\S+): preflight: ([^]*)$/.exec(finding.what) ?? [];
   return host === undefined || what === undefined ? finding : { ...finding, hosts: [host], what };

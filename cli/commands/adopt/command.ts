@@ -5,7 +5,7 @@ import { documentedCommand } from "../../shared/terminal/commandLine";
 import { adopt } from "./adopt";
 import { controlPlaneHelp, sshOption, type AdoptOptions } from "./options";
 
-/** `kubeadm-ha adopt`. */
+/** Declares the arguments, options and help of `kubeadm-ha adopt`. adopt.ts does the work. */
 export function createCommand(): Command {
   const command = documentedCommand("adopt", {
     summary: "write a project and a stack file for a running cluster",

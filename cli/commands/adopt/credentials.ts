@@ -1,3 +1,5 @@
+// Two checks of `kubeadm-ha adopt`: the API must accept the stack's administrator, and each kubelet must still have a valid certificate
+// when the adoption restarts it.
 import { certificatesIn } from "../../../config/sources/pem";
 import type { Describer, Finding } from "./description";
 import { note, obstacle, unchecked } from "./findings";
@@ -8,7 +10,7 @@ const adminsGroup = "kubeadm:cluster-admins";
 const rotatedCertificate = "/var/lib/kubelet/pki/kubelet-client-current.pem";
 const soonDays = 30;
 
-/** Checks that the API will let in the stack's administrator, and each kubelet after its restart. No setting comes from it. */
+/** Runs both checks. The result has only findings, and no settings. */
 export const describeCredentials: Describer = async (cluster) => {
   const nodes = [...cluster.controlPlanes, ...cluster.workers];
   const findings = await Promise.all([
@@ -33,7 +35,10 @@ async function administratorFindings(cluster: FoundCluster): Promise<Finding[]> 
   ];
 }
 
-/** Before 1.17, `kubeadm init` left a certificate in the file. A running kubelet uses its rotated one, but does not start if that in the file has expired. */
+/**
+ * Before Kubernetes 1.17, `kubeadm init` embedded a certificate in kubelet.conf. A running kubelet uses its rotated certificate instead,
+ * but it does not start again once the embedded one has expired.
+ */
 async function kubeletFindings(host: FoundHost): Promise<Finding[]> {
   const text = (await host.readFiles([kubeletConf])).get(kubeletConf) ?? "";
   const [, data] = /^[ \t]*client-certificate-data: *["']?([\w+/=]+)/m.exec(text) ?? [];

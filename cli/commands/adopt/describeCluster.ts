@@ -1,3 +1,5 @@
+// Builds the description of a running cluster for `kubeadm-ha adopt`. A "describer" reads one subject, such as the keys or the kubelets,
+// and returns settings for the stack file and findings for the report. This file runs all describers and merges their results.
 import { isDeepStrictEqual } from "node:util";
 
 import { isTree, type Tree } from "../../../config/common/tree";
@@ -43,10 +45,10 @@ export interface WholeDescription extends Required<Description> {
 }
 
 /**
- * Runs all describers. One that fails gives an obstacle, and the others go on.
+ * Runs all describers. If a describer fails, its error becomes an obstacle, and the others go on.
  *
  * @param etcdCaKey the option `--etcd-ca-key`.
- * @throws Failure if root's commands do not run on all nodes, or the user's pod subnet is invalid.
+ * @throws Failure if a node does not let us run commands as root, or if the user's pod subnet is invalid.
  */
 export async function describeCluster(
   cluster: FoundCluster,
@@ -73,7 +75,7 @@ export async function describeCluster(
     for (const describe of describers) await add(describe(planned));
   };
   await withProgress("reading the nodes", readNodes());
-  // It may log in to further hosts, and ask whether to trust them.
+  // This describer runs without a progress line, because it may log in to further hosts, and ask whether to trust them.
   await add(describeEtcd(cluster, { overrides, caKeyFile: etcdCaKey }));
   const hosts = [...nodes, ...parts.flatMap((part) => part.hosts ?? [])];
   await add(describeIdentity(hosts, digests));
@@ -91,7 +93,7 @@ export async function describeCluster(
   };
 }
 
-/** Unlike `merge`, it keeps a `null`, which removes a generated key later, and the entries of both lists. */
+/** Merges two trees. Unlike `merge`, it keeps a `null`, which removes a generated key later, and it joins lists. */
 function combined(earlier: Tree, later: Tree): Tree {
   const both = (first: unknown, second: unknown): unknown => {
     if (isTree(first) && isTree(second)) return combined(first, second);

@@ -1,3 +1,5 @@
+// What `kubeadm-ha adopt` learns about a running cluster: settings for the new stack file, and findings for its report. The "takeover" is
+// the first `pulumi up` with that stack file.
 import type { Tree } from "../../../config/common/tree";
 import type { FoundCluster, FoundHost } from "./foundCluster";
 
@@ -6,12 +8,13 @@ export interface Finding {
   /**
    * - `obstacle`: the cluster cannot be taken over like this.
    * - `loss`: no setting expresses it, and the takeover would end it. The user must accept that.
-   * - `restart`: the first `pulumi up` restarts it.
-   * - `note`: it stays as it is and remains the user's, or it changes in another way than by a restart.
+   * - `restart`: the first `pulumi up` restarts a program.
+   * - `note`: something stays for the user to manage, or changes without a restart.
    */
   readonly kind: "obstacle" | "loss" | "restart" | "note";
   /** The names of the hosts that it concerns; none for the whole cluster. */
   readonly hosts: readonly string[];
+  /** What was found, as the report prints it. */
   readonly what: string;
   /** What to do. Every obstacle and every loss has one. */
   readonly fix?: string;
@@ -21,11 +24,11 @@ export interface Finding {
 export interface Description {
   /** A part of the stack file, with only what differs from the defaults. It has no lists of hosts. */
   readonly settings: Tree;
-  /** Further keys of hosts' entries, by their names. */
+  /** Further keys for the hosts' entries in the stack file, by host name. */
   readonly entries?: Readonly<Record<string, Tree>>;
-  /** Hosts of the stack that are no nodes. Their roles say which list gets them. */
+  /** Hosts that are not Kubernetes nodes, such as the members of an external etcd. */
   readonly hosts?: readonly FoundHost[];
-  /** Entries of the stack's secrets, such as `pki` and `secretFiles`: by the secret's name, and then by their own. */
+  /** Entries of the stack's secrets, by secret and then by entry, as in `{ pki: { "ca.key": "…" } }`. */
   readonly secrets?: Readonly<Record<string, Readonly<Record<string, string>>>>;
   /** Files of the project that the settings name, by their relative paths. None is secret. */
   readonly files?: Readonly<Record<string, string>>;

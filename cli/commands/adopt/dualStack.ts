@@ -1,4 +1,5 @@
-// kubeadm's record has the networks of both families in one list, and a stack file has those of IPv6 in a section of their own.
+// Reads the IPv4 and IPv6 networks of a cluster for `kubeadm-ha adopt`. kubeadm's record (the ConfigMap kubeadm-config) lists both in one
+// value, such as "10.244.0.0/16,fd00:10:244::/56". A stack file has the IPv6 networks in a section of their own.
 import { isIPv6 } from "node:net";
 
 import { merge } from "../../../components/text/merge";
@@ -13,7 +14,7 @@ import { endpointIn, textAt } from "./record";
 
 const subnetKeys = ["podSubnet", "serviceSubnet"] as const;
 
-/** The record with its IPv6 networks as the stack file will spell them, so that whatever the takeover renders differently is noticed. */
+/** Spells the record's IPv6 networks as the stack file will, so that whatever `pulumi up` renders differently is noticed. */
 export function withCanonicalSubnets(configuration: Tree): Tree {
   const lists = subnetKeys
     .map((key) => [key, textAt(configuration, `networking.${key}`)] as const)
@@ -33,12 +34,12 @@ export function ipv6SubnetIn(configuration: Tree, key: keyof Subnets): string {
   return subnetsIn(configuration, key)[1] ?? "";
 }
 
-/** Whether the cluster has IPv6 beside IPv4. The Services decide, because a record may lack the pods' networks. */
+/** Whether the cluster has IPv6 beside IPv4. The service subnet decides, because a record may lack the pod subnet. */
 export function isDualStack(configuration: Tree): boolean {
   return ipv6SubnetIn(configuration, "serviceSubnet") !== "";
 }
 
-/** Why the families of the cluster rule it out. */
+/** The obstacles in a cluster's IP families: IPv6 alone or first, IPv6 for only pods or only Services, or a Node without IPv6. */
 export function familyRefusals(
   configuration: Tree,
   nodes: readonly Pick<FoundNode, "name" | "node">[],
@@ -54,7 +55,8 @@ export function familyRefusals(
   }
   const pods = subnetsIn(configuration, "podSubnet");
   const isDual = isDualStack(configuration);
-  if (pods.length === 0 || pods.length > 1 === isDual)
+  const arePodsDual = pods.length > 1;
+  if (pods.length === 0 || arePodsDual === isDual)
     return isDual ? nodes.flatMap(addressRefusals) : [];
   const what = `only the cluster's ${pods.length > 1 ? "podSubnet" : "serviceSubnet"} has an IPv6 network, and kubeadm-ha needs one for both pods and Services, or for neither`;
   return [obstacle(what, moveWorkloads)];

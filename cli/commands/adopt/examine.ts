@@ -1,3 +1,5 @@
+// The reading half of `kubeadm-ha adopt`: it reads the cluster, builds the text of a stack file, and checks that file. `kubeadm-ha convert`
+// uses it too, to predict what an adoption will find after the conversion.
 import type { Connections } from "../../shared/setup/connections";
 import type { NewStack } from "../../shared/setup/newStack";
 import type { Overrides } from "../../shared/setup/overrides";
@@ -18,7 +20,7 @@ export interface Examiner {
   readonly stack: Pick<NewStack, "fileName" | "name">;
   /** The option `--etcd-ca-key`. */
   readonly etcdCaKey?: string | undefined;
-  /** Default: the hosts as they are. */
+  /** Lets the checks see the hosts differently, as they will be after a conversion. By default they see the hosts as they are. */
   readonly view?: View;
 }
 

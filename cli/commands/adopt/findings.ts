@@ -1,3 +1,4 @@
+// Creates and collects findings, the entries of the report of `kubeadm-ha adopt`. The "takeover" is the first `pulumi up` afterwards.
 import { asFailure, failureText, splitFix } from "../../../config/common/failure";
 import type { Finding } from "./description";
 
@@ -23,12 +24,12 @@ export function restart(what: string, hosts: Hosts = []): Finding {
   return { kind: "restart", hosts, what };
 }
 
-/** One finding that names all of these things; none if there are none. */
+/** Returns one finding whose text lists all `names`, or no finding if the list is empty. */
 export function naming(names: readonly string[], finding: (list: string) => Finding): Finding[] {
   return names.length === 0 ? [] : [finding([...new Set(names)].join(", "))];
 }
 
-/** The same findings, for these hosts. */
+/** Returns the same findings, attributed to these hosts. */
 export function about(hosts: Hosts, findings: readonly Finding[]): Finding[] {
   return findings.map((finding) => ({ ...finding, hosts }));
 }
@@ -39,7 +40,7 @@ export function findingIn(kind: Finding["kind"], text: string, usualFix?: string
   return { kind, hosts: [], what, ...(fix !== undefined && { fix }) };
 }
 
-/** A Failure as an obstacle, so that it does not hide the others. Any other error is thrown again. */
+/** Turns a Failure into an obstacle, so that it does not hide the other findings. Any other error is thrown again. */
 export function obstacleOf(error: unknown): Finding {
   const { host, problem, fix = "correct that, and run this command again" } = asFailure(error);
   return obstacle(failureText(problem, undefined, host), fix);
@@ -66,19 +67,19 @@ export function merged(findings: readonly Finding[]): Finding[] {
   return [...byText.values()];
 }
 
-/** Where a step of the description leaves what it finds. */
+/** A callback that records one finding. */
 export type Report = (kind: Finding["kind"], what: string, fix?: string) => void;
 
 /** Collects findings. */
 export class Findings {
   private readonly found: Finding[] = [];
 
-  /** The report for these hosts; without any, for the whole cluster. */
+  /** Returns a callback that records findings about these hosts, or about the whole cluster if none is named. */
   about(...hosts: Hosts): Report {
     return (kind, what, fix) => void this.found.push({ kind, hosts, what, ...(fix && { fix }) });
   }
 
-  /** What several hosts have in the same words is one finding. */
+  /** All findings. Equal findings of several hosts are merged into one. */
   get all(): readonly Finding[] {
     return merged(this.found).map((finding) => ({ ...finding, hosts: finding.hosts.toSorted() }));
   }

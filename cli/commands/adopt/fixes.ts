@@ -1,7 +1,8 @@
-// The commands that the fixes of several obstacles share. NODE stands for each host that a finding names, so that equal findings are joined.
+// Pieces of advice that several findings of `kubeadm-ha adopt` print after "fix:". They say NODE in place of a host's name, so that equal
+// findings of several hosts can be merged.
 import { shellQuote } from "../../../components/text/assignments";
 
-/** The conversion before an adoption. @param section the part of the manual's page that explains it. */
+/** The advice to run `kubeadm-ha convert` first. @param section the heading in the manual that explains the case. */
 export function converting(section: string, ...options: readonly string[]): string {
   const command = ["kubeadm-ha convert USER@CONTROL-PLANE", ...options].join(" ");
   return `read ${JSON.stringify(section)} in kubeadm-ha/docs/start/adopting.md, and run \`${command}\``;
@@ -10,20 +11,20 @@ export function converting(section: string, ...options: readonly string[]): stri
 /** The option with which a conversion gives the cluster an endpoint. */
 export const withEndpoint = "--endpoint LOAD-BALANCER:PORT";
 
-/** The way for a cluster that cannot be taken over in place. */
+/** The advice for a cluster that cannot be adopted in place. */
 export const moveWorkloads =
   "create a new cluster on other machines with `kubeadm-ha init USER@ADDRESS...`, and move the workloads there";
 
 const drain = "`kubectl drain NODE --ignore-daemonsets --delete-emptydir-data`";
 
-/** Takes a running node out of the cluster. On a control plane, the reset also removes the etcd member. */
+/** How to take a running node out of the cluster. On a control plane node, the reset also removes the etcd member. */
 export const removeNode = `run ${drain}, then \`kubeadm reset\` on the node, and \`kubectl delete node NODE\``;
 
-/** Joins a machine as a control plane. */
+/** How to join a machine as a control plane node. */
 export const joinControlPlane =
   "run `kubeadm init phase upload-certs --upload-certs` and `kubeadm token create --print-join-command` on a control plane, and then that join command on the machine, with `--control-plane --certificate-key KEY`";
 
-/** Changes what must not change under running pods. @param change what to do on the node. */
+/** How to change something that must not change under running pods. @param change what to do on the node. */
 export function whileDrained(change: string): string {
   return `on one node at a time: run ${drain}; on the node, ${change}, and \`reboot\`; then \`kubectl uncordon NODE\``;
 }
@@ -34,7 +35,7 @@ export function installCommand(version: string, ...names: readonly string[]): st
   return `apt-get install --allow-change-held-packages --allow-downgrades ${packages}`;
 }
 
-/** Gives a kubelet another argument, in the place of the one that its files may have. */
+/** How to give a kubelet an argument, in place of the value that its files may have. */
 export function setKubeletArgument(name: string, value: string): string {
   const files = "/var/lib/kubelet/kubeadm-flags.env /etc/default/kubelet";
   // The value may come from the node, and must not end sed's replacement.
@@ -43,5 +44,5 @@ export function setKubeletArgument(name: string, value: string): string {
   return `on the node, run \`sed -i -E ${shellQuote(edit)} ${files}; systemctl restart kubelet\``;
 }
 
-/** Edits kubeadm's record. */
+/** The command that edits kubeadm's ClusterConfiguration in the cluster. */
 export const editRecord = "`kubectl -n kube-system edit configmap kubeadm-config`";

@@ -1,3 +1,5 @@
+// Handles `kubeadm-ha adopt HOST` for a cluster that kubeadm-ha itself has built, and whose state and stack file are both lost. The hosts
+// do not reveal all settings of that stack, so this file reports the features that would be lost, and those that prevent the adoption.
 import type { Overrides } from "../../shared/setup/overrides";
 import type { Description, Finding } from "./description";
 import { loss, obstacle } from "./findings";
@@ -16,10 +18,10 @@ const files = {
   monitoring: "/etc/kubeadm-ha-metrics.nft",
 } as const;
 
-/** By their settings. The record of the add-ons has a ClusterRole for each. */
+/** The built-in add-ons, by their settings. Each has a ClusterRole, by which we recognize it in the cluster's list of add-on objects. */
 const builtInPrograms = { ingress: "traefik", localStorage: "local-path-provisioner" };
 
-/** Describes what is special about a cluster of kubeadm-ha whose state and stack file are both lost. Any other cluster has nothing. */
+/** Reports what the lost stack had installed. For a cluster that kubeadm-ha does not own, the result is empty. */
 export async function describeFormerStack(
   cluster: FoundCluster,
   overrides: Overrides,
@@ -119,7 +121,7 @@ async function installedBalancer(host: FoundNode): Promise<Finding[]> {
   return [obstacle(what, fetchStackFileFix, [host.name])];
 }
 
-/** With another generation, a node would count as a new machine, and be removed from the cluster. */
+/** Keeps each member's `generation`. With another generation, a node would count as a new machine, and be removed from the cluster. */
 function generationsIn(members: string): NonNullable<Description["entries"]> {
   const lines = [...members.matchAll(/^(\S+) \S+ \S+\/(\d+) /gm)];
   return Object.fromEntries(

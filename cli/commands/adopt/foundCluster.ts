@@ -1,8 +1,10 @@
+// The read-only view of a running cluster that all checks of `kubeadm-ha adopt` work with. "kubeadm's record" is the ConfigMap
+// kube-system/kubeadm-config.
 import type { InspectionStep, Values } from "../../../components/steps/steps";
 import type { Tree } from "../../../config/common/tree";
 import type { Role } from "../../../config/facts/topology";
 
-/** A host of a running cluster. Nothing that can be asked of it changes it. */
+/** A host of a running cluster. None of these methods changes the host. */
 export interface FoundHost {
   /** Its name in the stack file, which is that of its Node or of its etcd member. */
   readonly name: string;
@@ -20,7 +22,7 @@ export interface FoundHost {
   inspect<S extends InspectionStep>(step: S, parameters: Values<S>): Promise<string>;
 }
 
-/** A control plane or a worker. */
+/** A control plane node or a worker. */
 export interface FoundNode extends FoundHost {
   /** Its Node, as the API has it. */
   readonly node: Tree;
@@ -32,7 +34,7 @@ export interface FoundCluster {
   readonly version: string;
   /** The ClusterConfiguration in kubeadm's record. */
   readonly configuration: Tree;
-  /** The first is the one that the user has named. */
+  /** The control plane nodes, beginning with the one that the user has named. */
   readonly controlPlanes: readonly FoundNode[];
   readonly workers: readonly FoundNode[];
   /** Asks the API for a path such as `/api/v1/nodes`. @returns `undefined` if it has no such object. */

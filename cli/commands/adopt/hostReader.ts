@@ -5,8 +5,9 @@ import type { FoundHost } from "./foundCluster";
 
 type File = readonly [path: string, text: string];
 
-/** Reads one host as root. It keeps the files that it has read, in memory only. */
+/** Reads one host as root over SSH, for `kubeadm-ha adopt`. It caches the files that it has read, in memory only. */
 export class HostReader {
+  /** The files that match each pattern. */
   private readonly files = new Map<string, Promise<readonly File[]>>();
 
   /** @param run runs a script as the login user. */
@@ -15,7 +16,7 @@ export class HostReader {
     private readonly run: (script: string) => Promise<SshResult>,
   ) {}
 
-  /** This host under a name, which its messages have. */
+  /** Returns the host under a name, which error messages use. The name is only known once the cluster's Nodes have been read. */
   as({ name, address, role }: Pick<FoundHost, "name" | "address" | "role">): FoundHost {
     const shell = { name, user: this.login.user, run: this.run };
     return {
@@ -33,6 +34,7 @@ export class HostReader {
     const missing = wanted.filter((pattern) => !this.files.has(pattern));
     if (missing.length > 0) {
       const reading = runAsRoot(shell, "read-files", { PATTERNS: missing.join("\n") });
+      // Each printed line has the pattern's index, the path and the text, the last two in base64.
       const lines = reading.then((printed) => printed.split("\n").map((line) => line.split(" ")));
       for (const [i, pattern] of missing.entries()) {
         const matches = lines.then((all) =>

@@ -1,3 +1,5 @@
+// Finds out whether kubeadm-ha already owns the hosts, and writes the section `adopt` of the stack file. Each host that kubeadm-ha
+// manages has a marker, a file with the id of its cluster. The section gives the cluster an id, and lists the hosts to take over.
 import { randomBytes } from "node:crypto";
 
 import type { Description } from "./description";
@@ -21,7 +23,7 @@ async function clusterIdInMarker(host: FoundHost): Promise<string | undefined> {
   return /^cluster=(.+)$/m.exec((await host.readFiles([markerFile])).get(markerFile) ?? "")?.[1];
 }
 
-/** The digest of a host's settings, which the preflight of the takeover compares. */
+/** A digest of a host's settings. The first `pulumi up` compares it, to notice edits since `adopt` has read the host. */
 export async function digestOf(host: FoundHost): Promise<string> {
   return (await host.inspect("digest-settings", {})).trim();
 }
@@ -29,7 +31,7 @@ export async function digestOf(host: FoundHost): Promise<string> {
 /**
  * Describes the section `adopt`.
  *
- * @param digests by address, of the hosts that were asked before their settings were read. An edit since then is noticed later.
+ * @param digests by address. They were taken before the hosts' settings were read, so that any later edit is noticed.
  */
 export async function describeIdentity(
   hosts: readonly FoundHost[],

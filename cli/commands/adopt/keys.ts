@@ -1,3 +1,4 @@
+// Reads the cluster's CAs and its service account key for `kubeadm-ha adopt`, and checks that all control plane nodes agree on them.
 import { createPublicKey, type KeyObject } from "node:crypto";
 
 import { authorityNames, filesOf } from "../../../config/sources/ownKeys";
@@ -8,13 +9,13 @@ import { isStacked } from "./record";
 
 const pkiDirectory = "/etc/kubernetes/pki";
 
-/** A file of that folder on one control plane. */
+/** A file of that directory on one control plane node. `text` is `undefined` if the node lacks the file. */
 interface Copy {
   readonly host: string;
   readonly text: string | undefined;
 }
 
-/** Takes the CAs and the key of the service accounts into the secret `pki`. Those of an external etcd are not among them. */
+/** Puts the CAs and the service account key into the secret `pki`. The CA of an external etcd is left to etcd/authority.ts. */
 export const describeKeys: Describer = async ({ configuration, controlPlanes }) => {
   const authorities = authorityNames.filter(
     (name) => name !== "etcd/ca" || isStacked(configuration),
@@ -82,7 +83,7 @@ function differenceFindings(file: string, copies: readonly Copy[]): Finding[] {
     );
 }
 
-/** What a file means, whatever its form is. */
+/** A certificate or key in a normal form, so that differences of formatting do not count. */
 function contentOf(file: string, text: string): string {
   if (file.endsWith(".crt")) {
     const certificates = certificatesIn(text);
@@ -124,7 +125,7 @@ function otherPublicKeys(privateKey: string, copies: readonly Copy[]): Finding[]
     );
 }
 
-/** Empty for a damaged key. */
+/** The public key in PEM, or "" for a damaged key. */
 function publicText(key: KeyObject | string): string {
   try {
     return createPublicKey(key).export({ type: "spki", format: "pem" }).toString();

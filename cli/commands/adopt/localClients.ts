@@ -1,4 +1,5 @@
-// A new worker has no proxy on localhost, so a pod network that asks the API there would never start on it.
+// A check of `kubeadm-ha adopt`: no DaemonSet may reach the API through a proxy on localhost, as Calico does in clusters of kubespray.
+// A worker that kubeadm-ha adds has no such proxy, so the pod network would never start there.
 import { listAt, valueAt } from "../../../config/common/tree";
 import type { Describer, Finding } from "./description";
 import { unchecked } from "./findings";
@@ -21,7 +22,7 @@ interface ApiHostSource {
   readonly map: string;
 }
 
-/** Refuses DaemonSets of workers that ask the API at localhost. No setting comes from it. */
+/** Reports the DaemonSets that run on workers and ask the API at localhost. The result has only findings, and no settings. */
 export const describeLocalClients: Describer = async (cluster) => {
   try {
     const findings: Finding[] = [];
@@ -56,7 +57,7 @@ async function findingsOf(cluster: FoundCluster, daemonSet: unknown): Promise<Fi
   ];
 }
 
-/** A control plane has its own API server on localhost, which kube-vip asks, for example. */
+/** Whether a pod only runs on control plane nodes. These have an API server on localhost, which kube-vip asks, for example. */
 function isForControlPlanes(pod: unknown): boolean {
   const role = "node-role\\.kubernetes\\.io/(control-plane|master)";
   const required = "affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution";
@@ -65,7 +66,7 @@ function isForControlPlanes(pod: unknown): boolean {
   );
 }
 
-/** As for the kubelet, `env` goes over `envFrom`, and a later entry over an earlier one. */
+/** Finds the container's KUBERNETES_SERVICE_HOST. As for the kubelet, `env` overrides `envFrom`, and a later entry an earlier one. */
 async function sourceOf(
   cluster: FoundCluster,
   namespace: string,

@@ -1,4 +1,5 @@
-// A proxy on each node has a list of control planes that nobody would keep up to date, and a new node would lack it.
+// A check of `kubeadm-ha adopt`: the name of the API's endpoint must not resolve to a proxy on each node's localhost. Such a proxy has a
+// list of control plane nodes that nobody would keep up to date, and a new node would lack the proxy.
 import { isIPv4 } from "node:net";
 
 import { apiServerPort } from "../../../config/facts/ports";
@@ -16,19 +17,19 @@ export async function leadsToItself(host: FoundHost, name: string): Promise<bool
   return printed.split("\n").some((line) => isLoopback(line.split(" ")[1] ?? ""));
 }
 
-/** Refuses an endpoint whose name stands for a proxy on localhost. No setting comes from it. */
+/** Reports the nodes on which the endpoint's name resolves to localhost. The result has only findings, and no settings. */
 export const describeLocalProxy: Describer = async ({ configuration, controlPlanes, workers }) => {
   const { host: name, port } = endpointIn(configuration);
-  // `endpointRefusals` reports that.
+  // `endpointRefusals` already reports an endpoint that is literally localhost.
   if (isLoopback(name)) return { settings: {}, findings: [] };
   const nodes = [...controlPlanes, ...workers];
-  // Debian gives a host's own name the address 127.0.1.1.
+  // The node whose own name is the endpoint is skipped, because Debian gives a host's own name the address 127.0.1.1.
   const isLocal = await forAll(
     nodes,
     async (node) => node.name !== name && (await leadsToItself(node, name)),
   );
   const local = nodes.filter((_, i) => isLocal[i]);
-  // A control plane may ask its own API server, as is usual behind a load balancer that its own servers cannot reach.
+  // A control plane node may ask its own API server. That is usual behind a load balancer which its backends cannot reach.
   const hasBalancer = port === apiServerPort && local.length < nodes.length;
   const proxied = local.filter(({ role }) => role === "worker" || !hasBalancer);
   const what = `the endpoint's name, ${name}, leads to the host itself (\`getent hosts ${name}\`), and so to no load balancer that a new node could use`;

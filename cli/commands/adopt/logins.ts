@@ -1,3 +1,5 @@
+// The SSH logins of `kubeadm-ha adopt` and `convert`. The user names one control plane node. Every other host is reached at its address
+// in the cluster, as the same user, unless `--ssh NAME=TARGET` gives another login.
 import { Failure, joinFailures } from "../../../config/common/failure";
 import { ipv4 } from "../../../config/schema/values";
 import type { SshLogin } from "../../../config/sources/logins";
@@ -30,10 +32,10 @@ export function parseTargets(values: readonly string[] = []): ReadonlyMap<string
 export class Logins {
   /** The host that the user has named, before its name is known. */
   readonly first: FoundHost;
-  /** By cluster address. */
+  /** The readers of the hosts that have been reached, by cluster address. */
   private readonly readers = new Map<string, HostReader>();
   private readonly usedNames = new Set<string>();
-  /** Describers ask all hosts at once. */
+  /** Limits the parallel SSH connections, because the checks ask all hosts at once. */
   private readonly pool = new Pool();
 
   private constructor(
@@ -68,24 +70,24 @@ export class Logins {
     return this.entry.facts.addresses.map(({ address }) => address);
   }
 
-  /** The names in `--ssh` that no host has had. */
+  /** The names in `--ssh` that have matched no host so far. */
   get unusedNames(): readonly string[] {
     return [...this.targets.keys()].filter((name) => !this.usedNames.has(name));
   }
 
   /**
-   * Keeps the first login for that host, unless `--ssh` has another one.
+   * Records which Node the first host is, so that its login is reused, unless `--ssh` has another login for that Node.
    *
-   * @param endpoint the API's host. A login there leads to whichever control plane has that address at the moment.
+   * @param endpoint the API's host. A login there is not reused, because it leads to whichever node has that address at the moment.
    */
   identifyFirst(host: WantedHost, endpoint: string): void {
     const { target, login } = this.entry;
     if (this.targetOf(host) !== undefined || [target.host, login.host].includes(endpoint)) return;
-    // A new reader has no file from before the digest of the settings was taken.
+    // The reader is a new one, so that it has no cached file from before the digest of the host's settings was taken.
     this.readers.set(host.address, this.readerOf(login));
   }
 
-  /** Logs in to those of the hosts that are new. @throws Failure with the problems of all of them. */
+  /** Logs in to the hosts that have not been reached yet, and returns all. @throws Failure with the problems of all hosts. */
   async reach(hosts: readonly WantedHost[]): Promise<FoundHost[]> {
     const wanted = hosts
       .map((host) => ({ ...host, target: this.targetOf(host) ?? { host: host.address } }))
@@ -132,7 +134,7 @@ export class Logins {
   }
 }
 
-/** Another machine may answer at a private address, and `--ssh` may be mistyped. */
+/** Checks that the host has the expected address. Another machine may answer at a private address, and `--ssh` may be mistyped. */
 function wrongMachineFailures({ name = "", address = "", login, facts }: SurveyedHost): Failure[] {
   const has = facts.addresses.map((entry) => entry.address);
   if (has.includes(address) || !ipv4.safeParse(address).success) return [];

@@ -1,3 +1,4 @@
+// Parses the API's list of Nodes into the few facts by which `kubeadm-ha adopt` and `convert` decide whether they can handle each node.
 import { z } from "zod";
 
 import { Failure } from "../../../config/common/failure";
@@ -25,12 +26,13 @@ export interface NodeFacts extends Pick<FoundNode, "name" | "address" | "role" |
   /** All its addresses and names. */
   readonly addresses: readonly string[];
   readonly isReady: boolean;
-  /** Its conditions of a shortage, such as `DiskPressure`. */
+  /** The Node's active conditions of a shortage, such as `DiskPressure`. */
   readonly pressures: readonly string[];
+  /** The operating system, such as `linux`. */
   readonly system: string;
-  /** Such as `containerd://2.1.4`. */
+  /** The container runtime, such as `containerd://2.1.4`. */
   readonly runtime: string;
-  /** The kubelet's, without a leading v. */
+  /** The kubelet's version, without a leading v. */
   readonly version: string;
 }
 

@@ -14,7 +14,7 @@ export interface AdoptOptions extends SetupOptions {
 export const controlPlaneHelp =
   "a control plane node, as [USER@]ADDRESS[:PORT]; ADDRESS may be a DNS name or an alias from ~/.ssh/config";
 
-/** The option for the logins to its other hosts. */
+/** The option `--ssh`, which gives the logins to the cluster's other hosts. `adopt` and `convert` both have it. */
 export function sshOption(): Option {
   return new Option(
     "--ssh <name=host>",

@@ -1,4 +1,5 @@
-// Calico and Cilium work without a podSubnet in kubeadm's record, but every stack has one.
+// Handles a cluster whose ConfigMap kubeadm-config (the "record") has no podSubnet, in `kubeadm-ha adopt`. Calico and Cilium work without
+// one, but every stack needs it. So the user must name the subnet with --set, and this file checks it against the running pods.
 import { isIPv4, isIPv6 } from "node:net";
 
 import { Netmask } from "netmask";
@@ -25,7 +26,7 @@ export function withPodSubnet(cluster: FoundCluster, overrides: Overrides): Foun
   return { ...cluster, configuration: merge(cluster.configuration, { networking: { podSubnet } }) };
 }
 
-/** Checks the user's pod subnet, if the record has none. No setting comes from it. */
+/** Checks the user's pod subnet, if the record has none. The result has only findings, and no settings. */
 export async function describePodSubnet(
   cluster: FoundCluster,
   overrides: Overrides,

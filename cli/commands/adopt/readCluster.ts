@@ -1,3 +1,5 @@
+// The first look of `kubeadm-ha adopt` at a cluster. It reads the Nodes and kubeadm's record (the ConfigMap kubeadm-config) through the
+// host that the user has named, refuses clusters that cannot be adopted at all, and logs in to the other nodes.
 import { asFailure, Failure } from "../../../config/common/failure";
 import { jsonIn } from "../../../config/common/json";
 import { isTree, type Tree } from "../../../config/common/tree";
@@ -28,22 +30,22 @@ import {
 export interface Reading {
   /** `undefined` if the obstacles prevent a closer look. */
   readonly cluster?: FoundCluster;
-  /** Whether a stack file could have its endpoint and its nodes. */
+  /** Whether a stack file can express the cluster's endpoint and its nodes. */
   readonly isDescribable: boolean;
-  /** With the notes about the Nodes. */
+  /** The obstacles, and the notes about the Nodes. */
   readonly findings: readonly Finding[];
 }
 
 /** The static pod of a control plane's API server. */
 export const apiServerManifest = "/etc/kubernetes/manifests/kube-apiserver.yaml";
 
-/** A host as the checks are to see it. */
+/** Wraps a host to change what the checks see of it. `kubeadm-ha convert` shows them a host as it will be after the conversion. */
 export type View = (host: FoundHost) => FoundHost;
 
 /** kubespray's file with the kubelet's arguments, which a conversion removes. */
 export const kubesprayVariables = "/etc/kubernetes/kubelet.env";
 
-/** Only kubespray writes both. */
+/** A host that has both of these files was set up by kubespray. */
 const kubesprayFiles = ["/etc/kubernetes/ssl/ca.crt", kubesprayVariables];
 
 /**
@@ -74,7 +76,7 @@ export async function readCluster(logins: Logins, view: View = (host) => host): 
     ...versionDifferences(version, fitNodes),
     ...fitNodes.flatMap(pressureRefusals),
   ];
-  // Without one of the control planes, or with two nodes for one address, the describers would report what is not so.
+  // Without one of the control plane nodes, or with two nodes at one address, the later checks would report things that are not true.
   const lacksControlPlane = nodes.some(
     (node) => node.role === "control-plane" && !fitNodes.includes(node),
   );
@@ -104,7 +106,7 @@ export async function readCluster(logins: Logins, view: View = (host) => host): 
     hosts = (await logins.reach(ordered)).map(view);
   } catch (error) {
     const { what, fix = "" } = obstacleOf(error);
-    // The fix for a wrong machine already names that option.
+    // The fix for a wrong machine already names the option --ssh.
     const isNamed = asFailure(error).code === "wrong-machine";
     const other = isNamed ? "" : "; --ssh NAME=[USER@]ADDRESS[:PORT] gives a node another login";
     return refused(...findings, obstacle(what, fix + other));
@@ -140,7 +142,7 @@ async function foreignHostObstacle(host: FoundHost): Promise<Finding | undefined
   );
 }
 
-/** The API as a control plane sees it. It is asked for each path once. */
+/** Returns a function that reads the API through a control plane node. It caches the answer for each path. */
 export function apiOf(host: FoundHost): FoundCluster["get"] {
   const answers = new Map<string, Promise<Tree | undefined>>();
   const ask = async (path: string): Promise<Tree | undefined> => {

@@ -1,3 +1,5 @@
+// Reads "kubeadm's record" of a running cluster: the ClusterConfiguration that kubeadm keeps in the ConfigMap kube-system/kubeadm-config.
+// `kubeadm-ha adopt` and `convert` take the version, the endpoint and etcd's topology from there.
 import { Failure } from "../../../config/common/failure";
 import { isTree, valueAt, type Tree } from "../../../config/common/tree";
 import { apiServerPort } from "../../../config/facts/ports";
@@ -65,7 +67,7 @@ export function isStacked(configuration: Tree): boolean {
 /** Where kubeadm keeps the cluster's keys, unless it is told otherwise. */
 export const usualKeysFolder = "/etc/kubernetes/pki";
 
-/** The folder of the cluster's keys; empty if it is the usual one. */
+/** The directory of the cluster's keys; empty if it is the usual one. */
 export function otherKeysFolder(configuration: Tree): string {
   const directory = textAt(configuration, "certificatesDir").replace(/\/+$/, "");
   return directory === usualKeysFolder ? "" : directory;

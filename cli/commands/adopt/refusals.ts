@@ -1,3 +1,5 @@
+// The reasons for which `kubeadm-ha adopt` refuses a cluster before it logs in to the other nodes. They only need the Nodes and kubeadm's
+// record (the ConfigMap kubeadm-config). Each function returns findings, most of them obstacles with a fix.
 import { parse } from "semver";
 
 import type { Tree } from "../../../config/common/tree";
@@ -21,19 +23,20 @@ import { endpointIn, isStacked, isWithoutLoadBalancer, otherKeysFolder, versionI
 
 /** Why kubeadm's record rules the cluster out. */
 export function recordRefusals(configuration: Tree, nodes: readonly NodeFacts[]): Finding[] {
-  const folder = otherKeysFolder(configuration);
-  return [
+  const directory = otherKeysFolder(configuration);
+  const findings = [
     ...versionRefusals(versionIn(configuration)),
     ...familyRefusals(configuration, nodes),
-    ...(folder === ""
-      ? []
-      : [
-          obstacle(
-            `the cluster's keys are in ${folder} (certificatesDir), and kubeadm-ha needs them in /etc/kubernetes/pki`,
-            converting("Keys in another folder"),
-          ),
-        ]),
   ];
+  if (directory !== "") {
+    findings.push(
+      obstacle(
+        `the cluster's keys are in ${directory} (certificatesDir), and kubeadm-ha needs them in /etc/kubernetes/pki`,
+        converting("Keys in another folder"),
+      ),
+    );
+  }
+  return findings;
 }
 
 function versionRefusals(version: string): Finding[] {
@@ -82,7 +85,7 @@ export function isLoopback(host: string): boolean {
   return /^(localhost|127\.[\d.]+)$/.test(host);
 }
 
-/** Why a node's host is not even read. */
+/** Why a node cannot be adopted at all, so that we do not even log in to its host. */
 export function unfitNode({ name, address, system, runtime, isReady }: NodeFacts): Finding[] {
   const refusal = (what: string, fix: string): Finding[] => [obstacle(what, fix, [name])];
   if (!isReady) {
@@ -106,7 +109,7 @@ export function unfitNode({ name, address, system, runtime, isReady }: NodeFacts
   );
 }
 
-/** Such a node would fail the proof after its update (components/scripts/node/node-proof.sh). */
+/** Refuses a node that is short of disk, memory or PIDs, because it would fail the smoke test after its update. */
 export function pressureRefusals({ name, pressures }: NodeFacts): Finding[] {
   return pressures.map((pressure) =>
     obstacle(
@@ -151,7 +154,10 @@ export function nodeRefusals(configuration: Tree, nodes: readonly NodeFacts[]): 
   ];
 }
 
-/** Another minor version is an upgrade that is half done. Another patch release is replaced by the node's first update, without a drain. */
+/**
+ * Reports kubelets whose version is not the cluster's. Another minor version means a half-done upgrade, and is an obstacle. Another patch
+ * release is only a note: the node's first update replaces it, without a drain.
+ */
 export function versionDifferences(version: string, nodes: readonly NodeFacts[]): Finding[] {
   const minorOf = (text: string): string => text.split(".", 2).join(".");
   return nodes

@@ -1,3 +1,4 @@
+// Prints the report of `kubeadm-ha adopt`: the cluster that it has found, and the findings, grouped by their kind.
 import { keyText } from "../../shared/setup/loginKeys";
 import { targetText } from "../../shared/setup/target";
 import { say } from "../../shared/terminal/print";
@@ -61,7 +62,7 @@ export function linesOf({ hosts, what, fix }: Finding): string[] {
     );
 }
 
-/** Findings quote hosts. Such a character would command the terminal, or end a comment in YAML. */
+/** Replaces control characters. Findings quote text from hosts, which could otherwise control the terminal, or end a comment in YAML. */
 function printable(line: string): string {
   return line.replace(/[\p{Cc}\p{Zl}\p{Zp}\ufeff\ufffe\uffff]/gu, " ");
 }

@@ -1,3 +1,4 @@
+// Writes the text of the stack file for `kubeadm-ha adopt`, from the description of the running cluster and the user's --set options.
 import { conflictWarnings } from "../../../config/checks/rules/all";
 import { validPartOf } from "../../../config/checks/validPart";
 import { isTree, type Tree } from "../../../config/common/tree";
@@ -64,7 +65,7 @@ export function lossesText(losses: readonly Finding[]): string {
   return `\n${lines.map((line) => `# ${line}\n`).join("")}`;
 }
 
-/** A running cluster keeps its networks, even those that a new one would be refused. */
+/** Sets `network.allowConflicts` if needed. A running cluster must keep its networks, even if a new cluster would be refused with them. */
 function withConflictsAllowed(settings: Tree): Tree {
   const { network } = settings;
   if (!isTree(network) || conflictWarnings(validPartOf(settings)).length === 0) return settings;
@@ -74,7 +75,7 @@ function withConflictsAllowed(settings: Tree): Tree {
   };
 }
 
-/** The order of the reference, with the section that can be removed at the end. */
+/** Sorts the sections as in the schema, and puts `adopt` last, because the user removes it afterwards. */
 function inOrder(settings: Tree): Tree {
   const keys = [...Object.keys(specSchema.shape).filter((key) => key !== "adopt"), "adopt"];
   return Object.fromEntries(

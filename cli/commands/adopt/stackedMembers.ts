@@ -1,3 +1,5 @@
+// A check of `kubeadm-ha adopt`: the members of a stacked etcd must be exactly the control plane nodes, with their names and addresses,
+// because our scripts on the hosts assume that.
 import { z } from "zod";
 
 import { jsonIn } from "../../../config/common/json";
@@ -20,7 +22,7 @@ const memberListSchema = z.object({ members: z.array(memberSchema).min(1) });
 
 const pkiDirectory = "/etc/kubernetes/pki/etcd";
 
-/** Checks that the members of a stacked etcd are the control planes, as the steps on hosts expect. No setting comes from it. */
+/** Compares etcd's member list with the control plane nodes. The result has only findings, and no settings. */
 export const describeStackedMembers: Describer = async ({ configuration, controlPlanes }) => {
   const [first] = controlPlanes;
   if (first === undefined || !isStacked(configuration)) return { settings: {}, findings: [] };
@@ -49,7 +51,7 @@ async function checkMembers(first: FoundHost, hosts: readonly FoundHost[]): Prom
       const removal = `${etcdctl} remove ${idOf(member)}`;
       return obstacle(
         `etcd's member ${member.name || idOf(member)} at ${member.peerURLs.join(", ")} is no control plane`,
-        // The removal of a member that runs under another name and URL would end it.
+        // If a node has no member, this one may be its member under another name and URL, and a removal would end it.
         matched.includes(undefined)
           ? `if it runs on one, run \`${etcdctl} update ${idOf(member)} --peer-urls=https://ADDRESS:${etcdPorts.peers}\`; if its host is gone, \`${removal}\``
           : removal,
@@ -98,7 +100,7 @@ function peerUrlOf({ address }: FoundHost): string {
   return `https://${address}:${etcdPorts.peers}`;
 }
 
-/** As etcdctl takes it. */
+/** The member's id in hexadecimal, as etcdctl takes it. */
 function idOf({ ID }: Member): string {
   return BigInt(ID).toString(16);
 }

@@ -1,3 +1,4 @@
+// A check of `kubeadm-ha adopt`: each API server must advertise its Node's address, and each worker must reach the API at the endpoint.
 import { posix } from "node:path";
 
 import { manifestsFolder } from "../../../config/facts/staticPods";
@@ -10,13 +11,13 @@ import { apiServerManifest } from "./readCluster";
 import { endpointIn } from "./record";
 import { replaceProxy } from "./refusals";
 
-/** How a kubelet reaches the API. */
+/** The kubelet's kubeconfig. */
 export const kubeletConf = "/etc/kubernetes/kubelet.conf";
 
 /** The usual files of load balancers and virtual IPs. Those that a static pod mounts are left to `describeStaticPods`. */
 const balancerFiles = ["/etc/keepalived/keepalived.conf", "/etc/haproxy/haproxy.cfg"];
 
-/** Checks where the API servers listen, and how the nodes get there. No setting comes from it. */
+/** Checks where the API servers listen, and how the nodes get there. The result has only findings, and no settings. */
 export const describeWayToApi: Describer = async ({ configuration, controlPlanes, workers }) => {
   const { host } = endpointIn(configuration);
   const findings = await Promise.all([

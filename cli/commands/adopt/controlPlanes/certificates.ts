@@ -1,4 +1,5 @@
-// The names in the control planes' certificates, and those certificates that the first run replaces.
+// Reads the certificates of the control plane nodes for `kubeadm-ha adopt`. Finds the names (SANs) that the stack file must list so that
+// new certificates keep them, and reports which certificates the first `pulumi up` replaces.
 import type { X509Certificate } from "node:crypto";
 
 import { minor } from "semver";
@@ -15,7 +16,7 @@ import type { FoundHost } from "../foundCluster";
 import { filled } from "./settings";
 import type { Component } from "./staticPod";
 
-/** A control plane with the certificates that kubeadm has issued there, by the names of their files. */
+/** A control plane node with the certificates that kubeadm has issued there, by file name. */
 export interface Certified {
   readonly host: FoundHost;
   readonly certificates: ReadonlyMap<string, X509Certificate>;
@@ -39,7 +40,7 @@ function namesIn(certificate: X509Certificate | undefined): readonly string[] {
   return [...names].map(([, name = ""]) => canonicalName(name));
 }
 
-/** A name or an address in the one spelling in which they are compared. A certificate shows an IPv6 address with all its zeros. */
+/** Gives a name or an address the spelling in which names are compared. A certificate shows an IPv6 address with all its zeros. */
 function canonicalName(name: string): string {
   return canonicalAddress(name).toLowerCase();
 }
@@ -48,7 +49,7 @@ function endpointHostOf({ endpoint }: KubeadmCluster): string {
   return endpoint.replace(/:\d+$/, "");
 }
 
-/** The obstacle of an API server whose certificate is not valid for the endpoint's host. */
+/** The text of the obstacle that the API server's certificate is not valid for the endpoint's host. */
 export function uncertifiedEndpoint(host: string): string {
   return `the API server's certificate lacks the endpoint ${host}, which only the ConfigMap kubeadm-config has`;
 }
@@ -57,7 +58,7 @@ function hasWildcardFor(names: readonly string[], host: string): boolean {
   return names.includes(host.replace(/^[^.]+/, "*"));
 }
 
-/** The part of the ClusterConfiguration with the names that certificates have, and that new ones would lack. */
+/** Returns the part of kubeadm's ClusterConfiguration that lists the names which the certificates have, and which new ones would lack. */
 export function certificateNameSettings(
   nodes: readonly Certified[],
   kubeadmCluster: KubeadmCluster,
@@ -108,10 +109,10 @@ export function certificateNameSettings(
 }
 
 /**
- * Names the certificates that a control plane's first update replaces (components/scripts/control-plane/kubeadm-certificates.sh).
+ * Reports the certificates that the first update of a node replaces (components/scripts/control-plane/kubeadm-certificates.sh).
  *
- * @param certSANs the API's further names in the stack file.
- * @returns the components that restart for that.
+ * @param certSANs the extra names of the API server in the stack file.
+ * @returns the components that restart because of a renewal.
  */
 export function reportRenewals(
   { certificates }: Certified,
@@ -142,7 +143,7 @@ export function reportRenewals(
       `the API server gets a new certificate of the same CA, ${validity}, which also has ${missing.join(", ")}`,
     );
   }
-  // The first run renews what would end before the stack's own next renewal.
+  // The first run renews each certificate that would expire before the stack's next regular renewal.
   const limit = Date.now() + (validityHours - earlyRenewalHours) * 3_600_000;
   const due = [...certificates]
     .filter(

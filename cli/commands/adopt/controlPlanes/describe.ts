@@ -1,3 +1,6 @@
+// Turns the control plane nodes of a running cluster into the section `kubernetes` of a stack file, for `kubeadm-ha adopt`. The goal is
+// that kubeadm, given these settings, renders the manifests that run now. Settings that all nodes share go into that section, and the
+// rest into each node's entry.
 import type { KubeadmCluster } from "../../../../components/render/kubernetes/kubeadmCluster";
 import { merge } from "../../../../components/text/merge";
 import { valueAt, type Tree } from "../../../../config/common/tree";
@@ -28,9 +31,12 @@ import {
 import { withFilesVolume, withPortableVolumes } from "./volumes";
 
 /**
- * Describes the control planes' static pods, the files that they read, and their certificates. The manifests count, and not kubeadm's
- * record. Each host's kubeadm renders them up to three times: without settings, to find the flags, volumes and variables; with those, to
- * find what is left for patches; and with everything, as the proof.
+ * Describes the static pods of the control plane, the files that they read, and their certificates. Where the manifests differ from the
+ * ConfigMap kubeadm-config, the manifests win. Each host's kubeadm renders them up to three times:
+ *
+ * 1. without settings, to find the "extras": `extraArgs`, `extraVolumes` and `extraEnvs`;
+ * 2. with the extras, to find the differences that only a patch can express;
+ * 3. with extras and patches, to check the result, and to report what restarts or is lost.
  */
 export const describeControlPlanes: Describer = async (cluster) => {
   const findings = new Findings();
@@ -48,7 +54,7 @@ async function describeManifests(
 ): Promise<Omit<Description, "findings">> {
   const { version } = cluster;
   const files = new StackFiles();
-  // One after the other, so that the files get the same names in every run.
+  // The nodes are read one after the other, so that the files get the same names every time.
   const intended = [];
   for (const plane of planes) {
     const changes = await intendedChanges(plane, frame, files);
@@ -135,7 +141,7 @@ async function describeManifests(
   };
 }
 
-/** What a control plane's static pods are to be, as far as that does not depend on other settings. */
+/** Pairs each running static pod of a node with its intended form, as far as that form does not depend on other settings. */
 async function intendedChanges(
   { host, running, plain, report }: Plane,
   frame: KubeadmCluster,
@@ -157,7 +163,7 @@ async function intendedChanges(
   return changes;
 }
 
-/** Takes into an intent what kubeadm and the product derive from other settings. */
+/** Gives the intended pod the fields that kubeadm and kubeadm-ha derive from other settings: probes, the files' volume and the image. */
 function withDerivedFields(
   { running, intent }: Change,
   { plain, report }: Plane,

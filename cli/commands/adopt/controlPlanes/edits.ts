@@ -1,13 +1,14 @@
-// The differences between two Pods, and the strategic merge patch that makes them.
+// Computes the differences between two Pods, and turns them into a strategic merge patch. `kubeadm-ha adopt` uses that to keep hand edits
+// of static pods. Pods are compared in "keyed" form: `env: [{ name: "A", value: "1" }]` becomes `env: { A: { name: "A", value: "1" } }`.
 import { isDeepStrictEqual } from "node:util";
 
 import { isTree, type Tree } from "../../../../config/common/tree";
 
 /** One field of a Pod that gets another value. */
 export interface Edit {
-  /** The keys that lead to it in a keyed Pod. */
+  /** The keys that lead to the field in a keyed Pod. */
   readonly path: readonly string[];
-  /** `undefined` removes it. */
+  /** The new value; `undefined` removes the field. */
   readonly value: unknown;
 }
 
@@ -19,13 +20,13 @@ const mergeKeys = new Map([
   ["hostAliases", "ip"],
 ]);
 
-/** Values that kubeadm adds or leaves out as it likes. */
+/** Values that mean the same as a missing field. kubeadm writes them in some places and not in others. */
 const emptyValues = new Map<string, unknown>([
   ["readOnly", false],
   ["resources", {}],
 ]);
 
-/** A Pod in which those lists are objects, by that field. Fields that say nothing are left out. */
+/** Converts a Pod to keyed form: each list in `mergeKeys` becomes an object. Null fields and `emptyValues` are left out. */
 export function keyed(value: unknown, name = ""): unknown {
   if (Array.isArray(value)) {
     const items = value.map((item) => keyed(item));
@@ -41,7 +42,7 @@ export function keyed(value: unknown, name = ""): unknown {
   );
 }
 
-/** The reverse of `keyed`. An item that is `null` becomes the order to delete it. */
+/** The reverse of `keyed`. An item that is `null` becomes the directive `$patch: delete`. */
 function unkeyed(value: unknown, name = ""): unknown {
   if (Array.isArray(value)) return value.map((item) => unkeyed(item));
   if (!isTree(value)) return value;
@@ -54,7 +55,7 @@ function unkeyed(value: unknown, name = ""): unknown {
   }));
 }
 
-/** What turns one keyed Pod into another. A new item of a list, such as a container, is one edit. */
+/** Returns the edits that turn one keyed Pod into another. A new item of a list, such as a container, is one edit. */
 export function editsBetween(from: unknown, to: unknown, path: readonly string[] = []): Edit[] {
   if (isDeepStrictEqual(from, to)) return [];
   const isQuantity = ["requests", "limits"].includes(path.at(-2) ?? "");
@@ -66,7 +67,7 @@ export function editsBetween(from: unknown, to: unknown, path: readonly string[]
   return keys.flatMap((key) => editsBetween(before[key], to[key], [...path, key]));
 }
 
-/** Kubernetes writes 0.5 as 500m, and 1024Mi as 1Gi. NaN, which equals nothing, for what is no quantity. */
+/** Parses a quantity, because Kubernetes writes 0.5 as 500m, and 1024Mi as 1Gi. Anything else gives NaN, which equals nothing. */
 function amountOf(quantity: unknown): number {
   const [, number, unit = "", binary] = /^([\d.]+)([mkKMGT])?(i)?$/.exec(String(quantity)) ?? [];
   if (unit === "m") return Number(number) / 1000;
@@ -77,12 +78,13 @@ function amountOf(quantity: unknown): number {
 
 /** The strategic merge patch of a component's Pod that makes these edits. */
 export function patchOf(component: string, edits: readonly Edit[]): Tree {
-  // A patch's containers come first in its result, and kubeadm and kubectl take the first for the component.
+  // A patch's containers come first in its result, and kubeadm and kubectl expect the component to be the first container.
   const hasContainers = edits.some(({ path }) => path[1] === "containers");
   const first = { path: ["spec", "containers", component, "name"], value: component };
   return unkeyed(treeOf(hasContainers ? [first, ...edits] : edits)) as Tree;
 }
 
+/** Nests the edits by their paths into one object, in which `null` stands for a removal. */
 function treeOf(edits: readonly Edit[]): unknown {
   const whole = edits.find(({ path }) => path.length === 0);
   if (whole !== undefined) return whole.value ?? null;

@@ -1,4 +1,5 @@
-// An API server without the others' keys cannot read Secrets, so nothing about them is left to a note.
+// Checks the encryption of Secrets at rest for `kubeadm-ha adopt`. An API server without the keys of the others cannot read Secrets,
+// so every doubt here is an obstacle, which stops the adoption.
 import {
   encryptionArgument,
   encryptionConfiguration,
@@ -13,11 +14,11 @@ import type { Report } from "../findings";
 import { flagOf, type StaticPod } from "./staticPod";
 
 /**
- * Makes sure that all API servers get one configuration from the stack.
+ * Makes sure that all API servers will get the same EncryptionConfiguration from the stack.
  *
- * @param pods those of all control planes, after their files have moved.
- * @param directories what each control plane has in the folder of the stack's files, by path.
- * @returns the entries of the secret `pki`. A cluster that kubeadm-ha has encrypted refuses a stack that lacks the generated key.
+ * @param pods the static pods of all control plane nodes, with flags that already name the stack's copies of their files.
+ * @param directories for each node, the texts in the directory of the stack's files, by path.
+ * @returns entries for the secret `pki`: the key, if kubeadm-ha has generated it. Such a cluster refuses a stack that lacks this key.
  */
 export function encryptionKeys(
   pods: readonly StaticPod[],
@@ -42,7 +43,7 @@ export function encryptionKeys(
   if (text === undefined) return {};
   const keys = encryptionKeyIn(encryptionKeysIn(text));
   const expectedSecrets = keys && secretsIn(encryptionConfiguration(keys.split(" "))).join();
-  // Without a configuration of its own, a stack that has the key would begin to encrypt with it.
+  // The file must still be in use (`path`). Otherwise a stack that has the key would begin to encrypt with it.
   if (keys && path && texts.every((copy) => secretsIn(copy).join() === expectedSecrets))
     return { [encryptionKeyFile]: keys };
   report(

@@ -1,4 +1,5 @@
-// Moves the files that components read into the stack, so that a control plane which is added later gets them.
+// Copies the files that control plane components read, such as an audit policy, into the stack that `kubeadm-ha adopt` writes, and points
+// the flags at the copies. A node that is added later then gets these files too. Nothing changes on the hosts here.
 import { posix } from "node:path";
 
 import {
@@ -12,7 +13,7 @@ import { filesInFlag, filesInText, pathsIn, type Mention } from "./namedFiles";
 import { isPublicFile } from "./secrets";
 import { onHost, type StaticPod } from "./staticPod";
 
-/** What kubeadm or the system puts on every control plane. */
+/** The files that kubeadm or the system puts on every control plane node. The stack needs no copy of them. */
 const standardFiles = new RegExp(
   "^/etc/(ssl/certs/ca-certificates\\.crt|kubernetes/((admin|controller-manager|scheduler)\\.conf|" +
     "pki/(sa\\.(key|pub)|(ca|front-proxy-(ca|client)|apiserver(-(kubelet|etcd)-client)?|etcd/(ca|server|peer|healthcheck-client))\\.(crt|key))))$",
@@ -21,13 +22,13 @@ const standardFiles = new RegExp(
 /** All settings and secrets of a stack together may have 128 KiB. */
 const largestBytes = 48 * 1024;
 
-/** The files of the stack, of all control planes together. */
+/** Collects the files of all control plane nodes that the stack will hold. */
 export class StackFiles {
   private readonly texts = new Map<string, string>();
-  /** The names that each path of the hosts has got. */
+  /** For each path on the hosts, its names in the stack: several, if the hosts have different texts. */
   private readonly names = new Map<string, ReadonlySet<string>>();
 
-  /** Takes a file under its own name, or with a number in front if another text has that. @returns its new path. */
+  /** Adds a file under its base name, with a number in front if another text has that name. @returns the file's new path on the hosts. */
   add(path: string, text: string): string {
     const baseName =
       posix
@@ -35,7 +36,7 @@ export class StackFiles {
         .replace(/[^\w.-]/g, "-")
         .replace(/^[_.-]+/, "")
         .slice(-90) || "file";
-    // A cluster that was released has the generated key under the name that is reserved for it.
+    // After `kubeadm-ha release`, a cluster still has our generated key under this name, which stack files must not use.
     const wanted = baseName === encryptionFile ? "encryption.yaml" : baseName;
     let name = wanted;
     for (let i = 2; (this.texts.get(name) ?? text) !== text; i++) name = `${i}-${wanted}`;
@@ -52,10 +53,10 @@ export class StackFiles {
   }
 
   /**
-   * Reports what a host loses when its folder gets exactly these files.
+   * Reports the files that a host loses when its directory of the stack's files gets exactly the collected files.
    *
-   * @param directory what it has there now, by path.
-   * @returns whether the folder changes.
+   * @param directory the texts that the host has there now, by path.
+   * @returns whether the directory changes.
    */
   reportReplacing(directory: ReadonlyMap<string, string>, report: Report): boolean {
     const isKept = (path: string): boolean =>
@@ -72,7 +73,7 @@ export class StackFiles {
     return others.length > 0 || directory.size < this.texts.size;
   }
 
-  /** Names the files that are not the same on all hosts. */
+  /** Reports the files that are not the same on all hosts. */
   reportUnequal(report: Report): void {
     for (const [path, names] of this.names) {
       if (names.size === 1) continue;
@@ -93,7 +94,7 @@ export interface Moved {
   readonly inUse: readonly string[];
 }
 
-/** Moves the files of one component. One that cannot move stays where it is, with a finding. */
+/** Moves the files of one component into the stack. A file that cannot move stays on the host, and is reported. */
 export async function moveFiles(
   host: FoundHost,
   intent: Intent,
@@ -101,8 +102,10 @@ export async function moveFiles(
   report: Report,
 ): Promise<Moved> {
   const { component } = intent;
-  const [sources, inUse]: [string[], string[]] = [[], []];
+  const sources: string[] = [];
+  const inUse: string[] = [];
 
+  // A file may name further files, as a kubeconfig names its CA, so this is recursive. `parents` stops a cycle.
   const move = async (path: string, parents: readonly string[]): Promise<string> => {
     const source = onHost(intent, path)?.path;
     if (source === undefined || standardFiles.test(source) || parents.includes(path)) return path;
@@ -151,7 +154,7 @@ function whyUnmovable({ component }: StaticPod, text: string): string | undefine
   return Buffer.byteLength(text) > largestBytes ? "it is too large for a stack file" : undefined;
 }
 
-/** A text with other paths. One that stays the same keeps its spelling. */
+/** Replaces each mentioned path in a text. A path that stays the same keeps its spelling and its quotes. */
 async function withReplacedPaths(
   text: string,
   mentions: readonly Mention[],
@@ -162,12 +165,13 @@ async function withReplacedPaths(
   for (const { path, start, end } of mentions) {
     const replacement = await replace(path);
     if (replacement === JSON.stringify(path)) continue;
-    [result, done] = [result + text.slice(done, start) + replacement, end];
+    result += text.slice(done, start) + replacement;
+    done = end;
   }
   return result + text.slice(done);
 }
 
-/** Names the files of a host that the components no longer read. */
+/** Reports the files of a host that the components will no longer read, because they read the stack's copies. */
 export function reportMovedFiles(sources: readonly string[], report: Report): void {
   const moved = [...new Set(sources)].filter(
     (path) => posix.dirname(path) !== controlPlaneFilesPath,

@@ -1,3 +1,4 @@
+// Finds the image settings (registry, and etcd's tag) with which kubeadm keeps the images that an adopted control plane runs now.
 import { coerce } from "semver";
 
 import type { Tree } from "../../../../config/common/tree";
@@ -24,7 +25,7 @@ function imageOf(staticPod: StaticPod): Image {
   return imageIn(containerOf(staticPod)["image"]);
 }
 
-/** Where most of the running components come from. kubeadm has one such setting for all control planes. */
+/** The repository that most of these pods use. kubeadm has only one such setting for all control plane nodes. */
 function commonRepository(pods: readonly StaticPod[]): string | undefined {
   const repositories = pods.flatMap((pod) => {
     const { repository, name } = imageOf(pod);
@@ -38,7 +39,7 @@ function commonRepository(pods: readonly StaticPod[]): string | undefined {
 /**
  * The part of the ClusterConfiguration that names the images of all control planes' static pods.
  *
- * @param kubeadmsEtcd the etcd that a host's kubeadm renders, if it has the cluster's version. The takeover installs that version.
+ * @param kubeadmsEtcd the etcd pod that a host's kubeadm renders, if that kubeadm has the cluster's version, which the adoption installs.
  */
 export function imageSettings(
   pods: readonly StaticPod[],
@@ -53,7 +54,7 @@ export function imageSettings(
   const defaultTag = (
     kubeadmsEtcd ? imageOf(kubeadmsEtcd) : imageIn(kubeadmImages(version, {}, true).at(-1))
   ).tag;
-  // The newest, because etcd may not read what a later release has written.
+  // The newest tag wins, because an older etcd may not read what a later release has written.
   const [imageTag = defaultTag] = members
     .map((member) => imageOf(member).tag)
     .filter((tag) => /^v?\d+\.\d+\.\d+/.test(tag))
@@ -76,18 +77,22 @@ export function imageSettings(
   };
 }
 
-/** A component gets the image of the settings. A patch could keep another one, but would also keep it through every upgrade. */
+/**
+ * Gives the intended pod the image that kubeadm renders from the settings, and reports the change. A patch could keep the running image,
+ * but would also keep it through every upgrade.
+ */
 export function withRenderedImage(intent: Intent, rendered: StaticPod, report: Report): Intent {
-  const [has, gets] = [intent, rendered].map((one) => String(containerOf(one)["image"]));
+  const has = String(containerOf(intent)["image"]);
+  const gets = String(containerOf(rendered)["image"]);
   if (has === gets) return intent;
   const { component } = intent;
-  const [own, other] = [intent, rendered].map((one) =>
-    coerce(imageOf(one).tag.replace(/(^|@)sha256:.*/, "")),
-  );
+  const versionOf = (pod: StaticPod) => coerce(imageOf(pod).tag.replace(/(^|@)sha256:.*/, ""));
+  const before = versionOf(intent);
+  const after = versionOf(rendered);
   const isOtherVersion =
-    own &&
-    other &&
-    (component === "etcd" ? own.minor !== other.minor : own.version !== other.version);
+    before &&
+    after &&
+    (component === "etcd" ? before.minor !== after.minor : before.version !== after.version);
   if (isOtherVersion) {
     const what = `${component} runs ${has}, and the cluster's settings give ${gets}`;
     report(

@@ -1,4 +1,5 @@
-// What a static pod is to be after the takeover: what runs now, with the changes that the product makes on purpose or cannot avoid.
+// Works out the "intent" of a control plane's static pod for `kubeadm-ha adopt`: the pod as it should be after the first `pulumi up`.
+// That is the running pod, with the few changes that kubeadm-ha makes on purpose or cannot avoid.
 import { isDeepStrictEqual } from "node:util";
 
 import { merge } from "../../../../components/text/merge";
@@ -15,16 +16,16 @@ import {
   type StaticPod,
 } from "./staticPod";
 
-/** A static pod as it is to be. */
+/** A static pod as it should be after the adoption. */
 export interface Intent extends StaticPod {
-  /** Why it differs from the one that runs. */
+  /** Why it differs from the running pod. The report gives these as the reasons for its restart. */
   readonly reasons: readonly string[];
 }
 
 /** The flags with which an API server reaches etcd. */
 const etcdFlags = ["etcd-servers", "etcd-cafile", "etcd-certfile", "etcd-keyfile"];
 
-/** The flags that the steps on hosts need as kubeadm sets them. */
+/** The flags that must keep kubeadm's values, because our scripts on the hosts rely on them. */
 const fixedFlags: Partial<Record<Component, readonly string[]>> = {
   "kube-apiserver": ["secure-port", "tls-cert-file", "tls-private-key-file"],
   "kube-controller-manager": ["secure-port"],
@@ -41,10 +42,10 @@ const fixedFlags: Partial<Record<Component, readonly string[]>> = {
   ],
 };
 
-/** Values that say what a missing one of those flags says. */
+/** Values of `fixedFlags` that mean the same as leaving the flag out. */
 const impliedValues = ["secure-port=10257", "secure-port=10259", "force-new-cluster=false"];
 
-/** kubeadm cannot leave out one of its flags. These values are the components' own defaults, so they have the same effect. */
+/** kubeadm cannot leave out a flag that it sets. If a manifest lacks such a flag, the component's default has the same effect. */
 const componentDefaults: Readonly<Record<string, string>> = {
   "allocate-node-cidrs": "false",
   "allow-privileged": "false",
@@ -58,8 +59,10 @@ const componentDefaults: Readonly<Record<string, string>> = {
 };
 
 /**
- * @param plain what kubeadm renders for this host without any setting for the component.
- * @param isStacked otherwise the stack file's `etcd` decides how the API server reaches it.
+ * Returns the intended form of a running pod, and reports the flags and volumes that prevent the adoption.
+ *
+ * @param plain the pod that kubeadm renders for this host without any setting for the component.
+ * @param isStacked whether etcd is stacked. If not, the stack file's section `etcd` decides how the API server reaches etcd.
  */
 export function intentOf(
   running: StaticPod,
@@ -119,7 +122,7 @@ export function intentOf(
     }
   }
   if (component === "etcd") {
-    // The update keeps each member's list. None of the three matters to a member that has data.
+    // These three flags do not matter to a member that has data. The update keeps each member's `initial-cluster` as it is.
     useKubeadmValue("initial-cluster");
     useKubeadmValue(
       "initial-cluster-state",
@@ -150,9 +153,10 @@ function fixOf(component: Component, flag: string): string {
 const moveData =
   "on one control plane node at a time: run `mv /etc/kubernetes/manifests/etcd.yaml /root`, and wait until `pgrep -x etcd` prints nothing; move its data to /var/lib/etcd or mount their disk there; correct the paths in /root/etcd.yaml, and run `mv /root/etcd.yaml /etc/kubernetes/manifests`";
 
-/** Backups and restores take the member on the same host for the API server's etcd. */
+/** Reports other `--etcd-servers` than kubeadm's. Backups and restores assume that an API server uses the member on its own host. */
 function reportOtherEtcd(running: StaticPod, plain: StaticPod, report: Report): void {
-  const [servers = "", usual] = [running, plain].map((one) => flagOf(one, "etcd-servers"));
+  const servers = flagOf(running, "etcd-servers") ?? "";
+  const usual = flagOf(plain, "etcd-servers");
   if (servers === usual) return;
   const localUrls = ["127.0.0.1", "localhost", flagOf(plain, "advertise-address")].map(
     (host) => `https://${host}:2379`,
@@ -171,7 +175,7 @@ function reportOtherEtcd(running: StaticPod, plain: StaticPod, report: Report): 
   );
 }
 
-/** A volume can put another folder behind the usual path, as guides to restoring etcd do. Backups and renewals would miss it. */
+/** A volume can put another directory behind the usual path, as guides to restoring etcd do. Backups and renewals would miss it. */
 function refuseOtherDirectories(running: StaticPod, plain: StaticPod, report: Report): void {
   for (const { name, mountPath } of hostMountsOf(plain)) {
     if (!["etcd-data", "etcd-certs", "k8s-certs"].includes(name)) continue;
@@ -189,7 +193,7 @@ function refuseOtherDirectories(running: StaticPod, plain: StaticPod, report: Re
   }
 }
 
-/** kubeadm mounts those of the system's folders with CAs that exist when it renders. */
+/** Adds missing mounts of the system's CA directories. kubeadm mounts each such directory that exists when it renders the pod. */
 function withKubeadmsMounts(intent: Intent, plain: StaticPod): Intent {
   return hostMountsOf(plain)
     .filter(
@@ -204,13 +208,16 @@ function withKubeadmsMounts(intent: Intent, plain: StaticPod): Intent {
     }, intent);
 }
 
-/** An intent with other fields in the component's container, and other volumes. `null` removes one. */
+/** Merges fields into the component's container, and volumes into its pod. `null` removes a field or a volume. */
 export function changed(intent: Intent, container: Tree, volumes: Tree = {}): Intent {
   const spec = { containers: { [intent.component]: container }, volumes };
   return { ...intent, pod: merge(intent.pod, { spec }) };
 }
 
-/** kubeadm derives the probes' address from a flag, and somebody who edits the flag leaves them as they are. That needs no patch. */
+/**
+ * Takes the probes' address from the rendered pod if the user has never edited it. kubeadm derives that address from a flag, and somebody
+ * who edits the flag by hand leaves the probes as they were. That difference deserves no patch.
+ */
 export function withDerivedProbes(intent: Intent, plain: StaticPod, rendered: StaticPod): Intent {
   const derived = ["livenessProbe", "readinessProbe", "startupProbe"].flatMap((probe) => {
     const [has, usual, gets] = [intent, plain, rendered].map(

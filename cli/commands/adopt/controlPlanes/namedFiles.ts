@@ -1,4 +1,5 @@
-// Which files a component's flags name, and which further ones those files name.
+// Finds the paths of files in a control plane component's flags, and in the files that those flags name. `kubeadm-ha adopt` copies these
+// files into the stack. For example, --audit-webhook-config-file names a kubeconfig, which names a CA file.
 import { isScalar, parseAllDocuments, visit } from "yaml";
 
 /** A path in a flag's value or in a file's text. */
@@ -32,7 +33,7 @@ const fileKeys = [
 /** The files that a flag makes its component read. */
 export function filesInFlag(name: string, value: string): readonly Mention[] {
   if (!fileFlag.test(name) || name === "log-file" || !value.startsWith("/")) return [];
-  // This one is `CERTIFICATE,KEY:NAMES`.
+  // The value of --tls-sni-cert-key is `CERTIFICATE,KEY:NAMES`.
   const paths = name.endsWith("sni-cert-key") ? /(?<=^|,)\/[^,:]+/g : /^.+$/g;
   return [...value.matchAll(paths)].map(({ 0: path, index }) => ({
     path,
@@ -41,7 +42,7 @@ export function filesInFlag(name: string, value: string): readonly Mention[] {
   }));
 }
 
-/** The files that a text in YAML or JSON names. A relative path begins at the text's own folder. */
+/** The files that a text in YAML or JSON names. A relative path begins at the directory of the file that has the text. */
 export function filesInText(text: string): readonly Mention[] {
   const mentions: Mention[] = [];
   for (const document of parseAllDocuments(text, { logLevel: "silent" })) {

@@ -1,3 +1,5 @@
+// Reads what `kubeadm-ha adopt` needs from each control plane node: its manifests, its certificates, and the manifests that its kubeadm
+// would render without any setting.
 import { minor, valid } from "semver";
 
 import type { KubeadmCluster } from "../../../../components/render/kubernetes/kubeadmCluster";
@@ -13,24 +15,27 @@ import { frameOf, Renderer, type Rendering } from "./rendering";
 import { runningManifests, type Manifest } from "./running";
 import { flagOf, type Component } from "./staticPod";
 
-/** A control plane as it runs. */
+/** A control plane node as it runs. */
 export interface Plane extends Certified {
   readonly report: Report;
   readonly running: readonly Manifest[];
   readonly renderer: Renderer;
-  /** Its manifests without any of the user's settings. */
+  /** The manifests that its kubeadm renders without any of the user's settings. */
   readonly plain: Rendering;
-  /** What it has in the folder of the stack's files, by path. */
+  /** The texts that the node has in the directory of the stack's files, by path. */
   readonly folder: ReadonlyMap<string, string>;
 }
 
-/** All control planes, and the settings with which they render in any case. */
+/** All control plane nodes, and the basic settings (`frame`) with which their manifests are always rendered. */
 export interface Planes {
   readonly planes: readonly Plane[];
   readonly frame: KubeadmCluster;
 }
 
-/** Reads the control planes. @returns `undefined` after an obstacle, if one cannot be read: what it lacks would seem to be the others' own. */
+/**
+ * Reads all control plane nodes. If one cannot be read, it reports an obstacle and returns `undefined`, because without that node nobody
+ * can tell which settings are common to all.
+ */
 export async function readPlanes(
   cluster: FoundCluster,
   findings: Findings,

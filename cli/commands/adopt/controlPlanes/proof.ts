@@ -1,4 +1,5 @@
-// Compares what the stack file renders with what is intended and with what runs.
+// The last check of a control plane node in `kubeadm-ha adopt`. It compares the manifests that the new stack file renders with the intended
+// ones, which gives the settings that are lost, and with the running ones, which gives the pods that restart.
 import { isDeepStrictEqual } from "node:util";
 
 import { staticPods } from "../../../../config/facts/ownSettings";
@@ -13,7 +14,7 @@ import type { Component, StaticPod } from "./staticPod";
 /** Repeated flags whose order has no meaning. */
 const unorderedFlags = ["service-account-key-file", "oidc-required-claim"];
 
-/** A patch sets these, and kubeadm then leaves them out where they are the default. */
+/** kubeadm leaves these values out of a manifest where they are the default, even if a patch sets them. That is no loss. */
 const omittedValues = [false, 0, []];
 
 /** One of a control plane's static pods, before and after the takeover. */
@@ -26,8 +27,9 @@ export interface Change {
 export interface Circumstances {
   /** The static pods whose certificates are renewed. */
   readonly renewed: readonly Component[];
-  /** Whether the folder of the stack's files changes. */
+  /** Whether the directory of the stack's files changes. */
   readonly getsFiles: boolean;
+  /** Whether this is the cluster's only control plane node. */
   readonly isAlone: boolean;
 }
 
@@ -41,9 +43,8 @@ export function reportOutcome(
   const restarts = new Map(
     changes.map(({ running, intent }) => {
       const rendered = rendering.of(intent.component);
-      const reasons = [
-        ...restartReasons(running, intent, rendered, reportLosses(intent, rendered, report)),
-      ];
+      const hasLosses = reportLosses(intent, rendered, report);
+      const reasons = [...restartReasons(running, intent, rendered, hasLosses)];
       if (reasons.length === 0 && getsFiles && rendered.text.includes(controlPlaneFilesPath))
         reasons.push(`${controlPlaneFilesPath} changes`);
       if (renewed.includes(intent.component)) reasons.push("its certificate is renewed");
@@ -61,7 +62,7 @@ export function reportOutcome(
 
 type Loss = readonly [what: string, fix: string];
 
-/** Reports each field that the stack file does not reproduce. It names no value, which may be secret. @returns whether there is one. */
+/** Reports each field that the stack file does not reproduce, without its value, which may be secret. @returns whether any is lost. */
 function reportLosses(intent: StaticPod, rendered: StaticPod, report: Report): boolean {
   const names = new Set([...intent.flags.keys(), ...rendered.flags.keys()]);
   const losses = [
@@ -78,7 +79,8 @@ function reportLosses(intent: StaticPod, rendered: StaticPod, report: Report): b
 }
 
 function flagLosses(name: string, intent: StaticPod, rendered: StaticPod): Loss[] {
-  const [has = [], gets = []] = [intent, rendered].map((one) => one.flags.get(name));
+  const has = intent.flags.get(name) ?? [];
+  const gets = rendered.flags.get(name) ?? [];
   const hasSameValues = isDeepStrictEqual(has.toSorted(), gets.toSorted());
   if (isDeepStrictEqual(has, gets) || (hasSameValues && unorderedFlags.includes(name))) return [];
   const fix = `set the value that you want in kubernetes.cluster.${staticPods[intent.component]}.extraArgs`;
@@ -95,7 +97,7 @@ function flagLosses(name: string, intent: StaticPod, rendered: StaticPod): Loss[
   ];
 }
 
-/** Why the update replaces a manifest; nothing if it has the same text. */
+/** The reasons why the first `pulumi up` replaces a manifest; none if its text stays the same. */
 function restartReasons(
   running: Manifest,
   intent: Intent,

@@ -1,4 +1,5 @@
-// What only kubeadm's record says, and what it says in vain.
+// Reads kubeadm's record (the ClusterConfiguration in the ConfigMap kubeadm-config) for `kubeadm-ha adopt`. Most settings come from the
+// running manifests. This file takes the few that only the record has, and reports recorded settings that no manifest uses.
 import { argumentsOf } from "../../../../config/common/extraArgs";
 import { isTree, valueAt, without, type Tree } from "../../../../config/common/tree";
 import { kubeadmApi, kubeadmValidityHours } from "../../../../config/constants/versions";
@@ -14,7 +15,7 @@ import { containerOf, hostMountsOf, treeAt, type StaticPod } from "./staticPod";
 
 type Certificates = Spec["kubernetes"]["certificates"];
 
-/** The part of the ClusterConfiguration that no manifest shows, and that no other part of the description has. */
+/** The recorded settings that no manifest shows: kubeadm's feature gates, and the algorithm of its keys. */
 export function recordedSettings({ version, configuration }: FoundCluster, report: Report): Tree {
   const { featureGates, encryptionAlgorithm } = configuration;
   if (valueAt(featureGates, "RootlessControlPlane") === true) {
@@ -26,7 +27,7 @@ export function recordedSettings({ version, configuration }: FoundCluster, repor
       `remove it with ${editRecord}, and run \`kubeadm upgrade node\` on each control plane`,
     );
   }
-  // The product's default is ECDSA, which old clients of an RSA cluster may not accept.
+  // kubeadm-ha's default is ECDSA, which old clients of an RSA cluster may not accept.
   const algorithm = encryptionAlgorithm ?? "RSA-2048";
   const isEcdsa = algorithm === "ECDSA-P256" || valueAt(featureGates, "PublicKeysECDSA") === true;
   const settings: Tree = {
@@ -44,7 +45,7 @@ export function recordedSettings({ version, configuration }: FoundCluster, repor
   }, settings);
 }
 
-/** The setting `kubernetes.certificates` for the record's validity: all of it, and what differs from the defaults. */
+/** Derives `kubernetes.certificates` from the recorded validity. `all` has every value, and `own` only those that are not the default. */
 export function certificateSettings(
   { version, configuration }: FoundCluster,
   report: Report,
@@ -64,7 +65,7 @@ export function certificateSettings(
       `set kubernetes.certificates.validityHours, from ${minValue} to ${maxValue}`,
     );
   }
-  // A third, as with the defaults.
+  // A short validity is renewed when a third of it is left, as with the defaults.
   const earlyRenewalHours =
     validityHours > defaults.earlyRenewalHours
       ? defaults.earlyRenewalHours
@@ -74,7 +75,7 @@ export function certificateSettings(
   return { all, own: Object.fromEntries(own) };
 }
 
-/** Names what the record has and no manifest. kubeadm would switch it on with its next upgrade; the stack file leaves it out. */
+/** Reports recorded settings that no manifest has. kubeadm's next upgrade would switch them on, but the stack file leaves them out. */
 export function reportUnusedRecord(
   { configuration }: FoundCluster,
   running: readonly StaticPod[],
@@ -86,7 +87,7 @@ export function reportUnusedRecord(
     const itemsOf = (key: string): readonly Tree[] => [recorded[key]].flat().filter(isTree);
     const unused = [
       ...argumentsOf(recorded)
-        // Repetitions of a list are one value by now.
+        // Repeated list flags have been joined with commas, so a recorded value may be only a part of the running one.
         .filter(
           ([name, value]) =>
             !pods.some(({ flags }) =>

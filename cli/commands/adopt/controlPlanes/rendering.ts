@@ -1,3 +1,5 @@
+// Lets a host's own kubeadm render the control plane's manifests from trial settings, without installing them. `kubeadm-ha adopt`
+// compares the result with the manifests that run.
 import { initConfiguration } from "../../../../components/render/kubernetes/kubeadm";
 import type { KubeadmCluster } from "../../../../components/render/kubernetes/kubeadmCluster";
 import { podPatches } from "../../../../components/render/kubernetes/ownSettings";
@@ -23,7 +25,7 @@ export interface Rendering {
   of(component: Component): Manifest;
 }
 
-/** The settings that the description of the control planes does not decide, as kubeadm's record has them. */
+/** The basic settings for every rendering, such as the version, the endpoint and the networks, from the ConfigMap kubeadm-config. */
 export function frameOf(
   { version, configuration, controlPlanes }: FoundCluster,
   etcdEndpoints: readonly string[] | undefined,
@@ -39,7 +41,7 @@ export function frameOf(
     endpoint: `${host}:${port}`,
     podSubnet: ipv4SubnetIn(configuration, "podSubnet") || defaults.podSubnet,
     serviceSubnet: ipv4SubnetIn(configuration, "serviceSubnet") || defaults.serviceSubnet,
-    // Without the pods' networks the takeover is refused, and kubeadm must still render the manifests for the other findings.
+    // Without a pod subnet the adoption is refused, but kubeadm must still render the manifests for the other findings.
     ...(isDualStack(configuration) && {
       ipv6: {
         podSubnet: ipv6SubnetIn(configuration, "podSubnet") || "fd00:10:244::/56",
@@ -57,7 +59,7 @@ export function frameOf(
   };
 }
 
-/** Renders a control plane's manifests on its host, as its update would. */
+/** Renders a node's manifests on its host, as `pulumi up` would. The host is asked only once for the same settings. */
 export class Renderer {
   private readonly answers = new Map<string, Promise<string>>();
 

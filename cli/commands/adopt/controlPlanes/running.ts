@@ -11,7 +11,11 @@ export interface Manifest extends StaticPod {
   readonly text: string;
 }
 
-/** The manifests of a control plane's components. @returns `undefined` after an obstacle, if one cannot be read. */
+/**
+ * Reads the manifests of kubeadm's static pods on a control plane node, for `kubeadm-ha adopt`.
+ *
+ * @returns `undefined`, after reporting an obstacle, if a manifest is missing or not in kubeadm's form.
+ */
 export async function runningManifests(
   host: FoundHost,
   components: readonly Component[],

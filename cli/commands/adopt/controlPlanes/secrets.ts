@@ -1,3 +1,5 @@
+// Keeps secrets out of the plain text of the stack file that `kubeadm-ha adopt` writes. It decides which files of the control plane may
+// be stored unencrypted, and reports flags, variables and patches that look like secrets.
 import { isTree } from "../../../../config/common/tree";
 import { redactor } from "../../../shared/secrets/redact";
 import type { Report } from "../findings";
@@ -12,7 +14,7 @@ const publicKinds =
 
 const publicBlocks = /-----BEGIN (CERTIFICATE|PUBLIC KEY)-----[\w\s+/=]+-----END \1-----/g;
 
-/** Whether a file can stand in the plain stack file. In doubt it cannot. */
+/** Whether a file may be stored unencrypted in the stack file. In doubt, the answer is no. */
 export function isPublicFile(text: string): boolean {
   const rest = text.replace(publicBlocks, "");
   if (rest.trim() === "") return true;
@@ -45,7 +47,7 @@ function secretFieldsOf({ path, value }: Edit): readonly string[] {
   );
 }
 
-/** No secret of a stack can hold a flag or a variable, so the user must agree that such a value is written as plain text. */
+/** Reports values that look like secrets. A stack cannot encrypt a flag or a variable, so the user must accept them as plain text. */
 export function reportSecrets(
   extras: readonly Extra[],
   edits: readonly PodEdit[],

@@ -1,4 +1,5 @@
-// The settings that turn kubeadm's plain manifests into the intended ones, and their places in the stack file.
+// Finds the settings that turn kubeadm's default ("plain") manifests into the ones that `kubeadm-ha adopt` wants to keep ("intent").
+// A difference becomes an extra (`extraArgs`, `extraVolumes`, `extraEnvs`) where kubeadm has one for it, and otherwise part of a patch.
 import { isDeepStrictEqual } from "node:util";
 
 import { merge } from "../../../../components/text/merge";
@@ -10,12 +11,12 @@ import { kubernetes } from "../../../../config/schema/kubernetes";
 import { editsBetween, patchOf, type Edit } from "./edits";
 import { containerOf, hostMountsOf, treeAt, type Component, type StaticPod } from "./staticPod";
 
-/** The values of one name in one of a component's lists in the ClusterConfiguration. */
+/** One flag, volume or variable in a component's `extraArgs`, `extraVolumes` or `extraEnvs`. */
 export interface Extra {
   readonly component: Component;
   readonly list: (typeof ownComponentKeys)[number];
   readonly name: string;
-  /** Only a flag can have several. */
+  /** The entries of the list. Only a repeated flag has more than one. */
   readonly items: readonly Tree[];
 }
 
@@ -27,7 +28,7 @@ export interface PodEdit extends Edit {
 /** What a stack file's patch must leave alone (config/checks/rules/patches.ts). */
 const unpatchable = ["apiVersion", "metadata.name", "metadata.namespace", "spec.hostNetwork"];
 
-/** What kubeadm's own settings can express of a static pod. */
+/** The differences between the intended and the default pod that kubeadm's extras can express. */
 export function extrasOf(intent: StaticPod, plain: StaticPod, api: KubeadmApi): readonly Extra[] {
   const { component } = intent;
   const flags = [...intent.flags]
@@ -38,7 +39,7 @@ export function extrasOf(intent: StaticPod, plain: StaticPod, api: KubeadmApi): 
       // v1beta3 has one value for each flag.
       items: (api === "v1beta3" ? values.slice(-1) : values).map((value) => ({ name, value })),
     }));
-  // A change of one of kubeadm's own volumes is a patch. etcd has no `extraVolumes`.
+  // A change to a volume of kubeadm's needs a patch, and so do etcd's volumes, because etcd has no `extraVolumes`.
   const volumes = hostMountsOf(intent)
     .filter(
       ({ name, isPlain }) =>
@@ -51,7 +52,7 @@ export function extrasOf(intent: StaticPod, plain: StaticPod, api: KubeadmApi): 
         { name, hostPath, mountPath, ...(readOnly && { readOnly }), ...(pathType && { pathType }) },
       ],
     }));
-  // kubeadm sorts `extraEnvs`, and a variable can only refer to an earlier one.
+  // kubeadm sorts `extraEnvs`, which would break a reference to an earlier variable, such as $(NAME). Such variables need a patch.
   const env = treeAt(containerOf(intent), "env");
   const variables = Object.entries(
     api === "v1beta3" || JSON.stringify(env).includes("$(") ? {} : env,
@@ -70,7 +71,7 @@ export function podEditsOf(intent: StaticPod, rendered: StaticPod): readonly Pod
     .map((edit) => ({ component: intent.component, ...edit }));
 }
 
-/** The fields in which a rendered Pod is not the intended one. kubeadm leaves out an empty text, and adds one as a volume's type. */
+/** The fields in which a rendered Pod differs from the intended one. "" counts as missing, because kubeadm drops it, or adds it as a type. */
 export function differencesOf(intent: StaticPod, rendered: StaticPod): readonly Edit[] {
   const at = (path: readonly string[]): unknown =>
     path.reduce<unknown>((value, key) => (value as Tree | undefined)?.[key], rendered.pod);
@@ -79,12 +80,12 @@ export function differencesOf(intent: StaticPod, rendered: StaticPod): readonly 
   );
 }
 
-/** What all control planes have. */
+/** The items that all lists have. Each list belongs to one control plane node. */
 export function commonOf<T>([first = [], ...others]: readonly (readonly T[])[]): readonly T[] {
   return first.filter((item) => others.every((list) => has(list, item)));
 }
 
-/** The patches that all control planes have. A mount or a container may need a volume, so a pod whose volumes differ shares nothing. */
+/** The edits that all nodes share. A mount or a container may need a volume, so a pod whose volumes differ between nodes shares no edit. */
 export function commonEditsOf(editsPerHost: readonly (readonly PodEdit[])[]): readonly PodEdit[] {
   const common = commonOf(editsPerHost);
   const unsharedVolumes = beyond(common, editsPerHost.flat()).filter(
@@ -95,7 +96,7 @@ export function commonEditsOf(editsPerHost: readonly (readonly PodEdit[])[]): re
   );
 }
 
-/** What one control plane has in addition to the common things. */
+/** The items that one node has in addition to the common ones. */
 export function beyond<T>(common: readonly T[], items: readonly T[]): readonly T[] {
   return items.filter((item) => !has(common, item));
 }
@@ -133,7 +134,7 @@ export function patchesOf(edits: readonly PodEdit[]): Tree {
   );
 }
 
-/** The paths for `allowUnknownKeys`: a component that runs with a flag or a feature gate knows it. */
+/** The paths for `allowUnknownKeys`. Our lists may lack a flag or a feature gate, but a component that runs with it obviously knows it. */
 export function unknownKeysOf(extras: readonly Extra[], version: string): readonly string[] {
   const paths = extras.flatMap((extra) =>
     argumentNameProblems({
@@ -143,7 +144,7 @@ export function unknownKeysOf(extras: readonly Extra[], version: string): readon
   return [...new Set(paths.map(({ path }) => path))];
 }
 
-/** A section without the keys that have nothing. */
+/** Returns a section without the keys whose values are empty objects or lists. */
 export function filled<T extends Readonly<Record<string, object>>>(
   section: T,
 ): Readonly<Record<string, T[keyof T]>> {

@@ -1,3 +1,5 @@
+// Parses the manifest of a control plane component into flags, mounts and the remaining Pod, so that `kubeadm-ha adopt` can compare
+// manifests by their meaning and not by their text.
 import { posix } from "node:path";
 
 import { asTree, isTree, valueAt, type Tree } from "../../../../config/common/tree";
@@ -15,11 +17,11 @@ export type Flags = ReadonlyMap<string, readonly string[]>;
 export interface StaticPod {
   readonly component: Component;
   readonly flags: Flags;
-  /** The Pod without the component's command line. See `keyed`. */
+  /** The Pod without the component's command line, and with its lists as objects (see `keyed`). */
   readonly pod: Tree;
 }
 
-/** A folder or file of the host that the component's container sees. */
+/** A directory or file of the host that the component's container sees. */
 export interface HostMount {
   /** The name of the mount's volume. */
   readonly name: string;
@@ -27,11 +29,11 @@ export interface HostMount {
   readonly mountPath: string;
   readonly readOnly: boolean;
   readonly pathType: string;
-  /** Whether kubeadm's `extraVolumes` can express it: it has no further options, and its volume no other mount in this container. */
+  /** Whether `extraVolumes` can express the mount: it has no further options, and the container mounts the volume only once. */
   readonly isPlain: boolean;
 }
 
-/** Flags whose repetition continues a list. As one flag they also fit v1beta3, and kubeadm cannot change their order. */
+/** Flags whose repetition continues a list. Joined into one flag, they also fit v1beta3, and kubeadm cannot change their order. */
 const listFlags = [
   "enable-admission-plugins",
   "disable-admission-plugins",
@@ -75,6 +77,7 @@ export function staticPodIn(component: Component, text: string): StaticPod | und
   return { component, flags, pod: { ...pod, spec: { ...treeAt(pod, "spec"), containers } } };
 }
 
+/** Parses `--name=value`, `--name value` and `--switch`. @returns `undefined` if a word is neither a flag nor a flag's value. */
 function flagsIn(words: readonly string[], component: Component): Flags | undefined {
   const flags = new Map<string, readonly string[]>();
   for (let i = 0; i < words.length; i++) {
@@ -101,7 +104,7 @@ export function containerOf({ component, pod }: StaticPod): Tree {
   return treeAt(pod, `spec.containers.${component}`);
 }
 
-/** The value of a flag that counts: its last one. */
+/** The effective value of a flag, which is the last one if the flag is repeated. */
 export function flagOf({ flags }: StaticPod, name: string): string | undefined {
   return flags.get(name)?.at(-1);
 }
@@ -127,7 +130,7 @@ export function hostMountsOf(staticPod: StaticPod): readonly HostMount[] {
   });
 }
 
-/** The mount that has a path of the container, and where that path is on the host; `undefined` if it is not there. */
+/** Translates a path in the container to its mount and its path on the host; `undefined` if no mount of the host has it. */
 export function onHost(
   staticPod: StaticPod,
   path: string,

@@ -1,3 +1,5 @@
+// Adjusts the host volumes of a static pod after `kubeadm-ha adopt` has moved the component's files into the stack, so that the pod also
+// starts on a new control plane node.
 import { posix } from "node:path";
 
 import { valueAt } from "../../../../config/common/tree";
@@ -23,10 +25,10 @@ const creatingTypes: Readonly<Record<string, string>> = {
 };
 
 /**
- * Drops the volumes that only brought files which have moved, and makes the others fit a new host.
+ * Drops the volumes that only provided files which have moved, and lets the kubelet create the paths of the others on a new host.
  *
- * @param running the component as it runs.
- * @param plain what kubeadm renders without any setting for it.
+ * @param running the component's pod as it runs.
+ * @param plain the pod that kubeadm renders without any setting.
  */
 export function withPortableVolumes(
   { intent, inUse, sources }: Moved,
@@ -52,7 +54,7 @@ export function withPortableVolumes(
     .filter(({ name }) => !(name in treeAt(plain.pod, "spec.volumes")))
     .reduce((result, mount) => {
       const { name, hostPath, mountPath, pathType } = mount;
-      // The product mounts this folder itself.
+      // kubeadm-ha mounts the directory of the stack's files itself.
       const isReplaced =
         posix.resolve(mountPath) === controlPlaneFilesPath ||
         (providedFiles(mount) && !stillNeeded.has(name));
@@ -85,7 +87,7 @@ function isMounted({ pod }: StaticPod, volume: string): boolean {
     .some((mount) => valueAt(mount, "name") === volume);
 }
 
-/** The product mounts the stack's files where a flag names one. */
+/** Adds the volume of the stack's files to the intended pod. kubeadm-ha mounts that volume wherever a flag names such a file. */
 export function withFilesVolume(intent: Intent, rendered: StaticPod): Intent {
   const name = hostMountsOf(rendered).find(
     ({ mountPath }) => mountPath === controlPlaneFilesPath,

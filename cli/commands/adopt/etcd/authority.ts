@@ -1,4 +1,5 @@
-// The CA of the user's etcd. While members of both services run side by side, each must accept the certificates of the others.
+// Finds the CA of an external etcd, and its key, for `kubeadm-ha adopt`. The stack must keep this CA: members are switched to our service
+// one at a time, and meanwhile old and new members must accept each other's certificates.
 import type { X509Certificate } from "node:crypto";
 import { posix } from "node:path";
 
@@ -14,11 +15,11 @@ import { pathIn } from "./service";
 import { Unmanageable } from "./unmanageable";
 
 /**
- * Describes `etcd/ca` of the secret `pki`.
+ * Returns the CA's certificate and key as entries of the secret `pki`.
  *
  * @param keyFile the option `--etcd-ca-key`.
- * @throws Unmanageable if there is not one CA for all, or its key is nowhere.
- * @throws Failure if that file is not its key.
+ * @throws Unmanageable if no single CA has signed all certificates, or if no host has its key.
+ * @throws Failure if `keyFile` is not the CA's key.
  */
 export async function describeAuthority(
   members: readonly Member[],
@@ -67,7 +68,7 @@ function validCertificatesIn(text: string): readonly X509Certificate[] {
   return "value" in parsed ? parsed.value : [];
 }
 
-/** A CA stays the same when its certificate is renewed. */
+/** Compares the subject and the key, because a CA stays the same when its certificate is renewed. */
 function isSameCa(ca: X509Certificate, other: X509Certificate): boolean {
   return ca.subject === other.subject && ca.publicKey.equals(other.publicKey);
 }
@@ -93,7 +94,7 @@ function givenKey(authority: X509Certificate, file: string): string {
   });
 }
 
-/** Looks for the names that openssl's and cfssl's guides give it, beside each copy of the certificate. */
+/** Looks for the key beside each copy of the CA's certificate, under the names that guides for openssl and cfssl use. */
 async function keyOnHosts(
   authority: X509Certificate,
   members: readonly Member[],

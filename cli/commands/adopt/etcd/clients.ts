@@ -1,4 +1,5 @@
-// How the API servers use an external etcd.
+// Reads how each API server reaches an external etcd: the endpoints, the CA file and the client certificate. `kubeadm-ha adopt` finds
+// etcd's members from there.
 import { isIPv4 } from "node:net";
 
 import { Failure } from "../../../../config/common/failure";
@@ -18,14 +19,18 @@ export interface HostFile {
 /** An API server as a client of etcd. */
 export interface Client {
   readonly host: FoundHost;
-  /** In the order of its manifest. */
+  /** The URLs of --etcd-servers, in their order. */
   readonly endpoints: readonly string[];
   readonly authorities: HostFile;
   readonly certificate: HostFile;
   readonly key: HostFile;
 }
 
-/** Reads the API servers' manifests, because kubeadm's record may be older. @throws Failure if one does not use TLS with a certificate. */
+/**
+ * Reads the API servers' manifests, because the ConfigMap kubeadm-config may be out of date.
+ *
+ * @throws Failure if an API server does not use TLS with a client certificate.
+ */
 export function readClients(controlPlanes: readonly FoundHost[]): Promise<Client[]> {
   return forAll(controlPlanes, readClient);
 }

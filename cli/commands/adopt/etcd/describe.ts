@@ -1,3 +1,5 @@
+// Decides what `kubeadm-ha adopt` does with an external etcd. If our systemd service can replace the user's, kubeadm-ha manages etcd from
+// then on (`etcd.topology: external`). Otherwise the user keeps managing it, and the stack only connects to it (`existing`).
 import { z } from "zod";
 
 import { etcdReleases } from "../../../../components/render/hosts/packages";
@@ -27,10 +29,9 @@ export interface EtcdChoices {
 const keepExistingFix = "keep etcd yours with --set etcd.topology=existing";
 
 /**
- * Describes an external etcd: as ours if our service can take the place of the user's, else as an existing one. A stacked one is part of
- * the control planes.
+ * Describes an external etcd. For a stacked etcd the result is empty, because its pods are described with the control plane nodes.
  *
- * @throws Failure if the API servers could not go on with it in either way.
+ * @throws Failure if neither topology works, or the one that the user has asked for does not.
  */
 export async function describeEtcd(
   cluster: FoundCluster,

@@ -1,4 +1,4 @@
-// One member of the user's etcd, and whether our service can take its place.
+// Reads one member of an external etcd for `kubeadm-ha adopt`, and checks that kubeadm-ha's systemd service can replace the user's.
 import type { X509Certificate } from "node:crypto";
 
 import { etcdPorts } from "../../../../config/facts/ports";
@@ -11,18 +11,18 @@ import { refuseFor, Unmanageable } from "./unmanageable";
 export interface Member {
   readonly host: FoundHost;
   readonly service: Service;
-  /** What it shows to clients, and to its peers. */
+  /** The certificates that the member shows to clients (`server`) and to other members (`peer`). */
   readonly server: X509Certificate;
   readonly peer: X509Certificate;
-  /** The CAs whose certificates it accepts from clients, and from its peers. */
+  /** Two lists of CAs: those that the member trusts for clients, and those that it trusts for peers. */
   readonly trusted: readonly (readonly X509Certificate[])[];
 }
 
-/** With one of these, members of both services could not run side by side, or ours would not find all data. */
+/** With any of these options, old and new members could not run side by side, or our service would not find all data. */
 const unsupportedOptions =
   /^(wal-dir|force-new-cluster|(peer-)?auto-tls|(peer-)?client-cert-file|.*cert-allowed-.*|.*peer-skip-client-san-verification)$/;
 
-/** Reads the service of a host. @throws Unmanageable */
+/** Reads the etcd service of a host. @throws Unmanageable with all reasons why our service cannot replace it. */
 export async function readMember(host: FoundHost): Promise<Member> {
   const { name, address } = host;
   const service = serviceIn(await host.inspect("read-etcd-service", {}));

@@ -1,4 +1,5 @@
-// Finds the members of the user's etcd, beginning at the API servers' endpoints.
+// Finds the members of an external etcd for `kubeadm-ha adopt`, beginning at the API servers' endpoints, and checks that kubeadm-ha can
+// manage them: dedicated hosts, the usual ports, a safe version, and good health.
 import { lt } from "semver";
 
 import { Failure } from "../../../../config/common/failure";
@@ -16,7 +17,7 @@ import { refuseFor, Unmanageable } from "./unmanageable";
 /** An etcd whose members our service can replace. */
 export interface RunningEtcd {
   readonly version: string;
-  /** In the order of their names. */
+  /** The members, sorted by name. */
   readonly members: readonly Member[];
 }
 
@@ -30,9 +31,9 @@ interface ListedMember {
 }
 
 /**
- * Logs in to the members' hosts. The first one is reached by its address, and knows the names of all.
+ * Logs in to the host of the first endpoint, asks its member for the member list, and then logs in to all members' hosts.
  *
- * @throws Unmanageable
+ * @throws Unmanageable if etcd has to stay under the user's management.
  * @throws Failure if a host cannot be reached, or a member is not healthy.
  */
 export async function findMembers(
@@ -103,7 +104,7 @@ async function readMembers(
   return results.flatMap((result) => (result.status === "fulfilled" ? [result.value] : []));
 }
 
-/** A member's certificate for its peers is also one for a client. */
+/** Runs etcdctl on a member's host, with the peer certificate as the client certificate. @returns the answers, by section. */
 async function askEtcdctl({ host, service }: Member): Promise<ReadonlyMap<string, string>> {
   const answers = sectionsIn(
     await host.inspect("ask-etcd", {
@@ -143,7 +144,7 @@ function entriesIn(list: string): ListedMember[] {
   );
 }
 
-/** The members' versions, each once. @throws Failure unless all are healthy voters. */
+/** The members' distinct versions. @throws Failure unless all members are healthy voters. */
 function healthyVersions(
   entries: readonly ListedMember[],
   answers: ReadonlyMap<string, string>,
@@ -177,7 +178,7 @@ function versionReasons(versions: readonly string[], kubernetes: string): string
   return flaw === undefined ? [] : [`its version, ${version}, is not safe: ${flaw}`];
 }
 
-/** The members' names in the stack file: DNS labels that no other host has. */
+/** Gives the members their names in the stack file: DNS labels that no other host has. On a clash, the name is etcd-ADDRESS. */
 function withStackNames(
   entries: readonly ListedMember[],
   taken: readonly string[],

@@ -1,4 +1,5 @@
-// The etcd service of one host, from what the step `read-etcd-service` prints.
+// Parses the systemd service of a user's etcd, from the output of the script read-etcd-service.sh. `kubeadm-ha adopt` needs its options,
+// which may come from flags, from variables or from a configuration file.
 import { posix } from "node:path";
 
 import { asTree } from "../../../../config/common/tree";
@@ -16,15 +17,15 @@ export interface Service {
   readonly runtime: readonly string[];
   /** The process's working directory. */
   readonly folder: string;
-  /** The folder that has `member/`. */
+  /** The data directory, which contains `member/`. */
   readonly data: string;
   /** All addresses of its host, except local ones. */
   readonly addresses: readonly string[];
-  /** What on the host keeps our service from taking its place. */
+  /** The reasons, found on the host, why our service cannot replace this one. */
   readonly hindrances: readonly string[];
 }
 
-/** @returns `undefined` if the host has no such service. */
+/** Parses the script's output. @returns `undefined` if the host has no etcd that systemd runs. */
 export function serviceIn(printed: string): Service | undefined {
   const sections = sectionsIn(printed);
   const text = (name: string): string => sections.get(name)?.trim() ?? "";
@@ -101,7 +102,7 @@ function optionsInFile(text: string): Option[] {
       "",
     );
   } catch {
-    // It has changed since etcd read it. Without options, the service is one that cannot be taken over.
+    // The file has changed since etcd read it. Without any options, the service is later reported as unmanageable.
     return [];
   }
 }

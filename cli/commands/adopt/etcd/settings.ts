@@ -1,4 +1,5 @@
-// The settings of the user's etcd service in the words of a stack file, and those that have none.
+// Translates the options and systemd directives of a user's etcd service into the section `etcd` of a stack file, for `kubeadm-ha adopt`.
+// Whatever that section cannot express is reported as a loss.
 import { isIPv4 } from "node:net";
 
 import { etcdEnvironment, etcdUnit } from "../../../../components/render/etcd/member";
@@ -12,7 +13,7 @@ import { listIn } from "./service";
 
 const mib = 1024 * 1024;
 
-/** The settings that are numbers, each with its option, etcd's default for that, and how many of its units are one of ours. */
+/** The numeric settings, each as [etcd's option, etcd's default, the factor from our unit to etcd's]. */
 const numericSettings = {
   quotaMib: ["quota-backend-bytes", 2048 * mib, mib],
   heartbeatIntervalMs: ["heartbeat-interval", 100, 1],
@@ -34,11 +35,11 @@ const neutralValues = /^(false|0s?|off|default|stderr|stdout)$/;
 const resourceDirectives =
   /^Service\.(Limit\w+|CPU\w+|IO\w+|Memory(Min|Low|High|Max|SwapMax)|Nice|OOM\w+|TasksMax|Slice)$/;
 
-/** Directives for which our unit has its own way. */
+/** Directives that our unit replaces with its own, so that dropping them is no loss. */
 const replacedDirectives =
   /^(Install\.|Unit\.(Description|Documentation|After|Before|Wants|Conflicts|RequiresMountsFor|StartLimit)|Service\.(Environment|Restart|Timeout|StartLimit|WorkingDirectory|NotifyAccess|PermissionsStartOnly|ReadWritePaths|Standard|Syslog))/;
 
-/** The section `etcd` without its hosts, and the losses. */
+/** Returns the section `etcd` without its hosts, and the losses. */
 export function describeSettings(etcd: RunningEtcd): { settings: Tree; findings: Finding[] } {
   const { version, members } = etcd;
   const common = sharedBy(members, keepableLines);
@@ -78,7 +79,7 @@ function numberOf(
   return Math.ceil((given > 0 ? given : usual) / unit);
 }
 
-/** What `etcd.service` could keep of a member: `NAME=VALUE` by the name of its option, variable or directive. */
+/** The lines `NAME=VALUE` of a member that the setting `etcd.service` could keep, by the name of the option, variable or directive. */
 function keepableLines({ service }: Member): ReadonlyMap<string, string> {
   const variables = [
     ...[...service.options]
@@ -131,7 +132,7 @@ function assignmentsIn(text: string): ReadonlyMap<string, string> {
   );
 }
 
-/** The names in a member's server certificate that ours would lack. Those of other members lead to these, and we serve no IPv6. */
+/** The names in a member's server certificate that ours would lack. Other members' names do not count, nor IPv6, which we do not serve. */
 function extraServerNames({ server }: Member, members: readonly Member[]): string[] {
   const ours = [
     "localhost",
@@ -143,7 +144,7 @@ function extraServerNames({ server }: Member, members: readonly Member[]): strin
     .filter((name) => !ours.includes(name));
 }
 
-/** Values may be secret, so only names are shown. */
+/** Reports what a member loses. Values may be secret, so only names are shown. */
 function lossesOf(
   member: Member,
   { version, members }: RunningEtcd,
@@ -200,6 +201,7 @@ function lossesOf(
   ];
 }
 
+/** The URLs at which a member listens now, and at which our service will not. */
 function droppedUrls({ host, service }: Member): string[] {
   const ours = [
     ...[host.address, "127.0.0.1"].map((address) => `https://${address}:${etcdPorts.clients}`),

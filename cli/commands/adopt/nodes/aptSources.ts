@@ -1,3 +1,4 @@
+// Reads the nodes' apt sources for `kubeadm-ha adopt`, to find out where upgrades and new nodes will get the packages of Kubernetes.
 import { isDeepStrictEqual } from "node:util";
 
 import { mirror } from "../../../../config/schema/mirror";
@@ -16,7 +17,10 @@ interface AptSource {
   readonly signedBy: string;
 }
 
-/** `mirror.apt` takes the place of all sources, so it only means the same if all nodes have a single one, which has Kubernetes. */
+/**
+ * Sets `mirror.apt` if all nodes have the same single source, and it provides Kubernetes. That setting replaces all sources, so it fits no
+ * other case. Otherwise, each node without Kubernetes' upstream repository gets a note.
+ */
 export function describeAptSources(nodes: readonly Inventory[]): Description {
   const withoutUpstream = nodes.filter((node) => !usesUpstream(node));
   const [first, ...others] = nodes.map(onlySourceOf);
@@ -52,7 +56,7 @@ function onlySourceOf(node: Inventory): { readonly key: string } | undefined {
   return key && hasKubernetes && mirror.safeParse({ apt }).success ? { ...apt, key } : undefined;
 }
 
-/** The key in ASCII armor, which needs no checksum (RFC 9580). */
+/** The source's signing key in ASCII armor. A binary key is wrapped without a checksum, which RFC 9580 allows. */
 function keyOf(node: Inventory, signedBy: string): string | undefined {
   const begin = "-----BEGIN PGP PUBLIC KEY BLOCK-----";
   if (signedBy.startsWith(begin)) return `${signedBy.replace(/^[ \t]+\.?/gm, "")}\n`;
@@ -73,6 +77,7 @@ function sourcesOf(node: Inventory): AptSource[] {
   });
 }
 
+/** Parses the one-line format of sources.list. */
 function entriesIn(text: string): AptSource[] {
   const found = text.matchAll(/^[ \t]*deb[ \t]+(\[.*?\][ \t]*)?([^#\n]+)/gm);
   return [...found].map(([, options = "", rest = ""]) => {
@@ -81,6 +86,7 @@ function entriesIn(text: string): AptSource[] {
   });
 }
 
+/** Parses the deb822 format of *.sources. */
 function stanzasIn(text: string): AptSource[] {
   const stanzas = text.replace(/^#.*\n?/gm, "").split(/\n\s*\n/);
   return stanzas.flatMap((stanza) => {

@@ -1,3 +1,6 @@
+// Translates a node's containerd configuration into `containerd.settings`, for `kubeadm-ha adopt`. The first `pulumi up` replaces
+// config.toml with ours, so whatever differs from ours must become a setting, or be reported. The node's drop-ins in conf.d stay.
+// A "leaf" is one setting: its keys and its value.
 import { isDeepStrictEqual } from "node:util";
 
 import {
@@ -21,19 +24,20 @@ const dropInDirectory = "/etc/containerd/conf.d";
 const systemdCgroupKey = "containerd.runtimes.runc.options.SystemdCgroup";
 const intoDropIn = `move them to a file in ${dropInDirectory} that begins with the same version line`;
 
-/** The old way to configure registries, which containerd does not take beside our folder. */
+/** The old way to configure registries. containerd refuses these sections beside `registry.config_path`, which we set. */
 const registrySections = ["mirrors", "configs", "auths"].map((key) => `registry.${key}`);
 
 /** A node's containerd. */
 export interface Containerd extends Reading {
   /** The settings of {@link registrySections}, which may have passwords. */
   readonly ofRegistries: readonly Leaf[];
-  /** Whether it reads the same folder of registries as ours. */
+  /** Whether containerd reads the files of registries from the directory that kubeadm-ha uses. */
   readonly readsOurFolder: boolean;
 }
 
-/** What `containerd.settings` needs so that our configuration means the same as this node's. Its drop-ins stay, so they are left out. */
+/** Returns the settings with which our configuration means the same as this node's. Settings of its drop-ins are left out. */
 export function readContainerd(inventory: Inventory, cluster: FoundCluster): Containerd {
+  // The node has printed three dumps: of its present configuration, of containerd's defaults, and with its drop-ins.
   // If the drop-ins cannot be read beside our file, `dropInObstacles` says why.
   const [now, defaults, withDropIns] = ["now", "defaults", "drop-ins"].map((name) =>
     readDump(inventory.part(`containerd-${name}`)),
@@ -82,7 +86,7 @@ export function readContainerd(inventory: Inventory, cluster: FoundCluster): Con
   };
 }
 
-/** Asks the node whether its preparation would accept its drop-ins beside these settings. */
+/** Asks the node whether `pulumi up` would accept its drop-ins beside our configuration with these settings. */
 export async function dropInObstacles(
   inventory: Inventory,
   leaves: readonly Leaf[],
@@ -120,7 +124,7 @@ function nonDefault(leaves: readonly Leaf[], defaults: readonly Leaf[]): Leaf[] 
   );
 }
 
-/** A file that an older containerd has generated has sections of plugins that are gone. Those have no defaults, and no effect. */
+/** Ignores the sections of plugins that no longer exist, which files of an older containerd have. Such sections have no effect. */
 function nonDefaultOutsideCri({ others }: Dump, defaults: Dump): Leaf[] {
   return nonDefault(others, defaults.others).filter(
     ({ keys: [top, plugin] }) =>
@@ -136,7 +140,7 @@ function pauseImageOf({ version, configuration }: FoundCluster): string {
   return kubeadmImages(version, configuration, false).at(-1) ?? "";
 }
 
-/** Another tag of kubeadm's image is not kept, because it would stay through all upgrades. */
+/** Keeps a custom pause image. Another tag of kubeadm's own image is not kept, because it would stay through all upgrades. */
 function sandboxOf(now: Dump, defaults: Dump, cluster: FoundCluster): Reading {
   const image = String(valueIn(now.cri, "sandbox_image"));
   const wanted = pauseImageOf(cluster);
@@ -149,7 +153,7 @@ function sandboxOf(now: Dump, defaults: Dump, cluster: FoundCluster): Reading {
     : { leaves: [{ keys: ["sandbox_image"], value: image }], remarks: [] };
 }
 
-/** The folders in which containerd looks for the files of registries. */
+/** Checks the directories in which containerd looks for the files of registries (`registry.config_path`). */
 function registryDirectoryOf(
   inventory: Inventory,
   now: Dump,
@@ -238,11 +242,11 @@ function dropInRemarks(inventory: Inventory, now: Dump, fromDropIns: readonly Le
   ];
 }
 
-/** About the settings outside the CRI's section, of which the preparation only keeps `root`. */
+/** Reports the settings outside the CRI's section. `pulumi up` keeps only `root` of them. */
 function otherRemarks(inventory: Inventory, leaves: readonly Leaf[]): Finding[] {
   const root = tomlTree(inventory.files.get(configFile) ?? "")?.["root"];
   const isRoot = (leaf: Leaf): boolean => isAmong(leaf, [{ keys: ["root"], value: root }]);
-  // Debian's file has it. Only `ctr install` puts anything there.
+  // Debian's file has this setting. Only `ctr install` puts anything into that directory.
   const isDebians = (leaf: Leaf): boolean =>
     isAt(leaf, "plugins.io.containerd.internal.v1.opt") && leaf.value === "/var/lib/containerd/opt";
   const isVital = (leaf: Leaf): boolean =>

@@ -1,3 +1,5 @@
+// Parses the output of `containerd config dump` for `kubeadm-ha adopt`. containerd 1 and 2 keep the CRI's settings in different plugins.
+// Both are converted to the keys of `containerd.settings`, so that they can be compared. A "leaf" is one setting: its keys and its value.
 import { parse } from "smol-toml";
 
 import { isTree, type Tree } from "../../../../config/common/tree";
@@ -7,7 +9,7 @@ import { isAt, isZero, leavesOf, pathOf, type Leaf } from "./leaves";
 
 /** What `containerd config dump` has printed. */
 export interface Dump {
-  /** Whether it is of containerd 2 or later. */
+  /** Whether the dump is from containerd 2 or later, which splits the CRI into several plugins. */
   readonly isSplit: boolean;
   /** The CRI's settings, with the keys that `containerd.settings` has for them. */
   readonly cri: readonly Leaf[];
@@ -15,7 +17,7 @@ export interface Dump {
   readonly others: readonly Leaf[];
 }
 
-/** Reads TOML. `undefined` if it is none; the reason is left out, because it would quote the text. */
+/** Parses TOML. Invalid text gives `undefined`, without the parser's error, which would quote the text. */
 export function tomlTree(text: string): Tree | undefined {
   try {
     // The parser's tables have no prototype, and would differ from equal ones.
@@ -31,7 +33,7 @@ function bigIntAsNumber(_key: string, value: unknown): unknown {
   return typeof value === "bigint" ? Number(value) : value;
 }
 
-/** `undefined` if containerd has printed nothing. */
+/** Parses a dump; `undefined` if the text is not a configuration of containerd. */
 export function readDump(text: string): Dump | undefined {
   const tree = tomlTree(text);
   if (!isTree(tree?.["plugins"])) return undefined;
@@ -47,6 +49,7 @@ export function readDump(text: string): Dump | undefined {
   };
 }
 
+/** The keys of a setting in `containerd.settings`; `undefined` if the setting is not the CRI's. */
 function criKeys({ keys: [top, plugin, ...keys] }: Leaf): readonly string[] | undefined {
   if (top !== "plugins") return undefined;
   if (plugin === criPlugins.server || plugin === criPlugins.runtime) return keys;
@@ -57,7 +60,7 @@ function criKeys({ keys: [top, plugin, ...keys] }: Leaf): readonly string[] | un
   return imageKeys.includes(first) ? keys : undefined;
 }
 
-/** A runtime or a registry that a file names is printed with all of its fields, and without the defaults of the built-in one. */
+/** Whether a value only fills a gap. The dump prints all fields of a runtime or a registry that a file names, even those that are unset. */
 function isUnset(leaf: Leaf): boolean {
   const isOfRuntime = isAt(leaf, "containerd.runtimes");
   if (isOfRuntime && leaf.value === "podsandbox") return true;
@@ -77,7 +80,7 @@ function normalized(leaf: Leaf): Leaf[] {
   }
   if (!isAt(leaf, "containerd.runtimes") || keys[3] !== "options" || keys.length !== 5)
     return [leaf];
-  // containerd also reads `systemdCgroup`.
+  // containerd ignores the case of these options, and also reads `systemdCgroup`.
   const name = Object.keys(runcOptions).find(
     (option) => option.toLowerCase() === keys[4]?.toLowerCase(),
   );

@@ -7,12 +7,15 @@ import type { FoundCluster } from "../foundCluster";
 import { textAt } from "../record";
 import { describeAbsent } from "./absentAddon";
 
-/** The step `addons` leaves CoreDNS and its Corefile alone as long as it has the image that kubeadm wants. */
+/**
+ * Finds the settings with which an adopted cluster keeps its CoreDNS. `pulumi up` leaves the Deployment and its Corefile alone as long as
+ * it has the image that kubeadm wants, so the settings must make kubeadm want the running image.
+ */
 export async function describeCoreDns(cluster: FoundCluster): Promise<Description> {
   const deployment = await cluster.get("/apis/apps/v1/namespaces/kube-system/deployments/coredns");
   if (deployment === undefined) return describeAbsent("dns", cluster);
   const image = textAt(listAt(deployment, "spec.template.spec.containers")[0], "image");
-  // kubeadm's Service has this name. kubespray's is `coredns`.
+  // kubeadm's Service is called `kube-dns`, and kubespray's is called `coredns`.
   const isKubeadms =
     (await cluster.get("/api/v1/namespaces/kube-system/services/kube-dns")) !== undefined;
   const dns = settingsFor(image, isKubeadms, cluster);
@@ -36,7 +39,7 @@ export async function describeCoreDns(cluster: FoundCluster): Promise<Descriptio
   };
 }
 
-/** The least of kubeadm's `dns` with which it wants this image, or none at all. */
+/** The smallest section `dns` with which kubeadm wants this image, or leaves CoreDNS alone; `undefined` if there is no such section. */
 function settingsFor(
   image: string,
   isKubeadms: boolean,
@@ -52,7 +55,7 @@ function settingsFor(
     .find((dns) => kubeadmImages(version, { ...configuration, dns }, false).includes(image));
 }
 
-/** See `spread_coredns` in components/scripts/cluster/steps/reconcile-members.sh. */
+/** If all pods of CoreDNS share a node, `pulumi up` restarts one (`spread_coredns` in components/scripts/cluster/steps/reconcile-members.sh). */
 async function spreadRestarts(cluster: FoundCluster): Promise<Finding[]> {
   const pods = await cluster.get(
     "/api/v1/namespaces/kube-system/pods?labelSelector=k8s-app%3Dkube-dns",

@@ -1,3 +1,5 @@
+// Describes what runs on every node, for `kubeadm-ha adopt`. Each node's settings are read as "leaves" (keys and a value). The leaves that
+// all nodes share go into the stack file's common sections, and the others into the nodes' own entries.
 import { minor } from "semver";
 
 import { listAt, type Tree } from "../../../../config/common/tree";
@@ -87,7 +89,7 @@ export const describeNodes: Describer = async (cluster) => {
   ]);
 };
 
-/** @param keepsCgroupV1 whether a node has cgroup v1, which the preflight only accepts if the settings of all nodes do. */
+/** @param keepsCgroupV1 whether any node has cgroup v1. The preflight only accepts that if the settings of all nodes allow it. */
 async function readNode(
   inventory: Inventory,
   cluster: FoundCluster,
@@ -125,7 +127,7 @@ async function readNode(
   };
 }
 
-/** About settings that are not enough for a machine that replaces this one. */
+/** Reports settings that name something on this machine, which a machine that replaces it would lack. */
 function machineRemarks(leaves: readonly Leaf[]): Finding[] {
   // These cgroups come with the services, or the kubelet creates them. Others, such as kubeReservedCgroup, must exist before it starts.
   const isProvided = (leaf: Leaf): boolean =>
@@ -145,7 +147,7 @@ function machineRemarks(leaves: readonly Leaf[]): Finding[] {
   ];
 }
 
-/** What all nodes have goes into the shared settings, and the rest into their entries. */
+/** Puts what all nodes have into the shared settings, and the rest into the nodes' entries. */
 function describeSettings(nodes: readonly ReadNode[]): Description {
   const shared = new Map(
     entryKeys.map((key) => [key, shareable(commonOf(nodes.map((node) => node[key].leaves)))]),
@@ -167,7 +169,7 @@ function describeSettings(nodes: readonly ReadNode[]): Description {
   const common = [...shared].flatMap(([key, all]) =>
     all.map((leaf) => below(sharedKeys[key], leaf)),
   );
-  // The setting holds for all nodes, so none gets a lower limit than it has.
+  // `containerd.openFiles` holds for all nodes. It gets the highest limit, so that no node's limit is lowered.
   const limits = nodes.map(({ containerd }) => containerd.openFiles ?? Infinity);
   const openFiles = [Math.max(...limits)]
     .filter(Number.isFinite)
@@ -193,7 +195,7 @@ function below(parents: readonly string[], { keys, value }: Leaf): Leaf {
   return { keys: [...parents, ...keys], value };
 }
 
-/** The parts have different settings, except for `kubernetes.allowUnknownKeys`. */
+/** Merges descriptions. No two of them have the same setting, except for `kubernetes.allowUnknownKeys`, whose lists are joined. */
 function combined(parts: readonly Description[]): Description {
   const value = parts.flatMap(({ settings }) => listAt(settings, "kubernetes.allowUnknownKeys"));
   const mergedField = <T>(pick: (part: Description) => Readonly<Record<string, T>> | undefined) =>
@@ -212,7 +214,7 @@ function combined(parts: readonly Description[]): Description {
 
 const subject = "whether the API accepts kubeadm-ha's test pods";
 
-/** Asks the API, in a dry run, for the test pods of the proofs. */
+/** Asks the API, in a dry run, whether admission accepts the pods of our smoke tests. */
 async function admissionFindings(host: FoundHost, image: string): Promise<Finding[]> {
   let printed: string;
   try {

@@ -1,15 +1,16 @@
+// Reads the mirrors in containerd's certs.d/REGISTRY/hosts.toml, so that `kubeadm-ha adopt` can put them into the setting `registries`.
 import { asTree, isTree } from "../../../../config/common/tree";
 import { apiOf, originOf, splitUrl } from "../../../../config/facts/registries";
 import { httpUrl } from "../../../../config/schema/values";
 import { tomlTree } from "./containerdDump";
 
-/** The folder for all registries that have none of their own. */
+/** The name of containerd's directory for all registries that have no directory of their own. */
 export const anyRegistry = "_default";
 
 /**
- * The mirrors with which `registries` means the same as this `hosts.toml`; `undefined` if it has anything else, or no mirror.
+ * Returns the mirrors in a `hosts.toml`; `undefined` if it has none, or has anything that the setting `registries` cannot express.
  *
- * @param registry as it is in the names of images.
+ * @param registry the registry's host, as the names of images have it.
  */
 export function mirrorsInFile(registry: string, text: string): readonly string[] | undefined {
   const { server, host, ...rest } = tomlTree(text) ?? {};
@@ -27,7 +28,10 @@ export function mirrorsInFile(registry: string, text: string): readonly string[]
   return mirrorsAt(apis);
 }
 
-/** The mirrors whose APIs have these roots; `undefined` if there is none, or one that a stack file cannot name. */
+/**
+ * Turns the roots of registry APIs into mirrors: https://mirror.example/v2 becomes https://mirror.example. The result is `undefined` if
+ * the list is empty, or if a stack file cannot name one of the mirrors.
+ */
 export function mirrorsAt(apis: readonly (string | undefined)[]): readonly string[] | undefined {
   const mirrors = apis.flatMap((api = "") => {
     const [server, path] = splitUrl(api);

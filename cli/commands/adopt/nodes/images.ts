@@ -9,7 +9,8 @@ import { linesOf, type Inventory } from "./inventory";
 import { pathOf } from "./leaves";
 
 /**
- * The preparation pulls kubeadm's missing images with ctr, which lacks some of the kubelet's ways to a registry.
+ * Checks, for `kubeadm-ha adopt`, that a node can get kubeadm's images. `pulumi up` pulls missing images with ctr, which does not use the
+ * kubelet's logins, containerd's HTTP proxy or another directory of registries. A node that has any of these must have the images already.
  *
  * @param addons the settings for kube-proxy and CoreDNS.
  */
@@ -54,7 +55,10 @@ export function imageRemarks(
   );
 }
 
-/** See `nodeParameters` in components/render/hosts/preparation.ts. A stacked member has its image; an etcd that stays the user's needs the etcdctl in it. */
+/**
+ * The images that `pulumi up` wants on a node, as in `nodeParameters` of components/render/hosts/preparation.ts. A stacked etcd has its
+ * image already. With an etcd that the user manages, the image is needed for its etcdctl.
+ */
 function wantedImages(
   { host }: Inventory,
   { version, configuration }: FoundCluster,

@@ -1,3 +1,5 @@
+// Collects everything that `kubeadm-ha adopt` reads from a node: the output of the script read-node.sh, and the configuration files of
+// the kubelet, containerd and apt. The other files in this directory interpret that inventory.
 import { sectionsIn } from "../../../shared/hosts/sections";
 import type { FoundNode } from "../foundCluster";
 
@@ -10,13 +12,13 @@ type Fact =
 export interface Inventory {
   readonly host: FoundNode;
   readonly files: ReadonlyMap<string, string>;
-  /** The values of the facts of one kind. */
+  /** The values of the facts of one kind. For the line "package kubelet", `facts("package")` has "kubelet". */
   facts(kind: Fact): readonly string[];
-  /** Another part of the step's output; empty if its command has failed. */
+  /** Another section of the script's output; empty if the command for that section has failed. */
   part(name: string): string;
 }
 
-/** Where an earlier stack has written what a node needs at each boot (components/scripts/host/node-needs.sh), by setting. */
+/** The files in which an earlier stack has stored a node's kernel modules and sysctls (components/scripts/host/node-needs.sh), by setting. */
 export const filesOfNeeds = {
   kernelModules: "/etc/modules-load.d/kubeadm-ha-nodes.conf",
   sysctls: "/etc/sysctl.d/99-zzz-kubeadm-ha.conf",
@@ -41,9 +43,9 @@ const files = [
   "/etc/default/kubelet",
   "/etc/containerd/config.toml",
   "/etc/containerd/conf.d/*.toml",
-  // These folders may also have a client's key, which is not needed.
-  ...["containerd", "docker"].flatMap((one) =>
-    ["hosts.toml", "*.crt", "*.cert"].map((name) => `/etc/${one}/certs.d/*/${name}`),
+  // These directories may also have a client's private key, which we do not need, and so do not read.
+  ...["containerd", "docker"].flatMap((program) =>
+    ["hosts.toml", "*.crt", "*.cert"].map((name) => `/etc/${program}/certs.d/*/${name}`),
   ),
   ...["", ".d/*.list", ".d/*.sources"].map((end) => `/etc/apt/sources.list${end}`),
 ];
@@ -64,7 +66,7 @@ export function linesOf(text: string): string[] {
   return text.split("\n").filter((line) => line !== "");
 }
 
-/** The paths of a node's files below a folder. */
-export function filesIn({ files }: Inventory, folder: string): string[] {
-  return [...files.keys()].filter((path) => path.startsWith(`${folder}/`));
+/** The paths of the inventory's files below a directory. */
+export function filesIn({ files }: Inventory, directory: string): string[] {
+  return [...files.keys()].filter((path) => path.startsWith(`${directory}/`));
 }

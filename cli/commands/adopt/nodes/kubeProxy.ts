@@ -1,3 +1,5 @@
+// Translates a running kube-proxy into `kubernetes.kubeProxy`, for `kubeadm-ha adopt`. The first `pulumi up` lets kubeadm write
+// kube-proxy's ConfigMap and DaemonSet again, so hand edits that no setting expresses are reported as losses.
 import { minor } from "semver";
 
 import { isTree, listAt, valueAt, type Tree } from "../../../../config/common/tree";
@@ -18,7 +20,7 @@ import { yamlTree } from "./yamlTree";
 const zeroIsMeaningful =
   /^(oomScoreAdj|.*\.masqueradeBit|iptables\.localhostNodePorts|conntrack\.(maxPerCore|min|tcp(Established|CloseWait)Timeout))$/;
 
-/** What `kubernetes.kubeProxy` needs, and what kubeadm would undo when the step `addons` runs it. */
+/** Returns kube-proxy's settings, and what kubeadm would undo. */
 export async function describeKubeProxy(cluster: FoundCluster): Promise<Description> {
   const daemonSet = await cluster.get("/apis/apps/v1/namespaces/kube-system/daemonsets/kube-proxy");
   if (daemonSet === undefined) return describeAbsent("proxy", cluster);
@@ -87,7 +89,7 @@ function kubeadmDefaults({ version, configuration }: FoundCluster): Tree {
 }
 
 function isUnset(leaf: Leaf): boolean {
-  // kubespray writes one node's name there. The argument in kubeadm's DaemonSet goes over it.
+  // kubespray writes one node's name into hostnameOverride. The argument in kubeadm's DaemonSet overrides it anyway.
   if (leaf.value === null || isAt(leaf, "hostnameOverride")) return true;
   return isZero(leaf.value) && !zeroIsMeaningful.test(pathOf(leaf)) && !isAt(leaf, "featureGates");
 }
@@ -128,7 +130,7 @@ function configMapLosses(
   ];
 }
 
-/** What only kubeadm has written, it writes the same again. */
+/** Whether anybody but kubeadm may have edited an object. If not, kubeadm writes the same object again, and nothing restarts. */
 function hasOtherAuthor(object: Tree | undefined): boolean {
   const authors = listAt(object, "metadata.managedFields").filter(
     (entry) => valueAt(entry, "subresource") !== "status",

@@ -1,3 +1,4 @@
+// Finds hand edits of kube-proxy's DaemonSet. `kubeadm-ha adopt` reports them, because kubeadm replaces the DaemonSet afterwards.
 import { isDeepStrictEqual } from "node:util";
 
 import { isTree, valueAt, type Tree } from "../../../../config/common/tree";
@@ -57,10 +58,11 @@ function kubeadmSpec(image: string): Tree {
 }
 
 /** The fields in which kube-proxy's DaemonSet differs from kubeadm's. Their values are left out, because a variable may be secret. */
-export function editsOf(daemons: Tree, image: string): string[] {
-  const [now = [], usual = []] = [valueAt(daemons, "spec"), kubeadmSpec(image)].map((spec) =>
-    leavesOf(byNames(spec) as Tree).filter((leaf) => !isZero(leaf.value) && !isRestart(leaf)),
-  );
+export function editsOf(daemonSet: Tree, image: string): string[] {
+  const fieldsOf = (spec: unknown): Leaf[] =>
+    leavesOf(byNames(spec) as Tree).filter((leaf) => !isZero(leaf.value) && !isRestart(leaf));
+  const now = fieldsOf(valueAt(daemonSet, "spec"));
+  const usual = fieldsOf(kubeadmSpec(image));
   return [
     ...now.filter((leaf) => !isAmong(leaf, usual)),
     ...usual.filter((leaf) => !isAmong(leaf, now)),
@@ -77,6 +79,7 @@ function byNames(value: unknown): unknown {
   return entries ? Object.fromEntries(entries.map(([key, inner]) => [key, byNames(inner)])) : value;
 }
 
+/** Whether a field is the annotation that `kubectl rollout restart` leaves. */
 function isRestart({ keys }: Leaf): boolean {
   return isDeepStrictEqual(keys.slice(-2), ["annotations", "kubectl.kubernetes.io/restartedAt"]);
 }

@@ -1,3 +1,5 @@
+// Translates a node's kubelet configuration into the setting `kubelet`, for `kubeadm-ha adopt`. It keeps what differs from the file that
+// kubeadm would write anyway, and reports what cannot be kept. A "leaf" is one setting: its keys and its value.
 import { kubeletConfiguration } from "../../../../components/render/kubernetes/kubeadm";
 import { isTree, listAt, valueAt, type Tree } from "../../../../config/common/tree";
 import { addressIn, cidr } from "../../../../config/schema/values";
@@ -15,7 +17,7 @@ import { yamlTree } from "./yamlTree";
 
 const configFile = "/var/lib/kubelet/config.yaml";
 
-/** The takeover cannot change these, or it has remarks of its own about them. */
+/** The keys that never become settings: an adoption cannot change them, or they are reported separately below. */
 const fixedKeys = [
   "apiVersion",
   "kind",
@@ -28,7 +30,7 @@ const fixedKeys = [
   "staticPodURLHeader",
 ];
 
-/** What kubeadm adds to a configuration that lacks it, and the kubelet does not. */
+/** The keys that kubeadm fills in if a configuration lacks them, while the kubelet itself leaves them unset. */
 const addedByKubeadm = [
   "staticPodPath",
   "clusterDNS",
@@ -37,7 +39,7 @@ const addedByKubeadm = [
   "authentication.x509.clientCAFile",
 ];
 
-/** What `kubelet` needs so that kubeadm writes a file with the meaning of this node's. */
+/** Returns the settings with which kubeadm writes a configuration that means the same as this node's. */
 export function readKubelet(inventory: Inventory, cluster: FoundCluster): Reading {
   const found = yamlTree(inventory.files.get(configFile));
   if (found === undefined) {
@@ -46,7 +48,7 @@ export function readKubelet(inventory: Inventory, cluster: FoundCluster): Readin
   }
   const args = argumentsOf(inventory);
   const configuration = {
-    // Ours is another file only where systemd-resolved runs.
+    // Our default names another file only where systemd-resolved runs, so only there must the kubelet's default be written out.
     ...(inventory.facts("resolver").length > 0 && { resolvConf: "/etc/resolv.conf" }),
     ...found,
     ...explicitlyEmpty(found),
@@ -75,7 +77,7 @@ export function readKubelet(inventory: Inventory, cluster: FoundCluster): Readin
   };
 }
 
-/** kubespray lets the host itself ask the cluster's DNS. */
+/** Reports a host that uses the cluster's DNS as its own name server, which kubespray sets up. */
 function resolverRemarks({ files }: Inventory, configuration: Tree): Finding[] {
   const text = resolverFiles.map((path) => files.get(path) ?? "").join("\n");
   const nameServers: readonly string[] = text.match(/(?<=^nameserver[ \t]+)\S+/gm) ?? [];
@@ -106,7 +108,7 @@ function kubeadmDefaults({ configuration }: FoundCluster): Tree {
   };
 }
 
-/** kubeadm writes each duration and the settings of the log, even if nobody has set them. Elsewhere, false and 0 have a meaning. */
+/** kubeadm writes each duration and the settings of the log, even if nobody has set them. In other keys, false and 0 have a meaning. */
 function isUnset(leaf: Leaf): boolean {
   const { keys, value } = leaf;
   if (value === null) return true;
@@ -116,7 +118,7 @@ function isUnset(leaf: Leaf): boolean {
   return value === "0s" && (keys.length === 1 || keys[1] === "webhook");
 }
 
-/** An empty value turns the defaults of these two off, but kubeadm would leave it out. */
+/** An empty value turns off the defaults of these two keys, but kubeadm would drop it. So it is replaced by an equivalent value. */
 function explicitlyEmpty({ evictionHard, enforceNodeAllocatable: enforced }: Tree): Tree {
   return {
     ...(isTree(evictionHard) &&
@@ -125,6 +127,7 @@ function explicitlyEmpty({ evictionHard, enforceNodeAllocatable: enforced }: Tre
   };
 }
 
+/** Turns arguments such as `--eviction-hard=memory.available<100Mi` into the keys of the configuration. */
 function thresholds(args: ReadonlyMap<string, string>): Tree {
   const maps = Object.entries(thresholdArguments).flatMap(([name, key]) => {
     const value = args.get(name);
@@ -144,36 +147,36 @@ function obstacles(found: Tree, args: ReadonlyMap<string, string>): Finding[] {
   const socket =
     args.get("container-runtime-endpoint") ?? textAt(found, "containerRuntimeEndpoint");
   const pods = textAt(found, "staticPodPath");
-  return [
-    ...(driver === "systemd"
-      ? []
-      : [
-          obstacle(
-            "the kubelet's cgroup driver is not systemd, and it must not change under running pods",
-            whileDrained(
-              `set \`cgroupDriver: systemd\` in ${configFile} and \`SystemdCgroup = true\` in /etc/containerd/config.toml, remove the kubelet's --cgroup-driver if it has one`,
-            ),
-          ),
-        ]),
-    ...(/^((unix:\/\/)?(\/var)?\/run\/containerd\/containerd\.sock)?$/.test(socket)
-      ? []
-      : [
-          obstacle(
-            `the kubelet uses the container runtime at ${socket}`,
-            whileDrained(
-              "let containerd listen at /run/containerd/containerd.sock, put that into the files that `grep -ril 'runtime-\\?endpoint' /var/lib/kubelet/*.{yaml,env} /etc/default/kubelet` lists",
-            ),
-          ),
-        ]),
-    ...(/^(\/etc\/kubernetes\/manifests\/?)?$/.test(pods)
-      ? []
-      : [
-          obstacle(
-            `the kubelet's static pods are in ${pods}`,
-            `on the node, run \`cp -rT ${shellLine([pods])} /etc/kubernetes/manifests && sed -i 's|^staticPodPath:.*|staticPodPath: /etc/kubernetes/manifests|' ${shellLine([configFile])} && systemctl restart kubelet\``,
-          ),
-        ]),
-  ];
+  const findings: Finding[] = [];
+  if (driver !== "systemd") {
+    findings.push(
+      obstacle(
+        "the kubelet's cgroup driver is not systemd, and it must not change under running pods",
+        whileDrained(
+          `set \`cgroupDriver: systemd\` in ${configFile} and \`SystemdCgroup = true\` in /etc/containerd/config.toml, remove the kubelet's --cgroup-driver if it has one`,
+        ),
+      ),
+    );
+  }
+  if (!/^((unix:\/\/)?(\/var)?\/run\/containerd\/containerd\.sock)?$/.test(socket)) {
+    findings.push(
+      obstacle(
+        `the kubelet uses the container runtime at ${socket}`,
+        whileDrained(
+          "let containerd listen at /run/containerd/containerd.sock, put that into the files that `grep -ril 'runtime-\\?endpoint' /var/lib/kubelet/*.{yaml,env} /etc/default/kubelet` lists",
+        ),
+      ),
+    );
+  }
+  if (!/^(\/etc\/kubernetes\/manifests\/?)?$/.test(pods)) {
+    findings.push(
+      obstacle(
+        `the kubelet's static pods are in ${pods}`,
+        `on the node, run \`cp -rT ${shellLine([pods])} /etc/kubernetes/manifests && sed -i 's|^staticPodPath:.*|staticPodPath: /etc/kubernetes/manifests|' ${shellLine([configFile])} && systemctl restart kubelet\``,
+      ),
+    );
+  }
+  return findings;
 }
 
 function remarks(found: Tree, args: ReadonlyMap<string, string>): Finding[] {

@@ -1,3 +1,5 @@
+// Translates the command line of a node's kubelet into the setting `kubeletArguments`, for `kubeadm-ha adopt`, and reports the arguments
+// that cannot be kept. They come from the running process, and from two environment files: kubeadm's and the user's.
 import { listAt } from "../../../../config/common/tree";
 import { canonicalList } from "../../../../config/schema/ipv6";
 import { kubernetes } from "../../../../config/schema/kubernetes";
@@ -12,7 +14,7 @@ import type { Reading } from "./leaves";
 const kubeadmFile = "/var/lib/kubelet/kubeadm-flags.env";
 const usersFile = "/etc/default/kubelet";
 
-/** The arguments that the steps on hosts need as kubeadm gives them. */
+/** The arguments that must keep kubeadm's values, because our scripts on the hosts rely on them. */
 const fixedArguments: Readonly<Record<string, RegExp>> = {
   config: /^\/var\/lib\/kubelet\/config\.yaml$/,
   kubeconfig: /^\/etc\/kubernetes\/kubelet\.conf$/,
@@ -20,8 +22,9 @@ const fixedArguments: Readonly<Record<string, RegExp>> = {
   "pod-manifest-path": /^\/etc\/kubernetes\/manifests\/?$/,
 };
 
-/** A stack file has these in other words. The takeover gives the first two to kubeadm's file (components/scripts/host/adopted-node.sh). */
+/** The arguments that identify a node. The adoption writes them into kubeadm's file (components/scripts/host/adopted-node.sh). */
 const identityArguments = ["node-ip", "hostname-override"];
+/** The arguments that a stack file expresses through other settings. */
 const coveredElsewhere = [
   ...identityArguments,
   "node-labels",
@@ -32,7 +35,7 @@ const coveredElsewhere = [
   "fail-swap-on",
 ];
 
-/** Their values have a `<`, which `kubeletArguments` does not take, so they go into the configuration. */
+/** The values of these arguments have a `<`, which `kubeletArguments` does not take, so they become these keys of the configuration. */
 export const thresholdArguments = {
   "eviction-hard": "evictionHard",
   "eviction-soft": "evictionSoft",
@@ -42,7 +45,7 @@ export const thresholdArguments = {
 const additive =
   /^(feature-gates|cluster-dns|tls-cipher-suites|allowed-unsafe-sysctls|enforce-node-allocatable|(kube|system|qos)-reserved|eviction-(hard|soft|soft-grace-period|minimum-reclaim)|.*-policy-options)$/;
 
-/** The arguments of the running kubelet, wherever they come from, and those that only its files have yet. */
+/** The arguments of the running kubelet, plus those in its files that only take effect with its next start. */
 export function argumentsOf(inventory: Inventory): ReadonlyMap<string, string> {
   return new Map([
     ...argumentsIn(inventory, kubeadmFile, usersFile),
@@ -145,7 +148,7 @@ function addressRemarks(
   ];
 }
 
-/** About files that were edited after the kubelet's last start. */
+/** Reports arguments that were added to the files after the kubelet's last start. */
 function pendingRemarks(inventory: Inventory): Finding[] {
   const now = runningArguments(inventory);
   const waiting = [...argumentsIn(inventory, kubeadmFile, usersFile).keys()].filter(

@@ -1,3 +1,5 @@
+// Flattens a nested configuration into a list of "leaves": `{ a: { b: 1 } }` becomes `[{ keys: ["a", "b"], value: 1 }]`. In this form,
+// `kubeadm-ha adopt` compares the configurations of the kubelet, containerd and kube-proxy with their defaults and between nodes.
 import { isDeepStrictEqual } from "node:util";
 
 import { isTree, type Tree } from "../../../../config/common/tree";

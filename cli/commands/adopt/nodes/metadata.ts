@@ -1,3 +1,5 @@
+// Copies a Node's labels and taints into its entry in the stack file, for `kubeadm-ha adopt`. Those that kubeadm, the kubelet, a cloud
+// or an operator sets are left out, because these programs would set them on a new machine too, if they apply there.
 import { asTree, listAt, valueAt, type Tree } from "../../../../config/common/tree";
 import { zoneLabel } from "../../../../config/facts/pools";
 import type { Finding } from "../description";
@@ -11,7 +13,7 @@ const excludeFromBalancers = "node.kubernetes.io/exclude-from-external-load-bala
 const kubeletLabels = /^(beta\.)?kubernetes\.io\/(arch|os|hostname)$/;
 const cloudLabels =
   /^((beta|node)\.kubernetes\.io\/instance-type|failure-domain\.beta\.kubernetes\.io\/.*|topology\.kubernetes\.io\/region|k8s\.io\/cloud-provider-.*|topology\.k8s\.aws\/.*|instance\.hetzner\.cloud\/.*)$/;
-/** Programs that find out something about a machine, and say it in labels. For a new machine it may not be true. */
+/** Labels in which programs record what they have detected on a machine. They may not be true for a new machine. */
 const operatorLabels =
   /^([^/]*\.)?(feature\.node\.kubernetes\.io|nvidia\.com|kubevirt\.io|csi(\.[^/]+)?|cluster\.x-k8s\.io|karpenter\.sh)\/|^topology\.(?!kubernetes\.io\/)[^/]+\//;
 /** Taints that say in which state a node is. */
@@ -34,8 +36,7 @@ export function readMetadata(host: FoundNode): { entry: Tree; remarks: readonly 
     (taint) => taint !== controlPlaneTaint && !stateTaints.test(taint.key),
   );
 
-  const found = valueAt(node, "metadata.labels");
-  const all = asTree(found);
+  const all = asTree(valueAt(node, "metadata.labels"));
   const kubeadmLabels = [
     ...(isControlPlane ? [controlPlaneRole] : []),
     ...(controlPlaneTaint ? [excludeFromBalancers] : []),

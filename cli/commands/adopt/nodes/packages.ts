@@ -5,22 +5,26 @@ import { about, naming, note, obstacle } from "../findings";
 import { converting, whileDrained } from "../fixes";
 import { linesOf, type Inventory } from "./inventory";
 
-const runtimes = ["containerd", "containerd.io"];
-
-/** Upgrades install packages, so the programs that run must be those of packages. */
+/**
+ * Checks, for `kubeadm-ha adopt`, that the nodes' programs come from apt packages, because upgrades install packages. It also finds out
+ * whether containerd is the distribution's or Docker's, which must be the same on all nodes.
+ */
 export function describePackages(nodes: readonly Inventory[]): Description {
   const withRuntime = (name: string): string[] =>
     nodes.filter((node) => node.facts("package").includes(name)).map(({ host }) => host.name);
-  const [ofSystem = [], ofDocker = []] = runtimes.map(withRuntime);
+  const withSystemPackage = withRuntime("containerd");
+  const withDockerPackage = withRuntime("containerd.io");
   const mixed = obstacle(
-    `these nodes have Docker's package containerd.io, and ${ofSystem.join(", ")} the distribution's containerd`,
+    `these nodes have Docker's package containerd.io, and ${withSystemPackage.join(", ")} the distribution's containerd`,
     `give the other nodes containerd.io too, from Docker's repository, ${whileDrained("run `apt-get install -o Dpkg::Options::=--force-confold containerd.io`")}`,
   );
   return {
-    settings: ofDocker.length > 0 ? { containerd: { package: "containerd.io" } } : {},
+    settings: withDockerPackage.length > 0 ? { containerd: { package: "containerd.io" } } : {},
     findings: [
       ...nodes.flatMap((node) => about([node.host.name], remarksOf(node))),
-      ...(ofSystem.length > 0 && ofDocker.length > 0 ? about(ofDocker, [mixed]) : []),
+      ...(withSystemPackage.length > 0 && withDockerPackage.length > 0
+        ? about(withDockerPackage, [mixed])
+        : []),
     ],
   };
 }

@@ -1,3 +1,5 @@
+// Runs the settings that `kubeadm-ha adopt` has found on a node through the validation of stack files. A setting that the validation
+// refuses is dropped and reported as a loss. A "leaf" is one setting: its keys and its value.
 import { argumentNameProblems } from "../../../../config/checks/rules/argumentNames";
 import { decidedSettingProblems } from "../../../../config/checks/rules/decidedSettings";
 import {
@@ -10,7 +12,7 @@ import { containerd, kubernetes } from "../../../../config/schema/kubernetes";
 import { loss } from "../findings";
 import { isAt, pathOf, treeOf, type Leaf, type Reading } from "./leaves";
 
-/** The settings that take another program's configuration, each with the name of that program. */
+/** The settings that take another program's configuration, each with the words by which a message introduces one of its keys. */
 const programs = {
   "kubernetes.kubelet": "the kubelet's setting",
   "kubernetes.kubeletArguments": "the kubelet's argument",
@@ -24,7 +26,7 @@ export interface Accepted extends Reading {
   readonly unknown: readonly string[];
 }
 
-/** Makes losses of the settings that a stack file cannot have. */
+/** Returns the leaves that `setting` accepts, and a loss for each of the others. */
 export function accepted(
   setting: keyof typeof programs,
   { leaves, remarks }: Reading,
@@ -55,8 +57,8 @@ export function accepted(
 }
 
 /**
- * Kubernetes' programs do not start with an unknown argument or feature gate, and containerd has listed its keys itself. An unknown key
- * in a file of Kubernetes is different: the program ignores it, and kubeadm would refuse it.
+ * Whether only our lists lack a name that the program knows. A program of Kubernetes would not be running with an unknown argument or
+ * feature gate, and containerd has listed its keys itself. But an unknown key in a file of Kubernetes is ignored, and kubeadm refuses it.
  */
 function isKnownToProgram({ path, code }: Problem): boolean {
   if (!/^[\w.[\]/-]+$/.test(path)) return false;

@@ -1,3 +1,5 @@
+// Translates the mirrors, CAs and logins of containerd into the settings `registries` and `mirror.images`, for `kubeadm-ha adopt`. A node
+// may have them in files below certs.d, or in the older sections `registry.mirrors`, `configs` and `auths` of config.toml.
 import { X509Certificate } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 
@@ -22,17 +24,17 @@ interface RegistryAccess {
   readonly password?: string;
 }
 
-/** A file in the folder of registries, or a section of containerd's configuration. */
+/** A file in containerd's directory of registries, or a section of its configuration. */
 interface RegistrySource {
   readonly registry: string;
   readonly place: string;
-  /** A section ends with the takeover, and so does a file of an earlier stack. */
+  /** The user's `file` stays. A `section` ends with the first `pulumi up`, and so does a `former` file, which an earlier stack wrote. */
   readonly kind: "file" | "former" | "section";
-  /** `undefined` if `registries` cannot say it. */
+  /** What the source says; `undefined` if the setting `registries` cannot express it. */
   readonly access: RegistryAccess | undefined;
 }
 
-/** `registries` and `mirror.images` hold for all nodes, so they only get what all nodes have. */
+/** Describes the registries that all nodes reach in the same way, because the settings hold for all nodes. The others are reported. */
 export async function describeRegistries(
   nodes: readonly (readonly [Inventory, Containerd])[],
 ): Promise<Description> {
@@ -124,7 +126,7 @@ function commonAccess(
     .flatMap(({ mirrors = [] }) => mirrors)
     .filter((url) => url.startsWith("http:"));
   for (const [name, { mirrors, username }] of common) {
-    // Our file for this registry would hide the user's for all.
+    // Our file for this registry would hide the user's file for all registries. And a password must not travel over plain HTTP.
     const hides = mirrors === undefined && names.has(anyRegistry) && !common.has(anyRegistry);
     const leaks = username !== undefined && httpMirrors.some((url) => hostOf(url) === name);
     if (hides || leaks) common.delete(name);
@@ -216,7 +218,7 @@ async function sourcesInSections(
   ];
 }
 
-/** Unlike in a `hosts.toml`, a path is the root of the API as it is. */
+/** The API root of an endpoint in `registry.mirrors`. Unlike in a `hosts.toml`, /v2 is only added to a URL without a path. */
 function endpointApi(url: string): string {
   const root = url.replace(/\/+$/, "");
   return splitUrl(root)[1] === "" ? `${root}/v2` : root;
@@ -235,7 +237,7 @@ function configAccess(table: Tree, files: ReadonlyMap<string, string>): Registry
   return { ...(ca && { ca }), ...(username && { username, password }) };
 }
 
-/** A CA's file may also have a key, which must not get into the project. */
+/** Returns only the certificates in a text. A CA's file may also have a key, which must not get into the project. */
 function certificatesIn(text: string): string {
   try {
     const found = text.match(/-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g) ?? [];

@@ -5,7 +5,10 @@ import { reservedPortsFile, type Inventory } from "./inventory";
 
 const sysctl = "net.ipv4.ip_local_reserved_ports";
 
-/** kubespray keeps outgoing connections away from the node ports. If all nodes reserve the same ports, new nodes get that sysctl too. */
+/**
+ * Carries the nodes' reserved ports into the stack file of `kubeadm-ha adopt`. kubespray sets this sysctl to keep outgoing connections off
+ * the node ports. If all nodes have the same value, new nodes get it too. Otherwise, each node that has a value gets a note.
+ */
 export function describeReservedPorts(nodes: readonly Inventory[]): Description {
   const portsOf = ({ files }: Inventory): string => files.get(reservedPortsFile)?.trim() ?? "";
   const reserving = nodes.filter((node) => portsOf(node) !== "");

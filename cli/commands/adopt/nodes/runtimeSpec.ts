@@ -1,4 +1,5 @@
-// containerd does not start without the file that `base_runtime_spec` names, and a new machine lacks that file.
+// Lets an adopted cluster do without containerd's `base_runtime_spec` where that is possible. containerd does not start without the file
+// that this setting names, and a new machine lacks that file.
 import { isDeepStrictEqual } from "node:util";
 
 import { jsonIn } from "../../../../config/common/json";
@@ -45,11 +46,12 @@ export async function withoutRuntimeSpec(
   };
 }
 
-/** The limit of open files, if the spec has nothing else that containerd's own lacks. */
-function onlyLimitIn(own: unknown, usual: unknown): number | undefined {
-  if (!isTree(own) || !isTree(usual)) return undefined;
-  const [has, gets] = [own, usual].map((spec) => uncompared.reduce<Tree>(without, spec));
-  const limits = listAt(own, "process.rlimits");
+/** The limit of open files, if that limit is the only difference between the node's spec and containerd's default spec. */
+function onlyLimitIn(spec: unknown, defaultSpec: unknown): number | undefined {
+  if (!isTree(spec) || !isTree(defaultSpec)) return undefined;
+  const has = uncompared.reduce<Tree>(without, spec);
+  const gets = uncompared.reduce<Tree>(without, defaultSpec);
+  const limits = listAt(spec, "process.rlimits");
   const hard = valueAt(limits[0], "hard");
   const isPlain =
     isDeepStrictEqual(has, gets) &&

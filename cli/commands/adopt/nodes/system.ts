@@ -1,3 +1,5 @@
+// The findings of `kubeadm-ha adopt` about a node's operating system: what the first `pulumi up` changes there, such as swap, sysctls and
+// proxies, and what a new machine would lack.
 import type { Finding } from "../description";
 import { loss, naming, note, obstacle } from "../findings";
 import { filesOfNeeds, linesOf, type Inventory } from "./inventory";
@@ -56,6 +58,7 @@ function lostModulesAndSysctls({ files }: Inventory): Finding[] {
   });
 }
 
+/** @param users who has an HTTP proxy: "host" (in /etc/environment), "containerd", both, or nobody. */
 function proxyRemarks(users: readonly string[]): Finding[] {
   if (users.length === 0) return [];
   if (users.length === 2) {

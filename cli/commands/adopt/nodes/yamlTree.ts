@@ -1,7 +1,11 @@
 import { isTree, type Tree } from "../../../../config/common/tree";
 import { parseYamlValue } from "../../../../config/common/yamlDocument";
 
-/** Reads a configuration as Kubernetes does, for which `yes` is true and the last of two equal keys counts. `undefined` if it is none. */
+/**
+ * Parses a YAML configuration as Kubernetes does: `yes` is true, and the last of two equal keys counts.
+ *
+ * @returns `undefined` if the text is missing, invalid or not a map.
+ */
 export function yamlTree(text: string | undefined): Tree | undefined {
   try {
     const value: unknown = parseYamlValue(text ?? "", {

@@ -1,3 +1,5 @@
+// `kubeadm-ha adopt` without a host: the recovery of a stack whose Pulumi state is lost, but whose stack file still exists. It also serves
+// clusters of version 0.1.0, whose state ("format 1") later versions cannot use.
 import { writeFileSync } from "node:fs";
 
 import { isMap, isScalar, parseDocument, Scalar } from "yaml";
@@ -30,8 +32,8 @@ import { clusterIdOf, ownerFindings, reinstalledFindings } from "./owner";
 export type OwnClusterOptions = Pick<StackOptions, "stack" | "configFile">;
 
 /**
- * Lets a stack without resources manage the cluster that its stack file describes again: adds the cluster's id and keys to that file. It
- * changes nothing on the hosts.
+ * Reads the cluster's id and keys from the hosts, and adds them to the stack file. The next `pulumi up` then manages the same cluster
+ * again. This function changes nothing on the hosts.
  *
  * @throws Failure
  */
@@ -71,6 +73,7 @@ export async function adoptOwnCluster(options: OwnClusterOptions): Promise<void>
     const heading = `${fileName} does not fit the cluster; nothing was changed:`;
     throw new Failure([heading, ...obstacles.flatMap(linesOf)].join("\n"));
   }
+  // This throws if the stack file would be invalid with the additions.
   resolveSettings({
     ...stackFile,
     values: { ...stackFile.values, adopt: { ...settings.spec.adopt, clusterId } },
@@ -89,7 +92,7 @@ export async function adoptOwnCluster(options: OwnClusterOptions): Promise<void>
   sayNext(stack, previousState !== undefined);
 }
 
-/** Such a host keeps what the state has of it, and this state has nothing. */
+/** A run skips a host in maintenance, and keeps what the state has about it. An empty state has nothing to keep. */
 function refuseMaintenance({ spec }: StackSettings): void {
   const names = hostEntriesOf(spec).flatMap(({ host }) => (host.maintenance ? host.name : []));
   if (names.length === 0) return;

@@ -1,4 +1,5 @@
-// What the first `pulumi up` changes in a cluster whose stack had lost its state. Its preview cannot tell: there, every step is new.
+// Predicts what the first `pulumi up` restarts or changes after `kubeadm-ha adopt` has recovered a stack with a lost state. Pulumi's
+// preview cannot tell that, because with an empty state every resource is new.
 import { X509Certificate } from "node:crypto";
 
 import { coerce, minor } from "semver";
@@ -16,7 +17,7 @@ import { note, restart } from "../findings";
 import type { HostIdentity } from "./hostIdentity";
 import type { Keys } from "./keys";
 
-/** The restarts, and what else is not as it was. */
+/** Returns the restarts, and notes about other changes. */
 export function effectsOf(
   { spec, logins }: StackSettings,
   keys: Keys,
@@ -72,6 +73,7 @@ export function effectsOf(
 }
 
 function etcdCaEffects(spec: Spec): Finding[] {
+  // With fewer than `enough` hosts, restarting one of them makes the API unavailable.
   const inTurn = (
     hosts: readonly { readonly name: string }[],
     enough: number,
@@ -93,7 +95,7 @@ function etcdCaEffects(spec: Spec): Finding[] {
   ];
 }
 
-/** The run renews those that would end before the new state's first renewal (components/resources/pki/certificates.ts). */
+/** Whether the run renews a certificate: it does if that expires before the new state's first renewal (resources/pki/certificates.ts). */
 function isRenewed({ kubernetes }: Spec, certificate: string): boolean {
   const { validityHours, earlyRenewalHours } = kubernetes.certificates;
   // The run may follow a day later.
@@ -105,7 +107,7 @@ function findingFor(hosts: readonly string[], kind: Finding["kind"], what: strin
   return hosts.length === 0 ? [] : [{ kind, hosts, what }];
 }
 
-/** What the first run does to workers whose kubelets differ from the stack file. Once the state is lost, only that file says which pools are held back. */
+/** What the first run does to workers whose kubelet version differs from the stack file's. Only that file says which pools are held back. */
 function kubeletEffects(spec: Spec, hosts: readonly HostIdentity[]): Finding[] {
   const effects = hosts.flatMap(({ host, role, texts }): Finding[] => {
     const running = coerce(texts.get("kubelet"))?.version;

@@ -1,3 +1,4 @@
+// Finds the stack whose lost state `kubeadm-ha adopt` is to rebuild, and makes sure that Pulumi knows the stack and has no resources in it.
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 
@@ -19,7 +20,7 @@ import { refuseNewerState } from "../../../shared/project/state";
 /** A stack that has a stack file, and perhaps no state. */
 export interface LostStack {
   readonly project: Project;
-  /** As Pulumi's commands take it, perhaps with an organization in front. */
+  /** The stack's name as Pulumi's commands take it, perhaps with an organization in front. */
   readonly reference: string;
   readonly name: string;
   readonly fileName: string;
@@ -59,9 +60,9 @@ export function findStack({ stack, configFile }: StackOptions): LostStack {
 }
 
 /**
- * Creates the stack if Pulumi does not know it, because only then it decrypts the file's secrets.
+ * Creates the stack if Pulumi does not know it, because Pulumi only decrypts the secrets of a stack that exists.
  *
- * @returns whether it has a state of format 1, which is of no use but for its keys.
+ * @returns "first format" if the stack has a state of version 0.1.0, of which we only use the keys.
  * @throws Failure if it has other resources.
  */
 export async function ensureEmptyStack(stack: LostStack): Promise<"empty" | "first format"> {
@@ -76,7 +77,7 @@ export async function ensureEmptyStack(stack: LostStack): Promise<"empty" | "fir
   const resources = (JSON.parse(exported) as Exported).deployment?.resources ?? [];
   refuseNewerState(resources);
   if (resources.some(({ urn = "" }) => isOfFirstFormat(urn))) return "first format";
-  // A run that has failed at once leaves only Pulumi's own.
+  // A run that has failed at once leaves only Pulumi's own resources, which do not count.
   const { length } = resources.filter(({ type }) => !/^pulumi:/.test(type));
   if (length === 0) return "empty";
   throw new Failure(
@@ -94,7 +95,7 @@ interface Exported {
   } | null;
 }
 
-/** `pulumi stack init` writes the stack's usual file anew, without its comments. So that file is put back. */
+/** Runs `pulumi stack init`, and then restores the stack's usual file, because that command rewrites it without its comments. */
 async function createStack({ project, reference, name, fileName }: LostStack): Promise<void> {
   const { top } = readPulumiYaml(path.resolve(fileName), fileName);
   const provider = top["secretsprovider"] ?? ("encryptionsalt" in top ? "passphrase" : undefined);

@@ -1,4 +1,5 @@
-// What is different for a cluster of version 0.1.0, whose state and hosts have format 1.
+// The part of `kubeadm-ha adopt` for a cluster that version 0.1.0 has built. Its state and the files on its hosts have "format 1", which
+// later versions cannot manage. Such a cluster gets a new id and an empty state, and the next `pulumi up` converts its hosts.
 import { isOfFirstFormat, nameIn } from "../../../../components/state/urns";
 import { sha256Of } from "../../../../config/common/sha256";
 import type { Role } from "../../../../config/facts/topology";
@@ -8,12 +9,12 @@ import { revealed, type StateResource } from "../../../shared/project/state";
 import type { Finding } from "../description";
 import type { HostIdentity } from "./hostIdentity";
 
-/** The id that such a cluster gets. Hosts recognize their stack by it: see `is_former_id` in components/scripts/host/adoptee.sh. */
+/** Derives the cluster's new id from its old one. Hosts check that relation: see `is_former_id` in components/scripts/host/adoptee.sh. */
 export function idAfterFirstFormat(formerId: string): string {
   return sha256Of(`after format 1: ${formerId}\n`).slice(0, 16);
 }
 
-/** A host of format 1 as if its marker had the new id already; any other as it is. */
+/** Presents a host of format 1 as if its marker, the file that names its cluster, had the new id already. Other hosts stay as they are. */
 export function withNewId(host: HostIdentity): HostIdentity {
   const { marker, texts } = host;
   if (marker === undefined || !texts.has("first-format")) return host;
@@ -84,6 +85,7 @@ export function firstFormatFindings(
     hosts.filter(({ role }) => roles.includes(role));
   const restart = (affected: readonly HostIdentity[], what: string): Finding[] =>
     findingFor(affected, { kind: "restart", what });
+  // With fewer than `enough` hosts, restarting one of them makes the API unavailable.
   const inTurn = (affected: readonly HostIdentity[], enough: number, what: string): Finding[] =>
     restart(
       affected,

@@ -1,3 +1,5 @@
+// Asks the hosts of a stack file which cluster they belong to, and the control plane nodes for their keys. `kubeadm-ha adopt` rebuilds a
+// lost state from the answers.
 import { asFailure, Failure } from "../../../../config/common/failure";
 import { hostEntriesOf, type HostEntry } from "../../../../config/facts/topology";
 import { filesOf, ownKeyNames } from "../../../../config/sources/ownKeys";
@@ -6,7 +8,7 @@ import { sectionsIn } from "../../../shared/hosts/sections";
 import { StackHosts } from "../../../shared/hosts/stackHosts";
 import type { Stack } from "../../../shared/project/stack";
 
-/** Whose a host is. */
+/** The marker file that kubeadm-ha leaves on each host: the id of the host's cluster, and its name and role there. */
 export interface Marker {
   readonly cluster: string;
   readonly name: string;
@@ -15,19 +17,19 @@ export interface Marker {
 
 /** What a host of the stack file knows of its cluster. */
 export interface HostIdentity extends HostEntry {
-  /** A new or reinstalled machine has none. */
+  /** `undefined` on a new or reinstalled machine. */
   readonly marker: Marker | undefined;
   /** The sections of the step `read-identity`, by name. Some are secret. */
   readonly texts: ReadonlyMap<string, string>;
 }
 
-/** Milliseconds for one host. */
+/** The time that one host has to answer. */
 const timeLimitMs = 120_000;
 
 /**
- * Asks all hosts of the stack file but the lost ones.
+ * Asks all hosts of the stack file, except those that are marked as gone.
  *
- * @throws Failure if one does not answer.
+ * @throws Failure if a host does not answer.
  */
 export function readIdentities(
   stack: Pick<Stack, "settings" | "sshPrivateKey">,

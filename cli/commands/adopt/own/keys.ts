@@ -1,3 +1,5 @@
+// Recovers the CAs and keys of a cluster from its control plane nodes, when `kubeadm-ha adopt` rebuilds a lost state. They go into the
+// stack's secret `pki`, so that the next `pulumi up` does not generate new ones.
 import { encryptionKeysIn } from "../../../../components/render/kubernetes/encryption";
 import type { Spec } from "../../../../config/schema/spec";
 import { encryptionKeyFile, encryptionKeyIn } from "../../../../config/sources/encryptionKey";
@@ -11,7 +13,7 @@ type Files = Readonly<Record<string, string>>;
 export interface Keys {
   /** The entries that the secret `pki` lacks. */
   readonly added: Files;
-  /** The key of an external etcd's CA was only in the state. */
+  /** Whether the key of an external etcd's CA is lost. No host has that key: it was only in the state. */
   readonly lacksEtcdCa: boolean;
   readonly findings: readonly Finding[];
 }
@@ -31,7 +33,7 @@ export function keysOf(spec: Spec, given: Files, hosts: readonly HostIdentity[])
   const obstacle = (what: string, fix: string): void =>
     void findings.push({ kind: "obstacle", hosts: names, what, fix });
 
-  /** @returns the text that all control planes with this file have. */
+  /** Returns the file's text, and reports an obstacle if the nodes that have the file disagree. */
   const commonText = (file: string, texts: readonly (string | undefined)[]): string | undefined => {
     const [text, ...others] = new Set(texts.filter((copy) => copy !== undefined));
     if (others.length > 0) {
@@ -53,13 +55,14 @@ export function keysOf(spec: Spec, given: Files, hosts: readonly HostIdentity[])
     if (text !== undefined) found[file] = text;
     else obstacle(`no control plane has ${path}`, "put a copy of the file there");
   }
-  const [ofHosts, ofStack] = [found, given].map((files) => parseOwnKeys(JSON.stringify(files)));
+  const onHosts = parseOwnKeys(JSON.stringify(found));
+  const inStack = parseOwnKeys(JSON.stringify(given));
   for (const name of wanted) {
-    const own = ofStack?.get(name)?.publicPart;
-    if (own === undefined) for (const file of filesOf(name)) added[file] = found[file] ?? "";
-    else if (own !== ofHosts?.get(name)?.publicPart) refuseGiven(`${name}.key`);
+    const givenKey = inStack.get(name)?.publicPart;
+    if (givenKey === undefined) for (const file of filesOf(name)) added[file] = found[file] ?? "";
+    else if (givenKey !== onHosts.get(name)?.publicPart) refuseGiven(`${name}.key`);
   }
-  const etcdCa = isStacked ? undefined : ofStack?.get("etcd/ca")?.publicPart.trim();
+  const etcdCa = isStacked ? undefined : inStack.get("etcd/ca")?.publicPart.trim();
   const hasOtherEtcdCa = ({ texts }: HostIdentity): boolean =>
     texts.get("pki/etcd/ca.crt")?.includes(etcdCa ?? "") === false;
   if (members.some(hasOtherEtcdCa)) refuseGiven("etcd/ca.key");

@@ -1,4 +1,5 @@
-// Whether the hosts are one cluster, and the one that the stack file describes.
+// Before `kubeadm-ha adopt` rebuilds a lost state, this file checks that the hosts form one cluster, and that the stack file describes that
+// cluster as it is now. The evidence is each host's marker (a file with its cluster's id, its name and its role), and the member lists.
 import { restoreId } from "../../../../components/state/restoreProgress";
 import { firstControlPlaneOf, hostEntriesOf } from "../../../../config/facts/topology";
 import type { StackSettings } from "../../../../config/settings/stackSettings";
@@ -15,8 +16,8 @@ export function clusterIdOf(hosts: readonly HostIdentity[]): string | undefined 
 }
 
 /**
- * The members and control planes that have been reinstalled. They can only join again with etcd's new CA, and until then the others must
- * not wait for them.
+ * Obstacles for etcd members and control plane nodes that have been reinstalled. Such a host can only join again once etcd has its new CA,
+ * so the rotation of that CA must not wait for it.
  */
 export function reinstalledFindings(hosts: readonly HostIdentity[]): Finding[] {
   const recorded = [
@@ -34,7 +35,7 @@ export function reinstalledFindings(hosts: readonly HostIdentity[]): Finding[] {
     }));
 }
 
-/** What the hosts say against the stack file. An older file would make the first run undo what has happened since. */
+/** Reports where the hosts contradict the stack file. An outdated file would make the first run undo what has happened since. */
 export function ownerFindings(
   settings: StackSettings,
   clusterId: string,

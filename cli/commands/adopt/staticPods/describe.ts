@@ -1,3 +1,5 @@
+// Turns the user's own static pods on the control plane nodes, such as kube-vip or HAProxy, into the setting `staticPods`, for
+// `kubeadm-ha adopt`. The nodes' copies of a pod become one template with placeholders, so that a new node gets the pod too.
 import { isIPv4 } from "node:net";
 
 import { valueAt } from "../../../../config/common/tree";
@@ -54,7 +56,7 @@ export const describeStaticPods: Describer = async (cluster) => {
   };
 };
 
-/** For each path that all hosts have, their items. Other paths get a note. */
+/** Groups the hosts' items by path, and returns the groups that have an item from every host. Each other path gets a note. */
 function onAllHosts<T>(
   { hosts, findings }: Context,
   lists: readonly (readonly T[])[],
@@ -71,7 +73,7 @@ function onAllHosts<T>(
   });
 }
 
-/** @param copies one for each host. */
+/** Builds the entry of `staticPods` from the copies of a pod, one for each host. */
 function entryOf(context: Context, copies: readonly FoundPod[]): StaticPodSpec {
   const { hosts, secrets } = context;
   const values: Record<string, string> = {};
@@ -102,7 +104,7 @@ async function endpointAddresses(cluster: FoundCluster): Promise<string[]> {
   return (printed ?? "").split(/\s+/).filter((word) => isIPv4(word) && !isOfNode(word));
 }
 
-/** Whether a pod names an address, and may give it to its host. */
+/** Whether a pod looks like the holder of a virtual IP: it names the address, and has the rights to add it to its host. */
 function holdsVirtualIp({ manifest, files }: FoundPod, address: string): boolean {
   const pod = objectIn(manifest.text);
   const rights = JSON.stringify(

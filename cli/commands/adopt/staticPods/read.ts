@@ -1,4 +1,5 @@
-// Reads the user's static pods of one control plane, with the files that they mount.
+// Reads the user's own static pods on one control plane node, such as kube-vip, with the files that they mount. `kubeadm-ha adopt` puts
+// them into the setting `staticPods`.
 import { posix } from "node:path";
 
 import { YAMLException } from "js-yaml";
@@ -24,7 +25,7 @@ export interface FoundPod {
   /** Its name in the stack file. */
   readonly name: string;
   readonly manifest: PodFile;
-  /** The manifest's text on the host, which may differ from that for the stack file. */
+  /** The manifest's text on the host. `manifest` differs from it if that text mounts super-admin.conf. */
   readonly running: string;
   readonly files: readonly PodFile[];
 }
@@ -33,7 +34,7 @@ export interface FoundPod {
 const largestBytes = 24 * 1024;
 const mostFiles = 20;
 
-/** The pods that the stack can take. Others get a note. */
+/** Returns the pods that a stack file can hold. Each other pod gets a note. */
 export async function readPods(host: FoundHost, report: Report): Promise<FoundPod[]> {
   const pods: FoundPod[] = [];
   for (const [path, running] of await host.readFiles([`${manifestsFolder}/*`])) {
@@ -41,7 +42,7 @@ export async function readPods(host: FoundHost, report: Report): Promise<FoundPo
     // `runningManifests` reports further manifests of kubeadm's own pods.
     if (typeof podName !== "string" || Object.hasOwn(components, podName)) continue;
     if (podName.startsWith("kubeadm-ha-")) continue;
-    // Only the first control plane has this file. Guides mount it there, because admin.conf has no rights during `kubeadm init`.
+    // Only the first node has super-admin.conf, so admin.conf replaces it. Guides use it as admin.conf has no rights during `kubeadm init`.
     const text = running.replace(
       /(\bpath"?: *["']?\/etc\/kubernetes\/)super-(admin\.conf)/g,
       "$1$2",
@@ -85,7 +86,14 @@ function whyTextIsUnfit(text: string): string | undefined {
   return text.search(placeholders) < 0 ? undefined : "it has text that looks like a placeholder";
 }
 
-/** Sockets, data and the files of the system and of Kubernetes are no settings, and every host has its own. */
+function whyFileIsUnfit(file: PodFile, owner: string | undefined): string | undefined {
+  if (owner !== "0:0") return "it does not belong to root";
+  const trial = [{ name: "pod", manifest: "pod", files: [{ ...file, text: "" }] }];
+  if (!staticPods.safeParse(trial).success) return "a stack file cannot have its name or its mode";
+  return whyTextIsUnfit(file.text);
+}
+
+/** Reads the files below a mounted path. It skips sockets, data, and the files of the system and of Kubernetes: each host has its own. */
 async function mountedFiles(host: FoundHost, mounted: string, report: Report): Promise<PodFile[]> {
   if (!isPodFilePath(mounted) || mounted === "/etc/kubernetes") return [];
   const printed = await host.inspect("list-files", { FILE_PATH: mounted });
@@ -103,14 +111,7 @@ async function mountedFiles(host: FoundHost, mounted: string, report: Report): P
     const text = texts.get(path);
     const file = { path, mode, text: text ?? "" };
     const hindrance =
-      text === undefined
-        ? "it is too large for a stack file"
-        : owner !== "0:0"
-          ? "it does not belong to root"
-          : staticPods.safeParse([{ name: "pod", manifest: "pod", files: [{ ...file, text: "" }] }])
-                .success
-            ? whyTextIsUnfit(text)
-            : "a stack file cannot have its name or its mode";
+      text === undefined ? "it is too large for a stack file" : whyFileIsUnfit(file, owner);
     if (hindrance === undefined) return [file];
     report("note", stillYours(`the file ${path}`, hindrance));
     return [];

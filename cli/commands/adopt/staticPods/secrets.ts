@@ -1,4 +1,5 @@
-// Moves what looks like a secret from the texts of static pods into the secret `secretFiles`.
+// Replaces what looks like a secret in the user's static pods with a placeholder, such as {{secret.pod-keepalived.conf-1}}.
+// `kubeadm-ha adopt` stores the values in the stack's secret `secretFiles`, so that the stack file has none in plain text.
 import { posix } from "node:path";
 
 import { redactor } from "../../../shared/secrets/redact";
@@ -8,7 +9,7 @@ const redact = redactor([]);
 /** The name of a container's variable whose value is secret. kube-vip's list of BGP peers has their passwords. */
 const secretVariable = /\bname"?: *["']?\w*(pass(word|wd)?|secret|token|bgp_peers)["',]*\s*$/i;
 
-/** The secrets of all static pods. Equal ones have one name. */
+/** Collects the secrets of all static pods. Equal secrets share one name. */
 export class PodSecrets {
   private readonly names = new Map<string, string>();
 
@@ -47,7 +48,7 @@ export class PodSecrets {
   }
 }
 
-/** Where a line's secret begins and ends. @param neighbors a variable's name may be before or after its value. */
+/** Where the secret in a line begins and ends. The neighboring lines are needed, because a variable's name is before or after its value. */
 function secretIn(
   line: string,
   [before = "", after = ""]: readonly (string | undefined)[],
@@ -58,11 +59,12 @@ function secretIn(
   // An image's digest looks like a key.
   const redacted = /\bimage"?:/.test(line) ? line : redact(line);
   if (redacted === line) return undefined;
+  // The secret is what lies between the common beginning and the common end of the line and its redacted form.
   let start = 0;
   let rest = 0;
   while (start < line.length && line[start] === redacted[start]) start++;
   while (start + rest < line.length && line.at(-1 - rest) === redacted.at(-1 - rest)) rest++;
-  // The beginning of a key in hexadecimal is not redacted.
+  // The redactor keeps the first 12 digits of a hexadecimal key, which belong to the secret too.
   start -= /[0-9a-f]{12}$/i.exec(line.slice(0, start))?.[0].length ?? 0;
   return start < line.length - rest ? [start, line.length - rest] : undefined;
 }

@@ -1,4 +1,7 @@
-// Turns the texts that the control planes have of one file into one text with placeholders.
+// Turns the control plane nodes' copies of one file into one template, for the setting `staticPods` that `kubeadm-ha adopt` writes:
+// - a host's own name or address becomes {{host.name}} or {{host.address}};
+// - lines that list all nodes, or all other nodes, become one line with {{each.address}} or {{peer.address}};
+// - any other difference becomes a value: "priority 101" and "priority 100" give "priority {{values.priority}}".
 import type { HostAddress } from "../../../../config/schema/spec";
 
 /** The values of all static pods' placeholders. */
@@ -10,11 +13,12 @@ export class PodValues {
   constructor(private readonly hosts: readonly HostAddress[]) {}
 
   /**
-   * Adds a value. What most hosts have becomes the pod's, and so that of new hosts.
+   * Adds a value. The text that most hosts have becomes the pod's default, which new hosts get too.
    *
-   * @param texts one for each host.
-   * @param podValues the pod's `values`.
-   * @returns its placeholder.
+   * @param word the name for the value. It gets a number if it is taken.
+   * @param texts the value's text on each host.
+   * @param podValues the pod's `values`, to which the default is added.
+   * @returns the value's placeholder.
    */
   add(word: string, texts: readonly string[], podValues: Record<string, string>): string {
     let name = word;
@@ -33,10 +37,10 @@ export class PodValues {
 }
 
 /**
- * One text from which each host gets its own.
+ * Returns the template from which each host gets its own text again.
  *
- * @param texts one for each host.
- * @param valueFor makes a placeholder of what differs in another way than by the hosts' names and addresses.
+ * @param texts the file's text on each host.
+ * @param valueFor makes a placeholder for a difference other than the hosts' names and addresses.
  */
 export function templateOf(
   texts: readonly string[],
@@ -52,6 +56,7 @@ export function templateOf(
     ),
   );
   const [first = []] = linesPerHost;
+  // If the numbers of lines differ, everything between the common beginning and the common end becomes one value.
   if (linesPerHost.some(({ length }) => length !== first.length)) {
     const { before, middles, after } = splitCommonEnds(linesPerHost);
     const texts = middles.map((lines) => lines.map((line) => `${line}\n`).join(""));
@@ -64,7 +69,7 @@ export function templateOf(
       const { before, middles, after } = splitCommonEnds(
         variants.map((variant) => variant.split(/(\s+|["'=,;])/)),
       );
-      // The name of a container's variable is in the line before its value.
+      // The value is named after the last word before it. For a container's variable, that word is in the previous line.
       const words = `${first[n - 1] ?? ""} ${before.join("").replace(/\bvalue:/, "")}`;
       const word =
         words
@@ -97,7 +102,7 @@ function splitCommonEnds(lists: readonly (readonly string[])[]): {
   };
 }
 
-/** A name or an address as a whole word. */
+/** A pattern that matches a name or an address as a whole word. */
 export function wordPattern(word: string): RegExp {
   return new RegExp(String.raw`(?<![\w.-])${word.replaceAll(".", "\\.")}(?![\w-]|\.\w)`, "g");
 }
@@ -125,6 +130,7 @@ function withLists(
   thisHost: HostAddress,
   hosts: readonly HostAddress[],
 ): string[] {
+  // Returns the common form of the lines from `n` on, if they are the same line once for each member.
   const listAt = (n: number, kind: string, members: readonly HostAddress[]): string | undefined => {
     const run = lines.slice(n, n + members.length);
     const forms = members.map((member) => {
