@@ -18,31 +18,31 @@ import { isDiskFull, isProgramFailure, run } from "./programs";
  * @throws Failure
  */
 export async function gatherArchives(
-  folder: string,
+  directory: string,
   urls: readonly string[],
   spec: Spec,
 ): Promise<Manifest["archives"]> {
   const gathered = new Map<string, string>();
-  const fetched = async (origin: string): Promise<string> => {
+  const fetchOnce = async (origin: string): Promise<string> => {
     const name = `${layout.files}/etcd${origin.slice(etcdReleases.length)}`;
-    const file = path.join(folder, name);
+    const file = path.join(directory, name);
     gathered.set(origin, name);
     if (sizeOf(file) === undefined) await download(origin, file);
     return file;
   };
   for (const url of urls) {
-    const [, release = "", of = ""] = /etcd-v([\d.]+)-linux-(\w+)\.tar\.gz$/.exec(url) ?? [];
-    const architecture = of as Architecture;
-    const sums = await fetched(url.replace(/[^/]*$/, "SHA256SUMS"));
-    const file = await fetched(url);
-    const found = await sha256OfFile(file);
-    if (found !== parseChecksums(readFileSync(sums, "utf8"), release)[architecture]) {
+    const [, release = "", suffix = ""] = /etcd-v([\d.]+)-linux-(\w+)\.tar\.gz$/.exec(url) ?? [];
+    const architecture = suffix as Architecture;
+    const sums = await fetchOnce(url.replace(/[^/]*$/, "SHA256SUMS"));
+    const file = await fetchOnce(url);
+    const actualDigest = await sha256OfFile(file);
+    if (actualDigest !== parseChecksums(readFileSync(sums, "utf8"), release)[architecture]) {
       for (const damaged of [sums, file]) rmSync(damaged);
       throw new Failure(`the copy of ${url} did not fit its SHA256SUMS, so both were deleted`, {
         fix: "run this command again; if that happens again, find out who changes the archive",
       });
     }
-    if (found !== (etcdChecksumsOf(spec, release)[architecture] ?? found)) {
+    if (actualDigest !== (etcdChecksumsOf(spec, release)[architecture] ?? actualDigest)) {
       throw new Failure(
         `${url} fits its own SHA256SUMS, but etcd.checksumsFile has another checksum`,
         "find out which of the two has changed before you trust the archive",

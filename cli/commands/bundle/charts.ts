@@ -26,16 +26,19 @@ export function chartsToBundle(spec: Spec): Charts {
 }
 
 /** Copies these charts into the folder, unless the folder has them. @throws Failure */
-export async function gatherCharts(folder: string, { spec, passwords }: Source): Promise<Charts> {
+export async function gatherCharts(
+  directory: string,
+  { spec, passwords }: Source,
+): Promise<Charts> {
   const charts = chartsToBundle(spec);
   const helm = new Helm();
   try {
     for (const { origin: repository, file, ...chart } of charts) {
-      const present = readLocalBytes(path.resolve(folder, file));
+      const present = readLocalBytes(path.resolve(directory, file));
       if (present !== undefined && ociDigestOf(present) === chart.digest) continue;
       const logins = { registries: spec.registries, passwords };
       const archive = archiveOf(helm, { ...chart, repository }, logins);
-      await writeWhole(path.join(folder, file), (to) =>
+      await writeWhole(path.join(directory, file), (to) =>
         writeFileSync(to, readFileSync(archive.path)),
       );
     }
@@ -46,8 +49,8 @@ export async function gatherCharts(folder: string, { spec, passwords }: Source):
 }
 
 /** Puts charts of a bundle into this machine's cache, where a run finds them by their digests. */
-export function cacheCharts(folder: string, charts: Charts): void {
+export function cacheCharts(directory: string, charts: Charts): void {
   for (const chart of charts) {
-    writeToCache(cachedArchive(chart), readFileSync(path.join(folder, chart.file)));
+    writeToCache(cachedArchive(chart), readFileSync(path.join(directory, chart.file)));
   }
 }

@@ -13,15 +13,15 @@ import { platform } from "./pulumiMachine";
 import { readSource, type Source, type SourceOptions } from "./source";
 
 /** Prints each damaged or missing piece. @returns whether there is none. @throws Failure */
-export async function check(folder: string, options: SourceOptions): Promise<boolean> {
-  const manifest = readManifest(folder);
-  const damage = await withProgress("checking the files", damageIn(folder, manifest));
+export async function check(directory: string, options: SourceOptions): Promise<boolean> {
+  const manifest = readManifest(directory);
+  const damage = await withProgress("checking the files", damageIn(directory, manifest));
   const report = (heading: string, lines: readonly string[], fix: string): void => {
     if (lines.length > 0)
-      print(`${heading}:`, ...[...lines, `fix: ${fix}`].map((one) => `  ${one}`));
+      print(`${heading}:`, ...[...lines, `fix: ${fix}`].map((line) => `  ${line}`));
   };
-  report(`${folder} is damaged`, damageLines(damage, manifest), copyAgain);
-  if (damage.size === 0) print(`${folder} is whole. It is for ${purposeOf(manifest)}.`);
+  report(`${directory} is damaged`, damageLines(damage, manifest), copyAgain);
+  if (damage.size === 0) print(`${directory} is whole. It is for ${purposeOf(manifest)}.`);
   if (manifest.pulumi.platform !== platform) {
     warn(
       `Pulumi's plugins in the bundle are for ${manifest.pulumi.platform}, and do not run on this machine (${platform})`,
@@ -34,7 +34,7 @@ export async function check(folder: string, options: SourceOptions): Promise<boo
     return damage.size === 0;
   }
   const charts = manifest.charts.filter(({ file }) => !damage.has(file));
-  cacheCharts(folder, charts);
+  cacheCharts(directory, charts);
   const lacking = lackingIn({ ...manifest, charts }, source);
   report(
     `${source.name} needs what the bundle lacks`,
@@ -48,18 +48,19 @@ export async function check(folder: string, options: SourceOptions): Promise<boo
 /** What the settings need, at their own version and at the bundle's later ones, and the manifest does not list. */
 function lackingIn(manifest: Manifest, source: Source): string[] {
   const { version } = source.spec.kubernetes;
-  const versions = [version, ...manifest.kubernetes.filter((one) => gt(one, version))];
+  const versions = [version, ...manifest.kubernetes.filter((bundled) => gt(bundled, version))];
   const charts = chartsToBundle(source.spec).filter(
-    ({ digest }) => !manifest.charts.some((one) => one.digest === digest),
+    ({ digest }) => !manifest.charts.some((bundled) => bundled.digest === digest),
   );
   const needs = needsOf(source, versions, manifest.architectures, charts.length === 0);
   const hasPackage = (name: string, wanted?: string): boolean =>
     manifest.apt.packages.some(
-      (one) => one.name === name && (wanted === undefined || one.version.startsWith(`${wanted}-`)),
+      (bundled) =>
+        bundled.name === name && (wanted === undefined || bundled.version.startsWith(`${wanted}-`)),
     );
   const pinned = [
-    ...versions.flatMap((one) => kubernetesPackages.map((name) => [name, one])),
-    ...needs.kubelets.map((one) => ["kubelet", one]),
+    ...versions.flatMap((release) => kubernetesPackages.map((name) => [name, release])),
+    ...needs.kubelets.map((release) => ["kubelet", release]),
   ];
   return [
     ...[...pinned, ...needs.packages.map((name) => [name])]

@@ -33,7 +33,7 @@ export function createCommand(): Command {
 }
 
 /** A command for a folder, and for a stack or the settings of a future one. */
-function folderCommand(name: string, help: Help): Command {
+function directoryCommand(name: string, help: Help): Command {
   return stackCommand(name, help)
     .argument("<directory>", "the bundle")
     .addOption(
@@ -47,7 +47,7 @@ function folderCommand(name: string, help: Help): Command {
 }
 
 function createSubcommand(): Command {
-  return folderCommand("create", {
+  return directoryCommand("create", {
     summary: "download everything into a directory",
     description:
       "Gathers all that the stack file needs on hosts with one system. It runs on Debian or Ubuntu, and needs neither Pulumi's state nor an SSH key. Run it again to go on after an interruption, or to bring the directory up to date: it only downloads what the directory lacks, and deletes what is no longer needed. It keeps the directory's --architecture, --image and --package, unless you give that option again.",
@@ -79,7 +79,7 @@ function createSubcommand(): Command {
 }
 
 function checkSubcommand(): Command {
-  return folderCommand("check", {
+  return directoryCommand("check", {
     summary: "check the directory against its manifest and the stack file",
     description:
       "Reads every file, and names each one that is damaged or missing. Then it names what the stack file needs and the bundle lacks. `kubeadm-ha plan --live` checks the mirror and the hosts.",
@@ -87,8 +87,8 @@ function checkSubcommand(): Command {
       ["bundle check /media/usb/bundle", "before the directory leaves, and when it arrives"],
     ],
     exitStatus: "0 the bundle is whole and fits the stack file, 1 otherwise",
-  }).action(async (folder: string, options: SourceOptions) => {
-    if (!(await check(folder, options))) process.exitCode = 1;
+  }).action(async (directory: string, options: SourceOptions) => {
+    if (!(await check(directory, options))) process.exitCode = 1;
   });
 }
 
@@ -98,11 +98,11 @@ function unpackSubcommand(): Command {
     examples: [["bundle unpack /media/usb/bundle", "on each machine that runs Pulumi"]],
   })
     .argument("<directory>", "the bundle")
-    .action(async (folder: string) => {
-      const manifest = readManifest(folder);
-      await requireWhole(folder, manifest, [layout.pulumi, layout.charts]);
-      await installPlugins(folder, manifest);
-      cacheCharts(folder, manifest.charts);
+    .action(async (directory: string) => {
+      const manifest = readManifest(directory);
+      await requireWhole(directory, manifest, [layout.pulumi, layout.charts]);
+      await installPlugins(directory, manifest);
+      cacheCharts(directory, manifest.charts);
       const pieces = [...manifest.pulumi.plugins, ...manifest.charts];
       const names = pieces.map(({ name, version }) => `${name} ${version}`);
       print(`This machine now has these plugins and charts: ${names.join(", ")}`);
@@ -110,7 +110,7 @@ function unpackSubcommand(): Command {
 }
 
 function pushSubcommand(): Command {
-  return folderCommand("push", {
+  return directoryCommand("push", {
     summary: "push the images to the site's registry, and print the lines for the stack file",
     description:
       "Pushes each image to where the nodes will look for it, with the CA and the login of `registries`, or else the login of `skopeo login`. It writes the packages' key into the project, and prints the setting `mirror`.",

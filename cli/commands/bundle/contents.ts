@@ -17,7 +17,7 @@ export function purposeOf({ kubernetes, system, architectures }: Manifest): stri
 /** The text of CONTENTS.md. */
 export function contentsOf(manifest: Manifest): string {
   const { apt, images, archives, charts, pulumi, files } = manifest;
-  const sum = (file: string): string => files[file]?.sha256 ?? "";
+  const digestOf = (file: string): string => files[file]?.sha256 ?? "";
   const sections = [
     title,
     `kubeadm-ha ${manifest.createdBy} has made this folder for ${purposeOf(manifest)}. It has ${sizeText(manifest)}, and neither a state nor a stack's secrets. ${layout.manifest} has the same facts for programs, and \`sha256sum --check ${layout.sums}\` checks every file.`,
@@ -27,36 +27,36 @@ export function contentsOf(manifest: Manifest): string {
     `apt has checked the signature of each origin. The key ${apt.fingerprint} in ${keyFileOf(manifest)} has signed this bundle's index. Its private part no longer exists.`,
     table(
       ["package", "version", "architecture", "origin", "SHA-256"],
-      apt.packages.map((one) => [
-        one.name,
-        one.version,
-        one.architecture,
-        one.origin,
-        sum(one.file),
+      apt.packages.map((entry) => [
+        entry.name,
+        entry.version,
+        entry.architecture,
+        entry.origin,
+        digestOf(entry.file),
       ]),
     ),
     "## Images",
     table(
       ["image", "architectures", "digest"],
-      images.map((one) => [one.source, one.architectures.join(", "), one.digest]),
+      images.map((image) => [image.source, image.architectures.join(", "), image.digest]),
     ),
     "## Archives of etcd",
     table(
       ["origin", "SHA-256"],
-      archives.map(({ origin, file }) => [origin, sum(file)]),
+      archives.map(({ origin, file }) => [origin, digestOf(file)]),
     ),
     "## Charts",
     table(
       ["chart", "version", "origin", "digest"],
-      charts.map((one) => [one.name, one.version, one.origin, one.digest]),
+      charts.map((chart) => [chart.name, chart.version, chart.origin, chart.digest]),
     ),
     "## Pulumi's plugins",
     table(
       ["plugin", "version", "SHA-256 of its archive here"],
-      pulumi.plugins.map(({ name, version, file }) => [name, version, sum(file)]),
+      pulumi.plugins.map(({ name, version, file }) => [name, version, digestOf(file)]),
     ),
     "## npm packages",
-    `They are in ${pulumi.project}, whose SHA-256 is ${sum(pulumi.project)}. The lock file in it has the origin and the digest of each package.`,
+    `They are in ${pulumi.project}, whose SHA-256 is ${digestOf(pulumi.project)}. The lock file in it has the origin and the digest of each package.`,
     table(
       ["package", "version"],
       pulumi.packages.map(({ name, version }) => [name, version]),

@@ -44,7 +44,7 @@ export interface CreateOptions extends SourceOptions {
 }
 
 /** Creates or completes a bundle. The manifest is written last, so until then the folder remains the bundle that it was. @throws Failure */
-export async function create(folder: string, options: CreateOptions): Promise<void> {
+export async function create(directory: string, options: CreateOptions): Promise<void> {
   const source = await readSource(options);
   if (source === undefined) {
     throw new Failure("there is no Pulumi.yaml in this directory or above", {
@@ -53,11 +53,11 @@ export async function create(folder: string, options: CreateOptions): Promise<vo
   }
   requirePrograms([...packagePrograms, "curl", "skopeo", "tar"]);
   try {
-    const manifest = await fill(path.resolve(folder), source, options);
+    const manifest = await fill(path.resolve(directory), source, options);
     const { apt, images, charts, pulumi } = manifest;
     const counts = `packages: ${apt.packages.length}, images: ${images.length}, charts: ${charts.length}, size: ${sizeText(manifest)}`;
     const lines = [
-      `${folder} has the bundle for ${purposeOf(manifest)}.`,
+      `${directory} has the bundle for ${purposeOf(manifest)}.`,
       `  ${counts}; ${layout.contents} lists everything`,
       `At the site, Pulumi's machine must be ${pulumi.platform}, and also needs:`,
       ...pulumi.needs.map((need) => `  ${need}`),
@@ -66,16 +66,16 @@ export async function create(folder: string, options: CreateOptions): Promise<vo
   } catch (error) {
     if (!isDiskFull(error)) throw error;
     throw new Failure(
-      `a disk is full, so the bundle ${folder} is not finished: ${(error as Error).message.trim().split("\n").at(-1)}`,
+      `a disk is full, so the bundle ${directory} is not finished: ${(error as Error).message.trim().split("\n").at(-1)}`,
       "make room, and run this command again; it keeps what it has downloaded",
     );
   }
 }
 
-async function fill(folder: string, source: Source, options: CreateOptions): Promise<Manifest> {
+async function fill(directory: string, source: Source, options: CreateOptions): Promise<Manifest> {
   const begin = Date.now();
   const { spec, passwords, planned } = source;
-  const previous = open(folder);
+  const previous = openBundle(directory);
   const wanted = options.architecture ?? previous?.architectures ?? ["amd64" as const];
   const architectures = [...new Set(wanted)].sort();
   const further = {
@@ -88,8 +88,8 @@ async function fill(folder: string, source: Source, options: CreateOptions): Pro
   const kubernetes = await versionsOf(spec.kubernetes.version, options);
   const needs = needsOf(source, kubernetes, architectures);
 
-  const { repository, files: ofPackages } = await gatherPackages(
-    folder,
+  const { repository, files: packageFiles } = await gatherPackages(
+    directory,
     {
       system: options.system,
       architectures,
@@ -102,19 +102,19 @@ async function fill(folder: string, source: Source, options: CreateOptions): Pro
     previous?.apt,
   );
   const sources = new Set([...needs.images, ...further.images]);
-  for (const version of kubernetes.filter((one) => !areImagesKnown(one))) {
+  for (const version of kubernetes.filter((release) => !areImagesKnown(release))) {
     for (const image of await kubeadmImagesOf(version, spec.kubernetes.cluster)) sources.add(image);
   }
-  const { images, files: ofImages } = await gatherImages(
-    folder,
+  const { images, files: imageFiles } = await gatherImages(
+    directory,
     [...sources],
     architectures,
     logins,
     previous?.images ?? [],
   );
-  const archives = await gatherArchives(folder, needs.archives, spec);
-  const charts = await gatherCharts(folder, source);
-  const pulumi = await gatherForPulumi(folder, chartsOf(spec).length > 0, previous);
+  const archives = await gatherArchives(directory, needs.archives, spec);
+  const charts = await gatherCharts(directory, source);
+  const pulumi = await gatherForPulumi(directory, chartsOf(spec).length > 0, previous);
 
   const contents = {
     version: 1 as const,
@@ -129,19 +129,19 @@ async function fill(folder: string, source: Source, options: CreateOptions): Pro
     charts,
     pulumi,
   };
-  const own = [...archives, ...charts, ...pulumi.plugins].map(({ file }) => file);
-  const names = [...ofPackages, ...ofImages, ...own, pulumi.project];
-  const listing = listFiles(folder, names, previous?.files ?? {}, begin);
+  const otherFiles = [...archives, ...charts, ...pulumi.plugins].map(({ file }) => file);
+  const names = [...packageFiles, ...imageFiles, ...otherFiles, pulumi.project];
+  const listing = listFiles(directory, names, previous?.files ?? {}, begin);
   const files = await withProgress("computing the digests", listing);
   const texts = {
     ...serveFiles(contents),
     ...(planned && { [layout.settings]: dump(planned.settings) }),
   };
-  const manifest = finish(folder, { ...contents, files }, texts);
+  const manifest = finish(directory, { ...contents, files }, texts);
   // The downloaded kubeadm has answered the doubt about an unknown release.
-  const answered = kubernetes.map(unknownReleaseWarning);
+  const obsoleteWarnings = kubernetes.map(unknownReleaseWarning);
   for (const warning of needs.warnings) {
-    if (!answered.includes(warning)) warn(`${warning}, with --image`);
+    if (!obsoleteWarnings.includes(warning)) warn(`${warning}, with --image`);
   }
   return manifest;
 }
@@ -165,35 +165,35 @@ async function versionsOf(from: string, { upgradeTo, via = [] }: CreateOptions):
 }
 
 /** Marks an empty folder as a bundle. @returns the manifest of an earlier run. @throws Failure if the folder has something else. */
-function open(folder: string): Manifest | undefined {
-  mkdirSync(folder, { recursive: true });
-  if (readLocalFile(path.join(folder, layout.contents))?.startsWith(`${title}\n`) !== true) {
+function openBundle(directory: string): Manifest | undefined {
+  mkdirSync(directory, { recursive: true });
+  if (readLocalFile(path.join(directory, layout.contents))?.startsWith(`${title}\n`) !== true) {
     // The top of a disk has these.
-    const [other] = readdirSync(folder).filter(
+    const [other] = readdirSync(directory).filter(
       (name) => !/^(\.|lost\+found$|System Vol)/.test(name),
     );
     if (other !== undefined) {
-      throw new Failure(`${folder} is no bundle, and has ${other}; nothing was changed`, {
+      throw new Failure(`${directory} is no bundle, and has ${other}; nothing was changed`, {
         fix: "name a new or an empty directory",
       });
     }
-    writeTexts(folder, { [layout.contents]: `${title}\n\nThis bundle is not finished.\n` });
+    writeTexts(directory, { [layout.contents]: `${title}\n\nThis bundle is not finished.\n` });
   }
-  return existsSync(path.join(folder, layout.manifest)) ? readManifest(folder) : undefined;
+  return existsSync(path.join(directory, layout.manifest)) ? readManifest(directory) : undefined;
 }
 
 /** Writes these texts and the lists of all files, and deletes what only an earlier bundle in this folder needed. */
-function finish(folder: string, begun: Manifest, texts: Record<string, string>): Manifest {
+function finish(directory: string, draft: Manifest, texts: Record<string, string>): Manifest {
   const added = Object.entries(texts).map(
     ([name, text]) => [name, { bytes: Buffer.byteLength(text), sha256: sha256Of(text) }] as const,
   );
-  const manifest = { ...begun, files: { ...begun.files, ...Object.fromEntries(added) } };
+  const manifest = { ...draft, files: { ...draft.files, ...Object.fromEntries(added) } };
   const lists: Record<string, string> = {
     [layout.contents]: contentsOf(manifest),
     [layout.manifest]: jsonText(manifest),
   };
   const sums = sumsOf(manifest, (name) => lists[name] ?? "");
-  writeTexts(folder, { ...texts, [layout.sums]: sums, ...lists });
-  prune(folder, manifest);
+  writeTexts(directory, { ...texts, [layout.sums]: sums, ...lists });
+  prune(directory, manifest);
   return manifest;
 }

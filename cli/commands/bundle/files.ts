@@ -25,9 +25,9 @@ export async function writeWhole(
 }
 
 /** Writes texts by their paths in the folder. On a full disk it replaces none of them. */
-export function writeTexts(folder: string, texts: Readonly<Record<string, string>>): void {
+export function writeTexts(directory: string, texts: Readonly<Record<string, string>>): void {
   const files = Object.entries(texts).map(([name, text]) => ({
-    at: path.join(folder, name),
+    at: path.join(directory, name),
     text,
   }));
   try {
@@ -57,14 +57,14 @@ export function sizeOf(file: string): number | undefined {
  * @param since when this run began, in milliseconds since 1970.
  */
 export async function listFiles(
-  folder: string,
+  directory: string,
   names: readonly string[],
   previous: Manifest["files"],
   since: number,
 ): Promise<Manifest["files"]> {
   const files: Manifest["files"] = {};
   for (const name of [...new Set(names)].sort()) {
-    const { size: bytes, mtimeMs } = fs.statSync(path.join(folder, name));
+    const { size: bytes, mtimeMs } = fs.statSync(path.join(directory, name));
     // A layer of an image is named after its digest.
     const [, sha256] = /^images\/.*\/([\da-f]{64})$/.exec(name) ?? [];
     if (sha256 !== undefined) {
@@ -74,25 +74,27 @@ export async function listFiles(
     const known = previous[name];
     // Some file systems round times down to two seconds.
     const isKnown = known?.bytes === bytes && mtimeMs < since - 2000;
-    files[name] = isKnown ? known : { bytes, sha256: await sha256OfFile(path.join(folder, name)) };
+    files[name] = isKnown
+      ? known
+      : { bytes, sha256: await sha256OfFile(path.join(directory, name)) };
   }
   return files;
 }
 
 /** The paths of the files that `bundle create` makes, also while they are unfinished. */
-const ownFile =
+const bundleFilePattern =
   /^(web\/(apt|files\/etcd)\/|images\/[\da-f]{64}|charts\/.*-[\da-f]{12}\.tgz|pulumi\/plugin-.*\.tar\.gz|settings\.yaml$)/;
 
 /** Deletes the files that an earlier or an interrupted run has made, and the manifest does not list. A folder may be a link to another disk. */
-export function prune(folder: string, { files }: Manifest): void {
+export function prune(directory: string, { files }: Manifest): void {
   const visit = (name: string): void => {
-    const at = path.join(folder, name);
-    if (fs.statSync(at, { throwIfNoEntry: false })?.isDirectory()) {
-      for (const inner of fs.readdirSync(at)) visit(`${name}/${inner}`);
-      const isEmpty = fs.lstatSync(at).isDirectory() && fs.readdirSync(at).length === 0;
-      if (isEmpty && ownFile.test(name)) fs.rmdirSync(at);
-    } else if (ownFile.test(name) && !Object.hasOwn(files, name)) {
-      fs.rmSync(at, { force: true });
+    const fullPath = path.join(directory, name);
+    if (fs.statSync(fullPath, { throwIfNoEntry: false })?.isDirectory()) {
+      for (const inner of fs.readdirSync(fullPath)) visit(`${name}/${inner}`);
+      const isEmpty = fs.lstatSync(fullPath).isDirectory() && fs.readdirSync(fullPath).length === 0;
+      if (isEmpty && bundleFilePattern.test(name)) fs.rmdirSync(fullPath);
+    } else if (bundleFilePattern.test(name) && !Object.hasOwn(files, name)) {
+      fs.rmSync(fullPath, { force: true });
     }
   };
   [layout.web, layout.images, layout.charts, layout.pulumi, layout.settings].forEach(visit);
@@ -108,17 +110,17 @@ export function sumsOf({ files }: Manifest, read: (name: string) => string): str
 
 /** What is wrong with each missing or damaged file, by its path. @param below only files whose paths begin with one of these. */
 export async function damageIn(
-  folder: string,
+  directory: string,
   manifest: Manifest,
   below: readonly string[] = [""],
 ): Promise<Map<string, string>> {
   const damage = new Map<string, string>();
-  const read = (name: string): string => readLocalFile(path.resolve(folder, name)) ?? "";
+  const read = (name: string): string => readLocalFile(path.resolve(directory, name)) ?? "";
   if (read(layout.sums) !== sumsOf(manifest, read))
     damage.set(layout.sums, `does not fit ${layout.manifest} and ${layout.contents}`);
   for (const [name, { bytes, sha256 }] of Object.entries(manifest.files)) {
     if (!below.some((start) => name.startsWith(start))) continue;
-    const file = path.join(folder, name);
+    const file = path.join(directory, name);
     const size = sizeOf(file);
     if (size === undefined) damage.set(name, "is missing");
     else if (size !== bytes) damage.set(name, `has ${size} bytes instead of ${bytes}`);
@@ -144,15 +146,15 @@ export const copyAgain =
 
 /** @throws Failure that names each missing or damaged file below these paths. */
 export async function requireWhole(
-  folder: string,
+  directory: string,
   manifest: Manifest,
   below?: readonly string[],
 ): Promise<void> {
-  const damage = await withProgress("checking the files", damageIn(folder, manifest, below));
+  const damage = await withProgress("checking the files", damageIn(directory, manifest, below));
   if (damage.size === 0) return;
   const lines = damageLines(damage, manifest).map((line) => `\n  ${line}`);
   throw new Failure(
-    `the bundle ${folder} is damaged; nothing was changed:${lines.join("")}`,
+    `the bundle ${directory} is damaged; nothing was changed:${lines.join("")}`,
     copyAgain,
   );
 }

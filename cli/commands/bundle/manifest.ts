@@ -31,7 +31,7 @@ export const layout = {
 // A manifest has travelled, so each of its texts is checked for what becomes of it.
 
 /** A path in the bundle, which must not lead out of the folder. */
-const inside = z
+const pathInBundle = z
   .string()
   .regex(/^\w[\w.+~-]*(\/\w[\w.+~-]*)*$/, "must be a path in the bundle's directory");
 /** What becomes a part of a file's name, or a program's argument. */
@@ -53,7 +53,7 @@ const aptPackage = z.object({
   architecture: line,
   /** The URL that it was downloaded from. */
   origin: line,
-  file: inside,
+  file: pathInBundle,
 });
 
 const repository = z.object({
@@ -72,7 +72,7 @@ const image = z.object({
   /** The architectures for Linux that the copy has. */
   architectures: z.array(line),
   /** In the format of skopeo's transport `dir:`. */
-  folder: inside,
+  folder: pathInBundle,
 });
 
 const schema = z.object({
@@ -89,22 +89,24 @@ const schema = z.object({
   further: z.object({ images: z.array(reference), packages: z.array(word) }),
   apt: repository,
   images: z.array(image),
-  archives: z.array(z.object({ origin: line, file: inside })),
-  charts: z.array(z.object({ name: word, version: word, origin: line, digest, file: inside })),
+  archives: z.array(z.object({ origin: line, file: pathInBundle })),
+  charts: z.array(
+    z.object({ name: word, version: word, origin: line, digest, file: pathInBundle }),
+  ),
   pulumi: z.object({
     /** Of the machine that has made the bundle, such as linux-x64. Plugins only run there. */
     platform: line,
     /** The archive with package.json and node_modules. */
-    project: inside,
+    project: pathInBundle,
     /** Changes with each installation that changes a package. */
     installation: sha256,
     packages: z.array(z.object({ name: line, version: line })),
-    plugins: z.array(z.object({ name: word, version: word, file: inside })),
+    plugins: z.array(z.object({ name: word, version: word, file: pathInBundle })),
     /** The programs that Pulumi's machine needs beside these. */
     needs: z.array(line),
   }),
   /** Every file but the manifest, CONTENTS.md and SHA256SUMS. */
-  files: z.record(inside, z.object({ bytes: z.number(), sha256 })),
+  files: z.record(pathInBundle, z.object({ bytes: z.number(), sha256 })),
 });
 
 /** A bundle's manifest.json. */
@@ -122,10 +124,10 @@ export function keyFileOf({ apt }: Manifest): string {
 }
 
 /** @throws Failure if the folder has no manifest, or a damaged one. */
-export function readManifest(folder: string): Manifest {
-  const file = path.resolve(folder, layout.manifest);
+export function readManifest(directory: string): Manifest {
+  const file = path.resolve(directory, layout.manifest);
   if (!existsSync(file)) {
-    throw new Failure(`${folder} is no complete bundle, because it has no ${layout.manifest}`, {
+    throw new Failure(`${directory} is no complete bundle, because it has no ${layout.manifest}`, {
       fix: "copy the whole directory again; if `kubeadm-ha bundle create` was interrupted, run it again first",
     });
   }
@@ -141,7 +143,7 @@ export function readManifest(folder: string): Manifest {
   const value = jsonIn(text);
   if (value === undefined) throw damaged("it is not JSON");
   if (z.object({ version: z.number().gt(1) }).safeParse(value).success) {
-    throw new Failure(`a newer kubeadm-ha has made the bundle ${folder}`, {
+    throw new Failure(`a newer kubeadm-ha has made the bundle ${directory}`, {
       fix: `use the kubeadm-ha in the bundle, as its ${layout.contents} says`,
     });
   }

@@ -40,12 +40,12 @@ export function needsOf(
     return downloadsOf(one, intermediate, charts);
   });
   if (planned !== undefined) lists.push(downloadsOf(planned.alternative));
-  const all = (of: (list: Downloads) => readonly string[]): string[] => [
-    ...new Set(lists.flatMap(of)),
+  const distinct = (pick: (list: Downloads) => readonly string[]): string[] => [
+    ...new Set(lists.flatMap(pick)),
   ];
-  const kubelets = all(({ packages }) => packages.flatMap(({ version }) => version ?? []));
+  const kubelets = distinct(({ packages }) => packages.flatMap(({ version }) => version ?? []));
   return {
-    images: all(({ images }) => images.map(({ source }) => source)),
+    images: distinct(({ images }) => images.map(({ source }) => source)),
     // Nodes that change to Docker's package also download the former one, in case they must be set back.
     packages: [
       ...new Set([
@@ -56,9 +56,9 @@ export function needsOf(
       ]),
     ],
     kubelets: kubelets.filter((version) => !versions.includes(version)),
-    archives: all(({ archives }) => archives.map(({ source }) => source)).filter((url) =>
+    archives: distinct(({ archives }) => archives.map(({ source }) => source)).filter((url) =>
       architectures.some((architecture) => url.endsWith(`-${architecture}.tar.gz`)),
     ),
-    warnings: all(({ warnings }) => warnings),
+    warnings: distinct(({ warnings }) => warnings),
   };
 }

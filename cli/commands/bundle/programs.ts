@@ -31,8 +31,10 @@ export interface RunOptions {
 
 /** @throws Failure that names all of these that are missing, and the command that installs them. */
 export function requirePrograms(programs: readonly Program[]): void {
-  const folders = (process.env["PATH"] ?? "").split(path.delimiter);
-  const missing = programs.filter((name) => !folders.some((at) => existsSync(path.join(at, name))));
+  const directories = (process.env["PATH"] ?? "").split(path.delimiter);
+  const missing = programs.filter(
+    (name) => !directories.some((directory) => existsSync(path.join(directory, name))),
+  );
   if (missing.length === 0) return;
   const fix = missing.includes("apt-get")
     ? "run this command on Debian or Ubuntu; a container will do"
@@ -55,8 +57,8 @@ export function run(
   return new Promise((resolve, reject) => {
     const child = execFile(program, args, options, (error, stdout, stderr) => {
       if (error === null) return resolve(stdout);
-      const said = stderr.trim() || error.message;
-      reject(new Failure(said, { code: "program-failed", printed: stdout }));
+      const message = stderr.trim() || error.message;
+      reject(new Failure(message, { code: "program-failed", printed: stdout }));
     });
     // A program that fails early does not read its input.
     child.stdin?.on("error", () => undefined).end(input);
@@ -70,7 +72,7 @@ export function isProgramFailure(error: unknown): error is Failure {
 
 /** Whether an error of Node.js, or of a program, means that a disk is full. */
 export function isDiskFull(error: unknown): boolean {
-  const said =
+  const pattern =
     /ENOSPC|EDQUOT|no space left on device|disk quota exceeded|enough free space|failure writing output/i;
-  return error instanceof Error && said.test(error.message);
+  return error instanceof Error && pattern.test(error.message);
 }

@@ -20,7 +20,7 @@ import { run } from "./programs";
 export const platform = `${process.platform}-${process.arch}`;
 
 /** The files that say what node_modules has. */
-const lists = ["package.json", "package-lock.json", "pnpm-lock.yaml", "yarn.lock"];
+const packageFiles = ["package.json", "package-lock.json", "pnpm-lock.yaml", "yarn.lock"];
 
 const npmPackage = z.object({
   name: z.string(),
@@ -43,7 +43,7 @@ type NpmPackage = z.output<typeof npmPackage>;
  * @throws Failure
  */
 export async function gatherForPulumi(
-  folder: string,
+  directory: string,
   hasCharts: boolean,
   previous: Manifest | undefined,
 ): Promise<Manifest["pulumi"]> {
@@ -52,7 +52,7 @@ export async function gatherForPulumi(
     isStale: boolean,
     args: () => Promise<string[]>,
   ): Promise<void> => {
-    const file = path.resolve(folder, name);
+    const file = path.resolve(directory, name);
     const size = sizeOf(file);
     if (!isStale && size !== undefined && size === (previous?.files[name]?.bytes ?? size)) return;
     const anonymous = ["--owner=0", "--group=0", "--numeric-owner"];
@@ -65,20 +65,20 @@ export async function gatherForPulumi(
   const installation = digestOf(root);
   const packages = packagesIn(path.join(root, "node_modules"));
   const plugins = new Map<string, Manifest["pulumi"]["plugins"][number]>();
-  for (const { pulumi, ...own } of packages) {
+  for (const { pulumi, ...npm } of packages) {
     if (pulumi?.resource !== true) continue;
-    const { name = own.name.replace(/.*\//, ""), version = own.version, server } = pulumi;
+    const { name = npm.name.replace(/.*\//, ""), version = npm.version, server } = pulumi;
     const file = `${layout.pulumi}/plugin-${name}-${version}-${platform}.tar.gz`;
     await pack(file, false, async () => [
       "-h",
       "-C",
-      await pluginFolder(name, version, server),
+      await pluginDirectory(name, version, server),
       ".",
     ]);
     plugins.set(file, { name, version, file });
   }
   // This comes last, because it replaces a file of the earlier bundle.
-  const members = lists.filter((name) => existsSync(path.join(root, name)));
+  const members = packageFiles.filter((name) => existsSync(path.join(root, name)));
   const project = `${layout.pulumi}/project.tar.gz`;
   await pack(project, installation !== previous?.pulumi.installation, () =>
     Promise.resolve(["-C", root, "--exclude=node_modules/.cache", ...members, "node_modules"]),
@@ -122,7 +122,7 @@ function projectRoot(): string {
 /** A digest that changes with each installation that changes a package. @throws Failure if a list has a login. */
 function digestOf(root: string): string {
   const hash = createHash("sha256").update(platform);
-  for (const name of [...lists, "node_modules/.package-lock.json"]) {
+  for (const name of [...packageFiles, "node_modules/.package-lock.json"]) {
     const text = readLocalFile(path.join(root, name)) ?? "";
     if (/https?:\/\/[^\s"/]+@/.test(text)) {
       throw new Failure(
@@ -136,21 +136,21 @@ function digestOf(root: string): string {
 }
 
 /** All packages below a folder of modules, with those in scopes and in pnpm's store. */
-function packagesIn(folder: string): NpmPackage[] {
-  if (!existsSync(folder)) return [];
-  return readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
-    const at = path.join(folder, entry.name);
+function packagesIn(directory: string): NpmPackage[] {
+  if (!existsSync(directory)) return [];
+  return readdirSync(directory, { withFileTypes: true }).flatMap((entry) => {
+    const child = path.join(directory, entry.name);
     if (!entry.isDirectory()) return [];
     const isGroup = entry.name === ".pnpm" || /^@[^+]*$/.test(entry.name);
-    if (isGroup) return packagesIn(at);
-    const text = readLocalFile(path.join(at, "package.json")) ?? "null";
-    const own = npmPackage.safeParse(JSON.parse(text)).data ?? [];
-    return [own, packagesIn(path.join(at, "node_modules"))].flat();
+    if (isGroup) return packagesIn(child);
+    const text = readLocalFile(path.join(child, "package.json")) ?? "null";
+    const found = npmPackage.safeParse(JSON.parse(text)).data ?? [];
+    return [found, packagesIn(path.join(child, "node_modules"))].flat();
   });
 }
 
 /** Lets Pulumi download a plugin that this machine lacks. */
-async function pluginFolder(name: string, version: string, server?: string): Promise<string> {
+async function pluginDirectory(name: string, version: string, server?: string): Promise<string> {
   const home = process.env["PULUMI_HOME"] || path.join(homedir(), ".pulumi");
   const from = server === undefined ? [] : ["--server", server];
   await runPulumi(["plugin", "install", "resource", name, version, "--exact", ...from]);
@@ -158,7 +158,7 @@ async function pluginFolder(name: string, version: string, server?: string): Pro
 }
 
 /** Installs a bundle's plugins on this machine. @throws Failure if they are for another platform. */
-export async function installPlugins(folder: string, { pulumi }: Manifest): Promise<void> {
+export async function installPlugins(directory: string, { pulumi }: Manifest): Promise<void> {
   if (pulumi.platform !== platform) {
     throw new Failure(
       `the bundle has Pulumi's plugins for ${pulumi.platform}, but this machine is ${platform}; nothing was changed`,
@@ -166,7 +166,7 @@ export async function installPlugins(folder: string, { pulumi }: Manifest): Prom
     );
   }
   for (const { name, version, file } of pulumi.plugins) {
-    const args = ["resource", name, version, "--exact", "--file", path.join(folder, file)];
+    const args = ["resource", name, version, "--exact", "--file", path.join(directory, file)];
     await withProgress(`installing the plugin ${name}`, runPulumi(["plugin", "install", ...args]));
   }
 }

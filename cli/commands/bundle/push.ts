@@ -20,28 +20,28 @@ export interface PushOptions extends SourceOptions {
 }
 
 /** Pushes the images, writes the repository's key into the project, and prints the setting `mirror`. @throws Failure */
-export async function push(folder: string, options: PushOptions): Promise<void> {
-  const manifest = readManifest(folder);
+export async function push(directory: string, options: PushOptions): Promise<void> {
+  const manifest = readManifest(directory);
   const { spec, passwords = {} } = (await readSource(options)) ?? {};
   const images = options.registry ?? spec?.mirror.images;
   const web = options.web ?? /^(.*)\/apt$/.exec(spec?.mirror.apt?.url ?? "")?.[1];
   if (web === undefined) {
     throw new Failure("the address of the web server is not known", {
-      fix: `add --web URL, the address at which the hosts will find the contents of ${path.join(folder, layout.web)}`,
+      fix: `add --web URL, the address at which the hosts will find the contents of ${path.join(directory, layout.web)}`,
     });
   }
   requirePrograms(["skopeo"]);
-  await requireWhole(folder, manifest);
+  await requireWhole(directory, manifest);
   const sources = { registries: spec?.registries ?? [], mirror: images ? { images } : {} };
-  const { pushed, present } = await pushImages(folder, manifest.images, sources, passwords);
+  const { pushed, present } = await pushImages(directory, manifest.images, sources, passwords);
 
   const { suite } = manifest.apt;
   const keyFile = `mirror-${suite}.asc`;
-  writeFileSync(absolutePath(keyFile), readFileSync(path.join(folder, keyFileOf(manifest))));
+  writeFileSync(absolutePath(keyFile), readFileSync(path.join(directory, keyFileOf(manifest))));
   const apt = { url: `${web}/apt`, suite: `${suite}/`, keyFile };
   const notes = [
     `Images pushed: ${pushed}; already there: ${present}. The packages' key is in ${keyFile}.`,
-    `Add the contents of ${path.join(folder, layout.web)} to what ${web} serves, and delete nothing there.`,
+    `Add the contents of ${path.join(directory, layout.web)} to what ${web} serves, and delete nothing there.`,
     "Then give these lines to `kubeadm-ha init --settings`, or put them below `config` in the stack file:",
   ];
   note(notes.join("\n"));

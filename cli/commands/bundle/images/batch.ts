@@ -2,7 +2,7 @@ import { Failure } from "../../../../config/common/failure";
 import { inPool, Pool } from "../../../shared/hosts/pool";
 
 /** How many images are copied at a time. skopeo copies up to six layers of each at once. */
-const width = 4;
+const parallelImages = 4;
 
 /**
  * Works on a few images at a time, and goes on after a failure.
@@ -25,7 +25,7 @@ export async function forEachImage<Image extends { readonly source: string }, Re
       failed.set(cause, [...(failed.get(cause) ?? []), image.source]);
     }
   };
-  await inPool([...images.entries()], attempt, new Pool(width));
+  await inPool([...images.entries()], attempt, new Pool(parallelImages));
   if (failed.size === 0) return results;
   const count = [...failed.values()].flat().length;
   const causes = [...failed].map(([cause, sources]) => `${sources.sort().join(", ")}: ${cause}`);

@@ -63,24 +63,26 @@ export function platformsOf(described: readonly unknown[]): string[] {
 }
 
 /** @returns `undefined` unless the folder has this manifest, and all its parts with their sizes. */
-export function readCopy(folder: string, digest: string): Copy | undefined {
+export function readCopy(directory: string, digest: string): Copy | undefined {
   const files = new Set<string>();
   const read = (name: string): string => {
     files.add(name);
-    return readFileSync(path.join(folder, name), "utf8");
+    return readFileSync(path.join(directory, name), "utf8");
   };
   const visit = (name: string, wanted: string): ImageManifest => {
     const text = read(name);
     if (ociDigestOf(text) !== wanted) throw new Error(`${name} is damaged`);
     const found = parseManifest(text);
     if ("manifests" in found) {
-      for (const one of found.manifests) visit(`${hexOf(one.digest)}.manifest.json`, one.digest);
+      for (const child of found.manifests)
+        visit(`${hexOf(child.digest)}.manifest.json`, child.digest);
       return found;
     }
-    for (const one of [found.config, ...(found.layers ?? [])]) {
-      const blob = hexOf(one.digest);
+    for (const descriptor of [found.config, ...(found.layers ?? [])]) {
+      const blob = hexOf(descriptor.digest);
       files.add(blob);
-      if (statSync(path.join(folder, blob)).size !== one.size) throw new Error(`${blob} is cut`);
+      if (statSync(path.join(directory, blob)).size !== descriptor.size)
+        throw new Error(`${blob} is cut`);
     }
     return found;
   };
@@ -89,7 +91,7 @@ export function readCopy(folder: string, digest: string): Copy | undefined {
     const top = visit("manifest.json", digest);
     const described: unknown[] =
       "manifests" in top
-        ? top.manifests.map((one) => one.platform)
+        ? top.manifests.map((child) => child.platform)
         : [JSON.parse(read(hexOf(top.config.digest)))];
     return { platforms: platformsOf(described), files: [...files] };
   } catch {

@@ -2,7 +2,7 @@
 import { Failure } from "../../../../config/common/failure";
 
 /** What skopeo says for each kind of fault. The first match counts. */
-const signs = {
+const faultPatterns = {
   certificate: /x509: /,
   plainHttp: /HTTP response to HTTPS client/,
   unreachable: /pinging container registry.*(dial tcp|proxyconnect|timeout|deadline exceeded)/i,
@@ -15,7 +15,7 @@ const signs = {
   broken: /500 \(?Internal Server Error|unknown error/i,
 };
 
-type Kind = keyof typeof signs;
+type Kind = keyof typeof faultPatterns;
 
 /** skopeo has failed. The message is the same for all images with the same cause. */
 export class RegistryFault extends Failure {
@@ -31,15 +31,17 @@ export class RegistryFault extends Failure {
 /**
  * Explains an error of skopeo.
  *
- * @param said without secrets.
+ * @param message without secrets.
  * @param isMirror whether the host is pushed to.
  */
-export function faultOf(said: string, host: string, isMirror: boolean): RegistryFault {
-  const kind = (Object.keys(signs) as Kind[]).find((one) => signs[one].test(said));
-  const last = said.split(": ").at(-1);
+export function faultOf(message: string, host: string, isMirror: boolean): RegistryFault {
+  const kind = (Object.keys(faultPatterns) as Kind[]).find((candidate) =>
+    faultPatterns[candidate].test(message),
+  );
+  const last = message.split(": ").at(-1);
   const again = "and run the command again";
   const problems: Record<Kind, string> = {
-    certificate: `the certificate of ${host} is not trusted (${/x509: (.*)/.exec(said)?.[1]})`,
+    certificate: `the certificate of ${host} is not trusted (${/x509: (.*)/.exec(message)?.[1]})`,
     plainHttp: `${host} does not use TLS`,
     unreachable: `${host} cannot be reached (${last})`,
     limited: `${host} has had too many requests`,
@@ -65,6 +67,6 @@ export function faultOf(said: string, host: string, isMirror: boolean): Registry
       "allow pushes there; a mirror that serve.sh has set up gets its images from the serve.sh of the new bundle",
     broken: `check the registry's disk and its log, ${again}`,
   };
-  if (kind === undefined) return new RegistryFault(kind, `skopeo says: ${said}`);
+  if (kind === undefined) return new RegistryFault(kind, `skopeo says: ${message}`);
   return new RegistryFault(kind, problems[kind], fixes[kind]);
 }

@@ -24,7 +24,7 @@ import { Skopeo } from "./skopeo";
  * @throws Failure that names all images that failed, after the others are copied.
  */
 export function gatherImages(
-  folder: string,
+  directory: string,
   sources: readonly string[],
   architectures: readonly Architecture[],
   logins: Logins,
@@ -38,7 +38,8 @@ export function gatherImages(
     const earlierDigest = (source: string, error: unknown): string => {
       const { digest } = previous.find((image) => image.source === source) ?? {};
       if (!(error instanceof RegistryFault) || digest === undefined) throw error;
-      if (readCopy(path.join(folder, folderOf(digest)), digest) === undefined) throw error;
+      if (readCopy(path.join(directory, imageDirectoryOf(digest)), digest) === undefined)
+        throw error;
       warn(`the bundle keeps its earlier ${source}, because ${error.problem}`);
       return digest;
     };
@@ -58,14 +59,16 @@ export function gatherImages(
       }
       names.set(name, other);
 
-      const at = folderOf(digest);
-      const copying = copies.get(digest) ?? download(skopeo, source, digest, path.join(folder, at));
+      const imageDirectory = imageDirectoryOf(digest);
+      const copying =
+        copies.get(digest) ??
+        download(skopeo, source, digest, path.join(directory, imageDirectory));
       copies.set(digest, copying);
       const copy = await copying;
       requireArchitectures(copy.platforms, architectures);
-      for (const file of copy.files) files.add(`${at}/${file}`);
-      const linux = copy.platforms.flatMap((one) => /^linux\/(.*)/.exec(one)?.[1] ?? []);
-      return { source, digest, architectures: linux, folder: at };
+      for (const file of copy.files) files.add(`${imageDirectory}/${file}`);
+      const linux = copy.platforms.flatMap((platform) => /^linux\/(.*)/.exec(platform)?.[1] ?? []);
+      return { source, digest, architectures: linux, folder: imageDirectory };
     });
     return { images, files: [...files].sort() };
   });
@@ -93,7 +96,7 @@ export async function requireImages(
   );
 }
 
-function folderOf(digest: string): string {
+function imageDirectoryOf(digest: string): string {
   return `${layout.images}/${hexOf(digest)}`;
 }
 
@@ -113,7 +116,7 @@ async function digestToCopy(
   const text = await skopeo.inspect({ host: registry, name: `${repository}:${tag}` });
   const found = parseManifest(text);
   if (!("manifests" in found)) return ociDigestOf(text);
-  requireArchitectures(platformsOf(found.manifests.map((one) => one.platform)), architectures);
+  requireArchitectures(platformsOf(found.manifests.map((entry) => entry.platform)), architectures);
   // Only the first variant of an architecture runs on all its processors.
   const only = found.manifests.find(
     ({ platform }) =>
@@ -125,7 +128,7 @@ async function digestToCopy(
 }
 
 function requireArchitectures(platforms: readonly string[], wanted: readonly string[]): void {
-  const missing = wanted.filter((one) => !platforms.includes(`linux/${one}`));
+  const missing = wanted.filter((architecture) => !platforms.includes(`linux/${architecture}`));
   if (missing.length === 0) return;
   throw new Failure(
     `there is no build for ${missing.join(" and ")}, only for ${platforms.join(", ") || "no platform"}`,
@@ -138,7 +141,7 @@ async function download(skopeo: Skopeo, source: string, digest: string, to: stri
   if (present !== undefined) return present;
   const { registry, path: repository } = parseReference(source);
   const partial = `${to}.partial`;
-  const remove = (at: string): Promise<void> => rm(at, { recursive: true, force: true });
+  const remove = (target: string): Promise<void> => rm(target, { recursive: true, force: true });
   await remove(partial);
   try {
     await mkdir(partial, { recursive: true });

@@ -21,14 +21,14 @@ import { Skopeo, type Remote } from "./skopeo";
  * @throws Failure that names all images that failed, after the others are pushed.
  */
 export function pushImages(
-  folder: string,
+  directory: string,
   images: readonly BundledImage[],
   sources: ImageSources,
   passwords: RegistryPasswords,
 ): Promise<{ pushed: number; present: number }> {
   return Skopeo.with({ registries: sources.registries, passwords }, "mirror", async (skopeo) => {
     const results = await forEachImage(images, "pushed", (image) =>
-      push(skopeo, path.join(folder, image.folder), image, targetOf(image, sources)),
+      pushImage(skopeo, path.join(directory, image.folder), image, targetOf(image, sources)),
     );
     const pushed = results.filter(Boolean).length;
     return { pushed, present: images.length - pushed };
@@ -60,7 +60,7 @@ function targetOf(image: BundledImage, sources: ImageSources): Remote {
 }
 
 /** @returns whether the mirror lacked the image. */
-async function push(
+async function pushImage(
   skopeo: Skopeo,
   from: string,
   { source, digest }: BundledImage,
@@ -79,12 +79,13 @@ async function push(
   if (present !== undefined) {
     if (ociDigestOf(present) === digest) return false;
     const found = parseManifest(present);
-    if ("manifests" in found && found.manifests.some((one) => one.digest === digest)) return false;
+    if ("manifests" in found && found.manifests.some((entry) => entry.digest === digest))
+      return false;
     const described: unknown[] =
       "manifests" in found
-        ? found.manifests.map((one) => one.platform)
+        ? found.manifests.map((entry) => entry.platform)
         : [JSON.parse(await skopeo.inspect(target, "--config"))];
-    const lost = platformsOf(described).filter((one) => !copy.platforms.includes(one));
+    const lost = platformsOf(described).filter((platform) => !copy.platforms.includes(platform));
     if (lost.length > 0) {
       throw new Failure(
         `${target.host} has another image under this tag, which stays because the bundle's lacks ${lost.join(", ")}`,

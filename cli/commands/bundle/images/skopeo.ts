@@ -58,10 +58,10 @@ export class Skopeo {
   }
 
   /** Copies an image with all its platforms: from an origin into the folder, or from the folder into a mirror. */
-  async copy(image: Remote, folder: string): Promise<void> {
+  async copy(image: Remote, directory: string): Promise<void> {
     const keep = (await this.preservesDigests()) ? ["--preserve-digests"] : [];
     const args = ["--command-timeout=6h", "copy", "--all", "--quiet", "--remove-signatures"];
-    const ends = [referenceOf(image), `dir:${path.resolve(folder)}`];
+    const ends = [referenceOf(image), `dir:${path.resolve(directory)}`];
     if (this.side === "origin") await this.run(image, "--src-", [...args, ...keep, ...ends]);
     else await this.run(image, "--dest-", [...args, ...keep, ...ends.reverse()]);
   }
@@ -83,11 +83,11 @@ export class Skopeo {
       return await run("skopeo", [...this.settings(), ...args, "--retry-times=2", ...access]);
     } catch (error) {
       // A server's answer may repeat what it was sent.
-      const said = secrets.reduce(
+      const message = secrets.reduce(
         (text, secret) => text.replaceAll(secret, "[secret]"),
         errorIn((error as Error).message),
       );
-      const fault = faultOf(said.replace(/\p{Cc}+/gu, " "), host, this.side === "mirror");
+      const fault = faultOf(message.replace(/\p{Cc}+/gu, " "), host, this.side === "mirror");
       if (fault.kind === "unreachable") this.down.set(host, fault);
       throw fault;
     }
@@ -96,8 +96,8 @@ export class Skopeo {
   /** This machine's policy and registries.conf apply to downloads. A push must see the mirror itself. */
   private settings(): string[] {
     if (this.side === "mirror") return ["--insecure-policy", `--registries-conf=${devNull}`];
-    const folders = [path.join(homedir(), ".config"), "/etc"];
-    const hasPolicy = folders.some((at) => existsSync(path.join(at, "containers/policy.json")));
+    const directories = [path.join(homedir(), ".config"), "/etc"];
+    const hasPolicy = directories.some((at) => existsSync(path.join(at, "containers/policy.json")));
     return hasPolicy ? [] : ["--insecure-policy"];
   }
 
@@ -107,20 +107,20 @@ export class Skopeo {
     const { registries, passwords } = this.logins;
     const { host: key = "", username, caFile } = entryFor(originOf(host), registries) ?? {};
     // Each call has its own files, because other calls are reading theirs.
-    const folder = mkdtempSync(path.join(this.folder, "call-"));
+    const directory = mkdtempSync(path.join(this.folder, "call-"));
     const flags = [];
     if (caFile !== undefined) {
       const ca = readCaFile(caFile);
       if (ca === undefined)
         throw new Failure(`${caFile}, the caFile of ${key}, has no certificate`);
-      mkdirSync(path.join(folder, "certs"));
-      writeFileSync(path.join(folder, "certs", "ca.crt"), ca);
-      flags.push(`cert-dir=${path.join(folder, "certs")}`);
+      mkdirSync(path.join(directory, "certs"));
+      writeFileSync(path.join(directory, "certs", "ca.crt"), ca);
+      flags.push(`cert-dir=${path.join(directory, "certs")}`);
     }
     const password = Object.hasOwn(passwords, key) ? passwords[key] : undefined;
     if (username === undefined || !password) return { flags, secrets: [] };
     const auth = Buffer.from(`${username}:${password}`).toString("base64");
-    const file = path.join(folder, "auth.json");
+    const file = path.join(directory, "auth.json");
     writeFileSync(file, JSON.stringify({ auths: { [host]: { auth } } }), { mode: 0o600 });
     const quoted = JSON.stringify(password).slice(1, -1);
     return { flags: [...flags, `authfile=${file}`], secrets: [auth, quoted, password] };

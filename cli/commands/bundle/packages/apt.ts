@@ -63,7 +63,7 @@ export async function withApt<T>(
         );
         fs.renameSync(partial, file);
       } finally {
-        for (const left of [partial, `${partial}.FAILED`]) fs.rmSync(left, { force: true });
+        for (const leftover of [partial, `${partial}.FAILED`]) fs.rmSync(leftover, { force: true });
       }
     };
     await writeSources(etc, sources, async (key, file) => {
@@ -112,9 +112,14 @@ async function configure(etc: string, cache: string, architecture: Architecture)
     "Acquire::Languages": "none",
     "Acquire::Retries": 3,
   }).map(([name, value]) => `${name} "${value}";\n`);
-  const own = await run("apt-config", ["dump", "--no-empty", "Acquire::http", "Acquire::https"]);
+  const httpSettings = await run("apt-config", [
+    "dump",
+    "--no-empty",
+    "Acquire::http",
+    "Acquire::https",
+  ]);
   const file = path.join(etc, "bundle.conf");
-  fs.writeFileSync(file, own + settings.join(""));
+  fs.writeFileSync(file, httpSettings + settings.join(""));
   return file;
 }
 
@@ -137,13 +142,13 @@ async function writeSources(
   fetchKey: (key: Source["key"], file: string) => Promise<void>,
 ): Promise<void> {
   const lines = [];
-  for (const [i, key] of [...new Set(sources.map((one) => one.key))].entries()) {
+  for (const [i, key] of [...new Set(sources.map((source) => source.key))].entries()) {
     const copy = path.join(etc, `key-${i}`);
     await fetchKey(key, copy);
     // apt tells the two formats of keys by the file's name.
     const file = `${copy}.${fs.readFileSync(copy).includes("-----BEGIN PGP") ? "asc" : "gpg"}`;
     fs.renameSync(copy, file);
-    const signed = sources.filter((one) => one.key === key);
+    const signed = sources.filter((source) => source.key === key);
     lines.push(...signed.map(({ entry }) => `deb [signed-by=${file}] ${entry}\n`));
   }
   fs.writeFileSync(path.join(etc, "sources.list"), lines.join(""));
@@ -173,7 +178,7 @@ const knownFixes: readonly (readonly [RegExp, string])[] = [
 function explained(what: string, fix: string): (error: unknown) => never {
   return (error) => {
     if (!isProgramFailure(error) || isDiskFull(error)) throw error;
-    const advice = knownFixes.find(([said]) => said.test(error.message))?.[1] ?? fix;
+    const advice = knownFixes.find(([pattern]) => pattern.test(error.message))?.[1] ?? fix;
     throw new Failure(`${what}:\n${error.message.replace(/^/gm, "  ")}`, advice);
   };
 }

@@ -36,25 +36,26 @@ export const packagePrograms: readonly Program[] = [
  * @returns the repository, and its files relative to the folder.
  */
 export async function gatherPackages(
-  folder: string,
+  directory: string,
   wanted: WantedPackages,
   previous: BundledRepository | undefined,
 ): Promise<{ repository: BundledRepository; files: string[] }> {
   const { system, architectures } = wanted;
   const groups = groupsOf(wanted);
-  const checked = previous && modified(path.join(folder, layout.apt, previous.suite, "InRelease"));
+  const checkedAt =
+    previous && modifiedAt(path.join(directory, layout.apt, previous.suite, "InRelease"));
   const pool = new Map<string, Resolved>();
   for (const architecture of architectures) {
     await withApt(sourcesOf(wanted, architecture), architecture, async (apt) => {
-      for (const one of await resolved(apt, groups)) {
-        const inPool = `pool/${system}/${fileNameOf(one)}`;
+      for (const entry of await resolveCached(apt, groups)) {
+        const inPool = `pool/${system}/${fileNameOf(entry)}`;
         if (pool.has(inPool)) continue;
-        pool.set(inPool, one);
-        const file = path.resolve(folder, layout.apt, inPool);
-        if (await isWhole(file, one, checked ?? 0)) continue;
-        note(`downloading ${one.name} ${one.version} (${one.architecture})`);
+        pool.set(inPool, entry);
+        const file = path.resolve(directory, layout.apt, inPool);
+        if (await isWhole(file, entry, checkedAt ?? 0)) continue;
+        note(`downloading ${entry.name} ${entry.version} (${entry.architecture})`);
         fs.mkdirSync(path.dirname(file), { recursive: true });
-        await apt.download(one.origin, file, one.sha256);
+        await apt.download(entry.origin, file, entry.sha256);
       }
     });
   }
@@ -62,9 +63,9 @@ export async function gatherPackages(
   const sorted = [...pool].sort(([a], [b]) => (a < b ? -1 : 1));
   const text = sorted.map(([inPool, { record }]) => recordFor(inPool, record)).join("");
   const { suite, fingerprint } =
-    previous !== undefined && (await hasIndex(folder, previous, text))
+    previous !== undefined && (await hasIndex(directory, previous, text))
       ? previous
-      : await writeIndex(folder, system, architectures, text);
+      : await writeIndex(directory, system, architectures, text);
   const packages = sorted.map(([inPool, { name, version, architecture, origin }]) => {
     return { name, version, architecture, origin, file: `${layout.apt}/${inPool}` };
   });
@@ -89,7 +90,7 @@ function groupsOf({ names, kubernetes, kubelets }: WantedPackages): string[][] {
 }
 
 /** Resolving takes seconds, so the last result is kept until the groups or the sources change. */
-async function resolved(apt: Apt, groups: readonly string[][]): Promise<Resolved[]> {
+async function resolveCached(apt: Apt, groups: readonly string[][]): Promise<Resolved[]> {
   const file = path.join(apt.cache, "resolved");
   const question = sha256Of(JSON.stringify([apt.state, groups]));
   const [asked, answer] = readLocalFile(file)?.split("\n") ?? [];
@@ -113,18 +114,18 @@ function recordFor(inPool: string, record: string): string {
   return `${kept.join("\n")}\nFilename: ${inPool}\n\n`;
 }
 
-function modified(file: string): number | undefined {
+function modifiedAt(file: string): number | undefined {
   return fs.statSync(file, { throwIfNoEntry: false })?.mtimeMs;
 }
 
-/** @param checked when the folder's files were last found whole. Only a file that was written later is read. */
+/** @param checkedAt when the folder's files were last found whole. Only a file that was written later is read. */
 async function isWhole(
   file: string,
   { bytes, sha256 }: Resolved,
-  checked: number,
+  checkedAt: number,
 ): Promise<boolean> {
   const found = fs.statSync(file, { throwIfNoEntry: false });
   if (found?.size !== bytes) return false;
-  if (found.mtimeMs < checked) return true;
+  if (found.mtimeMs < checkedAt) return true;
   return (await sha256OfFile(file)) === sha256;
 }

@@ -36,20 +36,20 @@ export async function kubeadmImagesOf(version: string, cluster: Tree): Promise<s
   const unpacked = path.join(bundleCache(), `kubeadm-${version}-${architecture}`);
   fs.mkdirSync(bundleCache(), { recursive: true, mode: 0o700 });
   const scratch = fs.mkdtempSync(`${unpacked}.partial-`);
-  const at = (name: string): string => path.join(scratch, name);
+  const inScratch = (name: string): string => path.join(scratch, name);
   try {
     if (!fs.existsSync(unpacked)) {
       await withApt(kubernetesSources([minor(version)]), architecture, async (apt) => {
         for (const { origin, sha256 } of await alone(apt, `kubeadm=${version}-*`)) {
           note(`downloading kubeadm ${version}, to ask it for its images`);
-          await apt.download(origin, at("kubeadm.deb"), sha256);
+          await apt.download(origin, inScratch("kubeadm.deb"), sha256);
         }
       });
-      await run("dpkg-deb", ["--extract", at("kubeadm.deb"), at("root")]);
-      fs.renameSync(at("root"), unpacked);
+      await run("dpkg-deb", ["--extract", inScratch("kubeadm.deb"), inScratch("root")]);
+      fs.renameSync(inScratch("root"), unpacked);
     }
-    fs.writeFileSync(at("config.json"), JSON.stringify(configurationOf(version, cluster)));
-    const args = ["config", "images", "list", "--config", at("config.json")];
+    fs.writeFileSync(inScratch("config.json"), JSON.stringify(configurationOf(version, cluster)));
+    const args = ["config", "images", "list", "--config", inScratch("config.json")];
     return (await run(path.join(unpacked, "usr/bin/kubeadm"), args)).trim().split("\n");
   } finally {
     fs.rmSync(scratch, { recursive: true, force: true });

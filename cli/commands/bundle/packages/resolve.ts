@@ -37,7 +37,7 @@ export async function withDependencies(
     const siblings = others.filter(
       (record) => !urls.has(idOf(record)) && exactNeedsOf(record).some((id) => urls.has(id)),
     );
-    if (siblings.length === 0) return described(apt, urls);
+    if (siblings.length === 0) return describePackages(apt, urls);
     others = others.filter((record) => !siblings.includes(record));
     await addClosure(apt, siblings.map(idOf), urls);
   }
@@ -50,7 +50,7 @@ export async function alone(apt: Apt, wanted: string): Promise<Resolved[]> {
     .catch((error: unknown) => {
       throw unavailable(wanted, error);
     });
-  return described(apt, urlsIn(printed));
+  return describePackages(apt, urlsIn(printed));
 }
 
 async function addClosure(apt: Apt, wanted: readonly string[], urls: Urls): Promise<void> {
@@ -71,9 +71,9 @@ async function addClosure(apt: Apt, wanted: readonly string[], urls: Urls): Prom
 function unavailable(wanted: string, error: unknown): unknown {
   if (!isProgramFailure(error) || isDiskFull(error)) return error;
   const unmet = error.printed.match(/^ .*(Depends|Conflicts|Breaks): .*/gm) ?? [];
-  const said = [error.message, ...unmet].join("\n").replace(/^ */gm, "  ");
+  const details = [error.message, ...unmet].join("\n").replace(/^ */gm, "  ");
   const name = wanted.replace(/=(.*?)(-\*)?$/, " $1");
-  return new Failure(`the package ${name} is not available:\n${said}`, {
+  return new Failure(`the package ${name} is not available:\n${details}`, {
     fix: "check its name and its version, and that it exists for this system and architecture",
   });
 }
@@ -89,7 +89,7 @@ function urlsIn(printed: string): Urls {
   );
 }
 
-async function described(apt: Apt, urls: Urls): Promise<Resolved[]> {
+async function describePackages(apt: Apt, urls: Urls): Promise<Resolved[]> {
   if (urls.size === 0) return [];
   const records = recordsIn(await apt.run("apt-cache", ["show", ...urls.keys()]));
   const byId = records.map((record) => [idOf(record), record] as const);

@@ -21,12 +21,12 @@ type Gpg = (args: readonly string[], input?: string) => Promise<string>;
 
 /** Whether a bundle has this index, undamaged and for exactly these packages. @param packages the text of the file Packages. */
 export async function hasIndex(
-  folder: string,
+  directory: string,
   { suite }: Index,
   packages: string,
 ): Promise<boolean> {
   const [signed, listed, key = ""] = indexFiles.map((name) =>
-    readLocalFile(path.join(folder, layout.apt, suite, name)),
+    readLocalFile(path.join(directory, layout.apt, suite, name)),
   );
   if (listed !== packages || !suite.endsWith(`-${idOf(key, packages)}`)) return false;
   return withGpg(async (gpg) => {
@@ -43,7 +43,7 @@ export async function hasIndex(
 
 /** Writes a new index into a bundle. Its private key is destroyed. @param packages the text of the file Packages. */
 export function writeIndex(
-  folder: string,
+  directory: string,
   system: string,
   architectures: readonly string[],
   packages: string,
@@ -67,10 +67,10 @@ SHA256:
       Packages: packages,
       "key.asc": key,
     };
-    const partial = path.join(folder, layout.apt, "index.partial");
+    const partial = path.join(directory, layout.apt, "index.partial");
     fs.mkdirSync(partial, { recursive: true });
     for (const name of indexFiles) fs.writeFileSync(path.join(partial, name), texts[name]);
-    fs.renameSync(partial, path.join(folder, layout.apt, suite));
+    fs.renameSync(partial, path.join(directory, layout.apt, suite));
     return { suite, fingerprint: /^fpr:+(\w+)/m.exec(listed)?.[1] ?? "" };
   });
 }

@@ -26,7 +26,7 @@ export function serveFiles(manifest: Omit<Manifest, "files">): Record<string, st
       nameInMirror(image),
       image.digest,
       // A later bundle must keep these, but not others that an index happens to have.
-      ...architectures.filter((one) => image.architectures.includes(one)),
+      ...architectures.filter((architecture) => image.architectures.includes(architecture)),
     ]),
   ];
   return {
