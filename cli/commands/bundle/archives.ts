@@ -1,4 +1,5 @@
-// Downloads the release archives of an external etcd.
+// Downloads etcd's release archives into a bundle, the directory that `kubeadm-ha bundle create` fills for a site without internet access.
+// Only a cluster with an external etcd needs them.
 import { mkdirSync, readFileSync, renameSync, rmSync } from "node:fs";
 import path from "node:path";
 
@@ -13,7 +14,8 @@ import { layout, type Manifest } from "./manifest";
 import { isDiskFull, isProgramFailure, run } from "./programs";
 
 /**
- * Gets each archive and its release's SHA256SUMS, unless the folder has them. A checksum in `etcd.checksumsFile` must fit, too.
+ * Downloads each archive and its release's SHA256SUMS, unless the bundle has them. The archive must match that file, and also
+ * `etcd.checksumsFile` if that has a checksum for it.
  *
  * @throws Failure
  */
@@ -52,7 +54,7 @@ export async function gatherArchives(
   return [...gathered].map(([origin, file]) => ({ origin, file }));
 }
 
-/** An interrupted download goes on where it has ended. */
+/** Downloads a file with curl. An interrupted download resumes where it has ended. */
 async function download(url: string, file: string): Promise<void> {
   mkdirSync(path.dirname(file), { recursive: true });
   const patience = ["--retry", "3", "--connect-timeout", "20", "--speed-time", "60"];

@@ -1,4 +1,5 @@
-// Carries the archives of charts from one machine's cache to another's.
+// Carries Helm charts to a site without internet access. `kubeadm-ha bundle create` copies their archives into the bundle's directory,
+// and `bundle unpack` and `bundle check` put them into the chart cache of the machine at the site.
 import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 
@@ -15,7 +16,7 @@ import type { Source } from "./source";
 
 type Charts = Manifest["charts"];
 
-/** The charts that come from a repository, as a manifest lists them. One with a `file` travels with the project. */
+/** The charts that come from a repository, as the bundle's manifest lists them. A chart in a local file travels with the project. */
 export function chartsToBundle(spec: Spec): Charts {
   const charts = chartsOf(spec).flatMap(({ chart }) => {
     const { repository: origin, name = "", version = "", digest = "" } = chart;
@@ -25,7 +26,7 @@ export function chartsToBundle(spec: Spec): Charts {
   return [...new Map(charts.map((chart) => [chart.file, chart])).values()];
 }
 
-/** Copies these charts into the folder, unless the folder has them. @throws Failure */
+/** Copies the stack's charts into the bundle, unless the bundle has them. @throws Failure */
 export async function gatherCharts(
   directory: string,
   { spec, passwords }: Source,

@@ -1,4 +1,4 @@
-// `kubeadm-ha bundle check`: compares a folder with its manifest, and the manifest with the stack file.
+// `kubeadm-ha bundle check`: compares the files of a bundle with its manifest.json, and that manifest with what the stack file needs.
 import { gt } from "semver";
 
 import { kubernetesPackages } from "../../../components/render/hosts/packages";
@@ -12,7 +12,7 @@ import { needsOf } from "./needs";
 import { platform } from "./pulumiMachine";
 import { readSource, type Source, type SourceOptions } from "./source";
 
-/** Prints each damaged or missing piece. @returns whether there is none. @throws Failure */
+/** Prints each damaged or missing piece. @returns whether the bundle is whole and has all that the stack needs. @throws Failure */
 export async function check(directory: string, options: SourceOptions): Promise<boolean> {
   const manifest = readManifest(directory);
   const damage = await withProgress("checking the files", damageIn(directory, manifest));
@@ -45,7 +45,7 @@ export async function check(directory: string, options: SourceOptions): Promise<
   return damage.size + lacking.length === 0;
 }
 
-/** What the settings need, at their own version and at the bundle's later ones, and the manifest does not list. */
+/** What the manifest lacks for the settings, both at their version of Kubernetes and at the bundle's later versions. */
 function lackingIn(manifest: Manifest, source: Source): string[] {
   const { version } = source.spec.kubernetes;
   const versions = [version, ...manifest.kubernetes.filter((bundled) => gt(bundled, version))];

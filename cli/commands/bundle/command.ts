@@ -15,7 +15,7 @@ import { installPlugins } from "./pulumiMachine";
 import { push } from "./push";
 import type { SourceOptions } from "./source";
 
-/** `kubeadm-ha bundle`. */
+/** Declares `kubeadm-ha bundle` and its subcommands, which carry all downloads of a cluster to a site without internet access. */
 export function createCommand(): Command {
   return documentedCommand("bundle", {
     summary: "carry all that a cluster downloads to a site without internet access",
@@ -32,7 +32,7 @@ export function createCommand(): Command {
     .addCommand(pushSubcommand());
 }
 
-/** A command for a folder, and for a stack or the settings of a future one. */
+/** A subcommand that takes the bundle's directory, and either a stack or the settings of a future stack. */
 function directoryCommand(name: string, help: Help): Command {
   return stackCommand(name, help)
     .argument("<directory>", "the bundle")

@@ -1,10 +1,10 @@
-// The manifest for people.
+// Writes a bundle's CONTENTS.md: the facts of manifest.json as tables, for the people who carry the bundle to a site or review it there.
 import { keyFileOf, layout, type Manifest } from "./manifest";
 
-/** The first line of CONTENTS.md, by which `bundle create` knows a folder that it may change. */
+/** The first line of CONTENTS.md, by which `bundle create` recognizes a directory that it may change. */
 export const title = "# A bundle of kubeadm-ha";
 
-/** The sum of a bundle's files, such as "412 MB". */
+/** The total size of a bundle's files, such as "412 MB". */
 export function sizeText({ files }: Manifest): string {
   return `${Math.ceil(Object.values(files).reduce((sum, { bytes }) => sum + bytes, 0) / 1e6)} MB`;
 }

@@ -1,4 +1,5 @@
-// `kubeadm-ha bundle create`: fills a folder with all that a site without internet access needs.
+// `kubeadm-ha bundle create`: fills a directory with all that a site without internet access needs for a cluster: packages, images,
+// etcd's archives, charts, and Pulumi's plugins. Its manifest.json lists every file with its digest.
 import { existsSync, mkdirSync, readdirSync } from "node:fs";
 import path from "node:path";
 
@@ -43,7 +44,7 @@ export interface CreateOptions extends SourceOptions {
   readonly keyring?: string;
 }
 
-/** Creates or completes a bundle. The manifest is written last, so until then the folder remains the bundle that it was. @throws Failure */
+/** Creates or completes a bundle. The manifest is written last, so an interruption leaves the previous bundle valid. @throws Failure */
 export async function create(directory: string, options: CreateOptions): Promise<void> {
   const source = await readSource(options);
   if (source === undefined) {
@@ -138,7 +139,7 @@ async function fill(directory: string, source: Source, options: CreateOptions): 
     ...(planned && { [layout.settings]: dump(planned.settings) }),
   };
   const manifest = finish(directory, { ...contents, files }, texts);
-  // The downloaded kubeadm has answered the doubt about an unknown release.
+  // The warning about unknown images of a release no longer applies, because that release's kubeadm has listed them above.
   const obsoleteWarnings = kubernetes.map(unknownReleaseWarning);
   for (const warning of needs.warnings) {
     if (!obsoleteWarnings.includes(warning)) warn(`${warning}, with --image`);
@@ -164,11 +165,11 @@ async function versionsOf(from: string, { upgradeTo, via = [] }: CreateOptions):
   return [from, ...versionsOnRoute(position, upgradeTo, { via, offered })];
 }
 
-/** Marks an empty folder as a bundle. @returns the manifest of an earlier run. @throws Failure if the folder has something else. */
+/** Marks an empty directory as a bundle. @returns its previous manifest, if any. @throws Failure if the directory has other content. */
 function openBundle(directory: string): Manifest | undefined {
   mkdirSync(directory, { recursive: true });
   if (readLocalFile(path.join(directory, layout.contents))?.startsWith(`${title}\n`) !== true) {
-    // The top of a disk has these.
+    // The root of a USB disk may have hidden files, lost+found and "System Volume Information", which do not count.
     const [other] = readdirSync(directory).filter(
       (name) => !/^(\.|lost\+found$|System Vol)/.test(name),
     );
@@ -182,7 +183,7 @@ function openBundle(directory: string): Manifest | undefined {
   return existsSync(path.join(directory, layout.manifest)) ? readManifest(directory) : undefined;
 }
 
-/** Writes these texts and the lists of all files, and deletes what only an earlier bundle in this folder needed. */
+/** Writes these texts, the manifest, CONTENTS.md and SHA256SUMS, and deletes the files that only the previous bundle needed. */
 function finish(directory: string, draft: Manifest, texts: Record<string, string>): Manifest {
   const added = Object.entries(texts).map(
     ([name, text]) => [name, { bytes: Buffer.byteLength(text), sha256: sha256Of(text) }] as const,

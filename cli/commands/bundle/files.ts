@@ -1,4 +1,5 @@
-// Writes, hashes, checks and deletes the files of a bundle's folder.
+// Writes, hashes, checks and deletes the files of a bundle: the directory that carries a cluster's downloads to a site without internet
+// access. Its manifest lists the size and the digest of each file.
 import { createHash } from "node:crypto";
 import * as fs from "node:fs";
 import path from "node:path";
@@ -10,7 +11,7 @@ import { readLocalFile } from "../../../config/sources/readLocalFile";
 import { withProgress } from "../../shared/terminal/progress";
 import { layout, type Manifest } from "./manifest";
 
-/** Lets `write` make a file under another name, and renames the file when it is whole. */
+/** Writes a file atomically: `write` gets a temporary name, and the file is renamed when it is complete. */
 export async function writeWhole(
   file: string,
   write: (unfinished: string) => unknown,
@@ -24,17 +25,17 @@ export async function writeWhole(
   }
 }
 
-/** Writes texts by their paths in the folder. On a full disk it replaces none of them. */
+/** Writes texts by their paths in the directory. On a full disk it replaces none of them. */
 export function writeTexts(directory: string, texts: Readonly<Record<string, string>>): void {
   const files = Object.entries(texts).map(([name, text]) => ({
-    at: path.join(directory, name),
+    file: path.join(directory, name),
     text,
   }));
   try {
-    for (const { at, text } of files) fs.writeFileSync(`${at}.part`, text);
-    for (const { at } of files) fs.renameSync(`${at}.part`, at);
+    for (const { file, text } of files) fs.writeFileSync(`${file}.part`, text);
+    for (const { file } of files) fs.renameSync(`${file}.part`, file);
   } finally {
-    for (const { at } of files) fs.rmSync(`${at}.part`, { force: true });
+    for (const { file } of files) fs.rmSync(`${file}.part`, { force: true });
   }
 }
 
@@ -51,8 +52,8 @@ export function sizeOf(file: string): number | undefined {
 }
 
 /**
- * The size and the digest of each file. A file that the last manifest lists keeps its digest unless this run has written it, so damage
- * that it has suffered since then does not become valid.
+ * Returns the size and the digest of each file. A file keeps the digest from the previous manifest unless this run has written it.
+ * Otherwise, a file that was damaged in the meantime would get a new digest, and count as valid.
  *
  * @param since when this run began, in milliseconds since 1970.
  */
@@ -85,7 +86,7 @@ export async function listFiles(
 const bundleFilePattern =
   /^(web\/(apt|files\/etcd)\/|images\/[\da-f]{64}|charts\/.*-[\da-f]{12}\.tgz|pulumi\/plugin-.*\.tar\.gz|settings\.yaml$)/;
 
-/** Deletes the files that an earlier or an interrupted run has made, and the manifest does not list. A folder may be a link to another disk. */
+/** Deletes the files of earlier or interrupted runs that the manifest does not list. A subdirectory may be a link to another disk. */
 export function prune(directory: string, { files }: Manifest): void {
   const visit = (name: string): void => {
     const fullPath = path.join(directory, name);
@@ -144,7 +145,7 @@ export function damageLines(damage: ReadonlyMap<string, string>, { images }: Man
 export const copyAgain =
   "copy these files again; if the original directory is damaged too, delete them there, and run `kubeadm-ha bundle create` again";
 
-/** @throws Failure that names each missing or damaged file below these paths. */
+/** Checks the bundle's files, or only those below these paths. @throws Failure that names each missing or damaged file. */
 export async function requireWhole(
   directory: string,
   manifest: Manifest,

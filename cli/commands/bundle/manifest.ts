@@ -1,4 +1,5 @@
-// What a bundle's folder has. No name in it needs more than exFAT can store, and no file needs a mode or is a link.
+// The layout of a bundle, and the schema of its manifest.json. A bundle is a directory that carries a cluster's downloads to a site
+// without internet access, often on a USB disk. So all its names fit exFAT, and no file needs a mode or is a link.
 import { existsSync } from "node:fs";
 import path from "node:path";
 
@@ -10,7 +11,7 @@ import { jsonIn } from "../../../config/common/json";
 import { readLocalFile, whyUnreadable } from "../../../config/sources/readLocalFile";
 import { isReference } from "../../shared/downloads/reference";
 
-/** The files and folders of a bundle. */
+/** The files and directories of a bundle. */
 export const layout = {
   manifest: "manifest.json",
   /** The manifest for people. */
@@ -28,15 +29,15 @@ export const layout = {
   pulumi: "pulumi",
 } as const;
 
-// A manifest has travelled, so each of its texts is checked for what becomes of it.
+// A manifest comes from another machine, so each of its texts is checked according to how we use it.
 
-/** A path in the bundle, which must not lead out of the folder. */
+/** A path in the bundle, which must not lead out of its directory. */
 const pathInBundle = z
   .string()
   .regex(/^\w[\w.+~-]*(\/\w[\w.+~-]*)*$/, "must be a path in the bundle's directory");
-/** What becomes a part of a file's name, or a program's argument. */
+/** A text that becomes part of a file's name, or a program's argument. */
 const word = z.string().regex(/^\w[\w.+~-]*$/, "may only have letters, digits and _.+~-");
-/** What is only printed or compared. */
+/** A text that is only printed or compared. */
 const line = z.string().regex(/^\P{Cc}*$/u, "must be one line without control characters");
 const reference = z.string().refine(isReference, "must be a reference to an image");
 const release = z
@@ -49,7 +50,7 @@ const architecture = z.enum(["amd64", "arm64"]);
 const aptPackage = z.object({
   name: line,
   version: line,
-  /** One of the bundle's, or `all`. */
+  /** One of the bundle's architectures, or `all`. */
   architecture: line,
   /** The URL that it was downloaded from. */
   origin: line,
@@ -57,7 +58,7 @@ const aptPackage = z.object({
 });
 
 const repository = z.object({
-  /** The folder below `web/apt` with this bundle's signed index and its key.asc. With a slash after it, it is `mirror.apt.suite`. */
+  /** The directory below `web/apt` with this bundle's signed index and its key.asc. With a slash after it, it is `mirror.apt.suite`. */
   suite: word,
   /** The fingerprint of the key that has signed the index, and nothing else. */
   fingerprint: line,
@@ -71,7 +72,7 @@ const image = z.object({
   digest,
   /** The architectures for Linux that the copy has. */
   architectures: z.array(line),
-  /** In the format of skopeo's transport `dir:`. */
+  /** The directory of the copy, in the format of skopeo's transport `dir:`. */
   folder: pathInBundle,
 });
 
@@ -85,7 +86,7 @@ const schema = z.object({
   architectures: z.array(architecture),
   /** The stack's version of Kubernetes, and then those of an upgrade's route. */
   kubernetes: z.array(release).min(1),
-  /** The values of `--image` and `--package`. A later run in the same folder keeps them, unless it names others. */
+  /** The values of `--image` and `--package`. A later run in the same directory keeps them, unless it names others. */
   further: z.object({ images: z.array(reference), packages: z.array(word) }),
   apt: repository,
   images: z.array(image),
@@ -94,11 +95,11 @@ const schema = z.object({
     z.object({ name: word, version: word, origin: line, digest, file: pathInBundle }),
   ),
   pulumi: z.object({
-    /** Of the machine that has made the bundle, such as linux-x64. Plugins only run there. */
+    /** The platform of the machine that has made the bundle, such as linux-x64. The plugins only run on that platform. */
     platform: line,
     /** The archive with package.json and node_modules. */
     project: pathInBundle,
-    /** Changes with each installation that changes a package. */
+    /** A digest of the project's package.json and lock files, which tells whether that archive is out of date. */
     installation: sha256,
     packages: z.array(z.object({ name: line, version: line })),
     plugins: z.array(z.object({ name: word, version: word, file: pathInBundle })),
@@ -123,7 +124,7 @@ export function keyFileOf({ apt }: Manifest): string {
   return `${layout.apt}/${apt.suite}/key.asc`;
 }
 
-/** @throws Failure if the folder has no manifest, or a damaged one. */
+/** Reads and validates a bundle's manifest. @throws Failure if it is missing or damaged. */
 export function readManifest(directory: string): Manifest {
   const file = path.resolve(directory, layout.manifest);
   if (!existsSync(file)) {
@@ -158,7 +159,7 @@ export function readManifest(directory: string): Manifest {
   return data;
 }
 
-/** A file that a command would copy or install unchecked: `unpack` only checks the listed files in two folders. */
+/** Finds a file that a command would copy or install unchecked. `unpack` only checks the listed files in two directories. */
 function unlistedFile(manifest: Manifest): string | undefined {
   const { charts, pulumi, files } = manifest;
   const used = [

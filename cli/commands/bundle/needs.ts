@@ -1,4 +1,4 @@
-// Works out what a cluster downloads on its way through some versions of Kubernetes.
+// Works out what a bundle must have: all that a cluster downloads at its version of Kubernetes, and at each version of a planned upgrade.
 import { allRolePackages } from "../../../components/render/hosts/packages";
 import { wantedEtcdRelease } from "../../../components/state/intermediateEtcd";
 import { intermediateBetween, type Architecture } from "../../../config/facts/etcdReleases";
@@ -11,7 +11,7 @@ import type { Source } from "./source";
 /** What a bundle must have, without the packages' dependencies. */
 export interface Needs {
   readonly images: readonly string[];
-  /** The packages whose version does not matter. Our own suffice for any settings, because a later edit should not need another bundle. */
+  /** The packages whose version does not matter. They cover all roles and settings, so that a later edit needs no new bundle. */
   readonly packages: readonly string[];
   /** The versions at which pools hold their kubelets. */
   readonly kubelets: readonly string[];
@@ -22,7 +22,9 @@ export interface Needs {
 }
 
 /**
- * @param versions that of the settings, and then those of an upgrade.
+ * Lists the needs of these settings.
+ *
+ * @param versions the settings' version of Kubernetes, and then the versions of an upgrade.
  * @param withCharts whether to render the charts for their images.
  * @throws Failure if a chart cannot be rendered.
  */
@@ -33,11 +35,13 @@ export function needsOf(
   withCharts = true,
 ): Needs {
   const specs = versions.map((version) => withVersion(spec, version));
-  const lists: Downloads[] = specs.map((one, i) => {
-    const [before, after] = [specs[i - 1], one].map((leg) => leg && wantedEtcdRelease(leg));
-    const intermediate = before && after && intermediateBetween(before, after);
-    const charts = withCharts ? shownCharts(one, name, passwords) : undefined;
-    return downloadsOf(one, intermediate, charts);
+  const lists: Downloads[] = specs.map((current, i) => {
+    const previous = specs[i - 1];
+    const etcdBefore = previous && wantedEtcdRelease(previous);
+    const etcdAfter = wantedEtcdRelease(current);
+    const intermediate = etcdBefore && etcdAfter && intermediateBetween(etcdBefore, etcdAfter);
+    const charts = withCharts ? shownCharts(current, name, passwords) : undefined;
+    return downloadsOf(current, intermediate, charts);
   });
   if (planned !== undefined) lists.push(downloadsOf(planned.alternative));
   const distinct = (pick: (list: Downloads) => readonly string[]): string[] => [
@@ -46,7 +50,7 @@ export function needsOf(
   const kubelets = distinct(({ packages }) => packages.flatMap(({ version }) => version ?? []));
   return {
     images: distinct(({ images }) => images.map(({ source }) => source)),
-    // Nodes that change to Docker's package also download the former one, in case they must be set back.
+    // Nodes that change to Docker's package also download the distribution's containerd, in case they must be rolled back.
     packages: [
       ...new Set([
         ...allRolePackages,

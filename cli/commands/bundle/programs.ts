@@ -1,4 +1,4 @@
-// Runs the programs that do a bundle's work.
+// Runs the external programs that `kubeadm-ha bundle` needs, such as apt, gpg and skopeo, and checks that this machine has them.
 import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
 import path from "node:path";
@@ -29,7 +29,7 @@ export interface RunOptions {
   readonly input?: string;
 }
 
-/** @throws Failure that names all of these that are missing, and the command that installs them. */
+/** Checks that these programs are on the PATH. @throws Failure that names the missing ones, and the command that installs them. */
 export function requirePrograms(programs: readonly Program[]): void {
   const directories = (process.env["PATH"] ?? "").split(path.delimiter);
   const missing = programs.filter(

@@ -1,4 +1,5 @@
-// What the machine that runs Pulumi needs: the project's npm packages, and the plugins that these packages name.
+// Packs into a bundle what the machine that runs Pulumi needs at a site without internet access: the project's npm packages, and the
+// Pulumi plugins that these packages name. `kubeadm-ha bundle unpack` installs the plugins there.
 import { createHash } from "node:crypto";
 import { existsSync, readdirSync, realpathSync } from "node:fs";
 import { homedir } from "node:os";
@@ -37,7 +38,7 @@ const npmPackage = z.object({
 type NpmPackage = z.output<typeof npmPackage>;
 
 /**
- * Packs the project's packages and the plugins, unless the folder has these archives. Archives keep links and modes on any file system.
+ * Packs the project's packages and the plugins, unless the bundle has them. They are archives, to keep links and modes on any file system.
  *
  * @param hasCharts whether the machine will need Helm.
  * @throws Failure
@@ -101,7 +102,7 @@ export async function gatherForPulumi(
   };
 }
 
-/** The folder whose node_modules has kubeadm-ha, or the clone. */
+/** The directory whose node_modules has kubeadm-ha, or the clone of kubeadm-ha if that is the project. */
 function projectRoot(): string {
   const installed = path.resolve(installedPackage() ?? "");
   if (installed === packageFolder && path.basename(path.dirname(installed)) !== "node_modules")
@@ -119,7 +120,7 @@ function projectRoot(): string {
   );
 }
 
-/** A digest that changes with each installation that changes a package. @throws Failure if a list has a login. */
+/** A digest that changes whenever an installation changes a package. @throws Failure if one of the files has a URL with a login. */
 function digestOf(root: string): string {
   const hash = createHash("sha256").update(platform);
   for (const name of [...packageFiles, "node_modules/.package-lock.json"]) {
@@ -135,7 +136,7 @@ function digestOf(root: string): string {
   return hash.digest("hex");
 }
 
-/** All packages below a folder of modules, with those in scopes and in pnpm's store. */
+/** All packages below a node_modules directory, including those in scopes and in pnpm's store. */
 function packagesIn(directory: string): NpmPackage[] {
   if (!existsSync(directory)) return [];
   return readdirSync(directory, { withFileTypes: true }).flatMap((entry) => {
@@ -149,7 +150,7 @@ function packagesIn(directory: string): NpmPackage[] {
   });
 }
 
-/** Lets Pulumi download a plugin that this machine lacks. */
+/** Returns the directory of a plugin, after Pulumi has downloaded it if this machine lacks it. */
 async function pluginDirectory(name: string, version: string, server?: string): Promise<string> {
   const home = process.env["PULUMI_HOME"] || path.join(homedir(), ".pulumi");
   const from = server === undefined ? [] : ["--server", server];

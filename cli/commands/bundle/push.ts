@@ -1,4 +1,5 @@
-// `kubeadm-ha bundle push`: fills the registry of a site, and says what its web server and the stack file need.
+// `kubeadm-ha bundle push`: at a site without internet access, pushes the images of a bundle into the site's registry, and says what the
+// site's web server and the stack file need.
 import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 

@@ -1,4 +1,5 @@
-// Reads the settings that a bundle is for. The machine with internet access may have neither the site's state nor its keys.
+// Reads the settings for which `kubeadm-ha bundle` gathers downloads: from a stack file, from the state of a program that passes them as
+// arguments, or from `--settings` for a future cluster. The machine with internet access may have neither the site's state nor its keys.
 import { existsSync } from "node:fs";
 import path from "node:path";
 
@@ -36,12 +37,12 @@ export interface SourceOptions extends StackOptions {
 
 /** The settings that a bundle is for. */
 export interface Source {
-  /** For messages, such as Pulumi.prod.yaml. */
+  /** Where the settings come from, for messages, such as Pulumi.prod.yaml. */
   readonly name: string;
   readonly spec: Spec;
-  /** Empty if Pulumi cannot decrypt them on this machine. */
+  /** The passwords of `registries`; empty if Pulumi cannot decrypt them on this machine. */
   readonly passwords: RegistryPasswords;
-  /** Only for a cluster that `init` has yet to describe. */
+  /** Only present for a future cluster, for which `kubeadm-ha init` has not written a stack file yet. */
   readonly planned?: {
     /** What the user has chosen, with the version of Kubernetes. */
     readonly settings: Tree;
@@ -76,7 +77,7 @@ export async function readSource(options: SourceOptions): Promise<Source | undef
   return { name: fileName, spec, passwords };
 }
 
-/** A program that passes the settings as arguments has them in the state of its last run. */
+/** Reads the settings from the state of the last run, which is where a program that passes them as arguments has them. */
 async function appliedSource(options: StackOptions): Promise<Source> {
   const { name, settings, registryPasswords } = await readStack(options);
   return { name: `the stack ${name}`, spec: settings.spec, passwords: registryPasswords };
@@ -121,7 +122,7 @@ function plannedSource(files: readonly string[]): Source {
   return { name, spec, passwords: {}, planned: { settings, alternative } };
 }
 
-/** What `init` would propose, as far as downloads depend on it. The hosts stand for the real ones, and have addresses for examples. */
+/** The settings that `init` would propose, as far as downloads depend on them. The hosts are stand-ins with example addresses. */
 function proposal(settings: Tree, plugin: string): Tree {
   const isDualStack = valueAt(settings, "network.ipv6") !== undefined;
   const hosts = (prefix: string, first: number): Tree[] =>
@@ -147,7 +148,7 @@ function proposal(settings: Tree, plugin: string): Tree {
   };
 }
 
-/** Of the local files, only those count that name images. */
+/** Validates the settings. Of the local files that they name, only those that name images must exist on this machine. */
 function validated(file: StackFile): Spec {
   const { spec } = resolveSettings(file, false);
   const problems = localFileProblems({ network: spec.network, addons: spec.addons }, null);

@@ -5,9 +5,9 @@ import { inPool, Pool } from "../../../shared/hosts/pool";
 const parallelImages = 4;
 
 /**
- * Works on a few images at a time, and goes on after a failure.
+ * Downloads or pushes the images of a bundle, a few at a time, and goes on after a failure.
  *
- * @param done such as "downloaded".
+ * @param done the participle for the error message, such as "downloaded" in "2 of 9 images cannot be downloaded".
  * @throws Failure that gives each cause once, with the images that it has stopped.
  */
 export async function forEachImage<Image extends { readonly source: string }, Result>(

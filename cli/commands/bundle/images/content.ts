@@ -1,4 +1,5 @@
-// Reads the manifests of images, and folders in skopeo's format `dir:`.
+// Parses the manifests of container images, and verifies an image that skopeo has copied into a bundle. In skopeo's format `dir:`, an
+// image is a directory with manifest.json, and with each layer in a file that is named after its digest.
 import { readFileSync, statSync } from "node:fs";
 import path from "node:path";
 
@@ -25,9 +26,9 @@ const manifest = z.union([
 /** The manifest of one platform's image, or an index of such manifests. */
 export type ImageManifest = z.output<typeof manifest>;
 
-/** A folder that has all files of an image. */
+/** A complete copy of an image in a directory. */
 export interface Copy {
-  /** See {@link platformsOf}. */
+  /** The platforms that the copy has, such as `linux/amd64`. */
   readonly platforms: readonly string[];
   readonly files: readonly string[];
 }
@@ -62,7 +63,7 @@ export function platformsOf(described: readonly unknown[]): string[] {
   return [...new Set(names)].sort();
 }
 
-/** @returns `undefined` unless the folder has this manifest, and all its parts with their sizes. */
+/** Verifies a copy. @returns `undefined` unless the directory has the manifest with this digest, and all its parts with their sizes. */
 export function readCopy(directory: string, digest: string): Copy | undefined {
   const files = new Set<string>();
   const read = (name: string): string => {

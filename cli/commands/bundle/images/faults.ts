@@ -1,4 +1,4 @@
-// Turns skopeo's errors into causes and fixes.
+// Turns the errors of skopeo, which copies the images for `kubeadm-ha bundle`, into a cause and a fix for the user.
 import { Failure } from "../../../../config/common/failure";
 
 /** What skopeo says for each kind of fault. The first match counts. */
@@ -31,8 +31,8 @@ export class RegistryFault extends Failure {
 /**
  * Explains an error of skopeo.
  *
- * @param message without secrets.
- * @param isMirror whether the host is pushed to.
+ * @param message skopeo's error, with secrets already removed.
+ * @param isMirror whether `host` is the mirror that we push to, and not a registry that we download from.
  */
 export function faultOf(message: string, host: string, isMirror: boolean): RegistryFault {
   const kind = (Object.keys(faultPatterns) as Kind[]).find((candidate) =>

@@ -1,4 +1,5 @@
-// Downloads a bundle's images. A folder is named after the digest of its content, so no run needs a record of an earlier one.
+// Downloads container images from their registries ("origins") for `kubeadm-ha bundle create`. Each image's directory is named after its
+// digest, so the directory alone tells whether an image is there already.
 import { mkdir, rename, rm } from "node:fs/promises";
 import path from "node:path";
 
@@ -17,10 +18,10 @@ import { nameInMirror } from "./names";
 import { Skopeo } from "./skopeo";
 
 /**
- * Copies the images that the bundle's folder lacks from their origins.
+ * Copies the images that the bundle lacks from their origins.
  *
- * @param previous those of the folder's manifest. They stay if their origin cannot say whether a tag has moved.
- * @returns with `files` relative to the folder.
+ * @param previous the images in the bundle's previous manifest. Such a copy stays if its origin cannot say whether the tag has moved.
+ * @returns the images, and their files relative to the bundle's directory.
  * @throws Failure that names all images that failed, after the others are copied.
  */
 export function gatherImages(
@@ -89,7 +90,7 @@ export async function requireImages(
   await Skopeo.with(logins, "origin", (skopeo) =>
     forEachImage(wanted, "downloaded", async ({ source }) => {
       await digestToCopy(skopeo, source, architectures);
-      // digestToCopy takes a reference's own digest on trust.
+      // `digestToCopy` does not ask the registry about a reference that has a digest, so that is done here.
       const { registry, path: repository, digest } = parseReference(source);
       if (digest) await skopeo.inspect({ host: registry, name: `${repository}@${digest}` });
     }),
@@ -100,7 +101,7 @@ function imageDirectoryOf(digest: string): string {
   return `${layout.images}/${hexOf(digest)}`;
 }
 
-/** The digest in the reference, or else that of the tag's image: of its one wanted platform, or of all. */
+/** The digest to copy: that in the reference, or else the tag's. If one architecture is wanted, only its image is copied, not the index. */
 async function digestToCopy(
   skopeo: Skopeo,
   source: string,

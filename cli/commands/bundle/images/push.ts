@@ -1,4 +1,4 @@
-// Pushes a bundle's images to where nodes look for them.
+// Pushes the images of a bundle into the site's registry, under the names at which the nodes will look for them (`kubeadm-ha bundle push`).
 import path from "node:path";
 
 import { Failure } from "../../../../config/common/failure";
@@ -59,7 +59,7 @@ function targetOf(image: BundledImage, sources: ImageSources): Remote {
   };
 }
 
-/** @returns whether the mirror lacked the image. */
+/** Pushes one image, unless the mirror has it, or has a tag of that name with more platforms. @returns whether it was pushed. */
 async function pushImage(
   skopeo: Skopeo,
   from: string,
@@ -71,7 +71,7 @@ async function pushImage(
     throw new Failure("the bundle's copy is damaged", "run `kubeadm-ha bundle check`");
   }
   const present = await skopeo.inspect(target).catch((error: unknown) => {
-    // Some registries refuse to speak of a repository that does not exist yet.
+    // For a repository that does not exist yet, some registries answer with a refusal.
     const kind = error instanceof RegistryFault ? error.kind : undefined;
     if (kind === "missing" || kind === "refused") return undefined;
     throw error;

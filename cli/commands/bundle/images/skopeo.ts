@@ -1,3 +1,5 @@
+// Runs skopeo, the program that copies container images for `kubeadm-ha bundle`: from their registries ("origin") into the bundle's
+// directory, and from there into the site's registry ("mirror").
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { devNull, homedir, tmpdir } from "node:os";
 import path from "node:path";
@@ -12,17 +14,17 @@ import { faultOf, type RegistryFault } from "./faults";
 
 /** An image in a registry. */
 export interface Remote {
-  /** skopeo takes a name without a dot and a port for a user of Docker Hub. */
+  /** The registry's host. It needs a dot or a port, or skopeo takes it for a user of Docker Hub. */
   readonly host: string;
   /** The path, with a tag or a digest. */
   readonly name: string;
   readonly isPlainHttp?: boolean;
 }
 
-/** The program skopeo, with the CAs and logins of `registries` in a private folder. */
+/** The program skopeo, with the CAs and logins of the setting `registries` in a private directory. */
 export class Skopeo {
   private readonly folder = mkdtempSync(path.join(tmpdir(), "kubeadm-ha-skopeo-"));
-  /** Hosts that no other image needs to wait for. */
+  /** The registries that were unreachable. Further images from them fail at once, without waiting again. */
   private readonly down = new Map<string, RegistryFault>();
   private help: Promise<string> | undefined;
 
@@ -31,7 +33,7 @@ export class Skopeo {
     private readonly side: "origin" | "mirror",
   ) {}
 
-  /** Does some work with skopeo. The private folder is deleted afterward, and at an interruption. */
+  /** Does some work with skopeo. The private directory is deleted afterward, and also at an interruption. */
   static async with<T>(
     logins: Logins,
     side: "origin" | "mirror",
@@ -51,13 +53,13 @@ export class Skopeo {
     }
   }
 
-  /** The text of an image's manifest, or with `--config` that of its configuration. */
+  /** The text of an image's manifest, or with `--config` the text of its configuration. */
   inspect(image: Remote, ...flags: string[]): Promise<string> {
     const args = ["--command-timeout=2m", "inspect", "--raw", ...flags];
     return this.run(image, "--", [...args, referenceOf(image)]);
   }
 
-  /** Copies an image with all its platforms: from an origin into the folder, or from the folder into a mirror. */
+  /** Copies an image with all its platforms: from an origin into the directory, or from the directory into a mirror. */
   async copy(image: Remote, directory: string): Promise<void> {
     const keep = (await this.preservesDigests()) ? ["--preserve-digests"] : [];
     const args = ["--command-timeout=6h", "copy", "--all", "--quiet", "--remove-signatures"];
@@ -72,7 +74,7 @@ export class Skopeo {
     return (await this.help).includes("--preserve-digests");
   }
 
-  /** @param prefix that of the flags for the registry. */
+  /** @param prefix what comes before the flags for the registry: `--`, `--src-` or `--dest-`. */
   private async run(image: Remote, prefix: string, args: readonly string[]): Promise<string> {
     const { host } = image;
     const known = this.down.get(host);
@@ -101,7 +103,7 @@ export class Skopeo {
     return hasPolicy ? [] : ["--insecure-policy"];
   }
 
-  /** Without a password in the stack, skopeo uses its own login. */
+  /** The flags for a registry's CA and login, and the secrets to hide. Without a password in the stack, `skopeo login` applies. */
   private accessTo({ host, isPlainHttp }: Remote): { flags: string[]; secrets: string[] } {
     if (isPlainHttp) return { flags: ["tls-verify=false"], secrets: [] };
     const { registries, passwords } = this.logins;

@@ -1,4 +1,5 @@
-// Runs this machine's apt for another system: without root, and without this machine's sources, preferences, hooks and packages.
+// Runs this machine's apt to download packages for another system, for `kubeadm-ha bundle create`. apt gets a configuration of its own,
+// so it needs no root, and ignores this machine's sources, preferences, hooks and installed packages.
 import fs from "node:fs";
 import { homedir, tmpdir } from "node:os";
 import path from "node:path";
@@ -12,7 +13,7 @@ import { isDiskFull, isProgramFailure, run } from "../programs";
 
 /** A repository of packages. */
 export interface Source {
-  /** Its URL, suite and components, as in sources.list. */
+  /** The URL, suite and components, as in sources.list. */
   readonly entry: string;
   /** The file or the URL of the key that has signed it, or the repository of Kubernetes whose keyring has that key. */
   readonly key: string | { readonly ofKubernetes: string };
@@ -20,35 +21,35 @@ export interface Source {
 
 /** apt with current lists of some sources, whose signatures it has checked. */
 export interface Apt {
-  /** A folder in the user's cache that belongs to these sources. */
+  /** A directory in the user's cache that belongs to these sources. */
   readonly cache: string;
-  /** Changes whenever one of the sources does. */
+  /** A digest that changes whenever one of the sources does. */
   readonly state: string;
   run(program: "apt-get" | "apt-cache", args: readonly string[]): Promise<string>;
-  /** Writes the file only when it is whole and has this digest. */
+  /** Downloads a file. It only gets its name when it is complete and has this digest. */
   download(url: string, file: string, sha256: string): Promise<void>;
 }
 
-/** The user's folder for what need not travel with a bundle. */
+/** The user's cache directory for what need not travel with a bundle. */
 export function bundleCache(): string {
   const caches = process.env["XDG_CACHE_HOME"] || path.join(homedir(), ".cache");
   return path.resolve(caches, "kubeadm-ha-bundle");
 }
 
-/** @throws Failure if a source does not answer, or has a wrong signature. */
+/** Runs `apt-get update` for these sources, and then some work. @throws Failure if a source does not answer, or has a wrong signature. */
 export async function withApt<T>(
   sources: readonly Source[],
   architecture: Architecture,
   work: (apt: Apt) => Promise<T>,
 ): Promise<T> {
-  // The lists of the distribution are large, so they stay when only later sources change.
+  // The cache is named after the first source only, so the distribution's large lists stay when later sources change.
   const cache = path.join(
     bundleCache(),
     `apt-${sha256Of(`${architecture} ${sources[0]?.entry}`).slice(0, 12)}`,
   );
   const lists = path.join(cache, "lists");
   fs.mkdirSync(path.join(lists, "partial"), { recursive: true, mode: 0o700 });
-  // Only its owner can read this folder, because the proxy's URL may have a password.
+  // Only its owner can read this directory, because the proxy's URL may have a password.
   const etc = fs.mkdtempSync(path.join(tmpdir(), "kubeadm-ha-apt-"));
   try {
     const env = { APT_CONFIG: await configure(etc, cache, architecture) };
@@ -89,7 +90,7 @@ export async function withApt<T>(
   }
 }
 
-/** @returns the path of the configuration, which has only this machine's settings for HTTP, such as its proxy. */
+/** Writes apt's configuration, and returns its path. From this machine it takes only the settings for HTTP, such as a proxy. */
 async function configure(etc: string, cache: string, architecture: Architecture): Promise<string> {
   for (const parts of ["apt.conf.d", "preferences.d", "sources.list.d"]) {
     fs.mkdirSync(path.join(etc, parts));
@@ -103,11 +104,11 @@ async function configure(etc: string, cache: string, architecture: Architecture)
     "APT::Architecture": architecture,
     "APT::Architectures": architecture,
     "APT::Install-Recommends": false,
-    // A name with a dot is no regular expression.
+    // Otherwise apt would read a package name with a dot as a regular expression.
     "APT::Cmd::Pattern-Only": true,
     // Otherwise the versions would depend on this machine's id.
     "APT::Get::Always-Include-Phased-Updates": true,
-    // As root, apt would download as a user who cannot reach these folders.
+    // As root, apt would download as a user who cannot reach these directories.
     "APT::Sandbox::User": "root",
     "Acquire::Languages": "none",
     "Acquire::Retries": 3,
@@ -174,7 +175,7 @@ const knownFixes: readonly (readonly [RegExp, string])[] = [
   ],
 ];
 
-/** Puts a cause and a fix around what apt has said. A full disk stays as it is, because the fix would be wrong. */
+/** Returns an error handler that adds a cause and a fix to apt's message. A full disk is passed on, because the fix would be wrong. */
 function explained(what: string, fix: string): (error: unknown) => never {
   return (error) => {
     if (!isProgramFailure(error) || isDiskFull(error)) throw error;

@@ -1,4 +1,4 @@
-// Gathers the packages of a bundle as a signed apt repository.
+// Downloads the Debian packages for `kubeadm-ha bundle create`, with their dependencies, and lays them out as a signed apt repository.
 import fs from "node:fs";
 import path from "node:path";
 
@@ -19,7 +19,7 @@ import { sourcesOf, type WantedPackages } from "./systems";
 
 export type { WantedPackages };
 
-/** The programs that the functions of this folder run. */
+/** The programs that the code in this directory runs. */
 export const packagePrograms: readonly Program[] = [
   "apt-get",
   "apt-cache",
@@ -30,10 +30,10 @@ export const packagePrograms: readonly Program[] = [
 ];
 
 /**
- * Downloads the packages that a bundle's folder lacks, and signs an index of them.
+ * Downloads the packages that the bundle lacks, and signs an index of them.
  *
- * @param previous the repository of the folder's manifest. Its suite and key stay if the packages are the same.
- * @returns the repository, and its files relative to the folder.
+ * @param previous the repository in the bundle's previous manifest. Its suite and key stay if the packages are the same.
+ * @returns the repository, and its files relative to the bundle's directory.
  */
 export async function gatherPackages(
   directory: string,
@@ -106,7 +106,7 @@ function fileNameOf({ name, version, architecture, sha256 }: Resolved): string {
   return `${name}_${version.replace(/^\d+:/, "")}_${architecture}${build}.deb`;
 }
 
-/** The origin's paragraph, with the origin's digests. Ubuntu's phasing is dropped, because a host has no other version to choose. */
+/** A package's paragraph for our index: the origin's, with our path. Ubuntu's phasing is dropped, as a host has no other version. */
 function recordFor(inPool: string, record: string): string {
   const kept = record
     .split("\n")
@@ -118,7 +118,7 @@ function modifiedAt(file: string): number | undefined {
   return fs.statSync(file, { throwIfNoEntry: false })?.mtimeMs;
 }
 
-/** @param checkedAt when the folder's files were last found whole. Only a file that was written later is read. */
+/** @param checkedAt when the bundle's files were last found whole. Only a file that was written later is hashed again. */
 async function isWhole(
   file: string,
   { bytes, sha256 }: Resolved,

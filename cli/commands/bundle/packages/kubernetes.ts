@@ -1,4 +1,5 @@
-// What only the Kubernetes project's packages can tell.
+// Asks Kubernetes' package repositories two things for `kubeadm-ha bundle create`: which releases exist, and which images the kubeadm
+// of a release needs.
 import fs from "node:fs";
 import path from "node:path";
 
@@ -15,7 +16,7 @@ import { kubernetesSources } from "./systems";
 const architecture = process.arch === "arm64" ? "arm64" : "amd64";
 
 /**
- * The releases that pkgs.k8s.io has of some minor versions, such as 34, from the oldest to the newest.
+ * The releases that Kubernetes' repositories have of some minor versions (34 means 1.34), from the oldest to the newest.
  *
  * @throws Failure if a minor version has no repository.
  */
@@ -56,7 +57,7 @@ export async function kubeadmImagesOf(version: string, cluster: Tree): Promise<s
   }
 }
 
-/** Only the settings that name images, because others may be written for another version of kubeadm's API. */
+/** A ClusterConfiguration with only the settings that name images, because others may be written for another version of kubeadm's API. */
 function configurationOf(version: string, cluster: Tree): Tree {
   const { imageRepository, dns, proxy } = cluster;
   const local = {

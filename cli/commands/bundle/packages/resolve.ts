@@ -1,4 +1,4 @@
-// Asks apt which packages a system without any package would install.
+// Resolves the dependencies of the packages in a bundle, by asking apt what it would install on a system that has no package at all.
 import { Failure } from "../../../../config/common/failure";
 import { isDiskFull, isProgramFailure } from "../programs";
 import type { Apt } from "./apt";
@@ -8,11 +8,11 @@ export interface Resolved {
   readonly name: string;
   readonly version: string;
   readonly architecture: string;
-  /** Its URL. */
+  /** The URL of the package's file. */
   readonly origin: string;
   readonly bytes: number;
   readonly sha256: string;
-  /** Its paragraph in that index. */
+  /** The package's paragraph in that index. */
   readonly record: string;
 }
 
@@ -20,8 +20,8 @@ export interface Resolved {
 type Urls = Map<string, string>;
 
 /**
- * Resolves packages with their dependencies and their siblings. A sibling is a package of an ordinary server that needs the exact version of
- * a resolved one, as bind9-dnsutils needs bind9-libs: a host cannot update the one without the other.
+ * Resolves packages with their dependencies and their siblings. A sibling is a package that servers usually have, and that needs the exact
+ * version of a resolved one. For example, a host cannot update bind9-libs without bind9-dnsutils.
  *
  * @param groups apt's arguments, for each set of packages that a host installs together.
  * @throws Failure if a package is unknown, or cannot be installed.
@@ -131,6 +131,7 @@ function isOrdinary(record: string): boolean {
   );
 }
 
+/** The dependencies on an exact version, each as `NAME=VERSION`. */
 function exactNeedsOf(record: string): string[] {
   const needs = `${field(record, "Pre-Depends")}, ${field(record, "Depends")}`;
   const exact = needs.matchAll(/([^\s,|:]+)(?::\w+)? \(= (\S+)\)/g);

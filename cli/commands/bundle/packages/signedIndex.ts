@@ -1,4 +1,5 @@
-// The index of a bundle's packages: a flat repository, signed with a key that signs nothing else.
+// Writes and verifies the apt index of a bundle's packages, as a flat repository. Each index is signed with a new key, whose private part
+// is destroyed at once, so that the key can never sign anything else.
 import fs from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
@@ -8,7 +9,7 @@ import { readLocalFile } from "../../../../config/sources/readLocalFile";
 import { layout, type BundledRepository } from "../manifest";
 import { isProgramFailure, run } from "../programs";
 
-/** The name of an index, and its key. */
+/** An index's name (its suite), and the fingerprint of its key. */
 export type Index = Pick<BundledRepository, "suite" | "fingerprint">;
 
 /** The files of an index. */
@@ -53,7 +54,7 @@ export function writeIndex(
     const key = await gpg(["--export"]);
     const listed = await gpg(["--with-colons", "--list-keys"]);
     const suite = `${system}-${idOf(key, packages)}`;
-    // apt warns at each update unless Suite is the folder's name.
+    // apt warns at each update unless Suite is the directory's name.
     const release = `Origin: kubeadm-ha
 Label: kubeadm-ha bundle
 Suite: ${suite}
@@ -80,7 +81,7 @@ function idOf(key: string, packages: string): string {
   return sha256Of(key + packages).slice(0, 12);
 }
 
-/** Works with GnuPG in a home that is deleted afterwards. */
+/** Runs GnuPG with a temporary home directory, which is deleted afterwards. */
 async function withGpg<T>(work: (gpg: Gpg) => Promise<T>): Promise<T> {
   const home = fs.mkdtempSync(path.join(tmpdir(), "kubeadm-ha-gpg-"));
   const options = [
@@ -100,7 +101,7 @@ async function withGpg<T>(work: (gpg: Gpg) => Promise<T>): Promise<T> {
   try {
     return await work((args, input = "") => run("gpg", [...options, ...args], { input }));
   } finally {
-    // The agent also ends by itself when its folder is gone.
+    // A failure does not matter here: the agent also ends by itself when its directory is gone.
     await run("gpgconf", ["--homedir", home, "--kill", "gpg-agent"]).catch(() => undefined);
     fs.rmSync(home, { recursive: true, force: true });
   }

@@ -1,4 +1,4 @@
-// The systems for which a bundle can be made, and where their packages come from.
+// The operating systems for which `kubeadm-ha bundle create` can download packages, and the apt repositories that it uses for each.
 import { existsSync } from "node:fs";
 
 import { minor } from "semver";
@@ -28,15 +28,15 @@ export interface WantedPackages {
   readonly names: readonly string[];
   /** The versions of Kubernetes that need kubeadm, kubectl and the kubelet. */
   readonly kubernetes: readonly string[];
-  /** The versions of held pools. Their workers have the cluster's kubeadm and kubectl. */
+  /** The versions at which worker pools hold their kubelets. Those workers still have the cluster's kubeadm and kubectl. */
   readonly kubelets: readonly string[];
-  /** The file with the keys of the distribution's archive. Default: that of its keyring package. */
+  /** The file with the keys of the distribution's archive. By default it is the file of the distribution's keyring package. */
   readonly keyring?: string;
   /** The URL of a copy of the distribution's archive. Debian's security updates are expected at this URL with `-security` after it. */
   readonly archive?: string;
 }
 
-/** @throws Failure for an unknown system, a missing keyring, or an unusable URL of an archive. */
+/** The repositories for one system and architecture. @throws Failure for an unknown system, a missing keyring, or an unusable URL. */
 export function sourcesOf(wanted: WantedPackages, architecture: Architecture): Source[] {
   const { system, names, kubernetes, kubelets } = wanted;
   const codename = codenames.get(system);
@@ -46,7 +46,7 @@ export function sourcesOf(wanted: WantedPackages, architecture: Architecture): S
   const id = system.startsWith("debian") ? "debian" : "ubuntu";
   const key = keyringOf(id, wanted.keyring);
   const copy = wanted.archive?.replace(/\/+$/, "");
-  // The manifest has the URL of each package.
+  // The URL must have no login, because the bundle's manifest records the URL of each package.
   if (copy !== undefined && !/^https?:\/\/[^\s@#]+$/.test(copy)) {
     throw new Failure("the archive's URL cannot be used", {
       fix: "give an http or https URL without a login",
@@ -70,7 +70,7 @@ export function sourcesOf(wanted: WantedPackages, architecture: Architecture): S
   ];
 }
 
-/** The Kubernetes project's repositories of minor versions, such as 34. */
+/** The Kubernetes project's repositories for some minor versions (34 means 1.34). */
 export function kubernetesSources(minors: readonly number[]): Source[] {
   const urls = [...new Set(minors)]
     .sort((a, b) => a - b)

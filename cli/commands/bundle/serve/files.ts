@@ -1,4 +1,4 @@
-// The files with which a spare host becomes the mirror of a site.
+// The two files that `kubeadm-ha bundle create` adds to a bundle, so that a spare host at the site can become its mirror.
 import { readFileSync } from "node:fs";
 import path from "node:path";
 
@@ -9,7 +9,8 @@ import type { Manifest } from "../manifest";
 export const servePackages: readonly string[] = ["docker-registry", "nginx", "openssl", "skopeo"];
 
 /**
- * serve.sh, and what it must know of the manifest as lines of words, because its host has no program that reads JSON.
+ * Returns the script serve.sh, and serve.txt: the part of the manifest that the script needs. That file is plain lines of words, because
+ * the host has no program that reads JSON.
  *
  * @returns each file's text, by its path in the bundle.
  */
@@ -25,7 +26,7 @@ export function serveFiles(manifest: Omit<Manifest, "files">): Record<string, st
       image.folder,
       nameInMirror(image),
       image.digest,
-      // A later bundle must keep these, but not others that an index happens to have.
+      // A later bundle must keep these architectures, but not others that the image's index happens to have.
       ...architectures.filter((architecture) => image.architectures.includes(architecture)),
     ]),
   ];
