@@ -27,8 +27,10 @@ export async function examineAfterwards(cluster: Cluster, plan: Plan): Promise<E
     .examine(viewAfter(plan))
     .catch((error: unknown) => ({ findings: [obstacleOf(error)], isChecked: false }));
   // A view cannot show a certificate that is not signed yet.
-  const certified = uncertifiedEndpoint(endpointIn({ controlPlaneEndpoint: plan.endpoint }).host);
-  const findings = examination.findings.filter(({ what }) => what !== certified);
+  const obsoleteObstacle = uncertifiedEndpoint(
+    endpointIn({ controlPlaneEndpoint: plan.endpoint }).host,
+  );
+  const findings = examination.findings.filter(({ what }) => what !== obsoleteObstacle);
   return { ...examination, findings };
 }
 
@@ -44,8 +46,10 @@ export function viewAfter(plan: Plan): View {
         const files = new Map(await readWithKeys(host, patterns, plan));
         files.delete(kubesprayVariables);
         if (parts.includes("kubernetes") && patterns.includes(kubeletFile)) {
-          const own = /^--config[=\n](.+)/m.exec(partOf(await readNode(), "kubelet-command"))?.[1];
-          files.set(kubeletFile, [...(await host.readFiles([own ?? ""])).values()].join(""));
+          const configPath = /^--config[=\n](.+)/m.exec(
+            partOf(await readNode(), "kubelet-command"),
+          )?.[1];
+          files.set(kubeletFile, [...(await host.readFiles([configPath ?? ""])).values()].join(""));
           // The file gets the arguments of the running kubelet, which are read anyway.
           files.delete(flagsFile);
         }
@@ -67,9 +71,11 @@ async function readWithKeys(
   patterns: readonly string[],
   { keysFolder }: Plan,
 ): Promise<(readonly [string, string])[]> {
-  const ofKeys = patterns.filter((one) => keysFolder && one.startsWith(`${usualKeysFolder}/`));
+  const keyPatterns = patterns.filter(
+    (pattern) => keysFolder && pattern.startsWith(`${usualKeysFolder}/`),
+  );
   const copied = await host.readFiles(
-    ofKeys.map((one) => one.replace(usualKeysFolder, keysFolder)),
+    keyPatterns.map((pattern) => pattern.replace(usualKeysFolder, keysFolder)),
   );
   return [
     ...(await host.readFiles(patterns)),

@@ -106,9 +106,9 @@ export async function openCluster(address: string, options: ConvertOptions): Pro
       return examine(logins, { connections, overrides, stack, view });
     },
     async reach(nodes, configuration, others) {
-      const planes = nodes.filter(({ role }) => role === "control-plane");
-      const first = planes.find((node) => logins.firstAddresses.includes(node.address));
-      const isDirect = isWithoutLoadBalancer(configuration, planes);
+      const controlPlanes = nodes.filter(({ role }) => role === "control-plane");
+      const first = controlPlanes.find((node) => logins.firstAddresses.includes(node.address));
+      const isDirect = isWithoutLoadBalancer(configuration, controlPlanes);
       if (first) logins.identifyFirst(first, isDirect ? "" : endpointIn(configuration).host);
       const hosts = await logins.reach(nodes);
       const known = others.flatMap(({ name, address }) => [name, address]);

@@ -31,8 +31,8 @@ export function parseDrainSeconds(text: string): number {
 /** Reads `--endpoint`. @returns `host:port`. @throws Failure */
 export function parseEndpoint(text: string): string {
   const given = endpointIn({ controlPlaneEndpoint: text });
-  const about = [`--endpoint ${text}`, "api.example.com:6443"] as const;
-  return `${checked(hostOrAddress, given.host, ...about)}:${checked(port, given.port, ...about)}`;
+  const optionAndExample = [`--endpoint ${text}`, "api.example.com:6443"] as const;
+  return `${checked(hostOrAddress, given.host, ...optionAndExample)}:${checked(port, given.port, ...optionAndExample)}`;
 }
 
 function checked<T>(schema: z.ZodType<T>, value: unknown, option: string, example: string): T {

@@ -69,19 +69,19 @@ export async function layoutOf(run: RunStep, keysFolder: string): Promise<Layout
 /** Reads and checks all nodes, and changes nothing. @throws Failure */
 export async function planConversion(cluster: Cluster, options: ConvertOptions): Promise<Plan> {
   const { configuration, nodes: listed, calicoHost } = await cluster.read();
-  const folder = otherKeysFolder(configuration);
-  const keysFolder = canCopy(folder) ? folder : "";
+  const directory = otherKeysFolder(configuration);
+  const keysFolder = canCopy(directory) ? directory : "";
   // A node under way may be without its kubelet or containerd.
   const unfit = listed.filter((node) => !isUnderWay(node) && unfitNode(node).length > 0);
-  const ofCluster = [
+  const clusterObstacles = [
     ...unfit
       .flatMap(unfitNode)
       .map(({ hosts, what, fix = "" }) => failureText(what, fix, hosts.join())),
-    ...(keysFolder === folder ? [] : [uncopiedKeys(folder)]),
+    ...(keysFolder === directory ? [] : [uncopiedKeys(directory)]),
   ];
   const fit = listed.filter((node) => !unfit.includes(node));
   const reached = await cluster.reach(fit, configuration, unfit).catch((error: unknown) => {
-    throw new Failure([...ofCluster, asFailure(error).message].join("\n"));
+    throw new Failure([...clusterObstacles, asFailure(error).message].join("\n"));
   });
   const nodes = await forAll(reached, async (node) => ({
     ...node,
@@ -89,7 +89,7 @@ export async function planConversion(cluster: Cluster, options: ConvertOptions):
   }));
   const [first, ...others] = nodes.filter(({ role }) => role === "control-plane");
   if (first === undefined) {
-    if (ofCluster.length > 0) throw new Failure(ofCluster.join("\n"));
+    if (clusterObstacles.length > 0) throw new Failure(clusterObstacles.join("\n"));
     const fix = "kubectl label node NODE node-role.kubernetes.io/control-plane=";
     throw new Failure("no Node has the label of a control plane", fix);
   }
@@ -105,28 +105,28 @@ export async function planConversion(cluster: Cluster, options: ConvertOptions):
     controlPlanes: [first, ...others],
     turns: nodes
       .filter((node) => node.parts.length > 0 || node.begun !== undefined || isUnderWay(node))
-      .sort((one, other) => rank(one) - rank(other)),
+      .sort((node, other) => rank(node) - rank(other)),
     containerdPackage:
       options.containerdPackage ??
       nodes.flatMap(({ packages }) => packages)[0] ??
       (nodes.some(({ outdated }) => outdated) ? "containerd.io" : "containerd"),
     movesCalico: endpoint !== "" && calicoHost !== "",
   };
-  const ofNodes = nodes.flatMap((node) => obstaclesOf(node, plan.containerdPackage));
-  const ofEndpoint =
+  const nodeObstacles = nodes.flatMap((node) => obstaclesOf(node, plan.containerdPackage));
+  const endpointObstacles =
     endpoint === ""
       ? []
       : await checkEndpoint(plan).then(
           () => [],
           (error: unknown) => [asFailure(error).message],
         );
-  return { ...plan, obstacles: [...ofCluster, ...ofNodes, ...ofEndpoint] };
+  return { ...plan, obstacles: [...clusterObstacles, ...nodeObstacles, ...endpointObstacles] };
 }
 
 function obstaclesOf(node: ReachedNode & Layout, containerdPackage: string): string[] {
   const isTooOld = node.outdated !== undefined && containerdPackage === "containerd";
-  const ofPackage = `${node.outdated}\tuse Docker's package on all nodes: --containerd-package containerd.io`;
-  return [...node.obstacles, ...(isTooOld ? [ofPackage] : [])].map(
+  const packageObstacle = `${node.outdated}\tuse Docker's package on all nodes: --containerd-package containerd.io`;
+  return [...node.obstacles, ...(isTooOld ? [packageObstacle] : [])].map(
     (text) => `${node.name}: ${text.replace("\t", "\n  fix: ")}`,
   );
 }
@@ -160,15 +160,15 @@ function isUnderWay(node: NodeFacts): boolean {
   return unfinishedTurnOf(node) === "drain";
 }
 
-function canCopy(folder: string): boolean {
+function canCopy(directory: string): boolean {
   const isNested =
-    usualKeysFolder.startsWith(`${folder}/`) || folder.startsWith(`${usualKeysFolder}/`);
-  return /^(\/\w[\w.-]*)+$/.test(folder) && !isNested;
+    usualKeysFolder.startsWith(`${directory}/`) || directory.startsWith(`${usualKeysFolder}/`);
+  return /^(\/\w[\w.-]*)+$/.test(directory) && !isNested;
 }
 
-function uncopiedKeys(folder: string): string {
+function uncopiedKeys(directory: string): string {
   return failureText(
-    `the cluster's keys are in ${folder} (certificatesDir), which cannot be copied to ${usualKeysFolder} as a whole`,
+    `the cluster's keys are in ${directory} (certificatesDir), which cannot be copied to ${usualKeysFolder} as a whole`,
     "copy the keys yourself, and correct their paths in the static pods, in the kubelets' settings and in the ConfigMap kubeadm-config",
   );
 }
@@ -178,8 +178,8 @@ async function checkEndpoint(plan: Plan): Promise<void> {
   const { host } = endpointIn(record);
   const isDirect = isWithoutLoadBalancer(record, plan.controlPlanes);
   await forAll(plan.nodes, async (node) => {
-    const isOwn = [node.name, ...node.addresses].includes(host);
-    if (isOwn ? !isDirect : await node.isItself(host)) {
+    const isNodesAddress = [node.name, ...node.addresses].includes(host);
+    if (isNodesAddress ? !isDirect : await node.isItself(host)) {
       throw new Failure(
         `${node.name}: --endpoint ${host} leads to this node itself, and so to no load balancer that a new node could use`,
         "name a load balancer in front of the API servers (kubeadm-ha/docs/start/adopting.md#a-proxy-on-localhost)",

@@ -53,7 +53,7 @@ function namesOf(nodes: Plan["nodes"]): string {
 /** What will still stop `kubeadm-ha adopt` after the conversion, as lines. */
 export function adoptionLines({ findings, isChecked }: Examination): string[] {
   const list = (kind: "obstacle" | "loss", heading: string): string[] => {
-    const lines = findings.filter((one) => one.kind === kind).flatMap(linesOf);
+    const lines = findings.filter((finding) => finding.kind === kind).flatMap(linesOf);
     return lines.length > 0
       ? [`After the conversion, \`kubeadm-ha adopt\` ${heading}:`, ...lines]
       : [];

@@ -28,7 +28,7 @@ export function turnsOf(
   const addresses = (some: readonly ReachedNode[]): string =>
     some.map(({ address }) => address).join(" ");
   const othersOf = ({ name }: ReachedNode): ReachedNode[] =>
-    controlPlanes.filter((one) => one.name !== name);
+    controlPlanes.filter((controlPlane) => controlPlane.name !== name);
   // After an interruption, the node's own API server may be down.
   const runFor = (node: ReachedNode): ReachedNode["run"] => (othersOf(node)[0] ?? node).run;
   const end: ConversionTurns["end"] = async (node, KIND) => {

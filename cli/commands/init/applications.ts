@@ -24,8 +24,8 @@ export async function offerSwitches(
     },
   ] as const;
   for (const { setting, fits, ...question } of switches) {
-    const isOpen = fits && questions.isInteractive && !overrides.has(setting);
-    if (options[setting] === true || (isOpen && (await questions.confirm(question, false))))
+    const mayAsk = fits && questions.isInteractive && !overrides.has(setting);
+    if (options[setting] === true || (mayAsk && (await questions.confirm(question, false))))
       overrides.set(`${setting}.enabled`, true);
   }
 }

@@ -15,7 +15,7 @@ export function addOptions(options: InitOptions, overrides: Overrides): void {
   if (kubernetesVersion !== undefined) setVersion(kubernetesVersion, overrides);
   if (options.podNetwork !== undefined) overrides.set("network.cni.plugin", options.podNetwork);
   if (virtualIp !== undefined) overrides.set("loadBalancer.virtualIp", virtualIp);
-  if (existingLoadBalancer !== undefined) setExisting(existingLoadBalancer, overrides);
+  if (existingLoadBalancer !== undefined) setExistingLoadBalancer(existingLoadBalancer, overrides);
   // A mistyped value should not wait for the logins.
   overrides.get("kubernetes.version", kubernetes.shape.version);
   overrides.get("loadBalancer.virtualIp", machineAddress);
@@ -100,11 +100,11 @@ export async function chooseLoadBalancer(
     existing: "a load balancer that you already have",
     host: "HAProxy on a further host; the API is down when that host is",
   };
-  const all = `${flag}, --existing-load-balancer ADDRESS or --load-balancer-host HOST`;
+  const allFlags = `${flag}, --existing-load-balancer ADDRESS or --load-balancer-host HOST`;
   const kind =
     given.length > 0
       ? "virtual"
-      : await questions.select({ message: "How do clients reach the API?", flag: all }, kinds);
+      : await questions.select({ message: "How do clients reach the API?", flag: allFlags }, kinds);
   const isTarget: Check = (answer) => (targetIn(answer) ? undefined : "not a host");
   if (kind === "virtual") {
     const message = "Which free address in the hosts' network is the virtual IP?";
@@ -112,10 +112,13 @@ export async function chooseLoadBalancer(
     overrides.set("loadBalancer.virtualIp", address);
   } else if (kind === "existing") {
     const message = "What is its ADDRESS[:PORT]?";
-    setExisting((await questions.text({ message, flag: all }, isTarget)) ?? "", overrides);
+    setExistingLoadBalancer(
+      (await questions.text({ message, flag: allFlags }, isTarget)) ?? "",
+      overrides,
+    );
   } else if (kind === "host") {
     const message = "Which host, as [USER@]ADDRESS[:PORT]?";
-    return [parseTarget((await questions.text({ message, flag: all }, isTarget)) ?? "")];
+    return [parseTarget((await questions.text({ message, flag: allFlags }, isTarget)) ?? "")];
   }
   return given;
 }
@@ -124,7 +127,7 @@ function setVersion(version: string, overrides: Overrides): void {
   overrides.set("kubernetes.version", version.replace(/^v/, ""));
 }
 
-function setExisting(text: string, overrides: Overrides): void {
+function setExistingLoadBalancer(text: string, overrides: Overrides): void {
   const target = targetIn(text.replace(/^https:\/\/|\/$/g, "").toLowerCase());
   if (target?.user !== undefined || !hostOrAddress.safeParse(target?.host).success) {
     throw new Failure(`${JSON.stringify(text)} is not the address of a load balancer`, {

@@ -59,7 +59,7 @@ export function createCommand(): Command {
         "--control-planes <count>",
         "how many of the hosts are control plane nodes; the others are workers (proposed: 3, or 1 with fewer hosts)",
       )
-        .argParser(count)
+        .argParser(parseControlPlaneCount)
         .conflicts("from"),
     )
     .option(
@@ -86,7 +86,7 @@ export function createCommand(): Command {
     .action((hosts: string[], options: InitOptions) => init(hosts, options));
 }
 
-function count(text: string): number {
+function parseControlPlaneCount(text: string): number {
   if (!/^[1357]$/.test(text)) throw new InvalidArgumentError("It must be 1, 3, 5 or 7.");
   return Number(text);
 }

@@ -49,9 +49,9 @@ export async function chooseDualStack(
 /** A node's IPv6 address: the first one on the interface of its IPv4 address. */
 export function ipv6AddressFor(host: SurveyedHost, overrides: Overrides): string | undefined {
   const { addresses, ipv6Addresses } = host.facts;
-  const own = addressOf(host, overrides.get("loadBalancer.virtualIp", machineAddress));
-  const device = addresses.find(({ address }) => address === own)?.device;
-  return ipv6Addresses.find((one) => one.device === device)?.address;
+  const ipv4Address = addressOf(host, overrides.get("loadBalancer.virtualIp", machineAddress));
+  const device = addresses.find(({ address }) => address === ipv4Address)?.device;
+  return ipv6Addresses.find((entry) => entry.device === device)?.address;
 }
 
 /** Networks in a random /48 of unique local addresses, which no other site is likely to have (RFC 4193). They have room for 4096 nodes. */

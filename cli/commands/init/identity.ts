@@ -16,9 +16,9 @@ const prefixes: Readonly<Record<Role, string>> = {
  * theirs alone, are numbered: cp1, w1.
  */
 export function namesOf(hosts: readonly SurveyedHost[]): string[] {
-  const own = hosts.map(({ name, facts }) => labelOf(name ?? "") ?? labelOf(facts.hostname));
-  const unique = own.map((name) =>
-    own.indexOf(name) === own.lastIndexOf(name) ? name : undefined,
+  const proposed = hosts.map(({ name, facts }) => labelOf(name ?? "") ?? labelOf(facts.hostname));
+  const unique = proposed.map((name) =>
+    proposed.indexOf(name) === proposed.lastIndexOf(name) ? name : undefined,
   );
   const taken = new Set(unique);
   return hosts.map(({ role }, i) => {
@@ -46,17 +46,25 @@ function labelOf(name: string): string | undefined {
 export function addressOf(host: SurveyedHost, virtualIp: string | undefined): string {
   if (host.address !== undefined) return host.address;
   const { addresses, arrivedAt, defaultAddress } = host.facts;
-  const own = addresses.filter(({ address }) => address !== virtualIp);
-  const all = own.filter(({ device }) => host.device === undefined || device === host.device);
-  if (host.device !== undefined && all.length === 0) {
-    const found = own.map(({ address, device = "" }) => `${address} on ${device}`).join(", ");
+  const withoutVirtualIp = addresses.filter(({ address }) => address !== virtualIp);
+  const usable = withoutVirtualIp.filter(
+    ({ device }) => host.device === undefined || device === host.device,
+  );
+  if (host.device !== undefined && usable.length === 0) {
+    const found = withoutVirtualIp
+      .map(({ address, device = "" }) => `${address} on ${device}`)
+      .join(", ");
     throw new Failure(
       `${targetText(host.login)}: its privateInterface ${host.device} has no IPv4 address; the host has ${found}`,
       "correct privateInterface, or set privateAddress, in a copy of the file",
     );
   }
-  const near = all.filter(({ network }) => virtualIp !== undefined && network.contains(virtualIp));
-  const candidates = (near.length > 0 ? near : all).map(({ address }) => address);
+  const nearVirtualIp = usable.filter(
+    ({ network }) => virtualIp !== undefined && network.contains(virtualIp),
+  );
+  const candidates = (nearVirtualIp.length > 0 ? nearVirtualIp : usable).map(
+    ({ address }) => address,
+  );
   const preferred = [host.login.host, arrivedAt, defaultAddress].find((address = "") =>
     candidates.includes(address),
   );

@@ -47,18 +47,18 @@ export async function init(addresses: readonly string[], options: InitOptions): 
   questions.requireAnswers();
 
   const context = { connections: new Connections(), questions, overrides };
-  const found = await survey(wanted, jump, context);
-  await chooseVersion(questions, overrides, found.hosts);
-  const isDualStack = await chooseDualStack(found.hosts, context, options.dualStack === true);
+  const surveyed = await survey(wanted, jump, context);
+  await chooseVersion(questions, overrides, surveyed.hosts);
+  const isDualStack = await chooseDualStack(surveyed.hosts, context, options.dualStack === true);
   await offerSwitches(options, context);
   const text = stackText(
-    settingsOf(found, overrides, isDualStack),
+    settingsOf(surveyed, overrides, isDualStack),
     docsFolder(),
     reservationComments,
   );
   const settings = validated(text, stack);
-  showPlan(settings, found);
-  await checkRequirements(settings, found, context, options.ignoreRequirements === true);
+  showPlan(settings, surveyed);
+  await checkRequirements(settings, surveyed, context, options.ignoreRequirements === true);
 
   writeProject(project);
   await withProgress("creating the stack", createStack(stack, text));

@@ -27,12 +27,12 @@ export function showPlan(settings: StackSettings, { hosts, access }: Survey): vo
   const { name, kubernetes, network, loadBalancer } = spec;
   const balancers = loadBalancerHostsOf(spec).map((host) => host.name);
   const rows = hostEntriesOf(spec).map(({ host, role }) => {
-    const others = [
+    const furtherRoles = [
       ...(role === "control-plane" && balancers.includes(host.name) ? ["load-balancer"] : []),
       ...("schedulable" in host && host.schedulable === true ? ["worker"] : []),
     ];
     const login = targetText(loginOf(settings, host.name));
-    return [host.name, host.address, [role, ...others].join(", "), login];
+    return [host.name, host.address, [role, ...furtherRoles].join(", "), login];
   });
   const through = access.bastion === undefined ? "" : `, through ${targetText(access.bastion)}`;
   say(
@@ -51,14 +51,14 @@ export function showPlan(settings: StackSettings, { hosts, access }: Survey): vo
       ["login", `${keyText(access.keyFile)}${through}`],
     ]),
   );
-  const isFixed =
+  const isEndpointTiedToHost =
     spec.endpoint === undefined && managedLoadBalancerOf(spec)?.virtualIp === undefined;
   const unfit = unfitForCilium(hosts).map(({ login }) => login.host);
   const advice = [
     ...(etcdMembersOf(spec).length === 1
       ? ["The cluster is not highly available: that takes three control planes."]
       : []),
-    ...(balancers.length === 1 && isFixed
+    ...(balancers.length === 1 && isEndpointTiedToHost
       ? [
           `The API's address is that of ${balancers.join()}, and changing it later takes two runs.\n  fix: use --virtual-ip if other hosts should be able to take it over`,
         ]

@@ -32,21 +32,25 @@ export function reservationsFor(
     keys.some((key) => overrides.has(`kubernetes.${key}`));
   const nodes = hosts.filter(({ role }) => isKubernetesNode(role));
   const reserves = !hasChosen("kubelet.systemReserved", "kubeletArguments.system-reserved");
-  const ofSmallest = systemReservation(smallestOf(nodes));
+  const smallestReservation = systemReservation(smallestOf(nodes));
   const delaysShutdown = !hasChosen(
     "kubelet.shutdownGracePeriod",
     "kubelet.shutdownGracePeriodByPodPriority",
   );
-  const kubelet = { ...(reserves && ofSmallest), ...(delaysShutdown && gracefulShutdown) };
-  const crowded = nodes.filter(({ schedulable }) => schedulable === true);
+  const kubelet = { ...(reserves && smallestReservation), ...(delaysShutdown && gracefulShutdown) };
+  const schedulableControlPlanes = nodes.filter(({ schedulable }) => schedulable === true);
   const hasEtcd = !hosts.some(({ role }) => role === "etcd") && !overrides.has("etcd.endpoints");
-  const patches = controlPlaneRequests(smallestOf(crowded), hasEtcd);
+  const patches = controlPlaneRequests(smallestOf(schedulableControlPlanes), hasEtcd);
   return {
-    shared: { kubelet, ...(crowded.length > 0 && !hasChosen("patches") && { patches }) },
+    shared: {
+      kubelet,
+      ...(schedulableControlPlanes.length > 0 && !hasChosen("patches") && { patches }),
+    },
     ofNode({ facts }) {
-      const own = systemReservation(facts);
-      const differs = own.systemReserved.memory !== ofSmallest.systemReserved.memory;
-      return reserves && differs ? { kubelet: own } : {};
+      const reservation = systemReservation(facts);
+      const differs =
+        reservation.systemReserved.memory !== smallestReservation.systemReserved.memory;
+      return reserves && differs ? { kubelet: reservation } : {};
     },
   };
 }

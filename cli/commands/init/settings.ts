@@ -46,7 +46,7 @@ export function settingsOf(
   const balancers = entriesOf("load-balancer");
   const members = entriesOf("etcd");
   const kind = overrides.get("loadBalancer.kind", z.string());
-  const place =
+  const placement =
     kind === "existing" || kind === "none" ? {} : { onControlPlanes: true, port: sharedPort };
   const endpoints = ["endpoint", "loadBalancer.endpoint", "loadBalancer.virtualIp"].flatMap(
     (path) => networkIn(overrides.get(path, hostOrAddress) ?? ""),
@@ -62,14 +62,14 @@ export function settingsOf(
   const version = overrides.get("kubernetes.version", kubernetes.shape.version);
   const hasContainerdIo = version !== undefined && proposesContainerdIo(hosts, version, overrides);
   const controlPlanes = entriesOf("control-plane");
-  const survivesMachine =
+  const survivesMachineFailure =
     virtualIp !== undefined && controlPlanes.length > 1 && balancers.length !== 1;
   const proposed = {
-    ...(survivesMachine && { failover: "fast" }),
+    ...(survivesMachineFailure && { failover: "fast" }),
     kubernetes: { version, kubeletServingCertificates: true, ...reservations.shared },
     ...(hasContainerdIo && { containerd: { package: "containerd.io" } }),
     ssh: commonLogin(hosts.map(({ login }) => login)),
-    loadBalancer: { kind: "haproxy", ...(balancers.length > 0 ? { hosts: balancers } : place) },
+    loadBalancer: { kind: "haproxy", ...(balancers.length > 0 ? { hosts: balancers } : placement) },
     ...(members.length > 0 && { etcd: { topology: "external", hosts: members } }),
     controlPlanes,
     workers: entriesOf("worker"),
@@ -111,7 +111,9 @@ function freeSubnets(
       new Netmask(defaults[key]),
       ...pools.flatMap((pool) => partsOf(pool, bits)),
     ];
-    const free = candidates.find((one) => one.bitmask <= bits && !taken.some(overlaps(one)));
+    const free = candidates.find(
+      (candidate) => candidate.bitmask <= bits && !taken.some(overlaps(candidate)),
+    );
     if (free !== undefined) return free.toString();
     throw new Failure(
       `the hosts have routes to all networks that init would choose for network.${key}`,
@@ -132,6 +134,6 @@ function partsOf(pool: Netmask, bits: number): Netmask[] {
   );
 }
 
-function overlaps(one: Netmask): (other: Netmask) => boolean {
-  return (other) => one.contains(other.base) || other.contains(one.base);
+function overlaps(subnet: Netmask): (other: Netmask) => boolean {
+  return (other) => subnet.contains(other.base) || other.contains(subnet.base);
 }

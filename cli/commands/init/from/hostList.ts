@@ -44,7 +44,7 @@ export class Section {
 
   /** The first of some keys that has a value, as text. @throws Failure if it is a template or has parts. */
   text(...keys: readonly string[]): string | undefined {
-    const key = keys.find((one) => (this.peek(one) ?? "") !== "");
+    const key = keys.find((candidate) => (this.peek(candidate) ?? "") !== "");
     if (key === undefined) return undefined;
     this.read.add(key);
     const value = this.peek(key);
@@ -91,12 +91,12 @@ export class Section {
 
   /** The keys that have a value and were not read, with those of its parts. */
   get unread(): string[] {
-    const own = Object.keys(this.tree).filter(
+    const unreadKeys = Object.keys(this.tree).filter(
       (key) => !this.read.has(key) && (this.peek(key) ?? "") !== "",
     );
     const all = [
-      ...own.map((key) => this.prefix + key),
-      ...this.children.flatMap((one) => one.unread),
+      ...unreadKeys.map((key) => this.prefix + key),
+      ...this.children.flatMap((child) => child.unread),
     ];
     return [...new Set(all)];
   }
@@ -120,9 +120,9 @@ export class Section {
  */
 export function keyFileFrom(file: string, key: string | undefined): string | undefined {
   if (key === undefined || /^[/~]/.test(key)) return key;
-  for (let folder = path.dirname(absolutePath(file)); ; folder = path.dirname(folder)) {
-    if (existsSync(path.join(folder, key))) return path.relative(".", path.join(folder, key));
-    if (folder === path.dirname(folder)) return key;
+  for (let directory = path.dirname(absolutePath(file)); ; directory = path.dirname(directory)) {
+    if (existsSync(path.join(directory, key))) return path.relative(".", path.join(directory, key));
+    if (directory === path.dirname(directory)) return key;
   }
 }
 

@@ -14,7 +14,7 @@ import { yamlInventory } from "./yamlInventory";
  * @throws Failure
  */
 export function importHosts(file: string): HostList {
-  const list = read(readUsersFile(file), file);
+  const list = parseHostList(readUsersFile(file), file);
   return { ...list, ...withUsableRoles(list, file) };
 }
 
@@ -51,7 +51,7 @@ function withOddControlPlanes({ hosts, left }: HostList, count: number): HostLis
   };
 }
 
-function read(text: string, file: string): HostList {
+function parseHostList(text: string, file: string): HostList {
   if (text.startsWith("$ANSIBLE_VAULT")) {
     throw new Failure(`${file} is encrypted`, "use what `ansible-vault view` prints");
   }

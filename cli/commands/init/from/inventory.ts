@@ -71,15 +71,15 @@ export class Inventory {
         depth: this.depthOf(name, []),
         members: this.membersOf(name),
       }))
-      .sort((one, other) => one.depth - other.depth || (one.name < other.name ? -1 : 1));
+      .sort((group, other) => group.depth - other.depth || (group.name < other.name ? -1 : 1));
     return new Map(
-      [...this.own].map(([host, own]) => {
+      [...this.own].map(([host, ofHost]) => {
         const groups = ordered.filter(({ name, members }) => name === "all" || members.has(host));
         return [
           host,
-          [...groups.map(({ variables }) => variables), own].reduce((all, one) => ({
+          [...groups.map(({ variables }) => variables), ofHost].reduce((all, layer) => ({
             ...all,
-            ...one,
+            ...layer,
           })),
         ];
       }),
@@ -137,6 +137,8 @@ function expand(pattern: string, place: string): string[] {
     throw new Failure(`${place}: [${range}] is not a range of hosts`, "write it like node[1:3]");
   }
   return Array.from({ length }, (_, i) => from + i * Number(step))
-    .map((one) => (isLetters ? String.fromCharCode(one) : String(one).padStart(first.length, "0")))
+    .map((value) =>
+      isLetters ? String.fromCharCode(value) : String(value).padStart(first.length, "0"),
+    )
     .flatMap((middle) => endings.map((ending) => before + middle + ending));
 }

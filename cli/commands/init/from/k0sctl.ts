@@ -17,11 +17,11 @@ export function k0sctlHosts(manifest: unknown, file: string): HostList {
     }
     const ssh = entry.section(kind);
     // Only OpenSSH's client has a user of its own configuration.
-    const loginOf = (one: Section): Target =>
-      one.target(
-        one.text("address"),
-        one.text("user") ?? (kind === "ssh" ? "root" : undefined),
-        one.text("port"),
+    const loginOf = (section: Section): Target =>
+      section.target(
+        section.text("address"),
+        section.text("user") ?? (kind === "ssh" ? "root" : undefined),
+        section.text("port"),
       );
     return [
       {

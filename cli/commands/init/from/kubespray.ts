@@ -29,10 +29,10 @@ export function kubesprayHosts(inventory: Inventory, file: string): HostList {
     );
   }
   const variables = inventory.variables();
-  const folder = path.dirname(absolutePath(file));
+  const directory = path.dirname(absolutePath(file));
   const sections: Section[] = [];
   const sectionOf = (name: string): Section => {
-    const builtIn = { inventory_hostname: name, inventory_dir: folder };
+    const builtIn = { inventory_hostname: name, inventory_dir: directory };
     return new Section(withReferences(variables.get(name) ?? {}, builtIn), `${file}: ${name}`);
   };
   const isInCluster = (name: string): boolean => controlPlanes.has(name) || nodes.has(name);
@@ -56,7 +56,7 @@ export function kubesprayHosts(inventory: Inventory, file: string): HostList {
     // init looks for a key anyway, so one that only Ansible can find is no reason to stop.
     const keys = ["ansible_ssh_private_key_file", "ansible_private_key_file"];
     const key = host.text(
-      ...keys.filter((one) => !/\{\{/.test(JSON.stringify(host.peek(one) ?? ""))),
+      ...keys.filter((variable) => !/\{\{/.test(JSON.stringify(host.peek(variable) ?? ""))),
     );
     return {
       name,
@@ -69,7 +69,9 @@ export function kubesprayHosts(inventory: Inventory, file: string): HostList {
         : { role: nodes.has(name) ? "worker" : "etcd" }),
     };
   });
-  const folders = ["group_vars", "host_vars"].filter((name) => existsSync(path.join(folder, name)));
+  const variableDirectories = ["group_vars", "host_vars"].filter((name) =>
+    existsSync(path.join(directory, name)),
+  );
   const others = inventory.hosts.filter((name) => !used.has(name) && name !== bastionName);
   return {
     hosts,
@@ -83,7 +85,7 @@ export function kubesprayHosts(inventory: Inventory, file: string): HostList {
         "variables",
         sections.flatMap(({ unread }) => unread),
       ),
-      ...lineAbout("the directories beside it", folders),
+      ...lineAbout("the directories beside it", variableDirectories),
     ],
   };
 }

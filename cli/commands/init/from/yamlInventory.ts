@@ -12,8 +12,13 @@ export function yamlInventory(groups: Tree, file: string): Inventory {
   // Ansible takes a single name in place of `name:`.
   const namesOf = (value: unknown, path: string): [string, unknown][] =>
     Object.entries(typeof value === "string" ? { [value]: null } : treeOf(value, path));
-  const add = (group: string, content: unknown, path: string, above: readonly string[]): void => {
-    if (above.includes(group)) throw new Failure(`${file}: the group ${group} contains itself`);
+  const add = (
+    group: string,
+    content: unknown,
+    path: string,
+    ancestors: readonly string[],
+  ): void => {
+    if (ancestors.includes(group)) throw new Failure(`${file}: the group ${group} contains itself`);
     const { hosts, vars, children, ...others } = treeOf(content, path);
     const [other] = Object.keys(others);
     if (other !== undefined) {
@@ -23,17 +28,17 @@ export function yamlInventory(groups: Tree, file: string): Inventory {
       );
     }
     inventory.addVariables(group, treeOf(vars, `${path}.vars`));
-    for (const [name, own] of namesOf(hosts, `${path}.hosts`)) {
+    for (const [name, hostVariables] of namesOf(hosts, `${path}.hosts`)) {
       inventory.addHosts(
         group,
         name,
-        treeOf(own, `${path}.hosts.${name}`),
+        treeOf(hostVariables, `${path}.hosts.${name}`),
         `${file}: ${path}.hosts`,
       );
     }
-    for (const [child, below] of namesOf(children, `${path}.children`)) {
+    for (const [child, childContent] of namesOf(children, `${path}.children`)) {
       inventory.addChild(group, child);
-      add(child, below, `${path}.children.${child}`, [...above, group]);
+      add(child, childContent, `${path}.children.${child}`, [...ancestors, group]);
     }
   };
   for (const [group, content] of Object.entries(groups)) add(group, content, group, []);
