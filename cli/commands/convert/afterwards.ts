@@ -1,4 +1,5 @@
-// Shows a cluster to the checks of `kubeadm-ha adopt` as a conversion will leave it (components/scripts/conversion/).
+// Lets `kubeadm-ha convert --dry-run` predict what `kubeadm-ha adopt` will find afterwards. It runs adopt's checks against a "view": the
+// real hosts, whose answers are rewritten as the conversion's scripts (components/scripts/conversion/) would change them.
 import { basename } from "node:path/posix";
 
 import { stringify } from "yaml";
@@ -26,7 +27,7 @@ export async function examineAfterwards(cluster: Cluster, plan: Plan): Promise<E
   const examination = await cluster
     .examine(viewAfter(plan))
     .catch((error: unknown) => ({ findings: [obstacleOf(error)], isChecked: false }));
-  // A view cannot show a certificate that is not signed yet.
+  // The conversion adds the endpoint to the API servers' certificates, which a view cannot show. So that obstacle is dropped.
   const obsoleteObstacle = uncertifiedEndpoint(
     endpointIn({ controlPlaneEndpoint: plan.endpoint }).host,
   );
@@ -50,7 +51,7 @@ export function viewAfter(plan: Plan): View {
             partOf(await readNode(), "kubelet-command"),
           )?.[1];
           files.set(kubeletFile, [...(await host.readFiles([configPath ?? ""])).values()].join(""));
-          // The file gets the arguments of the running kubelet, which are read anyway.
+          // The conversion fills this file with the arguments of the running kubelet, which the checks read anyway.
           files.delete(flagsFile);
         }
         return new Map([...files].map(([path, text]) => [path, textAfter(path, text, plan)]));
@@ -65,7 +66,7 @@ export function viewAfter(plan: Plan): View {
   };
 }
 
-/** The usual folder gets the files of the keys' folder, and keeps its others. */
+/** Reads files as if the keys had been copied to /etc/kubernetes/pki. That directory keeps its other files. */
 async function readWithKeys(
   host: FoundHost,
   patterns: readonly string[],
@@ -91,7 +92,7 @@ function textAfter(path: string, text: string, plan: Plan): string {
   return isCorrected ? withUsualKeys(text, plan) : text;
 }
 
-/** See `with_usual_keys` in conversion.sh. */
+/** Replaces the previous directory of the keys in a text, as `with_usual_keys` in conversion.sh does. */
 function withUsualKeys(text: string, { keysFolder }: Plan): string {
   if (keysFolder === "") return text;
   const paths = new RegExp(`(?<=^|[ ="'])${keysFolder.replaceAll(".", "\\.")}(?=[/ "']|$)`, "gm");
@@ -104,7 +105,7 @@ function withServer(kubeconfig: string, { endpoint }: Plan): string {
     : kubeconfig;
 }
 
-/** See convert-records.sh. */
+/** Rewrites an object of the API, as convert-records.sh does. */
 function objectAfter(path: string, json: string, plan: Plan): string {
   const { configuration, endpoint, movesCalico } = plan;
   const withData = (data: Tree): string =>
@@ -122,7 +123,7 @@ function partOf(printed: string, name: string): string {
   return sectionsIn(printed).get(name) ?? "";
 }
 
-/** What the step `read-node` prints when the packages have taken the place of the programs, and of their units. */
+/** What the script read-node.sh will print once packages have replaced the programs and their systemd units. */
 function nodeAfter(printed: string, parts: readonly string[], plan: Plan): string {
   const packages = [
     ...(parts.includes("containerd") ? [plan.containerdPackage] : []),

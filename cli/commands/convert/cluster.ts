@@ -1,3 +1,5 @@
+// The access of `kubeadm-ha convert` to a cluster that has no stack yet: SSH logins, the cluster's lock, and running "steps", which are
+// our scripts in components/scripts/.
 import type { ClusterLock } from "../../../components/lock/clusterLock";
 import { lockHost, type LockHost } from "../../../components/lock/lockHosts";
 import { timeLimit } from "../../../components/programs/stepCommand";
@@ -25,10 +27,10 @@ import type { ConvertOptions } from "./options";
 /** Runs a step on one host. @returns what it has printed. @throws Failure */
 export type RunStep = <S extends ConversionStep>(step: S, parameters: Values<S>) => Promise<string>;
 
-/** A node with a login. */
+/** A node that we have logged in to. */
 export interface ReachedNode extends NodeFacts {
   readonly run: RunStep;
-  /** Whether a name or an address leads this node to itself. */
+  /** Whether a name or an address resolves to localhost on this node. */
   readonly isItself: (name: string) => Promise<boolean>;
 }
 
@@ -36,9 +38,9 @@ export interface ReachedNode extends NodeFacts {
 export interface Cluster {
   /** Takes the cluster's lock, until this process ends. @throws Failure if another operation is under way. */
   lock(): Promise<void>;
-  /** Runs steps on the host that the user has named, also while the API is down. @param name that of its Node, if it is known. */
+  /** Runs steps on the host that the user has named, even while the API is down. @param name the name of its Node, if that is known. */
   onFirst(name?: string): RunStep;
-  /** Asks the API for kubeadm's ClusterConfiguration, the Nodes, and the API's host in Calico's ConfigMap, which may be empty. @throws Failure */
+  /** Reads kubeadm's ClusterConfiguration, the Nodes, and the API's host in Calico's ConfigMap ("" without one). @throws Failure */
   read(): Promise<{
     readonly configuration: Tree;
     readonly nodes: readonly NodeFacts[];
@@ -54,7 +56,7 @@ export interface Cluster {
   ): Promise<readonly ReachedNode[]>;
 }
 
-/** Logs in to the control plane at this address. @throws Failure */
+/** Logs in to the control plane node at this address. @throws Failure */
 export async function openCluster(address: string, options: ConvertOptions): Promise<Cluster> {
   const target = parseTarget(address);
   const targets = parseTargets(options.ssh);
@@ -74,11 +76,11 @@ export async function openCluster(address: string, options: ConvertOptions): Pro
   const runner =
     (name: string, login: SshLogin): RunStep =>
     async (step, parameters) => {
-      // A node that has been drained is converted, whoever has the lock by then.
+      // A lost lock only stops the beginning of a turn. A node that has been drained is converted, whoever has the lock by then.
       if (step === "begin-conversion-turn" || step === "convert-node")
         await lock?.confirm(step === "begin-conversion-turn");
       const run = async (script: string): Promise<SshResult> => {
-        // The host ends the step first, with a better message.
+        // The extra minute lets the host's own time limit end the step first, with a better message.
         const milliseconds = (timeLimit(step) + 60) * 1000;
         const result = await connections.run(logins.access, login, script, milliseconds);
         if (result.code !== 255) return result;

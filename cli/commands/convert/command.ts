@@ -16,7 +16,7 @@ import {
   type ConvertOptions,
 } from "./options";
 
-/** `kubeadm-ha convert`. */
+/** Declares the arguments, options and help of `kubeadm-ha convert`. convert.ts does the work. */
 export function createCommand(): Command {
   const command = documentedCommand("convert", {
     summary: "prepare a kubespray cluster for adopt",

@@ -1,3 +1,6 @@
+// The main flow of `kubeadm-ha convert`, which changes a cluster such as kubespray's so that `kubeadm-ha adopt` accepts it: packages in
+// place of binaries, keys in /etc/kubernetes/pki, and a load balancer in place of proxies on localhost. Nodes are changed in "turns":
+// one node at a time is drained, changed, and given back.
 import { warningsIn } from "../../../components/programs/warnings";
 import { kubernetesRepository } from "../../../components/render/hosts/apt";
 import { Failure } from "../../../config/common/failure";
@@ -10,7 +13,7 @@ import { endpointStage, layoutOf, planConversion, unfinishedTurnOf, type Plan } 
 import { adoptionLines, nextLines, nothingToConvert, planLines } from "./texts";
 import { turnsOf, type ConversionTurns } from "./turns";
 
-/** Whom a conversion tells and asks. */
+/** How a conversion prints messages and asks questions. */
 export interface User {
   readonly say: (...lines: string[]) => void;
   /** @throws Failure unless the user agrees. */
@@ -24,7 +27,7 @@ export async function convert(
   { say, confirm }: User,
 ): Promise<void> {
   if (options.dryRun !== true) await cluster.lock();
-  // The API, which the plan needs, may be down until this host is finished.
+  // An interrupted conversion of the first host is finished before the planning, because the API may be down until then.
   const { begun } = await layoutOf(cluster.onFirst(), "");
   if (begun !== undefined) {
     say(`The conversion of ${begun} was interrupted, and must be finished first.`);
@@ -42,14 +45,14 @@ export async function convert(
   if (plan.obstacles.length > 0) throw new Failure(plan.obstacles.join("\n"));
   if (options.dryRun === true) return;
   const turns = turnsOf(plan, options, say);
-  // An earlier call has stopped while it waited for the applications of such a node.
+  // If an earlier call has stopped while it waited for a node's applications, that wait is finished first.
   const awaited = plan.nodes.filter((node) => unfinishedTurnOf(node) === "returned");
   for (const node of awaited) await turns.end(node, "drain");
   if (lines.length === 0) return say(nothingToConvert);
   say(...lines);
   await confirm("Convert this cluster?");
 
-  // No node is drained unless all have their packages. A node without a turn may still run the steps of other nodes' turns.
+  // Packages are downloaded everywhere before any drain. A node without a turn may need programs too, to run the steps of others' turns.
   const lacking = plan.nodes.filter(({ missingPrograms }) => missingPrograms.length > 0);
   const toStage = [...new Set([...plan.turns, ...lacking])];
   await withProgress(
@@ -76,6 +79,7 @@ export async function convert(
   say(...nextLines(plan));
 }
 
+/** Downloads a node's packages, and installs the programs that the conversion needs there. */
 function stage(plan: Plan, { run, version }: ReachedNode): Promise<string> {
   return run("stage-conversion", {
     KEYS_FOLDER: plan.keysFolder,

@@ -10,7 +10,7 @@ import { endpointIn } from "../adopt/record";
 /** The options of `kubeadm-ha convert`. Its help describes them. */
 export interface ConvertOptions extends LoginOptions, TurnOptions {
   readonly ssh?: readonly string[];
-  /** `host:port`. */
+  /** The load balancer that all nodes are to use, as `host:port`. */
   readonly endpoint?: string;
   readonly containerdPackage?: string;
   readonly drainSeconds: number;
@@ -20,7 +20,7 @@ export interface ConvertOptions extends LoginOptions, TurnOptions {
 
 const { drainSeconds } = rollout.unwrap().shape;
 
-/** The default of `--drain-seconds`, which is that of a stack file. */
+/** The default of `--drain-seconds`, which is the default of `rollout.drainSeconds` in a stack file. */
 export const usualDrainSeconds: number = drainSeconds.parse(undefined);
 
 /** Reads `--drain-seconds`. @throws Failure */

@@ -1,3 +1,5 @@
+// Works out what `kubeadm-ha convert` must change on each node before the cluster can be adopted, and what stands in the way. A node's
+// "turn" is the time from its drain until it takes pods again. An annotation records it, so that an interrupted conversion can go on.
 import { asFailure, Failure, failureText } from "../../../config/common/failure";
 import type { Tree } from "../../../config/common/tree";
 import { forAll } from "../../shared/hosts/pool";
@@ -13,9 +15,9 @@ import { unfitNode } from "../adopt/refusals";
 import type { Cluster, ReachedNode, RunStep } from "./cluster";
 import type { ConvertOptions } from "./options";
 
-/** What the step `read-layout` says of a node. */
+/** What the script read-layout.sh has found on a node. */
 export interface Layout {
-  /** Of `containerd`, `kubernetes` and `keys`, those that must be converted. */
+  /** The parts that must be converted: any of `containerd`, `kubernetes` and `keys`. */
   readonly parts: readonly string[];
   /** The installed packages of containerd. */
   readonly packages: readonly string[];
@@ -38,13 +40,13 @@ export interface Plan {
   /** The nodes that are drained, in their order. */
   readonly turns: readonly (ReachedNode & Layout)[];
   readonly containerdPackage: string;
-  /** Empty if the keys are in the usual folder. */
+  /** The directory from which the keys are copied; empty if they are in /etc/kubernetes/pki already. */
   readonly keysFolder: string;
-  /** `host:port`; empty if the endpoint stays. */
+  /** The new endpoint as `host:port`; empty if the endpoint stays. */
   readonly endpoint: string;
   /** Whether Calico gets that endpoint, too. */
   readonly movesCalico: boolean;
-  /** The ClusterConfiguration in kubeadm's record. */
+  /** The ClusterConfiguration in the ConfigMap kubeadm-config. */
   readonly configuration: Tree;
   /** What the user has to change first. Each message ends with its fix. */
   readonly obstacles: readonly string[];
@@ -71,7 +73,7 @@ export async function planConversion(cluster: Cluster, options: ConvertOptions):
   const { configuration, nodes: listed, calicoHost } = await cluster.read();
   const directory = otherKeysFolder(configuration);
   const keysFolder = canCopy(directory) ? directory : "";
-  // A node under way may be without its kubelet or containerd.
+  // A node whose turn was interrupted may be without its kubelet or containerd, and must not count as unfit for that.
   const unfit = listed.filter((node) => !isUnderWay(node) && unfitNode(node).length > 0);
   const clusterObstacles = [
     ...unfit
@@ -93,7 +95,7 @@ export async function planConversion(cluster: Cluster, options: ConvertOptions):
     const fix = "kubectl label node NODE node-role.kubernetes.io/control-plane=";
     throw new Failure("no Node has the label of a control plane", fix);
   }
-  // A fault shows on a worker before it can harm the API.
+  // An interrupted node comes first. Then come the workers, so that a fault shows there before it can harm the API.
   const rank = (node: NodeFacts): number => (isUnderWay(node) ? 0 : node.role === "worker" ? 1 : 2);
   const endpoint = options.endpoint ?? "";
   const plan: Plan = {

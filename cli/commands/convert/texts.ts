@@ -1,3 +1,4 @@
+// The texts that `kubeadm-ha convert` prints: its plan, what `kubeadm-ha adopt` will say afterwards, and what is left for the user.
 import type { Examination } from "../adopt/examine";
 import { usualKeysFolder } from "../adopt/record";
 import { linesOf } from "../adopt/report";
@@ -9,23 +10,21 @@ export const nothingToConvert = `There is nothing to convert: all nodes have pac
 /** What a conversion will do, as lines. */
 export function planLines(plan: Plan): string[] {
   const { turns, keysFolder, endpoint, movesCalico } = plan;
-  const changes = [
-    ...(turns.length > 0 ? turnLines(plan) : []),
-    ...timerLines(plan),
-    ...(keysFolder
-      ? [`kubeadm's ConfigMaps get ${usualKeysFolder} in place of ${keysFolder}.`]
-      : []),
-    ...(endpoint
-      ? [
-          `The API servers' certificates, the nodes and kube-proxy get the endpoint ${endpoint}. Each component whose kubeconfig changes restarts. No node is drained for that, but a kubelet's restart may evict pods, for example if all replicas of an application are on its node.`,
-        ]
-      : []),
-    ...(movesCalico
-      ? [
-          "Calico's ConfigMap kubernetes-services-endpoint gets that endpoint, and the pods that read it restart.",
-        ]
-      : []),
-  ];
+  const changes = turns.length > 0 ? turnLines(plan) : [];
+  changes.push(...timerLines(plan));
+  if (keysFolder) {
+    changes.push(`kubeadm's ConfigMaps get ${usualKeysFolder} in place of ${keysFolder}.`);
+  }
+  if (endpoint) {
+    changes.push(
+      `The API servers' certificates, the nodes and kube-proxy get the endpoint ${endpoint}. Each component whose kubeconfig changes restarts. No node is drained for that, but a kubelet's restart may evict pods, for example if all replicas of an application are on its node.`,
+    );
+  }
+  if (movesCalico) {
+    changes.push(
+      "Calico's ConfigMap kubernetes-services-endpoint gets that endpoint, and the pods that read it restart.",
+    );
+  }
   return changes.length > 0 ? [...programLines(plan), ...changes] : [];
 }
 

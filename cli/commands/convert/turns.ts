@@ -1,3 +1,5 @@
+// Wraps the work of `kubeadm-ha convert` on one node in a "turn". Before the work, the node is drained, or for a mere restart its pods are
+// checked. After the work, the node takes pods again, and we wait for its applications. Only one node has its turn at a time.
 import { warningsIn } from "../../../components/programs/warnings";
 import { rulesParameter } from "../../../components/render/turns/rules";
 import { valueAt } from "../../../config/common/tree";
@@ -9,7 +11,7 @@ import type { Plan } from "./plan";
 
 /** The turns of the nodes that are converted. */
 export interface ConversionTurns {
-  /** Does some work in the turn of a node. @param what the work, in words. @throws Failure */
+  /** Does some work in the turn of a node. @param what the words for the progress line, such as "converting". @throws Failure */
   take(node: ReachedNode, kind: Kind, what: string, work: () => Promise<string>): Promise<void>;
   /** Lets a node take pods again, and waits for its applications. @throws Failure */
   end(node: ReachedNode, kind: Kind): Promise<void>;
@@ -17,19 +19,20 @@ export interface ConversionTurns {
 
 type Kind = "drain" | "restart";
 
-/** The turns of a cluster that has no stack file. */
+/** Sets up the turns. There is no stack file yet, so their rules come from the options. */
 export function turnsOf(
   { nodes, controlPlanes }: Plan,
   options: ConvertOptions,
   say: (line: string) => void,
 ): ConversionTurns {
+  // `alone` means that pods have no other node to go to.
   const alone = nodes.filter(takesPods).length <= 1 || undefined;
   const rules = rulesParameter(withOverrides({ alone }, options));
   const addresses = (some: readonly ReachedNode[]): string =>
     some.map(({ address }) => address).join(" ");
   const othersOf = ({ name }: ReachedNode): ReachedNode[] =>
     controlPlanes.filter((controlPlane) => controlPlane.name !== name);
-  // After an interruption, the node's own API server may be down.
+  // Another control plane node runs the turn's steps if possible, because after an interruption the node's own API server may be down.
   const runFor = (node: ReachedNode): ReachedNode["run"] => (othersOf(node)[0] ?? node).run;
   const end: ConversionTurns["end"] = async (node, KIND) => {
     const turn = { NODE: node.name, KIND, ...rules, API_SERVERS: addresses(controlPlanes) };
@@ -51,7 +54,7 @@ export function turnsOf(
   return { take, end };
 }
 
-/** Kubernetes' own taints come and go with a node's state. */
+/** Whether ordinary pods can run on a node. Kubernetes' own taints do not count, because they come and go with the node's state. */
 function takesPods({ node }: ReachedNode): boolean {
   const taints = (valueAt(node, "spec.taints") ?? []) as { key: string; effect: string }[];
   return taints.every(

@@ -11,7 +11,7 @@ import { stackCommand } from "../../shared/terminal/commandLine";
 import { warn, write } from "../../shared/terminal/print";
 import { table } from "../../shared/terminal/table";
 
-/** `kubeadm-ha images`. */
+/** `kubeadm-ha images`, which lists the images, packages and archives that the hosts download, so that a user can fill a mirror. */
 export function createCommand(): Command {
   return stackCommand("images", {
     summary: "list the images, packages and archives that a mirror needs",
@@ -38,7 +38,7 @@ async function run(options: StackOptions & { readonly json?: boolean }): Promise
   for (const warning of downloads.warnings) warn(warning);
 }
 
-/** The release that the next run gives etcd before the wanted one. A stack without a cluster needs none. */
+/** etcd cannot skip a minor version, so the next run may install another release first. A stack without a cluster needs none. */
 async function intermediateOf(stack: Stack): Promise<string | undefined> {
   const cluster = await stack.state().catch(ignoreFailure);
   return cluster ? pendingIntermediate(appliedIn(cluster), stack.settings.spec) : undefined;

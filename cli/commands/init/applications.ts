@@ -3,7 +3,10 @@ import { z } from "zod";
 import type { Context } from "../../shared/setup/survey";
 import type { InitOptions } from "./options";
 
-/** Switches on the ingress controller and the local storage, if an option or an answer in a terminal asks for them. */
+/**
+ * The part of `kubeadm-ha init` that offers the ingress controller and the local storage. Each is switched on if its option is given, or
+ * if the user agrees in a terminal. The ingress controller is only offered with a load balancer that kubeadm-ha manages.
+ */
 export async function offerSwitches(
   options: InitOptions,
   { questions, overrides }: Pick<Context, "questions" | "overrides">,

@@ -1,3 +1,5 @@
+// The main questions of `kubeadm-ha init`: the version of Kubernetes, the hosts' roles, and the load balancer. A question is only asked if
+// no option has answered it. Answers that are settings go into `overrides`, which also holds the values of --set and --settings.
 import { Failure } from "../../../config/common/failure";
 import { kubernetes } from "../../../config/schema/kubernetes";
 import { hostOrAddress, machineAddress } from "../../../config/schema/values";
@@ -9,14 +11,14 @@ import type { InitOptions } from "./options";
 import { podNetworkFor } from "./podNetwork";
 import { knownProposal, upstreamProposal } from "./version";
 
-/** Turns the options that stand for settings into these. */
+/** Copies the options that stand for settings, such as --virtual-ip, into `overrides`. */
 export function addOptions(options: InitOptions, overrides: Overrides): void {
   const { kubernetesVersion, virtualIp, existingLoadBalancer } = options;
   if (kubernetesVersion !== undefined) setVersion(kubernetesVersion, overrides);
   if (options.podNetwork !== undefined) overrides.set("network.cni.plugin", options.podNetwork);
   if (virtualIp !== undefined) overrides.set("loadBalancer.virtualIp", virtualIp);
   if (existingLoadBalancer !== undefined) setExistingLoadBalancer(existingLoadBalancer, overrides);
-  // A mistyped value should not wait for the logins.
+  // `get` validates a value, so that a mistyped one fails now, and not only after the logins.
   overrides.get("kubernetes.version", kubernetes.shape.version);
   overrides.get("loadBalancer.virtualIp", machineAddress);
 }
@@ -43,17 +45,17 @@ export async function chooseVersion(
 }
 
 /**
- * Makes the first hosts control planes, and the others workers. Control planes run the users' pods unless there are two workers, so
- * that pods have another node if one fails.
+ * Makes the first hosts control plane nodes, and the others workers. With fewer than two workers, the control plane nodes also run the
+ * users' pods, so that pods have another node if one fails.
  *
- * @param wanted the number of control planes, if the user has chosen it.
+ * @param wanted the number of control plane nodes, if the user has chosen it.
  */
 export async function chooseRoles(
   questions: Questions,
   targets: readonly Target[],
   wanted: number | undefined,
 ): Promise<WantedHost[]> {
-  const { length: hosts } = targets;
+  const hosts = targets.length;
   if (wanted !== undefined && wanted > hosts) {
     throw new Failure(`--control-planes ${wanted} needs ${wanted} hosts, and there are ${hosts}`);
   }
@@ -81,8 +83,8 @@ async function askForControlPlanes(questions: Questions, hosts: number): Promise
 /**
  * Asks how clients reach the API, if several hosts would run the load balancer and nothing says which address they share.
  *
- * @param given the dedicated hosts that the user has named.
- * @returns the dedicated hosts.
+ * @param given the dedicated load balancer hosts that the user has named.
+ * @returns those hosts, or the host that the user names in the answer.
  */
 export async function chooseLoadBalancer(
   questions: Questions,

@@ -5,7 +5,7 @@ import { documentedCommand } from "../../shared/terminal/commandLine";
 import { init } from "./init";
 import type { InitOptions } from "./options";
 
-/** `kubeadm-ha init`. */
+/** Declares the arguments, options and help of `kubeadm-ha init`. init.ts does the work. */
 export function createCommand(): Command {
   const command = documentedCommand("init", {
     summary: "write a project and a stack file for your hosts",

@@ -1,4 +1,5 @@
-// Keeps a new cluster from beginning with a containerd that its upgrades cannot use.
+// Lets `kubeadm-ha init` avoid a dead end: a distribution whose containerd is too old for the next versions of Kubernetes. A new cluster
+// on such hosts gets Docker's package instead, because changing the package later drains every node.
 import { coerce, lt, minor } from "semver";
 
 import { distributionsContainerd, lowestContainerdFor } from "../../../config/facts/containerd";
@@ -6,7 +7,7 @@ import { isKubernetesNode } from "../../../config/facts/topology";
 import type { Overrides } from "../../shared/setup/overrides";
 import type { SurveyedHost } from "../../shared/setup/survey";
 
-/** A cluster gets about so many minor versions in its first year. */
+/** How many minor versions we look ahead: about as many as a cluster gets in its first year. */
 const upgradesAhead = 2;
 
 /** Nodes whose distribution's containerd cannot run a coming version of Kubernetes. */

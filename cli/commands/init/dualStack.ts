@@ -1,3 +1,4 @@
+// The IPv6 part of `kubeadm-ha init`: whether the new cluster gets dual stack, its nodes' IPv6 addresses, and its IPv6 networks.
 import { randomBytes } from "node:crypto";
 
 import { Failure } from "../../../config/common/failure";
@@ -12,8 +13,8 @@ import { say } from "../../shared/terminal/print";
 import { addressOf } from "./identity";
 
 /**
- * Whether the new cluster gets IPv6 beside IPv4. If all nodes have IPv6, it asks in a terminal, and otherwise only names the option:
- * the same command line must give the same cluster, whatever addresses the hosts get.
+ * Decides whether the new cluster gets IPv6 beside IPv4. If all nodes have IPv6, it asks in a terminal. Without a terminal it only
+ * mentions the option, because the same command line must give the same cluster, whatever addresses the hosts get.
  *
  * @param isAsked the option `--dual-stack`.
  * @throws Failure if the user wants dual stack, and a node has no IPv6 address.

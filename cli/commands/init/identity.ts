@@ -1,3 +1,5 @@
+// Chooses the name and the cluster address that each host gets in the stack file that `kubeadm-ha init` writes. The "imported file" is
+// that of `--from`, if there is one.
 import { Failure } from "../../../config/common/failure";
 import type { Role } from "../../../config/facts/topology";
 import { dnsLabel } from "../../../config/schema/values";
@@ -12,8 +14,8 @@ const prefixes: Readonly<Record<Role, string>> = {
 };
 
 /**
- * The names of the hosts: the one in the imported file, or the host's own, without a domain. Hosts for which that is no name, or not
- * theirs alone, are numbered: cp1, w1.
+ * Returns a name for each host: its name in the imported file, or else its hostname, without a domain. If that name is not valid, or
+ * another host has it too, the host is numbered by its role: cp1, w1.
  */
 export function namesOf(hosts: readonly SurveyedHost[]): string[] {
   const proposed = hosts.map(({ name, facts }) => labelOf(name ?? "") ?? labelOf(facts.hostname));
@@ -38,8 +40,9 @@ function labelOf(name: string): string | undefined {
 }
 
 /**
- * The address that the other hosts use. Unless the imported file has it, it is the host's address in the network of the virtual IP,
- * else the one that SSH has reached, else that of its default route. If the file names an interface, only its addresses count.
+ * Returns the address at which the other hosts reach a host. The first of these wins: the address in the imported file, an address in the
+ * network of the virtual IP, the one that SSH has reached, and that of the default route. If the file names an interface, only its
+ * addresses count.
  *
  * @throws Failure if that interface has none.
  */

@@ -1,3 +1,4 @@
+// The main flow of `kubeadm-ha init`: ask the user, log in to the hosts, propose settings, check the requirements, and write the files.
 import { Failure, failureText } from "../../../config/common/failure";
 import { managedLoadBalancerOf } from "../../../config/facts/topology";
 import {
@@ -28,8 +29,8 @@ import { reservationComments } from "./reservations";
 import { settingsOf } from "./settings";
 
 /**
- * Takes a folder from the addresses of some hosts to `pulumi up`. It writes only at the end, when all questions have answers and the
- * stack file is valid.
+ * Writes a Pulumi project and a stack file for these hosts, ready for `pulumi up`. It writes only at the end, when all questions have
+ * answers and the stack file is valid.
  *
  * @throws Failure
  */
@@ -40,7 +41,7 @@ export async function init(addresses: readonly string[], options: InitOptions): 
   const questions = new Questions(options.yes === true);
   const project = findProject();
   const wanted = await chooseHosts(addresses, options, questions, overrides);
-  // If nobody can answer, this question belongs to the open ones that are named before any login.
+  // Without a terminal, the version is asked for now, so that `requireAnswers` names all missing options at once, before any login.
   if (options.yes !== true && !questions.isInteractive)
     await chooseVersion(questions, overrides, []);
   const stack = await planStack(project, options, questions);
@@ -71,7 +72,8 @@ async function chooseHosts(
   questions: Questions,
   overrides: Overrides,
 ): Promise<WantedHost[]> {
-  if (addresses.length > 0 === (from !== undefined)) {
+  const hasAddresses = addresses.length > 0;
+  if (hasAddresses === (from !== undefined)) {
     throw new Failure(
       from === undefined ? "the hosts are missing" : "there are both hosts and --from",
       "either name the hosts, as in `kubeadm-ha init admin@192.168.1.11`, or use --from FILE",

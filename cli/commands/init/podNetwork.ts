@@ -1,3 +1,4 @@
+// Chooses the pod network that `kubeadm-ha init` proposes: Cilium, or flannel if a node's kernel cannot run Cilium.
 import { coerce, satisfies } from "semver";
 import { z } from "zod";
 
@@ -6,7 +7,7 @@ import { isKubernetesNode } from "../../../config/facts/topology";
 import type { Overrides } from "../../shared/setup/overrides";
 import type { SurveyedHost } from "../../shared/setup/survey";
 
-/** The nodes whose kernels cannot run Cilium. `init` proposes flannel if there is one. */
+/** The nodes whose kernels are too old for Cilium, or lack BTF. */
 export function unfitForCilium(hosts: readonly SurveyedHost[]): readonly SurveyedHost[] {
   return hosts.filter(
     ({ role, facts: { kernel, hasBtf } }) =>

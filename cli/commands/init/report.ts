@@ -21,7 +21,7 @@ import { indentedTable } from "../../shared/terminal/table";
 import { containerdDeadEnd } from "./containerd";
 import { unfitForCilium } from "./podNetwork";
 
-/** Shows the cluster that the new stack file describes, and what it could do better. */
+/** Prints, for `kubeadm-ha init`, the cluster that the new stack file describes, and warnings about choices that are hard to change later. */
 export function showPlan(settings: StackSettings, { hosts, access }: Survey): void {
   const { spec } = settings;
   const { name, kubernetes, network, loadBalancer } = spec;
@@ -54,23 +54,24 @@ export function showPlan(settings: StackSettings, { hosts, access }: Survey): vo
   const isEndpointTiedToHost =
     spec.endpoint === undefined && managedLoadBalancerOf(spec)?.virtualIp === undefined;
   const unfit = unfitForCilium(hosts).map(({ login }) => login.host);
-  const advice = [
-    ...(etcdMembersOf(spec).length === 1
-      ? ["The cluster is not highly available: that takes three control planes."]
-      : []),
-    ...(balancers.length === 1 && isEndpointTiedToHost
-      ? [
-          `The API's address is that of ${balancers.join()}, and changing it later takes two runs.\n  fix: use --virtual-ip if other hosts should be able to take it over`,
-        ]
-      : []),
-    ...(network.cni.plugin === "flannel" && unfit.length > 0
-      ? [
-          `flannel does not enforce NetworkPolicy, and Cilium needs Linux ${ciliumKernel} or later with BTF, unlike that of ${unfit.join(", ")}.\n  fix: if you need policies, install another kernel before you create the cluster`,
-        ]
-      : []),
+  const advice: string[] = [];
+  if (etcdMembersOf(spec).length === 1) {
+    advice.push("The cluster is not highly available: that takes three control planes.");
+  }
+  if (balancers.length === 1 && isEndpointTiedToHost) {
+    advice.push(
+      `The API's address is that of ${balancers.join()}, and changing it later takes two runs.\n  fix: use --virtual-ip if other hosts should be able to take it over`,
+    );
+  }
+  if (network.cni.plugin === "flannel" && unfit.length > 0) {
+    advice.push(
+      `flannel does not enforce NetworkPolicy, and Cilium needs Linux ${ciliumKernel} or later with BTF, unlike that of ${unfit.join(", ")}.\n  fix: if you need policies, install another kernel before you create the cluster`,
+    );
+  }
+  advice.push(
     ...adviceOf(spec),
     ...[...versionWarnings(spec, new Date()), ...podNetworkWarnings(spec)].map(objectionText),
-  ];
+  );
   const deadEnd = containerdDeadEnd(hosts, kubernetes.version);
   if (deadEnd !== undefined && spec.containerd.package === "containerd") {
     const nodes = deadEnd.nodes.map(({ login }) => login.host).join(", ");

@@ -1,4 +1,5 @@
-// What `init` proposes so that busy pods do not take a machine down (docs/configure/failover.md#keep-pods-from-starving-a-node).
+// The reservations that `kubeadm-ha init` writes into a new stack file, so that busy pods do not take a machine down: memory for the
+// system, and requests for the control plane's pods (docs/configure/failover.md#keep-pods-from-starving-a-node).
 import type { Tree } from "../../../config/common/tree";
 import { isKubernetesNode } from "../../../config/facts/topology";
 import type { Facts } from "../../shared/setup/facts";
@@ -8,7 +9,7 @@ import type { SurveyedHost } from "../../shared/setup/survey";
 /** The size of a machine. */
 export type Size = Pick<Facts, "memoryMib" | "cpus">;
 
-/** What stands above these settings in the stack file. */
+/** The comments above these settings in the stack file. */
 export const reservationComments = {
   "kubernetes.kubelet":
     "Pods leave this much memory to the system, and a shutdown waits for them: docs/configure/failover.md.",
@@ -17,9 +18,9 @@ export const reservationComments = {
 
 /** What goes into the stack file. */
 export interface Reservations {
-  /** For the section `kubernetes`. They fit the smallest node. */
+  /** The settings for the section `kubernetes`. They fit the smallest node. */
   readonly shared: Tree;
-  /** For the entry of a node that is larger. */
+  /** The own settings of a node that is larger than the smallest; otherwise empty. */
   ofNode(host: SurveyedHost): Tree;
 }
 
@@ -68,7 +69,7 @@ export const gracefulShutdown = {
   shutdownGracePeriodCriticalPods: "10s",
 } as const;
 
-/** The kubelet's setting that keeps memory for what is no pod: the kernel, the kubelet, containerd and its shims, and SSH. */
+/** The kubelet's setting that keeps memory for everything outside of pods: the kernel, the kubelet, containerd and its shims, and SSH. */
 export function systemReservation(size: Size): { readonly systemReserved: { memory: string } } {
   return { systemReserved: { memory: mebibytes(256 + shareOf(size, 0.05), 384, 2048) } };
 }
@@ -88,7 +89,7 @@ export function controlPlaneRequests(size: Size, hasEtcd: boolean): Tree {
   };
 }
 
-/** Rounds the memory up to whole GiB first, because equal machines report slightly different amounts. */
+/** A share of the memory, in MiB. The memory is rounded up to whole GiB first, because equal machines report slightly different amounts. */
 function shareOf({ memoryMib }: Size, share: number): number {
   return Math.ceil(memoryMib / 1024) * 1024 * share;
 }

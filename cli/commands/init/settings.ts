@@ -1,3 +1,5 @@
+// Builds the settings that `kubeadm-ha init` proposes for a new cluster, from what it has learned about the hosts. That includes pod and
+// service networks which collide with none of the hosts' own.
 import { long2ip, Netmask } from "netmask";
 import { z } from "zod";
 
@@ -17,10 +19,10 @@ import { addressOf, namesOf } from "./identity";
 import { podNetworkFor } from "./podNetwork";
 import { reservationsFor } from "./reservations";
 
-/** The load balancer's port on the control planes, where the API servers have 6443. */
+/** The load balancer's port on the control plane nodes, where the API servers have 6443. */
 const sharedPort = 8443;
 
-/** The settings of the new stack file, before validation: what `init` proposes for the hosts, with the user's choices over it. */
+/** The settings of the new stack file, before validation: the proposals, overridden by the user's choices. */
 export function settingsOf(
   { hosts, access }: Survey,
   overrides: Overrides,
@@ -126,6 +128,7 @@ function freeSubnets(
   return { podSubnet, serviceSubnet: chosen.serviceSubnet ?? pick("serviceSubnet", 16, podSubnet) };
 }
 
+/** Divides a pool into all its networks with this prefix length. */
 function partsOf(pool: Netmask, bits: number): Netmask[] {
   const size = 2 ** (32 - bits);
   return Array.from(

@@ -1,4 +1,5 @@
-// Which version of Kubernetes `init` proposes.
+// Chooses the version of Kubernetes that `kubeadm-ha init` proposes: the newest minor version that is maintained, suits the pod network,
+// and has had a patch release.
 import { minor, patch } from "semver";
 
 import { isTestedWithCilium } from "../../../config/constants/cilium";
@@ -13,12 +14,12 @@ import { say } from "../../shared/terminal/print";
 
 const timeoutMilliseconds = 3000;
 
-/** The proposal without asking anybody. @param podNetwork the value of `network.cni.plugin`. */
+/** The proposal from the releases that kubeadm-ha knows, without network access. @param podNetwork the value of `network.cni.plugin`. */
 export function knownProposal(podNetwork: string, now: Date): string {
   return preferred(candidatesFor(podNetwork, now));
 }
 
-/** The same with upstream's newest patch releases. It says so if upstream does not answer. */
+/** The proposal from upstream's newest patch releases. If upstream does not answer, it prints a note, and uses the known releases. */
 export async function upstreamProposal(podNetwork: string, now: Date): Promise<string> {
   const candidates = candidatesFor(podNetwork, now);
   const answers = await Promise.all(

@@ -1,3 +1,5 @@
+// What the readers for `kubeadm-ha init --from FILE` share. They import the hosts from another tool's file (kubespray, k0sctl or KubeOne),
+// and tell the user which of its settings are not imported.
 import { existsSync } from "node:fs";
 import path from "node:path";
 
@@ -10,13 +12,13 @@ import { targetIn, type Target, type WantedHost } from "../../../shared/setup/ta
 /** What another tool's file says. */
 export interface HostList {
   readonly hosts: readonly WantedHost[];
-  /** What is not taken over, a line each. They have the names of settings, but no values: those may be passwords. */
+  /** A line for each thing that is not imported. The lines have the names of settings, but no values, which may be passwords. */
   readonly left: readonly string[];
   /** What is probably a mistake in the file, each with its fix. */
   readonly warnings?: readonly string[];
 }
 
-/** A part of such a file. It remembers which keys were read, so the others can be named. */
+/** One map in such a file. It remembers which keys were read, so that the others can be reported as not imported. */
 export class Section {
   private readonly tree: Tree;
   private readonly read = new Set<string>();
@@ -24,7 +26,7 @@ export class Section {
 
   /**
    * @param place the file and the host, for messages.
-   * @param prefix what stands in front of its keys.
+   * @param prefix the path of this map, for messages, such as `spec.`.
    */
   constructor(
     value: unknown,
@@ -37,12 +39,12 @@ export class Section {
     this.tree = value ?? {};
   }
 
-  /** The value of a key, without counting it as taken over. */
+  /** The value of a key, without counting it as imported. */
   peek(key: string): unknown {
     return this.tree[key] ?? undefined;
   }
 
-  /** The first of some keys that has a value, as text. @throws Failure if it is a template or has parts. */
+  /** The value of the first of these keys that has one, as text. @throws Failure if it is a template, a list or a map. */
   text(...keys: readonly string[]): string | undefined {
     const key = keys.find((candidate) => (this.peek(candidate) ?? "") !== "");
     if (key === undefined) return undefined;
@@ -57,7 +59,7 @@ export class Section {
     );
   }
 
-  /** The first of some keys that has a value, as a cluster address. */
+  /** Like `text`, but the value must be a host's address in the cluster. */
   address(...keys: readonly string[]): string | undefined {
     const text = this.text(...keys);
     const problem = text === undefined ? undefined : machineAddress.safeParse(text).error;
@@ -65,7 +67,7 @@ export class Section {
     throw new Failure(`${this.place}: ${keys.join(" or ")}: ${problem.issues[0]?.message ?? ""}`);
   }
 
-  /** A part below a key. */
+  /** The map below a key. */
   section(key: string): Section {
     this.read.add(key);
     const child = new Section(this.tree[key], this.place, `${this.prefix}${key}.`);
@@ -84,12 +86,12 @@ export class Section {
     return sections;
   }
 
-  /** Counts keys as taken over. */
+  /** Counts keys as imported. */
   use(...keys: readonly string[]): void {
     for (const key of keys) this.read.add(key);
   }
 
-  /** The keys that have a value and were not read, with those of its parts. */
+  /** The keys that have a value and were not read, here and in the maps below. */
   get unread(): string[] {
     const unreadKeys = Object.keys(this.tree).filter(
       (key) => !this.read.has(key) && (this.peek(key) ?? "") !== "",
@@ -101,7 +103,7 @@ export class Section {
     return [...new Set(all)];
   }
 
-  /** A login from values of this part. @throws Failure if they make none. */
+  /** Builds an SSH target from values of this map. @throws Failure if they are not a valid user, host and port. */
   target(host: string | undefined, user: string | undefined, port: string | undefined): Target {
     if (host === undefined) throw new Failure(`${this.place} has no address`);
     const text = `${user === undefined ? "" : `${user}@`}${host}${port === undefined ? "" : `:${port}`}`;
@@ -114,9 +116,9 @@ export class Section {
 }
 
 /**
- * Where a key file is that another file names. Its tool was run in that file's folder, or in one above it.
+ * Resolves the relative path of an SSH key. The other tool was run in the imported file's directory or above it, so we look there.
  *
- * @param file the one that names it.
+ * @param file the imported file.
  */
 export function keyFileFrom(file: string, key: string | undefined): string | undefined {
   if (key === undefined || /^[/~]/.test(key)) return key;
@@ -126,7 +128,7 @@ export function keyFileFrom(file: string, key: string | undefined): string | und
   }
 }
 
-/** The line about keys that are not taken over; none without keys. */
+/** The line that lists keys which are not imported; no line if there are none. */
 export function lineAbout(what: string, keys: readonly string[]): string[] {
   return keys.length === 0 ? [] : [`${what}: ${[...new Set(keys)].join(", ")}`];
 }

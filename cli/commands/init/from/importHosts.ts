@@ -1,3 +1,5 @@
+// The entry point of `kubeadm-ha init --from FILE`. It recognizes the file's format, reads its hosts, and corrects roles with which a
+// cluster could not work. Each correction adds a line to `left`, the list of what was not imported as it stood.
 import { Failure } from "../../../../config/common/failure";
 import { isTree } from "../../../../config/common/tree";
 import { parseYamlDocuments, readUsersFile } from "../../../shared/setup/usersFile";
@@ -33,7 +35,10 @@ function withUsableRoles({ hosts, left }: HostList, file: string): HostList {
   };
 }
 
-/** Each control plane has an etcd member, and those must be an odd number. Two control planes are common in kubespray's inventories. */
+/**
+ * Makes the number of control plane nodes odd, because each has an etcd member. With two, as is common in kubespray's inventories, a
+ * worker is promoted if there is one. Otherwise the last control plane node becomes a worker.
+ */
 function withOddControlPlanes({ hosts, left }: HostList, count: number): HostList {
   const last = hosts.filter(({ role }) => role === "control-plane").at(-1);
   const changed = count === 2 ? (hosts.find(({ role }) => role === "worker") ?? last) : last;

@@ -3,7 +3,8 @@ import { wordsOf } from "../../../shared/setup/words";
 import { Inventory } from "./inventory";
 
 /**
- * Reads an inventory in Ansible's INI format, which libraries for INI files cannot: a host's line has several assignments.
+ * Parses an Ansible inventory in INI format, for `kubeadm-ha init --from`. Libraries for INI files cannot do that, because a host's line
+ * has several assignments, as in `node1 ansible_host=10.0.0.1 ip=10.0.0.1`.
  *
  * @throws Failure with the number of the line. It does not quote the line, which may contain a password.
  */
@@ -48,7 +49,7 @@ export function iniInventory(text: string, file: string): Inventory {
   return inventory;
 }
 
-/** Ansible reads a value as a literal of Python if it can. */
+/** Removes the quotes and a trailing comment from a value. Ansible reads a value as a Python literal if it can. */
 function unquoted(value: string): string {
   const [, , quoted] = /^(["'])((?:(?!\1)[^\\]|\\.)*)\1\s*(#.*)?$/.exec(value) ?? [];
   return quoted?.replace(/\\(["'\\])/g, "$1") ?? value.replace(/\s+[#;].*$/, "");

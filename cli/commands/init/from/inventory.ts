@@ -10,9 +10,10 @@ interface Group {
 /** More hosts than this are a mistake in a range. */
 const mostHosts = 10_000;
 
-/** An inventory of Ansible: hosts, groups and their variables. */
+/** An Ansible inventory: hosts, groups and their variables. The INI and YAML parsers fill it for `kubeadm-ha init --from`. */
 export class Inventory {
   private readonly groups = new Map<string, Group>();
+  /** The variables that each host has itself, without those of its groups. */
   private readonly own = new Map<string, Tree>();
 
   /** All hosts, in the order of the file. */
@@ -24,7 +25,7 @@ export class Inventory {
    * Adds hosts to a group.
    *
    * @param pattern a name, which may have ranges such as `[01:03]` and a port.
-   * @param place where it stands, for messages.
+   * @param place the file and the line, for messages.
    */
   addHosts(group: string, pattern: string, variables: Tree, place: string): void {
     const [, names = pattern, port] = /^((?:[^:[\]]|\[[^\]]*\])+):(\d+)$/.exec(pattern) ?? [];
@@ -62,7 +63,7 @@ export class Inventory {
     return new Set([...below].flatMap((name) => [...(this.groups.get(name)?.hosts ?? [])]));
   }
 
-  /** The variables of each host. As in Ansible, its own come before a group's, a child's before its parent's, and `b`'s before `a`'s. */
+  /** The variables of each host. As in Ansible, a host overrides its groups, a child its parent, and a group `b` its sibling `a`. */
   variables(): ReadonlyMap<string, Tree> {
     const ordered = [...this.groups]
       .map(([name, { variables }]) => ({
@@ -87,8 +88,8 @@ export class Inventory {
   }
 
   /**
-   * The names that a group has as a host although they are another group's, or as a child although they are a host's. A host with the name
-   * of its own group, such as kubespray's `bastion`, is no mistake.
+   * Finds likely mistakes: a group that is listed as a host of another group, or a host that is listed as a child group. A host with the
+   * name of its own group, such as kubespray's `bastion`, is no mistake.
    */
   misplacedNames(): {
     readonly group: string;
@@ -119,7 +120,7 @@ export class Inventory {
   }
 }
 
-/** Ranges are `[1:3]`, `[01:10:2]` with leading zeros and a step, or `[a:c]`. */
+/** Expands the ranges in a name: `[1:3]`, `[01:10:2]` with leading zeros and a step, or `[a:c]`. */
 function expand(pattern: string, place: string): string[] {
   const [, before, range = "", after = ""] = /^([^[]*)\[([^\]]*)\](.*)$/.exec(pattern) ?? [];
   if (before === undefined) return [pattern];

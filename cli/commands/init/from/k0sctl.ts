@@ -2,7 +2,7 @@ import { Failure } from "../../../../config/common/failure";
 import type { Target, WantedHost } from "../../../shared/setup/target";
 import { keyFileFrom, lineAbout, Section, type HostList } from "./hostList";
 
-/** The hosts of a k0sctl.yaml. */
+/** Reads the hosts of a k0sctl.yaml for `kubeadm-ha init --from`. `left` lists the hosts and settings that are not imported. */
 export function k0sctlHosts(manifest: unknown, file: string): HostList {
   const top = new Section(manifest, file);
   top.use("apiVersion", "kind");
@@ -16,7 +16,7 @@ export function k0sctlHosts(manifest: unknown, file: string): HostList {
       return [];
     }
     const ssh = entry.section(kind);
-    // Only OpenSSH's client has a user of its own configuration.
+    // k0sctl's built-in client (`ssh`) logs in as root by default. With `openSSH`, the user's SSH configuration decides.
     const loginOf = (section: Section): Target =>
       section.target(
         section.text("address"),
@@ -51,7 +51,7 @@ function roleOf(entry: Section): Pick<WantedHost, "role" | "schedulable"> {
   throw new Failure(`${entry.place}: role must be controller, controller+worker, single or worker`);
 }
 
-/** Whether `installFlags` turns a switch of k0s on. The key still counts as not taken over, because it may have other flags. */
+/** Whether `installFlags` turns a switch of k0s on. The key still counts as not imported, because it may have other flags. */
 function hasFlag(entry: Section, name: string): boolean {
   const flags = entry.peek("installFlags");
   const isOn = new RegExp(`(^|\\s)--${name}(=["']?(1|t|true)["']?)?(\\s|$)`, "i");

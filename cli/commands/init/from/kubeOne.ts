@@ -2,7 +2,7 @@ import { Failure } from "../../../../config/common/failure";
 import type { WantedHost } from "../../../shared/setup/target";
 import { keyFileFrom, lineAbout, Section, type HostList } from "./hostList";
 
-/** The hosts of a KubeOne manifest. */
+/** Reads the hosts of a KubeOne manifest for `kubeadm-ha init --from`. `left` lists the settings that are not imported. */
 export function kubeOneHosts(manifest: unknown, file: string): HostList {
   const top = new Section(manifest, file);
   top.use("apiVersion", "kind");
@@ -14,7 +14,7 @@ export function kubeOneHosts(manifest: unknown, file: string): HostList {
   }
   const hosts = [
     ...controlPlanes.map((entry): WantedHost => {
-      // KubeOne taints a control plane, unless it has an empty list of taints.
+      // KubeOne taints a control plane node, unless its entry has an empty list of taints.
       const taints = entry.peek("taints");
       const schedulable = Array.isArray(taints) && taints.length === 0;
       if (schedulable) entry.use("taints");
@@ -31,7 +31,8 @@ export function kubeOneHosts(manifest: unknown, file: string): HostList {
 function hostOf(entry: Section, file: string): Omit<WantedHost, "role"> {
   const user = entry.text("sshUsername") ?? "root";
   const bastion = entry.text("bastion");
-  const [bastionUser = user, bastionPort] = [entry.text("bastionUser"), entry.text("bastionPort")];
+  const bastionUser = entry.text("bastionUser") ?? user;
+  const bastionPort = entry.text("bastionPort");
   return {
     target: entry.target(
       entry.text("publicAddress", "privateAddress"),

@@ -1,3 +1,5 @@
+// Turns a kubespray inventory into hosts with roles and SSH logins, for `kubeadm-ha init --from`. The result's `left` lists what is not
+// imported, such as other variables.
 import { existsSync } from "node:fs";
 import path from "node:path";
 
@@ -9,7 +11,7 @@ import type { Target, WantedHost } from "../../../shared/setup/target";
 import { keyFileFrom, lineAbout, Section, type HostList } from "./hostList";
 import type { Inventory } from "./inventory";
 
-/** The hosts of a kubespray inventory. Older releases have other names for the groups. */
+/** The hosts of a kubespray inventory. The names that older releases have for the groups work too. */
 export function kubesprayHosts(inventory: Inventory, file: string): HostList {
   const controlPlanes = inventory.membersOf(
     "kube_control_plane",
@@ -36,7 +38,7 @@ export function kubesprayHosts(inventory: Inventory, file: string): HostList {
     return new Section(withReferences(variables.get(name) ?? {}, builtIn), `${file}: ${name}`);
   };
   const isInCluster = (name: string): boolean => controlPlanes.has(name) || nodes.has(name);
-  // Here etcd runs on exactly the control planes, or on hosts of its own.
+  // kubeadm-ha runs etcd on exactly the control plane nodes, or on dedicated hosts. Any other layout becomes the first of these.
   const isExternal = etcd.size > 0 && ![...etcd].some(isInCluster);
   const isStacked =
     etcd.size === controlPlanes.size && [...etcd].every((name) => controlPlanes.has(name));
@@ -53,7 +55,7 @@ export function kubesprayHosts(inventory: Inventory, file: string): HostList {
     sections.push(host);
     const address = host.address("ip", "access_ip");
     if (host.peek("access_ip") === address) host.use("access_ip");
-    // init looks for a key anyway, so one that only Ansible can find is no reason to stop.
+    // A key whose path is a template is skipped. `init` looks for a key anyway, so that is no reason to stop.
     const keys = ["ansible_ssh_private_key_file", "ansible_private_key_file"];
     const key = host.text(
       ...keys.filter((variable) => !/\{\{/.test(JSON.stringify(host.peek(variable) ?? ""))),
@@ -90,7 +92,7 @@ export function kubesprayHosts(inventory: Inventory, file: string): HostList {
   };
 }
 
-/** Ansible takes such names as they stand, too, so they only cause a warning. */
+/** Warns of groups and hosts that are mixed up. Ansible accepts such an inventory too, so it is no error. */
 function misplacedNames(inventory: Inventory, file: string): string[] {
   return inventory
     .misplacedNames()
@@ -109,7 +111,7 @@ function loginOf(name: string, host: Section): Target {
   );
 }
 
-/** The variables stay unread, because they may have other options too. */
+/** Finds a jump host in Ansible's SSH arguments. The variables still count as not imported, because they may have other options too. */
 function jumpOf(host: Section): Target | string | undefined {
   const all = ["ansible_ssh_common_args", "ansible_ssh_extra_args"].map((key) => host.peek(key));
   return jumpInArguments(all.filter((value) => typeof value === "string").join(" "));

@@ -2,7 +2,7 @@ import { Failure } from "../../../../config/common/failure";
 import { isTree, type Tree } from "../../../../config/common/tree";
 import { Inventory } from "./inventory";
 
-/** Reads an inventory in Ansible's YAML format. @param groups the file's content. */
+/** Reads an Ansible inventory in YAML format, for `kubeadm-ha init --from`. @param groups the file's parsed content. */
 export function yamlInventory(groups: Tree, file: string): Inventory {
   const inventory = new Inventory();
   const treeOf = (value: unknown, path: string): Tree => {
