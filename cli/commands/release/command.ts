@@ -33,7 +33,7 @@ async function run(options: StackOptions & YesOption): Promise<void> {
   const state = await stack.state();
   const hosts = new StackHosts(stack);
   const release = new Release(spec, hostsToRelease(stack.settings, state), hosts, print);
-  const check = async (): Promise<void> => {
+  const checkHostsAndState = async (): Promise<void> => {
     refuseRunUnderWay(await stack.exportState());
     await withProgress("checking the hosts", release.check());
   };
@@ -41,12 +41,12 @@ async function run(options: StackOptions & YesOption): Promise<void> {
   refuseHalfDoneChange(state);
   print(releasePlan(spec));
   if (options.yes !== true) {
-    await check();
+    await checkHostsAndState();
     await confirm({ cluster: spec, question: "Release this cluster?", withoutTerminal: "refuse" });
   }
   await hosts.lock("kubeadm-ha release");
   // The answer may have taken long.
-  await check();
+  await checkHostsAndState();
   // This also covers a signal, which ends the process at once.
   const remind = (): void => note(unfinished);
   process.once("exit", remind);

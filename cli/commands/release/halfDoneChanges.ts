@@ -14,12 +14,12 @@ export function refuseHalfDoneChange(cluster: ClusterState): void {
   const steps = cluster.resources.map(
     ({ name }) => name.slice(cluster.component.length + 1) as CommandName,
   );
-  const numberOf = (step: CommandName, name: Counter): number =>
+  const counterOf = (step: CommandName, name: Counter): number =>
     Number(state.applied(step)?.[name] ?? 0);
   const highest = (name: Counter): number =>
-    steps.reduce((most, step) => Math.max(most, numberOf(step, name)), 0);
+    steps.reduce((most, step) => Math.max(most, counterOf(step, name)), 0);
 
-  if (highest("KEYS_STAGE") > numberOf("keys-changed", "KEYS_STAGE")) {
+  if (highest("KEYS_STAGE") > counterOf("keys-changed", "KEYS_STAGE")) {
     refuse("a change of keys has not reached all hosts", "finish it with `pulumi up`");
   }
   const phase = state.applied("keys-changed")?.PHASE;
@@ -30,9 +30,9 @@ export function refuseHalfDoneChange(cluster: ClusterState): void {
     );
   }
   // A worker that was in maintenance moves in a later run than the others.
-  const ofNodes = steps.filter((step) => step.endsWith("-use-endpoint"));
+  const nodeSteps = steps.filter((step) => step.endsWith("-use-endpoint"));
   const move = highest("MOVE");
-  if (["leave-endpoint" as const, ...ofNodes].some((step) => numberOf(step, "MOVE") < move)) {
+  if (["leave-endpoint" as const, ...nodeSteps].some((step) => counterOf(step, "MOVE") < move)) {
     refuse("a move of the endpoint has not ended", "finish it with `pulumi up`");
   }
 }

@@ -20,9 +20,9 @@ export function hostsToRelease(
   state: ClusterState,
 ): ReleasedHosts {
   const entries = hostEntriesOf(spec);
-  const resting = entries.filter(({ host }) => host.maintenance).map(({ host }) => host.name);
-  if (resting.length > 0) {
-    throw new Failure(`in maintenance: ${resting.join(", ")}; nothing was changed`, {
+  const inMaintenance = entries.filter(({ host }) => host.maintenance).map(({ host }) => host.name);
+  if (inMaintenance.length > 0) {
+    throw new Failure(`in maintenance: ${inMaintenance.join(", ")}; nothing was changed`, {
       fix: "remove `maintenance: true`, or set `gone: true` for a lost host, and run `pulumi up`",
     });
   }

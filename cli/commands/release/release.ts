@@ -20,9 +20,9 @@ export class Release {
 
   /** Changes nothing. @throws Failure with the problems of all hosts. */
   async check(): Promise<void> {
-    const end = ["Nothing was changed."];
-    await this.on(this.released.entries, "check", end);
-    await this.on(this.firstControlPlane, "check-cluster", end);
+    const closingLines = ["Nothing was changed."];
+    await this.on(this.released.entries, "check", closingLines);
+    await this.on(this.firstControlPlane, "check-cluster", closingLines);
   }
 
   /** Also continues an interrupted release. @throws Failure with the problems of all hosts. */
@@ -43,11 +43,11 @@ export class Release {
     return this.released.entries.filter(({ role }) => role === "control-plane").slice(0, 1);
   }
 
-  /** Tries all hosts, even if one fails. @param end the last lines of a failure. */
+  /** Tries all hosts, even if one fails. @param closingLines the last lines of a failure. */
   private async on(
     entries: readonly HostEntry[],
     action: Action,
-    end: readonly string[] = [],
+    closingLines: readonly string[] = [],
   ): Promise<void> {
     const problems: string[] = [];
     const handOver = (entry: HostEntry): Promise<string | Failure> =>
@@ -56,7 +56,7 @@ export class Release {
       if (result instanceof Failure) problems.push(result.message);
       else if (result.trim() !== "") this.print(result.trim());
     }
-    if (problems.length > 0) throw new Failure([...problems, ...end].join("\n"));
+    if (problems.length > 0) throw new Failure([...problems, ...closingLines].join("\n"));
   }
 
   private parameters({ host, role }: HostEntry, action: Action): Values<"hand-over"> {

@@ -31,9 +31,9 @@ export interface Leg {
  * @throws Failure if the stack file is not valid with one of them.
  */
 export function legsOf(file: StackFile, state: StackState, versions: readonly string[]): Leg[] {
-  const legs: Leg[] = [];
+  const hops: Leg[] = [];
   for (const version of versions) {
-    const previous = legs.at(-1);
+    const previous = hops.at(-1);
     const spec = specWith(file, version, previous?.spec.kubernetes.version);
     // Only the kubeadm of an unknown minor version can tell which etcd it brings.
     const isGuess =
@@ -45,9 +45,9 @@ export function legsOf(file: StackFile, state: StackState, versions: readonly st
       previous === undefined
         ? pendingIntermediate(state, spec)
         : previous.etcd && etcd && intermediateBetween(previous.etcd, etcd);
-    legs.push({ spec, etcd, intermediate });
+    hops.push({ spec, etcd, intermediate });
   }
-  return legs;
+  return hops;
 }
 
 function specWith(file: StackFile, version: string, previous: string | undefined): Spec {
@@ -80,8 +80,8 @@ function specWith(file: StackFile, version: string, previous: string | undefined
 const tagSetting = "kubernetes.cluster.etcd.local.imageTag";
 
 /** What the user should know of a route, although it may be no obstacle. @param from the cluster's version. */
-export function remarksOn(from: string, legs: readonly Leg[]): string[] {
-  const specs = legs.map(({ spec }) => spec);
+export function remarksOn(from: string, hops: readonly Leg[]): string[] {
+  const specs = hops.map(({ spec }) => spec);
   const [first] = specs;
   if (first === undefined) return [];
   const tag = valueAt(first.kubernetes.cluster, "etcd.local.imageTag");
@@ -90,12 +90,14 @@ export function remarksOn(from: string, legs: readonly Leg[]): string[] {
   const hasOtherTags = String(tag).startsWith("v") && repository !== undefined;
   const versionWhere = (applies: (spec: Spec) => boolean): string | undefined =>
     specs.find(applies)?.kubernetes.version;
-  const cgroups = minor(from) < 35 && versionWhere((spec) => !startsOnCgroupV1(spec));
-  const containerd =
+  const firstWithoutCgroupV1 = minor(from) < 35 && versionWhere((spec) => !startsOnCgroupV1(spec));
+  const firstNeedingContainerd2 =
     lowestContainerdFor(from) === undefined &&
     first.containerd.package === "containerd" &&
     versionWhere(({ kubernetes }) => lowestContainerdFor(kubernetes.version) !== undefined);
-  const unknown = versionWhere(({ kubernetes }) => !areImagesKnown(kubernetes.version));
+  const firstWithUnknownImages = versionWhere(
+    ({ kubernetes }) => !areImagesKnown(kubernetes.version),
+  );
   return [
     ...heldPoolsOf(specs.at(-1) ?? first).map(
       ({ pool, kubeletVersion }) =>
@@ -106,10 +108,11 @@ export function remarksOn(from: string, legs: readonly Leg[]): string[] {
     first.etcd.topology === "external" &&
       first.etcd.version !== undefined &&
       `etcd keeps ${first.etcd.version} of etcd.version; without that setting, etcd follows Kubernetes`,
-    cgroups && `the run for ${cgroups} is refused if a node has cgroup v1`,
-    containerd &&
-      `the run for ${containerd} is refused if a node has containerd 1 (kubeadm-ha/docs/configure/containerd.md)`,
-    unknown &&
-      `kubeadm-ha does not know which images of etcd, CoreDNS and pause Kubernetes ${unknown} has, so the hosts may need others than those that were checked`,
+    firstWithoutCgroupV1 &&
+      `the run for ${firstWithoutCgroupV1} is refused if a node has cgroup v1`,
+    firstNeedingContainerd2 &&
+      `the run for ${firstNeedingContainerd2} is refused if a node has containerd 1 (kubeadm-ha/docs/configure/containerd.md)`,
+    firstWithUnknownImages &&
+      `kubeadm-ha does not know which images of etcd, CoreDNS and pause Kubernetes ${firstWithUnknownImages} has, so the hosts may need others than those that were checked`,
   ].filter((remark) => typeof remark === "string");
 }

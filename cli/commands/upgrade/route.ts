@@ -96,9 +96,11 @@ export function versionsOnRoute(position: Position, target: string, choices: Cho
 
 /** The newest offered release. A release that is later than the newest known one is only chosen if no other is offered. */
 function releaseOf(minorVersion: number, { offered }: Choices): string {
-  const own = offered.filter((version) => minor(version) === minorVersion).sort(compare);
+  const candidates = offered.filter((version) => minor(version) === minorVersion).sort(compare);
   const first = `1.${minorVersion}.0`;
   const newestKnown = knownMinorOf(first)?.newest;
-  if (newestKnown === undefined) return own.at(-1) ?? first;
-  return own.findLast((version) => lte(version, newestKnown)) ?? own.at(-1) ?? newestKnown;
+  if (newestKnown === undefined) return candidates.at(-1) ?? first;
+  return (
+    candidates.findLast((version) => lte(version, newestKnown)) ?? candidates.at(-1) ?? newestKnown
+  );
 }

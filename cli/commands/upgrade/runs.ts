@@ -45,7 +45,9 @@ export async function pulumiUp(options: readonly string[], holder: string): Prom
     isInterrupted = true;
   };
   // The usual listeners end this process at once.
-  const usual = endingSignals.map((signal) => [signal, process.rawListeners(signal)] as const);
+  const previousListeners = endingSignals.map(
+    (signal) => [signal, process.rawListeners(signal)] as const,
+  );
   for (const signal of endingSignals) process.removeAllListeners(signal).on(signal, interrupt);
   try {
     const code = await new Promise((resolve, reject) => {
@@ -53,7 +55,7 @@ export async function pulumiUp(options: readonly string[], holder: string): Prom
     });
     return code === 0 && !isInterrupted;
   } finally {
-    for (const [signal, listeners] of usual) {
+    for (const [signal, listeners] of previousListeners) {
       process.off(signal, interrupt);
       for (const listener of listeners) process.on(signal, listener as () => void);
     }

@@ -53,12 +53,14 @@ export class Survey {
   /** @param minors such as 34. */
   async offer(minors: readonly number[]): Promise<Offer> {
     const { apt } = this.spec.mirror;
-    const entries = new Set(minors.map((one) => `deb ${kubernetesRepository(`1.${one}.0`)} /`));
+    const entries = new Set(
+      minors.map((minorVersion) => `deb ${kubernetesRepository(`1.${minorVersion}.0`)} /`),
+    );
     const sources = apt
       ? { APT_SOURCE: mirrorSource(apt), APT_KEY: aptKeyOf(this.spec) }
       : { SOURCES: [...entries].join("\n") };
-    const { lines } = await this.first(this.spec.controlPlanes, (one) =>
-      one.ask("packages", kubernetesPackages, sources),
+    const { lines } = await this.first(this.spec.controlPlanes, (host) =>
+      host.ask("packages", kubernetesPackages, sources),
     );
     const has = (name: string, version: string): boolean => lines.includes(`${name} ${version}`);
     const versions = new Set(lines.map((line) => line.split(" ")[1] ?? ""));
@@ -73,20 +75,20 @@ export class Survey {
   }
 
   /** @param from the version that the cluster has, whose packages are installed. */
-  async missing(from: string, legs: readonly Leg[], offer: Offer): Promise<Missing> {
-    const downloads = legs.map(({ spec, intermediate }) => releaseDownloads(spec, intermediate));
-    const images = distinct(downloads.flatMap((one) => one.images));
-    const archives = distinct(downloads.flatMap((one) => one.archives));
+  async missing(from: string, hops: readonly Leg[], offer: Offer): Promise<Missing> {
+    const downloads = hops.map(({ spec, intermediate }) => releaseDownloads(spec, intermediate));
+    const images = distinct(downloads.flatMap((hop) => hop.images));
+    const archives = distinct(downloads.flatMap((hop) => hop.archives));
     const [noImages, { architecture, noArchives }] = await Promise.all([
       this.missingImages(images),
       this.missingArchives(archives),
     ]);
-    const releases = legs.flatMap(({ intermediate, etcd }) => [intermediate ?? [], etcd ?? []]);
+    const releases = hops.flatMap(({ intermediate, etcd }) => [intermediate ?? [], etcd ?? []]);
     const lacksChecksum = (release: string): boolean =>
       archives.length > 0 && !etcdChecksumsOf(this.spec, release)[architecture as Architecture];
     return {
       checksums: [...new Set(releases.flat())].filter(lacksChecksum),
-      packages: legs
+      packages: hops
         .map(({ spec }) => spec.kubernetes.version)
         .filter((version) => version !== from)
         .flatMap((version) => kubernetesPackages.map((name) => ({ name, version })))
@@ -102,7 +104,7 @@ export class Survey {
    */
   async removedApis(from: string, target: string): Promise<string[]> {
     if (minor(from) === minor(target) || this.ignores("RemovedAPIs")) return [];
-    return (await this.first(this.spec.controlPlanes, (one) => one.ask("apis", [target]))).lines;
+    return (await this.first(this.spec.controlPlanes, (host) => host.ask("apis", [target]))).lines;
   }
 
   private ignores(check: string): boolean {
@@ -111,8 +113,8 @@ export class Survey {
   }
 
   private async missingImages(images: readonly Download[]): Promise<Download[]> {
-    const { probe, lines } = await this.first(this.spec.controlPlanes, (one) =>
-      one.ask("host", []),
+    const { probe, lines } = await this.first(this.spec.controlPlanes, (host) =>
+      host.ask("host", []),
     );
     const [architecture = ""] = linesAfter("architecture", lines);
     const has = linesAfter("has", lines);
@@ -127,15 +129,17 @@ export class Survey {
     archives: readonly Download[],
   ): Promise<{ readonly architecture: string; readonly noArchives: Download[] }> {
     if (archives.length === 0) return { architecture: "", noArchives: [] };
-    const { probe, lines } = await this.first(etcdMembersOf(this.spec), (one) =>
-      one.ask("host", []),
+    const { probe, lines } = await this.first(etcdMembersOf(this.spec), (host) =>
+      host.ask("host", []),
     );
     const [architecture = ""] = linesAfter("architecture", lines);
-    const own = archives.filter(({ source }) => source.endsWith(`-${architecture}.tar.gz`));
-    const findings = await Promise.all(
-      own.map(({ source, mirror }) => archiveFinding(probe, mirror ?? source)),
+    const forArchitecture = archives.filter(({ source }) =>
+      source.endsWith(`-${architecture}.tar.gz`),
     );
-    return { architecture, noArchives: own.filter((_, i) => this.isGap(findings[i])) };
+    const findings = await Promise.all(
+      forArchitecture.map(({ source, mirror }) => archiveFinding(probe, mirror ?? source)),
+    );
+    return { architecture, noArchives: forArchitecture.filter((_, i) => this.isGap(findings[i])) };
   }
 
   /** Whether a finding is certain. Its cause is kept for a warning. */
@@ -155,12 +159,12 @@ export class Survey {
     const isNew = ({ name }: HostSpec): number => (this.state.applied(`${name}-prepare`) ? 0 : 1);
     const { host, printed } = await onFirst(
       hosts.filter(({ maintenance }) => !maintenance).sort((a, b) => isNew(a) - isNew(b)),
-      async (one) => (await ask(probeOf(one))).join("\n"),
+      async (candidate) => (await ask(probeOf(candidate))).join("\n"),
     );
     return { probe: probeOf(host), lines: printed.split("\n").filter(Boolean) };
   }
 }
 
 function distinct(downloads: readonly Download[]): Download[] {
-  return [...new Map(downloads.map((one) => [one.source, one])).values()];
+  return [...new Map(downloads.map((download) => [download.source, download])).values()];
 }

@@ -65,20 +65,20 @@ export async function upgrade(wanted: string, options: UpgradeOptions): Promise<
   const hosts = new StackHosts(stack);
   const survey = new Survey(spec, hosts, (host) => passwordsFor(stack, host), state);
   const target = valid(wanted) ?? (await chooseRelease(minorOfTarget(wanted), position, survey));
-  const arrived = arrivalText(spec, target);
-  const isThere = [position.verified, position.begun ?? target, spec.kubernetes.version].every(
+  const doneText = arrivalText(spec, target);
+  const isAtTarget = [position.verified, position.begun ?? target, spec.kubernetes.version].every(
     (version) => version === target,
   );
   // A pool whose kubeletVersion was raised or removed still needs a run.
   const havePoolsFollowed =
     state.applied("verify")?.["HELD_KUBELETS"] === heldKubeletsParameter(spec).HELD_KUBELETS;
-  if (isThere && havePoolsFollowed && hasEnded(cluster)) {
-    print(options.json ? jsonText(withoutRuns(target)) : arrived);
+  if (isAtTarget && havePoolsFollowed && hasEnded(cluster)) {
+    print(options.json ? jsonText(withoutRuns(target)) : doneText);
     return;
   }
 
-  const asked = { target, via: options.via ?? [], position, stackFile, state };
-  let report = await withProgress("asking the hosts", reportOf(asked, survey));
+  const request = { target, via: options.via ?? [], position, stackFile, state };
+  let report = await withProgress("asking the hosts", reportOf(request, survey));
   const versions = report.runs.map(({ kubernetes }) => kubernetes);
   let plans: Plan[] = [];
   try {
@@ -107,7 +107,7 @@ export async function upgrade(wanted: string, options: UpgradeOptions): Promise<
   const flags = [...selected, ...(configFile === undefined ? [] : ["--config-file", configFile])];
   const up = (): Promise<boolean> => lock.confirm().then(() => pulumiUp(flags, lock.holder));
   await runInTurn({ versions, file, print, up });
-  print(`\n${arrived}`);
+  print(`\n${doneText}`);
 }
 
 async function chooseRelease(
@@ -126,7 +126,7 @@ function arrivalText(spec: NamedSpec, version: string): string {
   return `The cluster ${spec.name} has Kubernetes ${version}.\n${held.join("")}`;
 }
 
-interface Asked {
+interface UpgradeRequest {
   readonly target: string;
   readonly via: readonly string[];
   readonly position: Position;
@@ -134,18 +134,18 @@ interface Asked {
   readonly state: StackState;
 }
 
-async function reportOf(asked: Asked, survey: Survey): Promise<Report> {
-  const { target, via, position } = asked;
+async function reportOf(request: UpgradeRequest, survey: Survey): Promise<Report> {
+  const { target, via, position } = request;
   const from = position.verified;
   const ends = [position.begun ?? target, target].map((version) => minor(version));
   const offer = await survey.offer([...minorsBetween(position, target), ...ends]);
   const versions = versionsOnRoute(position, target, { via, offered: offer.releases });
-  const legs = legsOf(asked.stackFile, asked.state, versions);
-  const missing = await survey.missing(from, legs, offer);
+  const hops = legsOf(request.stackFile, request.state, versions);
+  const missing = await survey.missing(from, hops, offer);
   return {
     version: 1,
     from,
-    runs: legs.map(({ spec, etcd = null, intermediate = null }) => ({
+    runs: hops.map(({ spec, etcd = null, intermediate = null }) => ({
       kubernetes: spec.kubernetes.version,
       etcd,
       intermediateEtcd: intermediate,
@@ -154,7 +154,7 @@ async function reportOf(asked: Asked, survey: Survey): Promise<Report> {
     // An upgrade that has begun has passed this check, and the API may be waiting for its end.
     removedApis: position.begun === undefined ? await survey.removedApis(from, target) : [],
     warnings: [
-      ...remarksOn(from, legs),
+      ...remarksOn(from, hops),
       ...(missing.packages.length > 0 ? offer.complaints : []),
       ...survey.causes,
     ],
@@ -179,8 +179,8 @@ async function firstRunOf(
   file: StackFile,
   { stack }: StackOptions,
 ): Promise<{ plans: Plan[]; downloads: Gaps | undefined }> {
-  const folder = mkdtempSync(path.join(tmpdir(), "kubeadm-ha-"));
-  const configFile = path.join(folder, path.basename(file.fileName));
+  const directory = mkdtempSync(path.join(tmpdir(), "kubeadm-ha-"));
+  const configFile = path.join(directory, path.basename(file.fileName));
   try {
     writeFileSync(configFile, text);
     const plans = await plansOf({ stack, configFile });
@@ -189,7 +189,7 @@ async function firstRunOf(
       if (run && refusals.length === 0) downloads ??= await gapsOf(run, { stack, configFile });
     return { plans, downloads };
   } finally {
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(directory, { recursive: true, force: true });
   }
 }
 

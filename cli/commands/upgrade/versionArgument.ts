@@ -23,6 +23,6 @@ export function targetOf(text: string): string {
 }
 
 /** Collects the versions of an option that separates them by commas, and can be repeated. */
-export function versionsOf(text: string, former: readonly string[] = []): string[] {
-  return [...former, ...text.split(",").map(versionOf)];
+export function versionsOf(text: string, previous: readonly string[] = []): string[] {
+  return [...previous, ...text.split(",").map(versionOf)];
 }

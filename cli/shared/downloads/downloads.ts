@@ -57,9 +57,9 @@ export interface Downloads {
  */
 export function downloadsOf(spec: Spec, intermediate?: string, charts?: RenderedCharts): Downloads {
   const { kubernetes, network } = spec;
-  const ofRelease = releaseDownloads(spec, intermediate);
+  const forRelease = releaseDownloads(spec, intermediate);
   const images = new Set([
-    ...ofRelease.images.map(({ source }) => source),
+    ...forRelease.images.map(({ source }) => source),
     ...podNetworkOf(spec).images,
     ...(network.cni.plugin === "manifest" ? imagesOfManifest(network.cni.file) : []),
     ...(charts?.network ? imagesOfAddon(charts.network.shown) : []),
@@ -68,11 +68,11 @@ export function downloadsOf(spec: Spec, intermediate?: string, charts?: Rendered
     ...allAddonsOf(spec, charts, "shown").flatMap(imagesOfAddon),
     ...(spec.localStorage?.enabled ? [localPathHelperImage] : []),
   ]);
-  const ofRoles = hostEntriesOf(spec).flatMap(({ role }) =>
+  const rolePackages = hostEntriesOf(spec).flatMap(({ role }) =>
     packagesOf(role, spec).PACKAGES.split(" "),
   );
-  const ofSystem = [
-    ...new Set([...ofRoles, ...userPackagesOf(spec), spec.containerd.package]),
+  const systemPackages = [
+    ...new Set([...rolePackages, ...userPackagesOf(spec), spec.containerd.package]),
   ].sort();
   return {
     version: 1,
@@ -83,9 +83,9 @@ export function downloadsOf(spec: Spec, intermediate?: string, charts?: Rendered
     packages: [
       ...kubernetesPackages.map((name) => ({ name, version: kubernetes.version })),
       ...heldVersionsOf(spec).map((version) => ({ name: "kubelet", version })),
-      ...ofSystem.map((name) => ({ name, version: null })),
+      ...systemPackages.map((name) => ({ name, version: null })),
     ],
-    archives: ofRelease.archives,
+    archives: forRelease.archives,
     warnings: warningsOf(spec),
   };
 }
@@ -97,13 +97,16 @@ export function releaseDownloads(
 ): Pick<Downloads, "images" | "archives"> {
   const { etcd, mirror } = spec;
   const { version, cluster } = spec.kubernetes;
-  const first = intermediate === undefined ? [] : [intermediate];
+  const intermediates = intermediate === undefined ? [] : [intermediate];
   const images = new Set([
     ...expectedImages(version, cluster, etcd.topology !== "external"),
     ...heldVersionsOf(spec).map((held) => sandboxImageOf(held, cluster)),
-    ...(etcd.topology === "stacked" ? first.map((one) => etcdImageOf(one, version, cluster)) : []),
+    ...(etcd.topology === "stacked"
+      ? intermediates.map((release) => etcdImageOf(release, version, cluster))
+      : []),
   ]);
-  const releases = etcd.topology === "external" ? [...first, etcdVersionOf(spec, etcd)] : [];
+  const releases =
+    etcd.topology === "external" ? [...intermediates, etcdVersionOf(spec, etcd)] : [];
   return {
     images: [...images].map((source) => ({ source, mirror: inMirror(source, spec) })),
     archives: releases.flatMap((release) => archivesOf(release, mirror.files)),

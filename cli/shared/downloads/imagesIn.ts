@@ -12,24 +12,26 @@ const reference =
  * @param isInCustom whether the value is a part of a custom resource.
  */
 export function imagesIn(value: unknown, isInCustom = false): string[] {
-  if (Array.isArray(value)) return value.flatMap((one) => imagesIn(one, isInCustom));
+  if (Array.isArray(value)) return value.flatMap((item) => imagesIn(item, isInCustom));
   if (!isTree(value)) return [];
   const isCustomPart = isInCustom || isCustomResource(value);
-  const ofPod = [
-    ...[value["initContainers"], value["containers"]].flat().map((one) => valueAt(one, "image")),
-    ...[value["volumes"]].flat().map((one) => valueAt(one, "image.reference")),
+  const podImages = [
+    ...[value["initContainers"], value["containers"]]
+      .flat()
+      .map((container) => valueAt(container, "image")),
+    ...[value["volumes"]].flat().map((volume) => valueAt(volume, "image.reference")),
   ];
-  const named = Object.entries(isCustomPart ? value : {})
+  const customImages = Object.entries(isCustomPart ? value : {})
     .filter(([key]) => /(^i|I)mage(Name|Ref)?$/.test(key))
-    .map(([, one]) => (isTree(one) ? joined(one) : one))
-    .filter((one) => typeof one === "string" && reference.test(one));
+    .map(([, field]) => (isTree(field) ? joinedReference(field) : field))
+    .filter((field) => typeof field === "string" && reference.test(field));
   return [
     // Istio's webhook replaces `auto` when a pod is created.
-    ...[...ofPod, ...named].flatMap((one) =>
-      typeof one === "string" && one !== "auto" ? one : [],
+    ...[...podImages, ...customImages].flatMap((image) =>
+      typeof image === "string" && image !== "auto" ? image : [],
     ),
-    ...Object.entries(value).flatMap(([key, one]) =>
-      imagesIn(one, isCustomPart && key !== "metadata"),
+    ...Object.entries(value).flatMap(([key, inner]) =>
+      imagesIn(inner, isCustomPart && key !== "metadata"),
     ),
   ];
 }
@@ -40,7 +42,13 @@ function isCustomResource({ apiVersion, kind }: Tree): boolean {
 }
 
 /** An image in parts, as charts and some operators have it. Without a tag or a digest, only the operator knows the version. */
-function joined({ registry, repository, tag, digest, useDigest }: Tree): string | undefined {
+function joinedReference({
+  registry,
+  repository,
+  tag,
+  digest,
+  useDigest,
+}: Tree): string | undefined {
   if (typeof repository !== "string") return undefined;
   let version = "";
   // YAML reads a tag such as 16 as a number.

@@ -37,12 +37,13 @@ export async function packageFileFinding(
   const answer = await host.get(url);
   const isThere = answer.status === 200 || answer.status === 206;
   if (!isThere && answer.status !== 404) return doubt(answer.reason);
-  const found = answer.header("content-range")?.split("/")[1] ?? answer.header("content-length");
-  if (isThere && (found === undefined || found === size)) return undefined;
+  const actualSize =
+    answer.header("content-range")?.split("/")[1] ?? answer.header("content-length");
+  if (isThere && (actualSize === undefined || actualSize === size)) return undefined;
   if ((isThere && answer.url !== url) || !apt || !(await givesIndex(host, apt)))
     return doubt("the server may want a login that only apt has");
   const problem = isThere
-    ? `${url} has ${found} bytes, and the index says ${size}`
+    ? `${url} has ${actualSize} bytes, and the index says ${size}`
     : `${url} is in the index, but the file is missing`;
   return { kind: "package", problem };
 }

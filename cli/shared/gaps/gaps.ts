@@ -38,7 +38,7 @@ export interface Site extends Downloaders {
 }
 
 /** A host that has answered, with the images that it lacks. */
-interface Asked extends Pick<Needs, "images" | "archives"> {
+interface AskedHost extends Pick<Needs, "images" | "archives"> {
   readonly probe: HostProbe;
   readonly architecture: string;
   readonly isNode: boolean;
@@ -61,7 +61,7 @@ export async function findGaps(site: Site): Promise<Gap[]> {
     if (result instanceof Failure) add(unchecked(result.problem.split("\n")[0] ?? ""), hosts);
   };
 
-  const answers = new Map<HostEntry, Asked>();
+  const answers = new Map<HostEntry, AskedHost>();
   const entries = hostEntriesOf(spec).filter(({ host }) =>
     [...prepared, ...withNewPods].includes(host.name),
   );
@@ -69,7 +69,7 @@ export async function findGaps(site: Site): Promise<Gap[]> {
   const asked = entries.flatMap((entry) => answers.get(entry) ?? []);
   const groups = groupBy(asked, ({ architecture }) => architecture).map(([, group]) => group);
   /** For each image of an add-on, the findings that it is only for other processors. */
-  const foreign = new Map<string, Gap[]>();
+  const forOtherProcessors = new Map<string, Gap[]>();
   for (const group of groups) {
     const nodes = group.filter(({ isNode }) => isNode);
     await orUnchecked(namesOf(group), askFiles(group, "files", packageFileFinding));
@@ -78,7 +78,7 @@ export async function findGaps(site: Site): Promise<Gap[]> {
   }
   // An add-on may choose its nodes by their processor, so one node that can run it is enough.
   const nodeCount = hostEntriesOf(spec).filter(({ role }) => isKubernetesNode(role)).length;
-  for (const found of foreign.values())
+  for (const found of forOtherProcessors.values())
     if (found.flatMap(({ hosts }) => hosts).length === nodeCount) gaps.push(...found);
   const { version } = spec.kubernetes;
   if (!areImagesKnown(version) && asked.some(({ images }) => images.length > 0))
@@ -113,36 +113,39 @@ export async function findGaps(site: Site): Promise<Gap[]> {
   }
 
   async function askFiles(
-    group: readonly Asked[],
+    group: readonly AskedHost[],
     list: "files" | "archives",
     findingOf: typeof packageFileFinding,
   ): Promise<void> {
-    const first = group.find((one) => one[list].length > 0);
+    const first = group.find((host) => host[list].length > 0);
     if (first === undefined) return;
-    const all = [...new Set(group.flatMap((one) => one[list]))];
+    const all = [...new Set(group.flatMap((host) => host[list]))];
     const findings = await Promise.all(all.map((file) => findingOf(first.probe, file, spec)));
     for (const [i, file] of all.entries())
-      add(findings[i], namesOf(group.filter((one) => one[list].includes(file))));
+      add(findings[i], namesOf(group.filter((host) => host[list].includes(file))));
   }
 
-  async function askImages(nodes: readonly Asked[]): Promise<void> {
-    const passwordsOf = ({ probe }: Asked): RegistryPasswords => site.passwordsFor(probe.name);
+  async function askImages(nodes: readonly AskedHost[]): Promise<void> {
+    const passwordsOf = ({ probe }: AskedHost): RegistryPasswords => site.passwordsFor(probe.name);
     const ranked = [...nodes.filter(({ containerd }) => containerd !== ""), ...nodes];
-    const first = ranked.find((one) => Object.keys(passwordsOf(one)).length > 0) ?? ranked[0];
+    const first = ranked.find((node) => Object.keys(passwordsOf(node)).length > 0) ?? ranked[0];
     if (first === undefined) return;
     const check = new ImageCheck(first.probe, first.architecture, spec, passwordsOf(first));
     const getsTokens = nodes.every(({ containerd }) => satisfies(containerd, ">=2.1"));
     for (const finding of await check.ofServers(getsTokens)) add(finding, namesOf(nodes));
-    const own = new Set(nodes.flatMap(({ images }) => images));
-    const all = new Set([...own, ...nodes.flatMap(({ podImages }) => podImages)]);
+    const nodeImages = new Set(nodes.flatMap(({ images }) => images));
+    const all = new Set([...nodeImages, ...nodes.flatMap(({ podImages }) => podImages)]);
     for (const [image, finding] of await check.ofImages([...all])) {
       const { kind, problem } = finding;
       const hosts = namesOf(
-        nodes.filter((one) => [...one.images, ...one.podImages].includes(image)),
+        nodes.filter((node) => [...node.images, ...node.podImages].includes(image)),
       );
-      if (own.has(image)) add(finding, hosts);
+      if (nodeImages.has(image)) add(finding, hosts);
       else if (finding.isForOthers)
-        foreign.set(image, [...(foreign.get(image) ?? []), { kind, problem, hosts }]);
+        forOtherProcessors.set(image, [
+          ...(forOtherProcessors.get(image) ?? []),
+          { kind, problem, hosts },
+        ]);
       else if (finding.needsLogin) add(unchecked(`${image}, which needs a pod's own login`), hosts);
       else add(finding, hosts);
     }
@@ -162,7 +165,7 @@ export function merged(gaps: readonly Gap[]): Gaps {
   };
 }
 
-function namesOf(group: readonly Asked[]): string[] {
+function namesOf(group: readonly AskedHost[]): string[] {
   return group.map(({ probe }) => probe.name);
 }
 

@@ -68,7 +68,7 @@ export class HostProbe {
     );
     const { items, lines } = (this.batch ??= this.nextBatch());
     const number = items.push([new URL(url).href, ...encoded].join(" ")) - 1;
-    const line = (await lines).find((one) => one.split(" ")[0] === String(number));
+    const line = (await lines).find((printed) => printed.split(" ")[0] === String(number));
     if (line === undefined) throw new Failure(`could not ask for ${url}`, { host: this.name });
     const answer = answerIn(url, Buffer.from(line.split(" ")[1] ?? "", "base64").toString());
     const location = answer.status >= 300 && answer.status < 400 && answer.header("location");
@@ -98,7 +98,7 @@ function answerIn(url: string, text: string): Answer {
   const isChunked = header("transfer-encoding") === "chunked";
   const untrusted = /(?:verify error:num=\d+:|^curl: \(60\) )(.*)/m.exec(text)?.[1];
   const fault = /^[0-9A-F]+:error:(?:[^:]*:){3}([^:\n]*)|([^:\n]+)$/m.exec(text);
-  const silence = untrusted
+  const whyNoAnswer = untrusted
     ? `its certificate is not trusted: ${untrusted}`
     : (fault?.[1] ?? fault?.[2]?.trim() ?? "no answer in 15 s");
   return {
@@ -106,7 +106,7 @@ function answerIn(url: string, text: string): Answer {
     isDoubtful: /^(3..|407|408|429|5..)$/.test(status) || /^\w+ is not installed/.test(text),
     isUntrusted: status === "0" && untrusted !== undefined,
     status: Number(status),
-    reason: status === "0" ? silence : `status ${status}`,
+    reason: status === "0" ? whyNoAnswer : `status ${status}`,
     body: (isChunked ? body.replaceAll(/^[0-9a-f]{1,6}$/gim, "") : body).replaceAll("\n", ""),
     header,
   };

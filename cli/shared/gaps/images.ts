@@ -27,7 +27,7 @@ export interface ImageFinding extends Finding {
 }
 
 /** What is read of a manifest, an index, an image's configuration or a token service's answer. */
-interface Document {
+interface RegistryDocument {
   readonly manifests?: readonly { digest: string; platform?: { architecture?: string } }[];
   readonly config?: { readonly digest: string };
   readonly architecture?: string;
@@ -45,7 +45,7 @@ export function partsOf(image: string): Record<"registry" | "path" | "reference"
 /** Whether an image is not among those that containerd lists, which may have both a tag and a digest. */
 export function isAbsent(image: string, listed: readonly string[]): boolean {
   const { full } = partsOf(image);
-  return !listed.some((one) => partsOf(one).full === full);
+  return !listed.some((other) => partsOf(other).full === full);
 }
 
 /** Asks registries from one node. It fetches manifests, and no layers. */
@@ -73,17 +73,21 @@ export class ImageCheck {
       ...defaultMirrorApis(mirror.images).slice(-1),
       ...registries.flatMap((entry) => entry.mirrors?.map(apiOf) ?? []),
     ];
-    const guarded = registries.filter(({ caFile, username }) => (caFile ?? username) !== undefined);
-    const all = [...mirrors, ...guarded.map(({ host }) => `${originOf(host)}/v2`)];
+    const withCaOrLogin = registries.filter(
+      ({ caFile, username }) => (caFile ?? username) !== undefined,
+    );
+    const all = [...mirrors, ...withCaOrLogin.map(({ host }) => `${originOf(host)}/v2`)];
     const found = await Promise.all(all.map((api) => this.ofServer(api)));
-    const mirrored = guarded.filter(({ host }) => mirrorApisOf(host, this.sources).length > 0);
+    const mirrored = withCaOrLogin.filter(
+      ({ host }) => mirrorApisOf(host, this.sources).length > 0,
+    );
     const withoutLogin = [...mirrors, ...mirrored.map(({ host }) => originOf(host))]
       .map((api) => splitUrl(api)[0])
       .filter((server) => !getsTokens && this.withTokens.has(server));
     return [
-      ...found.flatMap((one) => {
-        if (one === undefined || one.needsLogin) return [];
-        return one.stopsRun ? one : unchecked(one.problem);
+      ...found.flatMap((finding) => {
+        if (finding === undefined || finding.needsLogin) return [];
+        return finding.stopsRun ? finding : unchecked(finding.problem);
       }),
       ...withoutLogin.map((server) =>
         unchecked(`${server} only takes tokens, so containerd before 2.1 pulls without the login`),
@@ -136,16 +140,19 @@ export class ImageCheck {
       return this.withheld(api) ?? this.withheld(top.url) ?? missing;
     }
     const problem = `the image ${image} at ${server} lacks the architecture ${architecture}`;
-    const own = manifests?.find(({ platform }) => platform?.architecture === architecture);
-    if (manifests && !own) return { kind: "image", problem, isForOthers: true };
-    const part = own ? `manifests/${own.digest}` : config && `blobs/${config.digest}`;
+    const matching = manifests?.find(({ platform }) => platform?.architecture === architecture);
+    if (manifests && !matching) return { kind: "image", problem, isForOthers: true };
+    const part = matching ? `manifests/${matching.digest}` : config && `blobs/${config.digest}`;
     const answer = part === undefined ? top : await get(part);
     // A copy of an index may have left out the images that it lists.
-    if (own && answer.status === 404) return { kind: "image", problem };
-    if (own && answer.status === 200) return undefined;
-    const found = documentIn(answer).architecture;
-    if (found === undefined) return unchecked(`the architecture of ${image} (${answer.reason})`);
-    return found === architecture ? undefined : { kind: "image", problem, isForOthers: true };
+    if (matching && answer.status === 404) return { kind: "image", problem };
+    if (matching && answer.status === 200) return undefined;
+    const actualArchitecture = documentIn(answer).architecture;
+    if (actualArchitecture === undefined)
+      return unchecked(`the architecture of ${image} (${answer.reason})`);
+    return actualArchitecture === architecture
+      ? undefined
+      : { kind: "image", problem, isForOthers: true };
   }
 
   private ofServer(api: string): Promise<ImageFinding | undefined> {
@@ -172,7 +179,7 @@ export class ImageCheck {
   }
 
   /** Sends the login, and then a token if the server wants one. After a redirect, only the login of the new server is used. */
-  private async get(url: string, ownScope?: string): Promise<Answer> {
+  private async get(url: string, defaultScope?: string): Promise<Answer> {
     const accessAt = (at: string): Access => {
       const [own, first] = [at, url].map((one) => entryFor(one, this.sources.registries)?.caFile);
       const caFile = own ?? first;
@@ -187,10 +194,10 @@ export class ImageCheck {
     if (!URL.canParse(realm)) return answer;
     const service = new URL(realm);
     service.searchParams.set("service", /service="([^"]*)"/.exec(challenge)?.[1] ?? "");
-    const scope = ownScope && (/scope="([^"]+)"/.exec(challenge)?.[1] ?? ownScope);
+    const scope = defaultScope && (/scope="([^"]+)"/.exec(challenge)?.[1] ?? defaultScope);
     if (scope !== undefined) service.searchParams.set("scope", scope);
     const granted = await this.host.get(service.href, service.protocol === "https:" ? access : {});
-    const { access_token: other, token = other } = documentIn(granted);
+    const { access_token: accessToken, token = accessToken } = documentIn(granted);
     if (token === undefined) return granted.status === 0 || granted.isDoubtful ? granted : answer;
     if (access.authorization !== undefined) this.withTokens.add(splitUrl(answer.url)[0]);
     return this.host.get(answer.url, { ...access, authorization: `Bearer ${token}` });
@@ -229,6 +236,6 @@ function isRefusal({ status }: Answer): boolean {
 }
 
 /** openssl may add a message when the server closes the connection. */
-function documentIn({ body }: Answer): Document {
+function documentIn({ body }: Answer): RegistryDocument {
   return jsonIn(/\{.*\}/.exec(body)?.[0] ?? "") ?? {};
 }

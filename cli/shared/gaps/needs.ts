@@ -40,14 +40,18 @@ export function needsOf(entry: HostEntry, spec: Spec, intermediate: string | und
     const urls = archives.map(({ source, mirror }) => mirror ?? source);
     return { packages, sources, images: [], archives: urls };
   }
-  const isOwn = new RegExp(`/(${step["KUBEADM_IMAGES"] ?? ""}):`);
+  const imagesOfRole = new RegExp(`/(${step["KUBEADM_IMAGES"] ?? ""}):`);
   const images = [
-    ...expectedImages(version, cluster, true).filter((image) => isOwn.test(image)),
+    ...expectedImages(version, cluster, true).filter((image) => imagesOfRole.test(image)),
     ...`${step["SANDBOX_IMAGE"] ?? ""}\n${step["IMAGES"] ?? ""}`.split("\n").filter(Boolean),
     ...(intermediate && step["HAS_ETCD"] === "yes"
       ? [etcdImageOf(intermediate, version, cluster)]
       : []),
   ];
-  const own = [`kubelet=${KUBERNETES_VERSION}`, `kubeadm=${version}`, `kubectl=${version}`];
-  return { packages: [...packages, ...own], sources, images, archives: [] };
+  const kubernetesPackages = [
+    `kubelet=${KUBERNETES_VERSION}`,
+    `kubeadm=${version}`,
+    `kubectl=${version}`,
+  ];
+  return { packages: [...packages, ...kubernetesPackages], sources, images, archives: [] };
 }

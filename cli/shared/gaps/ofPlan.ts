@@ -12,7 +12,7 @@ import { unchecked, uncheckedLabel } from "./finding";
 import { findGaps, merged, type Gap, type Gaps } from "./gaps";
 import { needsOf } from "./needs";
 
-type Access = Pick<Stack, "name" | "settings" | "sshPrivateKey" | "registryPasswords">;
+type StackAccess = Pick<Stack, "name" | "settings" | "sshPrivateKey" | "registryPasswords">;
 
 /** @returns `undefined`, without contacting a host, if the plan names no downloads. @throws Failure */
 export async function gapsOf(
@@ -32,17 +32,17 @@ export async function gapsOf(
   const isKnown = (name: string): boolean => !downloads.unknown.includes(name);
   if (downloads.unknown.length > 0)
     notes.push({ ...unchecked("the run creates the machine first"), hosts: downloads.unknown });
-  const pulled = new Set(
-    hostEntriesOf(spec).flatMap((one) => needsOf(one, spec, undefined).images),
+  const pulledByPreparation = new Set(
+    hostEntriesOf(spec).flatMap((entry) => needsOf(entry, spec, undefined).images),
   );
-  const all = downloads.withNewPods.length > 0 ? imagesOf(stack) : [];
+  const allImages = downloads.withNewPods.length > 0 ? imagesOf(stack) : [];
   const found = await findGaps({
     spec,
     hosts: new StackHosts(stack),
     intermediate: downloads.intermediate,
     prepared: downloads.prepared.filter(isKnown),
     withNewPods: downloads.withNewPods.filter(isKnown),
-    podImages: all.filter((image) => !pulled.has(image)),
+    podImages: allImages.filter((image) => !pulledByPreparation.has(image)),
     passwordsFor: (host) => passwordsFor(stack, host),
   });
   return merged([...found, ...notes]);
@@ -50,7 +50,7 @@ export async function gapsOf(
 
 /** The passwords of `registries` that may be sent to a host. Only a run trusts a new host key, and pins it. */
 export function passwordsFor(
-  { settings: { spec, logins }, registryPasswords }: Access,
+  { settings: { spec, logins }, registryPasswords }: StackAccess,
   host: string,
 ): Stack["registryPasswords"] {
   return spec.ssh.trustOnFirstUse && logins.get(host)?.hostKey === undefined
@@ -58,7 +58,7 @@ export function passwordsFor(
     : registryPasswords;
 }
 
-function imagesOf({ name, settings: { spec }, registryPasswords }: Access): string[] {
+function imagesOf({ name, settings: { spec }, registryPasswords }: StackAccess): string[] {
   const charts = shownCharts(spec, `the stack ${name}`, registryPasswords);
   return downloadsOf(spec, undefined, charts).images.map(({ source }) => source);
 }
@@ -67,12 +67,12 @@ function imagesOf({ name, settings: { spec }, registryPasswords }: Access): stri
 async function accessOf(
   { component, downloads }: WrittenPlan["run"],
   options: StackOptions,
-): Promise<Access> {
+): Promise<StackAccess> {
   if (downloads?.settings === undefined) return readStack(options);
   const settings = settingsIn(downloads.settings);
   if (settings === undefined) throw new Failure("the settings of the preview cannot be read");
-  const former = await readStack({ ...options, cluster: component }).catch(ignoreFailure);
-  const { sshPrivateKey, registryPasswords = {} } = former ?? {};
+  const lastRun = await readStack({ ...options, cluster: component }).catch(ignoreFailure);
+  const { sshPrivateKey, registryPasswords = {} } = lastRun ?? {};
   return { name: settings.spec.name, settings, sshPrivateKey, registryPasswords };
 }
 
@@ -80,6 +80,6 @@ async function accessOf(
 export function gapLines({ missing, unchecked }: Gaps): string[] {
   const line = ({ problem, hosts }: Omit<Gap, "kind">): string =>
     hosts.length === 0 ? problem : `${formatList(hosts)}: ${problem}`;
-  const lines = [...missing.map(line), ...unchecked.map((one) => uncheckedLabel + line(one))];
+  const lines = [...missing.map(line), ...unchecked.map((gap) => uncheckedLabel + line(gap))];
   return lines.length > 0 ? lines : ["no package, image or archive is missing"];
 }
