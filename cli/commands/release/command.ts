@@ -11,7 +11,7 @@ import { hostsToRelease, refuseRunUnderWay } from "./hosts";
 import { Release } from "./release";
 import { releasePlan, stackAdvice, unfinished } from "./texts";
 
-/** `kubeadm-ha release`. */
+/** `kubeadm-ha release`, which hands a running cluster over to plain kubeadm: it removes our timers and scripts, and restarts nothing. */
 export function createCommand(): Command {
   return stackCommand("release", {
     summary: "hand the running cluster over to plain kubeadm",
@@ -45,9 +45,9 @@ async function run(options: StackOptions & YesOption): Promise<void> {
     await confirm({ cluster: spec, question: "Release this cluster?", withoutTerminal: "refuse" });
   }
   await hosts.lock("kubeadm-ha release");
-  // The answer may have taken long.
+  // The checks run again under the lock, because the user's answer may have taken long.
   await checkHostsAndState();
-  // This also covers a signal, which ends the process at once.
+  // A listener for "exit" prints the reminder after an error, and also after a signal, which ends the process at once.
   const remind = (): void => note(unfinished);
   process.once("exit", remind);
   await withProgress("releasing the cluster", release.run());

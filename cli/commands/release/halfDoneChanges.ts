@@ -1,5 +1,6 @@
-// Changes that go from host to host. If a run stops between two hosts, or a change waits for its next run, no host has a marker of
-// unfinished work (components/scripts/host/unfinished-work.sh), and only Pulumi's state tells.
+// A check of `kubeadm-ha release`, which hands a cluster over to plain kubeadm. A change of keys and a move of the endpoint go from host to
+// host. If a run stops between two hosts, or the change waits for its next run, no host has a marker of unfinished work
+// (components/scripts/host/unfinished-work.sh). Only Pulumi's state tells, in the parameters with which each step has last run.
 import type { CommandName } from "../../../components/steps/steps";
 import { Failure } from "../../../config/common/failure";
 import { appliedIn, type ClusterState } from "../../shared/project/state";

@@ -1,3 +1,5 @@
+// Finds the hosts that `kubeadm-ha release` hands over to plain kubeadm, and refuses if the stack is not at rest. Each host has a
+// "teardown" in Pulumi's state: the resource whose deletion erases the host, unless the release has reached that host.
 import { Failure } from "../../../config/common/failure";
 import { hostEntriesOf, type HostEntry } from "../../../config/facts/topology";
 import type { StackSettings } from "../../../config/settings/stackSettings";
@@ -11,9 +13,9 @@ export interface ReleasedHosts {
 }
 
 /**
- * All hosts that `pulumi destroy` would clean. One that a release left out would be erased while it is a member.
+ * Returns all hosts that `pulumi destroy` would clean. A host that the release left out would be erased while it is still a member.
  *
- * @throws Failure if one must not be contacted, or if the settings and the state have different hosts.
+ * @throws Failure if a host is in maintenance, or if the settings and the state have different hosts.
  */
 export function hostsToRelease(
   { spec, lostHosts }: Pick<StackSettings, "spec" | "lostHosts">,
@@ -30,7 +32,7 @@ export function hostsToRelease(
   const teardowns = state.resources
     .filter(({ type, name }) => type === "command:remote:Command" && name.endsWith("-teardown"))
     .map(({ inputs }) => String(inputs["stdin"]));
-  // A lost host keeps its teardown, which no longer runs once a run has dropped its other steps.
+  // A host that is gone keeps its teardown in the state. That teardown no longer runs once a run has dropped the host's other steps.
   const prepared = appliedHosts(state);
   const dropped = lostHosts.map(({ host }) => host.name).filter((name) => !prepared.has(name));
   const inState = teardowns
@@ -51,10 +53,10 @@ export function hostsToRelease(
 }
 
 /**
- * Hosts only know of a run while one of its steps is there, but the state has the operations that Pulumi has begun.
+ * Refuses while `pulumi up` is running. A host only knows of a run while a step runs there, but the state lists all pending operations.
  *
  * @param exported what `pulumi stack export` prints.
- * @throws Failure if it has any.
+ * @throws Failure if there is a pending operation.
  */
 export function refuseRunUnderWay(exported: string): void {
   const { deployment } = JSON.parse(exported) as {

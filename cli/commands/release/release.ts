@@ -9,7 +9,10 @@ import type { ReleasedHosts } from "./hosts";
 
 type Action = Values<"hand-over">["ACTION"];
 
-/** Hands the hosts of a stack over to plain kubeadm. Its order is explained in docs/develop/design.md#releasing-a-cluster. */
+/**
+ * Does the work of `kubeadm-ha release`: hands the hosts of a stack over to plain kubeadm. Each phase is one action of the script
+ * hand-over.sh, and ends on all hosts before the next begins. docs/develop/design.md#releasing-a-cluster explains their order.
+ */
 export class Release {
   constructor(
     private readonly spec: Spec,
@@ -18,14 +21,14 @@ export class Release {
     private readonly print: (line: string) => void,
   ) {}
 
-  /** Changes nothing. @throws Failure with the problems of all hosts. */
+  /** Checks that the hosts and the cluster can be released, and changes nothing. @throws Failure with the problems of all hosts. */
   async check(): Promise<void> {
     const closingLines = ["Nothing was changed."];
     await this.on(this.released.entries, "check", closingLines);
     await this.on(this.firstControlPlane, "check-cluster", closingLines);
   }
 
-  /** Also continues an interrupted release. @throws Failure with the problems of all hosts. */
+  /** Releases the cluster, or continues an interrupted release. @throws Failure with the problems of all hosts. */
   async run(): Promise<void> {
     const { entries } = this.released;
     const members = entries.filter(({ role }) => hasEtcd(role, this.spec));
@@ -43,7 +46,7 @@ export class Release {
     return this.released.entries.filter(({ role }) => role === "control-plane").slice(0, 1);
   }
 
-  /** Tries all hosts, even if one fails. @param closingLines the last lines of a failure. */
+  /** Runs an action on all these hosts, even if it fails on one. @param closingLines the last lines of the failure's message. */
   private async on(
     entries: readonly HostEntry[],
     action: Action,

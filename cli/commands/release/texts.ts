@@ -1,4 +1,4 @@
-// What `kubeadm-ha release` says before and after its work.
+// What `kubeadm-ha release` prints before and after it hands a cluster over to plain kubeadm.
 import { hasFirewall } from "../../../components/render/hosts/firewall";
 import { hasFastFailover } from "../../../config/facts/failover";
 import { hasGuards } from "../../../config/facts/guards";
@@ -7,11 +7,11 @@ import { requestsServingCertificates } from "../../../config/facts/servingCertif
 import { endpointText, hostsOf, managedLoadBalancerOf } from "../../../config/facts/topology";
 import type { NamedSpec } from "../../../config/schema/spec";
 
-/** For a release that has begun and not ended. */
+/** The reminder after a release that has begun and not ended. */
 export const unfinished =
   "The release is not finished, and the cluster keeps running. Run `kubeadm-ha release` again before any command of Pulumi.";
 
-/** A heading with those of its items that apply. */
+/** A heading with a list. An item that is `false` does not apply to this cluster, and is left out. */
 function list(heading: string, items: readonly (string | false)[]): string {
   return `${heading}\n${items.flatMap((item) => (item === false ? [] : [`  - ${item}\n`])).join("")}`;
 }
@@ -70,7 +70,7 @@ export function releasePlan(spec: NamedSpec): string {
   ].join("\n");
 }
 
-/** Whether files that kubeadm writes have settings that its records lack. */
+/** Whether the stack has patches or own settings of nodes. kubeadm's ConfigMaps lack those, so `kubeadm upgrade` would drop them. */
 function hasUnrecordedSettings({ kubernetes, controlPlanes, workers }: NamedSpec): boolean {
   return [
     kubernetes.patches,

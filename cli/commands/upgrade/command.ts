@@ -7,7 +7,7 @@ import { requireOnTheWay } from "./route";
 import { upgrade, type UpgradeOptions } from "./upgrade";
 import { targetOf, versionsOf } from "./versionArgument";
 
-/** `kubeadm-ha upgrade`. */
+/** Declares the arguments, options and help of `kubeadm-ha upgrade`. upgrade.ts does the work. */
 export function createCommand(): Command {
   return stackCommand("upgrade", {
     summary: "upgrade Kubernetes through all minor versions up to a version",

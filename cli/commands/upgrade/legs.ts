@@ -1,4 +1,5 @@
-// Works out from the stack file what each run of a route installs, and what stands against it.
+// Works out the hops of `kubeadm-ha upgrade`. Kubernetes cannot skip a minor version, so the route from 1.34 to 1.36 has two hops, each
+// one run of `pulumi up`. For each hop, this file validates the stack file with that version, and finds the release of etcd.
 import { minor } from "semver";
 
 import { startsOnCgroupV1 } from "../../../components/render/hosts/requirements";
@@ -15,20 +16,20 @@ import type { Spec } from "../../../config/schema/spec";
 import { InvalidStackFile, resolveSettings } from "../../../config/settings/stackSettings";
 import type { StackFile } from "../../../config/sources/stackFile";
 
-/** One run of a route. */
+/** One hop of a route: one run of `pulumi up`. */
 export interface Leg {
   /** The settings of that run. */
   readonly spec: Spec;
   /** The release of etcd afterwards; `undefined` if it is not known. */
   readonly etcd: string | undefined;
-  /** The release that etcd gets before that one; `undefined` if it needs none. */
+  /** The release that etcd gets on the way, because it cannot skip a minor version either; `undefined` if it needs none. */
   readonly intermediate: string | undefined;
 }
 
 /**
- * The runs for these versions.
+ * Returns a hop for each of these versions of Kubernetes.
  *
- * @throws Failure if the stack file is not valid with one of them.
+ * @throws Failure if the stack file is not valid with one of the versions.
  */
 export function legsOf(file: StackFile, state: StackState, versions: readonly string[]): Leg[] {
   const hops: Leg[] = [];
@@ -65,7 +66,7 @@ function specWith(file: StackFile, version: string, previous: string | undefined
     );
   };
   try {
-    // The checksums are looked at later, for all runs at once.
+    // Local files are not checked here: etcd's checksums are checked later, for all hops at once.
     const { spec } = resolveSettings({ ...file, values, unreadSecrets: ["pki"] }, false);
     // From 1.36 on, kubeadm renders arguments that etcd 3.5 does not have.
     const isTooOld = minor(version) >= 36 && wantedEtcdRelease(spec)?.startsWith("3.5.") === true;
@@ -79,7 +80,7 @@ function specWith(file: StackFile, version: string, previous: string | undefined
 
 const tagSetting = "kubernetes.cluster.etcd.local.imageTag";
 
-/** What the user should know of a route, although it may be no obstacle. @param from the cluster's version. */
+/** Warnings about a route: what does not follow the upgrade, and what may make a run fail. @param from the cluster's version. */
 export function remarksOn(from: string, hops: readonly Leg[]): string[] {
   const specs = hops.map(({ spec }) => spec);
   const [first] = specs;

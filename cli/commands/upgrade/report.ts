@@ -1,4 +1,5 @@
-// The route of an upgrade as text.
+// The report that `kubeadm-ha upgrade` prints before it changes anything: the route (one run of `pulumi up` for each version on the way),
+// and what the hosts cannot download for it.
 import { addChecksumsCommand } from "../../../config/facts/etcdReleases";
 import type { Spec } from "../../../config/schema/spec";
 import { shellPath } from "../../../config/sources/shellPath";
@@ -13,7 +14,7 @@ import type { Missing } from "./survey";
 export interface Report {
   /** The version of this format. */
   readonly version: 1;
-  /** The version with which a run has last verified the cluster. */
+  /** The cluster's version of Kubernetes, as the last successful run has verified it. */
   readonly from: string;
   readonly runs: readonly {
     readonly kubernetes: string;
@@ -30,7 +31,7 @@ export interface Report {
   readonly downloads?: Gaps | undefined;
 }
 
-/** Whether nothing stands against the route. Of `downloads`, only a package is certain to stop a run: an add-on may never use an image. */
+/** Whether nothing stands against the route. Of `downloads`, only packages count, because an add-on may never use a missing image. */
 export function isClear({ missing, removedApis, downloads }: Report): boolean {
   const { checksums, packages, images, archives } = missing;
   return (
@@ -39,7 +40,7 @@ export function isClear({ missing, removedApis, downloads }: Report): boolean {
   );
 }
 
-/** The runs, what is missing for them, and the warnings. */
+/** The report as text: the runs, what is missing for them, and the warnings. */
 export function reportText(report: Report, spec: Spec & { readonly name: string }): string {
   const { from, runs, missing, removedApis, warnings, downloads } = report;
   const count = runs.length === 1 ? "one run" : `${runs.length} runs`;

@@ -1,4 +1,5 @@
-// Chooses the versions through which a cluster goes. It reads nothing but its arguments.
+// Chooses the route of an upgrade: the releases of Kubernetes through which a cluster goes, one for each minor version. From 1.34.2 to
+// 1.36.3, the route may be 1.35.4 and then 1.36.3. These functions read nothing but their arguments.
 import { compare, gt, lt, lte, minor } from "semver";
 
 import type { StackState } from "../../../components/state/state";
@@ -7,7 +8,7 @@ import { knownMinorOf } from "../../../config/constants/knownMinors";
 import { nodesOf } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";
 
-/** How far the runs have brought a cluster. */
+/** Where a cluster stands, according to Pulumi's state. */
 export interface Position {
   /** The version with which a run has last verified the cluster. */
   readonly verified: string;
@@ -15,7 +16,7 @@ export interface Position {
   readonly begun: string | undefined;
 }
 
-/** @throws Failure if no run has verified the cluster. */
+/** Reads the cluster's position from the state. @throws Failure if no run has verified the cluster. */
 export function positionOf(state: StackState, spec: Spec): Position {
   const verified = state.applied("verify")?.KUBERNETES_VERSION;
   if (verified === undefined) {
@@ -23,7 +24,7 @@ export function positionOf(state: StackState, spec: Spec): Position {
       fix: "run `pulumi up` with the version that the cluster has, and upgrade afterwards",
     });
   }
-  // A node in maintenance may still have the preparation of an upgrade that was given up.
+  // Nodes in maintenance do not count, because such a node may still be prepared for an upgrade that was given up.
   const prepared = nodesOf(spec).flatMap(({ name, maintenance }) =>
     maintenance ? [] : (state.applied(`${name}-prepare`)?.KUBERNETES_VERSION ?? []),
   );
@@ -32,7 +33,7 @@ export function positionOf(state: StackState, spec: Spec): Position {
 }
 
 /**
- * The minor versions between the cluster's and the target's.
+ * The minor versions strictly between the cluster's and the target's: [35, 36] from 1.34 to 1.37.
  *
  * @throws Failure if the cluster has a newer minor version than the target.
  */
@@ -47,12 +48,12 @@ export function minorsBetween({ verified }: Position, target: string): number[] 
   return Array.from({ length }, (_, i) => minor(verified) + 1 + i);
 }
 
-/** 37 for the targets 1.37 and 1.37.4. */
+/** The minor version of a target: 37 for both 1.37 and 1.37.4. */
 export function minorOfTarget(target: string): number {
   return Number(target.split(".")[1]);
 }
 
-/** The release for a target that is only a minor version. It continues an upgrade that has begun, and is never an earlier patch release. */
+/** Chooses the release for a target such as 1.37. It continues an upgrade that has begun, and never goes back to an earlier patch release. */
 export function targetRelease(
   { verified, begun }: Position,
   minorVersion: number,
@@ -63,7 +64,7 @@ export function targetRelease(
   return minor(verified) === minorVersion && gt(verified, release) ? verified : release;
 }
 
-/** @throws Failure unless the releases of `--via` are of different minor versions before the target's. */
+/** Checks `--via`. @throws Failure unless its releases are of different minor versions, all before the target's. */
 export function requireOnTheWay(via: readonly string[], target: string): void {
   const last = minorOfTarget(target);
   const minors = [...via.map((version) => minor(version)), last];
@@ -85,16 +86,18 @@ export interface Choices {
 /** The version of each run, with the target last. An upgrade that has begun is finished first. */
 export function versionsOnRoute(position: Position, target: string, choices: Choices): string[] {
   const { begun } = position;
-  const first = begun !== undefined && lt(begun, target) ? [begun] : [];
-  const between = minorsBetween(position, target).flatMap((one) => {
-    const named = choices.via.find((version) => minor(version) === one);
-    if (first.every((version) => minor(version) !== one)) return named ?? releaseOf(one, choices);
-    return named !== undefined && first.every((version) => gt(named, version)) ? named : [];
+  const unfinished = begun !== undefined && lt(begun, target) ? begun : undefined;
+  const between = minorsBetween(position, target).flatMap((minorVersion) => {
+    const named = choices.via.find((version) => minor(version) === minorVersion);
+    if (unfinished === undefined || minor(unfinished) !== minorVersion)
+      return named ?? releaseOf(minorVersion, choices);
+    // The unfinished upgrade already covers this minor version, unless the user has named a later release of it.
+    return named !== undefined && gt(named, unfinished) ? named : [];
   });
-  return [...first, ...between, target];
+  return unfinished === undefined ? [...between, target] : [unfinished, ...between, target];
 }
 
-/** The newest offered release. A release that is later than the newest known one is only chosen if no other is offered. */
+/** The newest offered release of a minor version. A release that kubeadm-ha does not know yet is only chosen if no other is offered. */
 function releaseOf(minorVersion: number, { offered }: Choices): string {
   const candidates = offered.filter((version) => minor(version) === minorVersion).sort(compare);
   const first = `1.${minorVersion}.0`;

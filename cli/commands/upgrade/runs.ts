@@ -1,4 +1,4 @@
-// Runs `pulumi up` for one version after the other.
+// Carries out `kubeadm-ha upgrade`: for each version on the way, it writes that version into the stack file, and runs `pulumi up`.
 import { spawn } from "node:child_process";
 
 import { holderVariable } from "../../../components/lock/holder";
@@ -15,7 +15,7 @@ export interface Runs {
   readonly print: (text: string) => void;
 }
 
-/** @throws Failure at the first run that fails. The stack file keeps the version of that run. */
+/** Upgrades to one version after the other. @throws Failure at the first run that fails. The stack file keeps that run's version. */
 export async function runInTurn({ versions, file, up, print }: Runs): Promise<void> {
   for (const [i, version] of versions.entries()) {
     file.set(version);
@@ -31,8 +31,8 @@ export async function runInTurn({ versions, file, up, print }: Runs): Promise<vo
 /**
  * Runs `pulumi up` with this process's terminal. After a signal it waits for Pulumi, which finishes its running steps and saves the state.
  *
- * @param options those that choose the stack.
- * @param holder that of the cluster's lock, which the run shares.
+ * @param options Pulumi's options that choose the stack.
+ * @param holder the holder of the cluster's lock. This command has the lock already, and the run shares it.
  */
 export async function pulumiUp(options: readonly string[], holder: string): Promise<boolean> {
   const env = { ...process.env, PULUMI_SKIP_UPDATE_CHECK: "true", [holderVariable]: holder };
@@ -44,7 +44,7 @@ export async function pulumiUp(options: readonly string[], holder: string): Prom
     if (signal !== "SIGINT" && !isInterrupted) child.kill("SIGINT");
     isInterrupted = true;
   };
-  // The usual listeners end this process at once.
+  // The listeners that are installed would end this process at once, so they are removed until Pulumi has ended.
   const previousListeners = endingSignals.map(
     (signal) => [signal, process.rawListeners(signal)] as const,
   );

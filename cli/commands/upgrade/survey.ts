@@ -1,4 +1,5 @@
-// Asks the hosts what they can download, and the cluster what stands against an upgrade.
+// Before `kubeadm-ha upgrade` changes anything, this file asks the hosts whether they can download the packages, images and archives for
+// every version on the route, and asks the cluster whether clients use APIs that the route removes.
 import { minor, valid } from "semver";
 
 import { kubernetesRepository, mirrorSource } from "../../../components/render/hosts/apt";
@@ -30,17 +31,17 @@ export interface Missing {
 
 /** The packages of Kubernetes that the hosts' package source has. */
 export interface Offer {
-  /** Whether it has this package. */
+  /** Whether the source has this package. */
   has(name: string, version: string): boolean;
-  /** The releases of which it has all packages. */
+  /** The releases of which the source has all packages. */
   readonly releases: readonly string[];
   /** apt's messages about sources that it could not read. */
   readonly complaints: readonly string[];
 }
 
-/** One control plane answers for all nodes, and one etcd host for all of those. */
+/** Asks the hosts. One control plane node answers for all nodes, and one etcd host for all etcd hosts. */
 export class Survey {
-  /** Why images or archives are missing, where that is more than their absence, and what could not be checked. */
+  /** Warnings: what could not be checked, and why an image or an archive is missing if the server does not simply lack it. */
   readonly causes = new Set<string>();
 
   constructor(
@@ -50,7 +51,7 @@ export class Survey {
     private readonly state: Pick<StackState, "applied">,
   ) {}
 
-  /** @param minors such as 34. */
+  /** Asks which packages of Kubernetes the hosts can get. @param minors the minor versions: 34 means 1.34. */
   async offer(minors: readonly number[]): Promise<Offer> {
     const { apt } = this.spec.mirror;
     const entries = new Set(
@@ -74,7 +75,7 @@ export class Survey {
     };
   }
 
-  /** @param from the version that the cluster has, whose packages are installed. */
+  /** Finds what the hosts cannot get for these hops. @param from the cluster's version, whose packages are installed already. */
   async missing(from: string, hops: readonly Leg[], offer: Offer): Promise<Missing> {
     const downloads = hops.map(({ spec, intermediate }) => releaseDownloads(spec, intermediate));
     const images = distinct(downloads.flatMap((hop) => hop.images));
@@ -99,8 +100,8 @@ export class Survey {
   }
 
   /**
-   * The APIs that clients have used and the target lacks. A run only checks those of its own version, and then restarts the API servers,
-   * which forget all others.
+   * The APIs that clients have used and the target lacks. This must be asked now: a run only checks the APIs of its own version, and then
+   * restarts the API servers, which forget what clients have used.
    */
   async removedApis(from: string, target: string): Promise<string[]> {
     if (minor(from) === minor(target) || this.ignores("RemovedAPIs")) return [];
@@ -142,7 +143,7 @@ export class Survey {
     return { architecture, noArchives: forArchitecture.filter((_, i) => this.isGap(findings[i])) };
   }
 
-  /** Whether a finding is certain. Its cause is kept for a warning. */
+  /** Whether a finding proves that a download is missing. It also records the finding's cause for a warning. */
   private isGap(finding: Finding | undefined): boolean {
     if (finding === undefined) return false;
     const { kind, problem, isAbsent } = finding;

@@ -1,4 +1,6 @@
-// The order of `kubeadm-ha upgrade`. It stores nothing: the stack's state says where an interrupted upgrade goes on.
+// The main flow of `kubeadm-ha upgrade`. It works out the route (a release for each minor version up to the target), checks that the hosts
+// can download everything, asks the user, and runs `pulumi up` once for each release. It stores nothing: after an interruption, the stack's
+// state says where to go on.
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
@@ -85,7 +87,8 @@ export async function upgrade(wanted: string, options: UpgradeOptions): Promise<
     if (isClear(report)) {
       const text = file.textWith(versions[0] ?? target);
       const first = await withProgress("running the preview", firstRunOf(text, stackFile, options));
-      [plans, report] = [first.plans, { ...report, downloads: first.downloads }];
+      plans = first.plans;
+      report = { ...report, downloads: first.downloads };
     }
   } finally {
     print(options.json ? jsonText(report) : reportText(report, spec));
@@ -151,7 +154,7 @@ async function reportOf(request: UpgradeRequest, survey: Survey): Promise<Report
       intermediateEtcd: intermediate,
     })),
     missing,
-    // An upgrade that has begun has passed this check, and the API may be waiting for its end.
+    // An upgrade that has begun has passed this check already, and the API may be unavailable until that upgrade has ended.
     removedApis: position.begun === undefined ? await survey.removedApis(from, target) : [],
     warnings: [
       ...remarksOn(from, hops),
@@ -173,7 +176,7 @@ function hasEnded({ component, resources }: ClusterState): boolean {
   return recordOf("begun") === recordOf("ended");
 }
 
-/** The plans for another text of the stack file, and what hosts would miss for them. They also show the user's other edits. */
+/** Previews the first run on a copy of the stack file with this text. The plans also show the user's other edits. */
 async function firstRunOf(
   text: string,
   file: StackFile,

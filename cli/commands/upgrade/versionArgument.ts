@@ -1,4 +1,4 @@
-// Reads versions of Kubernetes from the command line.
+// Parses versions of Kubernetes on the command lines of `kubeadm-ha upgrade` and `kubeadm-ha bundle create`.
 import { InvalidArgumentError } from "commander";
 import { minor, valid } from "semver";
 

@@ -1,4 +1,5 @@
-// Changes `kubernetes.version` in a stack file, and no other character. `pulumi config set` would format the whole file anew.
+// Changes `kubernetes.version` in a stack file for `kubeadm-ha upgrade`, and no other character. `pulumi config set` would reformat the
+// whole file.
 import {
   chmodSync,
   readFileSync,
@@ -18,7 +19,7 @@ export class VersionInFile {
   /** The text before and after the version. */
   private readonly around: readonly [string, string];
 
-  /** @throws Failure if the file does not have the version itself. */
+  /** @throws Failure unless the version is a plain value in the file itself. */
   constructor(
     private readonly file: string,
     private readonly project: string,
@@ -32,7 +33,7 @@ export class VersionInFile {
   }
 
   /**
-   * Writes the file as a whole, so that an interruption cannot leave a part of it.
+   * Writes the version. The file is replaced atomically, so that an interruption cannot leave half of it.
    *
    * @throws Failure if somebody has changed the rest of the file, which a run would apply without anybody having seen its plan.
    */

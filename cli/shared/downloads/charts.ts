@@ -3,7 +3,8 @@ import type { Spec } from "../../../config/schema/spec";
 import type { RegistryPasswords } from "../../../config/sources/registryPasswords";
 
 /**
- * Renders the charts with stand-ins for their secret values, which a list of downloads must not have.
+ * Renders the stack's Helm charts, so that the images in them can be listed. Secret values are replaced with stand-ins, because a list of
+ * downloads must not have any secret.
  *
  * @param fileName where the settings are, for messages.
  * @throws Failure

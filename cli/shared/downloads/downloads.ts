@@ -1,3 +1,5 @@
+// Lists the images, packages and archives that the hosts of a cluster download, from its settings alone. `kubeadm-ha images` prints this
+// list, `bundle` gathers it, and `upgrade` and `plan --live` check that the hosts can get it.
 import { YAMLException } from "js-yaml";
 
 import { podNetworkOf } from "../../../components/network/podNetwork";
@@ -41,7 +43,7 @@ export interface Downloads {
   /** The version of this format. */
   readonly version: 1;
   readonly images: readonly Download[];
-  /** Without their dependencies. `version` is Kubernetes' own, without the package's revision; `null` where any will do. */
+  /** The packages, without their dependencies. `version` is that of Kubernetes, without a revision, or `null` where any will do. */
   readonly packages: readonly { readonly name: string; readonly version: string | null }[];
   /** The release archives of an external etcd, for each processor architecture. */
   readonly archives: readonly Download[];
@@ -52,8 +54,8 @@ export interface Downloads {
 /**
  * What a cluster with these settings needs. It contacts no host.
  *
- * @param intermediate a release that etcd gets before the wanted one.
- * @param charts those of these settings, if they have any.
+ * @param intermediate a release that etcd gets on the way to the wanted one, because it cannot skip a minor version.
+ * @param charts the rendered charts of these settings, if they have any.
  */
 export function downloadsOf(spec: Spec, intermediate?: string, charts?: RenderedCharts): Downloads {
   const { kubernetes, network } = spec;
@@ -128,7 +130,7 @@ function archivesOf(version: string, files: string | undefined): readonly Downlo
   });
 }
 
-/** containerd asks the first mirror for an image's path without its registry. */
+/** An image's name in the first mirror of its registry. containerd asks a mirror for the image's path without the registry. */
 function inMirror(image: string, spec: Spec): string | null {
   const { registry, path, tag, digest } = parseReference(image);
   const url = firstMirrorOf(registry, spec);

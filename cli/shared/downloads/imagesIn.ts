@@ -1,8 +1,8 @@
-// Finds the images that objects of Kubernetes name.
+// Finds the container images in Kubernetes objects, such as an add-on's manifests, so that a mirror or a bundle can be filled with them.
 import { isTree, valueAt, type Tree } from "../../../config/common/tree";
 import { groupOf, isCustom } from "../../../config/facts/kinds";
 
-/** Without a registry, a folder or a tag, a word in a field `image` is more often something else. */
+/** What we take for an image in a custom resource. It needs a `/` or a `:`, because a single word there is more often something else. */
 const reference =
   /^(?=.*[/:])[a-z0-9][\w.-]*(:\d+)?(\/[a-z0-9][\w.-]*)*(:\w[\w.-]*)?(@sha256:[\da-f]{64})?$/;
 
@@ -41,7 +41,7 @@ function isCustomResource({ apiVersion, kind }: Tree): boolean {
   return isCustom({ kind, group: groupOf(apiVersion) });
 }
 
-/** An image in parts, as charts and some operators have it. Without a tag or a digest, only the operator knows the version. */
+/** Joins `{ registry, repository, tag }`, as charts and some operators write an image. Without a tag or a digest, the version is unknown. */
 function joinedReference({
   registry,
   repository,

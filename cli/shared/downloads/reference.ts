@@ -1,16 +1,17 @@
+// Parses references to container images, such as `quay.io/cilium/cilium:v1.18.0`, and finds the mirror at which nodes look for an image.
 import type { ImageSources } from "../../../config/facts/registries";
 
 /** The parts of an image's reference, with the defaults of containerd. */
 export interface Reference {
   readonly registry: string;
-  /** Docker Hub's own images are in `library/`. */
+  /** The path without the registry. Docker Hub's official images are in `library/`. */
   readonly path: string;
   readonly tag: string | undefined;
-  /** Beside a digest, a tag means nothing. */
+  /** If there is a digest, containerd ignores the tag. */
   readonly digest: string | undefined;
 }
 
-/** Splits any text, even one that fails {@link isReference}. */
+/** Splits a reference into its parts. It accepts any text, even one that fails {@link isReference}. */
 export function parseReference(image: string): Reference {
   const [, host = "docker.io", name = "", tag, digest] =
     /^(?:(localhost|[^/]*[.:][^/]*)\/)?([^:@]*)(?::([^@]*))?(?:@(.*))?$/s.exec(image) ?? [];

@@ -1,9 +1,10 @@
-// Whether a host can fetch a package's file or an archive of etcd.
+// Checks, before a run, whether a host can fetch a package's file or an archive of etcd. The requests are sent from the host itself.
+// `kubeadm-ha plan --live` and `kubeadm-ha upgrade` report the findings.
 import type { Spec } from "../../../config/schema/spec";
 import { unchecked, type Finding } from "./finding";
 import type { HostProbe } from "./hostProbe";
 
-/** @returns `undefined` if the server has the archive. */
+/** Asks for an archive of etcd. @returns `undefined` if the server has it. */
 export async function archiveFinding(host: HostProbe, url: string): Promise<Finding | undefined> {
   const { status, reason, isDoubtful } = await host.get(url);
   if (status === 200 || status === 206) return undefined;
@@ -18,10 +19,11 @@ export async function archiveFinding(host: HostProbe, url: string): Promise<Find
 }
 
 /**
- * Compares a package's file with its entry in the index. apt may have a proxy or a login of its own, so a wrong answer only counts
- * if the mirror gives its index to the same kind of request.
+ * Compares a package's file with its entry in apt's index. apt may have a proxy or a login that our request lacks. So a wrong answer only
+ * counts if the mirror does give its index to a request like ours.
  *
- * @param entry the URL and the size.
+ * @param entry the file's URL and its size in bytes, separated by a space.
+ * @returns `undefined` if the file is there.
  */
 export async function packageFileFinding(
   host: HostProbe,

@@ -1,10 +1,12 @@
-/** Why a host cannot get something, or why that is not known. */
+// The result of checking one download before a run, as `kubeadm-ha plan --live` and `kubeadm-ha upgrade` do.
+
+/** Why a host cannot get a package, an image or an archive, or why that could not be checked. */
 export interface Finding {
-  /** `source` is a server that fails as a whole. */
+  /** `source` is a server that fails as a whole, and `conflict` an installation that apt refuses. */
   readonly kind: "source" | "package" | "conflict" | "image" | "archive" | "unchecked";
   /** What is wrong, in equal words for all hosts and downloads that have this cause. */
   readonly problem: string;
-  /** The server works, and says only that it has no such image or archive. */
+  /** Whether the server works, and only says that it has no such image or archive. */
   readonly isAbsent?: boolean;
 }
 

@@ -1,4 +1,5 @@
-// Asks the hosts for everything that a planned run would download, and collects what they cannot get.
+// Finds the "gaps" of a planned run: the packages, images and archives that it would download, and that its hosts cannot get, for example
+// because a mirror lacks them. The hosts themselves are asked, for `kubeadm-ha plan --live` and `kubeadm-ha upgrade`.
 import { satisfies } from "semver";
 
 import type { Downloaders } from "../../../components/plan/downloads";
@@ -16,7 +17,7 @@ import { HostProbe, linesAfter } from "./hostProbe";
 import { ImageCheck, isAbsent } from "./images";
 import { needsOf, type Needs } from "./needs";
 
-/** A finding, and the hosts that it concerns. It has none if it concerns the whole run. */
+/** A finding, and the hosts that it concerns. `hosts` is empty if it concerns the whole run. */
 export interface Gap extends Finding {
   readonly hosts: readonly string[];
 }
@@ -33,7 +34,7 @@ export interface Site extends Downloaders {
   readonly hosts: Pick<StackHosts, "run">;
   /** The passwords of `registries` that may be sent to a host. */
   passwordsFor(host: string): RegistryPasswords;
-  /** The images that no preparation pulls: those of add-ons, and of the user's own pod network. */
+  /** The images that are only pulled when a pod starts: those of add-ons, and of the user's own pod network. */
   readonly podImages: readonly string[];
 }
 
@@ -42,14 +43,14 @@ interface AskedHost extends Pick<Needs, "images" | "archives"> {
   readonly probe: HostProbe;
   readonly architecture: string;
   readonly isNode: boolean;
-  /** Its version; empty on a new host. */
+  /** The version of the host's containerd; empty on a new host. */
   readonly containerd: string;
   readonly podImages: readonly string[];
-  /** The URL and the size of each package that it would download. */
+  /** The URL and the size of each package that the host would download. */
   readonly files: readonly string[];
 }
 
-/** Each host works out its own installation. Images and files are asked for once for each architecture. */
+/** Asks each host which packages it would install. Then one host of each architecture checks the files and images for all of them. */
 export async function findGaps(site: Site): Promise<Gap[]> {
   const { spec, prepared, withNewPods } = site;
   const gaps: Gap[] = [];
@@ -68,7 +69,7 @@ export async function findGaps(site: Site): Promise<Gap[]> {
   await inPool(entries, (entry) => orUnchecked([entry.host.name], askHost(entry)));
   const asked = entries.flatMap((entry) => answers.get(entry) ?? []);
   const groups = groupBy(asked, ({ architecture }) => architecture).map(([, group]) => group);
-  /** For each image of an add-on, the findings that it is only for other processors. */
+  // These findings say that an add-on's image is only built for other processors. They are collected by image, and judged below.
   const forOtherProcessors = new Map<string, Gap[]>();
   for (const group of groups) {
     const nodes = group.filter(({ isNode }) => isNode);
@@ -92,11 +93,9 @@ export async function findGaps(site: Site): Promise<Gap[]> {
     const isPrepared = prepared.includes(name);
     const lines = await probe.ask("host", isPrepared ? needs.packages : [], needs.sources);
     for (const finding of packageFindings(lines, spec)) add(finding, [name]);
-    const [architecture = "", has] = [
-      linesAfter("architecture", lines)[0],
-      linesAfter("has", lines),
-    ];
-    const lacks = (image: string): boolean => isAbsent(image, has);
+    const architecture = linesAfter("architecture", lines)[0] ?? "";
+    const present = linesAfter("has", lines);
+    const lacks = (image: string): boolean => isAbsent(image, present);
     answers.set(entry, {
       probe,
       architecture,
@@ -107,7 +106,7 @@ export async function findGaps(site: Site): Promise<Gap[]> {
       podImages: withNewPods.includes(name) ? site.podImages.filter(lacks) : [],
       archives: needs.archives.filter(
         (url) =>
-          url.endsWith(`-${architecture}.tar.gz`) && !has.includes(url.split("/").at(-2) ?? ""),
+          url.endsWith(`-${architecture}.tar.gz`) && !present.includes(url.split("/").at(-2) ?? ""),
       ),
     });
   }
@@ -127,6 +126,7 @@ export async function findGaps(site: Site): Promise<Gap[]> {
 
   async function askImages(nodes: readonly AskedHost[]): Promise<void> {
     const passwordsOf = ({ probe }: AskedHost): RegistryPasswords => site.passwordsFor(probe.name);
+    // The best node to ask is one that may get the registries' passwords, and then one that has containerd.
     const ranked = [...nodes.filter(({ containerd }) => containerd !== ""), ...nodes];
     const first = ranked.find((node) => Object.keys(passwordsOf(node)).length > 0) ?? ranked[0];
     if (first === undefined) return;
@@ -152,7 +152,7 @@ export async function findGaps(site: Site): Promise<Gap[]> {
   }
 }
 
-/** Says each cause once, with all its hosts. */
+/** Merges the gaps that have the same cause, and separates what is missing from what could not be checked. */
 export function merged(gaps: readonly Gap[]): Gaps {
   const all = groupBy(gaps, ({ problem }) => problem).map(([problem, same]) => ({
     kind: same.find(({ kind }) => kind !== "unchecked")?.kind ?? "unchecked",
@@ -169,7 +169,7 @@ function namesOf(group: readonly AskedHost[]): string[] {
   return group.map(({ probe }) => probe.name);
 }
 
-/** What the step has printed about an installation. A mirror that fails explains all else. */
+/** Parses what a host has printed about its packages. If apt cannot use the mirror, only that is reported, because it explains the rest. */
 function packageFindings(lines: readonly string[], { mirror: { apt } }: Spec): Finding[] {
   const source = apt ? `${apt.url} ${apt.suite}` : "the package sources";
   const [complaint] = linesAfter("source", lines);

@@ -1,4 +1,5 @@
-// Puts the questions of the step read-route to one host. Requests to servers are sent from there, because only hosts may reach a mirror.
+// Asks one host what it can download, through the script read-route.sh, for `kubeadm-ha plan --live` and `kubeadm-ha upgrade`. HTTP
+// requests are sent from the host too, because this machine may not be able to reach the site's mirror.
 import { proxyExceptions } from "../../../components/render/hosts/preparation";
 import type { Values } from "../../../components/steps/steps";
 import { Failure } from "../../../config/common/failure";
@@ -13,17 +14,18 @@ export interface Answer {
   readonly url: string;
   /** Whether the run may get another answer: the server is busy, or the host lacks a program for the request. */
   readonly isDoubtful: boolean;
+  /** Whether the host does not trust the server's certificate. */
   readonly isUntrusted: boolean;
-  /** 0 if no server has answered. */
+  /** The HTTP status; 0 if no server has answered. */
   readonly status: number;
   /** The status, or why there is none. */
   readonly reason: string;
-  /** Without line breaks. */
+  /** The body, without line breaks. */
   readonly body: string;
   header(name: string): string | undefined;
 }
 
-/** What a request brings to a server. */
+/** The CA and the login for a request. */
 export interface Access {
   /** Certificates that are trusted besides the host's own. */
   readonly ca?: string | undefined;
@@ -36,7 +38,7 @@ export function linesAfter(word: string, lines: readonly string[]): string[] {
   return lines.flatMap((line) => (line.startsWith(`${word} `) ? line.slice(word.length + 1) : []));
 }
 
-/** A host that answers questions. All methods throw Failure if it does not. */
+/** A host that answers questions. All methods throw a Failure if the host does not answer. */
 export class HostProbe {
   private batch: { readonly items: string[]; readonly lines: Promise<string[]> } | undefined;
 
@@ -46,7 +48,7 @@ export class HostProbe {
     private readonly hosts: Pick<StackHosts, "run">,
   ) {}
 
-  /** @returns the lines that the step has printed. */
+  /** Runs the script with one of its questions, such as "packages" or "images". @returns the lines that it has printed. */
   async ask(
     QUESTION: Parameters["QUESTION"],
     items: readonly string[],
@@ -61,7 +63,7 @@ export class HostProbe {
     return printed.split("\n").flatMap((line) => line.trim() || []);
   }
 
-  /** Sends a request, and follows redirects. Requests that are made at the same time share one login. */
+  /** Sends a GET request from the host, and follows redirects. Requests that are made at the same time share one SSH login. */
   async get(url: string, access: Access = {}, redirects = 5): Promise<Answer> {
     const encoded = [access.ca, access.authorization].map((text) =>
       text ? Buffer.from(text).toString("base64") : "-",
@@ -89,7 +91,7 @@ export class HostProbe {
   }
 }
 
-/** The text may also have the messages of openssl, curl or bash. */
+/** Parses a raw HTTP response. The text may also have the messages of openssl, curl or bash. */
 function answerIn(url: string, text: string): Answer {
   const [, status = "0", head = "", body = ""] =
     /^HTTP\/1\.[01] (\d{3})(.*(?:\n.+)*)\n*([^]*)/m.exec(text) ?? [];

@@ -1,5 +1,6 @@
-// Whether a node can pull an image with the mirrors, CAs and logins that the stack file has now. containerd cannot be asked: a new
-// host has none, and a member's has the settings of the last run.
+// Checks, before a run, whether a node could pull an image with the mirrors, CAs and logins that the stack file has now. It speaks the
+// registry protocol from that node, for `kubeadm-ha plan --live` and `upgrade`. Asking containerd would not be enough: a new host has
+// none, and an existing node's containerd still has the settings of the last run.
 import { jsonIn } from "../../../config/common/json";
 import {
   apiOf,
@@ -18,15 +19,15 @@ import type { Access, Answer, HostProbe } from "./hostProbe";
 
 /** Why a node cannot pull an image. */
 export interface ImageFinding extends Finding {
-  /** The image exists, but only for other processors. */
+  /** The image exists, but only for other processor architectures. */
   readonly isForOthers?: true;
   /** A server asks for a login that the stack file does not have. Pods may bring their own. */
   readonly needsLogin?: boolean;
-  /** The step check-registries ends a run for this, even if no image needs the server. */
+  /** Whether `pulumi up` would fail for this in its check of the registries, even if no image needs the server. */
   readonly stopsRun?: boolean;
 }
 
-/** What is read of a manifest, an index, an image's configuration or a token service's answer. */
+/** The fields that we read of a manifest, an index, an image's configuration or a token service's answer. */
 interface RegistryDocument {
   readonly manifests?: readonly { digest: string; platform?: { architecture?: string } }[];
   readonly config?: { readonly digest: string };
@@ -54,7 +55,7 @@ export class ImageCheck {
   /** The servers that have exchanged a login for a token. */
   private readonly withTokens = new Set<string>();
 
-  /** @param passwords a registry whose password is not among them counts as not checked. */
+  /** @param passwords the passwords that may be sent. A registry whose password is missing here counts as not checked. */
   constructor(
     private readonly host: HostProbe,
     private readonly architecture: string,
@@ -65,7 +66,7 @@ export class ImageCheck {
   /**
    * What is wrong with the mirrors, and with the registries that have a CA or a login, whichever images they have.
    *
-   * @param getsTokens whether all nodes are known to have containerd 2.1 or later.
+   * @param getsTokens whether all nodes are known to have containerd 2.1 or later, which can exchange a mirror's login for a token.
    */
   async ofServers(getsTokens: boolean): Promise<Finding[]> {
     const { mirror, registries } = this.sources;
@@ -95,11 +96,11 @@ export class ImageCheck {
     ];
   }
 
-  /** Why each of these images cannot be pulled. The others are left out. */
+  /** Returns a finding for each of these images that cannot be pulled. */
   async ofImages(images: readonly string[]): Promise<Map<string, ImageFinding>> {
     const all = await Promise.all(images.map((image) => this.ofImage(image)));
     const failed = images.flatMap((image, i) => (all[i] ? [[image, all[i]] as const] : []));
-    // The user may have given containerd a mirror or a login that the stack file does not know.
+    // The node gets the last word on each failure: the user may have given containerd a mirror or a login that the stack file lacks.
     const items = failed.flatMap(([image, { isForOthers }]) => {
       const { registry, full } = partsOf(image);
       const isOurs =
@@ -124,6 +125,7 @@ export class ImageCheck {
     return findings.find(({ kind }) => kind === "unchecked") ?? findings[0];
   }
 
+  /** Checks that one server has the image for the node's architecture. @param api the server's URL up to /v2, and perhaps a project. */
   private async at(api: string, image: string): Promise<ImageFinding | undefined> {
     const { path, reference } = partsOf(image);
     const { architecture } = this;
@@ -155,6 +157,7 @@ export class ImageCheck {
       : { kind: "image", problem, isForOthers: true };
   }
 
+  /** Checks that a server answers and accepts the login. Each server is asked only once. */
   private ofServer(api: string): Promise<ImageFinding | undefined> {
     const root = api.replace(/^(\w+:\/\/.+?\/v2)\/.*$/, "$1");
     const finding = this.servers.get(root) ?? this.tryServer(root);
@@ -180,9 +183,10 @@ export class ImageCheck {
 
   /** Sends the login, and then a token if the server wants one. After a redirect, only the login of the new server is used. */
   private async get(url: string, defaultScope?: string): Promise<Answer> {
+    const caFileAt = (at: string): string | undefined =>
+      entryFor(at, this.sources.registries)?.caFile;
     const accessAt = (at: string): Access => {
-      const [own, first] = [at, url].map((one) => entryFor(one, this.sources.registries)?.caFile);
-      const caFile = own ?? first;
+      const caFile = caFileAt(at) ?? caFileAt(url);
       return { ca: caFile && readCaFile(caFile), authorization: this.loginAt(at) };
     };
     let answer = await this.host.get(url, accessAt(url));
@@ -203,6 +207,7 @@ export class ImageCheck {
     return this.host.get(answer.url, { ...access, authorization: `Bearer ${token}` });
   }
 
+  /** The finding for a server that has a username in the stack file, but whose password we may not send. */
   private withheld(url: string): Finding | undefined {
     if (this.userAt(url) === undefined || this.loginAt(url) !== undefined) return undefined;
     return unchecked(
@@ -235,7 +240,7 @@ function isRefusal({ status }: Answer): boolean {
   return status === 401 || status === 403;
 }
 
-/** openssl may add a message when the server closes the connection. */
+/** Parses the JSON in an answer. It cuts off what follows, because openssl may add a message when the server closes the connection. */
 function documentIn({ body }: Answer): RegistryDocument {
   return jsonIn(/\{.*\}/.exec(body)?.[0] ?? "") ?? {};
 }

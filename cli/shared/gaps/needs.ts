@@ -1,4 +1,5 @@
-// What the preparation of one host installs and downloads. It follows from the parameters that the run gives that step.
+// Lists what `pulumi up` downloads when it prepares one host, so that `kubeadm-ha plan --live` can check it beforehand. The list is read
+// from the parameters that the run would give the host's preparation script, so the two cannot drift apart.
 import { prepareParameters } from "../../../components/render/hosts/preparation";
 import type { Applied } from "../../../components/state/state";
 import type { PrepareStep, Values } from "../../../components/steps/steps";
@@ -10,8 +11,9 @@ import { releaseDownloads } from "../downloads/downloads";
 
 /** What a host must be able to get. */
 export interface Needs {
-  /** Each is NAME or NAME=VERSION. containerd is among the {@link sources}. */
+  /** Each package as NAME or NAME=VERSION. containerd's package is not here, but in {@link sources}. */
   readonly packages: readonly string[];
+  /** The apt sources and containerd's package, as parameters for the script read-route.sh. */
   readonly sources: Partial<Values<"read-route">>;
   readonly images: readonly string[];
   /** The URLs of etcd's archives, for all architectures. */
@@ -23,7 +25,7 @@ export function aptKeyOf({ mirror: { apt } }: Spec): string {
   return (apt && readLocalFile(apt.keyFile)?.trim()) ?? "";
 }
 
-/** @param intermediate a release that etcd gets before the wanted one. */
+/** What this host needs. @param intermediate a release that etcd gets on the way to the wanted one. */
 export function needsOf(entry: HostEntry, spec: Spec, intermediate: string | undefined): Needs {
   const config = { spec, aptKey: aptKeyOf(spec), etcdChecksums: {} };
   const step: Applied<PrepareStep> = prepareParameters({ ...entry, config, clusterId: "" }).inputs;
@@ -35,6 +37,7 @@ export function needsOf(entry: HostEntry, spec: Spec, intermediate: string | und
   const packages = [
     ...new Set([...PACKAGES.split(" "), ...(step.NODE_PACKAGES?.split(" ") ?? [])]),
   ];
+  // Only Kubernetes nodes get that parameter. This is a dedicated host for etcd or a load balancer.
   if (KUBERNETES_VERSION === undefined) {
     const archives = entry.role === "etcd" ? releaseDownloads(spec, intermediate).archives : [];
     const urls = archives.map(({ source, mirror }) => mirror ?? source);

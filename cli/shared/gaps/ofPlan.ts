@@ -1,4 +1,5 @@
-// The gaps of a plan that a preview has written, and their text.
+// Finds and prints the "gaps" of a planned run: what it would download, and its hosts cannot get. A preview has written the plan, and
+// `kubeadm-ha plan --live` or `kubeadm-ha upgrade` calls this with it.
 import type { WrittenPlan } from "../../../components/plan/rollout";
 import { formatList } from "../../../components/plan/words";
 import { Failure, ignoreFailure } from "../../../config/common/failure";
@@ -14,7 +15,7 @@ import { needsOf } from "./needs";
 
 type StackAccess = Pick<Stack, "name" | "settings" | "sshPrivateKey" | "registryPasswords">;
 
-/** @returns `undefined`, without contacting a host, if the plan names no downloads. @throws Failure */
+/** Asks the hosts for the gaps. @returns `undefined`, without contacting a host, if the plan names no downloads. @throws Failure */
 export async function gapsOf(
   run: WrittenPlan["run"],
   options: StackOptions,
@@ -48,7 +49,7 @@ export async function gapsOf(
   return merged([...found, ...notes]);
 }
 
-/** The passwords of `registries` that may be sent to a host. Only a run trusts a new host key, and pins it. */
+/** The passwords of `registries` that may be sent to a host. A host whose SSH key is only trusted on first use gets none from us. */
 export function passwordsFor(
   { settings: { spec, logins }, registryPasswords }: StackAccess,
   host: string,
@@ -63,7 +64,10 @@ function imagesOf({ name, settings: { spec }, registryPasswords }: StackAccess):
   return downloadsOf(spec, undefined, charts).images.map(({ source }) => source);
 }
 
-/** The state has a program's arguments only as the last run had them, and its SSH key only after a run. */
+/**
+ * Reads the settings and the secrets. For a program that passes its settings as arguments, the settings come from the preview, because the
+ * state only has those of the last run. The SSH key comes from the state, and so is missing before the first run.
+ */
 async function accessOf(
   { component, downloads }: WrittenPlan["run"],
   options: StackOptions,
