@@ -1,18 +1,20 @@
 #!/usr/bin/env bash
-# Makes this host the mirror of a site, from the bundle of kubeadm-ha that this file is in. It can run again, also from a later bundle,
-# and removes nothing that the mirror has. Afterwards the bundle's folder is not needed.
-# usage: sudo bash FOLDER/serve.sh ADDRESS
+# Makes this host the mirror of a site without internet access: nginx serves the packages and archives on port 80, and a read-only registry
+# serves the images on port 5000. `kubeadm-ha bundle create` puts this script into each bundle, and the script fills the mirror from the
+# bundle that it is in. It can run again, also from a later bundle, and removes nothing that the mirror has. Afterwards the bundle's
+# directory is not needed.
+# usage: sudo bash DIRECTORY/serve.sh ADDRESS
 set -Eeuo pipefail
 shopt -s lastpipe
 umask 022
 export LC_ALL=C PATH=$PATH:/usr/sbin:/sbin
 
 readonly ROOT=/srv/kubeadm-ha-mirror ETC=/etc/kubeadm-ha-mirror
-# On the file system of the mirror, so that a rename adds a whole file.
+# The work directory is on the file system of the mirror, so that a rename adds a whole file at once.
 readonly WORK=$ROOT/unfinished
-# A line for each image that was added: its name, digest and architectures.
+# This file has a line for each image that was added: its name, digest and architectures.
 readonly ADDED=$ROOT/registry/added.txt
-# That of the temporary registry, which tells skopeo nothing of a full disk.
+# The log of the temporary registry. We search it for a full disk, because the registry does not tell skopeo of that.
 readonly LOG=/run/kubeadm-ha-mirror.log
 readonly WEB=kubeadm-ha-mirror-web REGISTRY=kubeadm-ha-mirror-registry
 readonly FULL="free some space, or move $ROOT to a larger disk that is mounted there, and run this script again"
@@ -34,6 +36,7 @@ try() { # CAUSE FIX COMMAND...
   die "$1:"$'\n'"$said" "$2"
 }
 
+# Replaces a file atomically, unless it has this text already.
 put() { # FILE [MODE [GROUP]] < TEXT
   local text
   text=$(cat)
@@ -44,10 +47,12 @@ put() { # FILE [MODE [GROUP]] < TEXT
   mv "$1.new" "$1"
 }
 
+# Prints the values of a key in serve.txt, the bundle's list of facts: `fact system` may print "ubuntu-24.04".
 fact() { sed -n "s/^$1 //p" serve.txt; }
 listeners() { ss -Hltnp "sport = :$1"; }
 free_mb() { if [[ -e $1 ]]; then df -P -B1M "$1" | awk 'NR == 2 { print $4 }'; else free_mb "$(dirname "$1")"; fi; }
 
+# Validates $address, and sets $subject, the name for the registry's certificate.
 check_address() {
   local byte='(25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])' label='[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?'
   local fix="give the IPv4 address or the DNS name by which the nodes reach this host: sudo bash $0 192.168.1.5"
@@ -63,6 +68,7 @@ check_address() {
   fi
 }
 
+# Checks that the bundle is undamaged, and made for this host's system and architecture. Sets $suite.
 check_bundle() {
   local said system architecture
   echo "Checking the bundle's files"
@@ -86,7 +92,7 @@ check_port() { # PORT SERVICE
     die "another service has port $1: $(tr -s ' \n' ' ' <<<"$found")" "stop and disable that service, or use another host"
 }
 
-# Finds what the mirror lacks, and checks that it has room and replaces nothing that a cluster may need.
+# Collects what the mirror lacks in new_files and new_images. Checks that there is room, and that nothing is replaced that a cluster may need.
 check_additions() {
   local file folder name digest architectures had old one needed=0 sizes=()
   while read -r _ file; do
@@ -108,7 +114,7 @@ check_additions() {
     [[ $old == "$digest" ]] || new_images+=("$folder $name $digest ${old:--} $architectures") sizes+=("$folder")
   done < <(fact image)
   ((${#sizes[@]} == 0)) || needed=$(du -cm --apparent-size "${sizes[@]}" | awk 'END { print $1 + 20 }')
-  # What the packages take, on any of the systems.
+  # 200 MB is enough for the packages that we install, on any of the supported systems.
   if ! command -v docker-registry >/dev/null; then
     (($(free_mb /usr) >= 200)) || die "the packages need 200 MB in /usr, but only $(free_mb /usr) MB are free" "free some space there"
     needed=$((needed + 200))
@@ -127,7 +133,7 @@ add_files() {
   done
 }
 
-# apt reads the mirror's copy, because its user may not be allowed to read the bundle's folder.
+# Installs nginx, the registry and their tools. apt reads the mirror's copy, because its user may not be allowed to read the bundle.
 install_packages() {
   local name packages apt=(env DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1 apt-get --quiet --yes -o DPkg::Lock::Timeout=300
     -o "Dir::Etc::SourceList=$WORK/sources.list" -o Dir::Etc::SourceParts=- -o "Dir::State::Lists=$WORK/lists"
@@ -150,8 +156,8 @@ registry_settings() { # FOLDER READ_ONLY HTTP
     "  maintenance: { uploadpurging: { enabled: false }, readonly: { enabled: $2 } }"
 }
 
-# A registry that runs out of space leaves half-written files. So a temporary one, in a network namespace that only root can enter,
-# fills an empty folder, whose files then move into the mirror.
+# A registry that runs out of space leaves half-written files. So the images are pushed to a temporary registry, in a network namespace
+# that only root can enter. It fills an empty directory, whose files then move into the mirror.
 add_images() {
   local image folder name digest old architectures target part file
   echo "Adding ${#new_images[@]} images"
@@ -167,7 +173,7 @@ add_images() {
     read -r folder name digest old architectures <<<"$image"
     echo "  $name"
     [[ $old == - ]] || echo "    its tag moves to $digest; the mirror keeps the earlier image as $old"
-    # By digest first, so that skopeo converts nothing: before version 1.6 it has no --preserve-digests.
+    # The image is pushed by digest first, so that skopeo converts nothing: before version 1.6 it has no --preserve-digests.
     for target in "${name%%[:@]*}@$digest" "$name"; do
       try "$name cannot be added" "check the bundle with \`kubeadm-ha bundle check\`" nsenter --target "$writer" --net skopeo --insecure-policy \
         copy --quiet --all --dest-tls-verify=false --digestfile "$WORK/digest" "dir:$folder" "docker://127.0.0.1:5001/$target"
@@ -175,7 +181,7 @@ add_images() {
     done
   done
   sync --file-system "$WORK"
-  # Nothing appears before what it refers to.
+  # Blobs move first and tags last, so that nothing appears before what it refers to.
   for part in v2/blobs _layers _manifests/revisions _manifests/tags; do
     while read -r file; do
       mkdir -p "$ROOT/${file%/*}"
@@ -211,6 +217,7 @@ make_certificates() {
   put "$ETC/server.pem" 640 docker-registry <<<"$pem"
 }
 
+# Waits up to a minute until a process listens on a port. Fails if the process ends before that.
 listens() { # PORT PID [COMMAND THAT ENTERS A NAMESPACE...]
   local deadline=$((SECONDS + 60))
   until [[ $("${@:3}" ss -Hltnp "sport = :$1" 2>/dev/null) == *"pid=$2,"* ]]; do
@@ -243,6 +250,7 @@ serve() {
   run_service "$REGISTRY" 5000 docker-registry "/usr/bin/docker-registry serve $ETC/registry.yml" "$ETC/registry.yml" "$ETC/server.pem"
 }
 
+# Writes the settings and the public files that the Pulumi project needs, and tells the user how to fetch them.
 report() {
   local to=$ROOT/settings
   openssl x509 -in "$ETC/ca.pem" | put "$to/mirror-ca.crt"
@@ -271,7 +279,7 @@ main() {
   check_bundle
   check_port 80 "$WEB"
   check_port 5000 "$REGISTRY"
-  # What a killed run has left.
+  # Remove what a killed run has left.
   rm -rf "$WORK" "$LOG"
   check_additions
   trap '[[ -z $writer ]] || kill "$writer" 2>/dev/null || true; rm -rf "$WORK" "$LOG"' EXIT
