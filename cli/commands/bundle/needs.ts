@@ -11,7 +11,7 @@ import type { Source } from "./source";
 /** What a bundle must have, without the packages' dependencies. */
 export interface Needs {
   readonly images: readonly string[];
-  /** The packages whose version does not matter. They cover all roles and settings, so that a later edit needs no new bundle. */
+  /** The packages whose version does not matter. Those of kubeadm-ha cover all settings, so that a later edit needs no new bundle. */
   readonly packages: readonly string[];
   /** The versions at which pools hold their kubelets. */
   readonly kubelets: readonly string[];

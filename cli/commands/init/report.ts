@@ -21,7 +21,7 @@ import { indentedTable } from "../../shared/terminal/table";
 import { containerdDeadEnd } from "./containerd";
 import { unfitForCilium } from "./podNetwork";
 
-/** Prints, for `kubeadm-ha init`, the cluster that the new stack file describes, and warnings about choices that are hard to change later. */
+/** Prints, for `kubeadm-ha init`, the cluster that the new stack file describes, and advice on what could be better. */
 export function showPlan(settings: StackSettings, { hosts, access }: Survey): void {
   const { spec } = settings;
   const { name, kubernetes, network, loadBalancer } = spec;

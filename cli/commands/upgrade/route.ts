@@ -53,7 +53,7 @@ export function minorOfTarget(target: string): number {
   return Number(target.split(".")[1]);
 }
 
-/** Chooses the release for a target such as 1.37. It continues an upgrade that has begun, and never goes back to an earlier patch release. */
+/** Chooses the release for a target such as 1.37. It continues an upgrade that has begun, and never picks an earlier patch release. */
 export function targetRelease(
   { verified, begun }: Position,
   minorVersion: number,

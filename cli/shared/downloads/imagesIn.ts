@@ -41,7 +41,7 @@ function isCustomResource({ apiVersion, kind }: Tree): boolean {
   return isCustom({ kind, group: groupOf(apiVersion) });
 }
 
-/** Joins `{ registry, repository, tag }`, as charts and some operators write an image. Without a tag or a digest, the version is unknown. */
+/** Joins `{ registry, repository, tag }`, as charts and some operators write an image. It needs a tag or a digest. */
 function joinedReference({
   registry,
   repository,

@@ -71,7 +71,7 @@ export function podEditsOf(intent: StaticPod, rendered: StaticPod): readonly Pod
     .map((edit) => ({ component: intent.component, ...edit }));
 }
 
-/** The fields in which a rendered Pod differs from the intended one. "" counts as missing, because kubeadm drops it, or adds it as a type. */
+/** The fields in which a rendered Pod differs from the intended one. "" counts as missing, because kubeadm drops it or adds it. */
 export function differencesOf(intent: StaticPod, rendered: StaticPod): readonly Edit[] {
   const at = (path: readonly string[]): unknown =>
     path.reduce<unknown>((value, key) => (value as Tree | undefined)?.[key], rendered.pod);

@@ -55,7 +55,7 @@ function settingsFor(
     .find((dns) => kubeadmImages(version, { ...configuration, dns }, false).includes(image));
 }
 
-/** If all pods of CoreDNS share a node, `pulumi up` restarts one (`spread_coredns` in components/scripts/cluster/steps/reconcile-members.sh). */
+/** If all pods of CoreDNS share a node, `pulumi up` restarts one (`spread_coredns` in reconcile-members.sh). */
 async function spreadRestarts(cluster: FoundCluster): Promise<Finding[]> {
   const pods = await cluster.get(
     "/api/v1/namespaces/kube-system/pods?labelSelector=k8s-app%3Dkube-dns",

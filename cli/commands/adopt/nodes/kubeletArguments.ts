@@ -136,7 +136,7 @@ function addressRemarks(
   families: number,
 ): Finding[] {
   const internal = listAt(host.node, "status.addresses").filter(
-    (one) => textAt(one, "type") === "InternalIP",
+    (entry) => textAt(entry, "type") === "InternalIP",
   );
   const isChosen = internal.length > families || all.get("cloud-provider") === "external";
   if (all.has("node-ip") || !isChosen) return [];

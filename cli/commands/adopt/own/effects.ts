@@ -107,7 +107,7 @@ function findingFor(hosts: readonly string[], kind: Finding["kind"], what: strin
   return hosts.length === 0 ? [] : [{ kind, hosts, what }];
 }
 
-/** What the first run does to workers whose kubelet version differs from the stack file's. Only that file says which pools are held back. */
+/** What the first run does to workers whose kubelet differs from the stack file. Only that file says which pools are held back. */
 function kubeletEffects(spec: Spec, hosts: readonly HostIdentity[]): Finding[] {
   const effects = hosts.flatMap(({ host, role, texts }): Finding[] => {
     const running = coerce(texts.get("kubelet"))?.version;

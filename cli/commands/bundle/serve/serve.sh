@@ -92,7 +92,7 @@ check_port() { # PORT SERVICE
     die "another service has port $1: $(tr -s ' \n' ' ' <<<"$found")" "stop and disable that service, or use another host"
 }
 
-# Collects what the mirror lacks in new_files and new_images. Checks that there is room, and that nothing is replaced that a cluster may need.
+# Collects what the mirror lacks in new_files and new_images. Checks that there is room, and that nothing needed is replaced.
 check_additions() {
   local file folder name digest architectures had old one needed=0 sizes=()
   while read -r _ file; do
