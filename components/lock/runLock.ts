@@ -6,6 +6,7 @@ import * as pulumi from "@pulumi/pulumi";
 import type { ClusterConfig } from "../../config/clusterConfig";
 import { missingSshAgent } from "../../config/sources/sshAgent";
 import type { Dialling } from "../engine/connectionHook";
+import { whenEngineEnds } from "../engine/engineEnd";
 import { beforeEachStep } from "../engine/hooks";
 import { settle } from "../engine/settle";
 import type { StackState } from "../state/state";
@@ -62,16 +63,4 @@ export async function lockForRun(
   });
   if (hasWork) await take();
   return { endsWith: ({ urn }) => void urn.apply(() => lock.close(true)) };
-}
-
-/** Calls `act` when the connection to Pulumi's engine ends. An inline program's process outlives a failed run, and gets no other sign. */
-function whenEngineEnds(engine: object, act: () => void): void {
-  const client = engine as { getChannel(): { getConnectivityState(connects: boolean): number } };
-  // gRPC's states TRANSIENT_FAILURE and SHUTDOWN.
-  const closedStates = [3, 4];
-  const timer = setInterval(() => {
-    if (!closedStates.includes(client.getChannel().getConnectivityState(true))) return;
-    clearInterval(timer);
-    act();
-  }, 500).unref();
 }

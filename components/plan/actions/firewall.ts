@@ -8,6 +8,9 @@ import { action, type Action } from "../plan";
 import type { Situation } from "../situation";
 import { formatList } from "../words";
 
+const closePorts = "close the inner ports to all but the cluster's hosts and pods";
+const loadRules = "load its new rules";
+
 /** Returns a line for each group of existing hosts whose firewall changes in the same way. Nothing restarts. */
 export function firewallActions(situation: Situation): Action[] {
   return groupBy(situation.kept, (entry) => firewallChangeOf(entry, situation)).map(
@@ -15,7 +18,8 @@ export function firewallActions(situation: Situation): Action[] {
       const hosts = entries.map(({ host }) => host.name);
       const text = `change the firewall of ${formatList(hosts)}: ${change}`;
       // New rules may lock out a client that only the user knows of.
-      return action("change", text, hosts, { interrupts: /^(close|load)/.test(change) });
+      const interrupts = change === closePorts || change === loadRules;
+      return action("change", text, hosts, { interrupts });
     },
   );
 }
@@ -24,9 +28,9 @@ function firewallChangeOf(entry: HostEntry, { state, wanted }: Situation): strin
   const before = state.applied(`${entry.host.name}-firewall`);
   if (!hasFirewall(wanted.spec))
     return before === undefined ? "" : "remove it, which opens the inner ports to everybody";
-  if (before === undefined) return "close the inner ports to all but the cluster's hosts and pods";
+  if (before === undefined) return closePorts;
   const after = firewallParameters(entry, configOfHost(wanted, entry));
-  if (before.RULES !== after.RULES) return "load its new rules";
+  if (before.RULES !== after.RULES) return loadRules;
   const changes: string[] = [];
   const admitted = onlyIn(after.HOSTS, before.HOSTS);
   const dismissed = onlyIn(before.HOSTS, after.HOSTS);
