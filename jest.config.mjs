@@ -2,7 +2,7 @@
  * The tests that need no hosts. The scenarios on the lab's hosts are configured in jest.e2e.config.mjs.
  *
  * - `unit` needs no root, and besides Node.js only bash, coreutils, grep, sed, gzip, tar, git, OpenSSL and OpenSSH's client.
- * - `tools` has the unit tests that need another program, such as shfmt, jq or Helm. Their files end with `.tools.test.ts`.
+ * - `tools` has the unit tests that need another program, such as shellcheck, jq, awk or Helm. Their files end with `.tools.test.ts`.
  * - `scripts` runs the shell scripts with stubs in place of kubeadm, apt and others.
  * - `validation` builds the real programs (kubeadm, etcd, HAProxy …), and lets them check the configuration that the product writes.
  * - `engine` runs the packed package with the real Pulumi, against hosts that only pretend.
