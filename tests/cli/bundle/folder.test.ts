@@ -7,7 +7,7 @@ import { list } from "tar";
 
 import { check } from "../../../cli/commands/bundle/check";
 import { create } from "../../../cli/commands/bundle/create";
-import { listFiles, prune, sumsOf } from "../../../cli/commands/bundle/files";
+import { listFiles, prune, requireWhole, sumsOf } from "../../../cli/commands/bundle/files";
 import { readManifest, type Manifest } from "../../../cli/commands/bundle/manifest";
 import { needsOf } from "../../../cli/commands/bundle/needs";
 import { packagePrograms } from "../../../cli/commands/bundle/packages/gather";
@@ -297,6 +297,27 @@ describe("a bundle's folder", () => {
     const isThere = (name: string) => fs.existsSync(`bundle/${name}`);
     expect([...old, ...kept].filter(isThere)).toEqual(kept);
     expect(Object.keys(manifest.files).every(isThere)).toBe(true);
+  });
+
+  it.each([
+    [{ via: ["1.36.8"] }, "--via is only for an upgrade"],
+    [{ upgradeTo: "1.30.14" }, "--upgrade-to 1.30.14 is older than kubernetes.version"],
+  ])("is not filled with the options %j", async (options, refusal) => {
+    write("site.yaml", "{}");
+    pretendToHavePrograms();
+    await expect(
+      create("bundle", { system: "debian-12", settings: ["site.yaml"], ...options }),
+    ).rejects.toThrow(refusal);
+    expect(fs.existsSync("bundle/web")).toBe(false);
+  });
+
+  it("is refused if a file that a command needs has other bytes, even of the same size", async () => {
+    const manifest = await bundleFor("{}");
+    write("bundle/images/a/manifest.json", "wrong");
+    await expect(requireWhole("bundle", manifest, ["web/"])).resolves.toBeUndefined();
+    await expect(requireWhole("bundle", manifest, ["images/"])).rejects.toThrow(
+      /is damaged; nothing was changed:\n {2}images\/a\/manifest.json, a part of the image .* is damaged\n/,
+    );
   });
 
   it("does not take later damage for the right content", async () => {

@@ -531,3 +531,11 @@ describe("with external etcd", () => {
     expect(changes()).toEqual(["lb1 repair end"]);
   });
 });
+
+it("a corrupt binary is replaced from the repository that the host's last preparation has used", async () => {
+  diagnoses = [findings("runc binary")];
+  const { report } = await repair("w1 --yes");
+  const [, repository] = /^KUBERNETES_REPOSITORY='(.+)'$/m.exec(installed["w1-prepare"].stdin)!;
+  expect(report.state).toBe("repaired");
+  expect(given("w1 repair binaries")).toMatchObject({ KUBERNETES_REPOSITORY: repository });
+});

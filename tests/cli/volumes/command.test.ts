@@ -88,6 +88,49 @@ describe("a move", () => {
     ]);
   });
 
+  it("keeps the source if no control plane node answers while the pods start", async () => {
+    world.answers["cp1 await"] = new Failure("no connection", { host: "cp1", code: "unreachable" });
+    for (const node of ["cp2", "cp3"]) world.unreachable.add(node);
+    expect(await world.command(move)).toBe(1);
+    expect(world.advice()).toEqual([move]);
+    expect(world.places()).toEqual(["w1 a sent-to-w2", "w2 a live"]);
+  });
+
+  it("is not called off while the source's disk is not mounted", async () => {
+    world.answers["cp1 await"] = new Failure("db is not Ready", "see why");
+    await world.command(move);
+    world.disks["w1"] = { isMissing: true };
+    expect(await world.command("cancel shop/a")).toBe(1);
+    expect(world.printed).toContain("w1: the disk for its volumes is not mounted");
+    expect(world.places()).toEqual(["w1 a sent-to-w2", "w2 a live"]);
+  });
+
+  it("does not begin if the application has come to block it since the question", async () => {
+    jest
+      .spyOn(world, "lock")
+      .mockImplementation(
+        async () => void judge({ effect: "blocks", why: "its other replica has died" }),
+      );
+    expect(await world.command(move)).toBe(1);
+    expect(world.printed).toContain(
+      "shop/a stays: the StatefulSet shop/db: its other replica has died",
+    );
+    expect({ calls: world.calls, places: world.places() }).toEqual({
+      calls: [],
+      places: ["w1 a live"],
+    });
+  });
+
+  it("does not take along a claim whose own move is unfinished", async () => {
+    world = new World().addPod("other", ["b"]);
+    world.answers["cp1 await"] = new Failure("other is not Ready", "see why");
+    await world.command("move shop/b --to w2");
+    world.addVolume("a", "w2").addPod("db", ["a", "b"]);
+    expect(await world.command("move shop/a --to w3")).toBe(1);
+    expect(world.printed).toContain("the move of shop/b from w1 to w2 is unfinished");
+    expect(world.calls).toEqual([]);
+  });
+
   it.each<[string, string, string | Failure, string]>([
     ["a full disk", "w2 receive", new Failure("No space left"), "No space left"],
     ["a refused eviction", "cp1 stop", new Failure("a budget refuses"), "a budget refuses"],

@@ -1,5 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
+import { minor } from "semver";
 
+import { ciliumVersion } from "../../../config/constants/cilium";
 import { beginRun, edited, stateAfter, type State } from "../../support/plans";
 import { agent, hostKey, hosts, stackFile } from "../../support/stackFile";
 
@@ -195,6 +197,48 @@ it.each<[string, object, Edit]>([
   ],
 ])("%s is accepted", async (_name, file, edit) => {
   expect((await judged(file, edit)).plan.refusals).toEqual([]);
+});
+
+describe("a cluster whose Cilium is of another minor version than ours", () => {
+  const ourMinor = minor(ciliumVersion);
+  async function refusalsWith(installedMinor: number) {
+    const state = structuredClone(states.get(cilium)!);
+    const step = state["check-members"];
+    step.stdin = step.stdin.replace(
+      `CILIUM_SETTINGS='${ciliumVersion} `,
+      `CILIUM_SETTINGS='1.${installedMinor}.0 `,
+    );
+    return (await beginRun(state, cilium)).plan.refusals;
+  }
+
+  it.each([
+    [ourMinor - 2, ourMinor - 1],
+    [ourMinor + 3, ourMinor + 2],
+  ])("is refused with 1.%d, and must go to 1.%d first", async (installedMinor, nextMinor) => {
+    expect(await refusalsWith(installedMinor)).toEqual([
+      {
+        problem: expect.stringContaining(`the cluster has Cilium 1.${installedMinor}.0`),
+        fix: expect.stringContaining(`that has Cilium 1.${nextMinor}:`),
+      },
+    ]);
+  });
+
+  it.each([ourMinor - 1, ourMinor + 1])("is accepted with 1.%d", async (installedMinor) => {
+    expect(await refusalsWith(installedMinor)).toEqual([]);
+  });
+});
+
+it("an external etcd must not skip a minor version", async () => {
+  const state = structuredClone(states.get(external)!);
+  for (const step of Object.values(state))
+    step.stdin = step.stdin.replace(/^ETCD_VERSION='.*'$/m, "ETCD_VERSION='3.5.35'");
+  const { plan } = await beginRun(state, external);
+  expect(plan.refusals).toEqual([
+    {
+      problem: expect.stringMatching(/^etcd runs 3.5.35 .*one minor version at a time$/),
+      fix: "first run `pulumi up` with the newest 3.6 as etcd.version",
+    },
+  ]);
 });
 
 it("a moved load balancer is refused", async () => {

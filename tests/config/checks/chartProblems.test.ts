@@ -71,3 +71,11 @@ it.each([
   const network = { cni: { plugin: "chart" as const, chart: remote, ...more } };
   expect(exemptNamespaces(specOf(stackFile({}, { network })))).toEqual(exempt);
 });
+
+it("an add-on's name that is too long for a release is refused, unless the release has its own name", () => {
+  const name = "a".repeat(54);
+  expect(problemsOf({ addons: [{ name, chart: remote }] })).toContain(
+    "the add-on's name is too long for a release",
+  );
+  expect(problemsOf({ addons: [{ name, chart: { ...remote, release: "shop" } }] })).toBe("");
+});

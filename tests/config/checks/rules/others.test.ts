@@ -95,3 +95,10 @@ describe("the API server's argument anonymous-auth", () => {
     expect(problemsWith(extraArgs)).toEqual([]);
   });
 });
+
+it("trustOnFirstUse is refused if no host key is checked", () => {
+  const ssh = { user: "admin", agent: true, trustOnFirstUse: true, checkHostKeys: false };
+  expect(problemsOf({ ...stackFile(), ssh })).toEqual([
+    "ssh.trustOnFirstUse: ssh.checkHostKeys is false too; remove one of them",
+  ]);
+});

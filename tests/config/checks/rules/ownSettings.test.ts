@@ -42,6 +42,10 @@ it.each<[object, string]>([
     "cluster.etcd.local.extraArgs: data-dir must keep its default",
   ],
   [{ patches: { "../x": {} } }, "patches.../x: unknown key; known keys: kube-apiserver"],
+  [
+    { patches: { etcd: { spec: { containers: {} } } } },
+    "patches.etcd.spec.containers: must be a list",
+  ],
   [{ patches: { etcd: [] } }, "patches.etcd: must be a part of a Pod"],
   [{ patches: { etcd: { containers: [] } } }, "patches.etcd.containers: unknown key"],
   [{ patches: { etcd: { metadata: { name: "x" } } } }, "patches.etcd.metadata.name: can only be"],

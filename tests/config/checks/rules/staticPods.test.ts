@@ -2,6 +2,7 @@ import { staticPodSecretProblems } from "../../../../config/checks/rules/staticP
 import { validPartOf } from "../../../../config/checks/validPart";
 import { imagesOf, podsOf, textFor } from "../../../../config/facts/staticPods";
 import { specOf } from "../../../support/spec";
+import { agent, stackFile } from "../../../support/stackFile";
 import { keepalived, manifestOf, withPods } from "../../../support/staticPods";
 import { problemsOf } from "../../problemLines";
 
@@ -31,6 +32,7 @@ it.each([
     withManifest("apiVersion: apps/v1\nkind: DaemonSet\n"),
     "manifest: must have apiVersion: v1 and kind: Pod",
   ],
+  [withManifest(manifestOf("Upper")), "manifest: must have a metadata.name"],
   [withManifest(manifestOf("etcd")), "manifest: etcd is one of the cluster's own"],
   [withManifest(manifestOf("a", "b c")), "manifest: must have spec.containers"],
   [
@@ -91,4 +93,19 @@ it.each([
 ])("gives the image %s the name that containerd has for it", (image, full) => {
   const spec = specOf(withPods([withManifest(manifestOf("a", image))]));
   expect(imagesOf(podsOf(spec, { name: "cp1" }))).toEqual([full]);
+});
+
+it("refuses a file that would overwrite the configuration of our own load balancer", () => {
+  const { staticPods } = withPods([
+    { ...withFile({ path: "/etc/haproxy/haproxy.cfg" }), virtualIp: undefined },
+  ]);
+  const loadBalancer = {
+    kind: "haproxy",
+    onControlPlanes: true,
+    virtualIp: "192.168.1.9",
+    port: 8443,
+  } as const;
+  expect(problemsOf(stackFile({}, { ...agent, loadBalancer, staticPods }))).toEqual([
+    expect.stringContaining("files[0].path: is a file of loadBalancer.onControlPlanes"),
+  ]);
 });
