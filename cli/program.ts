@@ -4,8 +4,8 @@ import path from "node:path";
 
 import { Help, type Command } from "commander";
 
-import { commandsIn, pathOf, documentedCommand } from "./shared/terminal/commandLine";
-import { packageFolder, packageVersion } from "./shared/terminal/packageFolder";
+import { commandsIn, fullCommandName, documentedCommand } from "./shared/terminal/commandLine";
+import { packageDirectory, packageVersion } from "./shared/terminal/packageDirectory";
 
 /** The commands below each heading of the help. Each command is a directory in cli/commands/ with a command.ts. */
 const commandGroups: Readonly<Record<string, readonly string[]>> = {
@@ -62,7 +62,7 @@ export function createProgram(names: readonly string[] = commandNames): Command 
   })
     .addHelpText(
       "after",
-      `\nThe manual, which messages call kubeadm-ha/docs: ${path.join(packageFolder, "docs")}`,
+      `\nThe manual, which messages call kubeadm-ha/docs: ${path.join(packageDirectory, "docs")}`,
     )
     .version(packageVersion())
     // What follows a command's name belongs to that command, even `--version`.
@@ -77,7 +77,7 @@ export function createProgram(names: readonly string[] = commandNames): Command 
   program.helpCommand("help [command]", "explain a command");
   for (const command of commandsIn(program)) {
     command.configureHelp({ boxWrap, subcommandTerm: (subcommand) => subcommand.name() });
-    command.exitOverride().showHelpAfterError(`  fix: see \`${pathOf(command)} --help\``);
+    command.exitOverride().showHelpAfterError(`  fix: see \`${fullCommandName(command)} --help\``);
   }
   return program;
 }

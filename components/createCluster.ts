@@ -35,14 +35,14 @@ import {
   checkMembers,
   checkRestoredPods,
   reconcileMembers,
-  type Members,
+  type ClusterMembers,
 } from "./resources/kubernetes/members";
 import { restoreCluster } from "./resources/kubernetes/restore";
 import { rollBackKubelets } from "./resources/kubernetes/rollback";
 import { protectCluster, verifyCluster } from "./resources/kubernetes/verify";
 import { admitWorkers, type BeforeWorkers } from "./resources/kubernetes/waitingWorkers";
 import { beginRun, clusterContextOf, createKeys, prepareHosts } from "./resources/run/beginRun";
-import { endRun, type Created } from "./resources/run/endRun";
+import { endRun, type CreatedCluster } from "./resources/run/endRun";
 import { rollbackMode } from "./state/rollbackProgress";
 import type { StackState } from "./state/state";
 import { WorkerNode } from "./workerNode";
@@ -59,7 +59,7 @@ export async function createCluster(
   config: ClusterConfig,
   state: StackState,
   parent: pulumi.Resource,
-): Promise<Created> {
+): Promise<CreatedCluster> {
   // The plan is printed, the cluster's keys are created, and all hosts are checked and get their packages.
   const run = await beginRun(name, config, state, parent);
   const { spec, lostHosts } = run.config;
@@ -138,7 +138,7 @@ interface ChangedNodes {
   /** After this Command, the control plane nodes are updated, and the cluster's objects have the present keys. */
   readonly keysPublished: remote.Command;
   readonly controlPlanes: readonly ControlPlaneNode[];
-  readonly workers: Members;
+  readonly workers: ClusterMembers;
 }
 
 /**
@@ -199,7 +199,10 @@ function joinControlPlanes(cluster: Cluster, readyForJoins: remote.Command): Con
 }
 
 /** All workers join at once. Their updates depend on each other, so that only `workersAtOnce` of them change at a time. */
-async function joinWorkers(withoutWorkers: Cluster, before: BeforeWorkers): Promise<Members> {
+async function joinWorkers(
+  withoutWorkers: Cluster,
+  before: BeforeWorkers,
+): Promise<ClusterMembers> {
   const { cluster, membersChecked, joinsAfter } = await admitWorkers(withoutWorkers, before);
   const earlierWorkers = rolloutOrder(cluster.spec, cluster.spec.workers);
   const updates = new Map<string, remote.Command>();

@@ -4,9 +4,9 @@ import * as pulumi from "@pulumi/pulumi";
 import { etcdChecksumsOf } from "../config/checks/localFileProblems";
 import { etcdVersionOf, type HostEntry } from "../config/facts/topology";
 import type { ExternalEtcdSpec, Spec } from "../config/schema/spec";
-import { runStep, type After, type StepInputs } from "./engine/command";
+import { runStep, type Dependencies, type StepInputs } from "./engine/command";
 import { digestOf } from "./engine/placeholders";
-import { joinedAs, outputOf } from "./engine/printed";
+import { printedIdOf, outputOf } from "./engine/printed";
 import { memberParameters } from "./render/etcd/parameters";
 import { etcdDownload, proxyExceptions } from "./render/hosts/preparation";
 import { keysParameters } from "./render/keys/parameters";
@@ -121,7 +121,7 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
   reconcileMembers(apiServersUpdated: readonly remote.Command[]): remote.Command {
     const first = firstAvailable(this.members).host;
     const members = this.members.map(({ host: { name, address, mode }, joined }) => {
-      return { name, address, id: joinedAs(joined), mode };
+      return { name, address, id: printedIdOf(joined), mode };
     });
     return runStep(first.forCluster, "reconcile-etcd-members", {
       parameters: {
@@ -214,7 +214,7 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
 
   private checkMembers(
     { host, secretsInstalled }: HostWithSecrets,
-    dependsOn: After,
+    dependsOn: Dependencies,
   ): remote.Command {
     return runStep(host.forCluster, "check-etcd-members", {
       parameters: {

@@ -5,8 +5,8 @@ import { createCluster } from "./createCluster";
 import { clusterOptions } from "./engine/clusterOptions";
 import { throwPlainly } from "./engine/plainError";
 import { readState } from "./engine/readState";
-import { addressesOf, inventoryOf } from "./resources/hosts/inventory";
-import type { Created } from "./resources/run/endRun";
+import { clusterAddressesOf, inventoryOf } from "./resources/hosts/inventory";
+import type { CreatedCluster } from "./resources/run/endRun";
 import type { ClientAccess, Health, Inventory, NodeAddress } from "./state/outputs";
 import { clusterType } from "./state/urns";
 
@@ -34,7 +34,7 @@ export class StackFileCluster extends pulumi.ComponentResource {
   /** How Prometheus logs in to Kubernetes' components (secret); `undefined` without the setting `monitoring`. */
   readonly monitoring: pulumi.Output<ClientAccess> | undefined;
 
-  private readonly created: Promise<Created>;
+  private readonly created: Promise<CreatedCluster>;
 
   /** @param config a validated stack file. */
   constructor(name: string, config: ClusterConfig, opts?: pulumi.ComponentResourceOptions) {
@@ -43,7 +43,7 @@ export class StackFileCluster extends pulumi.ComponentResource {
       .then((state) => createCluster(name, config, state, this))
       .catch(throwPlainly);
     this.created = created;
-    const { endpoint, nodes, etcdEndpoints } = addressesOf(config);
+    const { endpoint, nodes, etcdEndpoints } = clusterAddressesOf(config);
     this.endpoint = endpoint;
     this.kubeconfig = pulumi.output(created.then(({ kubeconfig }) => kubeconfig));
     this.nodes = nodes;

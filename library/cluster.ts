@@ -7,13 +7,17 @@ import { clusterOptions } from "../components/engine/clusterOptions";
 import { withoutPlaceholders } from "../components/engine/placeholders";
 import { throwPlainly } from "../components/engine/plainError";
 import { readState } from "../components/engine/readState";
-import { addressesOf, inventoryOf, type Addresses } from "../components/resources/hosts/inventory";
-import type { Created } from "../components/resources/run/endRun";
+import {
+  clusterAddressesOf,
+  inventoryOf,
+  type ClusterAddresses,
+} from "../components/resources/hosts/inventory";
+import type { CreatedCluster } from "../components/resources/run/endRun";
 import type { ClientAccess, Health, Inventory, NodeAddress } from "../components/state/outputs";
 import { clusterType } from "../components/state/urns";
 import type { HighlyAvailableClusterArgs } from "./args";
 import { configOfArgs } from "./configOfArgs";
-import { refuseLossOfEtcd } from "./majority";
+import { refuseLossOfEtcd } from "./quorum";
 
 /**
  * A highly available Kubernetes cluster on Linux hosts that are reachable by SSH, which the same program may create.
@@ -76,9 +80,9 @@ async function register(
   name: string,
   args: HighlyAvailableClusterArgs,
   parent: pulumi.Resource,
-): Promise<Created & Addresses & { readonly inventory: Inventory }> {
+): Promise<CreatedCluster & ClusterAddresses & { readonly inventory: Inventory }> {
   const [config, state] = await Promise.all([configOfArgs(name, args), readState(name, parent)]);
   refuseLossOfEtcd(name, state, config);
   const created = await createCluster(name, config, state, parent);
-  return { ...created, ...addressesOf(config), inventory: inventoryOf(config) };
+  return { ...created, ...clusterAddressesOf(config), inventory: inventoryOf(config) };
 }

@@ -3,7 +3,11 @@
 import * as pulumi from "@pulumi/pulumi";
 import { Netmask } from "netmask";
 
-import { addressFor, ipv6AddressFor, wordFor } from "../components/engine/placeholders";
+import {
+  placeholderAddressFor,
+  placeholderIpv6AddressFor,
+  placeholderWordFor,
+} from "../components/engine/placeholders";
 import { settle } from "../components/engine/settle";
 import type { Problem } from "../config/common/problem";
 import { cidr } from "../config/schema/values";
@@ -65,13 +69,13 @@ function placeholderFor(
 ): string | undefined {
   switch (lateKindOf(path)) {
     case "address":
-      return addressFor(output, network);
+      return placeholderAddressFor(output, network);
     case "ipv6Address":
-      return ipv6AddressFor(output);
+      return placeholderIpv6AddressFor(output);
     case "hostKey":
-      return `ssh-ed25519 ${wordFor(output)}`;
+      return `ssh-ed25519 ${placeholderWordFor(output)}`;
     case "machineId":
-      return wordFor(output);
+      return placeholderWordFor(output);
     case undefined:
       return undefined;
   }

@@ -5,7 +5,7 @@ import * as pulumi from "@pulumi/pulumi";
 
 import type { Role } from "../../config/facts/topology";
 import { programOf } from "../programs/bundle";
-import { broughtStep, installedStep, stepInput } from "../programs/stepCommand";
+import { standardInputStep, installedStep, stepInput } from "../programs/stepCommand";
 import { runParameters } from "../steps/repeats";
 import {
   steps,
@@ -16,9 +16,9 @@ import {
   type Values,
 } from "../steps/steps";
 import { assignments } from "../text/assignments";
-import type { DialledHost } from "./connectionFailure";
-import type { Dialling } from "./connectionHook";
-import { hooked, ledgerOf } from "./hooks";
+import type { SshHost } from "./connectionFailure";
+import type { StepOnHost } from "./connectionHook";
+import { hooksOption, ledgerOf } from "./hooks";
 
 /** A step's parameters as Pulumi Inputs, because some values come from other resources. */
 export type StepInputs<S extends Step> = {
@@ -26,14 +26,14 @@ export type StepInputs<S extends Step> = {
 };
 
 /** The resources that a step waits for. Entries that are `undefined` are left out, so an optional step needs no condition. */
-export type After = readonly (pulumi.Resource | undefined)[];
+export type Dependencies = readonly (pulumi.Resource | undefined)[];
 
 /** The host on which a step runs, and how to reach it. */
 export interface StepTarget {
   /** The SSH connection. Its private key is a secret. */
   readonly connection: pulumi.Input<types.input.remote.ConnectionArgs>;
   /** The host's name and login, which error messages also use. */
-  readonly host: DialledHost;
+  readonly host: SshHost;
   /** The host's roles. There are two if a control plane node is also a load balancer. */
   readonly roles: readonly Role[];
   /** The user raises this number if a reinstalled machine has kept its machine-id. All steps then run again. */
@@ -55,7 +55,7 @@ export interface StepTarget {
 export interface StepOptions {
   readonly parent: pulumi.Resource;
   /** List single resources only. Pulumi would wait for all children of a component. */
-  readonly dependsOn: After;
+  readonly dependsOn: Dependencies;
   /** Whether the parameters have secrets. The state then encrypts the whole standard input. Default: false. */
   readonly secret?: boolean;
   /** Whether the step's output is no secret. Other resources may then use the output, and its warnings are shown. Default: false. */
@@ -88,7 +88,7 @@ export interface StepArgs<S extends Step> extends StepOptions {
 }
 
 /** Returns the logical name of a step's Command, such as `cluster-w1-join`. */
-export function nameOf({ resourceName }: StepSite, step: Step, resource?: string): string {
+export function commandNameOf({ resourceName }: StepSite, step: Step, resource?: string): string {
   return `${resourceName}-${resource ?? steps[step].resources?.[0] ?? step}`;
 }
 
@@ -109,8 +109,8 @@ export function runStep<S extends OrdinaryStep>(
   const { user } = target.host.login;
   const values = { ...parameters, ...runsAgainFor };
   // A step with roles is installed on the hosts of these roles. Any other step sends its program after its parameters.
-  return command(nameOf(site, step, resource), step, target, options, {
-    create: roles ? installedStep(step, user) : broughtStep(step, user),
+  return command(commandNameOf(site, step, resource), step, target, options, {
+    create: roles ? installedStep(step, user) : standardInputStep(step, user),
     stdin: standardInput(step, target, values, { after: roles ? "" : programOf(step) }),
   });
 }
@@ -130,7 +130,7 @@ export function command(
   const stdin = pulumi.concat(assignments(runValues), args.stdin);
   const warns = connects && publicOutput === true;
   const outputOptions: pulumi.CustomResourceOptions = {
-    ...(warns && hooked(order.parent, (hooks) => hooks.warn())),
+    ...(warns && hooksOption(order.parent, (hooks) => hooks.warn())),
     // Standard error is always secret, and so is standard output unless the step says otherwise. Pulumi keeps no output of a deletion.
     ...(!hasDelete && {
       additionalSecretOutputs: publicOutput === true ? ["stderr"] : ["stdout", "stderr"],
@@ -138,7 +138,7 @@ export function command(
   };
   const merged = [
     // The ledger's hook is first, so that it also knows of a step whose host does not answer.
-    connects ? hooked(order.parent, ({ ledger }) => ledger.inOrder()) : {},
+    connects ? hooksOption(order.parent, ({ ledger }) => ledger.inOrder()) : {},
     optionsOnHost(target, order, { name, step, connects, hasDelete }),
     outputOptions,
     options,
@@ -163,7 +163,7 @@ export function command(
 }
 
 /** What a resource does on its host. */
-interface ActionOnHost extends Pick<Dialling, "step"> {
+interface ActionOnHost extends Pick<StepOnHost, "step"> {
   /** The resource's logical name. */
   readonly name: string;
   /** Whether the resource connects to its host when Pulumi creates or updates it. */
@@ -183,10 +183,10 @@ export function optionsOnHost(
     dependsOn: dependsOn.filter((resource) => resource !== undefined),
     ...(isOutOfReach && {
       ignoreChanges: ["*"],
-      ...hooked(parent, (hooks) => hooks.keep("maintenance")),
+      ...hooksOption(parent, (hooks) => hooks.keep("maintenance")),
     }),
     ...(connects &&
-      hooked(parent, (hooks) => hooks.connection.of(name, { host, step }, hasDelete))),
+      hooksOption(parent, (hooks) => hooks.connection.of(name, { host, step }, hasDelete))),
   };
   // Every resource must depend on the machine itself, because Pulumi orders deletions only by the dependencies among the deleted resources.
   return createdBy === undefined ? options : pulumi.mergeOptions(options, { dependsOn: createdBy });

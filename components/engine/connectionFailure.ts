@@ -3,7 +3,7 @@ import type { SshLogin } from "../../config/sources/logins";
 import { keyScan } from "../../config/sources/logins";
 
 /** What a message about a failed connection needs to know of a host. */
-export interface DialledHost {
+export interface SshHost {
   /** The host's name in the stack file. */
   readonly name: string;
   readonly login: SshLogin;
@@ -112,11 +112,7 @@ const knownFailures: readonly {
  * @param step the step that was to run there.
  * @returns `undefined` for an unknown error, and if the step itself has failed, because its script then reports why.
  */
-export function connectionFailure(
-  host: DialledHost,
-  step: string,
-  error: string,
-): string | undefined {
+export function connectionFailure(host: SshHost, step: string, error: string): string | undefined {
   // The plugin repeats what a failed program has printed, which may contain anything.
   if (/Process exited with status/.test(error)) return undefined;
   const failure = agentFailure(error) ?? serverFailure(host, error);
@@ -125,7 +121,7 @@ export function connectionFailure(
 }
 
 /** Tells the user how to continue without a host. */
-function adviceIfHostStaysDown({ name, isLast = false, isRemoved = false }: DialledHost): string {
+function adviceIfHostStaysDown({ name, isLast = false, isRemoved = false }: SshHost): string {
   if (isRemoved) return `If ${name} stays down, put its entry back with \`gone: true\`. Then`;
   if (isLast) {
     return `No other host can take the place of ${name}: if it is permanently lost, replace the machine (kubeadm-ha/docs/repair/replacing-hosts.md). Then`;
@@ -141,7 +137,7 @@ function adviceIfHostStaysDown({ name, isLast = false, isRemoved = false }: Dial
  *
  * @param error the plugin's message.
  */
-export function mayPass(error: string): boolean {
+export function isRetryable(error: string): boolean {
   return (
     /after \d+ failed attempts/.test(error) &&
     !/Process exited with status|unable to authenticate|too many authentication|key mismatch/i.test(
@@ -160,10 +156,7 @@ function agentFailure(error: string): { what: string; remedy: string } | undefin
   };
 }
 
-function serverFailure(
-  host: DialledHost,
-  error: string,
-): { what: string; remedy: string } | undefined {
+function serverFailure(host: SshHost, error: string): { what: string; remedy: string } | undefined {
   // The jump host's SSH server could not open the connection.
   const [, refusal] = /rejected: (.*)/.exec(error) ?? [];
   if (host.bastion !== undefined && refusal !== undefined) {
@@ -176,7 +169,7 @@ function serverFailure(
 }
 
 /** With a jump host, the plugin opens TCP connections only to the jump host, so a `dial tcp` error is about the jump host. */
-function failedServerOf(host: DialledHost, error: string): FailedServer {
+function failedServerOf(host: SshHost, error: string): FailedServer {
   const { name, login, bastion } = host;
   const hostText = `the host at ${hostAndPort(login)}`;
   const hostDetails = {
@@ -207,7 +200,7 @@ function failedServerOf(host: DialledHost, error: string): FailedServer {
 
 /** Explains why the jump host has not forwarded the connection to the host. */
 function forwardingFailure(
-  host: DialledHost,
+  host: SshHost,
   bastion: SshLogin,
   refusal: string,
 ): { what: string; remedy: string } {

@@ -5,17 +5,17 @@ import { setTimeout as pause } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
 
 import { missingSshAgent } from "../../config/sources/sshAgent";
-import { connectionFailure, mayPass, type DialledHost } from "./connectionFailure";
-import { firstContact, type Contacts } from "./firstContact";
 import type { Step } from "../steps/steps";
+import { connectionFailure, isRetryable, type SshHost } from "./connectionFailure";
+import { firstContact, type RecentContacts } from "./firstContact";
 
 /** The host and the step that a message about a Command names. */
-export interface Dialling {
-  readonly host: DialledHost;
+export interface StepOnHost {
+  readonly host: SshHost;
   readonly step: Step | "upload" | "host-key";
 }
 
-interface TrackedCommand extends Dialling {
+interface TrackedCommand extends StepOnHost {
   /** When the plugin began to connect, in milliseconds since 1970. */
   connectingSince?: number;
 }
@@ -33,10 +33,10 @@ const retryMilliseconds = 60_000;
  */
 export class ConnectionHooks {
   /** A check that runs before each step, and fails the step by throwing. `beforeEachStep` in hooks.ts sets it. */
-  guard?: (step: Dialling["step"]) => Promise<void>;
+  guard?: (step: StepOnHost["step"]) => Promise<void>;
 
   private readonly commands = new Map<string, TrackedCommand>();
-  private readonly contacts: Contacts = new Map();
+  private readonly contacts: RecentContacts = new Map();
   private before?: pulumi.ResourceHook[];
   private onError?: pulumi.ErrorHook[];
 
@@ -49,7 +49,7 @@ export class ConnectionHooks {
    * @param name the Command's logical name.
    * @param hasDelete whether the Command has a `delete`. Pulumi may run a deletion without the program, and an error hook would then fail.
    */
-  of(name: string, command: Dialling, hasDelete: boolean): pulumi.ResourceHookBinding {
+  of(name: string, command: StepOnHost, hasDelete: boolean): pulumi.ResourceHookBinding {
     this.commands.set(name, { ...command });
     this.before ??= [
       new pulumi.ResourceHook(`kubeadm-ha-contact-${this.cluster}`, async (args) => {
@@ -75,12 +75,12 @@ export class ConnectionHooks {
 }
 
 /** The SSH agent is checked here and not in the validation, because a preview and a run without changes need no login. */
-function requireAgent({ host, step }: Dialling): void {
+function requireAgent({ host, step }: StepOnHost): void {
   const noAgent = host.usesAgent === true ? missingSshAgent() : undefined;
   if (noAgent !== undefined) throw new Error(`${host.name}: ${step}: ${noAgent}`);
 }
 
-async function beforeConnecting(command: TrackedCommand, contacts: Contacts): Promise<void> {
+async function beforeConnecting(command: TrackedCommand, contacts: RecentContacts): Promise<void> {
   const { host, step } = command;
   try {
     await firstContact(host.bastion ?? host.login, contacts);
@@ -102,7 +102,7 @@ async function afterError(
 ): Promise<boolean> {
   const [error = ""] = errors;
   if (command === undefined) return false;
-  if (mayPass(error) && Date.now() - (command.connectingSince ?? 0) < retryMilliseconds) {
+  if (isRetryable(error) && Date.now() - (command.connectingSince ?? 0) < retryMilliseconds) {
     // The pause grows, because Pulumi prints a warning for every attempt.
     await pause(errors.length * 1000);
     return true;

@@ -5,7 +5,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import type { SshLogin } from "../../config/sources/logins";
 
 /** How long a host may take to answer. */
-export interface Patience {
+export interface SshWaitLimits {
   /** How often the server is asked. */
   readonly attempts: number;
   /** The pause between two attempts, in milliseconds. */
@@ -15,13 +15,13 @@ export interface Patience {
 }
 
 /** A machine may still boot. A machine that refuses connections gets half a minute, and a silent machine more than two minutes. */
-const defaultLimits: Patience = { attempts: 11, pause: 3_000, answer: 10_000 };
+const defaultLimits: SshWaitLimits = { attempts: 11, pause: 3_000, answer: 10_000 };
 
 /** For how long the result of a check is reused, in milliseconds. */
 const resultLifetime = 60_000;
 
 /** The recent checks of one run, by address and port. */
-export type Contacts = Map<string, Promise<void>>;
+export type RecentContacts = Map<string, Promise<void>>;
 
 /**
  * Waits until the SSH server at an address answers. The command plugin would wait without a limit for a server that accepts a connection
@@ -34,7 +34,7 @@ export type Contacts = Map<string, Promise<void>>;
  */
 export function firstContact(
   server: Pick<SshLogin, "host" | "port">,
-  contacts: Contacts,
+  contacts: RecentContacts,
 ): Promise<void> {
   const key = `${server.host}:${server.port}`;
   const known = contacts.get(key);
@@ -49,7 +49,7 @@ export function firstContact(
 /** Connects to an SSH server until it sends its greeting, and throws after the last attempt. */
 export async function untilItAnswers(
   { host, port }: Pick<SshLogin, "host" | "port">,
-  { attempts, pause: pauseMilliseconds, answer }: Patience,
+  { attempts, pause: pauseMilliseconds, answer }: SshWaitLimits,
 ): Promise<void> {
   for (let attempt = 1; ; attempt += 1) {
     const reply = await readGreeting(host, port, answer).catch((error: unknown) => error);

@@ -11,14 +11,14 @@ import { warningsIn } from "../programs/warnings";
 import { ConnectionHooks } from "./connectionHook";
 import { isMocked } from "./isMocked";
 import { Ledger } from "./ledger";
-import { replacementHook, type KeptFor } from "./replacementHook";
+import { replacementHook, type KeepReason } from "./replacementHook";
 
 /** The hooks of one cluster in one run. A hook is registered when a resource first needs it. */
 export class ClusterHooks {
   readonly connection: ConnectionHooks;
   readonly ledger: Ledger;
 
-  private readonly replacementHooks = new Map<KeptFor, pulumi.ResourceHook>();
+  private readonly replacementHooks = new Map<KeepReason, pulumi.ResourceHook>();
   private warning?: pulumi.ResourceHook;
 
   /**
@@ -34,7 +34,7 @@ export class ClusterHooks {
   }
 
   /** The hooks of a resource that must not be replaced. */
-  keep(reason: KeptFor): pulumi.ResourceHookBinding {
+  keep(reason: KeepReason): pulumi.ResourceHookBinding {
     const hook =
       this.replacementHooks.get(reason) ?? replacementHook(this.cluster, reason, this.existing);
     this.replacementHooks.set(reason, hook);
@@ -71,7 +71,7 @@ export const inheritHooks: pulumi.ResourceTransformation = (args) => {
 };
 
 /** Returns the resource option `hooks` for a child of this parent. The option is empty on mocks, which cannot register hooks. */
-export function hooked(
+export function hooksOption(
   parent: pulumi.Resource | undefined,
   choose: (hooks: ClusterHooks) => pulumi.ResourceHookBinding,
 ): Pick<pulumi.ResourceOptions, "hooks"> {

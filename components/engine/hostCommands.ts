@@ -5,11 +5,11 @@ import * as pulumi from "@pulumi/pulumi";
 
 import { claimProgram, preflightProgram, teardownProgram } from "../programs/bundle";
 import { packed } from "../programs/packed";
-import { broughtStep, installedStep, withSudo } from "../programs/stepCommand";
+import { standardInputStep, installedStep, withSudo } from "../programs/stepCommand";
 import {
   command,
   machineInput,
-  nameOf,
+  commandNameOf,
   standardInput,
   type StepArgs,
   type StepOptions,
@@ -36,7 +36,7 @@ export function runPreflight(
   const { target } = site;
   const before = withSudo(target.host.name, target.host.login.user);
   const texts = { before, after: packed(preflightProgram(parameters)) };
-  return command(nameOf(site, "preflight", resource), "preflight", target, options, {
+  return command(commandNameOf(site, "preflight", resource), "preflight", target, options, {
     create: "bash -s",
     stdin: standardInput("preflight", target, { ...parameters, ...runsAgainFor }, texts),
   });
@@ -51,8 +51,8 @@ export function registerTeardown(
   { parameters, hasRegistries, ...options }: StepArgs<"teardown"> & { hasRegistries: boolean },
 ): remote.Command {
   const { target } = site;
-  return command(nameOf(site, "teardown"), "teardown", target, options, {
-    delete: broughtStep("teardown", target.host.login.user),
+  return command(commandNameOf(site, "teardown"), "teardown", target, options, {
+    delete: standardInputStep("teardown", target.host.login.user),
     stdin: standardInput("teardown", target, parameters, { after: teardownProgram(hasRegistries) }),
   });
 }
@@ -66,9 +66,9 @@ export function registerTeardown(
 export function registerClaim(site: StepSite, args: StepArgs<"claim">): remote.Command {
   const { target } = site;
   const claim = { ...args, options: pulumi.mergeOptions(args.options, replacedInPlace) };
-  return command(nameOf(site, "claim"), "claim", target, claim, {
-    create: `${broughtStep("claim", target.host.login.user)} claim`,
-    delete: `${broughtStep("claim", target.host.login.user)} release`,
+  return command(commandNameOf(site, "claim"), "claim", target, claim, {
+    create: `${standardInputStep("claim", target.host.login.user)} claim`,
+    delete: `${standardInputStep("claim", target.host.login.user)} release`,
     stdin: standardInput("claim", target, args.parameters, { after: claimProgram() }),
   });
 }
@@ -86,7 +86,7 @@ export function registerMonitoring(
   const step = "configure-monitoring";
   const options = pulumi.mergeOptions(args.options, { ...replacedInPlace, deletedWith: teardown });
   const monitoring = { ...args, options };
-  return command(nameOf(site, step), step, target, monitoring, {
+  return command(commandNameOf(site, step), step, target, monitoring, {
     create: installedStep(step, target.host.login.user),
     delete: installedStep("remove-monitoring", target.host.login.user),
     stdin: standardInput(step, target, args.parameters),

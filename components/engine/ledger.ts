@@ -11,13 +11,13 @@ import { runError } from "./plainError";
 import { settle } from "./settle";
 
 /** The inputs of a Command. Its outputs have the same values once it has run. */
-export interface Asked {
+export interface RequestedInputs {
   readonly create: string | undefined;
   readonly stdin: pulumi.Output<string>;
 }
 
 /** The fix for a run that does not do all that the settings ask for. */
-export const runWhole =
+export const runWithoutTargetFix =
   "  fix: run `pulumi up` without --target and --exclude, or revert the settings; leave out --run-program in `refresh` and `destroy`";
 
 /** Knows which steps of one cluster a run has done, and stops a run that would do harm without the others. */
@@ -53,7 +53,7 @@ export class Ledger {
    *
    * @param asked `undefined` for a step that ignores changes, and so is done once it exists.
    */
-  watch(name: string, step: remote.Command, asked: Asked | undefined): void {
+  watch(name: string, step: remote.Command, asked: RequestedInputs | undefined): void {
     if (pulumi.runtime.isDryRun()) return;
     this.steps.set(name, step);
     const check = isDone(step, asked).then((done) => {
@@ -69,7 +69,9 @@ export class Ledger {
       const step = this.steps.get(name);
       const missing = step && this.undone.size > 0 && (await this.undoneBefore(step));
       if (missing) {
-        throw new Error(`${name} cannot run before ${missing}, which was left out\n${runWhole}`);
+        throw new Error(
+          `${name} cannot run before ${missing}, which was left out\n${runWithoutTargetFix}`,
+        );
       }
     });
     return { beforeCreate: [this.hook], beforeUpdate: [this.hook] };
@@ -97,7 +99,7 @@ export class Ledger {
     const toBeDeleted = [...this.existing].filter((urn) => this.willBeDeleted(urn)).map(nameIn);
     if (toBeDeleted.length > 0) {
       throw new pulumi.RunError(
-        `this run has left out ${abridged(undone)}, so it must not delete ${abridged(toBeDeleted)}; no host was removed\n${runWhole}`,
+        `this run has left out ${abridged(undone)}, so it must not delete ${abridged(toBeDeleted)}; no host was removed\n${runWithoutTargetFix}`,
       );
     }
     await pulumi.log.warn(
@@ -135,7 +137,7 @@ export class Ledger {
  * A step that Pulumi has left out has its previous outputs, or unknown outputs if it is new. The outputs of a step that has failed, or that
  * follows a failed step, are unknown. With SDK 3.270, reading them throws.
  */
-async function isDone(step: remote.Command, asked: Asked | undefined): Promise<boolean> {
+async function isDone(step: remote.Command, asked: RequestedInputs | undefined): Promise<boolean> {
   const outputsMatch = pulumi
     .all([step.create, step.stdin, asked?.stdin])
     .apply(([create, stdin, wanted]) => !asked || (create === asked.create && stdin === wanted));

@@ -26,11 +26,11 @@ function mayHavePlaceholders(): boolean {
   return pulumi.runtime.isDryRun() && placeholders().size > 0;
 }
 
-/** Matches everything that may be a placeholder: an address, or a word of {@link wordFor}. */
+/** Matches everything that may be a placeholder: an address, or a word of {@link placeholderWordFor}. */
 const placeholderPattern = /\d+\.\d+\.\d+\.\d+|fdff:ffff:ffff:ffff::[0-9a-f]+|NotKnownYet\d+x/g;
 
 /** A word that stands in for an unknown Output. It is also valid base64. */
-export function wordFor(unknown: pulumi.Output<unknown>): string {
+export function placeholderWordFor(unknown: pulumi.Output<unknown>): string {
   return remember(`NotKnownYet${placeholders().size}x`, unknown);
 }
 
@@ -39,13 +39,13 @@ export function wordFor(unknown: pulumi.Output<unknown>): string {
  *
  * @param network the first two numbers of a /16 that the settings do not use.
  */
-export function addressFor(unknown: pulumi.Output<unknown>, network: string): string {
+export function placeholderAddressFor(unknown: pulumi.Output<unknown>, network: string): string {
   const { size } = placeholders();
   return remember(`${network}.${Math.floor(size / 250)}.${(size % 250) + 1}`, unknown);
 }
 
 /** An IPv6 address that stands in for an unknown Output. It is in canonical form, so validation leaves its text as it is. */
-export function ipv6AddressFor(unknown: pulumi.Output<unknown>): string {
+export function placeholderIpv6AddressFor(unknown: pulumi.Output<unknown>): string {
   return remember(`fdff:ffff:ffff:ffff::${(placeholders().size + 1).toString(16)}`, unknown);
 }
 
@@ -100,6 +100,6 @@ export const hidePlaceholders: pulumi.ResourceTransformation = ({ props, opts })
  */
 export function digestOf(text: string, digits?: number): string {
   const unknown = unknownIn(text);
-  if (unknown !== undefined) return wordFor(unknown);
+  if (unknown !== undefined) return placeholderWordFor(unknown);
   return sha256Of(text).slice(0, digits);
 }

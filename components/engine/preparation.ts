@@ -9,7 +9,7 @@ import * as pulumi from "@pulumi/pulumi";
 
 import { uploadRunner, type Program } from "../programs/bundle";
 import { withoutComments } from "../programs/compact";
-import { broughtStep } from "../programs/stepCommand";
+import { standardInputStep } from "../programs/stepCommand";
 import type { PrepareStep } from "../steps/steps";
 import { assignments } from "../text/assignments";
 import {
@@ -71,7 +71,7 @@ export function runPreparation<S extends PrepareStep>(
     target,
     { parent, dependsOn: [claim, ...dependsOn], options: { dependsOn: uploads } },
     {
-      create: broughtStep(step, target.host.login.user),
+      create: standardInputStep(step, target.host.login.user),
       stdin: standardInput(step, target, parameters, { after: programText }),
     },
   );

@@ -14,6 +14,6 @@ export function outputOf(step: remote.Command): pulumi.Output<string> {
  * Returns the id that a join has printed: a Node's UID, or an etcd member's id. It is `-` if the join has never run, because the host is in
  * maintenance. The id becomes a column in lists that control plane nodes get, so it is made one word, whatever a worker has printed.
  */
-export function joinedAs(join: remote.Command): pulumi.Output<string> {
+export function printedIdOf(join: remote.Command): pulumi.Output<string> {
   return outputOf(join).apply((id) => asWord(id.trimEnd()) || "-");
 }

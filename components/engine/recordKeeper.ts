@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 
-import { hooked } from "./hooks";
+import { hooksOption } from "./hooks";
 
 /**
  * A component whose outputs are a record that later runs read. Pulumi must not replace such a component: the new one has no outputs until
@@ -8,7 +8,7 @@ import { hooked } from "./hooks";
  */
 export abstract class RecordKeeper extends pulumi.ComponentResource {
   protected constructor(type: string, name: string, opts: pulumi.ComponentResourceOptions) {
-    const kept = hooked(opts.parent, (hooks) => hooks.keep("record"));
+    const kept = hooksOption(opts.parent, (hooks) => hooks.keep("record"));
     super(type, name, {}, { ...opts, ...kept });
   }
 }

@@ -10,7 +10,7 @@ import { nameIn } from "../state/urns";
  * - `record`: the resource has outputs that later runs read, and that a failed replacement would lose (`RecordKeeper`).
  * - `maintenance`: nothing may contact the host. Its claim would be released and not renewed, so the old teardown would erase the host.
  */
-export type KeptFor = "identity" | "record" | "maintenance";
+export type KeepReason = "identity" | "record" | "maintenance";
 
 /**
  * Returns a hook that fails when Pulumi creates a resource that the state already has. `ignoreChanges` protects such resources from new
@@ -21,20 +21,20 @@ export type KeptFor = "identity" | "record" | "maintenance";
  */
 export function replacementHook(
   cluster: string,
-  reason: KeptFor,
+  reason: KeepReason,
   existing: ReadonlySet<string>,
 ): pulumi.ResourceHook {
   return new pulumi.ResourceHook(
     `kubeadm-ha-keep-${reason}-${cluster}`,
     ({ urn }) => {
-      if (existing.has(urn)) throw new Error(refusal(urn, reason, cluster));
+      if (existing.has(urn)) throw new Error(replacementRefusal(urn, reason, cluster));
     },
     { onDryRun: true },
   );
 }
 
 /** The message for a resource that is about to be replaced. */
-export function refusal(urn: string, reason: KeptFor, cluster: string): string {
+export function replacementRefusal(urn: string, reason: KeepReason, cluster: string): string {
   const name = nameIn(urn);
   const explained = {
     identity:

@@ -5,8 +5,8 @@ import { setTimeout as pause } from "node:timers/promises";
 import { failureText } from "../../config/common/failure";
 import { sshClientFault } from "../ssh/clientFault";
 import { printableLine } from "../text/printable";
-import { holderText, newHolder, type Held } from "./holder";
-import { awaitLeftWork, type Listener } from "./leftWork";
+import { holderText, newHolder, type HeldLock } from "./holder";
+import { awaitLeftWork, type LockReporter } from "./leftWork";
 import type { LockHost } from "./lockHosts";
 
 /** The times of a lock, in milliseconds. */
@@ -24,7 +24,7 @@ export interface LockTimes {
 const usualTimes: LockTimes = { lease: 45_000, renewal: 10_000, pause: 2_000, work: 600_000 };
 
 /** What a {@link ClusterLock} needs. */
-export interface LockOptions extends Listener {
+export interface LockOptions extends LockReporter {
   /** The command that wants the lock, such as `kubeadm-ha maintenance`. */
   readonly operation: string;
   /** Returns the hosts to ask. It is called for each request, because the caller may learn of more hosts. */
@@ -38,7 +38,7 @@ export interface LockOptions extends Listener {
 
 /** A line of `take_cluster_lock` in cluster-lock.sh. */
 type LockAnswer =
-  (Held & { readonly state: "taken" | "held"; readonly renewed: string }) | Unavailable;
+  (HeldLock & { readonly state: "taken" | "held"; readonly renewed: string }) | Unavailable;
 
 /** No control plane node could take the lock. */
 interface Unavailable {
@@ -85,7 +85,7 @@ export class ClusterLock {
       this.options.warn(withoutLock(answer));
       return false;
     }
-    if (![this.holder, ""].includes(answer.holder)) await this.follow(answer);
+    if (![this.holder, ""].includes(answer.holder)) await this.awaitPreviousHolder(answer);
     return true;
   }
 
@@ -114,16 +114,16 @@ export class ClusterLock {
     this.renewals = undefined;
     process.off("exit", this.atExit);
     if (hasFinished) this.hasBegun = false;
-    this.giveUp();
+    this.release();
   }
 
-  private giveUp(): void {
+  private release(): void {
     if (this.answering === undefined || this.options.inherited !== undefined) return;
     const request = this.request(this.hasBegun ? "leave" : "end");
     // If neither node answers, the Lease expires by itself.
     this.controlPlanes()
       .slice(0, 2)
-      .some((host) => host.askAtOnce(request));
+      .some((host) => host.askSync(request));
   }
 
   private readonly atExit = (code: number): void => this.close(code === 0);
@@ -149,7 +149,7 @@ export class ClusterLock {
   }
 
   /** Waits for the steps of the previous holder, which did not finish. */
-  private async follow(held: Held): Promise<void> {
+  private async awaitPreviousHolder(held: HeldLock): Promise<void> {
     const { hosts, refusal } = this.options;
     const former = holderText(held);
     const patience = { limit: this.times.work, pause: this.times.pause };
@@ -171,7 +171,7 @@ export class ClusterLock {
     const answer = await (this.asking ??= this.ask().finally(() => (this.asking = undefined)));
     if (answer.state === "held") this.successor = holderText(answer);
     // A renewal that was in flight during `close` may have taken the lock again.
-    if (answer.state === "taken" && this.renewals === undefined) this.giveUp();
+    if (answer.state === "taken" && this.renewals === undefined) this.release();
   }
 
   private async ask(): Promise<LockAnswer> {

@@ -15,7 +15,7 @@ export function newHolder(operation: string, env: NodeJS.ProcessEnv = process.en
     GITHUB_RUN_ID && `${GITHUB_SERVER_URL}/${GITHUB_REPOSITORY}/actions/runs/${GITHUB_RUN_ID}`;
   const user = env["USER"] || userName();
   const who = CI_JOB_URL || gitHubRunUrl || `${user}@${hostname()}`;
-  return plain(
+  return withSafeCharacters(
     `${operation} by ${who} (process ${process.pid}, ${randomBytes(4).toString("hex")})`,
   );
 }
@@ -30,12 +30,12 @@ function userName(): string {
 }
 
 /** Replaces each character that would need quoting in JSON, or that a terminal might act on. */
-export function plain(text: string): string {
+export function withSafeCharacters(text: string): string {
   return text.replaceAll(/[^\w .,:/@()+-]/g, "_");
 }
 
 /** The operation that has the cluster's lock. */
-export interface Held {
+export interface HeldLock {
   /** See {@link newHolder}. */
   readonly holder: string;
   /** When the holder took the lock, in ISO 8601. */
@@ -43,6 +43,6 @@ export interface Held {
 }
 
 /** Says who has the lock since when. */
-export function holderText({ holder, since }: Held): string {
-  return `${plain(holder)}, since ${plain(since).slice(0, 19).replace("T", " ")} UTC`;
+export function holderText({ holder, since }: HeldLock): string {
+  return `${withSafeCharacters(holder)}, since ${withSafeCharacters(since).slice(0, 19).replace("T", " ")} UTC`;
 }

@@ -2,18 +2,18 @@
 // the lock therefore asks all hosts whether they are still busy.
 import { setTimeout as pause } from "node:timers/promises";
 
-import { plain } from "./holder";
+import { withSafeCharacters } from "./holder";
 import type { LockHost } from "./lockHosts";
 
 /** Where the lock reports progress and warnings. */
-export interface Listener {
+export interface LockReporter {
   readonly say: (line: string) => void;
   /** Receives a problem, with its fix on a second line. */
   readonly warn: (text: string) => void;
 }
 
 /** What {@link awaitLeftWork} needs. */
-export interface Look extends Listener {
+export interface LeftWorkOptions extends LockReporter {
   /** The command that now has the lock. It gets no warning about hosts that it took out of service itself, because it will return them. */
   readonly operation: string;
   /** A description of the operation that has not finished. */
@@ -31,7 +31,7 @@ export interface Look extends Listener {
 export async function awaitLeftWork(
   hosts: readonly LockHost[],
   ask: (host: LockHost) => ReturnType<LockHost["ask"]>,
-  { operation, former, patience, say, warn }: Look,
+  { operation, former, patience, say, warn }: LeftWorkOptions,
 ): Promise<readonly string[]> {
   const outOfService = new Map<string, string>();
   const busy = new Set<string>();
@@ -42,7 +42,8 @@ export async function awaitLeftWork(
     if (lines.some(([word]) => word === "busy")) busy.add(host.name);
     else busy.delete(host.name);
     for (const [word, name = "", by = ""] of lines) {
-      if (word === "out" && by !== operation) outOfService.set(plain(name), plain(by));
+      if (word === "out" && by !== operation)
+        outOfService.set(withSafeCharacters(name), withSafeCharacters(by));
     }
   };
   const deadline = Date.now() + patience.limit;

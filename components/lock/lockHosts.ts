@@ -18,7 +18,7 @@ export interface LockHost {
   /** Runs the step, and returns the fields of each line that it has printed. Rejects with the reason if the step fails. */
   ask(request: LockRequest): Promise<readonly (readonly string[])[]>;
   /** Runs the step synchronously, and returns whether it succeeded. An exit listener needs this, because it cannot await. */
-  askAtOnce(request: LockRequest): boolean;
+  askSync(request: LockRequest): boolean;
 }
 
 /** How long a host may take, in milliseconds. A holder must reach a second control plane node before its Lease expires. */
@@ -49,7 +49,7 @@ export function lockHost(
         });
         child.stdin?.on("error", () => undefined).end(input);
       }),
-    askAtOnce: (request) => {
+    askSync: (request) => {
       const { args, remove } = login();
       const { command, input } = callOf(request);
       const { status } = spawnSync("ssh", [...args, command], { input, timeout });

@@ -5,7 +5,7 @@ import * as pulumi from "@pulumi/pulumi";
 
 import type { ClusterConfig } from "../../config/clusterConfig";
 import { missingSshAgent } from "../../config/sources/sshAgent";
-import type { Dialling } from "../engine/connectionHook";
+import type { StepOnHost } from "../engine/connectionHook";
 import { whenEngineEnds } from "../engine/engineEnd";
 import { beforeEachStep } from "../engine/hooks";
 import { settle } from "../engine/settle";
@@ -21,7 +21,7 @@ export interface RunLock {
 }
 
 /** The steps that change nothing. */
-const readOnlySteps: readonly Dialling["step"][] = ["host-key", "preflight", "check-registries"];
+const readOnlySteps: readonly StepOnHost["step"][] = ["host-key", "preflight", "check-registries"];
 
 /**
  * Takes the cluster's lock, now or before the first step that runs. A preview takes no lock, and neither does the creation of a cluster.

@@ -10,7 +10,7 @@ import {
   endpointMoveOf,
   establishedEndpoint,
   mentionPattern,
-  partsOf,
+  splitEndpoint,
 } from "../state/endpointMove";
 import type { NodeUpdate } from "../state/state";
 import { namesOf } from "./members";
@@ -90,7 +90,7 @@ export function endpointRefusals(situation: Situation): Objection[] {
     return former === undefined
       ? [...movedLoadBalancers(situation), ...dependentPodRefusals(situation)]
       : [];
-  const [host, port] = partsOf(present);
+  const [host, port] = splitEndpoint(present);
   const unannounced = {
     problem: `endpoint is ${present} in the cluster, ${wanted.kubeadm.endpoint} in the stack file, which ${former ? `has ${former} as` : "has no"} formerLoadBalancer`,
     fix: `revert \`endpoint\`, or the load balancer's address and port. To move the cluster, copy the section \`loadBalancer\` as it was to \`formerLoadBalancer\`, with \`endpoint: ${host}\` and \`port: ${port}\` (${page})`,
@@ -136,7 +136,7 @@ function movedLoadBalancers(situation: Situation): Objection[] {
   return [
     {
       problem: `loadBalancer.onControlPlanes is ${!isOnControlPlanes} in the cluster, ${isOnControlPlanes} in the stack file, which has no formerLoadBalancer`,
-      fix: `revert it. To move the load balancers, copy the section \`loadBalancer\` as it was to \`formerLoadBalancer\`, with \`endpoint: ${partsOf(wanted.kubeadm.endpoint)[0]}\` (${page})`,
+      fix: `revert it. To move the load balancers, copy the section \`loadBalancer\` as it was to \`formerLoadBalancer\`, with \`endpoint: ${splitEndpoint(wanted.kubeadm.endpoint)[0]}\` (${page})`,
     },
   ];
 }

@@ -11,14 +11,14 @@ import type { NodeUpdate } from "../state/state";
 import type { NodeService } from "../steps/node";
 import { merge } from "../text/merge";
 import { groupBy } from "./groupBy";
-import { flattened, type Flat } from "./words";
+import { flattened, type FlatSettings } from "./words";
 
 /** Returns the settings of each service. A service restarts when one of its settings changes. */
-export function nodeSettings(parameters: NodeUpdate): Readonly<Record<NodeService, Flat>> {
+export function nodeSettings(parameters: NodeUpdate): Readonly<Record<NodeService, FlatSettings>> {
   const { KUBEADM_CONFIG } = parameters;
   const { cluster, kubelet, patches } = documentsIn(parameters);
   const files = asTree(loadYaml(parameters.FILES ?? ""));
-  const podSettings = (name: keyof typeof staticPods): Flat =>
+  const podSettings = (name: keyof typeof staticPods): FlatSettings =>
     KUBEADM_CONFIG === undefined ? {} : staticPodSettings(name, cluster, patches, files);
   const toml = parseToml(parameters.CONTAINERD_CONFIG ?? "");
   return {
@@ -62,7 +62,7 @@ const knownSettings = [
 ];
 
 /** Returns the remaining settings, such as `featureGates`. Only kubeadm knows which static pods they change. */
-export function otherSettings(cluster: Tree): Flat {
+export function otherSettings(cluster: Tree): FlatSettings {
   return flattened(
     Object.fromEntries(Object.entries(cluster).filter(([key]) => !knownSettings.includes(key))),
   );
@@ -96,7 +96,7 @@ function staticPodSettings(
   cluster: Tree,
   patches: Tree,
   files: Tree,
-): Flat {
+): FlatSettings {
   const { extraArgs, extraVolumes, extraEnvs, imageRepository, imageTag, dataDir } = asTree(
     valueAt(cluster, staticPods[name]),
   );
@@ -129,7 +129,7 @@ function argumentsByName(args: unknown): Tree {
   );
 }
 
-function argumentsIn(line: string): Flat {
+function argumentsIn(line: string): FlatSettings {
   const matches = [...line.matchAll(/(--[^= ]+)=(\S*)/g)];
   return Object.fromEntries(matches.map(([, name = "", value = ""]) => [name, value]));
 }

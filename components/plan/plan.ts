@@ -3,7 +3,7 @@
 import type { Objection } from "../../config/common/failure";
 import type { HeldPool } from "../../config/facts/pools";
 import type { Service } from "../steps/definition";
-import { tableOf, writtenValues, type Step } from "../steps/steps";
+import { parameterTableOf, writtenValues, type Step } from "../steps/steps";
 
 /** The static pods of a control plane node, without etcd. */
 export const controlPlaneServices: readonly Service[] = [
@@ -117,7 +117,7 @@ export function reasonsFor(service: Service, step: Step, before: object, after: 
   const was = writtenValues(step, before);
   const is = writtenValues(step, after);
   const reasons: string[] = [];
-  for (const [name, { effect }] of Object.entries(tableOf(step))) {
+  for (const [name, { effect }] of Object.entries(parameterTableOf(step))) {
     const concernsService = typeof effect === "object" && effect.service === service;
     if (concernsService && was[name] !== is[name]) reasons.push(effect.why);
   }

@@ -9,7 +9,7 @@ import { nodesOf } from "../../config/facts/topology";
 import type { NodeSpec } from "../../config/schema/spec";
 import type { SettingsRecord } from "../../config/settings/settingsRecord";
 import { nodeLabels } from "../render/kubernetes/nodeMetadata";
-import { rulesOf, type TurnRules } from "../render/turns/rules";
+import { turnRulesOf, type TurnRules } from "../render/turns/rules";
 import { endpointMoveOf } from "../state/endpointMove";
 import type { DisturbingStep } from "../steps/steps";
 import type { Downloaders } from "./downloads";
@@ -101,7 +101,7 @@ export function rolloutOf(
         },
         taints: isDedicated(node) ? [...node.taints, controlPlaneTaint] : node.taints,
       })),
-    rules: { turns: rulesOf(spec), removal: rulesOf(spec, true) },
+    rules: { turns: turnRulesOf(spec), removal: turnRulesOf(spec, true) },
   };
 }
 

@@ -21,10 +21,10 @@ export function inTurn(hosts: readonly string[], atOnce = 1): string {
 }
 
 /** Settings by their paths, such as `evictionHard.memory.available`. */
-export type Flat = Readonly<Record<string, string>>;
+export type FlatSettings = Readonly<Record<string, string>>;
 
 /** Flattens a tree of settings: `{ a: { b: 1 } }` becomes `{ "a.b": "1" }`. A list becomes one value in JSON. */
-export function flattened(value: unknown, path = ""): Flat {
+export function flattened(value: unknown, path = ""): FlatSettings {
   if (value === undefined || value === null) return {};
   if (!isTree(value)) return { [path]: typeof value === "string" ? value : JSON.stringify(value) };
   return Object.fromEntries(
@@ -35,7 +35,7 @@ export function flattened(value: unknown, path = ""): Flat {
 }
 
 /** Returns a phrase for each setting that differs, such as `event-ttl 1h → 2h`. */
-export function differences(before: Flat, after: Flat): string[] {
+export function differences(before: FlatSettings, after: FlatSettings): string[] {
   return [...new Set([...Object.keys(after), ...Object.keys(before)])].flatMap((key) => {
     const was = before[key];
     const is = after[key];

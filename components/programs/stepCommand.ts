@@ -30,7 +30,7 @@ export function installedStep(step: Step, user: string): string {
 }
 
 /** The command that runs a step whose program follows its parameters on standard input. */
-export function broughtStep(step: Step, user: string): string {
+export function standardInputStep(step: Step, user: string): string {
   return `${asRoot(step, user)} bash -s`;
 }
 
@@ -53,7 +53,7 @@ export function stepCall<S extends Step>(
   const locale = program === "role" ? "LC_ALL=C\n" : "";
   const text = programOf(step, (values as { ROLE?: Role }).ROLE);
   return {
-    command: broughtStep(step, host.user),
+    command: standardInputStep(step, host.user),
     input: (isMarked ? markBeginning : "") + locale + parameters + text,
   };
 }
@@ -70,5 +70,5 @@ export function withSudo(host: string, user: string): string {
   ].join("\n");
   // 127: there is no sudo.
   const explain = `case $code in 1 | 127) printf '%s\\n' ${shellQuote(hint)} >&2 ;; esac`;
-  return `{ ${broughtStep("preflight", user)}; code=$?; ${explain}; exit $code; }\n`;
+  return `{ ${standardInputStep("preflight", user)}; code=$?; ${explain}; exit $code; }\n`;
 }

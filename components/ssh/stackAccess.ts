@@ -14,8 +14,8 @@ export type AccessSettings = Pick<StackSettings, "spec" | "logins" | "bastion">;
 
 /** Writes the temporary files with which `ssh` logs in to a stack's hosts: a known_hosts file, and if necessary a copy of the key. */
 export class StackAccess {
-  private readonly folder = mkdtempSync(path.join(tmpdir(), "kubeadm-ha-"));
-  private readonly knownHosts = path.join(this.folder, "known_hosts");
+  private readonly directory = mkdtempSync(path.join(tmpdir(), "kubeadm-ha-"));
+  private readonly knownHosts = path.join(this.directory, "known_hosts");
   /** The file with the private key; `undefined` with an SSH agent. */
   private readonly key: string | undefined;
 
@@ -43,7 +43,7 @@ export class StackAccess {
 
   /** Deletes the files. The owner must call this, because they may include a copy of the key. */
   remove(): void {
-    rmSync(this.folder, { recursive: true, force: true });
+    rmSync(this.directory, { recursive: true, force: true });
   }
 
   /** Returns the user's key file, or a copy if `ssh` would refuse it. Unlike Pulumi, `ssh` refuses loose permissions and other formats. */
@@ -56,7 +56,7 @@ export class StackAccess {
       (stats.mode & 0o077) === 0 &&
       readFileSync(userFile, "utf8") === text;
     if (isUsable) return userFile;
-    const copy = path.join(this.folder, "key");
+    const copy = path.join(this.directory, "key");
     writeFileSync(copy, text, { mode: 0o600 });
     return copy;
   }

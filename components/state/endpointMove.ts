@@ -46,7 +46,7 @@ export function endpointMoveOf(
 }
 
 /** Splits `host:port`. */
-export function partsOf(endpoint: string): readonly [host: string, port: string] {
+export function splitEndpoint(endpoint: string): readonly [host: string, port: string] {
   const [host = "", port = ""] = endpoint.split(":");
   return [host, port];
 }
@@ -59,7 +59,7 @@ export function partsOf(endpoint: string): readonly [host: string, port: string]
  */
 export function mentionPattern(former: string, present: string): string {
   if (former === present) return "";
-  const [host, port] = partsOf(former);
-  const withoutPort = host === partsOf(present)[0] ? "" : String.raw`|(?![\w:-]|\.\w)`;
+  const [host, port] = splitEndpoint(former);
+  const withoutPort = host === splitEndpoint(present)[0] ? "" : String.raw`|(?![\w:-]|\.\w)`;
   return String.raw`(?<![\w.-])${host.replaceAll(".", "\\.")}(:${port}(?!\d)${withoutPort})`;
 }

@@ -1,7 +1,7 @@
 // Defines the steps that back etcd up and restore it. A step is a script that runs on a host; definition.ts explains the fields.
 import type { EtcdTopology } from "../../config/schema/spec";
 import {
-  access,
+  credentialAccess,
   afterRestore,
   controlPlanes,
   etcdHosts,
@@ -97,7 +97,7 @@ export const backupSteps = defineSteps({
       /** The wanted nodes, as `memberLines` writes them. */
       MEMBERS: required(),
       ...source,
-      ...access,
+      ...credentialAccess,
       ...restoredKeys,
       /** The next three parameters are those of `take-over`. They are only given for a cluster that was taken over. */
       CLUSTER_ID: optional(),

@@ -1,7 +1,7 @@
 // Defines the steps that concern the whole cluster. A step is a script that runs on a host; definition.ts explains the fields.
 import type { CniSpec, EtcdTopology } from "../../config/schema/spec";
 import {
-  access,
+  credentialAccess,
   afterRestore,
   controlPlanes,
   existingEtcd,
@@ -76,7 +76,7 @@ export const clusterSteps = defineSteps({
       ONLY_POD_SECURITY: optional<"yes">(),
       ETCD_TOPOLOGY: required<EtcdTopology>(),
       ...existingEtcd,
-      ...access,
+      ...credentialAccess,
       /** Given if `intermediate-etcd` follows with this release. */
       INTERMEDIATE_ETCD: optional(),
       NETWORK_PLUGIN: required<CniSpec["plugin"]>(),

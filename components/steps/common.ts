@@ -62,7 +62,7 @@ export const newTokens = { NEW_TOKENS: harmless(optional<"yes">()) };
 export const droppedKeys = { DROPPED_KEYS: harmless(optional()) };
 
 /** The parameters that grant the current credentials their rights. Only given if the stack's kubeconfig can be revoked. */
-export const access = {
+export const credentialAccess = {
   /** The setting `keys.credentials`. */
   CREDENTIALS: optional(),
   /** The role bindings of those credentials: see `accessRbac`. */

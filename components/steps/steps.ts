@@ -114,7 +114,7 @@ export type CommandName<S extends Step = Step> =
 export type StepNamed<Name> = { [S in Step]: Name extends CommandName<S> ? S : never }[Step];
 
 /** Returns a step's parameters and the values that make it run again, in the order of its standard input. */
-export function tableOf(step: Step): ParameterTable {
+export function parameterTableOf(step: Step): ParameterTable {
   const { parameters, runsAgainFor } = steps[step];
   const hostName: ParameterTable =
     "HOST_NAME" in parameters ? {} : { HOST_NAME: harmless(required()) };
@@ -125,7 +125,7 @@ export function tableOf(step: Step): ParameterTable {
 export function writtenValues(step: Step, values: object): Record<string, string> {
   const given = values as Readonly<Record<string, string | undefined>>;
   const written: Record<string, string> = {};
-  for (const [name, { omitsEmpty }] of Object.entries(tableOf(step))) {
+  for (const [name, { omitsEmpty }] of Object.entries(parameterTableOf(step))) {
     const value = given[name];
     if (value === undefined || (value === "" && omitsEmpty)) continue;
     written[name] = value;

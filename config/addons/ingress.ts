@@ -14,7 +14,7 @@ import { classLabels, grant, namespace, read, unprivileged } from "./parts";
 import {
   entryPoints,
   gatewayGroup,
-  numberOf,
+  coresOrMibOf,
   stopSeconds,
   traefikArguments,
   traefikDirectory,
@@ -193,7 +193,7 @@ function container(spec: Spec, settings: IngressSpec): object {
     env: [
       {
         name: "GOMEMLIMIT",
-        value: `${Math.floor((numberOf(resources.limits.memory) * 1800) / 2048)}MiB`,
+        value: `${Math.floor((coresOrMibOf(resources.limits.memory) * 1800) / 2048)}MiB`,
       },
       ...clientEnvironmentOf(spec),
     ],

@@ -50,7 +50,7 @@ export function traefikResources({ resources }: IngressSpec): {
 }
 
 /** An amount of `ingress.resources` in cores, or in MiB. */
-export function numberOf(amount: string): number {
+export function coresOrMibOf(amount: string): number {
   if (amount.endsWith("m")) return parseFloat(amount) / 1000;
   return parseFloat(amount) * (amount.endsWith("Gi") ? 1024 : 1);
 }

@@ -40,10 +40,10 @@ export function nginxProviderOptions(
 }
 
 /** What Traefik makes of an annotation, as the end of a sentence; `undefined` if it does as ingress-nginx documents. */
-type AnnotationCheck = (value: string, ingress: JudgedIngress) => string | undefined;
+type AnnotationCheck = (value: string, ingress: NginxIngress) => string | undefined;
 
 /** What the check of an annotation needs to know about its Ingress. */
-export interface JudgedIngress {
+export interface NginxIngress {
   readonly namespace: string;
   /** The annotations of ingress-nginx, by their names without `nginxAnnotationPrefix`. */
   readonly annotations: ReadonlyMap<string, string>;
@@ -114,7 +114,7 @@ const checksByAnnotation = new Map<string, AnnotationCheck>([
 ]);
 
 /** How Traefik differs from ingress-nginx for one of its annotations, as the end of a sentence; `undefined` if it does not. */
-export function differenceOf(name: string, ingress: JudgedIngress): string | undefined {
+export function differenceOf(name: string, ingress: NginxIngress): string | undefined {
   const check = checksByAnnotation.get(name);
   return check === undefined ? "is ignored" : check(ingress.annotations.get(name) ?? "", ingress);
 }

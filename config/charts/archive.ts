@@ -10,7 +10,7 @@ import { loadYaml } from "../common/yaml";
 import type { ChartSpec } from "../schema/chart";
 import { readLocalBytes, whyUnreadable } from "../sources/readLocalFile";
 import { chartCache, writeToCache } from "./cache";
-import { download, type Logins } from "./download";
+import { downloadChart, type RegistryLogins } from "./download";
 import { ChartFault } from "./fault";
 import type { Helm } from "./helm";
 
@@ -28,7 +28,7 @@ export interface Archive {
  *
  * @throws ChartFault
  */
-export function archiveOf(helm: Helm, chart: ChartSpec, logins: Logins): Archive {
+export function archiveOf(helm: Helm, chart: ChartSpec, logins: RegistryLogins): Archive {
   const { file, name, version, digest: wanted } = chart;
   const bytes = file === undefined ? cachedOrDownloaded(helm, chart, logins) : readLocalBytes(file);
   const chartLabel = file ?? `${name ?? ""} ${version ?? ""}`;
@@ -64,11 +64,11 @@ export function cachedArchive({ name, version, digest = "" }: ChartSpec): string
   return join(chartCache(), `${name ?? ""}-${version ?? ""}-${digest.replace("sha256:", "")}.tgz`);
 }
 
-function cachedOrDownloaded(helm: Helm, chart: ChartSpec, logins: Logins): Buffer {
+function cachedOrDownloaded(helm: Helm, chart: ChartSpec, logins: RegistryLogins): Buffer {
   const { digest } = chart;
   const cached = digest === undefined ? undefined : readLocalBytes(cachedArchive(chart));
   if (cached !== undefined && ociDigestOf(cached) === digest) return cached;
-  const bytes = download(helm, chart, logins);
+  const bytes = downloadChart(helm, chart, logins);
   const file = cachedArchive({ ...chart, digest: ociDigestOf(bytes) });
   try {
     writeToCache(file, bytes);

@@ -35,7 +35,11 @@ export function writeToCache(file: string, bytes: Buffer): void {
  * @param secrets the secret values that the result depends on. They go through scrypt, so that the file does not help to guess them.
  * @param render returns a value that JSON can represent.
  */
-export function remembered<T>(inputs: unknown, secrets: readonly string[], render: () => T): T {
+export function cachedRendering<T>(
+  inputs: unknown,
+  secrets: readonly string[],
+  render: () => T,
+): T {
   const inputsDigest = sha256(JSON.stringify([digestOfRenderingCode(), inputs]));
   const cost = { N: 2 ** 15, maxmem: 2 ** 26 };
   const key =

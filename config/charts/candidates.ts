@@ -3,12 +3,12 @@
 // its rank. nondeterminism.ts then tests the guesses by rendering the chart with them.
 import { asTree, isTree, valueAt } from "../common/tree";
 import { actionsIn, tokensOf } from "./actions";
-import type { Subject } from "./chartCopy";
-import { originOf, yamlIn, type ChartFolder } from "./subcharts";
+import type { ChartWithValues } from "./chartCopy";
+import { templateOriginOf, yamlIn, type ChartDirectory } from "./subcharts";
 import { valuesFileOf } from "./template";
 
 /** A chart's value that may stop the chart from generating something. */
-export interface Setting {
+export interface ValueGuess {
   /** The value's path from the top of `values`, such as `auth.password`. */
   readonly path: string;
   /** What to set there: a secret value, the name of an existing Secret, or one of the chart's own choices. */
@@ -33,7 +33,9 @@ const usualNames = {
 type Mention = readonly [path: string, distance: number];
 
 /** Returns a function that takes the paths of templates, and gives the sets of values to try for them, the likeliest set first. */
-export function candidatesOf(subject: Subject): (sources: readonly string[]) => Setting[][] {
+export function candidatesOf(
+  subject: ChartWithValues,
+): (sources: readonly string[]) => ValueGuess[][] {
   const { files } = subject.archive;
   const actions = new Map(
     [...files]
@@ -44,9 +46,9 @@ export function candidatesOf(subject: Subject): (sources: readonly string[]) => 
   const usersValues = [subject.call.values, yamlIn(valuesFileOf(subject.entry))];
   const comparisons = [...actions.values()].flat().map((tokens) => tokens.join(""));
 
-  const settingsOf = (source: string): (readonly [Setting, number])[] => {
-    const { file, charts } = originOf(source, files);
-    const { keys } = charts.at(-1) as ChartFolder;
+  const settingsOf = (source: string): (readonly [ValueGuess, number])[] => {
+    const { file, charts } = templateOriginOf(source, files);
+    const { keys } = charts.at(-1) as ChartDirectory;
     const defaults = charts.map((chart) => yamlIn(files.get(`${chart.folder}values.yaml`)));
     const knownPaths = leafPathsIn(defaults.at(-1));
     return mentionsIn(actions.get(file) ?? [], helpers, knownPaths).flatMap(
@@ -67,20 +69,21 @@ export function candidatesOf(subject: Subject): (sources: readonly string[]) => 
 
   return (sources) => {
     const ranked = [...new Set(sources)].flatMap(settingsOf).sort(([, a], [, b]) => a - b);
-    const uniqueOfKind = (candidates: typeof ranked, kind: Setting["kind"]): Setting[] => {
+    const uniqueOfKind = (candidates: typeof ranked, kind: ValueGuess["kind"]): ValueGuess[] => {
       const unique = new Map(candidates.map(([guess]) => [JSON.stringify(guess), guess]));
       return [...unique.values()].filter((guess) => guess.kind === kind);
     };
     const secrets = uniqueOfKind(ranked, "secret");
     const choices = uniqueOfKind(ranked, "choice");
     // Some values only help together: a certificate needs its key, and one field may contain several passwords.
-    const parentOf = ({ path }: Setting): string => path.replace(/[^.]*$/, "");
+    const parentOf = ({ path }: ValueGuess): string => path.replace(/[^.]*$/, "");
     const siblingSets = secrets.map((secret) =>
       secrets.filter((other) => parentOf(other) === parentOf(secret)),
     );
     const inGeneratingActions = ranked.filter(([, distance]) => distance === 0);
     const sets = [...siblingSets, uniqueOfKind(inGeneratingActions, "secret")];
-    const eachAlone = (guesses: readonly Setting[]): Setting[][] => guesses.map((guess) => [guess]);
+    const eachAlone = (guesses: readonly ValueGuess[]): ValueGuess[][] =>
+      guesses.map((guess) => [guess]);
     return [
       ...eachAlone(secrets.slice(0, 8)),
       ...sets.filter((set) => set.length > 1),
@@ -98,7 +101,7 @@ function guessesFor(
   present: unknown,
   distance: number,
   actions: readonly string[],
-): Omit<Setting, "path">[] {
+): Omit<ValueGuess, "path">[] {
   if (present === true)
     return usualNames.switch.test(path) ? [{ kind: "choice", value: false }] : [];
   if (present === undefined || present === null || present === "") {

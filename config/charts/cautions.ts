@@ -2,12 +2,12 @@
 // it can give other objects if a chart uses `lookup`, `.Release.IsUpgrade` or `.Release.Revision`. This file renders such a chart again
 // as Helm would see it, and turns the differences into warnings ("cautions") for the plan.
 import { tokensOf, usesWord } from "./actions";
-import { ChartCopy, templatesOf, withRunningHooks, type Subject } from "./chartCopy";
-import { changesBetween, firstOf, placeOf, type Change } from "./differences";
+import { ChartCopy, templatesOf, withRunningHooks, type ChartWithValues } from "./chartCopy";
+import { changesBetween, abbreviatedList, describePlace, type Change } from "./differences";
 import { renderingOf, titleOf, type Rendering } from "./documents";
 import { lookupsOf, type Lookup } from "./lookups";
-import { originOf } from "./subcharts";
-import { print } from "./template";
+import { templateOriginOf } from "./subcharts";
+import { runHelmTemplate } from "./template";
 
 const revision = /\.Release\.Revision\b/;
 const checkAdvice = "check these objects in `pulumi preview --diff`";
@@ -18,7 +18,7 @@ const helmAdvice = "or install the chart with Helm itself";
  *
  * @param shown the chart's rendering with stand-ins for its secrets, which is known to be the same each time.
  */
-export function cautionsOf(subject: Subject, shown: Rendering): string[] {
+export function cautionsOf(subject: ChartWithValues, shown: Rendering): string[] {
   const templates = templatesOf(subject);
   const asksForUpgrade = usesWord(templates, /\bIs(Upgrade|Install)\b/);
   // Here and below, a string in place of a rendering is Helm's error.
@@ -45,7 +45,11 @@ export function cautionsOf(subject: Subject, shown: Rendering): string[] {
 }
 
 /** Warns of the objects that change if `.Release.Revision` is 2 instead of 1. */
-function revisionCautions(subject: Subject, shown: Rendering, isUpgrade: boolean): string[] {
+function revisionCautions(
+  subject: ChartWithValues,
+  shown: Rendering,
+  isUpgrade: boolean,
+): string[] {
   // A copy lacks some of the archive's files, so the changed copy is compared with an unchanged copy.
   const firstRevision = new ChartCopy(subject, (action) => action).render(isUpgrade);
   const secondRevision = new ChartCopy(subject, withSecondRevision).render(isUpgrade);
@@ -57,8 +61,11 @@ function revisionCautions(subject: Subject, shown: Rendering, isUpgrade: boolean
   );
 }
 
-function renderUpgrade({ helm, entry, archive, call }: Subject): Rendering | string {
-  const { stdout, error } = print(helm, entry, archive.path, { ...call, isUpgrade: true });
+function renderUpgrade({ helm, entry, archive, call }: ChartWithValues): Rendering | string {
+  const { stdout, error } = runHelmTemplate(helm, entry, archive.path, {
+    ...call,
+    isUpgrade: true,
+  });
   return error ?? renderingOf(stdout, stdout);
 }
 
@@ -97,7 +104,11 @@ function upgradeCautions(
 }
 
 /** Warns of calls of `lookup` whose result could matter. @param modes the values of `.Release.IsUpgrade` to try. */
-function lookupCautions(subject: Subject, shown: Rendering, modes: readonly boolean[]): string[] {
+function lookupCautions(
+  subject: ChartWithValues,
+  shown: Rendering,
+  modes: readonly boolean[],
+): string[] {
   const { foreign, kept, gap } = lookupsOf(subject, shown, modes);
   const sentences = foreign.flatMap((lookup) => effectsOfLookup(lookup, subject, shown));
   if (kept.length > 0) {
@@ -115,18 +126,19 @@ function lookupCautions(subject: Subject, shown: Rendering, modes: readonly bool
 /** Says which objects a template could change or add if its `lookup` found something. Returns no sentence for a hook that never runs. */
 function effectsOfLookup(
   { source, wanted }: Lookup,
-  { archive, entry }: Subject,
+  { archive, entry }: ChartWithValues,
   shown: Rendering,
 ): string[] {
-  const { file } = originOf(source, archive.files);
+  const { file } = templateOriginOf(source, archive.files);
   // A subchart can appear under several aliases, so documents are matched by their file in the archive.
   const titles = Object.values(withRunningHooks(shown, entry))
     .flat()
     .filter((document) => document.source.endsWith(source.replace(/^(charts\/[^/]+\/)*/, "")))
-    .filter((document) => originOf(document.source, archive.files).file === file)
+    .filter((document) => templateOriginOf(document.source, archive.files).file === file)
     .map(titleOf);
   const looks = `${source} looks for ${wanted}, so Helm could`;
-  if (titles.length > 0) return [`${looks} change ${firstOf([...new Set(titles)], 8).join(", ")}.`];
+  if (titles.length > 0)
+    return [`${looks} change ${abbreviatedList([...new Set(titles)], 8).join(", ")}.`];
   // The template has rendered no object, so only its text shows what it could add.
   const text = archive.files.get(file) ?? "";
   const [, events = "install"] = /helm\.sh\/hook"?: (.*)/.exec(text) ?? [];
@@ -142,6 +154,6 @@ function effectsOfLookup(
 }
 
 function describeChanges(changes: readonly Change[]): string {
-  const texts = changes.map((change) => `${change.verb} ${placeOf(change)}`);
-  return firstOf([...new Set(texts)], 8).join(", ");
+  const texts = changes.map((change) => `${change.verb} ${describePlace(change)}`);
+  return abbreviatedList([...new Set(texts)], 8).join(", ");
 }

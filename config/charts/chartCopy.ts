@@ -9,10 +9,10 @@ import { withActions } from "./actions";
 import type { Archive } from "./archive";
 import { renderingOf, type Rendering } from "./documents";
 import type { Helm } from "./helm";
-import { print, valuesFileOf, type TemplateCall } from "./template";
+import { runHelmTemplate, valuesFileOf, type TemplateCall } from "./template";
 
 /** A chart with the values that it is rendered with. */
-export interface Subject {
+export interface ChartWithValues {
   readonly helm: Helm;
   readonly entry: ChartEntry;
   readonly archive: Archive;
@@ -21,7 +21,7 @@ export interface Subject {
 }
 
 /** All texts whose actions can affect an object. With Helm's `tpl`, a chart can also run its other files and its values as templates. */
-export function templatesOf({ entry, archive, call }: Subject): string[] {
+export function templatesOf({ entry, archive, call }: ChartWithValues): string[] {
   const files = [...archive.files].filter(([path]) => canReachObjects(path));
   return [...files.map(([, text]) => text), valuesFileOf(entry), JSON.stringify(call.values ?? {})];
 }
@@ -37,7 +37,7 @@ export class ChartCopy {
 
   /** @param rewrite gives the new text of each action, in the files and in the values. */
   constructor(
-    private readonly subject: Subject,
+    private readonly subject: ChartWithValues,
     private readonly rewrite: (action: string) => string,
   ) {
     this.directory = mkdtempSync(subject.helm.path("copy-"));
@@ -57,7 +57,7 @@ export class ChartCopy {
   /** Renders the copy. @returns the documents without the directory `crds/`, or Helm's error. */
   render(isUpgrade: boolean): Rendering | string {
     const { helm, entry, call } = this.subject;
-    const { stdout, error } = print(helm, entry, this.directory, {
+    const { stdout, error } = runHelmTemplate(helm, entry, this.directory, {
       ...call,
       isUpgrade,
       skipsSchema: true,

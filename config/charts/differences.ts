@@ -19,7 +19,7 @@ export interface Change {
  *
  * @param read gives the part of a document that is compared.
  */
-export function differing(
+export function differingDocuments(
   first: Rendering,
   second: Rendering,
   read: (document: ChartDocument) => unknown,
@@ -61,8 +61,8 @@ export function changesBetween(
 }
 
 /** Names an object, its template and its fields, such as `the Secret login (templates/secret.yaml, data.password)`. */
-export function placeOf({ title, source, fields }: Omit<Change, "verb">): string {
-  return `${title} (${[source, ...firstOf(fields, 3)].join(", ")})`;
+export function describePlace({ title, source, fields }: Omit<Change, "verb">): string {
+  return `${title} (${[source, ...abbreviatedList(fields, 3)].join(", ")})`;
 }
 
 /** The paths at which two values differ. */
@@ -77,7 +77,7 @@ export function fieldsThatDiffer(a: unknown, b: unknown, path = ""): string[] {
 }
 
 /** Shortens a list for a message: the first `count` items, followed by "and N more". */
-export function firstOf(all: readonly string[], count: number): string[] {
+export function abbreviatedList(all: readonly string[], count: number): string[] {
   return all.length <= count
     ? [...all]
     : [...all.slice(0, count), `and ${all.length - count} more`];

@@ -1,7 +1,7 @@
 import { mkdtempSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
-import { entryFor, hostOf } from "../facts/registries";
+import { registryEntryFor, comparableHostOf } from "../facts/registries";
 import type { ChartSpec } from "../schema/chart";
 import type { RegistrySpec } from "../schema/registries";
 import { readCaFile } from "../sources/caFile";
@@ -10,7 +10,7 @@ import { ChartFault } from "./fault";
 import type { Helm } from "./helm";
 
 /** The stack file's `registries` and their passwords, which have the CA and the login for a chart's server. */
-export interface Logins {
+export interface RegistryLogins {
   readonly registries: readonly RegistrySpec[];
   readonly passwords: RegistryPasswords;
 }
@@ -23,11 +23,15 @@ const dockerHub = "https://index.docker.io/v1/";
  *
  * @throws ChartFault
  */
-export function download(helm: Helm, chart: ChartSpec, { registries, passwords }: Logins): Buffer {
+export function downloadChart(
+  helm: Helm,
+  chart: ChartSpec,
+  { registries, passwords }: RegistryLogins,
+): Buffer {
   const { name = "", version = "" } = chart;
   const repository = (chart.repository ?? "").replace(/\/+$/, "");
   const url = repository.replace(/^oci:/, "https:");
-  const entry = entryFor(url, registries) ?? registries.find(({ host }) => isAt(url, host));
+  const entry = registryEntryFor(url, registries) ?? registries.find(({ host }) => isAt(url, host));
   const { host = "", username, caFile } = entry ?? {};
   const password = Object.hasOwn(passwords, host) ? passwords[host] : undefined;
   const login =
@@ -45,7 +49,7 @@ export function download(helm: Helm, chart: ChartSpec, { registries, passwords }
       error,
     );
     throw new ChartFault(
-      `${name} ${version} is not in this machine's cache, and cannot be downloaded from ${repository}: ${redactedError}; check the chart's \`repository\`, \`name\` and \`version\`, and the CA and the login of ${hostOf(url)} in \`registries\`; without a network, use \`file\``,
+      `${name} ${version} is not in this machine's cache, and cannot be downloaded from ${repository}: ${redactedError}; check the chart's \`repository\`, \`name\` and \`version\`, and the CA and the login of ${comparableHostOf(url)} in \`registries\`; without a network, use \`file\``,
     );
   };
   const directory = mkdtempSync(helm.path("download-"));
@@ -73,5 +77,5 @@ export function download(helm: Helm, chart: ChartSpec, { registries, passwords }
 
 /** Matches a URL by the host's name in `registries`. `oci://docker.io` needs this, because Docker Hub's server has another name. */
 function isAt(url: string, host: string): boolean {
-  return url.startsWith("https:") && hostOf(url) === host;
+  return url.startsWith("https:") && comparableHostOf(url) === host;
 }

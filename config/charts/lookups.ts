@@ -4,10 +4,10 @@
 import { isTree, valueAt } from "../common/tree";
 import { namesNamespace } from "../sources/addons";
 import { tokensOf, withActions } from "./actions";
-import { ChartCopy, type Subject } from "./chartCopy";
+import { ChartCopy, type ChartWithValues } from "./chartCopy";
 import { changesBetween, type Change } from "./differences";
 import type { Rendering } from "./documents";
-import { originOf, yamlIn } from "./subcharts";
+import { templateOriginOf, yamlIn } from "./subcharts";
 import { failedTemplateIn } from "./template";
 
 /** A template's first call of `lookup` for something other than the chart's own Secrets and ConfigMaps. */
@@ -39,7 +39,11 @@ const maxTemplates = 12;
  *
  * @param modes the values of `.Release.IsUpgrade` to try, because an upgrade can take other branches.
  */
-export function lookupsOf(subject: Subject, shown: Rendering, modes: readonly boolean[]): Lookups {
+export function lookupsOf(
+  subject: ChartWithValues,
+  shown: Rendering,
+  modes: readonly boolean[],
+): Lookups {
   const copy = new ChartCopy(subject, redirectToProbe);
   const ownByArguments = ownObjects(shown, subject.entry.namespace);
   const render = (isUpgrade: boolean, findsOwn: boolean): Rendering | string => {
@@ -143,8 +147,12 @@ function lookupIn(error: string): Lookup | undefined {
  * Lets the probe return an empty result in one template. The template moves into a helper file, and is included through `tpl` with a
  * second definition of the probe. A definition in a text of `tpl` only holds for that text and for what it includes.
  */
-function silenceProbeIn(source: string, copy: ChartCopy, { archive: { files } }: Subject): void {
-  const { file } = originOf(source, files);
+function silenceProbeIn(
+  source: string,
+  copy: ChartCopy,
+  { archive: { files } }: ChartWithValues,
+): void {
+  const { file } = templateOriginOf(source, files);
   const text = withActions(files.get(file) ?? "", redirectToProbe);
   const helperPathOf = (path: string): string => path.replace(/[^/]*$/, `_${probe}.$&`);
   const name = `${String(valueAt(yamlIn(files.get("Chart.yaml")), "name"))}/${helperPathOf(source)}`;

@@ -8,7 +8,7 @@ import { secretNamesIn, standIn, valuesWith, type ChartSecrets } from "../source
 import { valuesInYaml12 } from "../sources/manifest";
 import type { Archive } from "./archive";
 import { cautionsOf } from "./cautions";
-import { differing } from "./differences";
+import { differingDocuments } from "./differences";
 import {
   isFromCrds,
   skippedHooksOf,
@@ -18,8 +18,8 @@ import {
 } from "./documents";
 import { ChartFault } from "./fault";
 import type { Helm } from "./helm";
-import { template, type Capabilities, type TemplateCall } from "./template";
-import { awaitNextSecond, firstZone, secondZone, unsteadiness } from "./unsteadiness";
+import { awaitNextSecond, firstZone, secondZone, nondeterminismMessage } from "./nondeterminism";
+import { renderWithHelm, type Capabilities, type TemplateCall } from "./template";
 
 /** A chart as an add-on. */
 export interface RenderedChart {
@@ -57,7 +57,7 @@ export function renderChart(
   const realValues = secrets && names.length > 0 ? valuesWith(values, secrets) : undefined;
   let call: TemplateCall = { ...cluster, values: standInValues, skipsSchema: names.length > 0 };
   const render = (overrides: Partial<TemplateCall> = {}): Rendering | string =>
-    template(helm, entry, archive, { ...call, zone: firstZone, ...overrides });
+    renderWithHelm(helm, entry, archive, { ...call, zone: firstZone, ...overrides });
   const renderShown = (zone = firstZone): Rendering => {
     const rendering = render({ zone });
     if (typeof rendering !== "string") return requireApplicable(rendering);
@@ -83,7 +83,7 @@ export function renderChart(
   const shownAgain = renderShown(secondZone);
   const skippedHooks = entry.chart.uninstallHooks === true ? {} : skippedHooksOf(shown, shownAgain);
   shown = { ...shown, ...skippedHooks };
-  const refusal = unsteadiness(shown, { ...shownAgain, ...skippedHooks }, subject);
+  const refusal = nondeterminismMessage(shown, { ...shownAgain, ...skippedHooks }, subject);
   if (refusal !== undefined) throw new ChartFault(refusal, "values");
   const visible = { shown: addonOf(entry, shown), cautions: cautionsOf(subject, shown) };
   if (realValues === undefined) return { applied: visible.shown, ...visible };
@@ -99,7 +99,7 @@ export function renderChart(
     throw new ChartFault(message, "values");
   };
   const applied = renderReal(firstZone);
-  const [renamed] = differing(shown, applied, identityOf);
+  const [renamed] = differingDocuments(shown, applied, identityOf);
   if (renamed !== undefined) {
     // Names are in the plan, in logs and in the cluster's record. An object that only the secrets bring about has no name to show.
     const isShown = Object.values(shown).flat().includes(renamed[0]);
@@ -107,7 +107,7 @@ export function renderChart(
     const message = `the name or the existence of ${what} depends on ${placeholders}, and names cannot be hidden; ${ownSecretAdvice}`;
     throw new ChartFault(message, "values");
   }
-  const [changing] = differing(applied, renderReal(secondZone), ({ text }) => text);
+  const [changing] = differingDocuments(applied, renderReal(secondZone), ({ text }) => text);
   if (changing !== undefined) {
     const message = `renders differently each time with ${placeholders}, in ${changing[0].source}; ${ownSecretAdvice}`;
     throw new ChartFault(message, "values");

@@ -14,7 +14,7 @@ import { secretNamesIn, type ChartSecrets } from "../sources/chartSecrets";
 import { readLocalBytes, readLocalFile } from "../sources/readLocalFile";
 import type { RegistryPasswords } from "../sources/registryPasswords";
 import { archiveOf } from "./archive";
-import { remembered } from "./cache";
+import { cachedRendering } from "./cache";
 import { ChartFault } from "./fault";
 import { Helm } from "./helm";
 import { renderChart, type RenderedChart } from "./renderChart";
@@ -114,7 +114,7 @@ function knownChart(
   });
   const usedSecrets = secretNamesIn(chart.values).flatMap((name) => secrets?.[name] ?? []);
   const inputs = [helm.version, { ...entry, path: undefined }, fileDigests, cluster];
-  const known = remembered(inputs, usedSecrets, () => {
+  const known = cachedRendering(inputs, usedSecrets, () => {
     const archive = archiveOf(helm, chart, { registries, passwords });
     const { shown, ...rest } = renderChart(helm, entry, archive, cluster, secrets);
     // Without secrets both renderings are the same, and the cache needs only one.

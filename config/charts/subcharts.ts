@@ -5,7 +5,7 @@ import { loadYaml } from "../common/yaml";
 import type { Archive } from "./archive";
 
 /** The chart itself, or one of its subcharts. */
-export interface ChartFolder {
+export interface ChartDirectory {
   /** The chart's path in the archive, with a slash at the end; empty for the outermost chart. */
   readonly folder: string;
   /** The keys below which the chart's values are, from the top of the outermost chart's values. */
@@ -17,13 +17,13 @@ export interface Origin {
   /** The template's path in the archive. */
   readonly file: string;
   /** The nested charts, from the outermost chart to the one with the template. */
-  readonly charts: readonly ChartFolder[];
+  readonly charts: readonly ChartDirectory[];
 }
 
 /** Locates a template. @param source the template as Helm names it, such as `charts/database/templates/secret.yaml`. */
-export function originOf(source: string, files: Archive["files"]): Origin {
+export function templateOriginOf(source: string, files: Archive["files"]): Origin {
   const [prefix = ""] = /^(charts\/[^/]+\/)*/.exec(source) ?? [];
-  let current: ChartFolder = { folder: "", keys: [] };
+  let current: ChartDirectory = { folder: "", keys: [] };
   const charts = [current];
   for (const [, key = ""] of prefix.matchAll(/charts\/([^/]+)\//g)) {
     current = {

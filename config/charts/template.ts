@@ -33,14 +33,14 @@ export interface PrintCall extends TemplateCall {
 }
 
 /** Renders a chart. @returns its documents, or Helm's error, which may quote the values. */
-export function template(
+export function renderWithHelm(
   helm: Helm,
   entry: ChartEntry,
   archive: Archive,
   call: TemplateCall,
 ): Rendering | string {
   const run = (overrides: Partial<PrintCall>): HelmResult =>
-    print(helm, entry, archive.path, { ...call, ...overrides });
+    runHelmTemplate(helm, entry, archive.path, { ...call, ...overrides });
   const installed = run({ includesCrds: entry.chart.skipCrds !== true });
   if (installed.error !== undefined) return installed.error;
   // Some charts have their upgrade hooks only in an upgrade. Others refuse an upgrade in which `lookup` does not find their Secret.
@@ -57,7 +57,12 @@ export function template(
 }
 
 /** Runs `helm template`. @param path the chart's archive or directory. */
-export function print(helm: Helm, entry: ChartEntry, path: string, call: PrintCall): HelmResult {
+export function runHelmTemplate(
+  helm: Helm,
+  entry: ChartEntry,
+  path: string,
+  call: PrintCall,
+): HelmResult {
   const { release, namespace, chart } = entry;
   const file = helm.write("values.yaml", call.valuesFile ?? valuesFileOf(entry));
   const apis = new Set([...call.apis, ...(chart.apiVersions ?? [])]);

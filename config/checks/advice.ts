@@ -8,7 +8,7 @@ import {
   dedicatedLoadBalancersOf,
   etcdPlacementOf,
   hostsOf,
-  majorityOf,
+  quorumOf,
   nodesOf,
 } from "../facts/topology";
 import type { HostSpec, Spec } from "../schema/spec";
@@ -35,7 +35,7 @@ function zoneAdvice(spec: Spec): readonly string[] {
 
   const etcd = etcdPlacementOf(spec);
   return [
-    ...zoneFailureAdvice("etcd members", etcd.hosts, majorityOf(etcd.size), "three", etcd.size),
+    ...zoneFailureAdvice("etcd members", etcd.hosts, quorumOf(etcd.size), "three", etcd.size),
     // With stacked etcd, the control plane nodes are the members above.
     ...(spec.etcd.topology !== "stacked"
       ? zoneFailureAdvice("control planes", spec.controlPlanes, 1, "two")

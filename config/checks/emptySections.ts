@@ -1,7 +1,7 @@
 import type { z } from "zod";
 
 import { specSchema } from "../schema/spec";
-import { childrenOf, keysOf, kindsOf } from "./schemaTree";
+import { childSchemasOf, schemaKeysOf, schemaVariantsOf } from "./schemaTree";
 
 /**
  * Reads each section that the user has left empty, such as a bare `workers:`, as a section without entries, before validation. An empty
@@ -17,17 +17,18 @@ export function withEmptySections(
 function fillEmptySections(value: unknown, schemas: readonly unknown[]): unknown {
   if (schemas.length === 0 || typeof value !== "object" || value === null) return value;
   const schemasBelow = (part: string | number): unknown[] =>
-    schemas.flatMap((schema) => childrenOf(schema, part));
+    schemas.flatMap((schema) => childSchemasOf(schema, part));
   if (Array.isArray(value))
     return value.map((entry, i) => fillEmptySections(entry, schemasBelow(i)));
   return Object.fromEntries(
     Object.entries(value).flatMap(([key, inner]: [string, unknown]) => {
       const schema = schemas
-        .map((candidate) => keysOf(candidate) ?? {})
+        .map((candidate) => schemaKeysOf(candidate) ?? {})
         .find((keys) => Object.hasOwn(keys, key))?.[key] as z.ZodType | undefined;
       if (schema === undefined) return [[key, inner]];
       // Pulumi passes an empty key directly below `config:` as an empty text.
-      const empty = inner === null || inner === "" ? emptyValueOf(kindsOf(schema)[0]) : undefined;
+      const empty =
+        inner === null || inner === "" ? emptyValueOf(schemaVariantsOf(schema)[0]) : undefined;
       if (empty === undefined) return [[key, fillEmptySections(inner, schemasBelow(key))]];
       const hasDefault = schema.safeParse(undefined).data !== undefined;
       return hasDefault ? [] : [[key, empty]];

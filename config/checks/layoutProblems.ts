@@ -5,7 +5,7 @@ import { specSchema } from "../schema/spec";
 import { invisibleIn, madeVisible, retype, withoutInvisible } from "../sources/invisibleCharacters";
 import { secretKeys } from "../sources/stackFile";
 import { settingOf, type StackText } from "../sources/stackText";
-import { childrenOf, keysOf } from "./schemaTree";
+import { childSchemasOf, schemaKeysOf } from "./schemaTree";
 
 /** The keys directly below `config:` that this program reads. */
 const settingNames: readonly string[] = [...Object.keys(specSchema.shape), ...secretKeys];
@@ -65,8 +65,8 @@ function prefixProblems(text: StackText): Problem[] {
     if (normalized(prefix) === normalized(text.project)) {
       return [{ path: name, message: `${ignored}; write ${name} or ${text.project}:${name}` }];
     }
-    const sections = settingNames.includes(prefix) ? childrenOf(specSchema, prefix) : [];
-    if (!sections.some((section) => Object.hasOwn(keysOf(section) ?? {}, name))) return [];
+    const sections = settingNames.includes(prefix) ? childSchemasOf(specSchema, prefix) : [];
+    if (!sections.some((section) => Object.hasOwn(schemaKeysOf(section) ?? {}, name))) return [];
     return [{ path: `${prefix}.${name}`, message: `${ignored}; write ${name} below ${prefix}:` }];
   });
 }

@@ -1,5 +1,5 @@
 import {
-  entryFor,
+  registryEntryFor,
   isDockerHubAlias,
   shortLivedLogin,
   useCredentialProvider,
@@ -25,7 +25,7 @@ function aliasAdvice(
   const urls = [...registries.flatMap((other) => other.mirrors ?? []), mirror.images ?? ""];
   // A mirror gets its CA and its login from the entry with the name in its URL.
   const isForMirror =
-    mirrors === undefined && urls.some((url) => entryFor(url, registries) === entry);
+    mirrors === undefined && urls.some((url) => registryEntryFor(url, registries) === entry);
   if (!isDockerHubAlias(host) || isForMirror) return [];
   const change = registries.some((other) => other.host === "docker.io")
     ? "merge this entry into that of docker.io"

@@ -3,7 +3,7 @@ import type { z } from "zod";
 import { nearestKey } from "../common/nearestKey";
 import type { Problem } from "../common/problem";
 import { specSchema } from "../schema/spec";
-import { childrenOf, keysOf, kindsOf } from "./schemaTree";
+import { childSchemasOf, schemaKeysOf, schemaVariantsOf } from "./schemaTree";
 
 /** Converts an issue that zod has found in a stack file into problems for the user, with "did you mean" for unknown keys. */
 export function schemaProblems(issue: z.core.$ZodIssue): Problem[] {
@@ -38,17 +38,17 @@ function pathText(path: readonly PropertyKey[]): string {
 
 /** The keys that the schema has at a path. In a union, only the variant that matches the input counts. */
 function knownKeys(path: readonly PropertyKey[], input: unknown): readonly string[] {
-  let schemas = kindsOf(specSchema);
+  let schemas = schemaVariantsOf(specSchema);
   for (const part of path) {
-    schemas = schemas.flatMap((schema) => childrenOf(schema, part));
+    schemas = schemas.flatMap((schema) => childSchemasOf(schema, part));
   }
   const sameKind = schemas.filter((schema) => isKindOf(schema, input));
-  return [...new Set(sameKind.flatMap((schema) => Object.keys(keysOf(schema) ?? {})))];
+  return [...new Set(sameKind.flatMap((schema) => Object.keys(schemaKeysOf(schema) ?? {})))];
 }
 
 /** Whether the input has the value of every literal in the schema, such as a union's `kind`. */
 function isKindOf(schema: unknown, input: unknown): boolean {
-  return Object.entries(keysOf(schema) ?? {}).every(([key, value]) => {
+  return Object.entries(schemaKeysOf(schema) ?? {}).every(([key, value]) => {
     const literals = (value as { values?: unknown }).values;
     return (
       !(literals instanceof Set) ||

@@ -1,6 +1,6 @@
 import type { Problem } from "../common/problem";
 import { specSchema } from "../schema/spec";
-import { childrenOf, keysOf, kindsOf } from "./schemaTree";
+import { childSchemasOf, schemaKeysOf, schemaVariantsOf } from "./schemaTree";
 
 /**
  * Sorts problems by the order of the settings in the schema, which is also the order of the documentation. (Pulumi passes the keys of a
@@ -15,10 +15,10 @@ export function sortProblems(problems: readonly Problem[]): Problem[] {
 
 /** For each part of a path, its position among the keys of its object. */
 function positionOf(path: string): readonly number[] {
-  let schemas = kindsOf(specSchema);
+  let schemas = schemaVariantsOf(specSchema);
   return partsOf(path).map((part) => {
-    const keys = [...new Set(schemas.flatMap((schema) => Object.keys(keysOf(schema) ?? {})))];
-    schemas = schemas.flatMap((schema) => childrenOf(schema, part));
+    const keys = [...new Set(schemas.flatMap((schema) => Object.keys(schemaKeysOf(schema) ?? {})))];
+    schemas = schemas.flatMap((schema) => childSchemasOf(schema, part));
     if (typeof part === "number") return part;
     const position = keys.indexOf(part);
     return position === -1 ? keys.length : position;

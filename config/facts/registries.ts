@@ -17,22 +17,22 @@ export function splitUrl(url: string): readonly [server: string, path: string] {
 }
 
 /** A URL's host in a form that can be compared: in lowercase, and without the scheme's default port. */
-export function hostOf(url: string): string {
+export function comparableHostOf(url: string): string {
   const [server] = splitUrl(url.toLowerCase());
   return server.replace(server.startsWith("https:") ? /:443$/ : /:80$/, "").replace(/^\w+:../, "");
 }
 
 /** The entry of `registries` with the CA and the login for a URL. Plain HTTP has neither. */
-export function entryFor(
+export function registryEntryFor(
   url: string,
   registries: readonly RegistrySpec[],
 ): RegistrySpec | undefined {
   if (!url.startsWith("https:")) return undefined;
-  return registries.find(({ host }) => hostOf(originOf(host)) === hostOf(url));
+  return registries.find(({ host }) => comparableHostOf(originOf(host)) === comparableHostOf(url));
 }
 
 /** The root of a mirror's API: `https://harbor/hub` gives `https://harbor/v2/hub`. A URL with `v2` in its path is the root already. */
-export function apiOf(url: string): string {
+export function registryApiOf(url: string): string {
   const [server, path] = splitUrl(url);
   return /\/v2(\/|$)/.test(path) ? url : `${server}/v2${path}`;
 }
@@ -43,7 +43,7 @@ export function apiOf(url: string): string {
  */
 export function defaultMirrorApis(url: string | undefined): readonly string[] {
   if (url === undefined) return [];
-  return [...new Set([apiOf(url) === url ? url : `${url}/v2`, apiOf(url)])];
+  return [...new Set([registryApiOf(url) === url ? url : `${url}/v2`, registryApiOf(url)])];
 }
 
 /** The roots of the APIs that nodes ask for a registry's images before the registry itself, in that order. */
@@ -54,7 +54,7 @@ export function mirrorApisOf(
   const mirrors = registries.find((entry) => entry.host === host)?.mirrors;
   return mirrors === undefined
     ? defaultMirrorApis(mirror.images)
-    : [...new Set(mirrors.map(apiOf))];
+    : [...new Set(mirrors.map(registryApiOf))];
 }
 
 /** Whether a host is another name of Docker Hub. containerd only looks for the settings of Docker Hub's images under `docker.io`. */

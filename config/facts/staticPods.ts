@@ -8,7 +8,7 @@ import type { ControlPlaneSpec, HostAddress, Spec } from "../schema/spec";
 import type { StaticPodSpec } from "../schema/staticPods";
 
 /** Where the kubelet looks for static pods. */
-export const manifestsFolder = "/etc/kubernetes/manifests";
+export const manifestsDirectory = "/etc/kubernetes/manifests";
 
 /** Matches a placeholder, even with a wrong name. Other text in double braces, such as a Go template, stays as it is. */
 export const placeholders = /\{\{ *(host|each|peer|values|secret)\.([^{}\s]*) *\}\}/g;
@@ -31,7 +31,7 @@ export interface HostPod extends Pick<StaticPodSpec, "name" | "virtualIp"> {
 
 /** The path of a static pod's manifest. */
 export function manifestPathOf(name: string): string {
-  return `${manifestsFolder}/${name}${/\.(ya?ml|json)$/.test(name) ? "" : ".yaml"}`;
+  return `${manifestsDirectory}/${name}${/\.(ya?ml|json)$/.test(name) ? "" : ".yaml"}`;
 }
 
 /** A static pod's file must be below one of the usual places, and not in a place of the system, of kubeadm or of kubeadm-ha. */
@@ -67,7 +67,7 @@ export function placeholdersIn(text: string, kind: string): string[] {
  *
  * Repeated lines are sorted by the nodes' names, so that another order in the stack file restarts nothing.
  */
-export function textFor(
+export function podTextFor(
   text: string,
   values: StaticPodSpec["values"],
   host: PodHost,
@@ -103,7 +103,7 @@ export function podFor(
   controlPlanes: readonly HostAddress[],
 ): HostPod {
   const fileOf = (path: string, template: string, mode?: string): PodFile => {
-    const text = textFor(template, pod.values, host, controlPlanes);
+    const text = podTextFor(template, pod.values, host, controlPlanes);
     const hasSecret = placeholdersIn(text, "secret").length > 0;
     return { path, text, mode: mode ?? (hasSecret ? "0600" : "0644") };
   };
@@ -116,7 +116,7 @@ export function podFor(
 }
 
 /** The static pods of a control plane node. Any other host has none. */
-export function podsOf(
+export function staticPodsOf(
   { staticPods = [], controlPlanes }: Pick<Spec, "staticPods" | "controlPlanes">,
   { name }: Pick<HostAddress, "name">,
 ): HostPod[] {
@@ -126,11 +126,11 @@ export function podsOf(
 
 /** The static pods of all control plane nodes. */
 export function allPodsOf(spec: Pick<Spec, "staticPods" | "controlPlanes">): HostPod[] {
-  return spec.controlPlanes.flatMap((host) => podsOf(spec, host));
+  return spec.controlPlanes.flatMap((host) => staticPodsOf(spec, host));
 }
 
 /** Parses a manifest, with the word SECRET in place of each secret. @throws YAMLException */
-export function objectIn(manifest: string): unknown {
+export function parsePodManifest(manifest: string): unknown {
   // Like the kubelet, this accepts a key that is there twice.
   return loadYaml(
     fillPlaceholders(manifest, "secret", () => "SECRET"),
@@ -139,13 +139,13 @@ export function objectIn(manifest: string): unknown {
 }
 
 /** The objects in a list of a Pod's `spec`, such as `containers`. */
-export function listIn(pod: unknown, list: string): Tree[] {
+export function podListIn(pod: unknown, list: string): Tree[] {
   return [valueAt(pod, `spec.${list}`)].flat().filter(isTree);
 }
 
 /** The paths that a Pod mounts from its host. */
 export function hostPathsIn(pod: unknown): string[] {
-  return listIn(pod, "volumes")
+  return podListIn(pod, "volumes")
     .map((volume) => valueAt(volume, "hostPath.path"))
     .filter((path) => typeof path === "string");
 }
@@ -158,10 +158,10 @@ export function fullNameOf(pod: unknown): string {
 }
 
 /** The images that these pods pull, under the full names that containerd gives them. */
-export function imagesOf(pods: readonly HostPod[]): string[] {
+export function staticPodImagesOf(pods: readonly HostPod[]): string[] {
   const images = pods
-    .map(({ manifest }) => objectIn(manifest.text))
-    .flatMap((pod) => [...listIn(pod, "initContainers"), ...listIn(pod, "containers")])
+    .map(({ manifest }) => parsePodManifest(manifest.text))
+    .flatMap((pod) => [...podListIn(pod, "initContainers"), ...podListIn(pod, "containers")])
     .filter(({ imagePullPolicy }) => imagePullPolicy !== "Never")
     .map(({ image }) => {
       const [, registry = "docker.io", path = "", tag = ":latest", digest] =
@@ -173,12 +173,12 @@ export function imagesOf(pods: readonly HostPod[]): string[] {
 }
 
 /** The TCP ports of their host that these pods declare. */
-export function portsOf(pods: readonly HostPod[]): number[] {
+export function staticPodPortsOf(pods: readonly HostPod[]): number[] {
   const hostPorts = pods
-    .map(({ manifest }) => objectIn(manifest.text))
+    .map(({ manifest }) => parsePodManifest(manifest.text))
     .flatMap((pod) => {
       const key = valueAt(pod, "spec.hostNetwork") === true ? "containerPort" : "hostPort";
-      return listIn(pod, "containers")
+      return podListIn(pod, "containers")
         .flatMap(({ ports }) => [ports].flat().filter(isTree))
         .filter(({ protocol = "TCP" }) => protocol === "TCP")
         .map((port) => port[key]);

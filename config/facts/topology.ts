@@ -1,8 +1,5 @@
 // Answers questions about a cluster's layout from its validated settings: where the API endpoint is, and which hosts run the load
 // balancers, etcd and Kubernetes. The components and the CLI both ask here.
-import { defaultEtcdVersion } from "./etcdReleases";
-import { managedFormerOf, sharedFormerOf } from "./formerLoadBalancer";
-import { apiServerPort, etcdPorts } from "./ports";
 import type {
   ExistingEtcdSpec,
   ExternalEtcdSpec,
@@ -11,6 +8,9 @@ import type {
   NodeSpec,
   Spec,
 } from "../schema/spec";
+import { defaultEtcdVersion } from "./etcdReleases";
+import { managedFormerOf, sharedFormerOf } from "./formerLoadBalancer";
+import { apiServerPort, etcdPorts } from "./ports";
 
 /** What a host is in the cluster. */
 export type Role = "load-balancer" | "etcd" | "control-plane" | "worker";
@@ -140,7 +140,7 @@ export function hasEtcd(role: Role, { etcd }: Pick<Spec, "etcd">): boolean {
 }
 
 /** The quorum of an etcd with this many members. */
-export function majorityOf(members: number): number {
+export function quorumOf(members: number): number {
   return Math.floor(members / 2) + 1;
 }
 

@@ -2,7 +2,7 @@
 // weakenedControls.ts warns where the user's settings miss their demands.
 import { controlPlaneFilesPath } from "../sources/controlPlaneFiles";
 import * as must from "./demands";
-import { auditFolder, profileFiles } from "./files";
+import { auditDirectory, profileFiles } from "./files";
 
 /** A control of the hardened profile that depends on one setting. */
 export interface Control {
@@ -62,7 +62,7 @@ export const argumentControls: Readonly<Record<Component, readonly Control[]>> =
     control("1.2.13", "disable-admission-plugins", must.lacking("NamespaceLifecycle")),
     control("1.2.14", "enable-admission-plugins", must.having("NodeRestriction")),
     control("1.2.15", "profiling", must.off, false),
-    control("1.2.16", "audit-log-path", must.given, `${auditFolder}/audit.log`),
+    control("1.2.16", "audit-log-path", must.given, `${auditDirectory}/audit.log`),
     control("1.2.17", "audit-log-maxage", must.keeping(30), 30),
     control("1.2.18", "audit-log-maxbackup", must.keeping(10), 10),
     control("1.2.19", "audit-log-maxsize", must.keeping(100), 100),

@@ -12,7 +12,7 @@ export const profileFiles = {
 } as const;
 
 /** The directory of the audit log. It is below our own logs, so that a teardown deletes it without touching a directory of the user's. */
-export const auditFolder = "/var/log/kubeadm-ha/audit";
+export const auditDirectory = "/var/log/kubeadm-ha/audit";
 
 /** What load balancers and the kubelet's probes ask for without a credential. */
 export const healthPaths: readonly string[] = ["/healthz", "/livez", "/readyz"];

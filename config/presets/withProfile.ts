@@ -8,7 +8,7 @@ import { controlPlaneFilesPath } from "../sources/controlPlaneFiles";
 import { ownArguments, withArguments, type Arguments } from "./arguments";
 import { argumentControls, kubeletControls, type Component } from "./controls";
 import {
-  auditFolder,
+  auditDirectory,
   exemptNamespaces,
   limitsAnonymousFrom,
   profileFileContents,
@@ -70,14 +70,15 @@ function withAddedArguments(spec: Spec, component: Component): Tree {
 /** Mounts the profile's directory for the audit log. A user who puts the log elsewhere must mount a volume for it. */
 function withAuditVolume(apiServer: Tree): Tree {
   const paths = argumentValues(apiServer, "audit-log-path");
-  if (!paths.some((path) => String(path).startsWith(`${auditFolder}/`))) return apiServer;
+  if (!paths.some((path) => String(path).startsWith(`${auditDirectory}/`))) return apiServer;
   const { extraVolumes } = apiServer;
   const volumes: readonly unknown[] = Array.isArray(extraVolumes) ? extraVolumes : [];
-  if (volumes.some((existing) => valueAt(existing, "mountPath") === auditFolder)) return apiServer;
+  if (volumes.some((existing) => valueAt(existing, "mountPath") === auditDirectory))
+    return apiServer;
   const volume = {
     name: "kubeadm-ha-audit",
-    hostPath: auditFolder,
-    mountPath: auditFolder,
+    hostPath: auditDirectory,
+    mountPath: auditDirectory,
     pathType: "DirectoryOrCreate",
   };
   return { ...apiServer, extraVolumes: [...volumes, volume] };

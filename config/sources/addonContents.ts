@@ -71,7 +71,9 @@ export function readContents(addon: Addon, shown = addon): AddonContents {
     convert: (object: ManifestObject) => T,
   ): Record<string, T[]> =>
     Object.fromEntries(allParts.map(([part, objects]) => [part, objects.map(convert)]));
-  const { manifest = [], ...hooks } = mapParts(parts, (object) => listed(object, addon.namespace));
+  const { manifest = [], ...hooks } = mapParts(parts, (object) =>
+    listedObjectOf(object, addon.namespace),
+  );
   return {
     objects: manifest,
     hooks,
@@ -96,7 +98,7 @@ export function knownContents(addon: Addon): AddonContents {
  *
  * @param ignoredKeys fields that do not count for its digest.
  */
-export function listed(
+export function listedObjectOf(
   object: ManifestObject,
   addonNamespace = "default",
   ignoredKeys: readonly string[] = [],

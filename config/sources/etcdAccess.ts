@@ -4,7 +4,7 @@ import type { X509Certificate } from "node:crypto";
 
 import type { Problem } from "../common/problem";
 import { etcdAccessFiles } from "../facts/topology";
-import { filesIn, pathOf, setting, type Files } from "./ownKeys";
+import { pkiFilesIn, pkiPathOf, setPkiFileCommand, type PkiFiles } from "./ownKeys";
 import { allowsUsages, certificatesIn, privateKeyIn, privateKeyText, type Parsed } from "./pem";
 import type { StackFile } from "./stackFile";
 
@@ -19,7 +19,7 @@ export interface EtcdAccess {
 
 /** Reads the three files from the secret `pki`; `undefined` if a file is missing or has a mistake. */
 export function parseEtcdAccess(text: string | undefined): EtcdAccess | undefined {
-  const { authorities, chain, key } = parseAccessFiles(filesIn(text) ?? {});
+  const { authorities, chain, key } = parseAccessFiles(pkiFilesIn(text) ?? {});
   if (authorities.length === 0 || chain.length === 0 || key === undefined) return undefined;
   return { authorities: authorities.join(""), certificate: chain.join(""), key };
 }
@@ -27,13 +27,13 @@ export function parseEtcdAccess(text: string | undefined): EtcdAccess | undefine
 /** Reports files with which no API server would reach the etcd. If the secret is not decrypted, only the names of its files are checked. */
 export function etcdAccessProblems(file: StackFile): Problem[] {
   const isUnread = file.unreadSecrets?.includes("pki") === true;
-  const files = filesIn(file.pki);
+  const files = pkiFilesIn(file.pki);
   if (files === undefined || (isUnread && file.pki === undefined)) return [];
   const missing = Object.values(etcdAccessFiles)
     .filter((name) => files[name] === undefined)
     .map((name) => ({
-      path: pathOf(name),
-      message: `is missing: the API servers need it for an existing etcd; run ${setting(name)}`,
+      path: pkiPathOf(name),
+      message: `is missing: the API servers need it for an existing etcd; run ${setPkiFileCommand(name)}`,
     }));
   if (isUnread) return missing;
   const { authorities, chain, problems } = parseAccessFiles(files);
@@ -50,21 +50,21 @@ export function etcdAccessProblems(file: StackFile): Problem[] {
   return [
     ...missing,
     ...problems,
-    ...mistakes.flatMap(([name, message]) => (message ? [{ path: pathOf(name), message }] : [])),
+    ...mistakes.flatMap(([name, message]) => (message ? [{ path: pkiPathOf(name), message }] : [])),
   ];
 }
 
 /** Warns of certificates in their last 60 days. Nobody but the user can renew them. */
 export function etcdAccessWarnings(file: StackFile): string[] {
   const soon = Date.now() + 60 * 24 * 3_600_000;
-  const { authorities, chain } = parseAccessFiles(filesIn(file.pki) ?? {});
+  const { authorities, chain } = parseAccessFiles(pkiFilesIn(file.pki) ?? {});
   const warningsOf = (name: string, certificates: readonly X509Certificate[]): string[] =>
     certificates
       .filter(({ validTo }) => Date.parse(validTo) < soon)
       .slice(0, 1)
       .map(
         ({ validTo }) =>
-          `${pathOf(name)} has a certificate that is only valid until ${validTo}. The API servers need a valid one for your etcd, and kubeadm-ha cannot renew it.\n  fix: replace the file with ${setting(name)}, and run \`pulumi up\``,
+          `${pkiPathOf(name)} has a certificate that is only valid until ${validTo}. The API servers need a valid one for your etcd, and kubeadm-ha cannot renew it.\n  fix: replace the file with ${setPkiFileCommand(name)}, and run \`pulumi up\``,
       );
   return [
     ...warningsOf(etcdAccessFiles.authorities, authorities),
@@ -73,7 +73,7 @@ export function etcdAccessWarnings(file: StackFile): string[] {
 }
 
 /** A file that is missing or has a mistake is left out of the result. */
-function parseAccessFiles(files: Files): {
+function parseAccessFiles(files: PkiFiles): {
   readonly authorities: readonly X509Certificate[];
   readonly chain: readonly X509Certificate[];
   readonly key: string | undefined;
@@ -85,7 +85,7 @@ function parseAccessFiles(files: Files): {
     if (text === undefined) return undefined;
     const parsed = parser(text);
     if ("value" in parsed) return parsed.value;
-    problems.push({ path: pathOf(name), message: parsed.mistake });
+    problems.push({ path: pkiPathOf(name), message: parsed.mistake });
     return undefined;
   };
   const authorities = parse(etcdAccessFiles.authorities, certificatesIn) ?? [];
@@ -94,7 +94,7 @@ function parseAccessFiles(files: Files): {
   const client = key && clientCertificates.find((certificate) => certificate.checkPrivateKey(key));
   if (key !== undefined && clientCertificates.length > 0 && client === undefined) {
     const message = `is not the certificate of ${etcdAccessFiles.key}; set a pair`;
-    problems.push({ path: pathOf(etcdAccessFiles.certificate), message });
+    problems.push({ path: pkiPathOf(etcdAccessFiles.certificate), message });
   }
   // Go expects the key's certificate to be the first in the file.
   const chain = client

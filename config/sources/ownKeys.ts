@@ -33,19 +33,19 @@ export interface OwnKey {
 }
 
 /** The entries of the secret that belong to a key. */
-export function filesOf(name: OwnKeyName): readonly string[] {
+export function pkiFileNamesOf(name: OwnKeyName): readonly string[] {
   return name === "sa" ? ["sa.key"] : [`${name}.crt`, `${name}.key`];
 }
 
 /** Where an entry of the secret is, for messages and for `pulumi config --path`. */
-export function pathOf(file: string): string {
+export function pkiPathOf(file: string): string {
   return `pki["${file}"]`;
 }
 
 /** Reads the secret `pki`, and leaves out what has mistakes. */
 export function parseOwnKeys(text: string | undefined): ReadonlyMap<OwnKeyName, OwnKey> {
   return new Map(
-    parsePairs(filesIn(text) ?? {}).pairs.map(({ name, key, certificate }) => {
+    parsePairs(pkiFilesIn(text) ?? {}).pairs.map(({ name, key, certificate }) => {
       const publicPart =
         certificate ?? createPublicKey(key).export({ type: "spki", format: "pem" });
       return [name, { privateKey: privateKeyText(key), publicPart: publicPart.toString() }];
@@ -55,7 +55,7 @@ export function parseOwnKeys(text: string | undefined): ReadonlyMap<OwnKeyName, 
 
 /** Reads the key for Secrets from the secret `pki`; `undefined` if it has none. */
 export function parseEncryptionKey(text: string | undefined): string | undefined {
-  return encryptionKeyIn(filesIn(text)?.[encryptionKeyFile]);
+  return encryptionKeyIn(pkiFilesIn(text)?.[encryptionKeyFile]);
 }
 
 /**
@@ -66,11 +66,11 @@ export function parseEncryptionKey(text: string | undefined): string | undefined
  */
 export function ownKeysProblems(file: StackFile, topology?: EtcdTopology): Problem[] {
   const isUnread = file.unreadSecrets?.includes("pki") === true;
-  const files = filesIn(file.pki);
+  const files = pkiFilesIn(file.pki);
   if (files === undefined) {
     // A secret that is encrypted as a whole does not show its names.
     if (isUnread && file.pki?.startsWith("{") !== true) return [];
-    const message = `must have a text for each file name; remove it, and add each file with ${setting("ca.crt")}`;
+    const message = `must have a text for each file name; remove it, and add each file with ${setPkiFileCommand("ca.crt")}`;
     return [{ path: "pki", message }];
   }
   const isExisting = topology ? topology === "existing" : etcdAccessFiles.key in files;
@@ -82,26 +82,26 @@ export function ownKeysProblems(file: StackFile, topology?: EtcdTopology): Probl
   const authorities = pairs.filter(isAuthority);
   const unfit = authorities.flatMap((authority, i) => {
     const message = authorityMistakeOf(authority) ?? overlapOf(authority, authorities.slice(0, i));
-    return message === undefined ? [] : [{ path: pathOf(`${authority.name}.crt`), message }];
+    return message === undefined ? [] : [{ path: pkiPathOf(`${authority.name}.crt`), message }];
   });
-  const ofSecrets = encryptionKeyProblems(files[encryptionKeyFile], pathOf(encryptionKeyFile));
+  const ofSecrets = encryptionKeyProblems(files[encryptionKeyFile], pkiPathOf(encryptionKeyFile));
   return [...ofEntries, ...problems, ...unfit, ...ofSecrets];
 }
 
 /** Warns of CAs in their last year. Getting a renewed certificate may take longer than the notice that `status` and the alerts give. */
 export function ownKeysWarnings(file: StackFile): string[] {
   const inAYear = Date.now() + 365 * 24 * 3_600_000;
-  return parsePairs(filesIn(file.pki) ?? {})
+  return parsePairs(pkiFilesIn(file.pki) ?? {})
     .pairs.filter(isAuthority)
     .filter(({ certificate }) => Date.parse(certificate.validTo) < inAYear)
     .map(
       ({ name, certificate }) =>
-        `${pathOf(`${name}.crt`)} expires on ${certificate.validTo}. The cluster stops working then, whatever the dates of the certificates that this CA has issued.\n  fix: set a renewed certificate for the same key (kubeadm-ha/docs/operate/replacing-keys.md)`,
+        `${pkiPathOf(`${name}.crt`)} expires on ${certificate.validTo}. The cluster stops working then, whatever the dates of the certificates that this CA has issued.\n  fix: set a renewed certificate for the same key (kubeadm-ha/docs/operate/replacing-keys.md)`,
     );
 }
 
 /** The texts of the secret, by the names of their files. */
-export type Files = Readonly<Record<string, string>>;
+export type PkiFiles = Readonly<Record<string, string>>;
 
 interface KeyPair {
   readonly name: OwnKeyName;
@@ -114,12 +114,12 @@ function isAuthority(pair: KeyPair): pair is Required<KeyPair> {
 }
 
 /** Parses the secret; `undefined` if it is not a map from names to texts. */
-export function filesIn(text = "{}"): Files | undefined {
+export function pkiFilesIn(text = "{}"): PkiFiles | undefined {
   return z.record(z.string(), z.string()).safeParse(jsonIn(text)).data;
 }
 
 /** The command that sets an entry of the secret, for messages. */
-export function setting(file: string): string {
+export function setPkiFileCommand(file: string): string {
   return `\`kubeadm-ha set-secret pki ${file} < FILE\``;
 }
 
@@ -128,7 +128,7 @@ function etcdNames(isExisting: boolean): readonly string[] {
   return [
     etcdAccessFiles.certificate,
     etcdAccessFiles.key,
-    ...(isExisting ? filesOf("etcd/ca") : []),
+    ...(isExisting ? pkiFileNamesOf("etcd/ca") : []),
   ];
 }
 
@@ -138,27 +138,27 @@ function etcdNameProblems(fileNames: readonly string[], isExisting: boolean): Pr
   return unwanted
     .filter((file) => fileNames.includes(file))
     .map((file) => ({
-      path: pathOf(file),
+      path: pkiPathOf(file),
       message: `${why}; remove it`,
     }));
 }
 
 function nameProblems(fileNames: readonly string[]): Problem[] {
-  const known = ownKeyNames.flatMap(filesOf);
+  const known = ownKeyNames.flatMap(pkiFileNamesOf);
   const unknown = fileNames
     .filter((file) => !known.includes(file) && file !== encryptionKeyFile)
     .map((file) => ({
       // A name that does not look like a file name may be a misplaced key, so it is not printed.
-      path: /^[\w./-]{1,40}$/.test(file) ? pathOf(file) : "pki",
+      path: /^[\w./-]{1,40}$/.test(file) ? pkiPathOf(file) : "pki",
       message: `unknown file; remove it: pki only takes ${known.join(", ")}`,
     }));
   const missing = authorityNames
-    .map(filesOf)
+    .map(pkiFileNamesOf)
     .filter((pair) => pair.some((file) => fileNames.includes(file)))
     .flatMap((pair) => pair.filter((file) => !fileNames.includes(file)))
     .map((file) => ({
-      path: pathOf(file),
-      message: `is missing: a CA needs its certificate and its key; run ${setting(file)}`,
+      path: pkiPathOf(file),
+      message: `is missing: a CA needs its certificate and its key; run ${setPkiFileCommand(file)}`,
     }));
   return [...unknown, ...missing];
 }
@@ -170,30 +170,32 @@ function plainKeyProblems({ text, encryptedKeys }: StackFile): Problem[] {
     ([key]) => settingOf(key, text.project) === "pki",
   )?.[1];
   const entries = z.record(z.string(), z.unknown()).safeParse(written).data ?? {};
-  return [...ownKeyNames.flatMap(filesOf), encryptionKeyFile, etcdAccessFiles.key].flatMap(
+  return [...ownKeyNames.flatMap(pkiFileNamesOf), encryptionKeyFile, etcdAccessFiles.key].flatMap(
     (file) => {
       const value = entries[file];
       if (typeof value !== "string") return [];
       if (file !== encryptionKeyFile && !value.includes("PRIVATE KEY")) return [];
-      return [{ path: pathOf(file), message: `must be encrypted; run ${setting(file)}` }];
+      return [
+        { path: pkiPathOf(file), message: `must be encrypted; run ${setPkiFileCommand(file)}` },
+      ];
     },
   );
 }
 
-function parsePairs(files: Files): { readonly pairs: KeyPair[]; readonly problems: Problem[] } {
+function parsePairs(files: PkiFiles): { readonly pairs: KeyPair[]; readonly problems: Problem[] } {
   const pairs: KeyPair[] = [];
   const problems: Problem[] = [];
   for (const name of ownKeyNames) {
     const keyFile = `${name}.key`;
     const certificateFile = `${name}.crt`;
-    if (filesOf(name).some((file) => files[file] === undefined)) continue;
+    if (pkiFileNamesOf(name).some((file) => files[file] === undefined)) continue;
     const key = privateKeyIn(files[keyFile] ?? "");
-    if ("mistake" in key) problems.push({ path: pathOf(keyFile), message: key.mistake });
+    if ("mistake" in key) problems.push({ path: pkiPathOf(keyFile), message: key.mistake });
     if (name === "sa") {
       if ("value" in key) pairs.push({ name, key: key.value });
       continue;
     }
-    const path = pathOf(certificateFile);
+    const path = pkiPathOf(certificateFile);
     const chain = certificatesIn(files[certificateFile] ?? "");
     if ("mistake" in chain) problems.push({ path, message: chain.mistake });
     if ("mistake" in key || "mistake" in chain) continue;

@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
 
 import { createProgram } from "../../cli/program";
-import { commandsIn, pathOf } from "../../cli/shared/terminal/commandLine";
+import { commandsIn, fullCommandName } from "../../cli/shared/terminal/commandLine";
 import { helpOf } from "../../tools/reference/commands";
 
 /** The arguments of an example's command, as a shell passes them. */
@@ -17,13 +17,14 @@ function parse(args: string[]): string {
   let named = "";
   for (const command of commandsIn(program)) {
     command.configureOutput({ writeErr: () => undefined });
-    if (command.commands.length === 0) command.action(() => void (named = pathOf(command)));
+    if (command.commands.length === 0)
+      command.action(() => void (named = fullCommandName(command)));
   }
   program.parse(args, { from: "user" });
   return named;
 }
 
-const commands = commandsIn(createProgram()).map((one) => [pathOf(one), one] as const);
+const commands = commandsIn(createProgram()).map((one) => [fullCommandName(one), one] as const);
 
 it.each(commands)("the help of %s has examples that it accepts", (name, command) => {
   const examples = helpOf(command)

@@ -1,4 +1,4 @@
-import { forAll, inPool, loginsAtOnce } from "../../cli/shared/hosts/pool";
+import { forAllHosts, inPool, loginsAtOnce } from "../../cli/shared/hosts/pool";
 import { Failure } from "../../config/common/failure";
 
 const hosts = Array.from({ length: 11 }, (_, i) => i);
@@ -41,16 +41,16 @@ it("no further host begins after an error", async () => {
   expect(begun.size).toBe(loginsAtOnce);
 });
 
-it("forAll goes on after a failure, and gives each message once, in the order of the hosts", async () => {
-  const outcome = forAll(hosts, work).catch((error: unknown) => error);
+it("forAllHosts goes on after a failure, and gives each message once, in the order of the hosts", async () => {
+  const outcome = forAllHosts(hosts, work).catch((error: unknown) => error);
   await end([5, 6], new Failure("later"));
   await end([2], new Failure("earlier"));
   await end([0, 1, 3, 4, 7, 8, 9, 10]);
   expect(await outcome).toEqual(new Failure("earlier\nlater"));
 });
 
-it("forAll stops at an error that is no failure", async () => {
-  const outcome = forAll(hosts, work).catch((error: unknown) => error);
+it("forAllHosts stops at an error that is no failure", async () => {
+  const outcome = forAllHosts(hosts, work).catch((error: unknown) => error);
   await end([0], new TypeError("a bug"));
   expect(await outcome).toBeInstanceOf(TypeError);
   expect(begun.size).toBe(loginsAtOnce);

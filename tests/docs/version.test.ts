@@ -29,7 +29,7 @@ it("only --version, a bundle and the support archive read the version, so a rele
       "cli/commands/bundle/create.ts",
       "cli/commands/support/collect.ts",
       "cli/program.ts",
-      "cli/shared/terminal/packageFolder.ts",
+      "cli/shared/terminal/packageDirectory.ts",
     ],
   );
 });

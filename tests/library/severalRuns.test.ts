@@ -1,7 +1,7 @@
 // One process may serve several runs, as with inline programs of the Automation API, and one run may have several clusters.
 import * as pulumi from "@pulumi/pulumi";
 
-import { addressFor, hasPlaceholder } from "../../components/engine/placeholders";
+import { placeholderAddressFor, hasPlaceholder } from "../../components/engine/placeholders";
 import { readStackFile } from "../../config/readStackFile";
 import { HighlyAvailableCluster, type HighlyAvailableClusterArgs } from "../../library";
 import { formerState } from "../support/formerState";
@@ -41,7 +41,8 @@ it("what stands in for an unknown address in one preview is an ordinary address 
   const preview = async (program: () => boolean) =>
     (await registrations(program, outputsOf, { ...stack, preview: true })).result;
   let address = "";
-  const remember = () => hasPlaceholder((address = addressFor(pulumi.output("late"), "198.19")));
+  const remember = () =>
+    hasPlaceholder((address = placeholderAddressFor(pulumi.output("late"), "198.19")));
   expect(await preview(remember)).toBe(true);
   expect(await preview(() => hasPlaceholder(address))).toBe(false);
 });

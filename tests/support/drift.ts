@@ -1,4 +1,4 @@
-import { answerIn, type HostAnswer } from "../../cli/commands/drift/hostAnswer";
+import { hostAnswerIn, type HostAnswer } from "../../cli/commands/drift/hostAnswer";
 import type { Role } from "../../config/facts/topology";
 import type { Outcome, Sandbox } from "./sandbox";
 
@@ -46,7 +46,7 @@ export class DriftCheck {
   answer(): HostAnswer {
     const { code, stdout, stderr } = this.run();
     expect([code, stderr]).toEqual([0, ""]);
-    return answerIn(stdout, []);
+    return hostAnswerIn(stdout, []);
   }
 
   /** A line `kind name found` for each difference from this baseline; `undefined` if the host has none of that name. */

@@ -1,6 +1,6 @@
 import type { HostFacts, NodeFacts, PodFacts } from "../../cli/commands/status/facts";
 import { picture } from "../../cli/commands/status/picture";
-import { statusOf, type Known, type Status } from "../../cli/commands/status/status";
+import { statusOf, type StatusInput, type Status } from "../../cli/commands/status/status";
 import { Failure } from "../../config/common/failure";
 import {
   etcdMembersOf,
@@ -26,7 +26,7 @@ export function podOf(app: string, node: string | null, more: Partial<PodFacts> 
 export class ObservedCluster {
   private readonly spec: Spec & { readonly name: string };
   private readonly answers = new Map<string, HostFacts | Failure>();
-  private known: Partial<Known> = {};
+  private known: Partial<StatusInput> = {};
 
   constructor(stackFile: SpecInput) {
     this.spec = { ...specOf(stackFile), name: "prod" };
@@ -111,7 +111,7 @@ export class ObservedCluster {
   }
 
   /** Adds what is not known from the hosts. */
-  knows(more: Partial<Known>): this {
+  knows(more: Partial<StatusInput>): this {
     this.known = { ...this.known, ...more };
     return this;
   }

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 
 import type { BundledRepository } from "../../cli/commands/bundle/manifest";
-import { needsOf } from "../../cli/commands/bundle/needs";
+import { bundleNeedsOf } from "../../cli/commands/bundle/needs";
 import { withApt } from "../../cli/commands/bundle/packages/apt";
 import { gatherPackages, type WantedPackages } from "../../cli/commands/bundle/packages/gather";
 import { offeredReleases } from "../../cli/commands/bundle/packages/kubernetes";
@@ -169,7 +169,8 @@ it("takes dependencies and the siblings that a server has, for each architecture
 it("has the packages of `nodes` and of a pool, with their dependencies", async () => {
   const namesFor = (more: object): readonly string[] => {
     const spec = specOf({ ...stackFile(), ...more });
-    return needsOf({ name: "prod", spec, passwords: {} }, ["1.37.2"], ["amd64"], false).packages;
+    return bundleNeedsOf({ name: "prod", spec, passwords: {} }, ["1.37.2"], ["amd64"], false)
+      .packages;
   };
   const pools = [{ name: "storage", packages: ["tool"] }];
   // This test's archive lacks the packages that every bundle has.

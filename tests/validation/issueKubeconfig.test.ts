@@ -1,6 +1,6 @@
 import { X509Certificate } from "node:crypto";
 
-import { accessIn, certificateIn } from "../../cli/commands/kubeconfig/entries";
+import { kubeconfigEntriesIn, certificateIn } from "../../cli/commands/kubeconfig/entries";
 import { issueParameters } from "../../cli/commands/kubeconfig/person";
 import { endpointText } from "../../config/facts/topology";
 import { currentReleases, otherReleases } from "../../lab/build/versions";
@@ -34,7 +34,7 @@ it.each(releases.map(({ version }) => version))("kubeadm %s issues a kubeconfig"
   const begin = Date.now() - 1000;
   const { code, stdout, stderr } = issue(version, "-Zoë $(id)", ["dev ops", "b"]);
   expect([code, stderr]).toEqual([0, ""]);
-  const { clusterName, cluster, userName, user } = accessIn(stdout);
+  const { clusterName, cluster, userName, user } = kubeconfigEntriesIn(stdout);
   expect([clusterName, userName]).toEqual(["prod", "-Zoë $(id)"]);
   expect(cluster["server"]).toBe(`https://${endpointText(spec)}`);
   const certificate = certificateIn(user)!;
@@ -49,7 +49,7 @@ it.each(releases.map(({ version }) => version))("kubeadm %s issues a kubeconfig"
 });
 
 it("a person needs no group", () => {
-  const { user } = accessIn(issue("1.37.2", "alice", []).stdout);
+  const { user } = kubeconfigEntriesIn(issue("1.37.2", "alice", []).stdout);
   expect(certificateIn(user)?.subject).toBe("CN=alice");
 });
 

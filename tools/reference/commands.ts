@@ -1,7 +1,7 @@
 import { Help, type Command, type Option } from "commander";
 
 import { createProgram } from "../../cli/program";
-import { commandsIn, pathOf } from "../../cli/shared/terminal/commandLine";
+import { commandsIn, fullCommandName } from "../../cli/shared/terminal/commandLine";
 
 /** What `--help` prints for a command, with its examples, in a terminal that is as wide as a page. */
 export function helpOf(command: Command): string {
@@ -49,7 +49,7 @@ function usualOption(commands: readonly Command[], name: string): Option {
 
 /** A command's section, without the help of the common options. This function hides them in the command. */
 function sectionOf(command: Command, commonOptions: readonly Option[]): string {
-  const [, ...words] = pathOf(command).split(" ");
+  const [, ...words] = fullCommandName(command).split(" ");
   const heading = `${"#".repeat(words.length + 1)} ${words.join(" ")}`;
   // The help of a group would repeat the summaries and the examples of its commands, which follow.
   if (command.commands.length > 0) return `${heading}\n\n${describeGroup(command)}\n`;

@@ -1,10 +1,10 @@
 import { z } from "zod";
 
+import { etcdAccessFiles } from "../../config/facts/topology";
 import { kubectlTaint } from "../../config/schema/kubectlTaints";
 import { specSchema } from "../../config/schema/spec";
-import { etcdAccessFiles } from "../../config/facts/topology";
 import { encryptionKeyFile } from "../../config/sources/encryptionKey";
-import { filesOf, ownKeyNames } from "../../config/sources/ownKeys";
+import { pkiFileNamesOf, ownKeyNames } from "../../config/sources/ownKeys";
 import { fragmentDefinitions, fragmentRules } from "./fragmentSchemas";
 
 /** The keywords of JSON Schema that the stack file's schema uses. */
@@ -105,10 +105,9 @@ export function stackFileJsonSchema(): JsonSchema {
       type: "object",
       properties: {
         ...Object.fromEntries(
-          [...ownKeyNames.flatMap(filesOf), ...Object.values(etcdAccessFiles)].map((file) => [
-            file,
-            secret("The file's text, in PEM."),
-          ]),
+          [...ownKeyNames.flatMap(pkiFileNamesOf), ...Object.values(etcdAccessFiles)].map(
+            (file) => [file, secret("The file's text, in PEM.")],
+          ),
         ),
         [encryptionKeyFile]: secret("The key for Secrets, in base64, after a state was lost."),
       },

@@ -6,7 +6,7 @@ import path from "node:path";
 import { Failure } from "../../../config/common/failure";
 import { valueAt } from "../../../config/common/tree";
 import { Connections } from "../../shared/setup/connections";
-import { createStack, fileOf, hasSettings, planStack } from "../../shared/setup/newStack";
+import { createStack, stackFileName, hasSettings, planStack } from "../../shared/setup/newStack";
 import { overridesOf, proposedStack } from "../../shared/setup/options";
 import { findProject, writeProject } from "../../shared/setup/project";
 import { Questions } from "../../shared/setup/questions";
@@ -94,7 +94,7 @@ function adoptByStackFile(options: AdoptOptions): Promise<void> {
 /** Returns the stack's name if kubeadm-ha owns the first host and the stack's file still exists. That file knows more than the hosts. */
 async function stackWithFile(logins: Logins, options: AdoptOptions): Promise<string | undefined> {
   const stack = options.stack ?? (process.env["PULUMI_STACK"] || proposedStack);
-  const fileName = fileOf(path.basename(stack));
+  const fileName = stackFileName(path.basename(stack));
   if (!hasSettings(fileName)) return undefined;
   const words = readFileSync(fileName, "utf8").split(/[^\d.]+/);
   const hasHost = logins.firstAddresses.some((address) => words.includes(address));

@@ -11,7 +11,7 @@ import {
 } from "../../../config/settings/stackSettings";
 import { readLocalFile } from "../../../config/sources/readLocalFile";
 import type { StackFile } from "../../../config/sources/stackFile";
-import type { Access, Connections } from "../../shared/setup/connections";
+import type { SshRoute, Connections } from "../../shared/setup/connections";
 import { preflight } from "../../shared/setup/preflight";
 import { withProgress } from "../../shared/terminal/progress";
 import { unchangeableSettings } from "./basics";
@@ -21,11 +21,11 @@ import { findingIn, obstacle, obstacleOf } from "./findings";
 import type { FoundCluster } from "./foundCluster";
 
 /** Checks the new stack file as `pulumi up` will: its settings, and then the hosts. */
-export async function check(
+export async function checkPlannedStackFile(
   file: StackFile,
   cluster: FoundCluster,
   description: WholeDescription,
-  [access, connections]: readonly [Access, Connections],
+  [access, connections]: readonly [SshRoute, Connections],
 ): Promise<Finding[]> {
   const fileConflicts = Object.entries(description.files)
     .filter(([name, text]) => existsSync(name) && readLocalFile(name) !== text)
@@ -90,7 +90,7 @@ function obstaclesOfProblem({ path, message }: Problem, { findings }: WholeDescr
 
 async function preflightFindings(
   settings: StackSettings,
-  access: Access,
+  access: SshRoute,
   connections: Connections,
 ): Promise<Finding[]> {
   try {

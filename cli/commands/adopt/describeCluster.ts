@@ -3,7 +3,7 @@
 import { isDeepStrictEqual } from "node:util";
 
 import { isTree, type Tree } from "../../../config/common/tree";
-import { forAll } from "../../shared/hosts/pool";
+import { forAllHosts } from "../../shared/hosts/pool";
 import type { Overrides } from "../../shared/setup/overrides";
 import { withProgress } from "../../shared/terminal/progress";
 import { describeBasics } from "./basics";
@@ -67,7 +67,7 @@ export async function describeCluster(
       parts.push({ settings: {}, findings: [obstacleOf(error)] });
     }
   };
-  const asking = forAll(nodes, async (host) => [host.address, await digestOf(host)] as const);
+  const asking = forAllHosts(nodes, async (host) => [host.address, await digestOf(host)] as const);
   const digests = new Map(await withProgress("asking the nodes for their settings", asking));
   const readNodes = async (): Promise<void> => {
     await add(describeFormerStack(cluster, overrides));

@@ -4,7 +4,7 @@ import type { Connections } from "../../shared/setup/connections";
 import type { NewStack } from "../../shared/setup/newStack";
 import type { Overrides } from "../../shared/setup/overrides";
 import { plannedStackFile } from "../../shared/setup/stackText";
-import { check } from "./checks";
+import { checkPlannedStackFile } from "./checks";
 import { describeCluster, type WholeDescription } from "./describeCluster";
 import type { Finding } from "./description";
 import { merged, obstacle } from "./findings";
@@ -52,7 +52,9 @@ export async function examine(
   const findings = merged([
     ...nodeFindings,
     ...description.findings,
-    ...(isChecked ? await check(file, cluster, description, [logins.access, connections]) : []),
+    ...(isChecked
+      ? await checkPlannedStackFile(file, cluster, description, [logins.access, connections])
+      : []),
     ...(obstacles.length === 0 && isChecked ? logins.unusedNames.map(unknownName) : []),
   ]);
   return { findings, isChecked, found: { cluster, description, text } };

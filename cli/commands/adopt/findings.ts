@@ -25,7 +25,10 @@ export function restart(what: string, hosts: Hosts = []): Finding {
 }
 
 /** Returns one finding whose text lists all `names`, or no finding if the list is empty. */
-export function naming(names: readonly string[], finding: (list: string) => Finding): Finding[] {
+export function findingIfAny(
+  names: readonly string[],
+  finding: (list: string) => Finding,
+): Finding[] {
   return names.length === 0 ? [] : [finding([...new Set(names)].join(", "))];
 }
 

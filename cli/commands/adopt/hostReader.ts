@@ -1,6 +1,6 @@
 import type { SshLogin } from "../../../config/sources/logins";
 import type { SshResult } from "../../shared/hosts/sshClient";
-import { runAsRoot, type Shell } from "../../shared/setup/rootProgram";
+import { runAsRoot, type HostShell } from "../../shared/setup/rootProgram";
 import type { FoundHost } from "./foundCluster";
 
 type File = readonly [path: string, text: string];
@@ -28,7 +28,10 @@ export class HostReader {
     };
   }
 
-  private async readFiles(shell: Shell, patterns: readonly string[]): Promise<Map<string, string>> {
+  private async readFiles(
+    shell: HostShell,
+    patterns: readonly string[],
+  ): Promise<Map<string, string>> {
     // A line break would make two patterns of one.
     const wanted = [...new Set(patterns)].filter((pattern) => /^\/[^\n\0]*$/.test(pattern));
     const missing = wanted.filter((pattern) => !this.files.has(pattern));

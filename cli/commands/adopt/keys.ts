@@ -1,7 +1,7 @@
 // Reads the cluster's CAs and its service account key for `kubeadm-ha adopt`, and checks that all control plane nodes agree on them.
 import { createPublicKey, type KeyObject } from "node:crypto";
 
-import { authorityNames, filesOf } from "../../../config/sources/ownKeys";
+import { authorityNames, pkiFileNamesOf } from "../../../config/sources/ownKeys";
 import { certificatesIn, privateKeyIn } from "../../../config/sources/pem";
 import type { Describer, Finding } from "./description";
 import { obstacle } from "./findings";
@@ -20,7 +20,7 @@ export const describeKeys: Describer = async ({ configuration, controlPlanes }) 
   const authorities = authorityNames.filter(
     (name) => name !== "etcd/ca" || isStacked(configuration),
   );
-  const files = [...authorities.flatMap(filesOf), ...filesOf("sa")];
+  const files = [...authorities.flatMap(pkiFileNamesOf), ...pkiFileNamesOf("sa")];
   const paths = [...files, "sa.pub"].map((file) => `${pkiDirectory}/${file}`);
   const read = await Promise.all(controlPlanes.map((host) => host.readFiles(paths)));
   const copiesOf = (file: string): Copy[] =>

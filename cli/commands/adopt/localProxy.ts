@@ -3,7 +3,7 @@
 import { isIPv4 } from "node:net";
 
 import { apiServerPort } from "../../../config/facts/ports";
-import { forAll } from "../../shared/hosts/pool";
+import { forAllHosts } from "../../shared/hosts/pool";
 import type { Describer } from "./description";
 import { obstacle } from "./findings";
 import type { FoundHost } from "./foundCluster";
@@ -24,7 +24,7 @@ export const describeLocalProxy: Describer = async ({ configuration, controlPlan
   if (isLoopback(name)) return { settings: {}, findings: [] };
   const nodes = [...controlPlanes, ...workers];
   // The node whose own name is the endpoint is skipped, because Debian gives a host's own name the address 127.0.1.1.
-  const isLocal = await forAll(
+  const isLocal = await forAllHosts(
     nodes,
     async (node) => node.name !== name && (await leadsToItself(node, name)),
   );

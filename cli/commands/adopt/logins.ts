@@ -4,8 +4,13 @@ import { Failure, joinFailures } from "../../../config/common/failure";
 import { ipv4 } from "../../../config/schema/values";
 import type { SshLogin } from "../../../config/sources/logins";
 import { Pool } from "../../shared/hosts/pool";
-import { cannotConnect, type Access } from "../../shared/setup/connections";
-import { survey, surveyMore, type Context, type SurveyedHost } from "../../shared/setup/survey";
+import { cannotConnect, type SshRoute } from "../../shared/setup/connections";
+import {
+  survey,
+  surveyMore,
+  type SetupContext,
+  type SurveyedHost,
+} from "../../shared/setup/survey";
 import { parseTarget, targetText, type Target } from "../../shared/setup/target";
 import type { FoundHost } from "./foundCluster";
 import { HostReader } from "./hostReader";
@@ -40,9 +45,9 @@ export class Logins {
 
   private constructor(
     private readonly entry: SurveyedHost,
-    readonly access: Access,
+    readonly access: SshRoute,
     private readonly targets: ReadonlyMap<string, Target>,
-    private readonly context: Context,
+    private readonly context: SetupContext,
   ) {
     const { host, port } = entry.login;
     const name = targetText({ host, port });
@@ -54,7 +59,7 @@ export class Logins {
     target: Target,
     jump: Target | undefined,
     targets: ReadonlyMap<string, Target>,
-    context: Context,
+    context: SetupContext,
   ): Promise<Logins> {
     const { hosts, access } = await survey([{ target, role: "control-plane" }], jump, context);
     return new Logins(hosts[0] as SurveyedHost, access, targets, context);

@@ -27,7 +27,7 @@ import {
 } from "./refusals";
 
 /** A cluster as far as it could be read. */
-export interface Reading {
+export interface ClusterReading {
   /** `undefined` if the obstacles prevent a closer look. */
   readonly cluster?: FoundCluster;
   /** Whether a stack file can express the cluster's endpoint and its nodes. */
@@ -53,8 +53,11 @@ const kubesprayFiles = ["/etc/kubernetes/ssl/ca.crt", kubesprayVariables];
  *
  * @throws Failure if that host or its API cannot be read.
  */
-export async function readCluster(logins: Logins, view: View = (host) => host): Promise<Reading> {
-  const refused = (...findings: Finding[]): Reading => ({ isDescribable: false, findings });
+export async function readCluster(
+  logins: Logins,
+  view: View = (host) => host,
+): Promise<ClusterReading> {
+  const refused = (...findings: Finding[]): ClusterReading => ({ isDescribable: false, findings });
   const foreign = await foreignHostObstacle(view(logins.first));
   if (foreign !== undefined) return refused(foreign);
 

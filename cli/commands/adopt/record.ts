@@ -65,10 +65,10 @@ export function isStacked(configuration: Tree): boolean {
 }
 
 /** Where kubeadm keeps the cluster's keys, unless it is told otherwise. */
-export const usualKeysFolder = "/etc/kubernetes/pki";
+export const usualKeysDirectory = "/etc/kubernetes/pki";
 
 /** The directory of the cluster's keys; empty if it is the usual one. */
-export function otherKeysFolder(configuration: Tree): string {
+export function otherKeysDirectory(configuration: Tree): string {
   const directory = textAt(configuration, "certificatesDir").replace(/\/+$/, "");
-  return directory === usualKeysFolder ? "" : directory;
+  return directory === usualKeysDirectory ? "" : directory;
 }

@@ -19,11 +19,17 @@ import {
   withEndpoint,
 } from "./fixes";
 import type { NodeFacts } from "./nodeObjects";
-import { endpointIn, isStacked, isWithoutLoadBalancer, otherKeysFolder, versionIn } from "./record";
+import {
+  endpointIn,
+  isStacked,
+  isWithoutLoadBalancer,
+  otherKeysDirectory,
+  versionIn,
+} from "./record";
 
 /** Why kubeadm's record rules the cluster out. */
 export function recordRefusals(configuration: Tree, nodes: readonly NodeFacts[]): Finding[] {
-  const directory = otherKeysFolder(configuration);
+  const directory = otherKeysDirectory(configuration);
   const findings = [
     ...versionRefusals(versionIn(configuration)),
     ...familyRefusals(configuration, nodes),

@@ -6,7 +6,7 @@ import type { Role } from "../../../config/facts/topology";
 import { specSchema } from "../../../config/schema/spec";
 import { commonLogin, withAccess } from "../../shared/setup/loginSettings";
 import type { Overrides } from "../../shared/setup/overrides";
-import { docsFolder } from "../../shared/setup/project";
+import { docsDirectory } from "../../shared/setup/project";
 import { stackText } from "../../shared/setup/stackText";
 import type { WholeDescription } from "./describeCluster";
 import type { Finding } from "./description";
@@ -52,7 +52,7 @@ export function stackFileText(
     workers: listOf("worker"),
   };
   const all = withAccess(overrides.applyTo(described), logins.access);
-  return stackText(inOrder(withConflictsAllowed(all)), docsFolder(), comments);
+  return stackText(inOrder(withConflictsAllowed(all)), docsDirectory(), comments);
 }
 
 /** The losses that the user has accepted, as comments for the end of the stack file. */

@@ -1,7 +1,7 @@
 // A check of `kubeadm-ha adopt`: each API server must advertise its Node's address, and each worker must reach the API at the endpoint.
 import { posix } from "node:path";
 
-import { manifestsFolder } from "../../../config/facts/staticPods";
+import { manifestsDirectory } from "../../../config/facts/staticPods";
 import type { Describer, Finding } from "./description";
 import { note, obstacle } from "./findings";
 import { setKubeletArgument } from "./fixes";
@@ -51,7 +51,7 @@ async function controlPlaneFindings(host: FoundNode): Promise<Finding[]> {
       ),
     );
   }
-  const pods = [...(await host.readFiles([`${manifestsFolder}/*`])).values()].join();
+  const pods = [...(await host.readFiles([`${manifestsDirectory}/*`])).values()].join();
   const balancers = [...(await host.readFiles(balancerFiles)).keys()].filter(
     (path) => !pods.includes(posix.dirname(path)),
   );

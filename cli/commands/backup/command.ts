@@ -10,7 +10,7 @@ import { asFailure, Failure, failureText } from "../../../config/common/failure"
 import { etcdMembersOf } from "../../../config/facts/topology";
 import type { HostSpec } from "../../../config/schema/spec";
 import { refuseExistingEtcd } from "../../shared/hosts/existingEtcd";
-import { onFirst } from "../../shared/hosts/firstHost";
+import { onFirstWorkingHost } from "../../shared/hosts/firstHost";
 import { StackHosts } from "../../shared/hosts/stackHosts";
 import { readStack, type Stack, type StackOptions } from "../../shared/project/stack";
 import { stackCommand } from "../../shared/terminal/commandLine";
@@ -80,7 +80,7 @@ async function create(
   hosts: StackHosts,
   members: readonly HostSpec[],
 ): Promise<void> {
-  const { host, printed } = await onFirst(members, ({ name, address }) =>
+  const { host, printed } = await onFirstWorkingHost(members, ({ name, address }) =>
     withProgress(
       `${name}: creating a snapshot`,
       runStep(hosts, name, "backup", { ADDRESS: address }),
@@ -134,7 +134,7 @@ async function list(
 }
 
 async function rehearse(hosts: StackHosts, members: readonly HostSpec[]): Promise<string> {
-  const { host, printed } = await onFirst(members, ({ name }) =>
+  const { host, printed } = await onFirstWorkingHost(members, ({ name }) =>
     withProgress(
       `${name}: restoring the newest backup into a temporary etcd`,
       runStep(hosts, name, "rehearse-restore", { FROM: "latest" }),

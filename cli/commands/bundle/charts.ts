@@ -12,7 +12,7 @@ import type { Spec } from "../../../config/schema/spec";
 import { readLocalBytes } from "../../../config/sources/readLocalFile";
 import { writeWhole } from "./files";
 import { layout, type Manifest } from "./manifest";
-import type { Source } from "./source";
+import type { BundleSettings } from "./source";
 
 type Charts = Manifest["charts"];
 
@@ -29,7 +29,7 @@ export function chartsToBundle(spec: Spec): Charts {
 /** Copies the stack's charts into the bundle, unless the bundle has them. @throws Failure */
 export async function gatherCharts(
   directory: string,
-  { spec, passwords }: Source,
+  { spec, passwords }: BundleSettings,
 ): Promise<Charts> {
   const charts = chartsToBundle(spec);
   const helm = new Helm();

@@ -8,12 +8,12 @@ import { cacheCharts, chartsToBundle } from "./charts";
 import { purposeOf } from "./contents";
 import { copyAgain, damageIn, damageLines } from "./files";
 import { readManifest, type Manifest } from "./manifest";
-import { needsOf } from "./needs";
+import { bundleNeedsOf } from "./needs";
 import { platform } from "./pulumiMachine";
-import { readSource, type Source, type SourceOptions } from "./source";
+import { readBundleSettings, type BundleSettings, type SourceOptions } from "./source";
 
 /** Prints each damaged or missing piece. @returns whether the bundle is whole and has all that the stack needs. @throws Failure */
-export async function check(directory: string, options: SourceOptions): Promise<boolean> {
+export async function checkBundle(directory: string, options: SourceOptions): Promise<boolean> {
   const manifest = readManifest(directory);
   const damage = await withProgress("checking the files", damageIn(directory, manifest));
   const report = (heading: string, lines: readonly string[], fix: string): void => {
@@ -28,7 +28,7 @@ export async function check(directory: string, options: SourceOptions): Promise<
     );
   }
 
-  const source = await readSource(options);
+  const source = await readBundleSettings(options);
   if (source === undefined) {
     print("Not checked: whether it fits a stack. Run this in a project, or with --settings.");
     return damage.size === 0;
@@ -46,13 +46,13 @@ export async function check(directory: string, options: SourceOptions): Promise<
 }
 
 /** What the manifest lacks for the settings, both at their version of Kubernetes and at the bundle's later versions. */
-function lackingIn(manifest: Manifest, source: Source): string[] {
+function lackingIn(manifest: Manifest, source: BundleSettings): string[] {
   const { version } = source.spec.kubernetes;
   const versions = [version, ...manifest.kubernetes.filter((bundled) => gt(bundled, version))];
   const charts = chartsToBundle(source.spec).filter(
     ({ digest }) => !manifest.charts.some((bundled) => bundled.digest === digest),
   );
-  const needs = needsOf(source, versions, manifest.architectures, charts.length === 0);
+  const needs = bundleNeedsOf(source, versions, manifest.architectures, charts.length === 0);
   const hasPackage = (name: string, wanted?: string): boolean =>
     manifest.apt.packages.some(
       (bundled) =>

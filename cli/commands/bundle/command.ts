@@ -6,13 +6,13 @@ import { documentedCommand, stackCommand, type Help } from "../../shared/termina
 import { print } from "../../shared/terminal/print";
 import { versionOf, versionsOf } from "../upgrade/versionArgument";
 import { cacheCharts } from "./charts";
-import { check } from "./check";
-import { create } from "./create";
+import { checkBundle } from "./check";
+import { createBundle } from "./create";
 import { requireWhole } from "./files";
 import { layout, readManifest } from "./manifest";
 import { systems } from "./packages/systems";
 import { installPlugins } from "./pulumiMachine";
-import { push } from "./push";
+import { pushBundle } from "./push";
 import type { SourceOptions } from "./source";
 
 /** Declares `kubeadm-ha bundle` and its subcommands, which carry all downloads of a cluster to a site without internet access. */
@@ -75,7 +75,7 @@ function createSubcommand(): Command {
     .option("--package <name>", "a further package of the distribution; can be repeated", repeated)
     .option("--archive <url>", "a copy of the distribution's archive, in place of its own", urlOf)
     .option("--keyring <file>", "the keys of that archive (default: in /usr/share/keyrings)")
-    .action(create);
+    .action(createBundle);
 }
 
 function checkSubcommand(): Command {
@@ -88,7 +88,7 @@ function checkSubcommand(): Command {
     ],
     exitStatus: "0 the bundle is whole and fits the stack file, 1 otherwise",
   }).action(async (directory: string, options: SourceOptions) => {
-    if (!(await check(directory, options))) process.exitCode = 1;
+    if (!(await checkBundle(directory, options))) process.exitCode = 1;
   });
 }
 
@@ -128,7 +128,7 @@ function pushSubcommand(): Command {
       "where your web server will have the bundle's directory web (default: that of mirror.apt.url)",
       urlOf,
     )
-    .action(push);
+    .action(pushBundle);
 }
 
 function urlOf(text: string): string {

@@ -14,7 +14,7 @@ import type { Architecture } from "../../../config/facts/etcdReleases";
 import { areImagesKnown } from "../../../config/facts/kubeadmImages";
 import { readLocalFile } from "../../../config/sources/readLocalFile";
 import { unknownReleaseWarning } from "../../shared/downloads/downloads";
-import { packageVersion } from "../../shared/terminal/packageFolder";
+import { packageVersion } from "../../shared/terminal/packageDirectory";
 import { print, warn } from "../../shared/terminal/print";
 import { withProgress } from "../../shared/terminal/progress";
 import { minorsBetween, requireOnTheWay, versionsOnRoute } from "../upgrade/route";
@@ -24,13 +24,13 @@ import { contentsOf, purposeOf, sizeText, title } from "./contents";
 import { listFiles, prune, sumsOf, writeTexts } from "./files";
 import { gatherImages, requireImages } from "./images/gather";
 import { layout, readManifest, type Manifest } from "./manifest";
-import { needsOf } from "./needs";
+import { bundleNeedsOf } from "./needs";
 import { gatherPackages, packagePrograms } from "./packages/gather";
 import { kubeadmImagesOf, offeredReleases } from "./packages/kubernetes";
 import { isDiskFull, requirePrograms } from "./programs";
 import { gatherForPulumi } from "./pulumiMachine";
 import { serveFiles, servePackages } from "./serve/files";
-import { readSource, type Source, type SourceOptions } from "./source";
+import { readBundleSettings, type BundleSettings, type SourceOptions } from "./source";
 
 /** The options of `kubeadm-ha bundle create`. Its help describes them. */
 export interface CreateOptions extends SourceOptions {
@@ -45,8 +45,8 @@ export interface CreateOptions extends SourceOptions {
 }
 
 /** Creates or completes a bundle. The manifest is written last, so an interruption leaves the previous bundle valid. @throws Failure */
-export async function create(directory: string, options: CreateOptions): Promise<void> {
-  const source = await readSource(options);
+export async function createBundle(directory: string, options: CreateOptions): Promise<void> {
+  const source = await readBundleSettings(options);
   if (source === undefined) {
     throw new Failure("there is no Pulumi.yaml in this directory or above", {
       fix: "run this command in the project's directory, or copy Pulumi.yaml, index.js and the stack file here; for a cluster that has no stack file yet, use --settings",
@@ -73,7 +73,11 @@ export async function create(directory: string, options: CreateOptions): Promise
   }
 }
 
-async function fill(directory: string, source: Source, options: CreateOptions): Promise<Manifest> {
+async function fill(
+  directory: string,
+  source: BundleSettings,
+  options: CreateOptions,
+): Promise<Manifest> {
   const begin = Date.now();
   const { spec, passwords, planned } = source;
   const previous = openBundle(directory);
@@ -87,7 +91,7 @@ async function fill(directory: string, source: Source, options: CreateOptions): 
   const added = further.images.filter((image) => !previous?.further.images.includes(image));
   await requireImages(added, architectures, logins);
   const kubernetes = await versionsOf(spec.kubernetes.version, options);
-  const needs = needsOf(source, kubernetes, architectures);
+  const needs = bundleNeedsOf(source, kubernetes, architectures);
 
   const { repository, files: packageFiles } = await gatherPackages(
     directory,

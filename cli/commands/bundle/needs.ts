@@ -6,10 +6,10 @@ import { withVersion } from "../../../config/facts/kubeadmImages";
 import { userPackagesOf } from "../../../config/facts/nodeNeeds";
 import { shownCharts } from "../../shared/downloads/charts";
 import { downloadsOf, type Downloads } from "../../shared/downloads/downloads";
-import type { Source } from "./source";
+import type { BundleSettings } from "./source";
 
 /** What a bundle must have, without the packages' dependencies. */
-export interface Needs {
+export interface BundleNeeds {
   readonly images: readonly string[];
   /** The packages whose version does not matter. Those of kubeadm-ha cover all settings, so that a later edit needs no new bundle. */
   readonly packages: readonly string[];
@@ -28,12 +28,12 @@ export interface Needs {
  * @param withCharts whether to render the charts for their images.
  * @throws Failure if a chart cannot be rendered.
  */
-export function needsOf(
-  { spec, name, passwords, planned }: Source,
+export function bundleNeedsOf(
+  { spec, name, passwords, planned }: BundleSettings,
   versions: readonly string[],
   architectures: readonly Architecture[],
   withCharts = true,
-): Needs {
+): BundleNeeds {
   const specs = versions.map((version) => withVersion(spec, version));
   const lists: Downloads[] = specs.map((current, i) => {
     const previous = specs[i - 1];

@@ -11,7 +11,7 @@ import { Failure } from "../../../config/common/failure";
 import { readLocalFile } from "../../../config/sources/readLocalFile";
 import { runPulumi } from "../../shared/project/pulumi";
 import { installedPackage } from "../../shared/setup/project";
-import { packageFolder } from "../../shared/terminal/packageFolder";
+import { packageDirectory } from "../../shared/terminal/packageDirectory";
 import { withProgress } from "../../shared/terminal/progress";
 import { sizeOf, writeWhole } from "./files";
 import { layout, type Manifest } from "./manifest";
@@ -96,7 +96,7 @@ export async function gatherForPulumi(
       "OpenSSH's client",
       "kubectl",
       ...(hasCharts ? ["Helm 4"] : []),
-      ...(root === packageFolder ? ["your clone of kubeadm-ha, which is the project"] : []),
+      ...(root === packageDirectory ? ["your clone of kubeadm-ha, which is the project"] : []),
       "skopeo, if the site has its own registry",
     ],
   };
@@ -105,7 +105,7 @@ export async function gatherForPulumi(
 /** The directory whose node_modules has kubeadm-ha, or the clone of kubeadm-ha if that is the project. */
 function projectRoot(): string {
   const installed = path.resolve(installedPackage() ?? "");
-  if (installed === packageFolder && path.basename(path.dirname(installed)) !== "node_modules")
+  if (installed === packageDirectory && path.basename(path.dirname(installed)) !== "node_modules")
     return installed;
   const modules = path.dirname(installed);
   const isInside =

@@ -12,7 +12,7 @@ import { requireWhole } from "./files";
 import { pushImages } from "./images/push";
 import { keyFileOf, layout, readManifest } from "./manifest";
 import { requirePrograms } from "./programs";
-import { readSource, type SourceOptions } from "./source";
+import { readBundleSettings, type SourceOptions } from "./source";
 
 /** The options of `kubeadm-ha bundle push`. Its help describes them. */
 export interface PushOptions extends SourceOptions {
@@ -21,9 +21,9 @@ export interface PushOptions extends SourceOptions {
 }
 
 /** Pushes the images, writes the repository's key into the project, and prints the setting `mirror`. @throws Failure */
-export async function push(directory: string, options: PushOptions): Promise<void> {
+export async function pushBundle(directory: string, options: PushOptions): Promise<void> {
   const manifest = readManifest(directory);
-  const { spec, passwords = {} } = (await readSource(options)) ?? {};
+  const { spec, passwords = {} } = (await readBundleSettings(options)) ?? {};
   const images = options.registry ?? spec?.mirror.images;
   const web = options.web ?? /^(.*)\/apt$/.exec(spec?.mirror.apt?.url ?? "")?.[1];
   if (web === undefined) {

@@ -36,7 +36,7 @@ export interface SourceOptions extends StackOptions {
 }
 
 /** The settings that a bundle is for. */
-export interface Source {
+export interface BundleSettings {
   /** Where the settings come from, for messages, such as Pulumi.prod.yaml. */
   readonly name: string;
   readonly spec: Spec;
@@ -57,7 +57,9 @@ export interface Source {
  * @returns `undefined` if there are no such files, and no project.
  * @throws Failure if the settings are invalid.
  */
-export async function readSource(options: SourceOptions): Promise<Source | undefined> {
+export async function readBundleSettings(
+  options: SourceOptions,
+): Promise<BundleSettings | undefined> {
   if (options.settings !== undefined) return plannedSource(options.settings);
   const project = projectAt(process.cwd());
   if (project === undefined && (options.stack ?? options.configFile) === undefined) return;
@@ -70,7 +72,7 @@ export async function readSource(options: SourceOptions): Promise<Source | undef
     : undefined;
   if (file === undefined || !(project.readsStackFile ?? "controlPlanes" in file.values))
     return appliedSource(options);
-  resolvePathsFrom(project.programFolder);
+  resolvePathsFrom(project.programDirectory);
   const spec = validated(file);
   const hasLogins = spec.registries.some(({ username }) => username !== undefined);
   const passwords = hasLogins ? await passwordsOf(stack, defaultName, options.configFile) : {};
@@ -78,7 +80,7 @@ export async function readSource(options: SourceOptions): Promise<Source | undef
 }
 
 /** Reads the settings from the state of the last run, which is where a program that passes them as arguments has them. */
-async function appliedSource(options: StackOptions): Promise<Source> {
+async function appliedSource(options: StackOptions): Promise<BundleSettings> {
   const { name, settings, registryPasswords } = await readStack(options);
   return { name: `the stack ${name}`, spec: settings.spec, passwords: registryPasswords };
 }
@@ -107,7 +109,7 @@ async function passwordsOf(
   }
 }
 
-function plannedSource(files: readonly string[]): Source {
+function plannedSource(files: readonly string[]): BundleSettings {
   const overrides = new Overrides(files);
   const version = knownProposal(podNetworkFor([], overrides), new Date());
   const settings = overrides.applyTo({ kubernetes: { version } });

@@ -2,7 +2,7 @@
 import type { Command, Option } from "commander";
 
 import { shellQuote } from "../../../components/text/assignments";
-import { commandsIn, pathOf } from "../../shared/terminal/commandLine";
+import { commandsIn, fullCommandName } from "../../shared/terminal/commandLine";
 
 /** The generator for each shell. A script contains all words except the hosts' names, so that only those wait for Node.js to start. */
 export const completionScripts = {
@@ -37,7 +37,7 @@ function bash(program: Command): string {
       .map((option) => ({
         option,
         pattern: flagsOf(option)
-          .map((flag) => shellQuote(`${pathOf(command)} ${flag}`))
+          .map((flag) => shellQuote(`${fullCommandName(command)} ${flag}`))
           .join(" | "),
       })),
   );
@@ -51,20 +51,20 @@ function bash(program: Command): string {
     ),
     ...commands.filter(takesHosts).map((command) => {
       const onlyFirst = command.registeredArguments[0]?.variadic ? "" : "[[ -n $argument ]] || ";
-      return `    ${shellQuote(`${pathOf(command)} `)}) ${onlyFirst}words=$(kubeadm-ha completion bash --hosts "$stack" 2>/dev/null) ;;`;
+      return `    ${shellQuote(`${fullCommandName(command)} `)}) ${onlyFirst}words=$(kubeadm-ha completion bash --hosts "$stack" 2>/dev/null) ;;`;
     }),
     ...commands.flatMap((command) => [
       ...offer(
-        shellQuote(`${pathOf(command)} -`),
+        shellQuote(`${fullCommandName(command)} -`),
         optionsOf(command).flatMap(({ long }) => long ?? []),
       ),
-      ...offer(shellQuote(`${pathOf(command)} `), [
+      ...offer(shellQuote(`${fullCommandName(command)} `), [
         ...command.commands.map((subcommand) => subcommand.name()),
         ...choicesOf(command),
       ]),
     ]),
   ];
-  const commandPatterns = commands.slice(1).map((command) => shellQuote(pathOf(command)));
+  const commandPatterns = commands.slice(1).map((command) => shellQuote(fullCommandName(command)));
   return String.raw`_kubeadm_ha_stacks() {
   # compgen runs what it finds in its words, so only names that Pulumi accepts are passed on.
   command ls | sed -n 's/^Pulumi\.\([A-Za-z0-9_.-]*\)\.yaml$/\1/p'
@@ -107,7 +107,7 @@ complete -o default -F _kubeadm_ha kubeadm-ha
 function fish(program: Command): string {
   const quote = (text: string): string => `'${text.replace(/['\\]/g, "\\$&")}'`;
   const lines = commandsIn(program).flatMap((command) => {
-    const [, first, ...more] = pathOf(command).split(" ");
+    const [, first, ...more] = fullCommandName(command).split(" ");
     const conditions = [
       first === undefined ? "__fish_use_subcommand" : `__kubeadm_ha_runs ${first}`,
       ...more.map((name) => `__fish_seen_subcommand_from ${name}`),

@@ -6,7 +6,7 @@ import { stringify } from "yaml";
 
 import { merge } from "../../../components/text/merge";
 import type { Tree } from "../../../config/common/tree";
-import { manifestsFolder } from "../../../config/facts/staticPods";
+import { manifestsDirectory } from "../../../config/facts/staticPods";
 import { sectionsIn } from "../../shared/hosts/sections";
 import { uncertifiedEndpoint } from "../adopt/controlPlanes/certificates";
 import type { Examination } from "../adopt/examine";
@@ -14,16 +14,19 @@ import { obstacleOf } from "../adopt/findings";
 import type { FoundHost } from "../adopt/foundCluster";
 import { apiVariable, calicoEndpoint } from "../adopt/localClients";
 import { kubesprayVariables, type View } from "../adopt/readCluster";
-import { endpointIn, recordPath, usualKeysFolder } from "../adopt/record";
+import { endpointIn, recordPath, usualKeysDirectory } from "../adopt/record";
 import { kubeletConf } from "../adopt/wayToApi";
-import type { Cluster } from "./cluster";
-import type { Plan } from "./plan";
+import type { ClusterToConvert } from "./cluster";
+import type { ConversionPlan } from "./plan";
 
 const kubeletFile = "/var/lib/kubelet/config.yaml";
 const flagsFile = "/var/lib/kubelet/kubeadm-flags.env";
 
 /** What `kubeadm-ha adopt` will find after the conversion. */
-export async function examineAfterwards(cluster: Cluster, plan: Plan): Promise<Examination> {
+export async function examineAfterwards(
+  cluster: ClusterToConvert,
+  plan: ConversionPlan,
+): Promise<Examination> {
   const examination = await cluster
     .examine(viewAfter(plan))
     .catch((error: unknown) => ({ findings: [obstacleOf(error)], isChecked: false }));
@@ -36,7 +39,7 @@ export async function examineAfterwards(cluster: Cluster, plan: Plan): Promise<E
 }
 
 /** Each host with the files, the programs and the API's objects that it has after the conversion. */
-export function viewAfter(plan: Plan): View {
+export function viewAfter(plan: ConversionPlan): View {
   return (host) => {
     const parts = plan.turns.find(({ name }) => name === host.name)?.parts ?? [];
     let node: Promise<string> | undefined;
@@ -70,43 +73,43 @@ export function viewAfter(plan: Plan): View {
 async function readWithKeys(
   host: FoundHost,
   patterns: readonly string[],
-  { keysFolder }: Plan,
+  { keysFolder }: ConversionPlan,
 ): Promise<(readonly [string, string])[]> {
   const keyPatterns = patterns.filter(
-    (pattern) => keysFolder && pattern.startsWith(`${usualKeysFolder}/`),
+    (pattern) => keysFolder && pattern.startsWith(`${usualKeysDirectory}/`),
   );
   const copied = await host.readFiles(
-    keyPatterns.map((pattern) => pattern.replace(usualKeysFolder, keysFolder)),
+    keyPatterns.map((pattern) => pattern.replace(usualKeysDirectory, keysFolder)),
   );
   return [
     ...(await host.readFiles(patterns)),
     ...[...copied].map(
-      ([path, text]) => [path.replace(keysFolder, usualKeysFolder), text] as const,
+      ([path, text]) => [path.replace(keysFolder, usualKeysDirectory), text] as const,
     ),
   ];
 }
 
-function textAfter(path: string, text: string, plan: Plan): string {
+function textAfter(path: string, text: string, plan: ConversionPlan): string {
   if (path === kubeletConf) return withServer(text, plan);
-  const isCorrected = path === kubeletFile || path.startsWith(`${manifestsFolder}/`);
+  const isCorrected = path === kubeletFile || path.startsWith(`${manifestsDirectory}/`);
   return isCorrected ? withUsualKeys(text, plan) : text;
 }
 
 /** Replaces the previous directory of the keys in a text, as `with_usual_keys` in conversion.sh does. */
-function withUsualKeys(text: string, { keysFolder }: Plan): string {
+function withUsualKeys(text: string, { keysFolder }: ConversionPlan): string {
   if (keysFolder === "") return text;
   const paths = new RegExp(`(?<=^|[ ="'])${keysFolder.replaceAll(".", "\\.")}(?=[/ "']|$)`, "gm");
-  return text.replace(paths, usualKeysFolder);
+  return text.replace(paths, usualKeysDirectory);
 }
 
-function withServer(kubeconfig: string, { endpoint }: Plan): string {
+function withServer(kubeconfig: string, { endpoint }: ConversionPlan): string {
   return endpoint
     ? kubeconfig.replace(/(server: *["']?https:\/\/)[\w.:-]+/, `$1${endpoint}`)
     : kubeconfig;
 }
 
 /** Rewrites an object of the API, as convert-records.sh does. */
-function objectAfter(path: string, json: string, plan: Plan): string {
+function objectAfter(path: string, json: string, plan: ConversionPlan): string {
   const { configuration, endpoint, movesCalico } = plan;
   const withData = (data: Tree): string =>
     JSON.stringify(merge(JSON.parse(json) as Tree, { data }));
@@ -124,7 +127,7 @@ function partOf(printed: string, name: string): string {
 }
 
 /** What the script read-node.sh will print once packages have replaced the programs and their systemd units. */
-function nodeAfter(printed: string, parts: readonly string[], plan: Plan): string {
+function nodeAfter(printed: string, parts: readonly string[], plan: ConversionPlan): string {
   const packages = [
     ...(parts.includes("containerd") ? [plan.containerdPackage] : []),
     ...(parts.includes("kubernetes") ? ["kubeadm", "kubelet", "kubectl"] : []),

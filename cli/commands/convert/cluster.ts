@@ -10,7 +10,7 @@ import type { SshLogin } from "../../../config/sources/logins";
 import { lockForCommand } from "../../shared/hosts/commandLock";
 import type { SshResult } from "../../shared/hosts/sshClient";
 import { cannotConnect, Connections } from "../../shared/setup/connections";
-import { fileOf } from "../../shared/setup/newStack";
+import { stackFileName } from "../../shared/setup/newStack";
 import { overridesOf, proposedStack } from "../../shared/setup/options";
 import { Questions } from "../../shared/setup/questions";
 import { runAsRoot } from "../../shared/setup/rootProgram";
@@ -35,7 +35,7 @@ export interface ReachedNode extends NodeFacts {
 }
 
 /** A running cluster that no stack has yet. */
-export interface Cluster {
+export interface ClusterToConvert {
   /** Takes the cluster's lock, until this process ends. @throws Failure if another operation is under way. */
   lock(): Promise<void>;
   /** Runs steps on the host that the user has named, even while the API is down. @param name the name of its Node, if that is known. */
@@ -57,7 +57,10 @@ export interface Cluster {
 }
 
 /** Logs in to the control plane node at this address. @throws Failure */
-export async function openCluster(address: string, options: ConvertOptions): Promise<Cluster> {
+export async function openCluster(
+  address: string,
+  options: ConvertOptions,
+): Promise<ClusterToConvert> {
   const target = parseTarget(address);
   const targets = parseTargets(options.ssh);
   const jump = options.jump === undefined ? undefined : parseTarget(options.jump);
@@ -104,7 +107,7 @@ export async function openCluster(address: string, options: ConvertOptions): Pro
       };
     },
     examine(view) {
-      const stack = { name: proposedStack, fileName: fileOf(proposedStack) };
+      const stack = { name: proposedStack, fileName: stackFileName(proposedStack) };
       return examine(logins, { connections, overrides, stack, view });
     },
     async reach(nodes, configuration, others) {

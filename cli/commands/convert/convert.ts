@@ -4,12 +4,18 @@
 import { warningsIn } from "../../../components/programs/warnings";
 import { kubernetesRepository } from "../../../components/render/hosts/apt";
 import { Failure } from "../../../config/common/failure";
-import { forAll } from "../../shared/hosts/pool";
+import { forAllHosts } from "../../shared/hosts/pool";
 import { withProgress } from "../../shared/terminal/progress";
 import { examineAfterwards } from "./afterwards";
-import type { Cluster, ReachedNode } from "./cluster";
+import type { ClusterToConvert, ReachedNode } from "./cluster";
 import type { ConvertOptions } from "./options";
-import { endpointStage, layoutOf, planConversion, unfinishedTurnOf, type Plan } from "./plan";
+import {
+  endpointStage,
+  layoutOf,
+  planConversion,
+  unfinishedTurnOf,
+  type ConversionPlan,
+} from "./plan";
 import { adoptionLines, nextLines, nothingToConvert, planLines } from "./texts";
 import { turnsOf, type ConversionTurns } from "./turns";
 
@@ -22,7 +28,7 @@ export interface User {
 
 /** Converts a cluster so that it can be adopted. It continues where an earlier run has ended. @throws Failure */
 export async function convert(
-  cluster: Cluster,
+  cluster: ClusterToConvert,
   options: ConvertOptions,
   { say, confirm }: User,
 ): Promise<void> {
@@ -57,7 +63,7 @@ export async function convert(
   const toStage = [...new Set([...plan.turns, ...lacking])];
   await withProgress(
     "downloading the packages",
-    forAll(toStage, (node) => stage(plan, node)),
+    forAllHosts(toStage, (node) => stage(plan, node)),
   );
   for (const node of plan.turns) {
     await turns.take(node, "drain", "converting", () => node.run("convert-node", {}));
@@ -80,7 +86,7 @@ export async function convert(
 }
 
 /** Downloads a node's packages, and installs the programs that the conversion needs there. */
-function stage(plan: Plan, { run, version }: ReachedNode): Promise<string> {
+function stage(plan: ConversionPlan, { run, version }: ReachedNode): Promise<string> {
   return run("stage-conversion", {
     KEYS_FOLDER: plan.keysFolder,
     CONTAINERD_PACKAGE: plan.containerdPackage,
@@ -89,7 +95,7 @@ function stage(plan: Plan, { run, version }: ReachedNode): Promise<string> {
   });
 }
 
-async function moveToEndpoint(plan: Plan, turns: ConversionTurns): Promise<void> {
+async function moveToEndpoint(plan: ConversionPlan, turns: ConversionTurns): Promise<void> {
   for (const node of plan.controlPlanes)
     await withProgress(
       `${node.name}: adding the endpoint to its certificate`,

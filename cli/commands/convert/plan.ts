@@ -2,17 +2,17 @@
 // "turn" is the time from its drain until it takes pods again. An annotation records it, so that an interrupted conversion can go on.
 import { asFailure, Failure, failureText } from "../../../config/common/failure";
 import type { Tree } from "../../../config/common/tree";
-import { forAll } from "../../shared/hosts/pool";
+import { forAllHosts } from "../../shared/hosts/pool";
 import type { NodeFacts } from "../adopt/nodeObjects";
 import {
   endpointIn,
   isWithoutLoadBalancer,
-  otherKeysFolder,
+  otherKeysDirectory,
   textAt,
-  usualKeysFolder,
+  usualKeysDirectory,
 } from "../adopt/record";
 import { unfitNode } from "../adopt/refusals";
-import type { Cluster, ReachedNode, RunStep } from "./cluster";
+import type { ClusterToConvert, ReachedNode, RunStep } from "./cluster";
 import type { ConvertOptions } from "./options";
 
 /** What the script read-layout.sh has found on a node. */
@@ -34,7 +34,7 @@ export interface Layout {
 }
 
 /** What a conversion will do. */
-export interface Plan {
+export interface ConversionPlan {
   readonly nodes: readonly (ReachedNode & Layout)[];
   readonly controlPlanes: readonly [ReachedNode, ...ReachedNode[]];
   /** The nodes that are drained, in their order. */
@@ -69,9 +69,12 @@ export async function layoutOf(run: RunStep, keysFolder: string): Promise<Layout
 }
 
 /** Reads and checks all nodes, and changes nothing. @throws Failure */
-export async function planConversion(cluster: Cluster, options: ConvertOptions): Promise<Plan> {
+export async function planConversion(
+  cluster: ClusterToConvert,
+  options: ConvertOptions,
+): Promise<ConversionPlan> {
   const { configuration, nodes: listed, calicoHost } = await cluster.read();
-  const directory = otherKeysFolder(configuration);
+  const directory = otherKeysDirectory(configuration);
   const keysFolder = canCopy(directory) ? directory : "";
   // A node whose turn was interrupted may be without its kubelet or containerd, and must not count as unfit for that.
   const unfit = listed.filter((node) => !isUnderWay(node) && unfitNode(node).length > 0);
@@ -85,7 +88,7 @@ export async function planConversion(cluster: Cluster, options: ConvertOptions):
   const reached = await cluster.reach(fit, configuration, unfit).catch((error: unknown) => {
     throw new Failure([...clusterObstacles, asFailure(error).message].join("\n"));
   });
-  const nodes = await forAll(reached, async (node) => ({
+  const nodes = await forAllHosts(reached, async (node) => ({
     ...node,
     ...(await layoutOf(node.run, keysFolder)),
   }));
@@ -98,7 +101,7 @@ export async function planConversion(cluster: Cluster, options: ConvertOptions):
   // An interrupted node comes first. Then come the workers, so that a fault shows there before it can harm the API.
   const rank = (node: NodeFacts): number => (isUnderWay(node) ? 0 : node.role === "worker" ? 1 : 2);
   const endpoint = options.endpoint ?? "";
-  const plan: Plan = {
+  const plan: ConversionPlan = {
     nodes,
     keysFolder,
     endpoint,
@@ -135,7 +138,7 @@ function obstaclesOf(node: ReachedNode & Layout, containerdPackage: string): str
 
 /** Runs a stage of the move to the plan's endpoint on a node. @throws Failure */
 export function endpointStage(
-  { endpoint }: Plan,
+  { endpoint }: ConversionPlan,
   { run, role, address }: ReachedNode,
   stage: "check" | "certify" | "use",
 ): Promise<string> {
@@ -164,22 +167,23 @@ function isUnderWay(node: NodeFacts): boolean {
 
 function canCopy(directory: string): boolean {
   const isNested =
-    usualKeysFolder.startsWith(`${directory}/`) || directory.startsWith(`${usualKeysFolder}/`);
+    usualKeysDirectory.startsWith(`${directory}/`) ||
+    directory.startsWith(`${usualKeysDirectory}/`);
   return /^(\/\w[\w.-]*)+$/.test(directory) && !isNested;
 }
 
 function uncopiedKeys(directory: string): string {
   return failureText(
-    `the cluster's keys are in ${directory} (certificatesDir), which cannot be copied to ${usualKeysFolder} as a whole`,
+    `the cluster's keys are in ${directory} (certificatesDir), which cannot be copied to ${usualKeysDirectory} as a whole`,
     "copy the keys yourself, and correct their paths in the static pods, in the kubelets' settings and in the ConfigMap kubeadm-config",
   );
 }
 
-async function checkEndpoint(plan: Plan): Promise<void> {
+async function checkEndpoint(plan: ConversionPlan): Promise<void> {
   const record = { controlPlaneEndpoint: plan.endpoint };
   const { host } = endpointIn(record);
   const isDirect = isWithoutLoadBalancer(record, plan.controlPlanes);
-  await forAll(plan.nodes, async (node) => {
+  await forAllHosts(plan.nodes, async (node) => {
     const isNodesAddress = [node.name, ...node.addresses].includes(host);
     if (isNodesAddress ? !isDirect : await node.isItself(host)) {
       throw new Failure(

@@ -1,19 +1,19 @@
 // The texts that `kubeadm-ha convert` prints: its plan, what `kubeadm-ha adopt` will say afterwards, and what is left for the user.
 import type { Examination } from "../adopt/examine";
-import { usualKeysFolder } from "../adopt/record";
+import { usualKeysDirectory } from "../adopt/record";
 import { linesOf } from "../adopt/report";
-import type { Plan } from "./plan";
+import type { ConversionPlan } from "./plan";
 
 /** The answer for a cluster that needs no conversion. */
-export const nothingToConvert = `There is nothing to convert: all nodes have packages, and their keys in ${usualKeysFolder}. To leave a proxy on localhost, add --endpoint.`;
+export const nothingToConvert = `There is nothing to convert: all nodes have packages, and their keys in ${usualKeysDirectory}. To leave a proxy on localhost, add --endpoint.`;
 
 /** What a conversion will do, as lines. */
-export function planLines(plan: Plan): string[] {
+export function planLines(plan: ConversionPlan): string[] {
   const { turns, keysFolder, endpoint, movesCalico } = plan;
   const changes = turns.length > 0 ? turnLines(plan) : [];
   changes.push(...timerLines(plan));
   if (keysFolder) {
-    changes.push(`kubeadm's ConfigMaps get ${usualKeysFolder} in place of ${keysFolder}.`);
+    changes.push(`kubeadm's ConfigMaps get ${usualKeysDirectory} in place of ${keysFolder}.`);
   }
   if (endpoint) {
     changes.push(
@@ -28,7 +28,7 @@ export function planLines(plan: Plan): string[] {
   return changes.length > 0 ? [...programLines(plan), ...changes] : [];
 }
 
-function programLines({ nodes }: Plan): string[] {
+function programLines({ nodes }: ConversionPlan): string[] {
   const programs = new Set(nodes.flatMap(({ missingPrograms }) => missingPrograms));
   return [...programs].map((program) => {
     const lacking = nodes.filter(({ missingPrograms }) => missingPrograms.includes(program));
@@ -36,7 +36,7 @@ function programLines({ nodes }: Plan): string[] {
   });
 }
 
-function timerLines({ turns }: Plan): string[] {
+function timerLines({ turns }: ConversionPlan): string[] {
   const withTimer = turns.filter(({ timer }) => timer !== undefined);
   const timer = withTimer[0]?.timer;
   if (timer === undefined) return [];
@@ -45,7 +45,7 @@ function timerLines({ turns }: Plan): string[] {
   ];
 }
 
-function namesOf(nodes: Plan["nodes"]): string {
+function namesOf(nodes: ConversionPlan["nodes"]): string {
   return nodes.map(({ name }) => name).join(", ");
 }
 
@@ -67,12 +67,12 @@ export function adoptionLines({ findings, isChecked }: Examination): string[] {
     : ["After the conversion, nothing stands in the way of `kubeadm-ha adopt`."];
 }
 
-function turnLines({ turns, controlPlanes, containerdPackage }: Plan): string[] {
+function turnLines({ turns, controlPlanes, containerdPackage }: ConversionPlan): string[] {
   const rows = turns.map(({ name, parts, version }) => {
     const gets: Readonly<Record<string, string>> = {
       containerd: `the package ${containerdPackage}`,
       kubernetes: `the packages of Kubernetes ${version}`,
-      keys: `its keys in ${usualKeysFolder}`,
+      keys: `its keys in ${usualKeysDirectory}`,
     };
     return `  ${name} gets ${parts.map((part) => gets[part]).join(", ") || "the rest of an interrupted conversion"}`;
   });
@@ -90,7 +90,7 @@ function turnLines({ turns, controlPlanes, containerdPackage }: Plan): string[] 
 }
 
 /** What is left for the user after a conversion, as lines. */
-export function nextLines({ keysFolder, endpoint }: Plan): string[] {
+export function nextLines({ keysFolder, endpoint }: ConversionPlan): string[] {
   return [
     "The cluster is converted. What is left for you (kubeadm-ha/docs/start/adopting.md#convert-a-cluster-before-you-adopt-it):",
     "  - Run `kubeadm-ha adopt`. It names the DaemonSets that still ask the API at localhost.",

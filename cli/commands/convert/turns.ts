@@ -7,7 +7,7 @@ import { withProgress } from "../../shared/terminal/progress";
 import { withOverrides } from "../../shared/turns/options";
 import type { ReachedNode } from "./cluster";
 import type { ConvertOptions } from "./options";
-import type { Plan } from "./plan";
+import type { ConversionPlan } from "./plan";
 
 /** The turns of the nodes that are converted. */
 export interface ConversionTurns {
@@ -21,7 +21,7 @@ type Kind = "drain" | "restart";
 
 /** Sets up the turns. There is no stack file yet, so their rules come from the options. */
 export function turnsOf(
-  { nodes, controlPlanes }: Plan,
+  { nodes, controlPlanes }: ConversionPlan,
   options: ConvertOptions,
   say: (line: string) => void,
 ): ConversionTurns {

@@ -9,7 +9,7 @@ import { readStack, type StackOptions } from "../../shared/project/stack";
 import { stackCommand } from "../../shared/terminal/commandLine";
 import { withProgress } from "../../shared/terminal/progress";
 import { findDrift } from "./findDrift";
-import { report } from "./report";
+import { driftReport } from "./report";
 
 interface Options extends StackOptions {
   readonly json?: true;
@@ -50,7 +50,7 @@ async function run(names: readonly string[], options: Options): Promise<void> {
   };
   const drift = await withProgress("looking for drift", findDrift(source, names));
   process.stdout.write(
-    options.json ? jsonText(drift) : report(drift, (color, text) => styleText(color, text)),
+    options.json ? jsonText(drift) : driftReport(drift, (color, text) => styleText(color, text)),
   );
   process.exitCode = exitCodes[drift.state];
 }

@@ -4,7 +4,7 @@
 import { asFailure, Failure, failureText } from "../../../config/common/failure";
 import { hostsOf } from "../../../config/facts/topology";
 import type { HostSpec, Spec } from "../../../config/schema/spec";
-import { onFirst } from "../../shared/hosts/firstHost";
+import { onFirstWorkingHost } from "../../shared/hosts/firstHost";
 import { inPool } from "../../shared/hosts/pool";
 import type { StackHosts } from "../../shared/hosts/stackHosts";
 import { appliedHosts, type AppliedHost } from "../../shared/project/appliedHosts";
@@ -12,13 +12,13 @@ import { appliedIn, type ClusterState } from "../../shared/project/state";
 import { knownSecretsIn } from "../../shared/secrets/knownSecrets";
 import { commandFor } from "../../shared/terminal/commandFor";
 import { appliedManifests } from "./appliedManifests";
-import { answerIn, type Difference, type HostAnswer } from "./hostAnswer";
+import { hostAnswerIn, type Difference, type HostAnswer } from "./hostAnswer";
 import { compareObjects, type CheckedObjects, type ObjectDrift } from "./objectDrift";
 import {
   containerdFile,
   isManualUpgrade,
   repairCommand,
-  repairOf,
+  resourcesThatUndo,
   type RepairTarget,
 } from "./repair";
 
@@ -141,7 +141,7 @@ async function checkObjects(
       });
     const run = ({ name }: HostSpec): Promise<string> =>
       hosts.run(name, "compare-objects", { APPLIED_MANIFESTS });
-    return (await onFirst(controlPlanes, run)).printed;
+    return (await onFirstWorkingHost(controlPlanes, run)).printed;
   };
   try {
     return await compareObjects(appliedManifests(applied), ask);
@@ -179,7 +179,7 @@ async function checkHost(
   try {
     const parameters = { CLUSTER_ID: applied.clusterId };
     const limit = AbortSignal.timeout(secondsPerHost * 1000);
-    const answer = answerIn(await hosts.run(name, "drift", parameters, limit), secrets);
+    const answer = hostAnswerIn(await hosts.run(name, "drift", parameters, limit), secrets);
     return answer.inMaintenance
       ? unchecked("skipped", "`kubeadm-ha maintenance` has begun its maintenance, and not ended it")
       : resultOfHost(name, applied, answer);
@@ -209,7 +209,7 @@ function resultOfHost(name: string, applied: AppliedHost, answer: HostAnswer): C
     .map((difference) => ({ ...difference, ...noteOn(difference, answer) }));
   const lacking = applied.withBaseline.filter((step) => !answer.baselines.has(step));
   const repairs = [
-    ...found.flatMap(({ baseline, difference }) => repairOf(name, baseline, difference)),
+    ...found.flatMap(({ baseline, difference }) => resourcesThatUndo(name, baseline, difference)),
     ...lacking.map((step) => `${name}-${step}`),
   ];
   const reasons = [

@@ -39,7 +39,7 @@ export interface HostAnswer {
  *
  * @param secrets the stack's secrets, which are removed from diffs.
  */
-export function answerIn(printed: string, secrets: readonly string[]): HostAnswer {
+export function hostAnswerIn(printed: string, secrets: readonly string[]): HostAnswer {
   const lines = printed.split("\n");
   const baselines = new Map<string, Difference[]>();
   let current: Difference[] = [];

@@ -29,7 +29,11 @@ export function isManualUpgrade({ kind, name, found }: Difference): boolean {
 }
 
 /** Returns the resources that undo a difference in a run. Their names are without the component's name in front. */
-export function repairOf(host: string, baseline: string, difference: Difference): string[] {
+export function resourcesThatUndo(
+  host: string,
+  baseline: string,
+  difference: Difference,
+): string[] {
   const ofHost = stepsThatUndo(baseline, difference).map((step) => `${host}-${step}`);
   // After a manual `kubeadm upgrade`, `check-members` keeps the control plane from going back to an older minor version.
   const isKubeadm = difference.kind === "package" && difference.name === "kubeadm";

@@ -8,7 +8,7 @@ import type { NamedObject, ObjectDrift } from "./objectDrift";
 export type Paint = (color: "red" | "green" | "yellow", text: string) => string;
 
 /** Formats each host and each object that is not clean, then a summary, and then the commands for the repair. */
-export function report(drift: Drift, paint: Paint): string {
+export function driftReport(drift: Drift, paint: Paint): string {
   const { hosts, objects, commands } = withPrintableTexts(drift);
   const count = (wanted: (host: HostDrift) => boolean): number => hosts.filter(wanted).length;
   const counts = [

@@ -18,7 +18,7 @@ const labels = {
 const times = { interval: 250, timeout: 1000 };
 
 /** Where the cluster's API is, and the certificates for it. */
-export interface Access {
+export interface ApiCredentials {
   readonly server: string;
   readonly ca: Buffer;
   readonly cert: Buffer;
@@ -43,7 +43,7 @@ interface Kubeconfig {
 }
 
 /** Reads the API's address and the certificates from a stack's kubeconfig. */
-export function accessOf(kubeconfig: string): Access {
+export function apiCredentialsOf(kubeconfig: string): ApiCredentials {
   const { clusters, users } = loadYaml(kubeconfig) as Kubeconfig;
   const [{ cluster }] = clusters;
   const [{ user }] = users;
@@ -73,7 +73,7 @@ export class Client {
    * @param keepAlive whether the client reuses its connections. Otherwise it opens a connection for each write.
    */
   constructor(
-    private readonly access: Access,
+    private readonly access: ApiCredentials,
     name: string,
     keepAlive: boolean,
   ) {

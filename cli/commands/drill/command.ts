@@ -11,10 +11,10 @@ import { stackCommand } from "../../shared/terminal/commandLine";
 import { confirm, yesOption, type YesOption } from "../../shared/terminal/confirm";
 import { print } from "../../shared/terminal/print";
 import { withProgress } from "../../shared/terminal/progress";
-import { requireProof } from "../status/probe";
+import { requireSmokeTest } from "../status/probe";
 import { waitForHealth } from "../status/waitForHealth";
-import { accessOf, Client } from "./client";
-import { faults, planFault, secondsOf, shortFault, type Fault } from "./faults";
+import { apiCredentialsOf, Client } from "./client";
+import { faults, planFault, faultSecondsOf, shortFault, type Fault } from "./faults";
 import { NodeDrill } from "./nodeDrill";
 import { limits, runDrill } from "./runDrill";
 
@@ -54,7 +54,7 @@ async function run(fault: Fault, node: string | undefined, options: Options): Pr
   const stack = await readStack(options);
   const { spec } = stack.settings;
   checkArguments(spec, fault, node, options);
-  const seconds = secondsOf(fault, spec);
+  const seconds = faultSecondsOf(fault, spec);
   const hosts = new StackHosts(stack, `interrupted; a fault ends after ${seconds} s\n`);
   const nodeDrill = fault === "node" ? new NodeDrill(spec, hosts, node) : undefined;
   for (const line of (await nodeDrill?.crowdedApplications()) ?? []) print(line);
@@ -65,7 +65,7 @@ async function run(fault: Fault, node: string | undefined, options: Options): Pr
     : faults[fault];
   const question = `This drill ${what}. Go on?`;
   await confirm({ cluster: spec, question, yes: options.yes, withoutTerminal: "go on" });
-  const access = accessOf(await stack.kubeconfig());
+  const access = apiCredentialsOf(await stack.kubeconfig());
   await hosts.lock("kubeadm-ha drill");
   const clients: Client[] = [];
   try {
@@ -86,9 +86,9 @@ async function run(fault: Fault, node: string | undefined, options: Options): Pr
       hosts,
       clients,
       waitForHealth: (deadline) => waitForHealth(stack, hosts, deadline),
-      requireProof: async () => {
+      requireSmokeTest: async () => {
         if (isolates) await guardExistingEtcd(spec, hosts, planned.host, "return");
-        await requireProof(spec, hosts, print);
+        await requireSmokeTest(spec, hosts, print);
       },
       watch: nodeDrill && (() => nodeDrill.report(planned, print)),
       print,

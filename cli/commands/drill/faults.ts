@@ -6,7 +6,7 @@ import { Failure } from "../../../config/common/failure";
 import {
   endpointOf,
   hostsOf,
-  majorityOf,
+  quorumOf,
   managedLoadBalancerOf,
 } from "../../../config/facts/topology";
 import { timersOf } from "../../../config/presets/timers";
@@ -52,12 +52,12 @@ export interface PlannedFault {
 export function planFault(fault: Fault, spec: Spec, status: Status, node = ""): PlannedFault {
   requireHealth(status);
   const { loadBalancers, apiServers, etcd } = status;
-  const quorum = majorityOf(etcd.length);
+  const quorum = quorumOf(etcd.length);
   const balancer = managedLoadBalancerOf(spec);
   const plan = (host: string, ACTION: Action, TARGET: string, PEERS = ""): PlannedFault => ({
     host,
     parameters: { ACTION, TARGET, PEERS },
-    seconds: secondsOf(fault, spec),
+    seconds: faultSecondsOf(fault, spec),
   });
   const disconnect = (host: string, action: Action): PlannedFault => {
     const has = (parts: readonly Part[]): boolean => parts.some(({ name }) => name === host);
@@ -97,7 +97,7 @@ export function planFault(fault: Fault, spec: Spec, status: Status, node = ""): 
 }
 
 /** Returns how long a fault lasts. Only the fault `node` is long enough for Kubernetes to move pods, even after a change of leader. */
-export function secondsOf(fault: Fault, spec: Spec): number {
+export function faultSecondsOf(fault: Fault, spec: Spec): number {
   const { leaderLease, grace, toleration } = timersOf(spec);
   // A node that returns needs up to 25 seconds to be Ready, and must keep its pods.
   if (fault !== "node")

@@ -26,7 +26,7 @@ export interface DrillContext {
   /** Waits until the cluster is healthy, or until a time in milliseconds since 1970. */
   readonly waitForHealth: (deadline: number) => Promise<Status>;
   /** Runs the smoke test. @throws Failure if the cluster does not work. */
-  readonly requireProof: () => Promise<void>;
+  readonly requireSmokeTest: () => Promise<void>;
   /** Is called when the fault has begun, and reports what applications notice of it. */
   readonly watch?: (() => Promise<void>) | undefined;
   readonly print: (line: string) => void;
@@ -39,7 +39,7 @@ export interface DrillContext {
  */
 export async function runDrill(
   { host, parameters, seconds }: PlannedFault,
-  { hosts, clients, waitForHealth, requireProof, watch, print }: DrillContext,
+  { hosts, clients, waitForHealth, requireSmokeTest, watch, print }: DrillContext,
 ): Promise<void> {
   await requireWrites(clients);
   const begin = Date.now();
@@ -63,7 +63,7 @@ export async function runDrill(
     );
   }
   const recovery = secondsAfter();
-  await requireProof();
+  await requireSmokeTest();
   print(`healthy after ${recovery} s`);
   if (downtime > limits.downtime)
     throw new Failure(`the API accepted no writes for more than ${limits.downtime} s`);

@@ -6,7 +6,7 @@ import { Failure } from "../../../config/common/failure";
 import { jsonText } from "../../../config/common/json";
 import { etcdMembersOf } from "../../../config/facts/topology";
 import { refuseExistingEtcd } from "../../shared/hosts/existingEtcd";
-import { onFirst } from "../../shared/hosts/firstHost";
+import { onFirstWorkingHost } from "../../shared/hosts/firstHost";
 import { StackHosts } from "../../shared/hosts/stackHosts";
 import { readStack, type StackOptions } from "../../shared/project/stack";
 import { stackCommand } from "../../shared/terminal/commandLine";
@@ -58,7 +58,7 @@ async function run(
     action === "defragment" ? "a defragmentation that has begun continues on its host\n" : "",
   );
   const MEMBERS = hostLines(memberHosts);
-  const { host, printed } = await onFirst(
+  const { host, printed } = await onFirstWorkingHost(
     memberHosts.filter(({ maintenance }) => !maintenance),
     ({ name }) =>
       withProgress(

@@ -1,6 +1,6 @@
 import { z } from "zod";
 
-import type { Context } from "../../shared/setup/survey";
+import type { SetupContext } from "../../shared/setup/survey";
 import type { InitOptions } from "./options";
 
 /**
@@ -9,7 +9,7 @@ import type { InitOptions } from "./options";
  */
 export async function offerSwitches(
   options: InitOptions,
-  { questions, overrides }: Pick<Context, "questions" | "overrides">,
+  { questions, overrides }: Pick<SetupContext, "questions" | "overrides">,
 ): Promise<void> {
   const kind = overrides.get("loadBalancer.kind", z.string());
   const switches = [

@@ -4,7 +4,7 @@ import { Failure } from "../../../config/common/failure";
 import { kubernetes } from "../../../config/schema/kubernetes";
 import { hostOrAddress, machineAddress } from "../../../config/schema/values";
 import type { Overrides } from "../../shared/setup/overrides";
-import { checkOf, type Check, type Questions } from "../../shared/setup/questions";
+import { checkOf, type AnswerCheck, type Questions } from "../../shared/setup/questions";
 import type { SurveyedHost } from "../../shared/setup/survey";
 import { parseTarget, targetIn, type Target, type WantedHost } from "../../shared/setup/target";
 import type { InitOptions } from "./options";
@@ -107,7 +107,7 @@ export async function chooseLoadBalancer(
     given.length > 0
       ? "virtual"
       : await questions.select({ message: "How do clients reach the API?", flag: allFlags }, kinds);
-  const isTarget: Check = (answer) => (targetIn(answer) ? undefined : "not a host");
+  const isTarget: AnswerCheck = (answer) => (targetIn(answer) ? undefined : "not a host");
   if (kind === "virtual") {
     const message = "Which free address in the hosts' network is the virtual IP?";
     const address = await questions.text({ message, flag }, checkOf(machineAddress));

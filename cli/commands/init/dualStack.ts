@@ -7,7 +7,7 @@ import { isKubernetesNode } from "../../../config/facts/topology";
 import { canonicalList } from "../../../config/schema/ipv6";
 import { machineAddress } from "../../../config/schema/values";
 import type { Overrides } from "../../shared/setup/overrides";
-import type { Context, SurveyedHost } from "../../shared/setup/survey";
+import type { SetupContext, SurveyedHost } from "../../shared/setup/survey";
 import { targetText } from "../../shared/setup/target";
 import { say } from "../../shared/terminal/print";
 import { addressOf } from "./identity";
@@ -21,7 +21,7 @@ import { addressOf } from "./identity";
  */
 export async function chooseDualStack(
   hosts: readonly SurveyedHost[],
-  { questions, overrides }: Pick<Context, "questions" | "overrides">,
+  { questions, overrides }: Pick<SetupContext, "questions" | "overrides">,
   isAsked: boolean,
 ): Promise<boolean> {
   const lacking = hosts.filter(

@@ -11,11 +11,11 @@ import { createStack, planStack, type NewStack } from "../../shared/setup/newSta
 import { overridesOf } from "../../shared/setup/options";
 import type { Overrides } from "../../shared/setup/overrides";
 import { preflight } from "../../shared/setup/preflight";
-import { docsFolder, findProject, writeProject } from "../../shared/setup/project";
+import { docsDirectory, findProject, writeProject } from "../../shared/setup/project";
 import { Questions } from "../../shared/setup/questions";
 import { showResult } from "../../shared/setup/result";
 import { plannedStackFile, stackText } from "../../shared/setup/stackText";
-import { survey, type Context, type Survey } from "../../shared/setup/survey";
+import { survey, type SetupContext, type Survey } from "../../shared/setup/survey";
 import { parseTarget, type WantedHost } from "../../shared/setup/target";
 import { say } from "../../shared/terminal/print";
 import { withProgress } from "../../shared/terminal/progress";
@@ -54,7 +54,7 @@ export async function init(addresses: readonly string[], options: InitOptions): 
   await offerSwitches(options, context);
   const text = stackText(
     settingsOf(surveyed, overrides, isDualStack),
-    docsFolder(),
+    docsDirectory(),
     reservationComments,
   );
   const settings = validated(text, stack);
@@ -110,7 +110,7 @@ function validated(text: string, stack: NewStack): StackSettings {
 async function checkRequirements(
   settings: StackSettings,
   { hosts, access }: Survey,
-  { connections, questions }: Context,
+  { connections, questions }: SetupContext,
   isIgnored: boolean,
 ): Promise<void> {
   const checking = preflight(settings, access, connections);

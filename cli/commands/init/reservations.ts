@@ -2,12 +2,12 @@
 // system, and requests for the control plane's pods (docs/configure/failover.md#keep-pods-from-starving-a-node).
 import type { Tree } from "../../../config/common/tree";
 import { isKubernetesNode } from "../../../config/facts/topology";
-import type { Facts } from "../../shared/setup/facts";
+import type { SurveyFacts } from "../../shared/setup/facts";
 import type { Overrides } from "../../shared/setup/overrides";
 import type { SurveyedHost } from "../../shared/setup/survey";
 
 /** The size of a machine. */
-export type Size = Pick<Facts, "memoryMib" | "cpus">;
+export type Size = Pick<SurveyFacts, "memoryMib" | "cpus">;
 
 /** The comments above these settings in the stack file. */
 export const reservationComments = {

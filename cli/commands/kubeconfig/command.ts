@@ -4,14 +4,14 @@ import { existsSync, readFileSync, statSync } from "node:fs";
 import { Option, type Command } from "commander";
 
 import { Failure } from "../../../config/common/failure";
-import { onFirst } from "../../shared/hosts/firstHost";
+import { onFirstWorkingHost } from "../../shared/hosts/firstHost";
 import { StackHosts } from "../../shared/hosts/stackHosts";
 import { writePrivateFile } from "../../shared/project/privateFile";
 import { readStack, type Stack, type StackOptions } from "../../shared/project/stack";
 import { stackCommand } from "../../shared/terminal/commandLine";
 import { print } from "../../shared/terminal/print";
-import { accessIn, certificateIn } from "./entries";
-import { kubeconfigPaths, merge } from "./merge";
+import { kubeconfigEntriesIn, certificateIn } from "./entries";
+import { kubeconfigPaths, mergeKubeconfig } from "./merge";
 import {
   adviceFor,
   defaultTtl,
@@ -64,7 +64,7 @@ async function run(options: Options): Promise<void> {
   const text = person === undefined ? await stack.kubeconfig() : await issue(person, stack);
   const kubeconfig = `${text.trimEnd()}\n`;
   if (options.merge === true) {
-    const { file, context, formerContext } = merge(kubeconfig, kubeconfigPaths());
+    const { file, context, formerContext } = mergeKubeconfig(kubeconfig, kubeconfigPaths());
     const before = ["", context].includes(formerContext) ? "" : ` (before: ${formerContext})`;
     print(`merged into ${file}; the current context is ${context}${before}`);
   } else if (options.output === undefined) {
@@ -73,7 +73,7 @@ async function run(options: Options): Promise<void> {
     writeNew(options.output, kubeconfig);
     print(`wrote ${options.output}`);
   }
-  const expires = certificateIn(accessIn(kubeconfig).user)?.validTo;
+  const expires = certificateIn(kubeconfigEntriesIn(kubeconfig).user)?.validTo;
   if (person !== undefined && expires !== undefined) {
     process.stderr.write(adviceFor(person, new Date(expires)));
   }
@@ -82,7 +82,7 @@ async function run(options: Options): Promise<void> {
 async function issue(person: Person, stack: Stack): Promise<string> {
   const { spec } = stack.settings;
   const hosts = new StackHosts(stack);
-  const { printed } = await onFirst(
+  const { printed } = await onFirstWorkingHost(
     spec.controlPlanes.filter(({ maintenance }) => !maintenance),
     (host) => {
       const parameters = issueParameters(person, spec, host);

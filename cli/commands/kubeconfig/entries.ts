@@ -14,7 +14,7 @@ export type List = keyof typeof lists;
 export type Fields = Readonly<Record<string, unknown>>;
 
 /** A kubeconfig with one cluster and one user, as the stack and kubeadm create them. */
-export interface Access {
+export interface KubeconfigEntries {
   readonly clusterName: string;
   readonly cluster: Fields;
   readonly userName: string;
@@ -22,7 +22,7 @@ export interface Access {
 }
 
 /** Reads a kubeconfig with one cluster and one user. */
-export function accessIn(kubeconfig: string): Access {
+export function kubeconfigEntriesIn(kubeconfig: string): KubeconfigEntries {
   const { clusters, users } = parseYamlValue(kubeconfig) as {
     clusters: [{ name: string; cluster: Fields }];
     users: [{ name: string; user: Fields }];

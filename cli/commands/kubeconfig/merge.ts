@@ -5,10 +5,10 @@ import path from "node:path";
 
 import { Failure } from "../../../config/common/failure";
 import {
-  accessIn,
+  kubeconfigEntriesIn,
   authoritiesIn,
   certificateIn,
-  type Access,
+  type KubeconfigEntries,
   type Fields,
   type List,
 } from "./entries";
@@ -36,7 +36,7 @@ export function kubeconfigPaths(variable = process.env["KUBECONFIG"] ?? ""): rea
  * first file that exists, or else into the last file. Only two things in existing entries are replaced: the CAs of the same cluster, and
  * an earlier certificate of the same user of that cluster.
  */
-export function merge(kubeconfig: string, paths: readonly string[]): Merged {
+export function mergeKubeconfig(kubeconfig: string, paths: readonly string[]): Merged {
   const main = paths.find((file) => existsSync(file)) ?? paths.at(-1) ?? "";
   if (statSync(main, { throwIfNoEntry: false })?.isFile() === false) {
     throw new Failure(`${main} is not a regular file`, "name a file in $KUBECONFIG");
@@ -45,12 +45,12 @@ export function merge(kubeconfig: string, paths: readonly string[]): Merged {
   return whileLocked(main, () => {
     const target = new KubeconfigFile(main);
     const others = paths.filter((file) => file !== main).map((file) => new KubeconfigFile(file));
-    return mergeInto(accessIn(kubeconfig), target, others);
+    return mergeInto(kubeconfigEntriesIn(kubeconfig), target, others);
   });
 }
 
 function mergeInto(
-  access: Access,
+  access: KubeconfigEntries,
   target: KubeconfigFile,
   others: readonly KubeconfigFile[],
 ): Merged {
@@ -87,7 +87,7 @@ function mergeInto(
  * context's name, because all clusters of kubeadm call their administrator the same.
  */
 function namesFor(
-  access: Access,
+  access: KubeconfigEntries,
   find: (list: List, name: string) => Fields | undefined,
 ): { readonly cluster: string; readonly context: string } {
   const cas = authoritiesIn(access.cluster);

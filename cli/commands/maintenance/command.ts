@@ -2,7 +2,7 @@
 import { Option, type Command } from "commander";
 
 import { formatList } from "../../../components/plan/words";
-import { rulesOf } from "../../../components/render/turns/rules";
+import { turnRulesOf } from "../../../components/render/turns/rules";
 import type { Spec } from "../../../config/schema/spec";
 import { chosenHosts, maintainedHostsOf } from "../../shared/hosts/maintainedHosts";
 import { StackHosts } from "../../shared/hosts/stackHosts";
@@ -79,7 +79,7 @@ async function run(names: string[], options: Options): Promise<void> {
     packages: options.packages === true,
     always: options.reboot === "always",
   };
-  const rules = withOverrides(rulesOf(spec), options);
+  const rules = withOverrides(turnRulesOf(spec), options);
   const turns = new NodeTurns(spec, hosts, caller, rules, print);
   if (options.dryRun !== true) {
     await hosts.lock(caller);

@@ -17,14 +17,14 @@ import {
   isNode,
   maintainedHostsOf,
   outageOf,
-  parametersOf,
+  maintenanceParametersOf,
   type MaintainedHost,
 } from "../../shared/hosts/maintainedHosts";
 import { inPool } from "../../shared/hosts/pool";
 import type { StackHosts } from "../../shared/hosts/stackHosts";
 import { withProgress } from "../../shared/terminal/progress";
 import type { NodeTurns } from "../../shared/turns/nodeTurns";
-import { requireProof } from "../status/probe";
+import { requireSmokeTest } from "../status/probe";
 import { askNeeds, mayReboot, needsWork, type Needs } from "./needs";
 
 /** What to do on each host. */
@@ -65,7 +65,7 @@ export async function maintain(
   if (options.always) await round.askForReboots(survey);
   await round.maintainWantedHosts();
   // The smoke test also runs if no host needed anything, because the call before may have failed here.
-  await requireProof(spec, hosts, print).catch(stopWith(repeatSmokeTest));
+  await requireSmokeTest(spec, hosts, print).catch(stopWith(repeatSmokeTest));
 }
 
 const repeatSmokeTest =
@@ -185,7 +185,7 @@ class Round {
     if (!plan.reboot && restarts.length > 0) print(`${name}: restarting ${restarts.join(", ")}`);
     try {
       const beginning = hosts.run(name, "begin-maintenance", {
-        ...parametersOf(spec, host),
+        ...maintenanceParametersOf(spec, host),
         ...existingEtcdParameters(spec),
         ...servedPortsParameter(spec, name),
         PACKAGES: plan.updates > 0 ? PACKAGES : "no",
@@ -231,7 +231,7 @@ class Round {
     const deadline = Date.now() + wait.limit;
     for (;;) {
       const output = await hosts
-        .run(name, "verify-host", parametersOf(spec, host))
+        .run(name, "verify-host", maintenanceParametersOf(spec, host))
         .catch(unreachableReasonOf);
       warningsIn(output).forEach((text) => this.print(`warning: ${text}`));
       const waitingFor = withoutWarnings(output);

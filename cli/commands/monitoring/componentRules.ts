@@ -1,7 +1,7 @@
 // Alert rules that `kubeadm-ha monitoring` writes for Prometheus. `series(metric, ...matchers)` selects a metric of this cluster.
-import { etcdMembersOf, majorityOf, nodesOf } from "../../../config/facts/topology";
+import { etcdMembersOf, quorumOf, nodesOf } from "../../../config/facts/topology";
 import type { NamedSpec } from "../../../config/schema/spec";
-import { fullness } from "../status/limits";
+import { maxEtcdQuotaShare } from "../status/limits";
 import { problemMetric } from "../status/metrics";
 import { etcdHealthOf, jobs, seriesOf } from "./jobs";
 import { host, namePattern, ofHosts, ofJob, type Rules } from "./rule";
@@ -76,7 +76,7 @@ export function componentRules(spec: NamedSpec): Rules {
 function memberRules(spec: NamedSpec, onReachableHost: string): Rules {
   const series = seriesOf(spec);
   const members = etcdMembersOf(spec).length;
-  const quorum = majorityOf(members);
+  const quorum = quorumOf(members);
   const hasLeader = etcdHealthOf(spec);
   const working = `sum(${hasLeader})`;
   return {
@@ -93,7 +93,7 @@ function memberRules(spec: NamedSpec, onReachableHost: string): Rules {
       summary: `the etcd member on ${host} does not work`,
     },
     EtcdSpaceLow: {
-      expr: `${series("etcd_mvcc_db_total_size_in_bytes")} / ${series("etcd_server_quota_backend_bytes")} > ${fullness}`,
+      expr: `${series("etcd_mvcc_db_total_size_in_bytes")} / ${series("etcd_server_quota_backend_bytes")} > ${maxEtcdQuotaShare}`,
       for: "10m",
       severity: "critical",
       summary: `etcd on ${host} uses {{ $value | humanizePercentage }} of its quota, at which it refuses all writes`,

@@ -3,7 +3,7 @@ import { yamlDocument } from "../../../components/text/yaml";
 import { jsonText } from "../../../config/common/json";
 import { etcdHostsOf } from "../../../config/facts/topology";
 import type { NamedSpec } from "../../../config/schema/spec";
-import { isEnabled } from "../status/expected";
+import { isKubeadmAddonEnabled } from "../status/expected";
 import { alertsOf, type Alert } from "./alerts";
 import { dashboard } from "./dashboard";
 import { accessFiles, hostJobs, scrapeJobs } from "./jobs";
@@ -41,7 +41,7 @@ function chartValues(spec: NamedSpec, alerts: readonly Alert[]): unknown {
   return {
     ...(etcd.length > 0 && { kubeEtcd: { endpoints: etcd } }),
     ...(spec.etcd.topology === "existing" && { kubeEtcd: { enabled: false } }),
-    ...(!isEnabled(spec, "proxy") && { kubeProxy: { enabled: false } }),
+    ...(!isKubeadmAddonEnabled(spec, "proxy") && { kubeProxy: { enabled: false } }),
     prometheus: { prometheusSpec: { additionalScrapeConfigs: hostJobs(spec) } },
     additionalPrometheusRulesMap: {
       "kubeadm-ha": { groups: [{ name: "kubeadm-ha", rules: alerts }] },

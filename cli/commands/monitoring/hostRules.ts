@@ -10,7 +10,7 @@ import {
 } from "../../../config/facts/topology";
 import type { NamedSpec } from "../../../config/schema/spec";
 import { takenOutReasons } from "../status/guardProblems";
-import { lowDisk, oldBackupOf, soonOf } from "../status/limits";
+import { lowDisk, maxBackupAgeOf, expiryMarginOf } from "../status/limits";
 import { problemMetric } from "../status/metrics";
 import { backupAgeOf, jobs, seriesOf, type SeriesOf } from "./jobs";
 import { host, namePattern, ofHosts, type Rule, type Rules } from "./rule";
@@ -68,7 +68,7 @@ export function hostRules(spec: NamedSpec): Rules {
       summary: "no control plane reaches {{ $labels.node }} through the pod network",
     },
     CertificateExpiresSoon: {
-      expr: `${series("kubeadm_ha_certificate_expiry_timestamp_seconds")} - time() < ${soonOf(spec) / 1000}`,
+      expr: `${series("kubeadm_ha_certificate_expiry_timestamp_seconds")} - time() < ${expiryMarginOf(spec) / 1000}`,
       for: "1h",
       severity: "warning",
       summary: `a certificate on ${host} expires in {{ $value | humanizeDuration }}`,
@@ -76,7 +76,7 @@ export function hostRules(spec: NamedSpec): Rules {
     ...(spec.backup.enabled &&
       spec.etcd.topology !== "existing" && {
         BackupTooOld: {
-          expr: `${backupAgeOf(spec)} >= ${oldBackupOf(spec) / 1000}`,
+          expr: `${backupAgeOf(spec)} >= ${maxBackupAgeOf(spec) / 1000}`,
           for: "15m",
           severity: "warning",
           summary: "etcd has no new backup",

@@ -12,8 +12,8 @@ import {
   nodesOf,
 } from "../../../config/facts/topology";
 import type { HostAddress, NamedSpec } from "../../../config/schema/spec";
+import { isKubeadmAddonEnabled } from "../status/expected";
 import { dateTolerance } from "../status/limits";
-import { isEnabled } from "../status/expected";
 
 /** The files with which Prometheus logs in to Kubernetes' components. They lie beside its configuration. */
 export const accessFiles = {
@@ -89,7 +89,7 @@ export function scrapeJobs(spec: NamedSpec): readonly ScrapeJob[] {
   // Older API servers do not let the client certificate read a kubelet's metrics. The version of a pool's kubelets does not matter.
   if (!lt(kubernetes.version, "1.34.0"))
     list.push(withTls(selfSigned, httpJob(name, jobs.kubelet, nodes, metricsPorts.kubelet)));
-  if (isEnabled(spec, "proxy"))
+  if (isKubeadmAddonEnabled(spec, "proxy"))
     list.push(httpJob(name, jobs.kubeProxy, nodes, metricsPorts.kubeProxy));
   if (spec.etcd.topology !== "existing")
     list.push(httpJob(name, jobs.etcd, etcdMembersOf(spec), etcdPorts.metrics));

@@ -2,7 +2,7 @@
 import { podNetworkOf } from "../../../components/network/podNetwork";
 import { nodesOf } from "../../../config/facts/topology";
 import type { NamedSpec } from "../../../config/schema/spec";
-import { isEnabled, usesLease, type Leader } from "../status/expected";
+import { isKubeadmAddonEnabled, usesLease, type Leader } from "../status/expected";
 import { etcdHealthOf, jobs, seriesOf } from "./jobs";
 import { host, namePattern, ofHosts, ofJob, type Rule, type Rules } from "./rule";
 
@@ -32,7 +32,7 @@ export function nodeAndPodRules(spec: NamedSpec): Rules {
     `${reachableNodes} unless on (host) label_replace(${podReady(`app="${app}"`)} == 1, "host", "$1", "node", "(.*)")`;
   const { daemonSets, needsKubeProxy } = podNetworkOf(spec);
   const withoutNetwork = daemonSets.map(withoutPod);
-  if (isEnabled(spec, "proxy")) {
+  if (isKubeadmAddonEnabled(spec, "proxy")) {
     // Another pod network may replace kube-proxy. Then a node only lacks it if some other node has it.
     const ifAnyNodeHasIt = needsKubeProxy ? "" : ` and on () ${podReady('app="kube-proxy"')}`;
     withoutNetwork.push(withoutPod("kube-proxy") + ifAnyNodeHasIt);
@@ -70,7 +70,7 @@ export function nodeAndPodRules(spec: NamedSpec): Rules {
         summary: `${host} has no working pod of the pod network or of kube-proxy`,
       },
     }),
-    ...(isEnabled(spec, "dns") && {
+    ...(isKubeadmAddonEnabled(spec, "dns") && {
       DnsDown: {
         expr: `count(${podReady()}) unless on () ${podReady('app="kube-dns"')} == 1`,
         for: "6m",

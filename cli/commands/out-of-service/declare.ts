@@ -3,7 +3,7 @@
 import type { Values } from "../../../components/steps/steps";
 import { asFailure, Failure } from "../../../config/common/failure";
 import type { HostSpec, Spec } from "../../../config/schema/spec";
-import { onFirst } from "../../shared/hosts/firstHost";
+import { onFirstWorkingHost } from "../../shared/hosts/firstHost";
 import type { StackHosts } from "../../shared/hosts/stackHosts";
 import { withProgress } from "../../shared/terminal/progress";
 
@@ -66,5 +66,5 @@ async function onControlPlane(
   const values = { ACTION, NODE: host.name, NODE_ADDRESS: host.address };
   const run = ({ name }: HostSpec): Promise<string> => hosts.run(name, "out-of-service", values);
   // A refusal by one control plane node is final, even if another one would not reach the node.
-  return (await onFirst(others, run, ({ isUnreachable }) => isUnreachable)).printed;
+  return (await onFirstWorkingHost(others, run, ({ isUnreachable }) => isUnreachable)).printed;
 }

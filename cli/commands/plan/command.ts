@@ -10,7 +10,7 @@ import { documentedCommand } from "../../shared/terminal/commandLine";
 import { print } from "../../shared/terminal/print";
 import { withProgress } from "../../shared/terminal/progress";
 import { checkedPlans, type CheckedPlan } from "./deletions";
-import { answersFor, sectionsOf, stopsTheRun, type Answers } from "./live";
+import { answersFor, sectionsOf, stopsTheRun, type LiveAnswers } from "./live";
 import { preview } from "./preview";
 
 interface Options {
@@ -22,7 +22,7 @@ interface Options {
 }
 
 /** A plan as it is printed. With `--live`, it has the cluster's answers, unless it is refused or its cluster has left the program. */
-type ShownPlan = Plan & Answers;
+type ShownPlan = Plan & LiveAnswers;
 
 const exitCodes = { accepted: 0, refused: 1, failed: 2 } as const;
 

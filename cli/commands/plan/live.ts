@@ -9,13 +9,18 @@ import { StackHosts } from "../../shared/hosts/stackHosts";
 import { readStack, type StackOptions } from "../../shared/project/stack";
 import { withProgress } from "../../shared/terminal/progress";
 import { previewTurns } from "../../shared/turns/nodeTurns";
-import { isBlocked, isEmpty, previewLines, type TurnPreview } from "../../shared/turns/preview";
+import {
+  isBlocked,
+  isEmptyPreview,
+  previewLines,
+  type TurnPreview,
+} from "../../shared/turns/preview";
 import { askAboutIngresses, ingressLines, type IngressFinding } from "./ingresses";
 import { askAboutRestore, restoreLines, type RestorePreview } from "./restore";
 import { askAboutRollback, blockersOf, rollbackLines, type RollbackFinding } from "./rollback";
 
 /** The fields that `--live` adds to a plan in JSON. */
-export interface Answers {
+export interface LiveAnswers {
   /** What the run's turns would do to applications and volumes. */
   readonly live?: TurnPreview;
   /** Only there if the run rolls back while the API works. */
@@ -34,14 +39,17 @@ interface Connected {
 }
 
 /** Asks the questions that the program has prepared for a run. The stack is only read if there is something to ask. @throws Failure */
-export async function answersFor(run: WrittenPlan["run"], options: StackOptions): Promise<Answers> {
+export async function answersFor(
+  run: WrittenPlan["run"],
+  options: StackOptions,
+): Promise<LiveAnswers> {
   let connected: Promise<Connected> | undefined;
   const connect = (): Promise<Connected> =>
     (connected ??= readStack({ ...options, cluster: run.component }).then((stack) => ({
       spec: stack.settings.spec,
       hosts: new StackHosts(stack),
     })));
-  const askCluster = async (): Promise<Answers> => ({
+  const askCluster = async (): Promise<LiveAnswers> => ({
     rollback: run.rollback && (await askAboutRollback((await connect()).hosts, run.rollback)),
     restore: run.restore && (await askAboutRestore((await connect()).hosts, run.restore)),
     ingresses: run.ingresses && (await askAboutIngresses((await connect()).hosts, run.ingresses)),
@@ -52,19 +60,26 @@ export async function answersFor(run: WrittenPlan["run"], options: StackOptions)
 }
 
 /** Whether the run would not reach its end. */
-export function stopsTheRun({ live, rollback = [], ingresses = [], downloads }: Answers): boolean {
+export function stopsTheRun({
+  live,
+  rollback = [],
+  ingresses = [],
+  downloads,
+}: LiveAnswers): boolean {
   const refused = ingresses.filter(({ effect }) => effect === "blocks");
   const obstacles = [...blockersOf(rollback), ...refused, ...(downloads?.missing ?? [])];
   return obstacles.length > 0 || (live !== undefined && isBlocked(live));
 }
 
 /** Formats each answer as a heading and lines. */
-export function sectionsOf(plan: Answers & Partial<Pick<Plan, "actions">>): [string, string[]][] {
+export function sectionsOf(
+  plan: LiveAnswers & Partial<Pick<Plan, "actions">>,
+): [string, string[]][] {
   const { live, rollback, restore, ingresses, downloads, actions = [] } = plan;
   const sections: [string, string[]][] = [];
   // A restore stops pods without any turn, so an empty preview must not say that no application is interrupted.
   const restores = actions.some(({ kind }) => kind === "restore");
-  if (live && !(restores && isEmpty(live)))
+  if (live && !(restores && isEmptyPreview(live)))
     sections.push(["In the running cluster", turnLines(live)]);
   if (rollback) sections.push(["Rollback", rollbackLines(rollback)]);
   if (restore) sections.push(["Restore", restoreLines(restore)]);

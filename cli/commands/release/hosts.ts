@@ -3,7 +3,7 @@
 import { Failure } from "../../../config/common/failure";
 import { hostEntriesOf, type HostEntry } from "../../../config/facts/topology";
 import type { StackSettings } from "../../../config/settings/stackSettings";
-import { appliedHosts, parameter } from "../../shared/project/appliedHosts";
+import { appliedHosts, stepParameter } from "../../shared/project/appliedHosts";
 import type { ClusterState } from "../../shared/project/state";
 
 /** The hosts of a release, and the cluster that they must belong to. */
@@ -36,7 +36,7 @@ export function hostsToRelease(
   const prepared = appliedHosts(state);
   const dropped = lostHosts.map(({ host }) => host.name).filter((name) => !prepared.has(name));
   const inState = teardowns
-    .map((stdin) => parameter(stdin, "HOST_NAME"))
+    .map((stdin) => stepParameter(stdin, "HOST_NAME"))
     .filter((name) => !dropped.includes(name));
   const wanted = entries.map(({ host }) => host.name);
   const differing = [
@@ -49,7 +49,7 @@ export function hostsToRelease(
       "run `pulumi up`, or undo that change of the settings",
     );
   }
-  return { clusterId: parameter(teardowns[0] ?? "", "CLUSTER_ID"), entries };
+  return { clusterId: stepParameter(teardowns[0] ?? "", "CLUSTER_ID"), entries };
 }
 
 /**

@@ -24,21 +24,21 @@ export class Release {
   /** Checks that the hosts and the cluster can be released, and changes nothing. @throws Failure with the problems of all hosts. */
   async check(): Promise<void> {
     const closingLines = ["Nothing was changed."];
-    await this.on(this.released.entries, "check", closingLines);
-    await this.on(this.firstControlPlane, "check-cluster", closingLines);
+    await this.runAction(this.released.entries, "check", closingLines);
+    await this.runAction(this.firstControlPlane, "check-cluster", closingLines);
   }
 
   /** Releases the cluster, or continues an interrupted release. @throws Failure with the problems of all hosts. */
   async run(): Promise<void> {
     const { entries } = this.released;
     const members = entries.filter(({ role }) => hasEtcd(role, this.spec));
-    await this.on(entries, "hold");
-    await this.on(entries, "mark");
+    await this.runAction(entries, "hold");
+    await this.runAction(entries, "mark");
     this.print("Pulumi no longer changes the hosts, and the timers are removed");
-    await this.on(this.firstControlPlane, "clean-cluster");
-    await this.on(members.slice(0, 1), "clean-etcd");
+    await this.runAction(this.firstControlPlane, "clean-cluster");
+    await this.runAction(members.slice(0, 1), "clean-etcd");
     this.print("the roles, records and annotations are removed");
-    await this.on(entries, "clean-host");
+    await this.runAction(entries, "clean-host");
     this.print("the scripts and files are removed");
   }
 
@@ -47,7 +47,7 @@ export class Release {
   }
 
   /** Runs an action on all these hosts, even if it fails on one. @param closingLines the last lines of the failure's message. */
-  private async on(
+  private async runAction(
     entries: readonly HostEntry[],
     action: Action,
     closingLines: readonly string[] = [],

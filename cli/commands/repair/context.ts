@@ -3,16 +3,16 @@ import type { HostSpec, Spec } from "../../../config/schema/spec";
 import type { StackHosts } from "../../shared/hosts/stackHosts";
 import type { StackOptions } from "../../shared/project/stack";
 import type { Patient } from "./patient";
-import type { Demands } from "./plan";
+import type { ForcedActions } from "./plan";
 import type { RepairReport } from "./report";
 
 /** The options of `kubeadm-ha repair` that decide what it does. */
-export interface RepairOptions extends StackOptions, Demands {
+export interface RepairOptions extends StackOptions, ForcedActions {
   readonly dryRun?: true;
 }
 
 /** What a repair works with. `patient` is the host that is repaired. */
-export interface Context {
+export interface RepairContext {
   readonly spec: Spec;
   readonly hosts: Pick<StackHosts, "run" | "repeat">;
   readonly patient: Patient;
@@ -25,7 +25,7 @@ export interface Context {
 }
 
 /** Returns the control plane nodes that may be asked about the cluster. The damaged host comes last. */
-export function controlPlanesOf({ spec, patient }: Context): readonly HostSpec[] {
+export function controlPlanesToAsk({ spec, patient }: RepairContext): readonly HostSpec[] {
   const isPatient = ({ name }: HostSpec): number => Number(name === patient.name);
   return spec.controlPlanes
     .filter(({ name, maintenance }) => !maintenance && patient.applied.applied(`${name}-join`))

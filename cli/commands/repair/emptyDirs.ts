@@ -2,9 +2,9 @@
 // down for five minutes, and as soon as the kubelet works again, it deletes their `emptyDir` volumes.
 import { ignoreFailure } from "../../../config/common/failure";
 import type { HostSpec } from "../../../config/schema/spec";
-import { onFirst } from "../../shared/hosts/firstHost";
+import { onFirstWorkingHost } from "../../shared/hosts/firstHost";
 import type { Diagnosis } from "../status/diagnosis";
-import { controlPlanesOf, type Context } from "./context";
+import { controlPlanesToAsk, type RepairContext } from "./context";
 
 interface PodList {
   readonly items: readonly { metadata: { uid: string; deletionTimestamp?: string } }[];
@@ -12,7 +12,7 @@ interface PodList {
 
 /** Returns the pods that will lose files in an `emptyDir`, as `namespace/name`. Without the API, all pods with such files count. */
 export async function lostEmptyDirs(
-  context: Context,
+  context: RepairContext,
   { emptyDirs }: Diagnosis,
 ): Promise<readonly string[]> {
   if (emptyDirs.size === 0) return [];
@@ -20,7 +20,7 @@ export async function lostEmptyDirs(
   const API_PATH = `/api/v1/pods?fieldSelector=spec.nodeName%3D${patient.name}`;
   const read = ({ name }: HostSpec): Promise<string> =>
     hosts.run(name, "read-object", { API_PATH }, AbortSignal.timeout(15_000));
-  const answer = await onFirst(controlPlanesOf(context), read).catch(ignoreFailure);
+  const answer = await onFirstWorkingHost(controlPlanesToAsk(context), read).catch(ignoreFailure);
   const pods = answer?.printed ? (JSON.parse(answer.printed) as PodList).items : [];
   const survivingUids = new Set(
     pods.flatMap(({ metadata }) => (metadata.deletionTimestamp === undefined ? metadata.uid : [])),

@@ -5,12 +5,12 @@ import { asFailure, Failure } from "../../../config/common/failure";
 import { etcdMembersOf } from "../../../config/facts/topology";
 import { inPool } from "../../shared/hosts/pool";
 import { withProgress } from "../../shared/terminal/progress";
-import { answerIn, type HostAnswer } from "../drift/hostAnswer";
+import { hostAnswerIn, type HostAnswer } from "../drift/hostAnswer";
 import { differenceText } from "../drift/report";
 import { diagnose, findingLines, type Diagnosis } from "../status/diagnosis";
 import { lostVotersOf, withLostVoters, type LostVoter } from "../status/lostVoters";
 import { observePart } from "../status/observe";
-import type { Context } from "./context";
+import type { RepairContext } from "./context";
 
 const limitsInSeconds = {
   /** How long a host's services may take to start after a repair. */
@@ -22,7 +22,7 @@ const limitsInSeconds = {
 };
 
 /** Makes the first diagnosis. If a step is still changing the host, as after a repair whose caller was killed, this waits for its end. */
-export async function examine(context: Context): Promise<Diagnosis> {
+export async function examine(context: RepairContext): Promise<Diagnosis> {
   const deadline = Date.now() + limitsInSeconds.busy * 1000;
   const diagnoseWhenIdle = async (): Promise<Diagnosis> => {
     for (;;) {
@@ -38,7 +38,7 @@ export async function examine(context: Context): Promise<Diagnosis> {
 }
 
 /** Makes a diagnosis after some actions, and gives the host's services time to start. */
-export async function examineAgain(context: Context): Promise<Diagnosis> {
+export async function examineAgain(context: RepairContext): Promise<Diagnosis> {
   const diagnosing = diagnoseHost(context, String(limitsInSeconds.start));
   const diagnosis = await withProgress(`waiting for ${context.patient.name}`, diagnosing);
   // The host's marker of an unfinished repair now belongs to this repair, so it is not reported.
@@ -46,7 +46,7 @@ export async function examineAgain(context: Context): Promise<Diagnosis> {
 }
 
 /** Compares the host with its baselines, the records of what the steps have set up. @returns `undefined` if its scripts do not work. */
-export async function findDifferences(context: Context): Promise<HostAnswer | undefined> {
+export async function findDifferences(context: RepairContext): Promise<HostAnswer | undefined> {
   const { hosts, patient, report, say } = context;
   const printed = await hosts
     .run(patient.name, "drift", { CLUSTER_ID: patient.clusterId })
@@ -56,7 +56,7 @@ export async function findDifferences(context: Context): Promise<HostAnswer | un
     say(`${patient.name}: kubeadm-ha's scripts do not work: ${printed.problem.split("\n")[0]}`);
     return undefined;
   }
-  const answer = answerIn(printed, []);
+  const answer = hostAnswerIn(printed, []);
   for (const { kind, name, expected, found } of [...answer.baselines.values()].flat()) {
     const difference = { kind, name, expected, found };
     report.differences.push(difference);
@@ -65,7 +65,7 @@ export async function findDifferences(context: Context): Promise<HostAnswer | un
   return answer;
 }
 
-async function diagnoseHost(context: Context, waitSeconds: string): Promise<Diagnosis> {
+async function diagnoseHost(context: RepairContext, waitSeconds: string): Promise<Diagnosis> {
   const { hosts, patient } = context;
   const lostVoters = await askForLostVoters(context);
   // A lost voter (an etcd member that other members no longer count) does not recover by waiting.
@@ -76,7 +76,11 @@ async function diagnoseHost(context: Context, waitSeconds: string): Promise<Diag
 }
 
 /** Asks all members of etcd, if the damaged host has a member. */
-async function askForLostVoters({ spec, hosts, patient }: Context): Promise<readonly LostVoter[]> {
+async function askForLostVoters({
+  spec,
+  hosts,
+  patient,
+}: RepairContext): Promise<readonly LostVoter[]> {
   if (patient.values.MEMBERS === "") return [];
   const inService = etcdMembersOf(spec).filter(({ maintenance }) => !maintenance);
   const asked = patient.members.filter(({ name }) => inService.some((host) => host.name === name));
@@ -87,7 +91,7 @@ async function askForLostVoters({ spec, hosts, patient }: Context): Promise<read
   return lostVotersOf(patient.members, new Map(answers));
 }
 
-function showDiagnosis({ patient, report, say }: Context, diagnosis: Diagnosis): Diagnosis {
+function showDiagnosis({ patient, report, say }: RepairContext, diagnosis: Diagnosis): Diagnosis {
   for (const finding of diagnosis.findings) {
     report.findings.push(finding);
     say(findingLines(patient.name, finding).join("\n"));

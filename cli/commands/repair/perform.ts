@@ -6,13 +6,16 @@ import { assignments } from "../../../components/text/assignments";
 import { asFailure, Failure } from "../../../config/common/failure";
 import type { HostSpec } from "../../../config/schema/spec";
 import { guardExistingEtcd } from "../../shared/hosts/existingEtcd";
-import { onFirst } from "../../shared/hosts/firstHost";
+import { onFirstWorkingHost } from "../../shared/hosts/firstHost";
 import { stepOf, type Action } from "./actions";
-import { controlPlanesOf, type Context } from "./context";
+import { controlPlanesToAsk, type RepairContext } from "./context";
 import type { Patient } from "./patient";
 
 /** Lets the host check that these actions risk neither etcd's quorum nor its last good copy. @throws Failure if they would. */
-export async function checkActions(context: Context, actions: readonly Action[]): Promise<void> {
+export async function checkActions(
+  context: RepairContext,
+  actions: readonly Action[],
+): Promise<void> {
   const guarded = actions.filter((action) => action === "containerd" || action === "etcd");
   if (guarded.length === 0) return;
   const { spec, hosts, patient, say } = context;
@@ -23,12 +26,12 @@ export async function checkActions(context: Context, actions: readonly Action[])
 }
 
 /** Writes or removes the host's marker of an unfinished repair. */
-export function mark(context: Context, point: "begin" | "end"): Promise<void> {
+export function setRepairMarker(context: RepairContext, point: "begin" | "end"): Promise<void> {
   return applyRemedies(context, point === "end" ? "end" : "");
 }
 
 /** Carries out one action. @throws Failure with the message of the step that has failed. */
-export async function perform(context: Context, action: Action): Promise<void> {
+export async function performAction(context: RepairContext, action: Action): Promise<void> {
   const { hosts, patient } = context;
   if (action === "metadata") return applyMetadata(context);
   const step = stepOf(action);
@@ -40,7 +43,7 @@ export async function perform(context: Context, action: Action): Promise<void> {
 
 /** Runs the step `repair`, and notes the directories into which it has moved damaged files, even if the step then fails. */
 async function applyRemedies(
-  { hosts, patient, report }: Context,
+  { hosts, patient, report }: RepairContext,
   REMEDIES: string,
   more: Partial<Values<"repair">> = {},
 ): Promise<void> {
@@ -76,7 +79,7 @@ function valuesFor({ name, values, applied }: Patient, action: Action): Partial<
   };
 }
 
-async function applyMetadata(context: Context): Promise<void> {
+async function applyMetadata(context: RepairContext): Promise<void> {
   const { hosts, patient } = context;
   await applyRemedies(context, "registration");
   const lastReconciliation = patient.applied.applied("reconcile-members") ?? {};
@@ -88,5 +91,5 @@ async function applyMetadata(context: Context): Promise<void> {
   const values = { ...(lastReconciliation as Values<"reconcile-members">), NODES: `${nodeLine}\n` };
   const run = ({ name }: HostSpec): Promise<string> =>
     hosts.run(name, "reconcile-members", { ...values, ONLY_METADATA: "yes" });
-  await onFirst(controlPlanesOf(context), run);
+  await onFirstWorkingHost(controlPlanesToAsk(context), run);
 }

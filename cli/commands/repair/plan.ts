@@ -2,7 +2,7 @@
 import { Failure } from "../../../config/common/failure";
 import type { Difference, HostAnswer } from "../drift/hostAnswer";
 import { isManualUpgrade, stepsThatUndo } from "../drift/repair";
-import { isCurable, type CurableCode, type Diagnosis } from "../status/diagnosis";
+import { isRepairable, type RepairableCode, type Diagnosis } from "../status/diagnosis";
 import { actionNames, staticPodRestarts, stepOf, type Action } from "./actions";
 import type { Patient } from "./patient";
 
@@ -10,13 +10,13 @@ import type { Patient } from "./patient";
 export const partsWithData = ["etcd", "containerd", "kubelet"] as const;
 
 /** The options with which the user asks for actions, whatever the repair finds. */
-export interface Demands {
+export interface ForcedActions {
   readonly allSteps?: true | undefined;
   readonly putAside?: (typeof partsWithData)[number] | undefined;
 }
 
 /** What a repair does next. */
-export interface Plan {
+export interface RepairPlan {
   readonly actions: readonly Action[];
   /** The steps that the host needs, and that only `pulumi up` may repeat now. */
   readonly leftToPulumi: readonly string[];
@@ -35,7 +35,7 @@ function restartOf(part: string): readonly string[] {
   return isLoadBalancer ? ["step:configure", `restart:${part}`] : [`restart:${part}`];
 }
 
-const actionsForCause: Readonly<Record<CurableCode, (part: string) => readonly string[]>> = {
+const actionsForCause: Readonly<Record<RepairableCode, (part: string) => readonly string[]>> = {
   down: restartOf,
   stopped: restartOf,
   // An external etcd comes from an archive, and not from a package.
@@ -63,10 +63,10 @@ export function planRepair(
   patient: Patient,
   { findings, unfinished }: Diagnosis,
   drift: HostAnswer | undefined,
-  { allSteps, putAside }: Demands,
-): Plan {
+  { allSteps, putAside }: ForcedActions,
+): RepairPlan {
   const wanted = findings.flatMap(({ code, part }) =>
-    isCurable(code) ? actionsForCause[code](part) : [],
+    isRepairable(code) ? actionsForCause[code](part) : [],
   );
   const differences = [...(drift?.baselines ?? [])].flatMap(([baseline, ofBaseline]) =>
     ofBaseline.map((difference) => ({ baseline, difference })),
@@ -106,7 +106,7 @@ function isLeftToDiagnosis({ kind, name, expected }: Difference): boolean {
 
 function forcedActionsFor(
   patient: Patient,
-  part: NonNullable<Demands["putAside"]>,
+  part: NonNullable<ForcedActions["putAside"]>,
 ): readonly string[] {
   if (part === "etcd" ? patient.values.MEMBERS === "" : !patient.isNode) {
     const what = part === "etcd" ? "etcd member" : part;

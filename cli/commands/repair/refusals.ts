@@ -3,9 +3,9 @@ import { Failure } from "../../../config/common/failure";
 import { commandFor } from "../../shared/terminal/commandFor";
 import { withProgress } from "../../shared/terminal/progress";
 import { repairCommand } from "../drift/repair";
-import { cutOffFromEtcd, isCurable, manualFixes, type Finding } from "../status/diagnosis";
-import type { Context } from "./context";
-import { partsWithData, type Plan } from "./plan";
+import { cutOffFromEtcd, isRepairable, manualFixes, type Finding } from "../status/diagnosis";
+import type { RepairContext } from "./context";
+import { partsWithData, type RepairPlan } from "./plan";
 import { inspectMembers, othersSeeQuorum, quorumFailure } from "./withoutQuorum";
 
 /** With such a cause, every action would fail or do harm. */
@@ -26,7 +26,10 @@ export function obstacleIn(findings: readonly Finding[]): Finding | undefined {
 }
 
 /** Returns the failure for a cause that no action can fix, or that the actions have not fixed. */
-export async function incurable(context: Context, { part, code }: Finding): Promise<Failure> {
+export async function unfixableFailure(
+  context: RepairContext,
+  { part, code }: Finding,
+): Promise<Failure> {
   const { patient, options, report } = context;
   const host = patient.name;
   if (code === "no-quorum") {
@@ -36,7 +39,7 @@ export async function incurable(context: Context, { part, code }: Finding): Prom
     report.withoutQuorum = await withProgress("checking the members' data", inspecting);
     return quorumFailure(report.withoutQuorum, patient.members.length);
   }
-  if (!isCurable(code)) {
+  if (!isRepairable(code)) {
     const again = code === "maintenance" ? "" : "; then run this command again";
     const unchanged = report.actions.length === 0 ? "; nothing was changed" : "";
     return new Failure(`a repair cannot cure that${unchanged}`, {
@@ -53,7 +56,7 @@ export async function incurable(context: Context, { part, code }: Finding): Prom
 }
 
 /** Refuses to start an etcd member that an unfinished restore has stopped, because its old data must not find a quorum. @throws Failure */
-export function refuseDuringRestore({ patient }: Context, { actions }: Plan): void {
+export function refuseDuringRestore({ patient }: RepairContext, { actions }: RepairPlan): void {
   const startsEtcd = actions.includes("etcd") || actions.includes("restart:etcd");
   if (patient.unfinished !== "restore" || !startsEtcd) return;
   throw new Failure("a restore has not ended, and may have stopped this member", {
@@ -63,7 +66,10 @@ export function refuseDuringRestore({ patient }: Context, { actions }: Plan): vo
 }
 
 /** Returns the failure for steps that the host needs, and that only `pulumi up` may repeat now. */
-export function leftToPulumi({ patient, options }: Context, plan: Plan): Failure {
+export function leftToPulumiFailure(
+  { patient, options }: RepairContext,
+  plan: RepairPlan,
+): Failure {
   const { name: host, unfinished, applied } = patient;
   if (unfinished === undefined) {
     return new Failure("has another version of kubeadm than the stack, so no step was repeated", {

@@ -4,21 +4,21 @@ import { ignoreFailure } from "../../../config/common/failure";
 import { withProgress } from "../../shared/terminal/progress";
 import type { Diagnosis } from "../status/diagnosis";
 import { fullText, shortText, type Action } from "./actions";
-import type { Context } from "./context";
+import type { RepairContext } from "./context";
 import { lostEmptyDirs } from "./emptyDirs";
 import { examine, examineAgain, findDifferences } from "./examine";
-import { checkActions, mark, perform } from "./perform";
-import { planRepair, type Demands, type Plan } from "./plan";
-import { incurable, leftToPulumi, obstacleIn, refuseDuringRestore } from "./refusals";
+import { checkActions, setRepairMarker, performAction } from "./perform";
+import { planRepair, type ForcedActions, type RepairPlan } from "./plan";
+import { unfixableFailure, leftToPulumiFailure, obstacleIn, refuseDuringRestore } from "./refusals";
 import { runSmokeTest } from "./smokeTest";
 
 /** Returns the actions that may fix the host. `metadata` is left out: it needs the API, so it runs at the very end. */
-function remediesOf({ actions }: Plan): readonly Action[] {
+function remediesOf({ actions }: RepairPlan): readonly Action[] {
   return actions.filter((action) => action !== "metadata");
 }
 
 /** Repairs a host, and ends with the smoke test. @throws Failure if the host or the cluster does not work in the end. */
-export async function repair(context: Context): Promise<void> {
+export async function repair(context: RepairContext): Promise<void> {
   const { patient, options, report, say } = context;
   const diagnosis = await examine(context);
   const plan = await nextPlan(context, diagnosis, options);
@@ -30,7 +30,7 @@ export async function repair(context: Context): Promise<void> {
     return;
   }
   if (isNeeded) await carryOutPlans(context, plan).finally(() => showPutAside(context));
-  else if (diagnosis.unfinished !== undefined) await mark(context, "end");
+  else if (diagnosis.unfinished !== undefined) await setRepairMarker(context, "end");
   if (isNeeded) say(`${patient.name} works again`);
   // Only the whole smoke test shows that containers start.
   const verdict = (await runSmokeTest(context))
@@ -44,29 +44,29 @@ export async function repair(context: Context): Promise<void> {
  * Carries out plans until the host works. This ends, because each further plan has only new actions. If an action fails, the host keeps
  * its marker of an unfinished repair, from which the next repair continues.
  */
-async function carryOutPlans(context: Context, first: Plan): Promise<void> {
+async function carryOutPlans(context: RepairContext, first: RepairPlan): Promise<void> {
   const giveUp = async (error: unknown): Promise<never> => {
     if (context.report.actions.some(({ done }) => done))
-      await mark(context, "end").catch(ignoreFailure);
+      await setRepairMarker(context, "end").catch(ignoreFailure);
     throw error;
   };
   for (let plan = first; ;) {
     if (plan.actions.length > 0) {
       await context.confirm();
-      await mark(context, "begin");
+      await setRepairMarker(context, "begin");
       for (const action of remediesOf(plan)) await carryOut(context, action);
     }
-    if (plan.leftToPulumi.length > 0) await giveUp(leftToPulumi(context, plan));
+    if (plan.leftToPulumi.length > 0) await giveUp(leftToPulumiFailure(context, plan));
     const diagnosis = await examineAgain(context);
     if (diagnosis.findings.length === 0) break;
     plan = await nextPlan(context, diagnosis, {}).catch(giveUp);
   }
   if (context.report.actions.some(({ name }) => name === "metadata"))
     await carryOut(context, "metadata");
-  await mark(context, "end");
+  await setRepairMarker(context, "end");
 }
 
-function showPutAside({ patient, report, say }: Context): void {
+function showPutAside({ patient, report, say }: RepairContext): void {
   if (report.putAside.length === 0) return;
   for (const directory of report.putAside) say(`put aside on ${patient.name}: ${directory}`);
   say("delete those files when you need them no more (kubeadm-ha/docs/repair/damaged-nodes.md)");
@@ -77,27 +77,35 @@ function showPutAside({ patient, report, say }: Context): void {
  *
  * @throws Failure if something is wrong that no further action fixes, or if an action is not safe now.
  */
-async function nextPlan(context: Context, diagnosis: Diagnosis, demands: Demands): Promise<Plan> {
+async function nextPlan(
+  context: RepairContext,
+  diagnosis: Diagnosis,
+  demands: ForcedActions,
+): Promise<RepairPlan> {
   const { patient, report } = context;
   const { findings } = diagnosis;
   const obstacle = obstacleIn(findings);
-  if (obstacle !== undefined) throw await incurable(context, obstacle);
+  if (obstacle !== undefined) throw await unfixableFailure(context, obstacle);
   const fullPlan = planRepair(patient, diagnosis, await findDifferences(context), demands);
   const isNew = (action: Action): boolean => report.actions.every(({ name }) => name !== action);
   const plan = { ...fullPlan, actions: fullPlan.actions.filter(isNew) };
   refuseDuringRestore(context, plan);
   const noQuorum = findings.find(({ code }) => code === "no-quorum");
   if (noQuorum !== undefined && plan.actions.includes("etcd"))
-    throw await incurable(context, noQuorum);
+    throw await unfixableFailure(context, noQuorum);
   const cause = noQuorum ?? findings[0];
   if (cause !== undefined && remediesOf(plan).length + plan.leftToPulumi.length === 0)
-    throw await incurable(context, cause);
+    throw await unfixableFailure(context, cause);
   await checkActions(context, plan.actions);
   await showPlan(context, plan, diagnosis);
   return plan;
 }
 
-async function showPlan(context: Context, plan: Plan, diagnosis: Diagnosis): Promise<void> {
+async function showPlan(
+  context: RepairContext,
+  plan: RepairPlan,
+  diagnosis: Diagnosis,
+): Promise<void> {
   const { patient, report, say } = context;
   if (plan.actions.length > 0) say(`\nThe repair of ${patient.name} will:`);
   for (const [i, name] of plan.actions.entries()) {
@@ -122,9 +130,9 @@ async function showPlan(context: Context, plan: Plan, diagnosis: Diagnosis): Pro
   say("");
 }
 
-async function carryOut(context: Context, action: Action): Promise<void> {
+async function carryOut(context: RepairContext, action: Action): Promise<void> {
   const { patient, report, say } = context;
-  await withProgress(`${patient.name}: ${shortText(action)}`, perform(context, action));
+  await withProgress(`${patient.name}: ${shortText(action)}`, performAction(context, action));
   const entry = report.actions.find(({ name }) => name === action);
   if (entry !== undefined) entry.done = true;
   say(`done: ${shortText(action)}`);

@@ -4,8 +4,8 @@ import type { Values } from "../../../components/steps/steps";
 import { asFailure, Failure } from "../../../config/common/failure";
 import { isKubernetesNode } from "../../../config/facts/topology";
 import { commandFor } from "../../shared/terminal/commandFor";
-import { requireProof } from "../status/probe";
-import { controlPlanesOf, type Context } from "./context";
+import { requireSmokeTest } from "../status/probe";
+import { controlPlanesToAsk, type RepairContext } from "./context";
 
 /**
  * Runs the smoke test with the parameters of the last `pulumi up`, on the nodes that have joined.
@@ -13,7 +13,7 @@ import { controlPlanesOf, type Context } from "./context";
  * @returns whether every check has run.
  * @throws Failure if the cluster does not work.
  */
-export async function runSmokeTest(context: Context): Promise<boolean> {
+export async function runSmokeTest(context: RepairContext): Promise<boolean> {
   const { spec, hosts, patient, options, report, say } = context;
   const planned = smokeTestParameters(spec);
   const inService = planned.NODE_NAMES.split("\n");
@@ -22,8 +22,8 @@ export async function runSmokeTest(context: Context): Promise<boolean> {
   );
   const lastParameters = (patient.applied.applied("verify") ?? planned) as Values<"probe">;
   try {
-    return await requireProof(spec, hosts, say, {
-      names: controlPlanesOf(context).map(({ name }) => name),
+    return await requireSmokeTest(spec, hosts, say, {
+      names: controlPlanesToAsk(context).map(({ name }) => name),
       values: { ...lastParameters, NODE_NAMES: nodes.map(({ name }) => `${name}\n`).join("") },
     });
   } catch (error) {

@@ -1,9 +1,9 @@
 // What `kubeadm-ha repair` does if etcd has lost quorum. No member may then give up its data, so the command changes nothing. It finds the
 // newest intact data, and tells the user how to restore from there.
 import { asFailure, Failure, ignoreFailure } from "../../../config/common/failure";
-import { hostsOf, majorityOf } from "../../../config/facts/topology";
+import { hostsOf, quorumOf } from "../../../config/facts/topology";
 import { inPool } from "../../shared/hosts/pool";
-import type { Context } from "./context";
+import type { RepairContext } from "./context";
 import type { EtcdCopy, RepairReport, RestoreSection } from "./report";
 
 type WithoutQuorum = NonNullable<RepairReport["withoutQuorum"]>;
@@ -11,7 +11,7 @@ type WithoutQuorum = NonNullable<RepairReport["withoutQuorum"]>;
 const manual = "kubeadm-ha/docs/repair/disaster-recovery.md";
 
 /** Whether another host sees an etcd member that serves. The damaged host may only be cut off from the members. */
-export async function othersSeeQuorum(context: Context): Promise<boolean> {
+export async function othersSeeQuorum(context: RepairContext): Promise<boolean> {
   const { hosts, patient } = context;
   const others = patient.members.filter(
     ({ name }) => name !== patient.name && mayAsk(context, name),
@@ -29,12 +29,12 @@ export async function othersSeeQuorum(context: Context): Promise<boolean> {
   return answers.some((printed) => /^status \S+ healthy /m.test(printed ?? ""));
 }
 
-function mayAsk({ spec }: Context, host: string): boolean {
+function mayAsk({ spec }: RepairContext, host: string): boolean {
   return hostsOf(spec).some(({ name, maintenance }) => name === host && !maintenance);
 }
 
 /** Lets each member check its database and its snapshots, without changing them. */
-export async function inspectMembers(context: Context, now: Date): Promise<WithoutQuorum> {
+export async function inspectMembers(context: RepairContext, now: Date): Promise<WithoutQuorum> {
   const { hosts, patient } = context;
   const answers = await inPool(patient.members, async ({ name, address }): Promise<EtcdCopy[]> => {
     const silent: EtcdCopy = { host: name, from: null, state: "unanswered", revision: "0" };
@@ -81,15 +81,15 @@ export function quorumFailure({ copies, restore }: WithoutQuorum, memberCount: n
     ({ from, state }) => state === "unanswered" || (from === "member" && state === "intact"),
   );
   const advice: string[] = [];
-  if (mayReturn.length >= majorityOf(memberCount)) {
+  if (mayReturn.length >= quorumOf(memberCount)) {
     const names = mayReturn.map(({ host }) => host).join(", ");
     advice.push(
-      `etcd recovers by itself when ${majorityOf(memberCount)} of ${names} run, so first start or repair those that are down. If you cannot:`,
+      `etcd recovers by itself when ${quorumOf(memberCount)} of ${names} run, so first start or repair those that are down. If you cannot:`,
     );
   }
   if (silent.length > 0) {
     // A stack file with hosts in maintenance is only valid if the other hosts are a quorum.
-    const mayStayDown = memberCount - silent.length >= majorityOf(memberCount);
+    const mayStayDown = memberCount - silent.length >= quorumOf(memberCount);
     const silentHostsFix = mayStayDown
       ? "Give each host that does not answer `maintenance: true`, or `gone: true` if it is lost."
       : "Start each host that does not answer, or give it `gone: true` if it is lost.";

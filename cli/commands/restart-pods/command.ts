@@ -3,7 +3,7 @@
 import type { Command } from "commander";
 
 import { formatList } from "../../../components/plan/words";
-import { rulesOf } from "../../../components/render/turns/rules";
+import { turnRulesOf } from "../../../components/render/turns/rules";
 import type { Spec } from "../../../config/schema/spec";
 import { isNode, maintainedHostsOf } from "../../shared/hosts/maintainedHosts";
 import { StackHosts } from "../../shared/hosts/stackHosts";
@@ -59,7 +59,7 @@ async function run(options: Options): Promise<void> {
     stack,
     "stopped; a node may be cordoned. The next `kubeadm-ha restart-pods` goes on there\n",
   );
-  const rules = withOverrides(rulesOf(spec), options);
+  const rules = withOverrides(turnRulesOf(spec), options);
   const turns = new NodeTurns(spec, hosts, caller, rules, print);
   if (options.dryRun !== true) {
     await hosts.lock(caller);

@@ -3,11 +3,11 @@ import { failureText } from "../../../config/common/failure";
 import { duration } from "../../shared/terminal/duration";
 import { factsOf } from "./cluster";
 import type { Answers, HostFacts } from "./facts";
-import { isInFuture, oldBackupOf } from "./limits";
-import type { Seen } from "./seen";
+import { isInFuture, maxBackupAgeOf } from "./limits";
+import type { Observations } from "./observations";
 
 /** Returns the messages of the problem BackupTooOld. */
-export function oldBackups({ spec, answers, now }: Seen): readonly string[] {
+export function oldBackups({ spec, answers, now }: Observations): readonly string[] {
   const newest = newestBackupOf(answers, now);
   if (!spec.backup.enabled || newest === undefined) return [];
   if (newest === null) {
@@ -16,11 +16,11 @@ export function oldBackups({ spec, answers, now }: Seen): readonly string[] {
       : ["the age of etcd's newest backup is unknown, because its date is in the future"];
   }
   const age = now.getTime() - newest.getTime();
-  return age < oldBackupOf(spec) ? [] : [`the newest backup of etcd is ${duration(age)} old`];
+  return age < maxBackupAgeOf(spec) ? [] : [`the newest backup of etcd is ${duration(age)} old`];
 }
 
 /** Returns a message for each member whose last backup is dated in the future. A removed member is ignored: its record never changes. */
-export function futureBackups({ spec, answers, cluster, now }: Seen): readonly string[] {
+export function futureBackups({ spec, answers, cluster, now }: Observations): readonly string[] {
   if (!spec.backup.enabled) return [];
   const times = new Map(
     allFacts(answers).flatMap(({ lastBackups = {} }) => Object.entries(lastBackups)),

@@ -9,13 +9,13 @@ import { inPool, loginsAtOnce } from "../../shared/hosts/pool";
 import type { StackHosts } from "../../shared/hosts/stackHosts";
 import { commandFor, type StackChoice } from "../../shared/terminal/commandFor";
 import { isUp, type Part } from "./cluster";
-import { cutOffFromEtcd, diagnose, isCurable, manualFixes, type Finding } from "./diagnosis";
+import { cutOffFromEtcd, diagnose, isRepairable, manualFixes, type Finding } from "./diagnosis";
 import { etcdAlarmsOf } from "./etcdAlarms";
 import { stuckMembersIn } from "./existingMembers";
 import { serversOutIn } from "./guardProblems";
 import { failingNodes } from "./kubernetesProblems";
 import { lostVotersOf, withLostVoters, type LostVoter } from "./lostVoters";
-import type { Cause, Seen } from "./seen";
+import type { Cause, Observations } from "./observations";
 import { withoutSymptoms } from "./symptoms";
 
 export type { Cause };
@@ -34,7 +34,7 @@ const repairFollows = /^(disk-|clock|second-manifest|no-quorum)/;
 
 /** Asks each host with a part that is down for its root cause. Hosts on which others depend, such as load balancers, come first. */
 export async function causesIn(
-  seen: Seen,
+  seen: Observations,
   hosts: Pick<StackHosts, "run">,
   options: CauseOptions,
 ): Promise<readonly Cause[]> {
@@ -53,12 +53,12 @@ export async function causesIn(
     const { code } = finding;
     if (code === "no-quorum" && seen.cluster.etcd.some(isUp))
       return [{ host: host.name, ...finding, code: "cut-off", ...cutOffFromEtcd, command: null }];
-    const repairHelps = isCurable(code) || repairFollows.test(code);
+    const repairHelps = isRepairable(code) || repairFollows.test(code);
     return [
       {
         host: host.name,
         ...finding,
-        fix: isCurable(code) ? null : manualFixes[code],
+        fix: isRepairable(code) ? null : manualFixes[code],
         command: repairHelps ? commandFor(options, "repair", host.name) : null,
       },
     ];
@@ -67,7 +67,10 @@ export async function causesIn(
 }
 
 /** Returns the hosts to ask, in the order for repairing them. Unreachable hosts are left out: HostUnreachable already has their reason. */
-function suspectsIn(seen: Seen, lostVoters: readonly LostVoter[]): readonly MaintainedHost[] {
+function suspectsIn(
+  seen: Observations,
+  lostVoters: readonly LostVoter[],
+): readonly MaintainedHost[] {
   const { spec, answers, cluster } = seen;
   const down = (parts: readonly Part[]): string[] =>
     parts.flatMap(({ name, state, unread }) => (state === "down" || unread ? [name] : []));

@@ -4,11 +4,11 @@ import { duration } from "../../shared/terminal/duration";
 import { factsOf, namesOf } from "./cluster";
 import { hostFactsOf } from "./hostFacts";
 import { unapprovedKubelets } from "./kubernetesProblems";
-import { isInFuture, kubeletSoonOf, soonOf } from "./limits";
-import type { Seen } from "./seen";
+import { isInFuture, kubeletExpiryMarginOf, expiryMarginOf } from "./limits";
+import type { Observations } from "./observations";
 
 /** Returns the messages of the problem CertificateExpiresSoon. */
-export function certificateProblems(seen: Seen): readonly string[] {
+export function certificateProblems(seen: Observations): readonly string[] {
   return [
     ...expiringCertificates(seen),
     ...staleCertificates(seen),
@@ -18,7 +18,7 @@ export function certificateProblems(seen: Seen): readonly string[] {
 }
 
 /** Returns the messages about certificates that are not valid yet, which belong to the problem ClockWrong. */
-export function futureCertificates(seen: Seen): readonly string[] {
+export function futureCertificates(seen: Observations): readonly string[] {
   const { spec, answers, now } = seen;
   return hostFactsOf(seen).flatMap(([host, { kubeletCertificate }]) => {
     const isControlPlane = spec.controlPlanes.some(({ name }) => name === host);
@@ -38,8 +38,8 @@ export function futureCertificates(seen: Seen): readonly string[] {
   });
 }
 
-function expiringCertificates({ spec, answers, now }: Seen): readonly string[] {
-  const soon = soonOf(spec);
+function expiringCertificates({ spec, answers, now }: Observations): readonly string[] {
+  const soon = expiryMarginOf(spec);
   const expiring = [...answers.keys()].flatMap((name) => {
     const left = (factsOf(answers, name).certificatesExpire ?? Infinity) * 1000 - now.getTime();
     return left < soon ? [{ name, left }] : [];
@@ -52,7 +52,7 @@ function expiringCertificates({ spec, answers, now }: Seen): readonly string[] {
 }
 
 /** Finds components that still use an old certificate. A host that is being changed is skipped: its restarts follow a little later. */
-function staleCertificates(seen: Seen): readonly string[] {
+function staleCertificates(seen: Observations): readonly string[] {
   return hostFactsOf(seen).flatMap(([host, { staleComponents = [], changing }]) =>
     (changing ? [] : staleComponents).map((component) =>
       failureText(
@@ -64,14 +64,14 @@ function staleCertificates(seen: Seen): readonly string[] {
   );
 }
 
-function expiringKubeletCertificates(seen: Seen): readonly string[] {
+function expiringKubeletCertificates(seen: Observations): readonly string[] {
   return hostFactsOf(seen).flatMap(([host, { kubeletCertificate }]) => {
     if (kubeletCertificate === undefined) return [];
     const { begins, expires } = kubeletCertificate;
     const left = expires * 1000 - seen.now.getTime();
     if (left <= 0)
       return failureText("the kubelet's client certificate has expired", repairAdvice(host), host);
-    if (left >= kubeletSoonOf((expires - begins) * 1000)) return [];
+    if (left >= kubeletExpiryMarginOf((expires - begins) * 1000)) return [];
     return failureText(
       `the kubelet has not renewed its client certificate, which expires in ${duration(left)}`,
       `run \`kubeadm-ha ssh ${host} sudo systemctl restart kubelet\`, and approve its request if \`kubectl get csr\` shows it as Pending`,

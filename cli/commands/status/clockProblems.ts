@@ -7,13 +7,13 @@ import { futureCertificates } from "./certificateProblems";
 import type { ClockOffset } from "./facts";
 import { hostFactsOf } from "./hostFacts";
 import { clockTolerance, dateTolerance } from "./limits";
-import type { Seen } from "./seen";
+import type { Observations } from "./observations";
 
 /** The clock of the machine that runs this command. */
 const localClock: ClockOffset = { least: 0, most: 0 };
 
 /** Returns the messages of the problem ClockWrong: clocks that differ, and future dates that a wrong clock has left. */
-export function clockProblems(seen: Seen): readonly string[] {
+export function clockProblems(seen: Observations): readonly string[] {
   const clocks = hostFactsOf(seen).flatMap(([host, { clockOffset }]) =>
     clockOffset === undefined ? [] : [{ host, clockOffset }],
   );

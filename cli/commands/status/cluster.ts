@@ -4,7 +4,7 @@ import { Failure } from "../../../config/common/failure";
 import {
   etcdMembersOf,
   loadBalancerHostsOf,
-  majorityOf,
+  quorumOf,
   managedLoadBalancerOf,
   nodesOf,
 } from "../../../config/facts/topology";
@@ -12,12 +12,12 @@ import type { Spec } from "../../../config/schema/spec";
 import type { Answers, HostFacts } from "./facts";
 
 /** Whether a part works. The state is `unknown` if the part is unread, or if its host (for a Node: the API) does not answer. */
-export type State = "up" | "down" | "unknown" | "maintenance";
+export type PartState = "up" | "down" | "unknown" | "maintenance";
 
 /** A part of the cluster. */
 export interface Part {
   readonly name: string;
-  readonly state: State;
+  readonly state: PartState;
   /** Only there if the part, or its host, has accepted the connection and has not answered in time. */
   readonly unread?: true;
 }
@@ -111,7 +111,7 @@ export function clusterOf(spec: Spec, answers: Answers): Cluster {
     members.length > 0 &&
     nodes === undefined &&
     !members.some(hasLeader) &&
-    unreadMembers.length < majorityOf(members.length);
+    unreadMembers.length < quorumOf(members.length);
   const etcd = members.map((host) => {
     const { etcd: member } = factsOf(answers, host.name);
     return {

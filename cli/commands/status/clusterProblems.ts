@@ -1,6 +1,6 @@
 import path from "node:path";
 
-import { packageFolder } from "../../shared/terminal/packageFolder";
+import { packageDirectory } from "../../shared/terminal/packageDirectory";
 
 /**
  * What can be wrong with a running cluster: the name of each problem and its meaning, in the order in which they are reported.
@@ -79,7 +79,10 @@ export type ClusterProblem = keyof typeof clusterProblems;
 export type AlertName = ClusterProblem | keyof typeof lastingProblems;
 
 /** The path of the runbooks from the current directory. In a user's project, they are below node_modules. */
-export const runbooksFile: string = path.relative("", path.join(packageFolder, "docs/runbooks.md"));
+export const runbooksFile: string = path.relative(
+  "",
+  path.join(packageDirectory, "docs/runbooks.md"),
+);
 
 /** Returns the link to a problem's section in the runbooks. */
 export function runbookOf(problem: AlertName, page = runbooksFile): string {

@@ -4,7 +4,7 @@ import { failureText } from "../../../config/common/failure";
 import { namesOf } from "./cluster";
 import type { ClusterProblem } from "./clusterProblems";
 import type { NodeFacts } from "./facts";
-import type { Seen } from "./seen";
+import type { Observations } from "./observations";
 
 /** For each problem, a function that returns its messages. There are no messages if all is well. */
 export const deadNodeRules = {
@@ -38,10 +38,10 @@ export const deadNodeRules = {
             )
           : failureText(`${name} is declared to be off`, `when the machine runs again, ${end}`);
       }),
-} satisfies Partial<Record<ClusterProblem, (seen: Seen) => readonly string[]>>;
+} satisfies Partial<Record<ClusterProblem, (seen: Observations) => readonly string[]>>;
 
 /** The Nodes of the stack that are not in maintenance. */
-function nodesInUse({ cluster, readings }: Seen): readonly NodeFacts[] {
+function nodesInUse({ cluster, readings }: Observations): readonly NodeFacts[] {
   return (readings.nodes ?? []).filter(({ name }) =>
     cluster.nodes.some((node) => node.name === name && node.state !== "maintenance"),
   );

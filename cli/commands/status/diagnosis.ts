@@ -5,7 +5,7 @@ import type { StackHosts } from "../../shared/hosts/stackHosts";
 import { redactor } from "../../shared/secrets/redact";
 
 /** The causes that `kubeadm-ha repair` can fix. */
-export type CurableCode =
+export type RepairableCode =
   /** A service or a static pod does not work, and its data are not known to be the reason. */
   | "down"
   /** Somebody has stopped a service. */
@@ -60,7 +60,7 @@ export const cutOffFromEtcd = {
 export interface Finding {
   /** Such as `disk`, `containerd`, `kubelet`, `etcd`, `kube-apiserver` or `haproxy`. */
   readonly part: string;
-  readonly code: CurableCode | keyof typeof manualFixes;
+  readonly code: RepairableCode | keyof typeof manualFixes;
   readonly text: string;
   /** The last error that the part itself has logged, with secrets redacted; `null` if there is none. */
   readonly error: string | null;
@@ -77,7 +77,7 @@ export interface Diagnosis {
 }
 
 /** Whether `kubeadm-ha repair` can fix this cause. */
-export function isCurable(code: Finding["code"]): code is CurableCode {
+export function isRepairable(code: Finding["code"]): code is RepairableCode {
   return !Object.hasOwn(manualFixes, code);
 }
 

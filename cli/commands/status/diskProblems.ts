@@ -7,14 +7,14 @@ import { factsOf } from "./cluster";
 import { runbookOf } from "./clusterProblems";
 import type { Answers } from "./facts";
 import { hostFactsOf } from "./hostFacts";
-import { lackOf } from "./lowDisks";
-import type { Seen } from "./seen";
+import { shortageOf } from "./lowDisks";
+import type { Observations } from "./observations";
 
 /** Returns the messages of the problem DiskSpaceLow. For the disk with the local volumes, they name the largest claims. */
-export function diskProblems(seen: Seen): readonly string[] {
+export function diskProblems(seen: Observations): readonly string[] {
   return hostFactsOf(seen).flatMap(([host, { disks = [], volumeMount }]) =>
     disks.flatMap((disk) => {
-      const shortage = lackOf(disk);
+      const shortage = shortageOf(disk);
       if (shortage === undefined) return [];
       const { largestVolumes = [] } = seen.waiting?.facts?.get(host) ?? {};
       const claims = (disk.mount === volumeMount ? largestVolumes : []).map(

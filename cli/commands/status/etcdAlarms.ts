@@ -2,7 +2,7 @@
 import { failureText } from "../../../config/common/failure";
 import { factsOf } from "./cluster";
 import type { Answers } from "./facts";
-import type { Seen } from "./seen";
+import type { Observations } from "./observations";
 
 /** An alarm of etcd, which all members report. */
 export interface EtcdAlarm {
@@ -28,7 +28,7 @@ export function etcdAlarmsOf(answers: Answers): readonly EtcdAlarm[] {
 }
 
 /** Returns the messages of the problem EtcdAlarm. The alarm NOSPACE is left to the problem EtcdSpaceLow. */
-export function etcdAlarmProblems({ answers }: Seen): readonly string[] {
+export function etcdAlarmProblems({ answers }: Observations): readonly string[] {
   return etcdAlarmsOf(answers)
     .filter(({ alarm }) => alarm !== "NOSPACE")
     .map((raised) => {

@@ -3,10 +3,10 @@
 import { isAtEndpoint } from "../../../config/facts/topology";
 import { factsOf } from "./cluster";
 import { manualFixes } from "./diagnosis";
-import type { Cause, Seen } from "./seen";
+import type { Cause, Observations } from "./observations";
 
 /** Returns a cause for each endpoint that accepts connections and serves no control plane node, while another endpoint does serve. */
-export function stuckMembersIn({ spec, answers }: Seen): readonly Cause[] {
+export function stuckMembersIn({ spec, answers }: Observations): readonly Cause[] {
   const { etcd } = spec;
   if (etcd.topology !== "existing") return [];
   const reports = [...answers.keys()].flatMap(

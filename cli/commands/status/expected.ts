@@ -7,7 +7,7 @@ import type { Spec } from "../../../config/schema/spec";
 export type Leader = "kube-controller-manager" | "kube-scheduler";
 
 /** Whether kubeadm installs CoreDNS or kube-proxy. */
-export function isEnabled({ kubernetes }: Spec, addon: "dns" | "proxy"): boolean {
+export function isKubeadmAddonEnabled({ kubernetes }: Spec, addon: "dns" | "proxy"): boolean {
   const settings = kubernetes.cluster[addon] as { readonly disabled?: unknown } | null | undefined;
   return settings?.disabled !== true;
 }

@@ -4,7 +4,7 @@ import { failureText } from "../../../config/common/failure";
 import { factsOf, isUp, namesOf, type Cluster, type Part } from "./cluster";
 import type { Answers, Guard, TakenOutReason } from "./facts";
 import { groupsBy } from "./kubernetesProblems";
-import type { Seen } from "./seen";
+import type { Observations } from "./observations";
 
 /** Why a guard has taken a server out, in words. `held` is missing: a command holds that server out on purpose, so it has no fault. */
 export const takenOutReasons: Readonly<Record<Exclude<TakenOutReason, "held">, string>> = {
@@ -55,13 +55,13 @@ export function serversOutIn(answers: Answers, cluster: Cluster): readonly Serve
 }
 
 /** Returns the end of the message about a server that is down: who has taken it out, and why. The text is empty if nobody has. */
-export function takenOutNote({ answers, cluster }: Seen, part: Part): string {
+export function takenOutNote({ answers, cluster }: Observations, part: Part): string {
   const out = serversOutIn(answers, cluster).find(({ server }) => server === part);
   return out === undefined ? "" : `; it is taken out ${byWhom(out)}`;
 }
 
 /** Returns the messages of ServerTakenOut. Other problems already name a server that is down, or whose host does not answer. */
-export function serversTakenOut({ answers, cluster }: Seen): readonly string[] {
+export function serversTakenOut({ answers, cluster }: Observations): readonly string[] {
   return serversOutIn(answers, cluster)
     .filter(({ server }) => isUp(server) || server.unread)
     .map((out) =>
@@ -70,7 +70,7 @@ export function serversTakenOut({ answers, cluster }: Seen): readonly string[] {
 }
 
 /** Returns the messages of the problem GuardDown. */
-export function stoppedGuards({ answers }: Seen): readonly string[] {
+export function stoppedGuards({ answers }: Observations): readonly string[] {
   return [...answers.keys()].flatMap((name) =>
     (factsOf(answers, name).stoppedGuards ?? []).map((guard) =>
       failureText(withoutGuard[guard], `run \`kubeadm-ha repair ${name}\``, name),

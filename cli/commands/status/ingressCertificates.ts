@@ -3,7 +3,7 @@ import { X509Certificate } from "node:crypto";
 
 import { duration } from "../../shared/terminal/duration";
 import type { HostFacts } from "./facts";
-import { ingressSoonOf } from "./limits";
+import { ingressExpiryMarginOf } from "./limits";
 
 /** A certificate that has expired, or is about to. */
 export interface ExpiringCertificate {
@@ -22,7 +22,7 @@ export function expiringCertificatesIn(
     const validity = validityOf(certificate);
     if (validity === undefined) return [];
     const { from, to } = validity;
-    if (to - now.getTime() >= ingressSoonOf(to - from)) return [];
+    if (to - now.getTime() >= ingressExpiryMarginOf(to - from)) return [];
     return [{ secret, expires: new Date(to).toISOString() }];
   });
   return expiring.toSorted((a, b) => a.expires.localeCompare(b.expires, "en"));

@@ -1,13 +1,13 @@
 // The checks of `kubeadm-ha status` on Kubernetes' own components: the leaders of the control plane, the kubelets, the pod network's
-// DaemonSets and CoreDNS. `Seen` has what the hosts have reported.
+// DaemonSets and CoreDNS. `Observations` has what the hosts have reported.
 import { podNetworkOf } from "../../../components/network/podNetwork";
 import { Failure } from "../../../config/common/failure";
 import { duration } from "../../shared/terminal/duration";
 import { factsOf, isUp, namesOf, type Part } from "./cluster";
 import type { ClusterProblem } from "./clusterProblems";
-import { isEnabled, type Leader } from "./expected";
+import { isKubeadmAddonEnabled, type Leader } from "./expected";
 import type { PodFacts } from "./facts";
-import type { Seen } from "./seen";
+import type { Observations } from "./observations";
 
 const limitsInSeconds = {
   /** For how long a lease holds by default. When a lease has ended, another component gets as long again to take it over. */
@@ -104,7 +104,7 @@ export const kubernetesRules = {
       `the scheduler has not looked at pods for up to ${duration(longest * 1000)}: ${namesOf(pods)}`,
     ];
   },
-} satisfies Partial<Record<ClusterProblem, (seen: Seen) => readonly string[]>>;
+} satisfies Partial<Record<ClusterProblem, (seen: Observations) => readonly string[]>>;
 
 /** The names of the nodes whose kubelets are in a restart loop, Ready or not. */
 export function restartingKubelets({
@@ -112,7 +112,7 @@ export function restartingKubelets({
   cluster,
   readings,
   kubeletCrashes,
-}: Pick<Seen, "answers" | "cluster" | "readings" | "kubeletCrashes">): ReadonlySet<string> {
+}: Pick<Observations, "answers" | "cluster" | "readings" | "kubeletCrashes">): ReadonlySet<string> {
   const statusesByServer = [...readings.kubelets.values()];
   const starts = new Map(Object.entries(readings.kubeletStarts ?? {}));
   const loops = ({ name, state }: Part): boolean =>
@@ -127,7 +127,7 @@ export function restartingKubelets({
 }
 
 /** The names of the nodes that may be Ready, although their kubelet or a pod of their control plane fails. */
-export function failingNodes(seen: Seen): readonly string[] {
+export function failingNodes(seen: Observations): readonly string[] {
   const { cluster, readings } = seen;
   const statusesByServer = [...readings.kubelets.values()];
   const hasFault = ({ name }: Part): boolean =>
@@ -147,7 +147,7 @@ export function failingNodes(seen: Seen): readonly string[] {
 }
 
 /** Returns the controller managers and schedulers of working control plane nodes for which the API has no pod. */
-function missingControllers(seen: Seen): readonly { name: string; pod: Leader }[] {
+function missingControllers(seen: Observations): readonly { name: string; pod: Leader }[] {
   const { pods } = seen.readings;
   if (pods === undefined) return [];
   return seen.cluster.apiServers
@@ -157,7 +157,7 @@ function missingControllers(seen: Seen): readonly { name: string; pod: Leader }[
 }
 
 /** Returns the message about kubelets that get no new serving certificate, so that their certificate is missing or will expire. */
-export function unapprovedKubelets({ cluster, readings }: Seen): readonly string[] {
+export function unapprovedKubelets({ cluster, readings }: Observations): readonly string[] {
   const nodes = cluster.nodes.filter(
     ({ name, state }) => state !== "maintenance" && readings.unapprovedKubelets?.includes(name),
   );
@@ -167,7 +167,7 @@ export function unapprovedKubelets({ cluster, readings }: Seen): readonly string
   ];
 }
 
-function missingLeaderTexts(seen: Seen, leader: Leader): readonly string[] {
+function missingLeaderTexts(seen: Observations, leader: Leader): readonly string[] {
   const { age = null, seconds = null } = seen.readings.leases.get(leader) ?? {};
   // A leader that shuts down sets the lease's duration to one second, so the default is the minimum.
   const limit = Math.max(seconds ?? 0, limitsInSeconds.lease) + limitsInSeconds.lease;
@@ -178,14 +178,14 @@ function missingLeaderTexts(seen: Seen, leader: Leader): readonly string[] {
 }
 
 /** Whether etcd is full. No lease is renewed then, and no pod is placed. */
-function refusesWrites({ answers, cluster }: Seen): boolean {
+function refusesWrites({ answers, cluster }: Observations): boolean {
   return cluster.etcd.some(({ name }) =>
     factsOf(answers, name).etcd?.errors.some((text) => text.includes("NOSPACE")),
   );
 }
 
 /** The nodes that are Ready, and of which no other problem is known. */
-function readyNodes(seen: Seen): readonly Part[] {
+function readyNodes(seen: Observations): readonly Part[] {
   const { apiServers, nodes } = seen.cluster;
   const restarting = restartingKubelets(seen);
   // The kubelet of a control plane node uses the API server on the same node.
@@ -196,7 +196,7 @@ function readyNodes(seen: Seen): readonly Part[] {
 }
 
 /** The Ready nodes without a known problem whose kubelets answer an API server. The others may not report the state of their pods. */
-function workingNodes(seen: Seen): readonly Part[] {
+function workingNodes(seen: Observations): readonly Part[] {
   const statusesByServer = [...seen.readings.kubelets.values()];
   return readyNodes(seen).filter(
     ({ name }) =>
@@ -206,7 +206,7 @@ function workingNodes(seen: Seen): readonly Part[] {
 }
 
 /** The working nodes on which nothing is known to be wrong with the pods of the pod network. */
-export function networkedNodes(seen: Seen): readonly Part[] {
+export function networkedNodes(seen: Observations): readonly Part[] {
   const missing = new Set(missingDaemons(seen).map(({ name }) => name));
   return workingNodes(seen).filter(({ name }) => !missing.has(name));
 }
@@ -225,7 +225,7 @@ interface MissingDaemon {
   readonly pod: PodFacts | undefined;
 }
 
-function missingDaemons(seen: Seen): readonly MissingDaemon[] {
+function missingDaemons(seen: Observations): readonly MissingDaemon[] {
   const {
     spec,
     ownNetwork,
@@ -235,7 +235,8 @@ function missingDaemons(seen: Seen): readonly MissingDaemon[] {
   const { daemonSets, needsKubeProxy } = podNetworkOf(spec);
   // Another pod network may replace kube-proxy.
   const hasProxy =
-    isEnabled(spec, "proxy") && (needsKubeProxy || pods.some(({ app }) => app === "kube-proxy"));
+    isKubeadmAddonEnabled(spec, "proxy") &&
+    (needsKubeProxy || pods.some(({ app }) => app === "kube-proxy"));
   const everywhere = [...daemonSets, ...(hasProxy ? ["kube-proxy"] : [])];
   const onNodes = groupsBy(pods, ({ node }) => node ?? undefined);
   const nodes = workingNodes(seen);
@@ -253,9 +254,13 @@ function missingDaemons(seen: Seen): readonly MissingDaemon[] {
 }
 
 /** The pods of CoreDNS if none of them is ready, unless the problems of their nodes or of the scheduler explain that. */
-function failedDns(seen: Seen): readonly PodFacts[] | undefined {
+function failedDns(seen: Observations): readonly PodFacts[] | undefined {
   const pods = seen.readings.pods?.filter(({ app }) => app === "kube-dns");
-  if (pods === undefined || !isEnabled(seen.spec, "dns") || pods.some(({ ready }) => ready))
+  if (
+    pods === undefined ||
+    !isKubeadmAddonEnabled(seen.spec, "dns") ||
+    pods.some(({ ready }) => ready)
+  )
     return undefined;
   const working = new Set(networkedNodes(seen).map(({ name }) => name));
   const isExplained = ({ node }: PodFacts): boolean =>

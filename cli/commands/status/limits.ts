@@ -5,7 +5,7 @@ const hour = 3_600_000;
 const day = 24 * hour;
 
 /** The share of its quota that etcd may use. */
-export const fullness = 0.8;
+export const maxEtcdQuotaShare = 0.8;
 
 /**
  * A file system is low on space or inodes if less than this share is free. For `kubeadm-ha status`, the free amount must also be below
@@ -25,12 +25,12 @@ export function isInFuture(seconds: number, now: Date): boolean {
 }
 
 /** How long before its expiry a kubelet's client certificate is reported. A kubelet renews it before the last tenth of its validity. */
-export function kubeletSoonOf(validity: number): number {
+export function kubeletExpiryMarginOf(validity: number): number {
   return Math.min(21 * day, validity / 12);
 }
 
 /** How long before its expiry an Ingress's certificate is reported. cert-manager renews it when a third of its validity is left. */
-export function ingressSoonOf(validity: number): number {
+export function ingressExpiryMarginOf(validity: number): number {
   return Math.min(21 * day, validity / 4);
 }
 
@@ -38,7 +38,7 @@ export function ingressSoonOf(validity: number): number {
  * How long before its expiry a host's certificate is reported: 21 days, or the last third of a short validity. `renew-certificates` runs
  * every week and renews in the last 30 days, so it has had its chance by then.
  */
-export function soonOf({ kubernetes, etcd }: Spec): number {
+export function expiryMarginOf({ kubernetes, etcd }: Spec): number {
   const validities = [
     kubernetes.certificates.validityHours,
     ...(etcd.topology === "external" ? [etcd.certificates.validityHours] : []),
@@ -47,6 +47,6 @@ export function soonOf({ kubernetes, etcd }: Spec): number {
 }
 
 /** The age at which the newest backup is too old. */
-export function oldBackupOf({ backup }: Pick<Spec, "backup">): number {
+export function maxBackupAgeOf({ backup }: Pick<Spec, "backup">): number {
   return 3 * backup.intervalHours * hour;
 }

@@ -4,7 +4,7 @@ import { lowDisk } from "./limits";
 
 /** Whether the file system with a node's local volumes is low on space or inodes. */
 export function isVolumeDiskLow({ disks = [], volumeMount }: HostFacts): boolean {
-  return disks.some((disk) => disk.mount === volumeMount && lackOf(disk) !== undefined);
+  return disks.some((disk) => disk.mount === volumeMount && shortageOf(disk) !== undefined);
 }
 
 /**
@@ -12,7 +12,7 @@ export function isVolumeDiskLow({ disks = [], volumeMount }: HostFacts): boolean
  *
  * @returns what is still free, and the option with which `du` shows what fills the disk; `undefined` if there is enough of both.
  */
-export function lackOf(
+export function shortageOf(
   disk: DiskFacts,
 ): { amount: string; share: number; option: string } | undefined {
   const { usedKib, freeKib, inodes, freeInodes } = disk;

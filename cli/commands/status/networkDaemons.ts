@@ -29,7 +29,7 @@ interface ManifestObject {
  * Returns the DaemonSets in the user's manifest or chart of the pod network; none with another `network.cni.plugin`. A chart's DaemonSets
  * are read from what the last run has applied, so that Helm is not needed.
  */
-export async function ownNetworkOf(
+export async function customNetworkDaemonsOf(
   { network: { cni } }: Spec,
   stack: Pick<Stack, "state">,
 ): Promise<readonly NetworkDaemon[]> {

@@ -4,7 +4,7 @@ import { isPartial } from "../../../components/programs/warnings";
 import { duration } from "../../shared/terminal/duration";
 import { sizeText } from "../../shared/terminal/sizeText";
 import { behindLines } from "./behind";
-import { isUp, namesOf, type Part, type State } from "./cluster";
+import { isUp, namesOf, type Part, type PartState } from "./cluster";
 import { findingLines } from "./diagnosis";
 import { slowDiskLine } from "./diskProblems";
 import { expiringLines } from "./ingressCertificates";
@@ -65,7 +65,7 @@ function layersOf({ loadBalancers, apiServers, etcd, nodes }: Status, paint: Pai
     down: string,
     describe: (up: readonly P[]) => string,
   ): string[] => {
-    const others = (state: State, word: string, color: "red" | "dim"): string => {
+    const others = (state: PartState, word: string, color: "red" | "dim"): string => {
       const inState = parts.filter((part) => part.state === state);
       return inState.length === 0 ? "" : paint(color, `${namesOf(inState)}: ${word}`);
     };

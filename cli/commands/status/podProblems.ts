@@ -4,7 +4,7 @@ import { isUp, namesOf } from "./cluster";
 import type { ClusterProblem } from "./clusterProblems";
 import type { NodeFacts } from "./facts";
 import { groupsBy, networkedNodes } from "./kubernetesProblems";
-import type { Seen } from "./seen";
+import type { Observations } from "./observations";
 
 /** For each problem, a function that returns its messages. There are no messages if all is well. */
 export const podRules = {
@@ -63,14 +63,17 @@ export const podRules = {
       return `the pods on ${namesOf(unreached)} cannot be reached from ${sources}${isIpv6 ? " by IPv6" : ""}\n  fix: ${networkRestartAdvice(seen, suspects)}`;
     });
   },
-} satisfies Partial<Record<ClusterProblem, (seen: Seen) => readonly string[]>>;
+} satisfies Partial<Record<ClusterProblem, (seen: Observations) => readonly string[]>>;
 
 function obstacleOf({ ready, closedBy }: NodeFacts): string | undefined {
   return ready ? closedBy : "not Ready";
 }
 
 /** Says how to make the pod network set up its routes on these nodes again. */
-function networkRestartAdvice({ readings, ownNetwork }: Seen, nodes: readonly string[]): string {
+function networkRestartAdvice(
+  { readings, ownNetwork }: Observations,
+  nodes: readonly string[],
+): string {
   const apps = [...networkDaemons.map(({ daemonSet }) => daemonSet.name), ...ownNetwork];
   const pods = (readings.pods ?? [])
     .filter(({ app, node }) => apps.includes(app ?? "") && nodes.includes(node ?? ""))

@@ -3,7 +3,7 @@ import { forwardedPortsOf } from "../../../config/facts/forwardedPorts";
 import type { Spec } from "../../../config/schema/spec";
 import { factsOf, isUp, namesOf } from "./cluster";
 import type { Answers } from "./facts";
-import type { Seen } from "./seen";
+import type { Observations } from "./observations";
 
 /** A forwarded port. A node that no load balancer has reported, or that is in maintenance, is in neither list. */
 export interface PortStatus {
@@ -41,7 +41,7 @@ export function portLines(ports: readonly PortStatus[]): string[] {
 }
 
 /** Returns the messages of ForwardedPortDown. Single nodes that do not answer are no problem: an application need not run on all nodes. */
-export function portProblems({ spec, answers, cluster }: Seen): string[] {
+export function portProblems({ spec, answers, cluster }: Observations): string[] {
   return forwardedPortsOf(spec).flatMap(({ name, port }) => {
     const cutOff = cluster.loadBalancers.filter((balancer) => {
       const checks = factsOf(answers, balancer.name).forwardedPorts ?? [];

@@ -9,7 +9,7 @@ import type { StackHosts } from "../../shared/hosts/stackHosts";
 import { withProgress } from "../../shared/terminal/progress";
 
 /** The result of the smoke test. */
-export interface Probe {
+export interface SmokeTestResult {
   /** The control plane node that has run the test. */
   readonly host: string;
   /** What does not work, and what to do; `null` if the test has passed. */
@@ -19,7 +19,7 @@ export interface Probe {
 }
 
 /** Where the smoke test runs, and with which parameters. */
-export interface ProbeOptions {
+export interface SmokeTestOptions {
   /** The control plane nodes to try. Default: all that are not in maintenance. */
   readonly names?: readonly string[];
   /** The step's parameters. By default, they follow from the settings. */
@@ -37,8 +37,8 @@ export async function probe(
   {
     names = spec.controlPlanes.flatMap(({ name, maintenance }) => (maintenance ? [] : [name])),
     values = smokeTestParameters(spec),
-  }: ProbeOptions = {},
-): Promise<Probe> {
+  }: SmokeTestOptions = {},
+): Promise<SmokeTestResult> {
   const unreachable: string[] = [];
   const outdated: string[] = [];
   for (const host of names) {
@@ -63,11 +63,11 @@ export async function probe(
  * @returns whether every check has run.
  * @throws Failure if the cluster does not work, or if no control plane node can be reached.
  */
-export async function requireProof(
+export async function requireSmokeTest(
   spec: Spec,
   hosts: Pick<StackHosts, "run">,
   print: (line: string) => void,
-  options: ProbeOptions = {},
+  options: SmokeTestOptions = {},
 ): Promise<boolean> {
   try {
     const { failure, warnings } = await withProgress(

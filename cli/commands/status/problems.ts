@@ -1,10 +1,10 @@
-// The rules with which `kubeadm-ha status` finds problems in what the hosts have reported (`Seen`). clusterProblems.ts has the meaning of
+// The rules with which `kubeadm-ha status` finds problems in what the hosts have reported (`Observations`). clusterProblems.ts has the meaning of
 // each problem. A part is `unread` if it was too slow to answer, so it may work or not.
 import { Failure, failureText } from "../../../config/common/failure";
 import {
   endpointText,
   etcdMembersOf,
-  majorityOf,
+  quorumOf,
   managedLoadBalancerOf,
 } from "../../../config/facts/topology";
 import { duration } from "../../shared/terminal/duration";
@@ -20,11 +20,11 @@ import { stuckMembersIn } from "./existingMembers";
 import { serversTakenOut, stoppedGuards, takenOutNote } from "./guardProblems";
 import { hostFactsOf } from "./hostFacts";
 import { kubernetesRules, restartingKubelets } from "./kubernetesProblems";
-import { fullness } from "./limits";
+import { maxEtcdQuotaShare } from "./limits";
 import { lostVotersOf, lostVoterText } from "./lostVoters";
+import type { Observations } from "./observations";
 import { podRules } from "./podProblems";
 import { portProblems } from "./ports";
-import type { Seen } from "./seen";
 import { volumeRules } from "./volumeProblems";
 
 /** Something that is wrong. */
@@ -48,7 +48,7 @@ const hasAnswered = (part: Part): boolean => isUp(part) || isDown(part);
 const mayWork = (part: Part): boolean => isUp(part) || part.unread === true;
 
 /** For each problem, a function that returns its messages. What only follows from another problem is left out. */
-const rules: Readonly<Record<ClusterProblem, (seen: Seen) => readonly string[]>> = {
+const rules: Readonly<Record<ClusterProblem, (seen: Observations) => readonly string[]>> = {
   ApiUnavailable({ spec, cluster }) {
     if (!isApiDown(cluster)) return [];
     const endpoint = `https://${endpointText(spec)}`;
@@ -149,7 +149,7 @@ const rules: Readonly<Record<ClusterProblem, (seen: Seen) => readonly string[]>>
     const used = Math.max(
       ...etcd.map(({ bytes = 0, quotaBytes = Infinity }) => bytes / quotaBytes),
     );
-    return used > fullness
+    return used > maxEtcdQuotaShare
       ? [`etcd uses ${Math.round(used * 100)} % of its quota, at which it refuses all writes`]
       : [];
   },
@@ -234,7 +234,7 @@ const rules: Readonly<Record<ClusterProblem, (seen: Seen) => readonly string[]>>
 };
 
 /** Everything that is wrong, in the order of {@link clusterProblems}. */
-export function problemsIn(seen: Seen): readonly Problem[] {
+export function problemsIn(seen: Observations): readonly Problem[] {
   const names = Object.keys(clusterProblems) as ClusterProblem[];
   return names.flatMap((name) =>
     rules[name](seen).map((text) => ({ name, text, runbook: runbookOf(name) })),
@@ -242,7 +242,7 @@ export function problemsIn(seen: Seen): readonly Problem[] {
 }
 
 /** Returns the API servers that would be ready if the etcd that the user manages served them. */
-function withoutExistingEtcd({ spec, answers, cluster }: Seen): readonly Part[] {
+function withoutExistingEtcd({ spec, answers, cluster }: Observations): readonly Part[] {
   if (spec.etcd.topology !== "existing") return [];
   return cluster.apiServers.filter(
     (server) => isDown(server) && factsOf(answers, server.name).readyApartFromEtcd,
@@ -251,12 +251,12 @@ function withoutExistingEtcd({ spec, answers, cluster }: Seen): readonly Part[] 
 
 /** Whether nothing shows that etcd has a leader, and the members that may work are too few for a quorum. */
 function lacksQuorum({ apiAnswers, etcd }: Cluster): boolean {
-  return !apiAnswers && !etcd.some(isUp) && etcd.filter(mayWork).length < majorityOf(etcd.length);
+  return !apiAnswers && !etcd.some(isUp) && etcd.filter(mayWork).length < quorumOf(etcd.length);
 }
 
 /** Returns a warning for the end of a message if etcd's quorum has no member to spare. */
 function quorumWarning({ etcd }: Cluster): string {
-  const needed = majorityOf(etcd.length);
+  const needed = quorumOf(etcd.length);
   const isLast = etcd.length > 1 && etcd.filter(isUp).length === needed;
   return isLast ? "; if one more etcd member fails, all writes stop" : "";
 }
@@ -264,7 +264,7 @@ function quorumWarning({ etcd }: Cluster): string {
 /** For how many seconds an APIService may be unavailable: its pod takes some time to start, also after a drain. */
 const apiServiceGraceSeconds = 120;
 
-function unavailableApiServices({ readings }: Seen): readonly string[] {
+function unavailableApiServices({ readings }: Observations): readonly string[] {
   return (readings.unavailableApis ?? [])
     .filter(({ age }) => age > apiServiceGraceSeconds)
     .map(

@@ -49,7 +49,7 @@ export function hostsInDoubt(
  * A guard is our service that keeps requests away from a server that hangs. This is how many milliseconds a guard may need to take back a
  * server that has recovered: two good answers, a second apart, and a margin.
  */
-export const takingBack = 3000;
+export const guardRecoveryTime = 3000;
 
 /** Returns the hosts whose guard has taken out a server that works. The server may just have recovered, so they are asked again later. */
 export function guardsInDoubt(status: Status, answers: Answers): readonly string[] {

@@ -1,5 +1,5 @@
 // Computes a cluster's status from what the hosts have answered. No host is contacted here: waitForHealth.ts collects the answers.
-import { plain, type Held } from "../../../components/lock/holder";
+import { withSafeCharacters, type HeldLock } from "../../../components/lock/holder";
 import { versionWarnings, type VersionWarning } from "../../../config/checks/versionWarnings";
 import { endpointText } from "../../../config/facts/topology";
 import type { NamedSpec } from "../../../config/schema/spec";
@@ -11,11 +11,11 @@ import type { Answers, KubeletCrashes } from "./facts";
 import { expiringCertificatesIn, type ExpiringCertificate } from "./ingressCertificates";
 import { keyReplacementOf, type KeyReplacement } from "./keyReplacement";
 import type { LastRun } from "./lastRun";
+import type { Cause, Observations } from "./observations";
 import { portsOf, type PortStatus } from "./ports";
-import type { Probe } from "./probe";
+import type { SmokeTestResult } from "./probe";
 import { problemsIn, type Problem } from "./problems";
 import { readingsOf } from "./readings";
-import type { Cause, Seen } from "./seen";
 import type { Waiting, WaitingAnswers } from "./waiting";
 
 /** What `kubeadm-ha status` shows, and prints with `--json`. */
@@ -40,11 +40,11 @@ export interface Status extends Cluster {
   /** Hosts that a run, a maintenance, a backup or a drill is changing. */
   readonly changing: readonly string[];
   /** Only there while an operation has the cluster's lock, which is no problem. */
-  readonly operation?: Held;
+  readonly operation?: HeldLock;
   /** What could not be read although the API answers. Problems there go unnoticed, and StatusIncomplete says so. */
   readonly unchecked: readonly string[];
   /** The result of the smoke test; `null` without `--probe`, or if the API is unavailable. */
-  readonly probe: Probe | null;
+  readonly probe: SmokeTestResult | null;
   /** What waits for `kubeadm-ha maintenance`, which is no problem. Only `kubeadm-ha status` asks for it. */
   readonly waiting?: Waiting;
   /** Only there while the stack file has `keys.replace`. This field and the following ones are information, and not problems. */
@@ -65,7 +65,7 @@ export function problemLines(problems: readonly Problem[]): string {
 }
 
 /** What has been collected about a cluster so far. */
-export interface Known {
+export interface StatusInput {
   readonly spec: NamedSpec;
   readonly answers: Answers;
   readonly newerPatch: string | undefined;
@@ -74,14 +74,14 @@ export interface Known {
   readonly kubeletCrashes?: KubeletCrashes;
   /** The last run of Pulumi. It is missing if there is none, or if the caller does not care. */
   readonly lastRun?: LastRun | "unknown" | undefined;
-  readonly probe?: Probe | undefined;
+  readonly probe?: SmokeTestResult | undefined;
   readonly waiting?: WaitingAnswers | undefined;
   readonly causes?: readonly Cause[] | undefined;
   readonly now: Date;
 }
 
 /** Prepares the collected answers for the rules that find problems. */
-export function seenIn(known: Known): Seen {
+export function observationsOf(known: StatusInput): Observations {
   const { spec, answers, ownNetwork = [], probe, waiting, causes = [], now } = known;
   const cluster = clusterOf(spec, answers);
   const readings = readingsOf(spec, answers, cluster);
@@ -102,8 +102,8 @@ export function seenIn(known: Known): Seen {
 }
 
 /** Evaluates what the hosts have answered. */
-export function statusOf(known: Known): Status {
-  const seen = seenIn(known);
+export function statusOf(known: StatusInput): Status {
+  const seen = observationsOf(known);
   const { spec, answers, cluster, readings, unchecked, probe, waiting, causes, now } = seen;
   const problems = problemsIn(seen);
   const keyReplacement = keyReplacementOf(spec, readings.keyReplacement);
@@ -145,11 +145,11 @@ export function statusOf(known: Known): Status {
 }
 
 /** Finds the cluster's lock among the leases that the control plane nodes have read; `undefined` if the lock is free. */
-function operationOf(answers: Answers): Held | undefined {
+function operationOf(answers: Answers): HeldLock | undefined {
   const leases = [...answers.keys()].flatMap((name) => factsOf(answers, name).leases ?? []);
   const lock = leases.find(
     ({ holder, age, seconds }) => holder && Math.abs(age ?? Infinity) < (seconds ?? 0),
   );
   const { holder, since } = lock ?? {};
-  return holder && since ? { holder: plain(holder), since } : undefined;
+  return holder && since ? { holder: withSafeCharacters(holder), since } : undefined;
 }

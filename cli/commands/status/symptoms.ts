@@ -2,10 +2,10 @@
 // clients fail on healthy hosts. Those hosts cannot know that, and report a fault of their own, which no repair there would fix.
 import { factsOf, isUp } from "./cluster";
 import { restartingKubelets } from "./kubernetesProblems";
-import type { Cause, Seen } from "./seen";
+import type { Cause, Observations } from "./observations";
 
 /** Leaves out the causes that may only follow from such a server. A real cause shows again as soon as that server works, or is stopped. */
-export function withoutSymptoms(seen: Seen, causes: readonly Cause[]): readonly Cause[] {
+export function withoutSymptoms(seen: Observations, causes: readonly Cause[]): readonly Cause[] {
   const { spec, answers, cluster, readings } = seen;
   const hasSickMember =
     causes.some(({ code }) => code === "existing-member") ||

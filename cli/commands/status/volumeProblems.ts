@@ -2,7 +2,7 @@
 import { failureText } from "../../../config/common/failure";
 import type { ClusterProblem } from "./clusterProblems";
 import { hostFactsOf } from "./hostFacts";
-import type { Seen } from "./seen";
+import type { Observations } from "./observations";
 
 /** For each problem, a function that returns its messages. There are no messages if all is well. */
 export const volumeRules = {
@@ -24,4 +24,4 @@ export const volumeRules = {
           name,
         );
       }),
-} satisfies Partial<Record<ClusterProblem, (seen: Seen) => readonly string[]>>;
+} satisfies Partial<Record<ClusterProblem, (seen: Observations) => readonly string[]>>;

@@ -13,16 +13,16 @@ import { clusterOf, isUp } from "./cluster";
 import type { Answers, KubeletCrashes } from "./facts";
 import { restartingKubelets } from "./kubernetesProblems";
 import { lastRunOf } from "./lastRun";
-import { ownNetworkOf } from "./networkDaemons";
+import { customNetworkDaemonsOf } from "./networkDaemons";
 import { newerPatchOf, observe, observeAgain, observePart } from "./observe";
 import { probe } from "./probe";
 import { readingsOf } from "./readings";
-import { guardsInDoubt, hostsInDoubt, takingBack } from "./secondLook";
-import { seenIn, statusOf, type Status } from "./status";
+import { guardsInDoubt, hostsInDoubt, guardRecoveryTime } from "./secondLook";
+import { observationsOf, statusOf, type Status } from "./status";
 import { waitingIn } from "./waiting";
 
 /** The optional checks that a caller wants. */
-export interface Demands {
+export interface HealthChecks {
   /** The last run of Pulumi must not have failed. */
   readonly lastRun?: boolean;
   /** The smoke test must pass. */
@@ -42,11 +42,11 @@ export async function waitForHealth(
   stack: Pick<Stack, "settings" | "history" | "state">,
   hosts: Pick<StackHosts, "run">,
   deadline: number,
-  checks: Demands = {},
+  checks: HealthChecks = {},
 ): Promise<Status> {
   const { spec } = stack.settings;
   const newerPatchLookup = newerPatchOf(spec);
-  const daemons = await ownNetworkOf(spec, stack);
+  const daemons = await customNetworkDaemonsOf(spec, stack);
   const ownNetwork = daemons.map(({ name }) => name);
   let reported = "";
   for (;;) {
@@ -79,7 +79,7 @@ export async function waitForHealth(
     }
     const guards = guardsInDoubt(status, known.answers);
     if (guards.length > 0) {
-      await sleep(takingBack);
+      await sleep(guardRecoveryTime);
       const later = await observeAgain(spec, hosts, daemons, known.answers, guards);
       known = { ...known, answers: later, now: new Date() };
       status = statusOf(known);
@@ -96,7 +96,7 @@ export async function waitForHealth(
     if (status.state === "healthy" || isLast) {
       const [waiting, causes] = await Promise.all([
         checks.waiting && waitingIn(spec, status, hosts, checks.waiting.allWorkers, known.answers),
-        checks.causes && causesIn(seenIn(known), hosts, checks.causes),
+        checks.causes && causesIn(observationsOf(known), hosts, checks.causes),
       ]);
       const all = { ...known, probe: status.probe ?? undefined, causes };
       // A cause may show that a part is still starting, so the loop may go on. Pending updates are only added to the final status.

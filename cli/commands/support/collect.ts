@@ -16,7 +16,7 @@ import {
   type HostEntry,
 } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";
-import { onFirst } from "../../shared/hosts/firstHost";
+import { onFirstWorkingHost } from "../../shared/hosts/firstHost";
 import { logsOf } from "../../shared/hosts/logSources";
 import { inPool } from "../../shared/hosts/pool";
 import { sectionsIn } from "../../shared/hosts/sections";
@@ -26,7 +26,7 @@ import { runPulumi } from "../../shared/project/pulumi";
 import type { Stack } from "../../shared/project/stack";
 import { knownSecretsIn } from "../../shared/secrets/knownSecrets";
 import { redactor } from "../../shared/secrets/redact";
-import { packageVersion } from "../../shared/terminal/packageFolder";
+import { packageVersion } from "../../shared/terminal/packageDirectory";
 import { withProgress } from "../../shared/terminal/progress";
 import { waitForHealth } from "../status/waitForHealth";
 import { resourcesText, runsText, settingsText } from "./stackFacts";
@@ -124,7 +124,7 @@ export function hostParameters({ role, host }: HostEntry, spec: Spec): Values<"d
 }
 
 async function describeCluster(spec: Spec, hosts: Pick<StackHosts, "run">): Promise<string> {
-  const { printed } = await onFirst(
+  const { printed } = await onFirstWorkingHost(
     spec.controlPlanes.filter(({ maintenance }) => !maintenance),
     ({ name, address }) => hosts.run(name, "describe-cluster", { ADDRESS: address }, hostLimit()),
   );
@@ -155,27 +155,29 @@ function withTimeLimit<T>(work: Promise<T>): Promise<T> {
 /** A compressed tar archive with one directory. Every text is redacted before it reaches a disk. */
 class Archive {
   /** The files are kept in a temporary directory, because those of a large cluster may not fit into memory. */
-  private readonly folder = mkdtempSync(path.join(tmpdir(), "kubeadm-ha-"));
+  private readonly directory = mkdtempSync(path.join(tmpdir(), "kubeadm-ha-"));
 
   /** @param name the name of the directory in the archive. */
   constructor(
     private readonly name: string,
     private readonly redact: (text: string) => string,
   ) {
-    process.once("exit", () => rmSync(this.folder, { recursive: true, force: true }));
+    process.once("exit", () => rmSync(this.directory, { recursive: true, force: true }));
   }
 
   /** Adds a file. */
   add(name: string, text: string): void {
-    const file = path.join(this.folder, this.name, name);
+    const file = path.join(this.directory, this.name, name);
     mkdirSync(path.dirname(file), { recursive: true, mode: 0o700 });
     writeFileSync(file, this.redact(text), { mode: 0o600 });
   }
 
   /** Writes the archive, which only its owner can read. */
   save(file: string): void {
-    const packed = path.join(this.folder, "archive");
-    create({ file: packed, cwd: this.folder, gzip: true, sync: true, portable: true }, [this.name]);
+    const packed = path.join(this.directory, "archive");
+    create({ file: packed, cwd: this.directory, gzip: true, sync: true, portable: true }, [
+      this.name,
+    ]);
     writePrivateFile(file, readFileSync(packed));
   }
 }

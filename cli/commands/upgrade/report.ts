@@ -11,7 +11,7 @@ import { table } from "../../shared/terminal/table";
 import type { Missing } from "./survey";
 
 /** What `kubeadm-ha upgrade --dry-run --json` prints. */
-export interface Report {
+export interface UpgradeReport {
   /** The version of this format. */
   readonly version: 1;
   /** The cluster's version of Kubernetes, as the last successful run has verified it. */
@@ -32,7 +32,7 @@ export interface Report {
 }
 
 /** Whether nothing stands against the route. Of `downloads`, only packages count, because an add-on may never use a missing image. */
-export function isClear({ missing, removedApis, downloads }: Report): boolean {
+export function isClear({ missing, removedApis, downloads }: UpgradeReport): boolean {
   const { checksums, packages, images, archives } = missing;
   return (
     [checksums, packages, images, archives, removedApis].every(({ length }) => length === 0) &&
@@ -41,7 +41,7 @@ export function isClear({ missing, removedApis, downloads }: Report): boolean {
 }
 
 /** The report as text: the runs, what is missing for them, and the warnings. */
-export function reportText(report: Report, spec: Spec & { readonly name: string }): string {
+export function reportText(report: UpgradeReport, spec: Spec & { readonly name: string }): string {
   const { from, runs, missing, removedApis, warnings, downloads } = report;
   const count = runs.length === 1 ? "one run" : `${runs.length} runs`;
   const rows = runs.map(({ kubernetes, etcd, intermediateEtcd }, i) => [

@@ -12,13 +12,13 @@ import type { HostSpec, Spec } from "../../../config/schema/spec";
 import type { RegistryPasswords } from "../../../config/sources/registryPasswords";
 import { releaseDownloads, type Download } from "../../shared/downloads/downloads";
 import { archiveFinding } from "../../shared/gaps/files";
-import { uncheckedLabel, type Finding } from "../../shared/gaps/finding";
+import { uncheckedLabel, type DownloadFinding } from "../../shared/gaps/finding";
 import { HostProbe, linesAfter } from "../../shared/gaps/hostProbe";
 import { ImageCheck, isAbsent } from "../../shared/gaps/images";
 import { aptKeyOf } from "../../shared/gaps/needs";
-import { onFirst } from "../../shared/hosts/firstHost";
+import { onFirstWorkingHost } from "../../shared/hosts/firstHost";
 import type { StackHosts } from "../../shared/hosts/stackHosts";
-import type { Leg } from "./legs";
+import type { Hop } from "./hops";
 
 /** What a route needs, and the hosts cannot get. */
 export interface Missing {
@@ -40,7 +40,7 @@ export interface Offer {
 }
 
 /** Asks the hosts. One control plane node answers for all nodes, and one etcd host for all etcd hosts. */
-export class Survey {
+export class UpgradeSurvey {
   /** Warnings: what could not be checked, and why an image or an archive is missing if the server does not simply lack it. */
   readonly causes = new Set<string>();
 
@@ -60,7 +60,7 @@ export class Survey {
     const sources = apt
       ? { APT_SOURCE: mirrorSource(apt), APT_KEY: aptKeyOf(this.spec) }
       : { SOURCES: [...entries].join("\n") };
-    const { lines } = await this.first(this.spec.controlPlanes, (host) =>
+    const { lines } = await this.askFirstHost(this.spec.controlPlanes, (host) =>
       host.ask("packages", kubernetesPackages, sources),
     );
     const has = (name: string, version: string): boolean => lines.includes(`${name} ${version}`);
@@ -76,7 +76,7 @@ export class Survey {
   }
 
   /** Finds what the hosts cannot get for these hops. @param from the cluster's version, whose packages are installed already. */
-  async missing(from: string, hops: readonly Leg[], offer: Offer): Promise<Missing> {
+  async missing(from: string, hops: readonly Hop[], offer: Offer): Promise<Missing> {
     const downloads = hops.map(({ spec, intermediate }) => releaseDownloads(spec, intermediate));
     const images = distinct(downloads.flatMap((hop) => hop.images));
     const archives = distinct(downloads.flatMap((hop) => hop.archives));
@@ -105,7 +105,8 @@ export class Survey {
    */
   async removedApis(from: string, target: string): Promise<string[]> {
     if (minor(from) === minor(target) || this.ignores("RemovedAPIs")) return [];
-    return (await this.first(this.spec.controlPlanes, (host) => host.ask("apis", [target]))).lines;
+    return (await this.askFirstHost(this.spec.controlPlanes, (host) => host.ask("apis", [target])))
+      .lines;
   }
 
   private ignores(check: string): boolean {
@@ -114,7 +115,7 @@ export class Survey {
   }
 
   private async missingImages(images: readonly Download[]): Promise<Download[]> {
-    const { probe, lines } = await this.first(this.spec.controlPlanes, (host) =>
+    const { probe, lines } = await this.askFirstHost(this.spec.controlPlanes, (host) =>
       host.ask("host", []),
     );
     const [architecture = ""] = linesAfter("architecture", lines);
@@ -130,7 +131,7 @@ export class Survey {
     archives: readonly Download[],
   ): Promise<{ readonly architecture: string; readonly noArchives: Download[] }> {
     if (archives.length === 0) return { architecture: "", noArchives: [] };
-    const { probe, lines } = await this.first(etcdMembersOf(this.spec), (host) =>
+    const { probe, lines } = await this.askFirstHost(etcdMembersOf(this.spec), (host) =>
       host.ask("host", []),
     );
     const [architecture = ""] = linesAfter("architecture", lines);
@@ -144,7 +145,7 @@ export class Survey {
   }
 
   /** Whether a finding proves that a download is missing. It also records the finding's cause for a warning. */
-  private isGap(finding: Finding | undefined): boolean {
+  private isGap(finding: DownloadFinding | undefined): boolean {
     if (finding === undefined) return false;
     const { kind, problem, isAbsent } = finding;
     if (!isAbsent) this.causes.add(kind === "unchecked" ? uncheckedLabel + problem : problem);
@@ -152,13 +153,13 @@ export class Survey {
   }
 
   /** The first of these hosts that answers a question, and its answer. New hosts come last, because they have no containerd. */
-  private async first(
+  private async askFirstHost(
     hosts: readonly HostSpec[],
     ask: (probe: HostProbe) => Promise<string[]>,
   ): Promise<{ readonly probe: HostProbe; readonly lines: string[] }> {
     const probeOf = ({ name }: HostSpec): HostProbe => new HostProbe(name, this.spec, this.hosts);
     const isNew = ({ name }: HostSpec): number => (this.state.applied(`${name}-prepare`) ? 0 : 1);
-    const { host, printed } = await onFirst(
+    const { host, printed } = await onFirstWorkingHost(
       hosts.filter(({ maintenance }) => !maintenance).sort((a, b) => isNew(a) - isNew(b)),
       async (candidate) => (await ask(probeOf(candidate))).join("\n"),
     );

@@ -26,8 +26,8 @@ import { confirm } from "../../shared/terminal/confirm";
 import { write as print } from "../../shared/terminal/print";
 import { withProgress } from "../../shared/terminal/progress";
 import { plansOf } from "../plan/command";
-import { legsOf, remarksOn } from "./legs";
-import { isClear, reportText, type Report } from "./report";
+import { hopsOf, remarksOn } from "./hops";
+import { isClear, reportText, type UpgradeReport } from "./report";
 import {
   minorOfTarget,
   minorsBetween,
@@ -37,7 +37,7 @@ import {
   type Position,
 } from "./route";
 import { pulumiUp, runInTurn } from "./runs";
-import { Survey } from "./survey";
+import { UpgradeSurvey } from "./survey";
 import { VersionInFile } from "./versionInFile";
 
 /** The options of `kubeadm-ha upgrade`. */
@@ -65,7 +65,7 @@ export async function upgrade(wanted: string, options: UpgradeOptions): Promise<
   const state = appliedIn(cluster);
   const position = positionOf(state, spec);
   const hosts = new StackHosts(stack);
-  const survey = new Survey(spec, hosts, (host) => passwordsFor(stack, host), state);
+  const survey = new UpgradeSurvey(spec, hosts, (host) => passwordsFor(stack, host), state);
   const target = valid(wanted) ?? (await chooseRelease(minorOfTarget(wanted), position, survey));
   const doneText = arrivalText(spec, target);
   const isAtTarget = [position.verified, position.begun ?? target, spec.kubernetes.version].every(
@@ -116,7 +116,7 @@ export async function upgrade(wanted: string, options: UpgradeOptions): Promise<
 async function chooseRelease(
   minorVersion: number,
   position: Position,
-  survey: Survey,
+  survey: UpgradeSurvey,
 ): Promise<string> {
   const { releases } = await withProgress("asking for the releases", survey.offer([minorVersion]));
   return targetRelease(position, minorVersion, releases);
@@ -137,13 +137,13 @@ interface UpgradeRequest {
   readonly state: StackState;
 }
 
-async function reportOf(request: UpgradeRequest, survey: Survey): Promise<Report> {
+async function reportOf(request: UpgradeRequest, survey: UpgradeSurvey): Promise<UpgradeReport> {
   const { target, via, position } = request;
   const from = position.verified;
   const ends = [position.begun ?? target, target].map((version) => minor(version));
   const offer = await survey.offer([...minorsBetween(position, target), ...ends]);
   const versions = versionsOnRoute(position, target, { via, offered: offer.releases });
-  const hops = legsOf(request.stackFile, request.state, versions);
+  const hops = hopsOf(request.stackFile, request.state, versions);
   const missing = await survey.missing(from, hops, offer);
   return {
     version: 1,
@@ -164,7 +164,7 @@ async function reportOf(request: UpgradeRequest, survey: Survey): Promise<Report
   };
 }
 
-function withoutRuns(from: string): Report {
+function withoutRuns(from: string): UpgradeReport {
   const missing = { checksums: [], packages: [], images: [], archives: [] };
   return { version: 1, from, runs: [], missing, removedApis: [], warnings: [] };
 }

@@ -16,8 +16,8 @@ import {
 } from "../../shared/project/project";
 import { documentedCommand } from "../../shared/terminal/commandLine";
 import { write } from "../../shared/terminal/print";
-import { printResult, resultsJson, type Result } from "./report";
-import { validateFile, type Target } from "./validateFile";
+import { printResult, resultsJson, type ValidationResult } from "./report";
+import { validateFile, type ValidationTarget } from "./validateFile";
 
 interface Options {
   readonly stack?: string;
@@ -51,7 +51,7 @@ export function createCommand(): Command {
 }
 
 function run(files: readonly string[], options: Options): void {
-  const results = targetsOf(files, options).map((target): Result => {
+  const results = targetsOf(files, options).map((target): ValidationResult => {
     try {
       return validateFile(target, options);
     } catch (error) {
@@ -65,9 +65,12 @@ function run(files: readonly string[], options: Options): void {
   else if (!verdicts.includes("valid")) process.exitCode = 2;
 }
 
-function targetsOf(files: readonly string[], { stack, configFile }: Options): readonly Target[] {
+function targetsOf(
+  files: readonly string[],
+  { stack, configFile }: Options,
+): readonly ValidationTarget[] {
   const currentProject = (): Project => projectAt(process.cwd()) ?? noProject();
-  const targetOfFile = (file: string, project: Project): Target =>
+  const targetOfFile = (file: string, project: Project): ValidationTarget =>
     targetOf(project, file, stack ?? stackOfFile(file) ?? selectedStack(project));
   const targets = [
     // A Git hook runs at the top of a repository, which may have several projects, so each file's own project is looked up.
@@ -80,7 +83,10 @@ function targetsOf(files: readonly string[], { stack, configFile }: Options): re
 }
 
 /** Returns the file of the named or selected stack, or else all stack files. */
-function defaultTargets(project: Project, stack = selectedStack(project)): readonly Target[] {
+function defaultTargets(
+  project: Project,
+  stack = selectedStack(project),
+): readonly ValidationTarget[] {
   const all = stacksOf(project);
   const fileOf = (name: string): string => fileOfStack(project, name);
   const names = stack === undefined ? all : [shortName(stack)];
@@ -95,7 +101,7 @@ function defaultTargets(project: Project, stack = selectedStack(project)): reado
 }
 
 /** If the file's stack is unknown, the stack gets the valid name `cluster`, so that the name causes no error. */
-function targetOf(project: Project, fileName: string, stack = "cluster"): Target {
+function targetOf(project: Project, fileName: string, stack = "cluster"): ValidationTarget {
   return { project, fileName, stack, defaultName: shortName(stack) };
 }
 

@@ -6,7 +6,7 @@ import { InvalidStackFile } from "../../../config/settings/stackSettings";
 import { note, print, warn } from "../../shared/terminal/print";
 
 /** What the check of one stack file has found. */
-export interface Result {
+export interface ValidationResult {
   readonly file: string;
   readonly verdict: "valid" | "invalid" | "unchecked";
   /** Why the file is invalid. */
@@ -23,7 +23,7 @@ export function printResult({
   failure,
   warnings = [],
   unchecked = [],
-}: Result): void {
+}: ValidationResult): void {
   warnings.forEach(warn);
   if (failure !== undefined) return note(`error: ${failure.message}`);
   if (verdict === "valid") return print(`${file} is valid\n  not checked: ${unchecked.join(", ")}`);
@@ -36,7 +36,7 @@ export function printResult({
 }
 
 /** Formats the results as docs/reference/json.md describes. */
-export function resultsJson(results: readonly Result[]): string {
+export function resultsJson(results: readonly ValidationResult[]): string {
   const files = results.map(({ file, verdict, failure, warnings = [], unchecked = [] }) => ({
     file,
     verdict,

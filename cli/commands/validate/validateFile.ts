@@ -10,11 +10,11 @@ import { InvalidStackFile, resolveSettings } from "../../../config/settings/stac
 import { secretKeys, type SecretKey, type StackFile } from "../../../config/sources/stackFile";
 import type { Project } from "../../shared/project/project";
 import { sealedStackFile } from "../../shared/project/sealedStackFile";
-import type { Result } from "./report";
+import type { ValidationResult } from "./report";
 import { virtualIpWarnings } from "./virtualIp";
 
 /** A stack file to check. `fileName` is its path from the current directory. */
-export interface Target extends Pick<StackFile, "fileName" | "defaultName"> {
+export interface ValidationTarget extends Pick<StackFile, "fileName" | "defaultName"> {
   readonly project: Project;
   /** The stack's name for Pulumi, which may have an organization. */
   readonly stack: string;
@@ -26,9 +26,9 @@ export interface Target extends Pick<StackFile, "fileName" | "defaultName"> {
  * @throws Failure with the file's problems.
  */
 export function validateFile(
-  { project, stack, ...names }: Target,
+  { project, stack, ...names }: ValidationTarget,
   { localFiles }: { readonly localFiles: boolean },
-): Result {
+): ValidationResult {
   const { fileName } = names;
   const sealed =
     project.readsStackFile === false
@@ -45,7 +45,7 @@ export function validateFile(
   const previousDirectory = process.cwd();
   let hasCharts: boolean;
   let warnings: string[];
-  process.chdir(project.programFolder);
+  process.chdir(project.programDirectory);
   try {
     const { spec } = resolveSettings(file, localFiles);
     hasCharts = chartsOf(spec).length > 0;

@@ -7,7 +7,7 @@ import { claimsOf, type Inventory, type Move, type MovingVolume } from "./claims
 import { deletedClaimsOf, groupOf, isBound } from "./group";
 import { holdersOf } from "./search";
 import type { VolumeSite } from "./site";
-import { whyFixed } from "./volume";
+import { whyUnmovable } from "./volume";
 
 /** What calling a move off has to do. */
 export interface CallOffPlan {
@@ -108,7 +108,7 @@ export async function unrecordedMoveOf(
   claim: string,
 ): Promise<Move | undefined> {
   const volumes = groupOf(inventory, claim)
-    .filter((volume) => whyFixed(volume) === undefined)
+    .filter((volume) => whyUnmovable(volume) === undefined)
     .map((volume) => ({ ...volume, targetPath: volume.path }));
   const from = volumes[0]?.node;
   if (from === undefined) return undefined;

@@ -4,7 +4,7 @@ import { warningsIn, withoutWarnings } from "../../../components/programs/warnin
 import { rulesParameter, type TurnRules } from "../../../components/render/turns/rules";
 import type { Values } from "../../../components/steps/steps";
 import type { Spec } from "../../../config/schema/spec";
-import { onFirst } from "../../shared/hosts/firstHost";
+import { onFirstWorkingHost } from "../../shared/hosts/firstHost";
 import type { StackHosts } from "../../shared/hosts/stackHosts";
 import { warn } from "../../shared/terminal/print";
 import type { AffectedApplication } from "../../shared/turns/preview";
@@ -50,7 +50,7 @@ export interface Inventory {
 }
 
 /** What stopping the pods of some claims would do, and which nodes could run them. */
-export interface Judgement {
+export interface PodCheck {
   readonly applications: readonly AffectedApplication[];
   /** By node: why it could not run these pods, or `null`. */
   readonly obstacles: Readonly<Record<string, string | null>>;
@@ -94,8 +94,8 @@ export class ClusterClaims {
   }
 
   /** Checks what stopping the pods of these volumes would do, without changing anything. */
-  async judge(node: string, volumes: readonly LocalVolume[]): Promise<Judgement> {
-    return JSON.parse(await this.run("judge", { node, claims: claimsOf(volumes) })) as Judgement;
+  async judge(node: string, volumes: readonly LocalVolume[]): Promise<PodCheck> {
+    return JSON.parse(await this.run("judge", { node, claims: claimsOf(volumes) })) as PodCheck;
   }
 
   /** Stores a move in the cluster, together with the PersistentVolumes that the move will delete. */
@@ -135,7 +135,7 @@ export class ClusterClaims {
       DRAIN_SECONDS: String(this.spec.kubernetes.rollout.drainSeconds),
       ...rulesParameter(this.rules),
     };
-    const { printed } = await onFirst(
+    const { printed } = await onFirstWorkingHost(
       this.spec.controlPlanes.filter(({ maintenance }) => !maintenance),
       ({ name }) => this.hosts.run(name, "volume-claims", values),
       ({ isUnreachable }) => isUnreachable,

@@ -6,10 +6,10 @@ import { sizeText } from "../../shared/terminal/sizeText";
 import { table } from "../../shared/terminal/table";
 import type { Inventory } from "./claims";
 import { podsOf, recordedMoveOf } from "./group";
-import { unfinished } from "./plan";
+import { unfinishedMoveFailure } from "./plan";
 import { holdersOf } from "./search";
 import type { VolumeSite } from "./site";
-import { whyFixed, type LocalVolume } from "./volume";
+import { whyUnmovable, type LocalVolume } from "./volume";
 
 /** A local volume. `--json` prints these, so their fields must keep their meaning. */
 export interface ListedVolume {
@@ -33,7 +33,7 @@ export interface ListedVolume {
 export async function listVolumes(site: VolumeSite, inventory: Inventory): Promise<ListedVolume[]> {
   const moving = inventory.moves.flatMap(({ volumes }) => volumes);
   const resting = inventory.volumes.filter(({ claim }) => !recordedMoveOf(inventory, claim));
-  const movable = resting.filter((volume) => whyFixed(volume) === undefined);
+  const movable = resting.filter((volume) => whyUnmovable(volume) === undefined);
   const nodes = [...new Set(movable.map(({ node }) => node))];
   const answers = await inPool(nodes, (node) =>
     askNode(
@@ -58,8 +58,9 @@ export async function listVolumes(site: VolumeSite, inventory: Inventory): Promi
   return [...moving, ...resting].map((volume) => {
     const { claim, node, path, object } = volume;
     const move = recordedMoveOf(inventory, claim);
-    const answer = move === undefined ? answerByClaim.get(claim) : unfinished(site, move);
-    const fixed = whyFixed(volume);
+    const answer =
+      move === undefined ? answerByClaim.get(claim) : unfinishedMoveFailure(site, move);
+    const fixed = whyUnmovable(volume);
     return {
       claim,
       volume: object.metadata.name,

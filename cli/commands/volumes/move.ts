@@ -15,7 +15,7 @@ import type { VolumeSite } from "./site";
 const headerBytes = 4096;
 
 /** Does what is left of a move. If the copy fails, the move is called off. @throws Failure with the cause, and with how to go on. */
-export async function carryOut(site: VolumeSite, plan: MovePlan): Promise<void> {
+export async function carryOutMove(site: VolumeSite, plan: MovePlan): Promise<void> {
   const { claims, directories } = site;
   const { move } = plan;
   const [claim = ""] = claimsOf(move.volumes);

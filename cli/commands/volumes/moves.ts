@@ -14,8 +14,8 @@ import {
 } from "../../shared/turns/preview";
 import { claimsOf, type Inventory } from "./claims";
 import { recordedMoveOf } from "./group";
-import { carryOut } from "./move";
-import { planMove, type MovePlan, type Wish } from "./plan";
+import { carryOutMove } from "./move";
+import { planMove, type MovePlan, type MoveRequest } from "./plan";
 import type { VolumeSite } from "./site";
 
 /** A move in a dry run. `--json` prints these, so their fields must keep their meaning. */
@@ -104,12 +104,12 @@ export function plannedLines(planned: PlannedMove): string[] {
 export async function carryOutAll(site: VolumeSite, moves: readonly PlannedMove[]): Promise<void> {
   for (const { claims, to } of moves.filter(({ refusal }) => refusal === undefined)) {
     print("");
-    await carryOut(site, await awaitClearance(site, { claim: claims[0] ?? "", to }));
+    await carryOutMove(site, await awaitClearance(site, { claim: claims[0] ?? "", to }));
   }
 }
 
 /** Plans a move again, and waits while only a starting pod is in the way, such as a pod of the move before. */
-async function awaitClearance(site: VolumeSite, request: Wish): Promise<MovePlan> {
+async function awaitClearance(site: VolumeSite, request: MoveRequest): Promise<MovePlan> {
   const deadline = Date.now() + (site.rules.readySeconds ?? 600) * 1000;
   let reported = "";
   for (;;) {

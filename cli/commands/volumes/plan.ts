@@ -10,7 +10,7 @@ import { deletedClaimsOf, groupOf, isBound, podsOf, recordedMoveOf } from "./gro
 import { holdersOf } from "./search";
 import type { VolumeSite } from "./site";
 import { chooseTarget } from "./target";
-import { targetPathOf, whyFixed } from "./volume";
+import { targetPathOf, whyUnmovable } from "./volume";
 
 /** What is left to do for a move. */
 export interface MovePlan {
@@ -31,7 +31,7 @@ export interface MovePlan {
 }
 
 /** What the user asks for. */
-export interface Wish {
+export interface MoveRequest {
   readonly claim: string;
   /** The target. Default: the suitable node with the most room. */
   readonly to: string | undefined;
@@ -43,13 +43,13 @@ export interface Wish {
 export async function planMove(
   site: VolumeSite,
   inventory: Inventory,
-  request: Wish,
+  request: MoveRequest,
 ): Promise<MovePlan> {
   const recorded = recordedMoveOf(inventory, request.claim);
   const volumes = recorded?.volumes ?? movingVolumesOf(site, inventory, request.claim);
   const from = volumes[0]?.node ?? "";
   const to = request.to ?? recorded?.to;
-  if (recorded !== undefined && to !== recorded.to) throw unfinished(site, recorded);
+  if (recorded !== undefined && to !== recorded.to) throw unfinishedMoveFailure(site, recorded);
   const source = await copiesOnSource(site, inventory, volumes, recorded);
   const toCopy = volumes.filter((_, i) => source[i]?.some(isUnsent));
   const sent = volumes.filter((volume) => !toCopy.includes(volume));
@@ -75,7 +75,7 @@ export async function planMove(
 }
 
 /** Returns the failure for a claim whose earlier move is in the way. */
-export function unfinished(site: VolumeSite, { from, to, volumes }: Move): Failure {
+export function unfinishedMoveFailure(site: VolumeSite, { from, to, volumes }: Move): Failure {
   const [claim = ""] = claimsOf(volumes);
   return new Failure(
     `the move of ${formatList(claimsOf(volumes))} from ${from} to ${to} is unfinished`,
@@ -88,8 +88,8 @@ const isUnsent = (copy: string): boolean => copy === "live" || copy === "outgoin
 function movingVolumesOf(site: VolumeSite, inventory: Inventory, claim: string): MovingVolume[] {
   return groupOf(inventory, claim).map((volume) => {
     const earlier = recordedMoveOf(inventory, volume.claim);
-    if (earlier !== undefined) throw unfinished(site, earlier);
-    const why = whyFixed(volume);
+    if (earlier !== undefined) throw unfinishedMoveFailure(site, earlier);
+    const why = whyUnmovable(volume);
     if (why === undefined) return { ...volume, targetPath: targetPathOf(site.spec, volume) };
     const tie = volume.claim === claim ? "" : `, which a pod uses together with ${claim},`;
     throw new Failure(
@@ -182,7 +182,7 @@ async function planCopy(
   site: VolumeSite,
   toCopy: readonly MovingVolume[],
   volumes: readonly MovingVolume[],
-  { to, promised = new Map() }: Wish,
+  { to, promised = new Map() }: MoveRequest,
 ): Promise<Pick<MovePlan, "bytes" | "files" | "room" | "applications"> & { node: string }> {
   const from = volumes[0]?.node ?? "";
   const [sizes, podCheck] = await Promise.all([

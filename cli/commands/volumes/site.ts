@@ -1,4 +1,4 @@
-import { rulesOf, type TurnRules } from "../../../components/render/turns/rules";
+import { turnRulesOf, type TurnRules } from "../../../components/render/turns/rules";
 import { nodesOf } from "../../../config/facts/topology";
 import type { NamedSpec } from "../../../config/schema/spec";
 import type { StackHosts } from "../../shared/hosts/stackHosts";
@@ -27,7 +27,7 @@ export function volumeSiteOf(
   options: StackChoice & TurnOptions,
 ): VolumeSite {
   // The stack file's `emergency` is meant for `pulumi up`. Here it would delete the source's data before a pod runs on the target.
-  const rules = withOverrides({ ...rulesOf(spec), emergency: undefined }, options);
+  const rules = withOverrides({ ...turnRulesOf(spec), emergency: undefined }, options);
   return {
     spec,
     rules,

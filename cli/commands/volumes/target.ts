@@ -3,7 +3,7 @@ import { asFailure, Failure } from "../../../config/common/failure";
 import { nodesForPods, nodesOf } from "../../../config/facts/topology";
 import { inPool } from "../../shared/hosts/pool";
 import { sizeText } from "../../shared/terminal/sizeText";
-import type { Judgement } from "./claims";
+import type { PodCheck } from "./claims";
 import type { Place } from "./directories";
 import type { VolumeSite } from "./site";
 
@@ -11,7 +11,7 @@ import type { VolumeSite } from "./site";
 const kubeletsShare = 0.15;
 
 /** What a move asks of its target. */
-export interface Demand {
+export interface TargetRequirements {
   readonly from: string;
   /** The node that the user has named. Default: the suitable node with the most room. */
   readonly to: string | undefined;
@@ -19,20 +19,23 @@ export interface Demand {
   readonly paths: readonly string[];
   readonly bytes: number;
   readonly files: number;
-  readonly podCheck: Judgement;
+  readonly podCheck: PodCheck;
   /** By node: the bytes that earlier moves of the same plan will take. */
   readonly promised: ReadonlyMap<string, number>;
 }
 
 /** A node that can take the volumes. */
-export interface Target {
+export interface MoveTarget {
   readonly node: string;
   /** How many bytes the node can take. */
   readonly room: number;
 }
 
 /** Checks the named node, or picks the suitable node with the most room. @throws Failure with each node's reason if none is suitable. */
-export async function chooseTarget(site: VolumeSite, requirements: Demand): Promise<Target> {
+export async function chooseTarget(
+  site: VolumeSite,
+  requirements: TargetRequirements,
+): Promise<MoveTarget> {
   const { from, to, podCheck } = requirements;
   // Without a pod, nothing says which taints the application tolerates.
   const nodes = podCheck.applications.length === 0 ? nodesForPods(site.spec) : nodesOf(site.spec);
@@ -53,8 +56,8 @@ export async function chooseTarget(site: VolumeSite, requirements: Demand): Prom
 async function checkNode(
   site: VolumeSite,
   node: string,
-  requirements: Demand,
-): Promise<Target | string> {
+  requirements: TargetRequirements,
+): Promise<MoveTarget | string> {
   const { podCheck, paths, bytes, files, promised } = requirements;
   const obstacle = new Map(Object.entries(podCheck.obstacles)).get(node);
   if (obstacle !== null)

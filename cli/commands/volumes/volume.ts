@@ -64,7 +64,7 @@ export function localVolumeOf(object: PersistentVolume): LocalVolume | undefined
 }
 
 /** Why a volume cannot be moved safely; `undefined` if it can. */
-export function whyFixed({ object, path }: LocalVolume): string | undefined {
+export function whyUnmovable({ object, path }: LocalVolume): string | undefined {
   const { metadata, spec } = object;
   if (spec.hostPath !== undefined)
     return "its volume has the type hostPath, so a pod could start on an empty directory during the move";

@@ -22,7 +22,7 @@ import {
 } from "../../../config/facts/kubeadmImages";
 import { userPackagesOf } from "../../../config/facts/nodeNeeds";
 import { heldPoolsOf } from "../../../config/facts/pools";
-import { allPodsOf, imagesOf } from "../../../config/facts/staticPods";
+import { allPodsOf, staticPodImagesOf } from "../../../config/facts/staticPods";
 import { etcdVersionOf, hostEntriesOf } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";
 import { hookEvents, hooksOf, objectsOf, type Addon } from "../../../config/sources/addons";
@@ -65,7 +65,7 @@ export function downloadsOf(spec: Spec, intermediate?: string, charts?: Rendered
     ...podNetworkOf(spec).images,
     ...(network.cni.plugin === "manifest" ? imagesOfManifest(network.cni.file) : []),
     ...(charts?.network ? imagesOfAddon(charts.network.shown) : []),
-    ...imagesOf(allPodsOf(spec)),
+    ...staticPodImagesOf(allPodsOf(spec)),
     ...(spec.metricsServer ? [metricsServerImage] : []),
     ...allAddonsOf(spec, charts, "shown").flatMap(imagesOfAddon),
     ...(spec.localStorage?.enabled ? [localPathHelperImage] : []),

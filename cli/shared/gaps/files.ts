@@ -1,11 +1,14 @@
 // Checks, before a run, whether a host can fetch a package's file or an archive of etcd. The requests are sent from the host itself.
 // `kubeadm-ha plan --live` and `kubeadm-ha upgrade` report the findings.
 import type { Spec } from "../../../config/schema/spec";
-import { unchecked, type Finding } from "./finding";
+import { unchecked, type DownloadFinding } from "./finding";
 import type { HostProbe } from "./hostProbe";
 
 /** Asks for an archive of etcd. @returns `undefined` if the server has it. */
-export async function archiveFinding(host: HostProbe, url: string): Promise<Finding | undefined> {
+export async function archiveFinding(
+  host: HostProbe,
+  url: string,
+): Promise<DownloadFinding | undefined> {
   const { status, reason, isDoubtful } = await host.get(url);
   if (status === 200 || status === 206) return undefined;
   if (isDoubtful) return unchecked(`etcd's archives at ${new URL(url).origin}: ${reason}`);
@@ -29,12 +32,13 @@ export async function packageFileFinding(
   host: HostProbe,
   entry: string,
   { mirror: { apt } }: Spec,
-): Promise<Finding | undefined> {
+): Promise<DownloadFinding | undefined> {
   const [url = "", size] = entry.split(" ");
   if (!/^https?:/.test(url) || !URL.canParse(url))
     return unchecked("the files of packages that do not come by HTTP");
   const { origin, username, password } = new URL(url);
-  const doubt = (why: string): Finding => unchecked(`the packages' files at ${origin}: ${why}`);
+  const doubt = (why: string): DownloadFinding =>
+    unchecked(`the packages' files at ${origin}: ${why}`);
   if (username || password) return doubt("their address has a login");
   const answer = await host.get(url);
   const isThere = answer.status === 200 || answer.status === 206;

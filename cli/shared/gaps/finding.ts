@@ -1,7 +1,7 @@
 // The result of checking one download before a run, as `kubeadm-ha plan --live` and `kubeadm-ha upgrade` do.
 
 /** Why a host cannot get a package, an image or an archive, or why that could not be checked. */
-export interface Finding {
+export interface DownloadFinding {
   /** `source` is a server that fails as a whole, and `conflict` an installation that apt refuses. */
   readonly kind: "source" | "package" | "conflict" | "image" | "archive" | "unchecked";
   /** What is wrong, in equal words for all hosts and downloads that have this cause. */
@@ -14,6 +14,6 @@ export interface Finding {
 export const uncheckedLabel = "not checked: ";
 
 /** The finding about something that could not be checked. */
-export function unchecked(problem: string): Finding {
+export function unchecked(problem: string): DownloadFinding {
   return { kind: "unchecked", problem };
 }

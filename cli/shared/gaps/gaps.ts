@@ -12,13 +12,13 @@ import type { RegistryPasswords } from "../../../config/sources/registryPassword
 import { inPool } from "../hosts/pool";
 import type { StackHosts } from "../hosts/stackHosts";
 import { archiveFinding, packageFileFinding } from "./files";
-import { unchecked, type Finding } from "./finding";
+import { unchecked, type DownloadFinding } from "./finding";
 import { HostProbe, linesAfter } from "./hostProbe";
 import { ImageCheck, isAbsent } from "./images";
-import { needsOf, type Needs } from "./needs";
+import { hostDownloadsOf, type HostDownloads } from "./needs";
 
 /** A finding, and the hosts that it concerns. `hosts` is empty if it concerns the whole run. */
-export interface Gap extends Finding {
+export interface Gap extends DownloadFinding {
   readonly hosts: readonly string[];
 }
 
@@ -39,7 +39,7 @@ export interface Site extends Downloaders {
 }
 
 /** A host that has answered, with the images that it lacks. */
-interface AskedHost extends Pick<Needs, "images" | "archives"> {
+interface AskedHost extends Pick<HostDownloads, "images" | "archives"> {
   readonly probe: HostProbe;
   readonly architecture: string;
   readonly isNode: boolean;
@@ -54,7 +54,7 @@ interface AskedHost extends Pick<Needs, "images" | "archives"> {
 export async function findGaps(site: Site): Promise<Gap[]> {
   const { spec, prepared, withNewPods } = site;
   const gaps: Gap[] = [];
-  const add = (finding: Finding | undefined, hosts: readonly string[]): void => {
+  const add = (finding: DownloadFinding | undefined, hosts: readonly string[]): void => {
     if (finding) gaps.push({ kind: finding.kind, problem: finding.problem, hosts });
   };
   const orUnchecked = async (hosts: readonly string[], work: Promise<unknown>): Promise<void> => {
@@ -89,7 +89,7 @@ export async function findGaps(site: Site): Promise<Gap[]> {
   async function askHost(entry: HostEntry): Promise<void> {
     const { name } = entry.host;
     const probe = new HostProbe(name, spec, site.hosts);
-    const needs = needsOf(entry, spec, site.intermediate);
+    const needs = hostDownloadsOf(entry, spec, site.intermediate);
     const isPrepared = prepared.includes(name);
     const lines = await probe.ask("host", isPrepared ? needs.packages : [], needs.sources);
     for (const finding of packageFindings(lines, spec)) add(finding, [name]);
@@ -153,7 +153,7 @@ export async function findGaps(site: Site): Promise<Gap[]> {
 }
 
 /** Merges the gaps that have the same cause, and separates what is missing from what could not be checked. */
-export function merged(gaps: readonly Gap[]): Gaps {
+export function mergedGaps(gaps: readonly Gap[]): Gaps {
   const all = groupBy(gaps, ({ problem }) => problem).map(([problem, same]) => ({
     kind: same.find(({ kind }) => kind !== "unchecked")?.kind ?? "unchecked",
     problem,
@@ -170,11 +170,11 @@ function namesOf(group: readonly AskedHost[]): string[] {
 }
 
 /** Parses what a host has printed about its packages. If apt cannot use the mirror, only that is reported, because it explains the rest. */
-function packageFindings(lines: readonly string[], { mirror: { apt } }: Spec): Finding[] {
+function packageFindings(lines: readonly string[], { mirror: { apt } }: Spec): DownloadFinding[] {
   const source = apt ? `${apt.url} ${apt.suite}` : "the package sources";
   const [complaint] = linesAfter("source", lines);
   const reasons = linesAfter("refused", lines).join("; ");
-  const findings: Finding[] = [
+  const findings: DownloadFinding[] = [
     ...linesAfter("lacks", lines).map((name) => ({
       kind: "package" as const,
       problem: `the package ${name.replace("=", " ")} is missing in ${source}`,

@@ -9,7 +9,7 @@ import type { StackHosts } from "../hosts/stackHosts";
 type Parameters = Values<"read-route">;
 
 /** What a server has answered. */
-export interface Answer {
+export interface HttpAnswer {
   /** Where the answer comes from, after redirects. */
   readonly url: string;
   /** Whether the run may get another answer: the server is busy, or the host lacks a program for the request. */
@@ -26,7 +26,7 @@ export interface Answer {
 }
 
 /** The CA and the login for a request. */
-export interface Access {
+export interface RequestCredentials {
   /** Certificates that are trusted besides the host's own. */
   readonly ca?: string | undefined;
   /** The header `Authorization`, which a redirect does not take to another server. */
@@ -64,7 +64,7 @@ export class HostProbe {
   }
 
   /** Sends a GET request from the host, and follows redirects. Requests that are made at the same time share one SSH login. */
-  async get(url: string, access: Access = {}, redirects = 5): Promise<Answer> {
+  async get(url: string, access: RequestCredentials = {}, redirects = 5): Promise<HttpAnswer> {
     const encoded = [access.ca, access.authorization].map((text) =>
       text ? Buffer.from(text).toString("base64") : "-",
     );
@@ -92,7 +92,7 @@ export class HostProbe {
 }
 
 /** Parses a raw HTTP response. The text may also have the messages of openssl, curl or bash. */
-function answerIn(url: string, text: string): Answer {
+function answerIn(url: string, text: string): HttpAnswer {
   const [, status = "0", head = "", body = ""] =
     /^HTTP\/1\.[01] (\d{3})(.*(?:\n.+)*)\n*([^]*)/m.exec(text) ?? [];
   const header = (name: string): string | undefined =>

@@ -3,9 +3,9 @@
 // none, and an existing node's containerd still has the settings of the last run.
 import { jsonIn } from "../../../config/common/json";
 import {
-  apiOf,
+  registryApiOf,
   defaultMirrorApis,
-  entryFor,
+  registryEntryFor,
   mirrorApisOf,
   originOf,
   splitUrl,
@@ -14,11 +14,11 @@ import {
 import { readCaFile } from "../../../config/sources/caFile";
 import type { RegistryPasswords } from "../../../config/sources/registryPasswords";
 import { isReference, parseReference } from "../downloads/reference";
-import { unchecked, type Finding } from "./finding";
-import type { Access, Answer, HostProbe } from "./hostProbe";
+import { unchecked, type DownloadFinding } from "./finding";
+import type { RequestCredentials, HttpAnswer, HostProbe } from "./hostProbe";
 
 /** Why a node cannot pull an image. */
-export interface ImageFinding extends Finding {
+export interface ImageFinding extends DownloadFinding {
   /** The image exists, but only for other processor architectures. */
   readonly isForOthers?: true;
   /** A server asks for a login that the stack file does not have. Pods may bring their own. */
@@ -68,11 +68,11 @@ export class ImageCheck {
    *
    * @param getsTokens whether all nodes are known to have containerd 2.1 or later, which can exchange a mirror's login for a token.
    */
-  async ofServers(getsTokens: boolean): Promise<Finding[]> {
+  async ofServers(getsTokens: boolean): Promise<DownloadFinding[]> {
     const { mirror, registries } = this.sources;
     const mirrors = [
       ...defaultMirrorApis(mirror.images).slice(-1),
-      ...registries.flatMap((entry) => entry.mirrors?.map(apiOf) ?? []),
+      ...registries.flatMap((entry) => entry.mirrors?.map(registryApiOf) ?? []),
     ];
     const withCaOrLogin = registries.filter(
       ({ caFile, username }) => (caFile ?? username) !== undefined,
@@ -118,7 +118,7 @@ export class ImageCheck {
     const { registry } = partsOf(image);
     const findings: ImageFinding[] = [];
     for (const api of [...mirrorApisOf(registry, this.sources), `${originOf(registry)}/v2`]) {
-      const finding = (await this.ofServer(api)) ?? (await this.at(api, image));
+      const finding = (await this.ofServer(api)) ?? (await this.ofImageAt(api, image));
       if (finding === undefined || finding.isForOthers) return finding;
       findings.push(finding);
     }
@@ -126,12 +126,12 @@ export class ImageCheck {
   }
 
   /** Checks that one server has the image for the node's architecture. @param api the server's URL up to /v2, and perhaps a project. */
-  private async at(api: string, image: string): Promise<ImageFinding | undefined> {
+  private async ofImageAt(api: string, image: string): Promise<ImageFinding | undefined> {
     const { path, reference } = partsOf(image);
     const { architecture } = this;
     const [server] = splitUrl(api);
     const scope = `repository:${`${api}/${path}`.replace(/^.+?\/v2\//, "")}:pull`;
-    const get = (what: string): Promise<Answer> => this.get(`${api}/${path}/${what}`, scope);
+    const get = (what: string): Promise<HttpAnswer> => this.get(`${api}/${path}/${what}`, scope);
     const top = await get(`manifests/${reference}`);
     if (top.status === 0 || top.isDoubtful) return unusable(server, top);
     const { manifests, config } = documentIn(top);
@@ -182,10 +182,10 @@ export class ImageCheck {
   }
 
   /** Sends the login, and then a token if the server wants one. After a redirect, only the login of the new server is used. */
-  private async get(url: string, defaultScope?: string): Promise<Answer> {
+  private async get(url: string, defaultScope?: string): Promise<HttpAnswer> {
     const caFileAt = (at: string): string | undefined =>
-      entryFor(at, this.sources.registries)?.caFile;
-    const accessAt = (at: string): Access => {
+      registryEntryFor(at, this.sources.registries)?.caFile;
+    const accessAt = (at: string): RequestCredentials => {
       const caFile = caFileAt(at) ?? caFileAt(url);
       return { ca: caFile && readCaFile(caFile), authorization: this.loginAt(at) };
     };
@@ -208,7 +208,7 @@ export class ImageCheck {
   }
 
   /** The finding for a server that has a username in the stack file, but whose password we may not send. */
-  private withheld(url: string): Finding | undefined {
+  private withheld(url: string): DownloadFinding | undefined {
     if (this.userAt(url) === undefined || this.loginAt(url) !== undefined) return undefined;
     return unchecked(
       `${splitUrl(url)[0]} and its images, because only the run can send its password`,
@@ -216,11 +216,11 @@ export class ImageCheck {
   }
 
   private userAt(url: string): string | undefined {
-    return entryFor(url, this.sources.registries)?.username;
+    return registryEntryFor(url, this.sources.registries)?.username;
   }
 
   private loginAt(url: string): string | undefined {
-    const { host = "", username } = entryFor(url, this.sources.registries) ?? {};
+    const { host = "", username } = registryEntryFor(url, this.sources.registries) ?? {};
     const password = this.passwords[host];
     if (username === undefined || password === undefined) return undefined;
     return `Basic ${Buffer.from(`${username}:${password}`).toString("base64")}`;
@@ -231,16 +231,16 @@ function isValid(image: string): boolean {
   return isReference(image) && URL.canParse(originOf(partsOf(image).registry));
 }
 
-function unusable(server: string, { reason, isDoubtful }: Answer): Finding {
+function unusable(server: string, { reason, isDoubtful }: HttpAnswer): DownloadFinding {
   if (isDoubtful) return unchecked(`${server} and its images: ${reason}`);
   return { kind: "source", problem: `${server} cannot be used: ${reason}` };
 }
 
-function isRefusal({ status }: Answer): boolean {
+function isRefusal({ status }: HttpAnswer): boolean {
   return status === 401 || status === 403;
 }
 
 /** Parses the JSON in an answer. It cuts off what follows, because openssl may add a message when the server closes the connection. */
-function documentIn({ body }: Answer): RegistryDocument {
+function documentIn({ body }: HttpAnswer): RegistryDocument {
   return jsonIn(/\{.*\}/.exec(body)?.[0] ?? "") ?? {};
 }

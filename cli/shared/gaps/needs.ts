@@ -10,7 +10,7 @@ import { readLocalFile } from "../../../config/sources/readLocalFile";
 import { releaseDownloads } from "../downloads/downloads";
 
 /** What a host must be able to get. */
-export interface Needs {
+export interface HostDownloads {
   /** Each package as NAME or NAME=VERSION. containerd's package is not here, but in {@link sources}. */
   readonly packages: readonly string[];
   /** The apt sources and containerd's package, as parameters for the script read-route.sh. */
@@ -26,7 +26,11 @@ export function aptKeyOf({ mirror: { apt } }: Spec): string {
 }
 
 /** What this host needs. @param intermediate a release that etcd gets on the way to the wanted one. */
-export function needsOf(entry: HostEntry, spec: Spec, intermediate: string | undefined): Needs {
+export function hostDownloadsOf(
+  entry: HostEntry,
+  spec: Spec,
+  intermediate: string | undefined,
+): HostDownloads {
   const config = { spec, aptKey: aptKeyOf(spec), etcdChecksums: {} };
   const step: Applied<PrepareStep> = prepareParameters({ ...entry, config, clusterId: "" }).inputs;
   const { APT_SOURCE = "", PACKAGES = "", CONTAINERD_PACKAGE = "", KUBERNETES_VERSION } = step;

@@ -10,8 +10,8 @@ import { downloadsOf } from "../downloads/downloads";
 import { StackHosts } from "../hosts/stackHosts";
 import { readStack, type Stack, type StackOptions } from "../project/stack";
 import { unchecked, uncheckedLabel } from "./finding";
-import { findGaps, merged, type Gap, type Gaps } from "./gaps";
-import { needsOf } from "./needs";
+import { findGaps, mergedGaps, type Gap, type Gaps } from "./gaps";
+import { hostDownloadsOf } from "./needs";
 
 type StackAccess = Pick<Stack, "name" | "settings" | "sshPrivateKey" | "registryPasswords">;
 
@@ -27,14 +27,14 @@ export async function gapsOf(
   const { ssh } = spec;
   if (!ssh.agent && (stack.sshPrivateKey ?? ssh.privateKeyFile) === undefined) {
     const why = "all downloads, because only your program has the SSH key before the first run";
-    return merged([{ ...unchecked(why), hosts: [] }]);
+    return mergedGaps([{ ...unchecked(why), hosts: [] }]);
   }
   const notes: Gap[] = [];
   const isKnown = (name: string): boolean => !downloads.unknown.includes(name);
   if (downloads.unknown.length > 0)
     notes.push({ ...unchecked("the run creates the machine first"), hosts: downloads.unknown });
   const pulledByPreparation = new Set(
-    hostEntriesOf(spec).flatMap((entry) => needsOf(entry, spec, undefined).images),
+    hostEntriesOf(spec).flatMap((entry) => hostDownloadsOf(entry, spec, undefined).images),
   );
   const allImages = downloads.withNewPods.length > 0 ? imagesOf(stack) : [];
   const found = await findGaps({
@@ -46,7 +46,7 @@ export async function gapsOf(
     podImages: allImages.filter((image) => !pulledByPreparation.has(image)),
     passwordsFor: (host) => passwordsFor(stack, host),
   });
-  return merged([...found, ...notes]);
+  return mergedGaps([...found, ...notes]);
 }
 
 /** The passwords of `registries` that may be sent to a host. A host whose SSH key is only trusted on first use gets none from us. */

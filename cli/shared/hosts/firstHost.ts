@@ -7,7 +7,7 @@ import type { HostSpec } from "../../../config/schema/spec";
  * @param triesNext whether the next host is tried after a failure. Default: always.
  * @throws Failure with all messages if it fails everywhere.
  */
-export async function onFirst(
+export async function onFirstWorkingHost(
   hosts: readonly HostSpec[],
   run: (host: HostSpec) => Promise<string>,
   triesNext: (failure: Failure) => boolean = () => true,

@@ -47,7 +47,7 @@ export function chosenHosts(
 }
 
 /** Returns the parameters that the steps of a host's maintenance share. */
-export function parametersOf(
+export function maintenanceParametersOf(
   spec: Spec,
   { name, address, role }: MaintainedHost,
 ): Values<"verify-host"> {

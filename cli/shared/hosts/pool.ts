@@ -8,16 +8,16 @@ export const loginsAtOnce = 8;
 export class Pool {
   private readonly waiting: (() => void)[] = [];
 
-  constructor(private freeWorkers = loginsAtOnce) {}
+  constructor(private freeSlots = loginsAtOnce) {}
 
   async run<R>(work: () => Promise<R>): Promise<R> {
-    if (this.freeWorkers > 0) this.freeWorkers -= 1;
+    if (this.freeSlots > 0) this.freeSlots -= 1;
     else await new Promise<void>((begin) => this.waiting.push(begin));
     try {
       return await work();
     } finally {
       const beginNext = this.waiting.shift();
-      if (beginNext === undefined) this.freeWorkers += 1;
+      if (beginNext === undefined) this.freeSlots += 1;
       else beginNext();
     }
   }
@@ -43,7 +43,7 @@ export function inPool<T, R>(
 }
 
 /** Works like {@link inPool}, but continues after a Failure. @throws Failure with the messages of all hosts that have failed. */
-export async function forAll<T, R>(
+export async function forAllHosts<T, R>(
   hosts: readonly T[],
   work: (host: T) => Promise<R>,
 ): Promise<R[]> {

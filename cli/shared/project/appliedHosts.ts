@@ -42,17 +42,17 @@ export function appliedHosts({ component, resources }: ClusterState): Map<string
   for (const [resource, stdin] of stdinByResource) {
     if (!resource.endsWith("-prepare")) continue;
     const host = resource.slice(component.length + 1, -"-prepare".length);
-    const role = parameter(stdin, "ROLE") as Role;
+    const role = stepParameter(stdin, "ROLE") as Role;
     const hasRun = (step: string): boolean => stdinByResource.has(`${component}-${host}-${step}`);
-    const hasBalancer = parameter(stdin, "HAS_LOAD_BALANCER") === "yes";
+    const hasBalancer = stepParameter(stdin, "HAS_LOAD_BALANCER") === "yes";
     const needed = [...requiredSteps[role], ...(hasBalancer ? ["configure"] : [])];
     const steps = [...new Set(["prepare", ...needed, ...optionalSteps])].filter(hasRun);
     // A node's `join` has no baseline of its own: it writes the baseline of `update`.
     const hasBaseline = (step: string): boolean =>
       role === "etcd" || (step !== "join" && (step !== "update" || hasRun("join")));
     hosts.set(host, {
-      clusterId: parameter(stdin, "CLUSTER_ID"),
-      isOfOlderVersion: parameter(stdin, "BASELINE") === "",
+      clusterId: stepParameter(stdin, "CLUSTER_ID"),
+      isOfOlderVersion: stepParameter(stdin, "BASELINE") === "",
       missing: needed.filter((step) => !hasRun(step)),
       withBaseline: steps.filter(hasBaseline),
     });
@@ -61,6 +61,6 @@ export function appliedHosts({ component, resources }: ClusterState): Map<string
 }
 
 /** Reads a parameter, such as `ROLE='worker'`, from a step's standard input. The value must be one word. A missing one is empty. */
-export function parameter(stdin: string, name: string): string {
+export function stepParameter(stdin: string, name: string): string {
   return new RegExp(`^${name}='([^']*)'$`, "m").exec(stdin)?.[1] ?? "";
 }

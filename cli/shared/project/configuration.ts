@@ -35,7 +35,7 @@ export async function readConfiguration(
   if (project === undefined) throw noProjectFailure();
   if (!exists && configFile !== undefined)
     throw new Failure(`there is no ${fileName} here`, "correct the path after --config-file");
-  resolvePathsFrom(project.programFolder);
+  resolvePathsFrom(project.programDirectory);
   const listed = exists
     ? await runPulumi([
         "config",

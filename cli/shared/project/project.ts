@@ -18,9 +18,9 @@ export interface Project {
   /** The keys below `config:` in Pulumi.yaml. */
   readonly config: Readonly<Record<string, unknown>>;
   /** The directory with the stack files. */
-  readonly stacksFolder: string;
+  readonly stacksDirectory: string;
   /** The directory in which the program runs. Paths in a stack file are relative to it. */
-  readonly programFolder: string;
+  readonly programDirectory: string;
   /** Whether the program takes the cluster from the stack file; `undefined` if the program's entry file does not tell. */
   readonly readsStackFile: boolean | undefined;
 }
@@ -46,8 +46,8 @@ export function projectAt(directory: string): Project | undefined {
     file,
     name,
     config: asTree(config),
-    stacksFolder: resolvePath(stackConfigDir),
-    programFolder: isFile ? path.dirname(entry) : existsSync(entry) ? entry : directory,
+    stacksDirectory: resolvePath(stackConfigDir),
+    programDirectory: isFile ? path.dirname(entry) : existsSync(entry) ? entry : directory,
     // A program in Pulumi YAML is part of Pulumi.yaml.
     readsStackFile: readsStackFile(program ?? text),
   };
@@ -73,8 +73,8 @@ function readsStackFile(program: string): boolean | undefined {
 }
 
 /** Returns where Pulumi looks for a stack file, relative to the current directory. The extension is the same as the project file's. */
-export function fileOfStack({ file, stacksFolder }: Project, stack: string): string {
-  return path.relative("", path.join(stacksFolder, `Pulumi.${stack}${path.extname(file)}`));
+export function fileOfStack({ file, stacksDirectory }: Project, stack: string): string {
+  return path.relative("", path.join(stacksDirectory, `Pulumi.${stack}${path.extname(file)}`));
 }
 
 /** The stack that a file's name belongs to; `undefined` unless it is `Pulumi.<stack>.yaml` or `.yml`. */
@@ -83,9 +83,9 @@ export function stackOfFile(file: string): string | undefined {
 }
 
 /** The names of the stacks that have a stack file. */
-export function stacksOf({ file, stacksFolder }: Project): readonly string[] {
+export function stacksOf({ file, stacksDirectory }: Project): readonly string[] {
   const extension = path.extname(file);
-  const files = existsSync(stacksFolder) ? readdirSync(stacksFolder).sort() : [];
+  const files = existsSync(stacksDirectory) ? readdirSync(stacksDirectory).sort() : [];
   // Pulumi.<stack>.deploy.yaml has settings of Pulumi Deployments.
   return files
     .filter((fileName) => fileName.endsWith(extension) && !fileName.endsWith(`.deploy${extension}`))

@@ -60,8 +60,8 @@ export function clusterIn(exported: string, wanted?: string): ClusterState | und
     urn,
     type,
     name: nameIn(urn),
-    inputs: revealed(inputs) as StateResource["inputs"],
-    outputs: revealed(outputs) as StateResource["outputs"],
+    inputs: revealSecrets(inputs) as StateResource["inputs"],
+    outputs: revealSecrets(outputs) as StateResource["outputs"],
   }));
   return { component: nameIn(root.urn), resources };
 }
@@ -83,11 +83,13 @@ const signatureKey = "4dabf18193072939515e22adb298388d";
 const secretSignature = "1b47061264138c4ac30d75fd1eb44270";
 
 /** Replaces each secret in a value of an exported state by its plain value. */
-export function revealed(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(revealed);
+export function revealSecrets(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(revealSecrets);
   if (typeof value !== "object" || value === null) return value;
   const fields = value as Record<string, unknown>;
   if (fields[signatureKey] === secretSignature)
-    return revealed(JSON.parse(String(fields["plaintext"])));
-  return Object.fromEntries(Object.entries(fields).map(([key, inner]) => [key, revealed(inner)]));
+    return revealSecrets(JSON.parse(String(fields["plaintext"])));
+  return Object.fromEntries(
+    Object.entries(fields).map(([key, inner]) => [key, revealSecrets(inner)]),
+  );
 }

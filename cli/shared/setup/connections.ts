@@ -13,7 +13,7 @@ import { endingSignals } from "../terminal/signals";
 import { targetText } from "./target";
 
 /** The private key and the jump host with which ssh reaches the hosts. */
-export interface Access {
+export interface SshRoute {
   /** The file with the private key; `undefined` for the SSH agent. */
   readonly keyFile: string | undefined;
   readonly bastion: SshLogin | undefined;
@@ -25,11 +25,11 @@ const timeLimit = 120_000;
 /** SSH connections to hosts that are in no stack yet. */
 export class Connections {
   /** Holds a known_hosts file for each connection. The directory is deleted when this process ends. */
-  private readonly folder = mkdtempSync(path.join(tmpdir(), "kubeadm-ha-"));
-  private files = 0;
+  private readonly directory = mkdtempSync(path.join(tmpdir(), "kubeadm-ha-"));
+  private fileCount = 0;
 
   constructor() {
-    process.once("exit", () => rmSync(this.folder, { recursive: true, force: true }));
+    process.once("exit", () => rmSync(this.directory, { recursive: true, force: true }));
     for (const signal of endingSignals) {
       process.once(signal, () => process.exit(130));
     }
@@ -37,7 +37,7 @@ export class Connections {
 
   /** Runs a script in bash, as the login user. */
   run(
-    access: Access,
+    access: SshRoute,
     login: SshLogin,
     script: string,
     milliseconds = timeLimit,
@@ -47,7 +47,7 @@ export class Connections {
   }
 
   /** The arguments of `ssh` for a login, up to the command. */
-  loginArguments(access: Access, login: SshLogin): string[] {
+  loginArguments(access: SshRoute, login: SshLogin): string[] {
     // Without a key file ssh would also try the default ones, which Pulumi does not.
     const onlyAgent = access.keyFile === undefined ? ["-o", "IdentityFile=none"] : [];
     return [...onlyAgent, ...this.arguments(access, login)];
@@ -61,7 +61,7 @@ export class Connections {
    * @throws Failure if the server cannot be reached.
    */
   async scan(
-    access: Access,
+    access: SshRoute,
     server: Omit<SshLogin, "hostKey">,
     algorithms: string,
   ): Promise<string | undefined> {
@@ -80,13 +80,13 @@ export class Connections {
     throw cannotConnect(access, server, stderr);
   }
 
-  private arguments({ keyFile, bastion }: Access, login: SshLogin): string[] {
+  private arguments({ keyFile, bastion }: SshRoute, login: SshLogin): string[] {
     const knownHosts = this.knownHosts(bastion === undefined ? [login] : [login, bastion]);
     return sshArguments({ knownHosts, key: keyFile && absolutePath(keyFile), bastion }, login);
   }
 
   private knownHosts(logins: readonly SshLogin[]): string {
-    const file = path.join(this.folder, `known_hosts-${(this.files += 1)}`);
+    const file = path.join(this.directory, `known_hosts-${(this.fileCount += 1)}`);
     const lines = logins.map(({ host, port, hostKey }) =>
       hostKey === undefined ? "" : `${knownHostsName(host, port)} ${hostKey}\n`,
     );
@@ -97,7 +97,7 @@ export class Connections {
 
 /** The error for a connection that has failed. @param stderr what ssh has printed. */
 export function cannotConnect(
-  { bastion }: Access,
+  { bastion }: SshRoute,
   server: Omit<SshLogin, "hostKey">,
   stderr: string,
 ): Failure {

@@ -6,7 +6,7 @@ import { ipv6Address } from "../../../config/schema/ipv6";
 import { ipv4, machineAddress } from "../../../config/schema/values";
 
 /** What a host says about itself. */
-export interface Facts {
+export interface SurveyFacts {
   readonly hostname: string;
   /** What `uname -r` prints. */
   readonly kernel: string;
@@ -73,7 +73,7 @@ virtual_ip=${shellQuote(virtualIp ?? "")}
 }
 
 /** Reads what {@link factsScript} has printed. */
-export function parseFacts(printed: string, virtualIp: string | undefined): Facts {
+export function parseFacts(printed: string, virtualIp: string | undefined): SurveyFacts {
   const lines = [...printed.matchAll(/kubeadm-ha: (.*)$/gm)].map(([, line = ""]) =>
     line.split(/\s+/),
   );
@@ -112,7 +112,7 @@ export function parseFacts(printed: string, virtualIp: string | undefined): Fact
 }
 
 /** @param lines the words of each line of `ip -oneline address show`. */
-function ipv6AddressesIn(lines: readonly (readonly string[])[]): Facts["ipv6Addresses"] {
+function ipv6AddressesIn(lines: readonly (readonly string[])[]): SurveyFacts["ipv6Addresses"] {
   const unusable = ["temporary", "deprecated", "dadfailed"];
   return lines
     .filter((words) => !unusable.some((flag) => words.includes(flag)))

@@ -7,11 +7,11 @@ import { shellQuote } from "../../../components/text/assignments";
 import { Failure } from "../../../config/common/failure";
 import { knownHostsName } from "../../../config/sources/knownHosts";
 import { absolutePath } from "../../../config/sources/readLocalFile";
-import { forAll } from "../hosts/pool";
+import { forAllHosts } from "../hosts/pool";
 import { say } from "../terminal/print";
 import { withProgress } from "../terminal/progress";
 import { indentedTable } from "../terminal/table";
-import type { Access, Connections } from "./connections";
+import type { SshRoute, Connections } from "./connections";
 import type { Questions } from "./questions";
 import type { Server } from "./sshConfig";
 import { targetText } from "./target";
@@ -38,11 +38,11 @@ interface KnownHostsEntry {
  */
 export async function trustedKeys(
   servers: readonly Server[],
-  access: Access,
+  access: SshRoute,
   connections: Connections,
   questions: Questions,
 ): Promise<string[]> {
-  const scanning = forAll(servers, (server) =>
+  const scanning = forAllHosts(servers, (server) =>
     checkedKey(server, (algorithms) => connections.scan(access, server, algorithms)),
   );
   const scanned = await withProgress("asking for the host keys", scanning);

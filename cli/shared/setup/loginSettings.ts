@@ -3,7 +3,7 @@
 import { merge } from "../../../components/text/merge";
 import { isTree, valueAt, type Tree } from "../../../config/common/tree";
 import type { SshLogin } from "../../../config/sources/logins";
-import type { Access } from "./connections";
+import type { SshRoute } from "./connections";
 
 /** Returns the section `ssh` with the user and the port that most hosts have. */
 export function commonLogin(logins: readonly SshLogin[]): Tree {
@@ -12,7 +12,7 @@ export function commonLogin(logins: readonly SshLogin[]): Tree {
 }
 
 /** Adds the key and the jump host that have worked to the settings, and removes the defaults from each host's `ssh`. */
-export function withAccess(settings: Tree, { keyFile, bastion }: Access): Tree {
+export function withAccess(settings: Tree, { keyFile, bastion }: SshRoute): Tree {
   const ssh = {
     privateKeyFile: keyFile ?? null,
     agent: keyFile === undefined ? true : null,

@@ -8,7 +8,7 @@ import { isTree } from "../../../config/common/tree";
 import { dnsLabel } from "../../../config/schema/values";
 import { runPulumi } from "../project/pulumi";
 import { proposedStack, type SetupOptions } from "./options";
-import type { Project } from "./project";
+import type { SetupProject } from "./project";
 import { checkOf, type Questions } from "./questions";
 import { withSecrets, type Secrets } from "./secrets";
 import { parseYaml } from "./usersFile";
@@ -34,7 +34,7 @@ export interface NewStack {
  * @throws Failure if the name is in use, or Pulumi does not work.
  */
 export async function planStack(
-  project: Project,
+  project: SetupProject,
   { stack, secretsProvider }: SetupOptions,
   questions: Questions,
 ): Promise<NewStack> {
@@ -63,7 +63,7 @@ export async function planStack(
   return {
     reference,
     name,
-    fileName: fileOf(name),
+    fileName: stackFileName(name),
     secretsProvider,
     passphrase,
     needsLogin,
@@ -120,14 +120,14 @@ async function agreeOnLocalState(questions: Questions): Promise<void> {
 }
 
 /** Returns the number of resources in each stack. Projects of the same name in other directories have their stacks in this list, too. */
-async function resourceCountsOf({ name }: Project): Promise<ReadonlyMap<string, number>> {
+async function resourceCountsOf({ name }: SetupProject): Promise<ReadonlyMap<string, number>> {
   const listed = await runPulumi(["stack", "ls", "--all", "--project", name, "--json"]);
   const stacks = JSON.parse(listed) as readonly { name: string; resourceCount?: number }[];
   return new Map(stacks.map((stack) => [stack.name, stack.resourceCount ?? 0]));
 }
 
 /** The backend on this machine may have stacks from before a logout. */
-async function localResourceCountsOf(project: Project): Promise<ReadonlyMap<string, number>> {
+async function localResourceCountsOf(project: SetupProject): Promise<ReadonlyMap<string, number>> {
   process.env["PULUMI_BACKEND_URL"] = "file://~";
   try {
     return await resourceCountsOf(project);
@@ -148,7 +148,7 @@ function resourceCountOf(
 }
 
 function whyTaken(reference: string, stacks: ReadonlyMap<string, number>): string | undefined {
-  const fileName = fileOf(path.basename(reference));
+  const fileName = stackFileName(path.basename(reference));
   if (hasSettings(fileName)) return fileExistsMessage(reference);
   const resources = resourceCountOf(reference, stacks);
   if (resources === undefined || (resources === 0 && existsSync(fileName))) return undefined;
@@ -158,7 +158,7 @@ function whyTaken(reference: string, stacks: ReadonlyMap<string, number>): strin
 }
 
 function fileExistsMessage(reference: string): string {
-  return `${fileOf(path.basename(reference))} already exists\n  fix: choose another name with --stack. To begin again before the first \`pulumi up\`, \`pulumi stack rm ${reference}\` removes the stack and this file`;
+  return `${stackFileName(path.basename(reference))} already exists\n  fix: choose another name with --stack. To begin again before the first \`pulumi up\`, \`pulumi stack rm ${reference}\` removes the stack and this file`;
 }
 
 /** Whether a stack file exists, with more than the lines about its encryption. */
@@ -170,7 +170,7 @@ export function hasSettings(fileName: string): boolean {
 }
 
 /** The name of a stack's file. */
-export function fileOf(name: string): string {
+export function stackFileName(name: string): string {
   return `Pulumi.${name}.yaml`;
 }
 

@@ -13,11 +13,11 @@ import { specOfHost } from "../../../config/facts/ownSettings";
 import { adoptionDigestOf, hostEntriesOf, hostsOf } from "../../../config/facts/topology";
 import type { StackSettings } from "../../../config/settings/stackSettings";
 import { loginOf } from "../../../config/sources/logins";
-import { forAll } from "../hosts/pool";
-import { cannotConnect, type Access, type Connections } from "./connections";
+import { forAllHosts } from "../hosts/pool";
+import { cannotConnect, type SshRoute, type Connections } from "./connections";
 
 /** What the preflight checks have found. Each text names its host. */
-export interface Findings {
+export interface PreflightFindings {
   /** The problems at which `pulumi up` would stop. */
   readonly problems: readonly string[];
   readonly warnings: readonly string[];
@@ -30,9 +30,9 @@ export interface Findings {
  */
 export async function preflight(
   settings: StackSettings,
-  access: Access,
+  access: SshRoute,
   connections: Connections,
-): Promise<Findings> {
+): Promise<PreflightFindings> {
   const { adopt } = settings.spec;
   const check = async (
     host: Omit<CheckedHost, "printed">,
@@ -63,12 +63,12 @@ export async function preflight(
       code === 0 ? undefined : stderr.trim() || `${name}: preflight ended with ${code}`;
     return { name, address, role, printed: stdout, problem };
   };
-  const firstResults = await forAll(hostEntriesOf(settings.spec), ({ host, role }) =>
+  const firstResults = await forAllHosts(hostEntriesOf(settings.spec), ({ host, role }) =>
     check({ ...host, role }, ""),
   );
   // Some conflicts only show when the hosts' answers are compared. The hosts that may have one are checked a second time.
   const conflicts = suspectedConflicts(firstResults);
-  const results = await forAll(firstResults, async (result) => {
+  const results = await forAllHosts(firstResults, async (result) => {
     const suspected = conflicts.get(result.name);
     return suspected === undefined ? result : check(result, suspected);
   });

@@ -6,7 +6,7 @@ import { Failure } from "../../../config/common/failure";
 import { readLocalFile } from "../../../config/sources/readLocalFile";
 import { projectAt } from "../project/project";
 import { readPulumiYaml } from "../project/pulumiYaml";
-import { packageFolder } from "../terminal/packageFolder";
+import { packageDirectory } from "../terminal/packageDirectory";
 
 /** The project's name is part of every resource's URN. With one name for all, a stack can move between a Git clone and a new project. */
 const projectName = "kubeadm-ha";
@@ -32,7 +32,7 @@ const gitignoreText = `node_modules/
 `;
 
 /** The Pulumi project in the current directory. */
-export interface Project {
+export interface SetupProject {
   readonly name: string;
   /** Whether Pulumi.yaml says where the state is. */
   readonly hasBackend: boolean;
@@ -47,7 +47,7 @@ export interface Project {
  *
  * @throws Failure if a file of the user is in the way.
  */
-export function findProject(): Project {
+export function findProject(): SetupProject {
   if (["Pulumi.yaml", "Pulumi.yml", "Pulumi.json"].some((file) => existsSync(file))) {
     return existingProject();
   }
@@ -67,11 +67,11 @@ export function findProject(): Project {
   return { name: projectName, hasBackend: false, readsStackFile: true, missing };
 }
 
-function existingProject(): Project {
+function existingProject(): SetupProject {
   const here = process.cwd();
   const project = existsSync("Pulumi.yaml") ? projectAt(here) : undefined;
   const fix = "run this command in an empty directory";
-  if (project?.stacksFolder !== here || project.programFolder !== here) {
+  if (project?.stacksDirectory !== here || project.programDirectory !== here) {
     throw new Failure(
       "a stack can only be added to a project whose Pulumi.yaml, program and stack files are in one directory",
       fix,
@@ -89,12 +89,12 @@ function existingProject(): Project {
 }
 
 /** Writes the files that a project needs. A file that has appeared meanwhile is an error, and is not overwritten. */
-export function writeProject({ missing }: Project): void {
+export function writeProject({ missing }: SetupProject): void {
   for (const [file, text] of missing) writeFileSync(file, text, { flag: "wx" });
 }
 
 /** Returns the directory of the manual, relative to the project. */
-export function docsFolder(): string {
+export function docsDirectory(): string {
   return path.join(installedPackage() ?? "node_modules/kubeadm-ha", "docs");
 }
 
@@ -104,7 +104,7 @@ export function installedPackage(name = "kubeadm-ha"): string | undefined {
   for (let directory = process.cwd(); ; directory = path.dirname(directory)) {
     const installed = path.join(directory, "node_modules", name);
     if (existsSync(installed)) return path.relative(".", installed);
-    if (name === "kubeadm-ha" && directory === packageFolder)
+    if (name === "kubeadm-ha" && directory === packageDirectory)
       return path.relative(".", directory) || ".";
     if (directory === path.dirname(directory)) return undefined;
   }

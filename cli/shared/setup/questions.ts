@@ -13,10 +13,10 @@ interface Question<T> {
 }
 
 /** Says what is wrong with an answer; `undefined` accepts it. */
-export type Check = (answer: string) => string | undefined;
+export type AnswerCheck = (answer: string) => string | undefined;
 
 /** Accepts the answers that a schema accepts. */
-export function checkOf(schema: z.ZodType): Check {
+export function checkOf(schema: z.ZodType): AnswerCheck {
   return (answer) => schema.safeParse(answer).error?.issues[0]?.message;
 }
 
@@ -25,7 +25,7 @@ export function checkOf(schema: z.ZodType): Check {
  * {@link requireAnswers} later names the flags of all unanswered questions at once.
  */
 export class Questions {
-  private readonly open: string[] = [];
+  private readonly unanswered: string[] = [];
 
   /** @param acceptsProposals is set by `--yes`: questions with a proposal are then not asked. */
   constructor(
@@ -34,7 +34,7 @@ export class Questions {
   ) {}
 
   /** Asks for a line of text. */
-  text(question: Question<string>, check: Check): Promise<string | undefined> {
+  text(question: Question<string>, check: AnswerCheck): Promise<string | undefined> {
     const { message, proposal = "" } = question;
     return this.ask<string>(question, (prompts) =>
       prompts.text({ message, initialValue: proposal, validate: (answer = "") => check(answer) }),
@@ -42,7 +42,7 @@ export class Questions {
   }
 
   /** Asks for a text without showing it. */
-  password(question: Question<string>, check: Check): Promise<string | undefined> {
+  password(question: Question<string>, check: AnswerCheck): Promise<string | undefined> {
     const { message } = question;
     return this.ask<string>(question, (prompts) =>
       prompts.password({ message, clearOnError: true, validate: (answer = "") => check(answer) }),
@@ -72,8 +72,8 @@ export class Questions {
 
   /** @throws Failure if questions could not be asked. */
   requireAnswers(): void {
-    if (this.open.length === 0) return;
-    const lines = this.open.join("\n");
+    if (this.unanswered.length === 0) return;
+    const lines = this.unanswered.join("\n");
     throw new Failure(`there is no terminal in which to ask; nothing was written\n${lines}`);
   }
 
@@ -89,7 +89,7 @@ export class Questions {
     if (this.acceptsProposals && proposal !== undefined) return proposal;
     if (!this.hasTerminal) {
       const accept = typeof proposal === "string" ? `, or --yes for ${proposal}` : "";
-      this.open.push(`  ${message}\n    fix: ${flag}${accept}`);
+      this.unanswered.push(`  ${message}\n    fix: ${flag}${accept}`);
       return proposal;
     }
     const answer = await prompt(await loadPrompts());

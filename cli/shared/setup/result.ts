@@ -1,10 +1,10 @@
 // The last lines that a command such as `kubeadm-ha init` prints after it has written a new stack.
 import { say } from "../terminal/print";
 import type { NewStack } from "./newStack";
-import { installedPackage, type Project } from "./project";
+import { installedPackage, type SetupProject } from "./project";
 
 /** Says what was written, and what to do next. @param purpose what `pulumi up` will do. */
-export function showResult(project: Project, stack: NewStack, purpose: string): void {
+export function showResult(project: SetupProject, stack: NewStack, purpose: string): void {
   const files = [...project.missing.keys(), stack.fileName].join(", ");
   const lines = [`Wrote ${files}. The stack ${stack.reference} is selected.`];
   if (stack.needsLogin) lines.push("Pulumi's state is in ~/.pulumi. Back it up after each change.");

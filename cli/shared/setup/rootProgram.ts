@@ -7,7 +7,7 @@ import type { SshResult } from "../hosts/sshClient";
 import { stepFailure } from "../hosts/stepFailure";
 
 /** A login to such a host. */
-export interface Shell {
+export interface HostShell {
   /** The host's name in messages. */
   readonly name: string;
   readonly user: string;
@@ -17,7 +17,7 @@ export interface Shell {
 
 /** Runs a step whose program travels with its input, and returns its output. @throws Failure if sudo or the step fails. */
 export async function runAsRoot<S extends Step>(
-  shell: Shell,
+  shell: HostShell,
   step: S,
   values: Values<S>,
 ): Promise<string> {

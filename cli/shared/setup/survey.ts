@@ -4,11 +4,11 @@ import { Failure } from "../../../config/common/failure";
 import { ssh } from "../../../config/schema/ssh";
 import { linuxUser, localPath, machineAddress, port } from "../../../config/schema/values";
 import type { SshLogin } from "../../../config/sources/logins";
-import { forAll } from "../hosts/pool";
+import { forAllHosts } from "../hosts/pool";
 import type { SshResult } from "../hosts/sshClient";
 import { withProgress } from "../terminal/progress";
-import { cannotConnect, type Access, type Connections } from "./connections";
-import { factsScript, parseFacts, type Facts } from "./facts";
+import { cannotConnect, type SshRoute, type Connections } from "./connections";
+import { factsScript, parseFacts, type SurveyFacts } from "./facts";
 import { trustedKeys } from "./hostKeys";
 import { keyText, loginKeys, type LoginKey } from "./loginKeys";
 import type { Overrides } from "./overrides";
@@ -19,17 +19,17 @@ import { targetText, type Target, type WantedHost } from "./target";
 /** A host after the first login. */
 export interface SurveyedHost extends WantedHost {
   readonly login: SshLogin;
-  readonly facts: Facts;
+  readonly facts: SurveyFacts;
 }
 
 /** The hosts, and how to get to them. */
 export interface Survey {
   readonly hosts: readonly SurveyedHost[];
-  readonly access: Access;
+  readonly access: SshRoute;
 }
 
 /** What every stage of setting up a stack works with. */
-export interface Context {
+export interface SetupContext {
   readonly connections: Connections;
   readonly questions: Questions;
   readonly overrides: Overrides;
@@ -44,7 +44,7 @@ export interface Context {
 export async function survey(
   wanted: readonly WantedHost[],
   jump: Target | undefined,
-  context: Context,
+  context: SetupContext,
 ): Promise<Survey> {
   const { overrides } = context;
   const resolved = await resolveAll(wanted, overrides);
@@ -65,8 +65,8 @@ export async function survey(
 /** Asks further hosts about themselves, with the key and the jump host that have worked for others. */
 export async function surveyMore(
   wanted: readonly WantedHost[],
-  access: Access,
-  context: Context,
+  access: SshRoute,
+  context: SetupContext,
 ): Promise<Survey> {
   return logIn(await resolveAll(wanted, context.overrides), access, [access.keyFile], context);
 }
@@ -77,7 +77,7 @@ async function resolveAll(
   wanted: readonly WantedHost[],
   overrides: Overrides,
 ): Promise<ResolvedHost[]> {
-  const resolved = await forAll(wanted, async (host) => ({
+  const resolved = await forAllHosts(wanted, async (host) => ({
     ...host,
     server: await resolve(host.target, overrides),
   }));
@@ -88,9 +88,9 @@ async function resolveAll(
 /** @param jumpAccess the jump host, and the key that it has accepted. */
 async function logIn(
   resolved: readonly ResolvedHost[],
-  jumpAccess: Access,
+  jumpAccess: SshRoute,
   keys: readonly LoginKey[],
-  { connections, questions, overrides }: Context,
+  { connections, questions, overrides }: SetupContext,
 ): Promise<Survey> {
   const { bastion } = jumpAccess;
   const servers = resolved.map(({ server }) => server);
@@ -109,7 +109,7 @@ async function logIn(
         ? keys[0]
         : await acceptedKey(first.login, bastion, keys, connections);
     const access = { keyFile, bastion };
-    const surveyed = await forAll(hosts, async (host) => {
+    const surveyed = await forAllHosts(hosts, async (host) => {
       const result = await connections.run(access, host.login, factsScript(virtualIp));
       if (isRefusal(result)) throw refusal(host.login, [keyFile], result);
       if (result.code === 255) throw cannotConnect(access, host.login, result.stderr);
@@ -172,8 +172,8 @@ async function jumpServerOf(
 async function enterJumpHost(
   server: Server,
   keys: readonly LoginKey[],
-  { connections, questions, overrides }: Context,
-): Promise<Access> {
+  { connections, questions, overrides }: SetupContext,
+): Promise<SshRoute> {
   const direct = { keyFile: undefined, bastion: undefined };
   const pinned = overrides.get("ssh.bastion", ssh.shape.bastion)?.hostKey;
   const hostKey = pinned ?? (await trustedKeys([server], direct, connections, questions))[0];
@@ -212,7 +212,7 @@ function refusal(login: SshLogin, keys: readonly LoginKey[], { stderr }: SshResu
   );
 }
 
-function factsOf(login: SshLogin, result: SshResult, virtualIp: string | undefined): Facts {
+function factsOf(login: SshLogin, result: SshResult, virtualIp: string | undefined): SurveyFacts {
   const facts = parseFacts(result.stdout, virtualIp);
   if (facts.addresses.length > 0) return facts;
   // Cloud images answer a login as root with the name of the right user, so the message quotes the answer.

@@ -42,6 +42,8 @@ export function commandsIn(command: Command): readonly Command[] {
 }
 
 /** The words that call a command, such as `kubeadm-ha status`. */
-export function pathOf(command: Command): string {
-  return command.parent === null ? command.name() : `${pathOf(command.parent)} ${command.name()}`;
+export function fullCommandName(command: Command): string {
+  return command.parent === null
+    ? command.name()
+    : `${fullCommandName(command.parent)} ${command.name()}`;
 }

@@ -10,7 +10,7 @@ import {
 import type { Step, Values } from "../../../components/steps/steps";
 import type { TurnKind } from "../../../components/steps/turn";
 import type { HostSpec, Spec } from "../../../config/schema/spec";
-import { onFirst } from "../hosts/firstHost";
+import { onFirstWorkingHost } from "../hosts/firstHost";
 import type { StackHosts } from "../hosts/stackHosts";
 import type { TurnPreview, TurnQuestion } from "./preview";
 
@@ -78,7 +78,11 @@ export class NodeTurns {
       .filter(({ maintenance }) => !maintenance)
       .toSorted((a, b) => Number(a.name === values.NODE) - Number(b.name === values.NODE));
     const run = ({ name }: HostSpec): Promise<string> => this.hosts.run(name, step, values);
-    const { printed } = await onFirst(controlPlanes, run, ({ isUnreachable }) => isUnreachable);
+    const { printed } = await onFirstWorkingHost(
+      controlPlanes,
+      run,
+      ({ isUnreachable }) => isUnreachable,
+    );
     for (const warning of warningsIn(printed)) this.print(`warning: ${warning}`);
     return printed;
   }
@@ -92,7 +96,7 @@ export async function previewTurns(
   rules: TurnRules,
 ): Promise<TurnPreview> {
   const parameters = { QUESTION: JSON.stringify(question), ...rulesParameter(rules) };
-  const { printed } = await onFirst(
+  const { printed } = await onFirstWorkingHost(
     controlPlanes.filter(({ maintenance }) => !maintenance),
     ({ name }) => hosts.run(name, "preview-turns", parameters),
   );

@@ -73,7 +73,7 @@ export function isBlocked({ turns, volumes }: TurnPreview): boolean {
 }
 
 /** Whether the cluster has nothing to say about any application, volume or earlier turn. */
-export function isEmpty({ turns, volumes, unfinished }: TurnPreview): boolean {
+export function isEmptyPreview({ turns, volumes, unfinished }: TurnPreview): boolean {
   return (
     [...turns.flatMap(({ applications }) => applications), ...volumes, ...unfinished].length === 0
   );
@@ -95,7 +95,7 @@ export function previewLines(
   preview: TurnPreview,
   howToAccept: (names: string[]) => string,
 ): string[] {
-  if (isEmpty(preview)) return ["no application is interrupted, and no pod moves"];
+  if (isEmptyPreview(preview)) return ["no application is interrupted, and no pod moves"];
   const { turns, volumes, unfinished } = preview;
   const rank = ({ effect }: AffectedApplication): number => Object.keys(effects).indexOf(effect);
   const blockers = turns

@@ -11,7 +11,10 @@ import {
 } from "../../../config/facts/failover";
 import { timersOf } from "../../../config/presets/timers";
 import type { Spec } from "../../../config/schema/spec";
-import { controlPlanesAway, failoverParameters } from "../../render/kubernetes/failover";
+import {
+  controlPlaneNamesInMaintenance,
+  failoverParameters,
+} from "../../render/kubernetes/failover";
 import { establishedEndpoint } from "../../state/endpointMove";
 import { namesOf } from "../members";
 import { action, onHosts, type Action } from "../plan";
@@ -61,7 +64,7 @@ export function serverMoveActions({ state, wanted: { spec }, kept }: Situation):
       const previouslyInMaintenance = before?.IN_MAINTENANCE;
       const hasReturned =
         previouslyInMaintenance !== undefined &&
-        previouslyInMaintenance !== controlPlanesAway(spec);
+        previouslyInMaintenance !== controlPlaneNamesInMaintenance(spec);
       return (
         hasFastFailover(spec) &&
         (hasReturned || before?.KUBERNETES_VERSION !== after.KUBERNETES_VERSION)

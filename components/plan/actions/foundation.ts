@@ -10,7 +10,7 @@ import { intermediateEtcd, wantedEtcdRelease } from "../../state/intermediateEtc
 import { groupBy } from "../groupBy";
 import { action, onHosts, reasonsFor, type Action } from "../plan";
 import type { Situation } from "../situation";
-import { differences, formatList, ofHosts, summarizeChanges, type Flat } from "../words";
+import { differences, formatList, ofHosts, summarizeChanges, type FlatSettings } from "../words";
 
 /** Lists reloads and restarts of the load balancers, restarts of etcd's members, and changes of the guards against unhealthy members. */
 export function foundationActions(situation: Situation): Action[] {
@@ -99,7 +99,7 @@ function etcdGuardActions({ state, wanted: { spec }, kept }: Situation): Action[
 }
 
 /** Parses etcd's environment file, and names each variable like its flag: `ETCD_SNAPSHOT_COUNT` becomes `snapshot-count`. */
-function variablesIn(environment: string): Flat {
+function variablesIn(environment: string): FlatSettings {
   return Object.fromEntries(
     [...environment.matchAll(/^ETCD_(\w+)=(.*)$/gm)].map(([, name = "", value = ""]) => [
       name.toLowerCase().replaceAll("_", "-"),

@@ -11,7 +11,14 @@ import { namesOf } from "../members";
 import { kubeadmSettings } from "../nodeSettings";
 import { action, onHosts, reasonsFor, type Action } from "../plan";
 import type { Situation } from "../situation";
-import { differences, flattened, formatList, ofHosts, summarizeChanges, type Flat } from "../words";
+import {
+  differences,
+  flattened,
+  formatList,
+  ofHosts,
+  summarizeChanges,
+  type FlatSettings,
+} from "../words";
 
 /** Lists the changes of the cluster's own objects. */
 export function inClusterActions(situation: Situation): Action[] {
@@ -53,7 +60,7 @@ function networkActions({ state, wanted, nodes }: Situation): Action[] {
 }
 
 /** Returns the settings whose change restarts kube-proxy or CoreDNS. An upgrade has its own line. */
-function daemonSettings(parameters: Applied<"addons">): Record<"proxy" | "dns", Flat> {
+function daemonSettings(parameters: Applied<"addons">): Record<"proxy" | "dns", FlatSettings> {
   const cluster = kubeadmSettings(parameters);
   const { imageRepository } = cluster;
   return {

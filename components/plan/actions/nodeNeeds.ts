@@ -6,7 +6,7 @@ import type { PrepareStep } from "../../steps/steps";
 import { groupBy } from "../groupBy";
 import { action, type Action } from "../plan";
 import type { Situation } from "../situation";
-import { differences, formatList, type Flat } from "../words";
+import { differences, formatList, type FlatSettings } from "../words";
 
 type Preparation = Applied<PrepareStep>;
 
@@ -53,7 +53,7 @@ function onlyIn(
   return namesOf(first).filter((name) => !namesOf(second).includes(name));
 }
 
-function sysctlsOf({ NODE_SYSCTLS = "" }: Preparation): Flat {
+function sysctlsOf({ NODE_SYSCTLS = "" }: Preparation): FlatSettings {
   const lines = [...NODE_SYSCTLS.matchAll(/^(.+?)=(.*)$/gm)];
   return Object.fromEntries(lines.map(([, name = "", value = ""]) => [name, value]));
 }

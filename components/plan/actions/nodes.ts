@@ -14,7 +14,14 @@ import { action, controlPlaneServices, onHosts, reasonsFor, type Action } from "
 import type { Situation } from "../situation";
 import { kubeletNeedsDrain } from "../updateEffects";
 import { wantedUpdate } from "../wanted";
-import { differences, formatList, inTurn, ofHosts, summarizeChanges, type Flat } from "../words";
+import {
+  differences,
+  formatList,
+  inTurn,
+  ofHosts,
+  summarizeChanges,
+  type FlatSettings,
+} from "../words";
 
 /** The parameters of a node's last update, and those of its next update. */
 interface Update {
@@ -219,7 +226,7 @@ function changesOf({ before, after }: Update): (service: NodeService) => string[
   const previousProfile = before.PROFILE ?? "default";
   const nextProfile = after.PROFILE ?? "default";
   const step = "KUBEADM_CONFIG" in after ? "update-control-plane" : "update-worker";
-  const limit = (openFiles: string | undefined): Flat =>
+  const limit = (openFiles: string | undefined): FlatSettings =>
     before.OPEN_FILES === undefined || openFiles === undefined ? {} : { openFiles };
   return (service) => {
     const changes = [

@@ -25,7 +25,7 @@ export interface AskedKeys {
 }
 
 /** The result of one part of the change: the keys after it, or the reasons why it is refused. */
-export type Outcome = KeyState | Objection[];
+export type KeyOutcome = KeyState | Objection[];
 
 /** Whether the stack manages this key. It has no key for Secrets without encryption, and no CA for an etcd that the user runs. */
 export function isManaged(key: ReplaceableKey, { spec, encryptsSecrets }: AskedKeys): boolean {
@@ -44,7 +44,10 @@ export function publicPartOf(
 }
 
 /** Builds the refusal of a counter in `keys` that is lower than the cluster's. */
-export function lowered(setting: "credentials" | "extensions", was: number): Objection {
+export function loweredCounterRefusal(
+  setting: "credentials" | "extensions",
+  was: number,
+): Objection {
   return {
     problem: `keys.${setting} is ${was} in the cluster, and can never go down`,
     fix: `set keys.${setting} to ${was}`,

@@ -1,7 +1,7 @@
 // Works out which CAs and keys a cluster has after a run, from its present keys and the stack file. It reads nothing but its arguments.
 import type { Objection } from "../../../config/common/failure";
 import type { KeyState } from "../../state/keyState";
-import { lowered, type AskedKeys, type FormerKeys, type Outcome } from "./inputs";
+import { loweredCounterRefusal, type AskedKeys, type FormerKeys, type KeyOutcome } from "./inputs";
 import { withPhase } from "./phases";
 import { withRenewals } from "./renewals";
 
@@ -30,9 +30,10 @@ export function keyChangeOf(former: FormerKeys, asked: AskedKeys): KeyChange {
 }
 
 /** Applies `keys.credentials`. A higher number, like a new CA, gives the stack a kubeconfig of its own, which can be revoked. */
-function withCredentials(state: KeyState, _: FormerKeys, { spec }: AskedKeys): Outcome {
+function withCredentials(state: KeyState, _: FormerKeys, { spec }: AskedKeys): KeyOutcome {
   const credentials = spec.keys?.credentials ?? 1;
-  if (credentials < state.credentials) return [lowered("credentials", state.credentials)];
+  if (credentials < state.credentials)
+    return [loweredCounterRefusal("credentials", state.credentials)];
   const hasNewCa = state.replacement?.next.ca !== undefined;
   const isReplaced = credentials > state.credentials || hasNewCa;
   return { ...state, credentials, sharesKubeconfig: state.sharesKubeconfig && !isReplaced };

@@ -9,15 +9,21 @@ import {
   type ReplaceableKey,
   type ReplacementPhase,
 } from "../../../config/constants/keys";
-import { ownKeyNames, pathOf, type OwnKeyName } from "../../../config/sources/ownKeys";
+import { ownKeyNames, pkiPathOf, type OwnKeyName } from "../../../config/sources/ownKeys";
 import { isUnderWay, type KeyState, type KeyVersion, type Replacement } from "../../state/keyState";
-import { isManaged, publicPartOf, type AskedKeys, type FormerKeys, type Outcome } from "./inputs";
+import {
+  isManaged,
+  publicPartOf,
+  type AskedKeys,
+  type FormerKeys,
+  type KeyOutcome,
+} from "./inputs";
 import { publicKeyDigest } from "./keyDigests";
 
 const phases = ["none", ...replacementPhases] as const;
 
 /** Applies `keys.replace`. Only hosts in neighboring phases work together, so each phase must reach all hosts before another one begins. */
-export function withPhase(state: KeyState, former: FormerKeys, asked: AskedKeys): Outcome {
+export function withPhase(state: KeyState, former: FormerKeys, asked: AskedKeys): KeyOutcome {
   const { replacement } = state;
   const wanted = asked.spec.keys?.replace;
   const managed = replaceableKeys.filter((key) => isManaged(key, asked));
@@ -62,7 +68,7 @@ function beginRotation(
   keys: readonly ReplaceableKey[],
   former: FormerKeys,
   { given }: AskedKeys,
-): Outcome {
+): KeyOutcome {
   const names = ownKeyNames.filter((name) => keys.includes(name));
   const usedDigests = [
     ...state.dropped,
@@ -74,7 +80,7 @@ function beginRotation(
   });
   if (reused.length > 0) {
     return reused.map((name) => ({
-      problem: `${pathOf(`${name}.key`)} is a key that the cluster has or has had, so it cannot be the new key`,
+      problem: `${pkiPathOf(`${name}.key`)} is a key that the cluster has or has had, so it cannot be the new key`,
       fix: "set the new key, a CA with its certificate; or remove these entries from pki, and kubeadm-ha generates one",
     }));
   }

@@ -4,24 +4,24 @@ import { X509Certificate } from "node:crypto";
 
 import type { GivenKey } from "../../../config/clusterConfig";
 import type { Objection } from "../../../config/common/failure";
-import { ownKeyNames, pathOf, type OwnKeyName } from "../../../config/sources/ownKeys";
+import { ownKeyNames, pkiPathOf, type OwnKeyName } from "../../../config/sources/ownKeys";
 import { isUnderWay, type KeyState, type KeyVersion } from "../../state/keyState";
 import {
   isManaged,
   keyMistakes,
-  lowered,
+  loweredCounterRefusal,
   publicPartOf,
   type AskedKeys,
   type FormerKeys,
-  type Outcome,
+  type KeyOutcome,
 } from "./inputs";
 import { certificateDigest, publicKeyDigest } from "./keyDigests";
 
 /** Compares the secret `pki` with the cluster's newest keys, accepts renewed certificates in it, and applies `keys.extensions`. */
-export function withRenewals(state: KeyState, former: FormerKeys, asked: AskedKeys): Outcome {
+export function withRenewals(state: KeyState, former: FormerKeys, asked: AskedKeys): KeyOutcome {
   const { spec, given } = asked;
   const extensions = spec.keys?.extensions ?? 0;
-  if (extensions < state.extensions) return [lowered("extensions", state.extensions)];
+  if (extensions < state.extensions) return [loweredCounterRefusal("extensions", state.extensions)];
   const isExtended = extensions > state.extensions;
   const renewal = former.state.stage + 1;
   const refusals: Objection[] = [];
@@ -67,7 +67,7 @@ function mistakeIn(
   current: string | undefined,
 ): Objection | undefined {
   const about = (ending: string, { problem, fix }: Objection): Objection => ({
-    problem: `${pathOf(`${name}.${ending}`)}: ${problem}`,
+    problem: `${pkiPathOf(`${name}.${ending}`)}: ${problem}`,
     fix,
   });
   if (key === undefined) return version.given && about("key", keyMistakes.removed);

@@ -1,6 +1,6 @@
 // Refuses changes of the lists of hosts that would take the cluster down, or that nobody can have meant.
 import type { Objection } from "../../../config/common/failure";
-import { hasEtcd, hostEntriesOf, majorityOf } from "../../../config/facts/topology";
+import { hasEtcd, hostEntriesOf, quorumOf } from "../../../config/facts/topology";
 import type { StackHost } from "../../state/state";
 import type { Situation } from "../situation";
 import { formatList } from "../words";
@@ -41,7 +41,7 @@ function stayingAndLeaving(
 
 /** Advises how to replace the members of an etcd of this size without losing its quorum. */
 function safeReplacementAdvice(members: number): string {
-  const spare = members - majorityOf(members);
+  const spare = members - quorumOf(members);
   return spare > 0
     ? `replace or remove at most ${spare} of them in each run${members === 3 ? " (three members cannot become one)" : ""}`
     : "first add hosts until etcd has three members, and then replace one in each run";
@@ -69,10 +69,10 @@ function etcdLosesQuorum(situation: Situation): Objection[] {
     hasEtcd(role, situation.wanted.spec),
   );
   const members = staying.length + leaving.length;
-  if (leaving.length === 0 || staying.length >= majorityOf(members)) return [];
+  if (leaving.length === 0 || staying.length >= quorumOf(members)) return [];
   return [
     {
-      problem: `etcd has ${members} members and needs ${majorityOf(members)}; without ${formatList(leaving)} it has no quorum`,
+      problem: `etcd has ${members} members and needs ${quorumOf(members)}; without ${formatList(leaving)} it has no quorum`,
       fix: `put their entries back, and ${safeReplacementAdvice(members)}. ${restoreInstead}`,
     },
   ];

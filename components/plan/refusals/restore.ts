@@ -2,7 +2,7 @@
 import { minor } from "semver";
 
 import type { Objection } from "../../../config/common/failure";
-import { etcdMembersOf, etcdVersionOf, hasEtcd, majorityOf } from "../../../config/facts/topology";
+import { etcdMembersOf, etcdVersionOf, hasEtcd, quorumOf } from "../../../config/facts/topology";
 import { acceptedSource, restoreId } from "../../state/restoreProgress";
 import { restoredMember } from "../actions/restore";
 import { namesOf } from "../members";
@@ -76,7 +76,7 @@ function minorUpgrade(situation: Situation): Objection[] {
 function removedQuorum({ state, erased, wanted: { spec } }: Situation): Objection[] {
   const members = state.hosts.filter(({ role, isMember }) => isMember && hasEtcd(role, spec));
   const removed = members.filter((host) => erased.includes(host)).map(({ name }) => name);
-  if (removed.length === 0 || removed.length < majorityOf(members.length)) return [];
+  if (removed.length === 0 || removed.length < quorumOf(members.length)) return [];
   return [
     {
       problem: `the restore would not stop ${formatList(removed)}, which have left the stack file, and which would go on as a second etcd with the old data`,

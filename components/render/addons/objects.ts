@@ -1,7 +1,7 @@
 // Lists the Kubernetes objects of the add-ons, and predicts which of them are pruned when they leave the manifests. The plan needs that
 // prediction without asking the cluster.
 import { clusterScopedKinds, groupOf, isCustom, type GroupKind } from "../../../config/facts/kinds";
-import { listed, type ObjectTraits } from "../../../config/sources/addonContents";
+import { listedObjectOf, type ObjectTraits } from "../../../config/sources/addonContents";
 import { readManifest } from "../../../config/sources/manifest";
 import type { AddonSummary } from "../../state/addonSummaries";
 
@@ -44,7 +44,7 @@ export function manifestObjects(
   const sources = [
     {
       name: undefined,
-      objects: metricsObjects.map((object) => listed(object, undefined, certificateKeys)),
+      objects: metricsObjects.map((object) => listedObjectOf(object, undefined, certificateKeys)),
     },
     ...addons,
   ];

@@ -8,7 +8,7 @@ export const metricsTable = "inet kubeadm-ha-metrics";
 export const metricsRulesFile = "/etc/kubeadm-ha-metrics.nft";
 
 /** The in-memory directory with the metrics that the host itself writes (components/scripts/host/steps/write-metrics.sh). */
-export const ownMetricsFolder = "/run/kubeadm-ha-metrics";
+export const ownMetricsDirectory = "/run/kubeadm-ha-metrics";
 
 /**
  * Builds nftables rules that let only the readers reach metrics that have no password. `firewallRules` says why the set has `typeof`.
@@ -38,7 +38,7 @@ table ${metricsTable} {
 `;
 }
 
-/** What the exporter of a host reads beside its file systems, addresses, clock and {@link ownMetricsFolder}. */
+/** What the exporter of a host reads beside its file systems, addresses, clock and {@link ownMetricsDirectory}. */
 export interface ExporterSettings {
   readonly address: string;
   /** Services whose state and restarts are read. */
@@ -59,7 +59,7 @@ export function exporterUnit({ address, services }: ExporterSettings): string {
     "--collector.netdev.address-info",
     "--collector.timex",
     "--collector.textfile",
-    `--collector.textfile.directory=${ownMetricsFolder}`,
+    `--collector.textfile.directory=${ownMetricsDirectory}`,
     ...(services.length > 0
       ? [
           "--collector.systemd",
@@ -79,7 +79,7 @@ StartLimitIntervalSec=0
 [Service]
 User=prometheus
 ExecStartPre=+/usr/sbin/nft -f ${metricsRulesFile}
-ExecStartPre=+/usr/bin/mkdir -p ${ownMetricsFolder}
+ExecStartPre=+/usr/bin/mkdir -p ${ownMetricsDirectory}
 ExecStart=/usr/bin/prometheus-node-exporter \\
   ${flags.join(" \\\n  ")}
 Restart=always

@@ -12,7 +12,7 @@ import { sandboxImageOf } from "../../../config/facts/kubeadmImages";
 import { needsOfNode } from "../../../config/facts/nodeNeeds";
 import { specOfHost } from "../../../config/facts/ownSettings";
 import { requestsServingCertificates } from "../../../config/facts/servingCertificates";
-import { imagesOf, podsOf } from "../../../config/facts/staticPods";
+import { staticPodImagesOf, staticPodsOf } from "../../../config/facts/staticPods";
 import {
   adoptionDigestOf,
   endpointOf,
@@ -137,7 +137,9 @@ function nodeParameters(role: "control-plane" | "worker", host: HostSpec, spec: 
     REGISTRY_MIRROR: defaultMirror(spec),
     KUBEADM_IMAGES: images.join("|"),
     KUBEADM_CONFIG: imagesConfiguration(version, cluster),
-    IMAGES: [...podNetworkOf(spec).images, ...imagesOf(podsOf(spec, host))].join("\n"),
+    IMAGES: [...podNetworkOf(spec).images, ...staticPodImagesOf(staticPodsOf(spec, host))].join(
+      "\n",
+    ),
     ...configParameters(nodeSpec.containerd.settings),
     KUBELET_ARGUMENTS: kubeletArguments(nodeSpec.kubernetes.kubeletArguments),
     ...shutdownParameter(nodeSpec.kubernetes.kubelet),

@@ -3,10 +3,10 @@
 import { stringify } from "smol-toml";
 
 import {
-  apiOf,
+  registryApiOf,
   defaultMirrorApis,
-  entryFor,
-  hostOf,
+  registryEntryFor,
+  comparableHostOf,
   mirrorApisOf,
   originOf,
   type ImageSources,
@@ -41,7 +41,7 @@ export const kubeletLogins = "/.docker/config.json";
  * Whether `mirror.images` has a CA or a login. If so, {@link registryFiles} has its `hosts.toml`, and the preparation does not write it.
  */
 export function coversDefaultMirror({ registries, mirror }: ImageSources): boolean {
-  const entry = entryFor(mirror.images ?? "", registries);
+  const entry = registryEntryFor(mirror.images ?? "", registries);
   return (entry?.caFile ?? entry?.username) !== undefined;
 }
 
@@ -78,20 +78,20 @@ export function fileLines(files: readonly RegistryFile[]): string {
 export function serverLines(settings: Registries): string {
   const { registries, mirror, cas } = settings;
   const mirrors = [
-    ...registries.flatMap(({ mirrors = [] }) => mirrors.map(apiOf)),
+    ...registries.flatMap(({ mirrors = [] }) => mirrors.map(registryApiOf)),
     // A mirror with a path has two possible API roots, and it is not known here which one it serves.
     ...(coversDefaultMirror(settings) ? defaultMirrorApis(mirror.images).slice(-1) : []),
   ].filter((api) => api.startsWith("https:"));
   const isMirror = (entry: RegistrySpec): boolean =>
-    mirrors.some((api) => entryFor(api, registries) === entry);
+    mirrors.some((api) => registryEntryFor(api, registries) === entry);
   const origins = registries
     .filter((entry) => (entry.caFile ?? entry.username) !== undefined && !isMirror(entry))
     .map(({ host }) => `${originOf(host)}/v2`);
   const lines = [...mirrors, ...origins].map((api) => {
-    const entry = entryFor(api, registries);
+    const entry = registryEntryFor(api, registries);
     const ca = entry && cas.get(entry.host);
     return [
-      entry?.host ?? hostOf(api),
+      entry?.host ?? comparableHostOf(api),
       api.replace(/^(https:\/\/.+?\/v2)\/.*$/, "$1"),
       entry && !mirrors.includes(api) && isAskedAlone(entry, settings) ? "alone" : "mirrors",
       entry?.username === undefined ? "-" : encodedLogin(entry, settings),
@@ -107,7 +107,7 @@ export function serverLines(settings: Registries): string {
  */
 function isAskedAlone(entry: RegistrySpec, settings: Registries): boolean {
   return mirrorApisOf(entry.host, settings).every(
-    (api) => entryFor(api, settings.registries) === entry,
+    (api) => registryEntryFor(api, settings.registries) === entry,
   );
 }
 
@@ -129,7 +129,7 @@ function hostTables(apis: readonly string[], settings: Registries): object {
 
 /** Returns a host's CA and login. The login is a header: containerd sends it only to this host, and needs no restart when it changes. */
 function accessTo(url: string, settings: Registries): object {
-  const entry = entryFor(url, settings.registries);
+  const entry = registryEntryFor(url, settings.registries);
   return {
     ...(entry?.caFile !== undefined && { ca: caPath(entry.host) }),
     ...(entry?.username !== undefined && {

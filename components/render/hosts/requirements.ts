@@ -1,7 +1,7 @@
 // Works out what a host must have for its role, and builds the parameters of the preflight, which checks that before anything is installed.
 import { minor as minorOf } from "semver";
 
-import { allPodsOf, portsOf } from "../../../config/facts/staticPods";
+import { allPodsOf, staticPodPortsOf } from "../../../config/facts/staticPods";
 import {
   endpointOf,
   endpointText,
@@ -47,7 +47,7 @@ export function preflightParameters(
     .flatMap(({ manifest, files }) => [manifest, ...files])
     .map((file) => file.path);
   return {
-    PORTS: [...rolePortsOf(role, spec).listening, ...portsOf(pods)].join(" "),
+    PORTS: [...rolePortsOf(role, spec).listening, ...staticPodPortsOf(pods)].join(" "),
     MINIMUM_CPUS: String(cpus),
     MINIMUM_MEMORY_MIB: String(memoryMib),
     MINIMUM_DISK_MIB: String(diskMib),

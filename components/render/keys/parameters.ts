@@ -1,6 +1,6 @@
 // Builds the parameters that tell steps about a change of the cluster's credentials and keys.
 import type { KeyState } from "../../state/keyState";
-import { access, keysStage, newTokens } from "../../steps/common";
+import { credentialAccess, keysStage, newTokens } from "../../steps/common";
 import type { ValuesOf } from "../../steps/steps";
 import { accessRbac } from "./accessRbac";
 
@@ -21,7 +21,7 @@ export function tokenParameters(keys: KeyState): ValuesOf<typeof newTokens> {
 export function accessParameters({
   credentials,
   sharesKubeconfig,
-}: KeyState): ValuesOf<typeof access> {
+}: KeyState): ValuesOf<typeof credentialAccess> {
   if (sharesKubeconfig) return {};
   return { CREDENTIALS: String(credentials), ACCESS_RBAC: accessRbac(credentials) };
 }

@@ -32,7 +32,7 @@ export function shownFiles(
 }
 
 /** Adds a volume with the files' directory to each component of kubeadm's ClusterConfiguration whose arguments name such a file. */
-export function withFilesFolder(configuration: Tree): Tree {
+export function withControlPlaneFilesVolume(configuration: Tree): Tree {
   const volume = {
     name: "kubeadm-ha-files",
     hostPath: controlPlaneFilesPath,

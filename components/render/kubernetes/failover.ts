@@ -16,7 +16,7 @@ export function failoverParameters(spec: Spec, node: HostAddress): Values<"use-l
 /**
  * Names the control plane nodes in maintenance. Such a node may miss an upgrade, so the others use their own API servers until it is back.
  */
-export function controlPlanesAway({ controlPlanes }: Spec): string {
+export function controlPlaneNamesInMaintenance({ controlPlanes }: Spec): string {
   return controlPlanes.flatMap(({ name, maintenance }) => (maintenance ? name : [])).join(" ");
 }
 

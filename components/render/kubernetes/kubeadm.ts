@@ -117,8 +117,8 @@ export function joinConfiguration(
   ]);
 }
 
-function patches({ patchesFolder }: KubeadmCluster): Tree {
-  return patchesFolder === undefined ? {} : { patches: { directory: patchesFolder } };
+function patches({ patchesDirectory }: KubeadmCluster): Tree {
+  return patchesDirectory === undefined ? {} : { patches: { directory: patchesDirectory } };
 }
 
 function localApiEndpoint(node: HostAddress): Record<string, unknown> {

@@ -17,7 +17,7 @@ import {
 } from "../../../config/facts/topology";
 import type { NamedSpec } from "../../../config/schema/spec";
 import { merge } from "../../text/merge";
-import { withFilesFolder } from "./controlPlaneFiles";
+import { withControlPlaneFilesVolume } from "./controlPlaneFiles";
 import { encryptionArguments } from "./encryption";
 
 /** The settings that all kubeadm configurations of a cluster have in common. */
@@ -51,7 +51,7 @@ export interface KubeadmCluster {
   /** kubeadm preflight checks whose errors are shown as warnings. */
   readonly ignorePreflightErrors: readonly string[];
   /** The directory on the host that has kubeadm's patches; `undefined` without patches. */
-  readonly patchesFolder?: string;
+  readonly patchesDirectory?: string;
   /** The user's settings, merged over the generated ones. */
   readonly fragments: {
     readonly cluster: Tree;
@@ -127,7 +127,7 @@ export function clusterConfiguration(cluster: KubeadmCluster): Tree {
     cluster.hasTwoCas ? withSignerFile(cluster) : cluster.fragments.cluster,
   );
   const { apiServer } = configuration;
-  return withFilesFolder({
+  return withControlPlaneFilesVolume({
     ...configuration,
     // These two are set again, because the user's fragment can have kubeadm's placeholders for them.
     clusterName: cluster.clusterName,

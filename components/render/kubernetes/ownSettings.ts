@@ -70,7 +70,7 @@ export function ownParameters(
 
 /** Adds the directory of the patches to the kubeadm settings, if there are any patches. */
 export function withPatches(cluster: KubeadmCluster, patches: Patches): KubeadmCluster {
-  return hasEntries(patches) ? { ...cluster, patchesFolder: patchesPath } : cluster;
+  return hasEntries(patches) ? { ...cluster, patchesDirectory: patchesPath } : cluster;
 }
 
 /** Builds the parameter `PATCHES`: an object in JSON with the patch of each file. Without patches there is no parameter. */

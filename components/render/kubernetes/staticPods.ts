@@ -3,10 +3,10 @@
 // host.
 import {
   fullNameOf,
-  listIn,
-  objectIn,
+  podListIn,
+  parsePodManifest,
   placeholdersIn,
-  podsOf,
+  staticPodsOf,
   withSecrets,
 } from "../../../config/facts/staticPods";
 import type { HostAddress, Spec } from "../../../config/schema/spec";
@@ -14,10 +14,10 @@ import type { ControlPlaneFiles } from "../../../config/sources/controlPlaneFile
 
 /** Writes the lines for one control plane node. The result is secret, because the files have their secrets filled in. */
 export function podLines(spec: Spec, host: HostAddress, secrets: ControlPlaneFiles): string {
-  return podsOf(spec, host)
+  return staticPodsOf(spec, host)
     .flatMap(({ name, virtualIp, manifest, files }) => {
-      const pod = objectIn(manifest.text);
-      const containers = listIn(pod, "containers").map(
+      const pod = parsePodManifest(manifest.text);
+      const containers = podListIn(pod, "containers").map(
         (container) => `container ${fullNameOf(pod)}-${host.name}/${String(container["name"])}`,
       );
       // The manifest is the last file, because the kubelet starts the pod at once.

@@ -10,7 +10,7 @@ export type CheckedLoadBalancer =
   | { readonly kind: "nginx" };
 
 /** The addresses by which a load balancer finds out whether it should have the virtual IP. */
-export interface Surroundings {
+export interface BalancerNetwork {
   readonly virtualIp: string;
   /** The port on which the load balancers serve the API. */
   readonly port: number;
@@ -31,7 +31,7 @@ export interface Surroundings {
  */
 export function loadBalancerCheck(
   loadBalancer: CheckedLoadBalancer,
-  surroundings?: Surroundings,
+  surroundings?: BalancerNetwork,
 ): string {
   const isHaproxy = loadBalancer.kind === "haproxy";
   const port = isHaproxy ? loadBalancer.metrics.port : nginxHealthPort;
@@ -59,7 +59,7 @@ exit 1
 /**
  * Builds the function `check_network`, which fails if the host is cut off while its peers are not (docs/develop/design.md#the-virtual-ip).
  */
-function networkCheck({ virtualIp, port, own, peers, apiServers }: Surroundings): string {
+function networkCheck({ virtualIp, port, own, peers, apiServers }: BalancerNetwork): string {
   const hosts = (addresses: readonly string[]): string => `{${addresses.toSorted().join()}}`;
   return `
 has_address() {

@@ -15,7 +15,7 @@ import { hostLines } from "../../text/records";
 import { apiGuard, nodeGuard } from "./guard";
 import { haproxyBackend, haproxyConfig } from "./haproxy";
 import { keepalivedConfig } from "./keepalived";
-import { loadBalancerCheck, type Surroundings } from "./loadBalancerCheck";
+import { loadBalancerCheck, type BalancerNetwork } from "./loadBalancerCheck";
 import { nginxConfig } from "./nginx";
 
 /** Returns the settings of the load balancers that the stack sets up; `undefined` if it sets up none. */
@@ -66,7 +66,7 @@ function surroundingsOf(
   { virtualIp, port }: ManagedLoadBalancerSpec,
   spec: Spec,
   { address: own }: HostAddress,
-): Surroundings | undefined {
+): BalancerNetwork | undefined {
   const peers = loadBalancerHostsOf(spec)
     .map(({ address }) => address)
     .filter((address) => address !== own);

@@ -17,7 +17,7 @@ export interface TurnRules extends Pick<
 }
 
 /** Returns the rules of a stack file. With `isRemoval`, they are for a node that has left the stack file, and so is not counted in it. */
-export function rulesOf(spec: Spec, isRemoval = false): TurnRules {
+export function turnRulesOf(spec: Spec, isRemoval = false): TurnRules {
   const { readySeconds, mayInterrupt, mayLoseVolumes, emergency } = spec.kubernetes.rollout;
   const alone = nodesForPods(spec).length <= (isRemoval ? 0 : 1) || undefined;
   return { readySeconds, mayInterrupt, mayLoseVolumes, emergency, alone };

@@ -4,8 +4,8 @@ import * as pulumi from "@pulumi/pulumi";
 
 import { nodesOf } from "../../../config/facts/topology";
 import { readContents } from "../../../config/sources/addonContents";
-import { runStep, type After } from "../../engine/command";
-import { hooked } from "../../engine/hooks";
+import { runStep, type Dependencies } from "../../engine/command";
+import { hooksOption } from "../../engine/hooks";
 import { Part } from "../../engine/part";
 import { deliveryOf } from "../../render/addons/delivery";
 import { dueAddons } from "../../render/addons/due";
@@ -29,7 +29,10 @@ import { sendingHooks } from "./send";
  *
  * @param dependsOn all other steps at the end of a run.
  */
-export function applyManifests(cluster: Cluster, dependsOn: After): remote.Command | undefined {
+export function applyManifests(
+  cluster: Cluster,
+  dependsOn: Dependencies,
+): remote.Command | undefined {
   const { name, spec, state, config } = cluster;
   const first = cluster.first.host;
   if (!spec.metricsServer && config.addons.length === 0 && !state.has("manifests"))
@@ -53,7 +56,7 @@ export function applyManifests(cluster: Cluster, dependsOn: After): remote.Comma
     dependsOn,
     secret: true,
     publicOutput: true,
-    options: hooked(parent, () =>
+    options: hooksOption(parent, () =>
       sendingHooks(name, config, first.target.host.name, buildDelivery),
     ),
     runsAgainFor: { RESTORED: cluster.restoreId, KUBERNETES_VERSION: spec.kubernetes.version },

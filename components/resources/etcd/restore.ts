@@ -12,7 +12,7 @@ import { hostLines } from "../../text/records";
 import { firstAvailable, type Host, type HostWithSecrets } from "../hosts/host";
 
 /** A restore of etcd that is ready to begin. */
-export interface Restore {
+export interface PreparedRestore {
   /** The source of the data: the setting `restore.from`. */
   readonly from: string;
   /** The host whose etcd member is restored. The other members then join this member. */
@@ -43,7 +43,7 @@ export function prepareRestore(
   restore: Spec["restore"],
   members: readonly HostWithSecrets[],
   { parent, after, state }: RestoreOptions,
-): Restore | undefined {
+): PreparedRestore | undefined {
   if (restore === undefined) return undefined;
   const available = members.filter(({ host }) => host.mode === "normal");
   const member =

@@ -85,7 +85,7 @@ function communicate(first: Role, second: Role): boolean {
  * Returns the machine-id in a preflight's output, by which a reinstalled machine is recognized. The SSH host key is no part of a machine's
  * identity, because cloud-init may renew it.
  */
-export function machineId(printed: string): string {
+export function machineIdIn(printed: string): string {
   const idLine = identityLinesIn(printed).find((line) => line.startsWith("machine-id "));
   return idLine?.split(" ")[1] ?? "unknown";
 }

@@ -6,7 +6,7 @@ import type { remote } from "@pulumi/command";
 import type { ClusterConfig } from "../../../config/clusterConfig";
 import { hostsOf } from "../../../config/facts/topology";
 import { inBatches } from "../../engine/batches";
-import { runStep, type After, type StepOptions } from "../../engine/command";
+import { runStep, type Dependencies, type StepOptions } from "../../engine/command";
 import { addressesOf, firewallParameters, hasFirewall } from "../../render/hosts/firewall";
 import type { StackState } from "../../state/state";
 import { clusterPart } from "../../steps/repeats";
@@ -14,7 +14,10 @@ import type { Machine } from "./machine";
 import { removedHostsOf, siteOfRemoved } from "./removedHosts";
 
 /** Gives a host the rules, and admits new hosts. Removed hosts stay admitted for now. Returns `undefined` without the setting. */
-export function configureFirewall(machine: Machine, dependsOn: After): remote.Command | undefined {
+export function configureFirewall(
+  machine: Machine,
+  dependsOn: Dependencies,
+): remote.Command | undefined {
   const { args } = machine;
   if (!hasFirewall(args.config.spec)) return undefined;
   return runStep(machine, "configure-firewall", {
@@ -50,7 +53,7 @@ export function admitOnRemovedHosts(
  */
 export function dismissFormerHosts(
   machines: readonly Machine[],
-  dependsOn: After,
+  dependsOn: Dependencies,
 ): Promise<remote.Command[]> {
   const dismiss = (machine: Machine): remote.Command => {
     const { args } = machine;

@@ -11,11 +11,11 @@ import {
 } from "../../engine/command";
 import { runPreparation } from "../../engine/preparation";
 import type { CertificatesStep, PrepareStep } from "../../steps/steps";
-import { machineId } from "./conflicts";
+import { machineIdIn } from "./conflicts";
 import { configureFirewall } from "./firewall";
 import type { Machine } from "./machine";
 import { configureRegistries } from "./registries";
-import { monitoringOf, type Claimed } from "./removable";
+import { configureMonitoring, type ClaimedHost } from "./removable";
 
 /**
  * A machine that is prepared for its role. The constructor registers the steps for that: registries, packages and images, the firewall and
@@ -40,7 +40,7 @@ export class Host {
    */
   constructor(
     readonly machine: Machine,
-    { teardown, claim }: Claimed,
+    { teardown, claim }: ClaimedHost,
     protection: readonly pulumi.Resource[],
     dependsOn: readonly pulumi.Resource[] = [],
   ) {
@@ -65,7 +65,8 @@ export class Host {
       },
     );
     const withFirewall = configureFirewall(machine, [prepared]) ?? prepared;
-    this.prepared = monitoringOf(machine, teardown, { dependsOn: [withFirewall] }) ?? withFirewall;
+    this.prepared =
+      configureMonitoring(machine, teardown, { dependsOn: [withFirewall] }) ?? withFirewall;
   }
 
   /**
@@ -76,7 +77,7 @@ export class Host {
    */
   identity(results: Readonly<Record<string, string>>): string {
     if (this.target.isOutOfReach) return "-";
-    return `${machineId(results[this.name] ?? "")}/${this.address}/${this.target.generation}`;
+    return `${machineIdIn(results[this.name] ?? "")}/${this.address}/${this.target.generation}`;
   }
 
   /** The site of a step for the whole cluster. Such a Command's name lacks the host's name, so another host can take the step over. */

@@ -1,6 +1,6 @@
 // The setting `ssh.trustOnFirstUse`: a Command reads the SSH host key of each new machine, and all later connections require that key.
 //
-// The key is pinned in the state's list of machines (`Settings`). The Command's output would not do, because `--replace` would make the
+// The key is pinned in the state's list of machines (`StoredSettings`). The Command's output would not do, because `--replace` would make the
 // Command read and accept another key.
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
@@ -12,27 +12,27 @@ import type { SshLogin } from "../../../config/sources/logins";
 import { machineInput, type StepTarget } from "../../engine/command";
 import { connectionOf } from "../../engine/connection";
 import { hostKeyFile, readHostKey } from "../../engine/hostCommands";
-import { wordFor } from "../../engine/placeholders";
+import { placeholderWordFor } from "../../engine/placeholders";
 import { runError } from "../../engine/plainError";
 import { settle } from "../../engine/settle";
 import type { StackState } from "../../state/state";
 import { targetOf } from "./hostArgs";
-import { Settings } from "./settings";
+import { StoredSettings } from "./settings";
 
 /** The retries take about a minute. A machine that is seconds old may refuse logins until cloud-init has installed the key. */
 const retriesOfFirstLogin = 20;
 
 /** Adds the host keys that earlier runs have pinned, if the stack file has `ssh.trustOnFirstUse`. */
-export function withFormerKeys(state: StackState, config: ClusterConfig): ClusterConfig {
+export function withStoredHostKeys(state: StackState, config: ClusterConfig): ClusterConfig {
   return withPinnedKeys(config, state.pins);
 }
 
 /**
  * With `ssh.trustOnFirstUse`, reads the host keys that are not known yet, and pins all keys in the state.
  *
- * @param pinned the configuration with the keys of earlier runs, from {@link withFormerKeys}.
+ * @param pinned the configuration with the keys of earlier runs, from {@link withStoredHostKeys}.
  */
-export async function withTrustedKeys(
+export async function trustNewHostKeys(
   state: StackState,
   pinned: ClusterConfig,
   parent: pulumi.Resource,
@@ -55,7 +55,7 @@ export async function withTrustedKeys(
     ...config,
     logins: new Map([...config.logins, ...(await Promise.all(logins))]),
   };
-  new Settings(state.cluster, "trusted-keys", withAllKeys, { parent });
+  new StoredSettings(state.cluster, "trusted-keys", withAllKeys, { parent });
   return withAllKeys;
 }
 
@@ -85,7 +85,7 @@ async function loginWithHostKey(
   const { stdout } = read;
   const { known } = await settle(stdout);
   if (known === undefined && pulumi.runtime.isDryRun()) {
-    return { ...login, hostKey: `ssh-ed25519 ${wordFor(stdout)}` };
+    return { ...login, hostKey: `ssh-ed25519 ${placeholderWordFor(stdout)}` };
   }
   const hostKey = /^ssh-ed25519 [A-Za-z0-9+/=]+/m.exec(known?.value ?? "")?.[0];
   if (hostKey !== undefined && !(await isOfPreviousMachine(read, target)))

@@ -12,7 +12,7 @@ import { loginOf, type SshLogin } from "../../../config/sources/logins";
 import type { Inventory, NodeAddress } from "../../state/outputs";
 
 /** Where a cluster's parts are reached. */
-export interface Addresses {
+export interface ClusterAddresses {
   /** The Kubernetes API: `https://host:port`. */
   readonly endpoint: string;
   readonly nodes: NodeAddress[];
@@ -21,7 +21,7 @@ export interface Addresses {
 }
 
 /** The addresses of a stack file's cluster. */
-export function addressesOf({ spec }: ClusterConfig): Addresses {
+export function clusterAddressesOf({ spec }: ClusterConfig): ClusterAddresses {
   return {
     endpoint: `https://${endpointText(spec)}`,
     nodes: nodesOf(spec).map(({ name, address }) => ({ name, address })),

@@ -22,7 +22,7 @@ function deletionSiteOf({ resourceName, args }: NamedHost): StepSite {
 }
 
 /** The two Commands that a host must have before anything is changed on it. */
-export interface Claimed {
+export interface ClaimedHost {
   /** The deletion of this Command erases the host, when its entry leaves the stack file. */
   readonly teardown: remote.Command;
   /** This Command keeps the host from being erased when Pulumi only replaces the teardown. */
@@ -38,7 +38,7 @@ export function claimMachine(
   parent: NamedHost & pulumi.Resource,
   hostsReady: pulumi.Resource,
   options?: pulumi.CustomResourceOptions,
-): Claimed {
+): ClaimedHost {
   const site = deletionSiteOf(parent);
   const { role, clusterId } = parent.args;
   const teardown = registerTeardown(site, {
@@ -57,7 +57,7 @@ export function claimMachine(
  * Registers the step that lets Prometheus read the host's metrics. Returns `undefined` without the setting `monitoring`. A host that must
  * not be contacted keeps the step if it has one, because the step's deletion would run on the host.
  */
-export function monitoringOf(
+export function configureMonitoring(
   parent: NamedHost & pulumi.Resource,
   teardown: remote.Command,
   options: Pick<StepOptions, "dependsOn" | "options">,
@@ -87,7 +87,7 @@ export class LostHost extends pulumi.ComponentResource {
     super(hostType, resourceName, {}, opts);
     const dropped = { retainOnDelete: true };
     const { teardown, claim } = claimMachine(this, hostsReady, dropped);
-    monitoringOf(this, teardown, { dependsOn: [claim], options: dropped });
+    configureMonitoring(this, teardown, { dependsOn: [claim], options: dropped });
     this.registerOutputs();
   }
 }

@@ -11,7 +11,7 @@ import { RecordKeeper } from "../../engine/recordKeeper";
  * If a program passes the settings as arguments, there is no stack file that the commands of `kubeadm-ha` could read. The component then
  * also stores the arguments and the SSH key. All is saved before any host is contacted, so a first run that fails has saved it, too.
  */
-export class Settings extends RecordKeeper {
+export class StoredSettings extends RecordKeeper {
   /** @param cluster the name of the cluster's component. */
   constructor(
     cluster: string,

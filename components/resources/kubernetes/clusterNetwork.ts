@@ -1,7 +1,7 @@
 import type { remote } from "@pulumi/command";
 
 import { hasSecretData, readManifest } from "../../../config/sources/manifest";
-import { runStep, type After } from "../../engine/command";
+import { runStep, type Dependencies } from "../../engine/command";
 import { Part } from "../../engine/part";
 import { previewOf } from "../../render/addons/parameters";
 import { addonParameters } from "../../render/kubernetes/addonParameters";
@@ -13,7 +13,7 @@ import type { Cluster } from "./cluster";
  *
  * Although the step is called `addons`, the user's add-ons are applied in ../addons/manifests.ts.
  */
-export function installClusterNetwork(cluster: Cluster, dependsOn: After): remote.Command {
+export function installClusterNetwork(cluster: Cluster, dependsOn: Dependencies): remote.Command {
   const { name, config } = cluster;
   const { host } = cluster.first;
   const parameters = addonParameters(cluster.settings, config, host);

@@ -12,14 +12,14 @@ import {
 } from "../../../config/facts/formerLoadBalancer";
 import { loadBalancerHostsOf, managedLoadBalancerOf } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";
-import { runStep, type After } from "../../engine/command";
+import { runStep, type Dependencies } from "../../engine/command";
 import { initConfiguration } from "../../render/kubernetes/kubeadm";
 import { apiServerNames } from "../../render/kubernetes/kubeadmCluster";
 import { rolloutOrder } from "../../render/turns/order";
 import { mentionPattern, type EndpointMove } from "../../state/endpointMove";
 import type { Host } from "../hosts/host";
 import type { Cluster } from "./cluster";
-import { membershipOf, type Members } from "./members";
+import { membershipOf, type ClusterMembers } from "./members";
 import { installStaticPods } from "./staticPods";
 
 /**
@@ -33,7 +33,7 @@ export function prepareEndpoint(cluster: Cluster): Cluster {
 }
 
 /** Gives the API servers certificates for the endpoint, and then moves the nodes there. None of that needs the former endpoint. */
-function moveToEndpoint(cluster: Cluster, endpointServed: After): remote.Command[] {
+function moveToEndpoint(cluster: Cluster, endpointServed: Dependencies): remote.Command[] {
   const { spec, hosts, kubeadm, move } = cluster;
   if (move === undefined) return [];
   const controlPlanes = hosts.of(spec.controlPlanes);
@@ -81,9 +81,9 @@ function moveNodes(
   { spec, kubeadm, pki, turns, beforeJoins: parent }: Cluster,
   { count }: EndpointMove,
   nodes: readonly Host[],
-  endpointReady: After,
+  endpointReady: Dependencies,
 ): remote.Command[] {
-  const nodeStep = (step: "reach-endpoint" | "use-endpoint", host: Host, dependsOn: After) =>
+  const nodeStep = (step: "reach-endpoint" | "use-endpoint", host: Host, dependsOn: Dependencies) =>
     runStep(host, step, {
       parameters: {
         CLUSTER_ID: pki.clusterId,
@@ -119,7 +119,10 @@ function moveNodes(
  *
  * @param initialized the cluster's initialization, and the restore if there is one.
  */
-export function publishEndpoint(cluster: Cluster, initialized: After): remote.Command | undefined {
+export function publishEndpoint(
+  cluster: Cluster,
+  initialized: Dependencies,
+): remote.Command | undefined {
   const { move } = cluster;
   const { host, secretsInstalled } = cluster.first;
   if (move === undefined) return undefined;
@@ -138,8 +141,8 @@ export function publishEndpoint(cluster: Cluster, initialized: After): remote.Co
  */
 export function leaveEndpoint(
   cluster: Cluster,
-  members: Members,
-  dependsOn: After,
+  members: ClusterMembers,
+  dependsOn: Dependencies,
 ): remote.Command | undefined {
   const { spec, kubeadm, move, first } = cluster;
   if (move === undefined) return undefined;

@@ -1,7 +1,10 @@
 import type { remote } from "@pulumi/command";
 
 import { runStep } from "../../engine/command";
-import { controlPlanesAway, failoverParameters } from "../../render/kubernetes/failover";
+import {
+  controlPlaneNamesInMaintenance,
+  failoverParameters,
+} from "../../render/kubernetes/failover";
 import type { Cluster } from "./cluster";
 import type { JoinedNode } from "./join";
 
@@ -28,7 +31,7 @@ export function useLoadBalancer(
         runsAgainFor: {
           JOINED_AS: uid,
           RESTORED: restoreId,
-          IN_MAINTENANCE: controlPlanesAway(spec),
+          IN_MAINTENANCE: controlPlaneNamesInMaintenance(spec),
         },
         dependsOn,
       }),

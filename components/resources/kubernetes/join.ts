@@ -4,9 +4,9 @@ import type * as pulumi from "@pulumi/pulumi";
 
 import { specOfHost } from "../../../config/facts/ownSettings";
 import type { NodeSpec } from "../../../config/schema/spec";
-import { runStep, type After, type StepInputs } from "../../engine/command";
+import { runStep, type Dependencies, type StepInputs } from "../../engine/command";
 import { digestOf } from "../../engine/placeholders";
-import { joinedAs } from "../../engine/printed";
+import { printedIdOf } from "../../engine/printed";
 import { clientEnvironmentLines } from "../../render/kubernetes/failover";
 import { joinConfiguration, kubeletArguments } from "../../render/kubernetes/kubeadm";
 import { firstPatches, patchesParameter, withPatches } from "../../render/kubernetes/ownSettings";
@@ -27,7 +27,7 @@ export interface JoinedNode {
 export interface JoinOptions {
   readonly parent: pulumi.Resource;
   /** What must have ended before the join begins. */
-  readonly dependsOn: After;
+  readonly dependsOn: Dependencies;
   /** A text that changes whenever the join credential is written to the host. The join then runs again, and deletes the credential. */
   readonly credential?: pulumi.Input<string>;
 }
@@ -51,7 +51,7 @@ export function joinCluster(
     dependsOn: [secretsInstalled, ...dependsOn],
     publicOutput: true,
   });
-  return { spec, host, joined, uid: joinedAs(joined) };
+  return { spec, host, joined, uid: printedIdOf(joined) };
 }
 
 /** Returns the parameters of the step `join` for a node. */

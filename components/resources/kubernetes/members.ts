@@ -6,14 +6,14 @@ import * as pulumi from "@pulumi/pulumi";
 import { workersIn } from "../../../config/facts/pools";
 import { nodesOf } from "../../../config/facts/topology";
 import { podSecurityExemptions } from "../../../config/presets/withProfile";
-import { runStep, type After } from "../../engine/command";
+import { runStep, type Dependencies } from "../../engine/command";
 import { existingEtcdParameters } from "../../render/etcd/existingEtcd";
 import { accessParameters } from "../../render/keys/parameters";
 import { fixedSettings } from "../../render/kubernetes/fixedSettings";
 import { imagesConfiguration } from "../../render/kubernetes/kubeadm";
 import { networkCheckParameters } from "../../render/kubernetes/networkCheck";
 import { metadataParameter, schedulingParameter } from "../../render/kubernetes/nodeMetadata";
-import { rulesOf, rulesParameter, userCommandsOf } from "../../render/turns/rules";
+import { turnRulesOf, rulesParameter, userCommandsOf } from "../../render/turns/rules";
 import { rolledBackTo } from "../../state/rollbackProgress";
 import { yesIf } from "../../steps/definition";
 import { memberLines, poolLines } from "../../text/records";
@@ -44,7 +44,7 @@ export function wantedMembers({ spec, hosts }: Cluster): pulumi.Output<string> {
  */
 export function checkMembers(
   cluster: Cluster,
-  dependsOn: After,
+  dependsOn: Dependencies,
   scope: "members" | "workers" | "pod-security" = "members",
 ): remote.Command {
   const { host, secretsInstalled } = cluster.first;
@@ -87,13 +87,17 @@ export function checkMembers(
  *
  * @param dependsOn all other steps, because the pod network and add-ons may change the labels.
  */
-export function checkRestoredPods(cluster: Cluster, { hosts }: Members, dependsOn: After): void {
+export function checkRestoredPods(
+  cluster: Cluster,
+  { hosts }: ClusterMembers,
+  dependsOn: Dependencies,
+): void {
   if (cluster.restoreId === "" || podSecurityExemptions(cluster.config.spec) === undefined) return;
   checkMembers({ ...cluster, hosts }, dependsOn, "pod-security");
 }
 
 /** The nodes of a cluster when all have joined. */
-export interface Members {
+export interface ClusterMembers {
   /** All hosts, with the workers that have waited for a restore. */
   readonly hosts: Hosts;
   /** The updates of the workers, and of the pod network. */
@@ -109,7 +113,7 @@ export interface Members {
  */
 export function membershipOf(
   { restoreId }: Cluster,
-  { checked }: Members,
+  { checked }: ClusterMembers,
 ): Record<"CHECKED" | "RESTORED", pulumi.Input<string>> {
   return { CHECKED: checked.stdout, RESTORED: restoreId };
 }
@@ -118,7 +122,7 @@ export function membershipOf(
  * Makes the Nodes and a stacked etcd's members equal to the stack file. The step drains and deletes the nodes that have left the stack
  * file, and sets labels and taints.
  */
-export function reconcileMembers(cluster: Cluster, members: Members): remote.Command {
+export function reconcileMembers(cluster: Cluster, members: ClusterMembers): remote.Command {
   const { spec, first } = cluster;
   const { nodes, updated } = members;
   const { rollout } = spec.kubernetes;
@@ -139,7 +143,7 @@ export function reconcileMembers(cluster: Cluster, members: Members): remote.Com
       POOLS: poolLines(pools),
       NODES_IN_MAINTENANCE: inMaintenance.join(" "),
       LOST_HOSTS: lostNodes(cluster).join(" "),
-      ...rulesParameter(rulesOf(spec, true)),
+      ...rulesParameter(turnRulesOf(spec, true)),
       ...userCommandsOf(rollout),
       NODES: pulumi.all(nodes.map(({ uid }) => uid)).apply((uids) =>
         metadataParameter(

@@ -4,7 +4,7 @@
 // `rollback`. So these functions also register Commands in a run that rolls nothing back.
 import type { remote } from "@pulumi/command";
 
-import { onlyIfDue, runStep, type After } from "../../engine/command";
+import { onlyIfDue, runStep, type Dependencies } from "../../engine/command";
 import { rollbackMode, type RollbackMode } from "../../state/rollbackProgress";
 import type { Cluster, ControlPlaneWithSecrets } from "./cluster";
 import { updateInputsOf } from "./controlPlaneUpdates";
@@ -29,7 +29,7 @@ export function rollBackKubelets(cluster: Cluster, previous: remote.Command): re
 }
 
 /** Rolls the kubelets and the static pods of all nodes back at once and without the API, if a restore comes with a rollback. */
-export function rollBackInPlace(cluster: Cluster, etcdReady: After): remote.Command[] {
+export function rollBackInPlace(cluster: Cluster, etcdReady: Dependencies): remote.Command[] {
   return nodesWithRollback(cluster, "in-place").map((node) =>
     rollBack(cluster, node, "in-place", [...etcdReady, node.secretsInstalled]),
   );
@@ -49,7 +49,7 @@ function rollBack(
   cluster: Cluster,
   node: ControlPlaneWithSecrets,
   mode: RollbackMode,
-  dependsOn: After,
+  dependsOn: Dependencies,
 ): remote.Command {
   const { state, spec, beforeJoins, restoreId } = cluster;
   return runStep(node.host, "update-control-plane", {

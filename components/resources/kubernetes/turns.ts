@@ -6,10 +6,10 @@
 import type { remote } from "@pulumi/command";
 import type * as pulumi from "@pulumi/pulumi";
 
-import { onlyIfDue, runStep, type After, type StepOptions } from "../../engine/command";
+import { onlyIfDue, runStep, type Dependencies, type StepOptions } from "../../engine/command";
 import { Part } from "../../engine/part";
 import type { PlannedTurn, Rollout } from "../../plan/rollout";
-import { hasBegun, rulesOf, rulesParameter, userCommandsOf } from "../../render/turns/rules";
+import { hasBegun, turnRulesOf, rulesParameter, userCommandsOf } from "../../render/turns/rules";
 import type { DisturbingStep } from "../../steps/steps";
 import type { TurnKind } from "../../steps/turn";
 import type { Host, HostWithSecrets } from "../hosts/host";
@@ -41,8 +41,8 @@ export class Turns {
   take(
     node: Host,
     step: DisturbingStep,
-    dependencies: After,
-    register: (dependsOn: After) => remote.Command,
+    dependencies: Dependencies,
+    register: (dependsOn: Dependencies) => remote.Command,
   ): remote.Command {
     const { state } = this.cluster;
     const { spec } = this.cluster.config;
@@ -56,7 +56,7 @@ export class Turns {
     const number = String(Number(lastBeginning?.TURN_NUMBER ?? 0) + (isPlanned ? 1 : 0));
     const hasEnded = state.registered(`end-${key}`)?.TURN_NUMBER === number;
     const { BEFORE_NODE, AFTER_NODE } = userCommandsOf(spec.kubernetes.rollout);
-    const shared = { NODE: node.name, CALLER: "pulumi up", ...rulesParameter(rulesOf(spec)) };
+    const shared = { NODE: node.name, CALLER: "pulumi up", ...rulesParameter(turnRulesOf(spec)) };
     // Without a turn, `pulumi up --replace` still runs these steps, and they must then do nothing.
     const kind = turn?.kind ?? "none";
     const begin = runStep(this.firstControlPlane.host.forCluster, "begin-turn", {
@@ -94,7 +94,7 @@ export class Turns {
   private optionsOf(
     number: string,
     isDue: boolean,
-    dependsOn: After,
+    dependsOn: Dependencies,
   ): StepOptions & { readonly runsAgainFor: { readonly TURN_NUMBER: string } } {
     const { name, parent } = this.cluster;
     this.part ??= new Part("Turns", name, {}, { parent });

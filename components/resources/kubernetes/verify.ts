@@ -6,7 +6,7 @@ import * as random from "@pulumi/random";
 import { hasEntries, ownSettingsOf } from "../../../config/facts/ownSettings";
 import { allPodsOf } from "../../../config/facts/staticPods";
 import { nodesOf } from "../../../config/facts/topology";
-import { runStep, type After } from "../../engine/command";
+import { runStep, type Dependencies } from "../../engine/command";
 import { digestOf } from "../../engine/placeholders";
 import { outputOf } from "../../engine/printed";
 import { podNetworkOf } from "../../network/podNetwork";
@@ -18,7 +18,7 @@ import { heldKubeletsParameter } from "../../render/kubernetes/versions";
 import { yesIf } from "../../steps/definition";
 import { joinedNodeLines } from "../../text/records";
 import type { Cluster } from "./cluster";
-import { membershipOf, type Members } from "./members";
+import { membershipOf, type ClusterMembers } from "./members";
 
 /**
  * Registers the smoke test, which fails the run if the cluster does not work. `parseHealth` turns its output into the stack's `health`.
@@ -27,8 +27,8 @@ import { membershipOf, type Members } from "./members";
  */
 export function verifyCluster(
   cluster: Cluster,
-  members: Members,
-  dependsOn: After,
+  members: ClusterMembers,
+  dependsOn: Dependencies,
   etcdReconciled: remote.Command | undefined,
 ): remote.Command {
   const { spec, first } = cluster;

@@ -3,7 +3,7 @@ import * as pulumi from "@pulumi/pulumi";
 import * as tls from "@pulumi/tls";
 
 import type { Spec } from "../../../config/schema/spec";
-import { hooked } from "../../engine/hooks";
+import { hooksOption } from "../../engine/hooks";
 
 /** A certificate authority of the stack. Its key and its certificate are PEM; the key is secret. */
 export interface Authority {
@@ -65,7 +65,7 @@ export class Certificates {
       parent,
       ...(isDeletable === true && { protect: false }),
       ignoreChanges: ["*"],
-      ...hooked(parent, (hooks) => hooks.keep("identity")),
+      ...hooksOption(parent, (hooks) => hooks.keep("identity")),
     };
   }
 

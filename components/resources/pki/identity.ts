@@ -9,7 +9,12 @@ import type { Problem } from "../../../config/common/problem";
 import type { EtcdTopology, Spec } from "../../../config/schema/spec";
 import { problemsText } from "../../../config/settings/stackSettings";
 import { encryptionKeyFile } from "../../../config/sources/encryptionKey";
-import { filesOf, ownKeyNames, pathOf, type OwnKeyName } from "../../../config/sources/ownKeys";
+import {
+  pkiFileNamesOf,
+  ownKeyNames,
+  pkiPathOf,
+  type OwnKeyName,
+} from "../../../config/sources/ownKeys";
 import { runError } from "../../engine/plainError";
 import { keyMistakes, toReplace, whereToFind } from "../../plan/keys/inputs";
 import { certificateDigest, publicKeyDigest } from "../../plan/keys/keyDigests";
@@ -17,7 +22,7 @@ import { generatedNames } from "../../state/keyState";
 import type { StackState } from "../../state/state";
 
 /** Digests of public keys and of certificates, by the name of the file in the secret `pki`. */
-export type Digests = Readonly<Record<string, string>>;
+export type KeyDigests = Readonly<Record<string, string>>;
 
 const otherCertificate: Objection = {
   problem: "is another certificate for the cluster's key",
@@ -31,7 +36,7 @@ const otherCertificate: Objection = {
  * @returns the keys that the stack does not generate.
  * @throws RunError if a key differs. Pulumi deletes nothing after a program has failed.
  */
-export function ownIdentity(state: StackState, given: GivenKeys = new Map()): GivenKeys {
+export function checkedGivenKeys(state: StackState, given: GivenKeys = new Map()): GivenKeys {
   const recorded = state.identity;
   const problems = ownKeyNames.flatMap((name): Problem[] => {
     const wasGiven = recorded !== undefined && `${name}.key` in recorded;
@@ -47,7 +52,9 @@ export function ownIdentity(state: StackState, given: GivenKeys = new Map()): Gi
     if (differs(`${name}.key`)) {
       return [keyFileProblem(name, "key", wasGiven ? keyMistakes.changed : keyMistakes.added)];
     }
-    return filesOf(name).some(differs) ? [keyFileProblem(name, "crt", otherCertificate)] : [];
+    return pkiFileNamesOf(name).some(differs)
+      ? [keyFileProblem(name, "crt", otherCertificate)]
+      : [];
   });
   if (problems.length > 0) {
     throw new pulumi.RunError(
@@ -58,7 +65,7 @@ export function ownIdentity(state: StackState, given: GivenKeys = new Map()): Gi
 }
 
 /** Returns the digests of the given keys, which the id of a new cluster records. */
-export function identityDigests(given: GivenKeys, encryption?: GivenEncryptionKey): Digests {
+export function identityDigests(given: GivenKeys, encryption?: GivenEncryptionKey): KeyDigests {
   const digests = [...given].flatMap(([name, { publicPart }]) =>
     typeof publicPart === "string" ? Object.entries(digestsOf(name, publicPart)) : [],
   );
@@ -80,20 +87,20 @@ export function refuseOtherEncryptionKey(state: StackState, given?: GivenEncrypt
     recordedDigest === undefined
       ? "can only be given to a stack that has no cluster yet; remove it from pki"
       : `must stay the key with which the cluster encrypts its Secrets; set it again (the value of \`secret\` in /etc/kubernetes/files/kubeadm-ha-encryption.yaml on a control plane); ${toReplace}`;
-  const problems = [{ path: pathOf(encryptionKeyFile), message }];
+  const problems = [{ path: pkiPathOf(encryptionKeyFile), message }];
   throw new pulumi.RunError(problemsText("The secret pki", problems));
 }
 
 function keyFileProblem(name: OwnKeyName, ending: "key" | "crt", mistake: Objection): Problem {
-  return { path: pathOf(`${name}.${ending}`), message: `${mistake.problem}; ${mistake.fix}` };
+  return { path: pkiPathOf(`${name}.${ending}`), message: `${mistake.problem}; ${mistake.fix}` };
 }
 
-function generatedDigests(state: StackState, name: OwnKeyName): Digests {
+function generatedDigests(state: StackState, name: OwnKeyName): KeyDigests {
   const text = state.publicPart(generatedNames[name]);
   return text === undefined ? {} : digestsOf(name, text);
 }
 
-function digestsOf(name: OwnKeyName, publicPart: string): Digests {
+function digestsOf(name: OwnKeyName, publicPart: string): KeyDigests {
   return {
     [`${name}.key`]: publicKeyDigest(publicPart),
     ...(name !== "sa" && { [`${name}.crt`]: certificateDigest(publicPart) }),

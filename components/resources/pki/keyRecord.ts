@@ -5,7 +5,7 @@ import * as random from "@pulumi/random";
 
 import type { ClusterConfig } from "../../../config/clusterConfig";
 import type { OwnKeyName } from "../../../config/sources/ownKeys";
-import { runWhole } from "../../engine/ledger";
+import { runWithoutTargetFix } from "../../engine/ledger";
 import { runError } from "../../engine/plainError";
 import { settle } from "../../engine/settle";
 import type { FormerKeys } from "../../plan/keys/inputs";
@@ -17,7 +17,7 @@ import {
   type KeyVersion,
 } from "../../state/keyState";
 import type { StackState } from "../../state/state";
-import { ownIdentity } from "./identity";
+import { checkedGivenKeys } from "./identity";
 
 /** Returns the record as an Output. It is secret, because it has the keys of the secret `pki`. */
 export function keyRecordOf(state: KeyState): pulumi.Output<string> {
@@ -83,7 +83,7 @@ function initialKeyState(
   { spec, pki }: Pick<ClusterConfig, "spec" | "pki">,
   exists: boolean,
 ): KeyState {
-  const givenKeys = ownIdentity(stack, pki);
+  const givenKeys = checkedGivenKeys(stack, pki);
   const firstVersionOf = (name: OwnKeyName): KeyVersion => {
     const given = givenKeys.get(name);
     return { generation: 1, ...(given && { given }) };
@@ -129,6 +129,6 @@ export async function passKeyGate(
   );
   if (pulumi.runtime.isDryRun() || (await settle(gate.hex)).known !== undefined) return;
   throw new pulumi.RunError(
-    `the settings change the cluster's keys, and this run leaves the cluster out; nothing was changed\n${runWhole}`,
+    `the settings change the cluster's keys, and this run leaves the cluster out; nothing was changed\n${runWithoutTargetFix}`,
   );
 }

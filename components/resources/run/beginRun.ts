@@ -21,9 +21,9 @@ import { endpointMoveOf, type EndpointMove } from "../../state/endpointMove";
 import { lastRestoreId, workersWait } from "../../state/restoreProgress";
 import type { StackState } from "../../state/state";
 import { requireSshForAddons } from "../addons/send";
-import { withFormerKeys, withTrustedKeys } from "../hosts/hostKeys";
+import { withStoredHostKeys, trustNewHostKeys } from "../hosts/hostKeys";
 import { Hosts } from "../hosts/hosts";
-import { Settings } from "../hosts/settings";
+import { StoredSettings } from "../hosts/settings";
 import type { ClusterContext } from "../kubernetes/clusterContext";
 import { encryptsSecrets } from "../kubernetes/encryption";
 import { ClusterPki } from "../pki/clusterPki";
@@ -72,7 +72,7 @@ export async function beginRun(
   refuseOtherEncryptionKey(state, given.encryptionKey);
   const encrypts = encryptsSecrets(state, given.spec, given.encryptionKey !== undefined);
   const keys = keyChangeIn(state, given, encrypts);
-  const withKnownHosts = withFormerKeys(state, given);
+  const withKnownHosts = withStoredHostKeys(state, given);
   const plan = await announcePlan(name, state, withKnownHosts, encrypts, keys);
   requireSshForAddons(state, given);
 
@@ -82,8 +82,8 @@ export async function beginRun(
     shortensKey: !state.hasOpenSshKey,
   };
   new FormatMark(name, { parent });
-  new Settings(name, "settings", pinned, { parent });
-  const config = await withTrustedKeys(state, pinned, parent);
+  new StoredSettings(name, "settings", pinned, { parent });
+  const config = await trustNewHostKeys(state, pinned, parent);
   const lock = await lockForRun(parent, state, config, plan.hasWork);
   await passKeyGate(state, keys, parent);
   return {

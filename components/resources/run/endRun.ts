@@ -3,7 +3,7 @@ import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 import { z } from "zod";
 
-import type { After } from "../../engine/command";
+import type { Dependencies } from "../../engine/command";
 import { ledgerOf } from "../../engine/hooks";
 import { throwPlainly } from "../../engine/plainError";
 import { outputOf } from "../../engine/printed";
@@ -13,7 +13,7 @@ import type { Run } from "./beginRun";
 import { markEnd } from "./runRecords";
 
 /** The cluster's outputs that come from its resources. */
-export interface Created {
+export interface CreatedCluster {
   readonly kubeconfig: pulumi.Output<string>;
   readonly health: pulumi.Output<Health>;
   readonly monitoring: pulumi.Output<ClientAccess> | undefined;
@@ -28,8 +28,8 @@ export function endRun(
   { parent, config, state, plan, lock }: Run,
   pki: ClusterPki,
   verified: remote.Command,
-  lastSteps: After,
-): Created {
+  lastSteps: Dependencies,
+): CreatedCluster {
   // Once the program has ended without an error, Pulumi deletes what has left the stack file, even if steps have failed or were left out.
   // So the ledger, which knows whether all steps are done, fails the program where such a deletion would do harm.
   const allStepsDone = ledgerOf(parent).close().catch(throwPlainly);

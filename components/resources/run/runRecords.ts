@@ -2,7 +2,7 @@
 // two differ, the next run knows that this run did not finish, and which steps it must repeat.
 import * as pulumi from "@pulumi/pulumi";
 
-import type { After } from "../../engine/command";
+import type { Dependencies } from "../../engine/command";
 import { ledgerOf } from "../../engine/hooks";
 import { RecordKeeper } from "../../engine/recordKeeper";
 import { formatType, storedFormat } from "../../state/format";
@@ -37,11 +37,11 @@ export function markBeginning(
 }
 
 /** When a run counts as ended. */
-export interface End {
+export interface RunEnd {
   /** The cluster's component. */
   readonly parent: pulumi.Resource;
   /** The last steps. */
-  readonly after: After;
+  readonly after: Dependencies;
   /** Whether all steps are done, as `Ledger.close` reports it. */
   readonly hasEnded: Promise<boolean>;
   /** The setting `protect` of the stack file. */
@@ -58,7 +58,7 @@ export interface End {
 export function markEnd(
   state: StackState,
   record: RunRecord,
-  { parent, after, hasEnded, protect }: End,
+  { parent, after, hasEnded, protect }: RunEnd,
 ): pulumi.Resource {
   const others: Promise<pulumi.Input<pulumi.Resource>[]> = hasEnded.then(() =>
     protect ? allBut(mark, parent) : [],

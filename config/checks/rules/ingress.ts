@@ -1,7 +1,7 @@
 // Validation rules for the user's settings of Traefik, in the section `ingress`.
 import { coerce, lt } from "semver";
 
-import { numberOf, traefikResources } from "../../addons/traefik";
+import { coresOrMibOf, traefikResources } from "../../addons/traefik";
 import { firstSafeRelease } from "../../addons/traefikNginx";
 import type { Problem } from "../../common/problem";
 import type { Settings } from "./rule";
@@ -54,7 +54,7 @@ export function traefikResourceProblems({ ingress }: Settings<"ingress">): Probl
   return (["cpu", "memory"] as const).flatMap((resource) => {
     const request = requests[resource];
     const limit = limits[resource];
-    if (limit === undefined || numberOf(request) <= numberOf(limit)) return [];
+    if (limit === undefined || coresOrMibOf(request) <= coresOrMibOf(limit)) return [];
     const message = `the request for ${resource}, ${request}, is above its limit, ${limit}; set both`;
     return [{ path: "ingress.resources", message }];
   });

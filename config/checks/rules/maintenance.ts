@@ -1,7 +1,7 @@
 // Validation rules for hosts with `maintenance: true`, which stay in the cluster, but may be down and are not contacted.
 import type { Problem } from "../../common/problem";
 import { isOfFormerLoadBalancer } from "../../facts/formerLoadBalancer";
-import { etcdHostsOf, isAtEndpoint, loadBalancerHostsOf, majorityOf } from "../../facts/topology";
+import { etcdHostsOf, isAtEndpoint, loadBalancerHostsOf, quorumOf } from "../../facts/topology";
 import type { Settings } from "./rule";
 
 /** Checks that no host is in maintenance and permanently lost at the same time. */
@@ -20,7 +20,7 @@ function existingEtcdProblems({ hosts, etcd }: Settings<"hosts" | "etcd">): Prob
     .filter(({ host }) => host.gone || host.maintenance);
   const first = unavailable.find(({ host }) => host.maintenance);
   const { length } = etcd.endpoints;
-  if (first === undefined || length - unavailable.length >= majorityOf(length)) return [];
+  if (first === undefined || length - unavailable.length >= quorumOf(length)) return [];
   const names = unavailable.map(({ host }) => host.name).join(", ");
   const message = `without ${names}, only ${length - unavailable.length} of the ${length} members in etcd.endpoints would be available, but etcd needs quorum; end the maintenance of a host first, or move its member`;
   return [{ path: `${first.path}.maintenance`, message }];
@@ -42,9 +42,9 @@ export function maintenanceProblems(
       role: "control-plane",
       path: "controlPlanes",
       count: controlPlanes.length,
-      needs: etcd.topology === "stacked" ? majorityOf : () => 1,
+      needs: etcd.topology === "stacked" ? quorumOf : () => 1,
     },
-    { role: "etcd", path: "etcd.hosts", count: etcdHostsOf(settings).length, needs: majorityOf },
+    { role: "etcd", path: "etcd.hosts", count: etcdHostsOf(settings).length, needs: quorumOf },
   ];
   const problems = lists.flatMap(({ role, path, count, needs }) => {
     const entries = hosts
@@ -53,7 +53,7 @@ export function maintenanceProblems(
     const unavailable = entries.filter(({ gone, maintenance }) => gone || maintenance).length;
     const hasMaintenance = entries.some(({ maintenance }) => maintenance);
     if (!hasMaintenance || count - unavailable >= needs(count)) return [];
-    const why = needs === majorityOf ? "etcd needs quorum" : "the cluster needs at least one";
+    const why = needs === quorumOf ? "etcd needs quorum" : "the cluster needs at least one";
     const message = `only ${count - unavailable} of ${count} hosts would be available, but ${why}; end the maintenance of another host first`;
     return [{ path, message }];
   });

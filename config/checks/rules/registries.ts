@@ -1,11 +1,11 @@
 // Validation rules for the sections `registries` and `mirror`.
 import type { Problem } from "../../common/problem";
-import { hostOf, originOf } from "../../facts/registries";
+import { comparableHostOf, originOf } from "../../facts/registries";
 import type { Settings } from "./rule";
 
 /** Checks that each registry has one entry, so that it is clear which CA and which login it gets. */
 export function duplicateRegistryProblems({ registries }: Settings<"registries">): Problem[] {
-  const hosts = registries.map(({ host }) => hostOf(originOf(host)));
+  const hosts = registries.map(({ host }) => comparableHostOf(originOf(host)));
   return hosts.flatMap((host, i) => {
     const first = hosts.indexOf(host);
     const message = `is the same registry as registries[${first}]; merge the two entries`;
@@ -25,7 +25,9 @@ export function plainLoginProblems({
     { url: mirror.images ?? "", path: "mirror.images" },
   ];
   return urls.flatMap(({ url, path }) => {
-    const entry = registries.find(({ host }) => hostOf(originOf(host)) === hostOf(url));
+    const entry = registries.find(
+      ({ host }) => comparableHostOf(originOf(host)) === comparableHostOf(url),
+    );
     if (!url.startsWith("http:") || entry?.username === undefined) return [];
     const message = `is plain HTTP, over which the login of ${entry.host} is never sent; use https://, or remove that registry's username`;
     return [{ path, message }];

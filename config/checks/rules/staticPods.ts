@@ -9,9 +9,9 @@ import {
   fullNameOf,
   hostPathsIn,
   isPodFilePath,
-  listIn,
+  podListIn,
   manifestPathOf,
-  objectIn,
+  parsePodManifest,
   placeholders,
   placeholdersIn,
   podFor,
@@ -165,11 +165,11 @@ function manifestProblems(pods: readonly HostPod[]): Problem[] {
   return pods.flatMap(({ manifest }, i) => {
     const path = `staticPods[${i}].manifest`;
     try {
-      const pod = objectIn(manifest.text);
+      const pod = parsePodManifest(manifest.text);
       const isTwice = names.includes(fullNameOf(pod));
       names.push(fullNameOf(pod));
       const message =
-        faultOf(pod) ??
+        staticPodFaultOf(pod) ??
         (isTwice ? `another entry has the pod ${fullNameOf(pod)}, too; rename one` : undefined);
       return message === undefined ? [] : [{ path, message }];
     } catch (error) {
@@ -180,7 +180,7 @@ function manifestProblems(pods: readonly HostPod[]): Problem[] {
 }
 
 /** What keeps an object from being one of the user's static pods; `undefined` if nothing does. */
-export function faultOf(pod: unknown): string | undefined {
+export function staticPodFaultOf(pod: unknown): string | undefined {
   const isName = (name: unknown): name is string =>
     typeof name === "string" && /^[a-z0-9][a-z0-9.-]*$/.test(name);
   const name = valueAt(pod, "metadata.name");
@@ -189,8 +189,8 @@ export function faultOf(pod: unknown): string | undefined {
   if (!isName(name) || !fullNameOf(pod).split("/").every(isName))
     return "must have a metadata.name, and it and the namespace must be DNS names in lowercase";
   if (isReserved(name)) return `${name} is one of the cluster's own static pods; rename the pod`;
-  const containers = listIn(pod, "containers");
-  const isComplete = [...containers, ...listIn(pod, "initContainers")].every(
+  const containers = podListIn(pod, "containers");
+  const isComplete = [...containers, ...podListIn(pod, "initContainers")].every(
     (container) =>
       isName(container["name"]) &&
       typeof container["image"] === "string" &&

@@ -1,7 +1,7 @@
 // Checks and converts the `extraArgs` of a component in the stack file's `kubernetes.cluster`.
 import { isTree } from "../../common/tree";
 import type { KubeadmApi } from "../../constants/versions";
-import { commaAdvice, readText, wrong } from "./scalars";
+import { commaAdvice, readText, wrongType } from "./scalars";
 
 /** Takes note of a problem at a path of the stack file. */
 export type Report = (path: string, message: string, code?: "unknown-key") => void;
@@ -24,7 +24,7 @@ export function readArguments(
   report: Report,
 ): unknown {
   if (!Array.isArray(input) && !isTree(input)) {
-    report(path, wrong(`a list such as [${example}]`, input).problem);
+    report(path, wrongType(`a list such as [${example}]`, input).problem);
     return undefined;
   }
   const list = Array.isArray(input)

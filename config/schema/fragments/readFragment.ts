@@ -7,10 +7,10 @@ import { choices, durations, limitedMaps, requiredKeys, runcOptions } from "./ch
 import { keyTable, placesOf, type Fragment, type Key } from "./keyTable";
 import { versionProblem } from "./knownNames";
 import { readArguments, type Report } from "./readArguments";
-import { commaAdvice, readScalar, readText, wrong, type Reading } from "./scalars";
+import { commaAdvice, readScalar, readText, wrongType, type Reading } from "./scalars";
 
 /** What the reading of a fragment depends on, and where its problems go. */
-export interface Context {
+export interface FragmentContext {
   /** The version of Kubernetes. */
   readonly version: string;
   /** The paths that are passed on unchecked, without the indexes of lists. */
@@ -45,12 +45,12 @@ const onlyCriSection =
  * Checks a part of another program's configuration against that program's keys, and returns it as the program reads it. What was
  * already in that form stays as it is, with the order of its keys: a change of the text would restart the program.
  */
-export function readFragment(fragment: Fragment, input: Tree, context: Context): Tree {
+export function readFragment(fragment: Fragment, input: Tree, context: FragmentContext): Tree {
   const table = keyTable(fragment);
   return readObject(input, table, table.path, context);
 }
 
-function readValue(input: unknown, key: Key, path: string, context: Context): unknown {
+function readValue(input: unknown, key: Key, path: string, context: FragmentContext): unknown {
   const result = (reading: Reading): unknown => valueOrReport(reading, path, context);
   if (key.type === "arguments") {
     return readArguments(input, path, kubeadmApi(context.version), context.report);
@@ -58,10 +58,10 @@ function readValue(input: unknown, key: Key, path: string, context: Context): un
   if (key.type === "list") {
     return Array.isArray(input)
       ? readList(input, key, path, context)
-      : result(wrong("a list", input));
+      : result(wrongType("a list", input));
   }
   if (key.type === "object" || key.type === "map") {
-    if (!isTree(input)) return result(wrong("a map", input));
+    if (!isTree(input)) return result(wrongType("a map", input));
     return (key.children.has("*") ? readMap : readObject)(input, key, path, context);
   }
   const isDuration = durations.includes(key.path) && input !== "" && !isAllowed(path, context);
@@ -72,7 +72,7 @@ function readValue(input: unknown, key: Key, path: string, context: Context): un
   return result({ problem: `must be one of ${values?.join(", ")}` });
 }
 
-function readObject(input: Tree, key: Key, path: string, context: Context): Tree {
+function readObject(input: Tree, key: Key, path: string, context: FragmentContext): Tree {
   const existsInVersion = ({ minors }: Key): boolean => !versionProblem(minors, context.version);
   const entries = Object.entries(input).flatMap(([name, value]): [string, unknown][] => {
     const child = key.children.get(name);
@@ -102,7 +102,12 @@ function readObject(input: Tree, key: Key, path: string, context: Context): Tree
   return Object.fromEntries(entries);
 }
 
-function readList(input: readonly unknown[], key: Key, path: string, context: Context): unknown[] {
+function readList(
+  input: readonly unknown[],
+  key: Key,
+  path: string,
+  context: FragmentContext,
+): unknown[] {
   const required = requiredKeys[key.path.slice(key.path.lastIndexOf(".") + 1)] ?? [];
   return input.map((item, i) => {
     const childPath = `${path}[${i}]`;
@@ -116,7 +121,7 @@ function readList(input: readonly unknown[], key: Key, path: string, context: Co
   });
 }
 
-function readMap(input: Tree, key: Key, path: string, context: Context): Tree {
+function readMap(input: Tree, key: Key, path: string, context: FragmentContext): Tree {
   const entry = itemKeyOf(key);
   const limits = limitedMaps[key.path];
   const readEntry = (name: string, value: unknown, childPath: string): unknown => {
@@ -181,7 +186,7 @@ function itemKeyOf(key: Key): Key {
   return key.children.get("*") ?? leaf("any");
 }
 
-function isAllowed(path: string, { allowed }: Context): boolean {
+function isAllowed(path: string, { allowed }: FragmentContext): boolean {
   return allowed.includes(withoutIndexes(path));
 }
 
@@ -190,7 +195,7 @@ export function withoutIndexes(path: string): string {
   return path.replace(/\[\d+\]/g, "");
 }
 
-function valueOrReport(reading: Reading, path: string, { report }: Context): unknown {
+function valueOrReport(reading: Reading, path: string, { report }: FragmentContext): unknown {
   if ("value" in reading) return reading.value;
   report(path, reading.problem);
   return undefined;

@@ -40,7 +40,7 @@ export function isQuantity(value: unknown): boolean {
 export function readText(value: unknown): Reading {
   if (typeof value === "string") return { value };
   if (value === null) return { problem: `has no value; ${commaAdvice}` };
-  if (typeof value !== "number" && typeof value !== "boolean") return wrong("text", value);
+  if (typeof value !== "number" && typeof value !== "boolean") return wrongType("text", value);
   // Such a number has already lost digits, or would be written with an exponent.
   const isInexact =
     typeof value === "number" &&
@@ -61,27 +61,29 @@ export function readScalar(type: string, value: unknown): Reading {
       if (typeof value === "boolean") return { value };
       if (typeof value === "string" && booleans.true.test(value)) return { value: true };
       if (typeof value === "string" && booleans.false.test(value)) return { value: false };
-      return wrong("true or false", value);
+      return wrongType("true or false", value);
     case "integer":
       return Number.isInteger(numberOf(value))
         ? { value: numberOf(value) }
-        : wrong("a whole number", value);
+        : wrongType("a whole number", value);
     case "number":
-      return numberOf(value) === undefined ? wrong("a number", value) : { value: numberOf(value) };
+      return numberOf(value) === undefined
+        ? wrongType("a number", value)
+        : { value: numberOf(value) };
     case "duration":
       if (value === 0) return { value: "0s" };
       return secondsOf(value) === undefined
-        ? wrong("a duration such as 90s or 2h", value)
+        ? wrongType("a duration such as 90s or 2h", value)
         : { value };
     case "quantity":
-      return isQuantity(value) ? { value } : wrong("an amount such as 500m or 1Gi", value);
+      return isQuantity(value) ? { value } : wrongType("an amount such as 500m or 1Gi", value);
     default:
       return { value };
   }
 }
 
 /** The problem of a value that has another type. */
-export function wrong(wanted: string, value: unknown): { readonly problem: string } {
+export function wrongType(wanted: string, value: unknown): { readonly problem: string } {
   if (value === null) return { problem: `has no value; must be ${wanted}` };
   if (typeof value !== "object") return { problem: `must be ${wanted}` };
   return { problem: `must be ${wanted}, not ${Array.isArray(value) ? "a list" : "a map"}` };

@@ -1,5 +1,5 @@
 import { describeStaticPods } from "../../../cli/commands/adopt/staticPods/describe";
-import { podsOf, withSecrets } from "../../../config/facts/staticPods";
+import { staticPodsOf, withSecrets } from "../../../config/facts/staticPods";
 import { specOf } from "../../support/spec";
 import { settingsFile, virtualIp, withPods } from "../../support/staticPods";
 
@@ -70,7 +70,7 @@ async function described(filesOf: (n: number) => Files, numbers = [2, 1, 3], end
     /** The files that the stack file gives a host. */
     filesFor: (n: number): Files =>
       Object.fromEntries(
-        podsOf(spec, { name: `cp${n}` })
+        staticPodsOf(spec, { name: `cp${n}` })
           .flatMap(({ manifest, files }) => [manifest, ...files])
           .map(({ path, text }) => [path, withSecrets(text, secrets)]),
       ),

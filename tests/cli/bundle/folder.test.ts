@@ -5,18 +5,18 @@ import path from "node:path";
 
 import { list } from "tar";
 
-import { check } from "../../../cli/commands/bundle/check";
-import { create } from "../../../cli/commands/bundle/create";
+import { checkBundle } from "../../../cli/commands/bundle/check";
+import { createBundle } from "../../../cli/commands/bundle/create";
 import { listFiles, prune, requireWhole, sumsOf } from "../../../cli/commands/bundle/files";
 import { readManifest, type Manifest } from "../../../cli/commands/bundle/manifest";
-import { needsOf } from "../../../cli/commands/bundle/needs";
+import { bundleNeedsOf } from "../../../cli/commands/bundle/needs";
 import { packagePrograms } from "../../../cli/commands/bundle/packages/gather";
 import {
   gatherForPulumi,
   installPlugins,
   platform,
 } from "../../../cli/commands/bundle/pulumiMachine";
-import { readSource } from "../../../cli/commands/bundle/source";
+import { readBundleSettings } from "../../../cli/commands/bundle/source";
 import { packagesOf } from "../../../components/render/hosts/packages";
 import { sha256Of } from "../../../config/common/sha256";
 import { hostEntriesOf } from "../../../config/facts/topology";
@@ -49,19 +49,19 @@ function example(name: string, edit = (text: string) => text) {
   write("index.js", 'require("kubeadm-ha").clusterFromStackFile();\n');
   const text = fs.readFileSync(path.join(root, "examples", `Pulumi.${name}.yaml`), "utf8");
   write("Pulumi.prod.yaml", edit(text));
-  return readSource({}).then((source) => source!);
+  return readBundleSettings({}).then((source) => source!);
 }
 
 async function planned(text: string) {
   write("site.yaml", text);
-  return (await readSource({ settings: ["site.yaml"] }))!;
+  return (await readBundleSettings({ settings: ["site.yaml"] }))!;
 }
 
 /** A bundle with one real file of each kind, whose manifest lists all that these settings need. */
 async function bundleFor(settings: string): Promise<Manifest> {
   const source = await planned(settings);
   const { version } = source.spec.kubernetes;
-  const needs = needsOf(source, [version], ["amd64"]);
+  const needs = bundleNeedsOf(source, [version], ["amd64"]);
   const names = [
     "web/apt/pool/a.deb",
     "images/a/manifest.json",
@@ -100,7 +100,7 @@ async function bundleFor(settings: string): Promise<Manifest> {
 
 describe("what a bundle needs", () => {
   it("is read from a stack file without Pulumi, its keys and its CAs", async () => {
-    const needs = needsOf(await example("air-gapped"), ["1.37.2"], ["arm64"]);
+    const needs = bundleNeedsOf(await example("air-gapped"), ["1.37.2"], ["arm64"]);
     expect(needs.images).toContain("registry.k8s.io/kube-apiserver:v1.37.2");
     expect(needs.archives).toEqual([
       "https://github.com/etcd-io/etcd/releases/download/v3.7.3/etcd-v3.7.3-linux-arm64.tar.gz",
@@ -115,14 +115,14 @@ describe("what a bundle needs", () => {
     const wanted = hostEntriesOf(spec).flatMap(({ role }) =>
       packagesOf(role, spec).PACKAGES.split(" "),
     );
-    const { packages } = needsOf(await planned("{}"), ["1.37.2"], ["amd64"]);
+    const { packages } = bundleNeedsOf(await planned("{}"), ["1.37.2"], ["amd64"]);
     expect(wanted).toContain("prometheus-node-exporter");
     expect(wanted.filter((one) => !packages.includes(one))).toEqual([]);
   });
 
   it("has both pod networks while `init` may propose either", async () => {
     const images = async (text: string) =>
-      needsOf(await planned(text), ["1.37.2"], ["amd64"]).images.join();
+      bundleNeedsOf(await planned(text), ["1.37.2"], ["amd64"]).images.join();
     expect(await images("profile: hardened")).toMatch(/cilium.*flannel/);
     expect(await images("network: { cni: { plugin: flannel } }")).not.toContain("cilium");
   });
@@ -135,7 +135,7 @@ describe("what a bundle needs", () => {
     "monitoring: { scrapers: [10.0.0.1] }\nmetricsServer: true",
     "network: { ipv6: { podSubnet: 'fd00:1::/56', serviceSubnet: 'fd00:2::/112' } }",
   ])("is known before there are hosts, with %s", async (text) => {
-    const { images } = needsOf(await planned(text), ["1.37.2"], ["amd64"]);
+    const { images } = bundleNeedsOf(await planned(text), ["1.37.2"], ["amd64"]);
     expect(images).toContain("registry.k8s.io/kube-proxy:v1.37.2");
   });
 
@@ -147,7 +147,7 @@ describe("what a bundle needs", () => {
         .concat("  pools: [{ name: old, kubeletVersion: 1.34.3 }]\n")
         .concat("  workers: [{ name: w1, address: 192.168.1.21, pool: old }]\n"),
     );
-    const { images, kubelets } = needsOf(source, ["1.35.12", "1.36.7", "1.37.2"], ["amd64"]);
+    const { images, kubelets } = bundleNeedsOf(source, ["1.35.12", "1.36.7", "1.37.2"], ["amd64"]);
     const tagsOf = (name: string) =>
       images.filter((one) => one.includes(`/${name}:`)).map((one) => one.split(":")[1]);
     expect(tagsOf("kube-apiserver")).toEqual(["v1.35.12", "v1.36.7", "v1.37.2"]);
@@ -158,9 +158,9 @@ describe("what a bundle needs", () => {
   it("has the registries of both the user's file and the mirror's", async () => {
     write("site.yaml", "registries: [{ host: a.example }, { host: b.example, caFile: old }]");
     write("mirror.yaml", "registries: [{ host: b.example, caFile: new }]");
-    expect((await readSource({ settings: ["site.yaml", "mirror.yaml"] }))?.spec.registries).toEqual(
-      [{ host: "a.example" }, { host: "b.example", caFile: "new" }],
-    );
+    expect(
+      (await readBundleSettings({ settings: ["site.yaml", "mirror.yaml"] }))?.spec.registries,
+    ).toEqual([{ host: "a.example" }, { host: "b.example", caFile: "new" }]);
   });
 
   it("is not guessed if an add-on's file is missing", async () => {
@@ -175,7 +175,7 @@ describe("`bundle check`", () => {
 
   it("accepts a whole bundle that fits", async () => {
     await bundleFor("{}");
-    expect(await check("bundle", settings)).toBe(true);
+    expect(await checkBundle("bundle", settings)).toBe(true);
     expect(printed).toMatch(/^bundle is whole\. .*\nIt has all that site\.yaml needs/);
   });
 
@@ -189,7 +189,7 @@ describe("`bundle check`", () => {
       "site.yaml",
       "kubernetes: { version: 1.37.2 }\nmetricsServer: true\netcd: { topology: external }",
     );
-    expect(await check("bundle", settings)).toBe(false);
+    expect(await checkBundle("bundle", settings)).toBe(false);
     for (const line of [
       /web\/apt\/pool\/a\.deb is damaged/,
       /images\/a\/manifest\.json, a part of the image \S+, has 3 bytes instead of 5/,
@@ -205,7 +205,7 @@ describe("`bundle check`", () => {
 
   it("says that it has compared no stack, outside of a project", async () => {
     await bundleFor("{}");
-    expect(await check("bundle", {})).toBe(true);
+    expect(await checkBundle("bundle", {})).toBe(true);
     expect(printed).toContain("Not checked: whether it fits a stack");
   });
 
@@ -216,7 +216,7 @@ describe("`bundle check`", () => {
   ])("refuses a manifest that %s", async (_, edit, message) => {
     await bundleFor("{}");
     write("bundle/manifest.json", edit(fs.readFileSync("bundle/manifest.json", "utf8")));
-    await expect(check("bundle", settings)).rejects.toThrow(message);
+    await expect(checkBundle("bundle", settings)).rejects.toThrow(message);
   });
 });
 
@@ -260,7 +260,7 @@ describe("a manifest", () => {
   });
 });
 
-/** Puts empty files on the PATH in place of the programs that `create` looks for. No apt is left to download anything. */
+/** Puts empty files on the PATH in place of the programs that `createBundle` looks for. No apt is left to download anything. */
 function pretendToHavePrograms(): void {
   for (const program of [...packagePrograms, "curl", "skopeo", "tar"]) write(`bin/${program}`, "");
   jest.replaceProperty(process, "env", { PATH: path.resolve("bin") });
@@ -272,9 +272,9 @@ describe("a bundle's folder", () => {
     write("site/site.yaml", "{}");
     write("site/charts/own.tgz", "mine");
     process.chdir("site");
-    await expect(create(".", { system: "debian-12", settings: ["site.yaml"] })).rejects.toThrow(
-      /is no bundle, and has charts; nothing was changed/,
-    );
+    await expect(
+      createBundle(".", { system: "debian-12", settings: ["site.yaml"] }),
+    ).rejects.toThrow(/is no bundle, and has charts; nothing was changed/);
     expect(fs.readdirSync(".", { recursive: true })).toHaveLength(3);
   });
 
@@ -282,7 +282,7 @@ describe("a bundle's folder", () => {
     write("site.yaml", "{}");
     pretendToHavePrograms();
     const options = { system: "debian-12", settings: ["site.yaml"], image: ["Nginx::1"] };
-    await expect(create("bundle", options)).rejects.toThrow("Nginx::1: this is no reference");
+    await expect(createBundle("bundle", options)).rejects.toThrow("Nginx::1: this is no reference");
     expect(fs.readdirSync("bundle")).toEqual(["CONTENTS.md"]);
   });
 
@@ -306,7 +306,7 @@ describe("a bundle's folder", () => {
     write("site.yaml", "{}");
     pretendToHavePrograms();
     await expect(
-      create("bundle", { system: "debian-12", settings: ["site.yaml"], ...options }),
+      createBundle("bundle", { system: "debian-12", settings: ["site.yaml"], ...options }),
     ).rejects.toThrow(refusal);
     expect(fs.existsSync("bundle/web")).toBe(false);
   });

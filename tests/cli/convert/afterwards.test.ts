@@ -8,7 +8,7 @@ import { describePackages } from "../../../cli/commands/adopt/nodes/packages";
 import { apiOf } from "../../../cli/commands/adopt/readCluster";
 import { readRecord, recordPath } from "../../../cli/commands/adopt/record";
 import { viewAfter } from "../../../cli/commands/convert/afterwards";
-import type { Plan } from "../../../cli/commands/convert/plan";
+import type { ConversionPlan } from "../../../cli/commands/convert/plan";
 
 const manifest = "/etc/kubernetes/manifests/kube-apiserver.yaml";
 const kubeProxy = "/api/v1/namespaces/kube-system/configmaps/kube-proxy";
@@ -42,7 +42,7 @@ const host: FoundHost = {
       : JSON.stringify(objects[parameters.API_PATH]),
 };
 
-function after(parts: string[], more: Partial<Plan> = {}): FoundHost {
+function after(parts: string[], more: Partial<ConversionPlan> = {}): FoundHost {
   const turns = [{ name: "cp1", parts }];
   const plan = {
     turns,
@@ -50,7 +50,12 @@ function after(parts: string[], more: Partial<Plan> = {}): FoundHost {
     keysFolder: "/srv/keys",
     containerdPackage: "containerd.io",
   };
-  return viewAfter({ ...plan, endpoint: "api.test:443", movesCalico: true, ...more } as Plan)(host);
+  return viewAfter({
+    ...plan,
+    endpoint: "api.test:443",
+    movesCalico: true,
+    ...more,
+  } as ConversionPlan)(host);
 }
 
 it("a host has its keys and the kubelet's settings in kubeadm's files, and the endpoint", async () => {

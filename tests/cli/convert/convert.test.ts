@@ -1,6 +1,6 @@
 import type { Finding } from "../../../cli/commands/adopt/description";
 import type { NodeFacts } from "../../../cli/commands/adopt/nodeObjects";
-import type { Cluster, RunStep } from "../../../cli/commands/convert/cluster";
+import type { ClusterToConvert, RunStep } from "../../../cli/commands/convert/cluster";
 import { convert } from "../../../cli/commands/convert/convert";
 import {
   parseDrainSeconds,
@@ -45,7 +45,7 @@ const on =
     return step === "begin-conversion-turn" ? warning : "";
   };
 
-const cluster: Cluster = {
+const cluster: ClusterToConvert = {
   lock: () => (failing === "lock" ? Promise.reject(new Failure("locked")) : Promise.resolve()),
   onFirst: on,
   read: () => record("read").then(() => ({ configuration, nodes, calicoHost })),

@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 
 import { findDrift, type Drift } from "../../../cli/commands/drift/findDrift";
 import { repairCommand } from "../../../cli/commands/drift/repair";
-import { report } from "../../../cli/commands/drift/report";
+import { driftReport } from "../../../cli/commands/drift/report";
 import type { StateResource } from "../../../cli/shared/project/state";
 import { Failure } from "../../../config/common/failure";
 import type { SpecInput } from "../../../config/schema/spec";
@@ -97,7 +97,9 @@ it("each baseline has the name of the resource that writes it", () => {
 it("finds nothing on hosts that have all their baselines", async () => {
   const drift = await look();
   expect([drift.state, drift.repair, drift.hosts.length]).toEqual(["clean", null, 8]);
-  expect(report(drift, (_, text) => text)).toBe("8 hosts without drift\n1 object without drift\n");
+  expect(driftReport(drift, (_, text) => text)).toBe(
+    "8 hosts without drift\n1 object without drift\n",
+  );
 });
 
 it("notices each baseline that a host lacks", async () => {
@@ -116,7 +118,7 @@ it("reports differences with the command that repairs them", async () => {
     },
   });
   expect(drift.state).toBe("drifted");
-  expect(report(drift, (_, text) => text)).toBe(`lb1
+  expect(driftReport(drift, (_, text) => text)).toBe(`lb1
   /etc/haproxy/haproxy.cfg differs
     -maxconn 1
     +maxconn 2\\x1b[2J
@@ -244,7 +246,7 @@ describe("the objects", () => {
     const drift = await look({ objects: { cp1: daemon("missing") } });
     expect([drift.state, askedForObjects]).toEqual(["drifted", ["cp1"]]);
     expect(state.map(({ name }) => name)).toContain("prod-addons");
-    expect(report(drift, (_, text) => text)).toBe(`objects in the cluster
+    expect(driftReport(drift, (_, text) => text)).toBe(`objects in the cluster
   DaemonSet/kube-flannel/kube-flannel-ds of the pod network is missing
 
 8 hosts without drift
@@ -274,7 +276,7 @@ To repair it, run:
       lines: { "cp1-update": changed("/var/lib/kubelet/config.yaml") },
     });
     expect([drift.state, replaced(drift)]).toEqual(["incomplete", ["cp1-update"]]);
-    expect(report(drift, (_, text) => text)).toMatch(
+    expect(driftReport(drift, (_, text) => text)).toMatch(
       /^ {2}not checked: cp1: the Kubernetes API does not answer: EOF$[^]*^objects not checked$/m,
     );
   });
@@ -300,7 +302,7 @@ To repair it, run:
     );
     const drift = await look({ resources });
     expect([drift.objects?.state, askedForObjects]).toEqual(["clean", []]);
-    expect(report(drift, (_, text) => text)).toBe("8 hosts without drift\n");
+    expect(driftReport(drift, (_, text) => text)).toBe("8 hosts without drift\n");
   });
 
   it("are left out if hosts are named", async () => {

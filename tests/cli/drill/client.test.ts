@@ -5,7 +5,7 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { accessOf, Client } from "../../../cli/commands/drill/client";
+import { apiCredentialsOf, Client } from "../../../cli/commands/drill/client";
 
 /**
  * An API that accepts connections with its own certificate only, and records requests and their connections. Like the real one it refuses
@@ -46,7 +46,7 @@ function clientOf(keepAlive: boolean): Client {
   const cluster = { server, "certificate-authority-data": encoded.cert };
   const user = { "client-certificate-data": encoded.cert, "client-key-data": encoded.key };
   const kubeconfig = JSON.stringify({ clusters: [{ cluster }], users: [{ user }] });
-  return new Client(accessOf(kubeconfig), "a", keepAlive);
+  return new Client(apiCredentialsOf(kubeconfig), "a", keepAlive);
 }
 
 async function until(isTrue: () => boolean): Promise<void> {

@@ -1,7 +1,7 @@
 import {
   faults,
   planFault,
-  secondsOf,
+  faultSecondsOf,
   type Fault,
   type PlannedFault,
 } from "../../../cli/commands/drill/faults";
@@ -151,7 +151,7 @@ it.each<[Fault, SpecInput["failover"], string | undefined, number]>([
   (fault, failover, own, seconds) => {
     const extraArgs = { ...(own && { "default-unreachable-toleration-seconds": own }) };
     const kubernetes = { version: "1.37.2", cluster: { apiServer: { extraArgs } } };
-    expect(secondsOf(fault, specOf(stackFile({}, { failover, kubernetes })))).toBe(seconds);
+    expect(faultSecondsOf(fault, specOf(stackFile({}, { failover, kubernetes })))).toBe(seconds);
   },
 );
 
@@ -178,7 +178,7 @@ describe("a drill", () => {
       hosts: { run },
       clients: downtimes.map((seconds) => ({ problem: undefined, downtimeSince: () => seconds })),
       waitForHealth: () => Promise.resolve(new ObservedCluster(external).status()),
-      requireProof: () => Promise.resolve(),
+      requireSmokeTest: () => Promise.resolve(),
       print: (line) => void printed.push(line),
       ...more,
     }).then(
@@ -219,8 +219,9 @@ describe("a drill", () => {
   });
 
   it("fails if the cluster looks healthy, but test pods do not work in it", async () => {
-    const requireProof = (): Promise<void> => Promise.reject(new Failure("DNS does not answer"));
-    const { printed, failure } = await drill({ requireProof });
+    const requireSmokeTest = (): Promise<void> =>
+      Promise.reject(new Failure("DNS does not answer"));
+    const { printed, failure } = await drill({ requireSmokeTest });
     expect([printed, failure]).toEqual([
       ["cp1: the fault has begun", "downtime: 1.9 s"],
       "DNS does not answer",

@@ -15,7 +15,7 @@ import path from "node:path";
 
 import { load } from "js-yaml";
 
-import { kubeconfigPaths, merge } from "../../../cli/commands/kubeconfig/merge";
+import { kubeconfigPaths, mergeKubeconfig } from "../../../cli/commands/kubeconfig/merge";
 import { kubeconfig } from "../../../components/render/keys/kubeconfig";
 import { keyPair } from "../../support/keyPair";
 
@@ -67,7 +67,7 @@ it("finds the files as kubectl does", () => {
 
 it("creates a file and its folder, which only the user can read", () => {
   file = path.join(folder, ".kube", "config");
-  expect(merge(prod, [file])).toEqual({ file, context, formerContext: "" });
+  expect(mergeKubeconfig(prod, [file])).toEqual({ file, context, formerContext: "" });
   expect(read()).toEqual({
     ...(load(prod) as object),
     users: [{ name: context, user: userOf(prod) }],
@@ -81,20 +81,20 @@ it("creates a file and its folder, which only the user can read", () => {
 
 it("keeps every line of another cluster, and changes nothing the second time", () => {
   writeFileSync(file, foreign, { mode: 0o644 });
-  expect(merge(prod, [file]).formerContext).toBe("cloud");
+  expect(mergeKubeconfig(prod, [file]).formerContext).toBe("cloud");
   const once = text();
   expect(foreign.split("\n").filter((line) => !once.split("\n").includes(line))).toEqual([
     "current-context: cloud",
   ]);
   expect(statSync(file).mode & 0o777).toBe(0o600);
-  merge(prod, [file]);
+  mergeKubeconfig(prod, [file]);
   expect(text()).toBe(once);
 });
 
 it("takes other names if another cluster has the same", () => {
-  merge(issued("prod", "kubernetes-admin", otherCa), [file]);
+  mergeKubeconfig(issued("prod", "kubernetes-admin", otherCa), [file]);
   const before = read();
-  for (let i = 0; i < 2; i++) expect(merge(prod, [file]).context).toBe(`${context}-2`);
+  for (let i = 0; i < 2; i++) expect(mergeKubeconfig(prod, [file]).context).toBe(`${context}-2`);
   expect(names("clusters")).toEqual(["prod", "prod-2"]);
   for (const list of ["clusters", "users", "contexts"])
     expect(read()[list][0]).toEqual(before[list][0]);
@@ -105,25 +105,25 @@ it.each([
   ["context", `contexts: [{ name: ${context}, context: { cluster: prod, user: oidc } }]`],
 ])("takes other names if the user has such a %s", (_, own) => {
   writeFileSync(file, own);
-  expect(merge(prod, [file]).context).toBe(`${context}-2`);
+  expect(mergeKubeconfig(prod, [file]).context).toBe(`${context}-2`);
 });
 
 it("renews a person's certificate, and keeps the namespace and the server that the user has set", () => {
-  merge(issued("prod", "alice"), [file]);
+  mergeKubeconfig(issued("prod", "alice"), [file]);
   const edited = text()
     .replace("192.168.1.9", "127.0.0.1")
     .replace("    user: alice@prod", "$&\n    namespace: shop");
   writeFileSync(file, edited);
   const before = read();
   const renewed = issued("prod", "alice");
-  merge(renewed, [file]);
+  mergeKubeconfig(renewed, [file]);
   expect(before.contexts[0].context.namespace).toBe("shop");
   expect(read()).toEqual({ ...before, users: [{ name: "alice@prod", user: userOf(renewed) }] });
 });
 
 it("recognizes a copy of the stack's kubeconfig", () => {
   writeFileSync(file, prod);
-  merge(prod, [file]);
+  mergeKubeconfig(prod, [file]);
   expect(read()).toEqual(load(prod));
 });
 
@@ -132,7 +132,7 @@ it("writes into the first file that exists, and respects the names in all", () =
   const other = issued("prod", "kubernetes-admin", otherCa);
   writeFileSync(file, "");
   writeFileSync(later, other);
-  expect(merge(prod, [missing, file, later])).toEqual({
+  expect(mergeKubeconfig(prod, [missing, file, later])).toEqual({
     file,
     context: `${context}-2`,
     formerContext: context,
@@ -142,9 +142,9 @@ it("writes into the first file that exists, and respects the names in all", () =
 
 it("renews a certificate in the file that has it", () => {
   const later = path.join(folder, "later");
-  merge(issued("prod"), [later]);
+  mergeKubeconfig(issued("prod"), [later]);
   writeFileSync(file, foreign);
-  expect(merge(prod, [file, later]).file).toBe(later);
+  expect(mergeKubeconfig(prod, [file, later]).file).toBe(later);
   expect(read(later).users).toEqual([{ name: context, user: userOf(prod) }]);
   expect(read()).toEqual({ ...(load(foreign) as object), "current-context": context });
 });
@@ -154,7 +154,7 @@ it.each([true, false])("keeps a symbolic link (its file exists: %s)", (exists) =
   mkdirSync(path.dirname(real));
   if (exists) writeFileSync(real, foreign);
   symlinkSync("dotfiles/kube", file);
-  merge(prod, [file]);
+  mergeKubeconfig(prod, [file]);
   expect([lstatSync(file).isSymbolicLink(), read(real)["current-context"]]).toEqual([
     true,
     context,
@@ -165,19 +165,19 @@ it.each(["clusters: null\nusers: []\ncontexts:\n", "# nothing yet\n", "---\n"])(
   "fills %j",
   (own) => {
     writeFileSync(file, own);
-    merge(prod, [file]);
+    mergeKubeconfig(prod, [file]);
     expect(["clusters", "users", "contexts"].map(names)).toEqual([["prod"], [context], [context]]);
   },
 );
 
 it("keeps JSON as JSON", () => {
   writeFileSync(file, JSON.stringify(load(foreign)));
-  merge(prod, [file]);
+  mergeKubeconfig(prod, [file]);
   expect(JSON.parse(text()).clusters).toHaveLength(2);
 });
 
 it("quotes a name that kubectl would take for a truth value", () => {
-  merge(issued("no"), [file]);
+  mergeKubeconfig(issued("no"), [file]);
   expect(text()).toContain('- name: "no"');
 });
 
@@ -188,7 +188,7 @@ it.each([
   ["clusters: { a: 1 }", /clusters is not a list/],
 ])("leaves %j alone", (own, message) => {
   writeFileSync(file, own);
-  expect(() => merge(prod, [file])).toThrow(message);
+  expect(() => mergeKubeconfig(prod, [file])).toThrow(message);
   expect([text(), readdirSync(folder)]).toEqual([own, ["config"]]);
 });
 
@@ -206,12 +206,12 @@ describe("a file that kubectl reads", () => {
     ["is in big-endian UTF-16", utf16().swap16()],
   ])("and that %s gets the cluster", (_, own) => {
     writeFileSync(file, own);
-    expect(merge(prod, [file])).toEqual({ file, context, formerContext: "cloud" });
+    expect(mergeKubeconfig(prod, [file])).toEqual({ file, context, formerContext: "cloud" });
     const { clusters, users, "current-context": current } = first();
     expect([clusters.map(({ name }: any) => name), current]).toEqual([["cloud", "prod"], context]);
     expect(users.map(({ user }: any) => user)).toEqual([{ token: "012" }, userOf(prod)]);
     const once = text();
-    merge(prod, [file]);
+    mergeKubeconfig(prod, [file]);
     expect(text()).toBe(once);
   });
 
@@ -221,7 +221,7 @@ describe("a file that kubectl reads", () => {
       "---\n# old\nusers: [\n",
     ];
     writeFileSync(file, `${before}${foreign}# the end\n${after}`);
-    merge(prod, [file]);
+    mergeKubeconfig(prod, [file]);
     expect(text()).toMatch(/^users: .*token: b/);
     expect([text().match(/# the end/g), text().slice(-after.length)]).toEqual([
       ["# the end"],
@@ -233,25 +233,25 @@ describe("a file that kubectl reads", () => {
 it("does not damage a file in another encoding", () => {
   const own = Buffer.from(`# Zo\u00eb's\n${foreign}`, "latin1");
   writeFileSync(file, own);
-  expect(() => merge(prod, [file])).toThrow("neither UTF-8 nor UTF-16");
+  expect(() => mergeKubeconfig(prod, [file])).toThrow("neither UTF-8 nor UTF-16");
   expect(readFileSync(file)).toEqual(own);
 });
 
 it("respects kubectl's lock, and refuses a folder", () => {
   writeFileSync(`${file}.lock`, "");
-  expect(() => merge(prod, [file])).toThrow("another program is changing");
+  expect(() => mergeKubeconfig(prod, [file])).toThrow("another program is changing");
   expect(readdirSync(folder)).toEqual(["config.lock"]);
-  expect(() => merge(prod, [folder])).toThrow("is not a regular file");
+  expect(() => mergeKubeconfig(prod, [folder])).toThrow("is not a regular file");
 });
 
 it("follows a replacement of the CA in the same entries", () => {
-  merge(prod, [file]);
+  mergeKubeconfig(prod, [file]);
   const both = { ...otherCa, certificate: otherCa.certificate + ca.certificate };
   const { key: clientKey, certificate: clientCertificate } = keyPair("kubernetes-admin", otherCa);
   for (const { certificate: caCertificate } of [both, otherCa]) {
     const access = { caCertificate, clientCertificate, clientKey, endpoint: "192.168.1.9:6443" };
     const text = kubeconfig({ clusterName: "prod", userName: "kubernetes-admin", ...access });
-    expect(merge(text, [file]).context).toBe(context);
+    expect(mergeKubeconfig(text, [file]).context).toBe(context);
     expect(readFileSync(file, "utf8")).toContain(btoa(caCertificate));
   }
 });

@@ -2,7 +2,7 @@ import { maintain, type MaintenanceOptions } from "../../../cli/commands/mainten
 import {
   chosenHosts,
   outageOf,
-  parametersOf,
+  maintenanceParametersOf,
   maintainedHostsOf,
 } from "../../../cli/shared/hosts/maintainedHosts";
 import { NodeTurns } from "../../../cli/shared/turns/nodeTurns";
@@ -32,11 +32,16 @@ describe("the hosts of a stack", () => {
 
   it("have an etcd member, or a virtual IP that another one can take over", () => {
     const spec = specOf(stackFile({ etcd: 3, balancers: 2, virtualIp: true }));
-    expect(parametersOf(spec, named(spec, "cp1"))).toMatchObject({ MEMBERS: "", VIRTUAL_IP: "" });
-    expect(parametersOf(spec, named(spec, "etcd2")).MEMBERS).toMatch(/^etcd1 192\.168\.1\.31\n/);
-    expect(parametersOf(spec, named(spec, "lb2")).VIRTUAL_IP).toBe("192.168.1.9");
+    expect(maintenanceParametersOf(spec, named(spec, "cp1"))).toMatchObject({
+      MEMBERS: "",
+      VIRTUAL_IP: "",
+    });
+    expect(maintenanceParametersOf(spec, named(spec, "etcd2")).MEMBERS).toMatch(
+      /^etcd1 192\.168\.1\.31\n/,
+    );
+    expect(maintenanceParametersOf(spec, named(spec, "lb2")).VIRTUAL_IP).toBe("192.168.1.9");
     const single = specOf(stackFile({ virtualIp: true }));
-    expect(parametersOf(single, named(single, "lb1")).VIRTUAL_IP).toBe("");
+    expect(maintenanceParametersOf(single, named(single, "lb1")).VIRTUAL_IP).toBe("");
   });
 
   it("are missed by the API if there is no other one", () => {

@@ -1,6 +1,6 @@
-import { answerIn } from "../../../cli/commands/drift/hostAnswer";
+import { hostAnswerIn } from "../../../cli/commands/drift/hostAnswer";
 import { patientOf } from "../../../cli/commands/repair/patient";
-import { planRepair, type Demands } from "../../../cli/commands/repair/plan";
+import { planRepair, type ForcedActions } from "../../../cli/commands/repair/plan";
 import { diagnose } from "../../../cli/commands/status/diagnosis";
 import type { HostSpec } from "../../../config/schema/spec";
 import { stateAfter, type State } from "../../support/plans";
@@ -13,11 +13,16 @@ beforeAll(async () => {
 });
 
 /** The planned actions for a host such as `stacked cp1`, for what `diagnose` and `drift` have printed there. */
-async function actionsFor(host: string, diagnosed: string, drift = "", demands: Demands = {}) {
+async function actionsFor(
+  host: string,
+  diagnosed: string,
+  drift = "",
+  demands: ForcedActions = {},
+) {
   const [cluster = "", name = ""] = host.split(" ");
   const patient = patientOf({ name } as HostSpec, clusterStateOf(states[cluster] ?? {}));
   const diagnosis = await diagnose({ run: async () => diagnosed }, name, patient.values);
-  return planRepair(patient, diagnosis, answerIn(drift, []), demands).actions.join(" ");
+  return planRepair(patient, diagnosis, hostAnswerIn(drift, []), demands).actions.join(" ");
 }
 
 const staticPods = "restart:kube-apiserver restart:kube-controller-manager restart:kube-scheduler";

@@ -1,8 +1,8 @@
 import { metricsOf } from "../../../cli/commands/status/metrics";
 import { picture } from "../../../cli/commands/status/picture";
-import { requireProof } from "../../../cli/commands/status/probe";
+import { requireSmokeTest } from "../../../cli/commands/status/probe";
 import type { Status } from "../../../cli/commands/status/status";
-import { waitForHealth, type Demands } from "../../../cli/commands/status/waitForHealth";
+import { waitForHealth, type HealthChecks } from "../../../cli/commands/status/waitForHealth";
 import type { StackHosts } from "../../../cli/shared/hosts/stackHosts";
 import { stackStepFailure } from "../../../cli/shared/hosts/stepFailure";
 import { Failure } from "../../../config/common/failure";
@@ -53,7 +53,7 @@ const hosts: Pick<StackHosts, "run"> = {
     return settle(onProbe(host));
   },
 };
-const look = (demands?: Demands): Promise<Status> =>
+const look = (demands?: HealthChecks): Promise<Status> =>
   waitForHealth(
     {
       settings: { spec } as StackSettings,
@@ -167,13 +167,13 @@ describe("the probe", () => {
     const message = "no test pods were run: the step `probe` is not installed on cp1, cp2, cp3";
     await expect(look({ probe: true })).rejects.toThrow(message);
     const printed: string[] = [];
-    await requireProof(spec, hosts, (line) => void printed.push(line));
+    await requireSmokeTest(spec, hosts, (line) => void printed.push(line));
     expect(printed).toEqual([expect.stringContaining(`warning: ${message}`)]);
   });
 
   it("does not pass if no control plane can be reached", async () => {
     onProbe = (host) => new Failure("cannot connect by SSH", { host, code: "unreachable" });
-    await expect(requireProof(spec, hosts, () => undefined)).rejects.toThrow(
+    await expect(requireSmokeTest(spec, hosts, () => undefined)).rejects.toThrow(
       "no control plane can run the test pods\n  cp1: cannot connect",
     );
   });

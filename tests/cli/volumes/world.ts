@@ -1,7 +1,7 @@
 // The nodes' directories and the cluster's objects in memory, behind the two steps that `kubeadm-ha volumes` calls.
 import { Writable } from "node:stream";
 
-import type { Judgement, Move } from "../../../cli/commands/volumes/claims";
+import type { PodCheck, Move } from "../../../cli/commands/volumes/claims";
 import { createCommand } from "../../../cli/commands/volumes/command";
 import type { Place, Size } from "../../../cli/commands/volumes/directories";
 import type { PersistentVolume } from "../../../cli/commands/volumes/volume";
@@ -89,7 +89,7 @@ export class World {
   readonly unreachable = new Set<string>();
   readonly disks: Record<string, Partial<Place["disk"]>> = {};
   size: Size = { bytes: gib, files: 10, devices: 0, mounts: 0 };
-  judgement: Judgement = { applications: [], obstacles: { w1: null, w2: null, w3: null } };
+  judgement: PodCheck = { applications: [], obstacles: { w1: null, w2: null, w3: null } };
   /** What a node answers to `NODE ACTION` instead of doing it. */
   readonly answers: Record<string, string | Failure> = {};
   /** What the last command has printed, with its failure. */

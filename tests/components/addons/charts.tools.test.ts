@@ -2,9 +2,9 @@
 import * as pulumi from "@pulumi/pulumi";
 
 import { appliedManifests } from "../../../cli/commands/drift/appliedManifests";
+import { customNetworkDaemonsOf } from "../../../cli/commands/status/networkDaemons";
 import { downloadsOf } from "../../../cli/shared/downloads/downloads";
 import { appliedIn, type ClusterState } from "../../../cli/shared/project/state";
-import { ownNetworkOf } from "../../../cli/commands/status/networkDaemons";
 import { knownSecretsIn } from "../../../cli/shared/secrets/knownSecrets";
 import { renderCharts } from "../../../config/charts/renderCharts";
 import { Charts, keepsChart, shopChart } from "../../support/charts";
@@ -85,7 +85,7 @@ it("`status`, `drift` and `support` take what they need from the state", async (
     ...{ name: `c-${name}`, type, inputs, outputs: inputs },
   }));
   const state = { component: "c", resources } as unknown as ClusterState;
-  expect(await ownNetworkOf(specOf(file), { state: async () => state })).toEqual([
+  expect(await customNetworkDaemonsOf(specOf(file), { state: async () => state })).toEqual([
     { namespace: "network", name: "agent", selector: "app=agent" },
   ]);
   expect(appliedManifests(appliedIn(state))).toMatchObject([

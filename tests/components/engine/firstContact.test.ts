@@ -1,6 +1,6 @@
 import { createServer, type AddressInfo, type Server, type Socket } from "node:net";
 
-import { connectionFailure, mayPass } from "../../../components/engine/connectionFailure";
+import { connectionFailure, isRetryable } from "../../../components/engine/connectionFailure";
 import { firstContact, untilItAnswers } from "../../../components/engine/firstContact";
 
 const greeting = "SSH-2.0-OpenSSH_10.0p2 Debian-7\r\n";
@@ -104,5 +104,5 @@ it.each([
   [false, "wait: remote command exited without exit status or exit signal"],
   [false, 'Process exited with status 1: running "…":\nafter 3 failed attempts: given up'],
 ])("whether a connection is retried: %j after %j", (isRetried, error) => {
-  expect(mayPass(error)).toBe(isRetried);
+  expect(isRetryable(error)).toBe(isRetried);
 });

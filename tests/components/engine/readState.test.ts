@@ -2,13 +2,13 @@ import { readFileSync } from "node:fs";
 
 import * as pulumi from "@pulumi/pulumi";
 
-import { refusal } from "../../../components/engine/replacementHook";
+import { replacementRefusal } from "../../../components/engine/replacementHook";
 import { formerState } from "../../support/formerState";
 import { plan } from "../../support/product";
 import { agent, stackFile } from "../../support/stackFile";
 
 it("the replacement of a key is refused with its name and a fix", () => {
-  const text = refusal(
+  const text = replacementRefusal(
     "urn:pulumi:prod::kubeadm-ha::a$tls:index/privateKey:PrivateKey::cluster-ca",
     "identity",
     "cluster",
@@ -19,7 +19,9 @@ it("the replacement of a key is refused with its name and a fix", () => {
 
 it("the refusal for a host in maintenance advises whole names, which select no other host", () => {
   const urn = "urn:pulumi:prod::infra::a$command:remote:Command::prod-gpu-w1-claim";
-  expect(refusal(urn, "maintenance", "prod")).toContain("--replace '**Command::prod-HOST-STEP'");
+  expect(replacementRefusal(urn, "maintenance", "prod")).toContain(
+    "--replace '**Command::prod-HOST-STEP'",
+  );
 });
 
 it("a Pulumi that cannot list a stack's resources stops the run, with a version that can", async () => {

@@ -1,5 +1,5 @@
 import {
-  machineId,
+  machineIdIn,
   suspectedConflicts,
   type CheckedHost,
 } from "../../../components/resources/hosts/conflicts";
@@ -95,7 +95,7 @@ it("one host can have both conflicts", () => {
 });
 
 it("a machine is identified by its machine-id, and by nothing that is not one", () => {
-  expect(machineId("hostname w1\nmachine-id 4f\nproduct_uuid 01")).toBe("4f");
-  expect(machineId("hostname w1")).toBe("unknown");
-  expect(machineId("machine-id $(id)")).toBe("unknown");
+  expect(machineIdIn("hostname w1\nmachine-id 4f\nproduct_uuid 01")).toBe("4f");
+  expect(machineIdIn("hostname w1")).toBe("unknown");
+  expect(machineIdIn("machine-id $(id)")).toBe("unknown");
 });

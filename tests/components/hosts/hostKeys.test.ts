@@ -4,7 +4,7 @@ import { ComponentResource } from "@pulumi/pulumi";
 
 import { hostKeyFile } from "../../../components/engine/hostCommands";
 import { readState } from "../../../components/engine/readState";
-import { withTrustedKeys } from "../../../components/resources/hosts/hostKeys";
+import { trustNewHostKeys } from "../../../components/resources/hosts/hostKeys";
 import type { SettingsRecord } from "../../../config/settings/settingsRecord";
 import { configOfArgs } from "../../../library/configOfArgs";
 import { onNewMachines, runProgram } from "../../support/program";
@@ -98,7 +98,7 @@ it.each([{ machineId: "m2" }, { generation: 2 }, { address: "192.168.1.12" }])(
       const parent = new ComponentResource("test:index:Cluster", "cluster");
       const state = await readState("cluster", parent);
       const config = await configOfArgs("cluster", args({ ...cp1, ...change }) as any);
-      return withTrustedKeys(state, config, parent).catch(String);
+      return trustNewHostKeys(state, config, parent).catch(String);
     };
     const kept = () => ({ ...former?.inputs, stdout: pinned });
     const { result } = await registrations(program, kept, { project: "infra", stack: "test" });

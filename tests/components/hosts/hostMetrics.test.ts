@@ -6,7 +6,7 @@ import {
   metricsRules,
   metricsRulesFile,
   metricsTable,
-  ownMetricsFolder,
+  ownMetricsDirectory,
 } from "../../../components/render/hosts/hostMetrics";
 import { testGoldens } from "../../support/golden";
 
@@ -26,7 +26,7 @@ it("the scripts on hosts use the same table, file and folder", () => {
   const file = join(__dirname, "../../../components/scripts/host/monitoring.sh");
   const script = readFileSync(file, "utf8");
   expect(script).toContain(`METRICS_RULES_FILE=${metricsRulesFile}\n`);
-  expect(script).toContain(`OWN_METRICS=${ownMetricsFolder}\n`);
+  expect(script).toContain(`OWN_METRICS=${ownMetricsDirectory}\n`);
   // unload_table takes the name of the table from that of the file.
   expect(metricsTable).toBe(`inet ${basename(metricsRulesFile, ".nft")}`);
 });

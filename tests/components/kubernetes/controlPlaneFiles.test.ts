@@ -1,6 +1,6 @@
 import {
   shownFiles,
-  withFilesFolder,
+  withControlPlaneFilesVolume,
 } from "../../../components/render/kubernetes/controlPlaneFiles";
 
 describe("what a preview shows of the control planes' files", () => {
@@ -23,7 +23,7 @@ describe("kubeadm's configuration", () => {
 
   it("mounts the folder only in components whose arguments name it, beside their own volumes", () => {
     const own = { name: "logs", hostPath: "/var/log/a", mountPath: "/var/log/a" };
-    const configuration = withFilesFolder({
+    const configuration = withControlPlaneFilesVolume({
       apiServer: { ...args("/etc/kubernetes/files/a"), extraVolumes: [own] },
       scheduler: args("/etc/other"),
     });

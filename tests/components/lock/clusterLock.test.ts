@@ -46,7 +46,7 @@ const hosts: LockHost[] = ["cp1", "cp2", "lb1"].map((name) => ({
   name,
   isControlPlane: name !== "lb1",
   ask: async (request) => answer(name, request),
-  askAtOnce: (request) => !down.has(name) && !!answer(name, request),
+  askSync: (request) => !down.has(name) && !!answer(name, request),
 }));
 
 function lockFor(operation: string, inherited?: string): ClusterLock {

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 
 import { haproxyTrustedCaFile } from "../../../components/render/loadBalancer/haproxy";
-import { ownIdentity } from "../../../components/resources/pki/identity";
+import { checkedGivenKeys } from "../../../components/resources/pki/identity";
 import { configOfArgs } from "../../../library/configOfArgs";
 import { ecdsaKey, entriesOf, issue, openssl } from "../../support/companyPki";
 import { formerState } from "../../support/formerState";
@@ -54,7 +54,7 @@ function compare(given: () => unknown, outputsInState: State) {
   const program = async () => {
     const former = await formerState();
     const config = await configOfArgs("cluster", { ...settings, pki: given() } as any);
-    return ownIdentity(former, config.pki);
+    return checkedGivenKeys(former, config.pki);
   };
   const inState = Object.keys(outputsInState);
   return registrations(program, () => ({}), {

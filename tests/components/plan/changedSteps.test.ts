@@ -1,7 +1,7 @@
 // Holds the plan against the steps whose input an edit really changes.
 import type { Plan } from "../../../components/plan/plan";
 import type { Effect, Service } from "../../../components/steps/definition";
-import { tableOf, type Step } from "../../../components/steps/steps";
+import { parameterTableOf, type Step } from "../../../components/steps/steps";
 import { readAssignments } from "../../../components/text/assignments";
 import { entriesOf, issue } from "../../support/companyPki";
 import { beginRun, edited, stateAfter, type State } from "../../support/plans";
@@ -161,7 +161,7 @@ function unplanned(changes: Map<string, string[]>, { actions }: Plan): string[] 
       );
     };
     return names
-      .filter((name) => !isPlanned(tableOf(defined)[name]?.effect))
+      .filter((name) => !isPlanned(parameterTableOf(defined)[name]?.effect))
       .map((name) => `${step} ${name}`);
   });
 }

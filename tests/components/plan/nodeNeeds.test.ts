@@ -1,5 +1,5 @@
 import { downloadsOf } from "../../../cli/shared/downloads/downloads";
-import { needsOf } from "../../../cli/shared/gaps/needs";
+import { hostDownloadsOf } from "../../../cli/shared/gaps/needs";
 import { readAssignments } from "../../../components/text/assignments";
 import { hostEntriesOf } from "../../../config/facts/topology";
 import { beginRun, edited, stateAfter, type State } from "../../support/plans";
@@ -66,7 +66,7 @@ it("lists the package for a mirror, and asks only the pool's workers for it", ()
   const spec = specOf(withNeeds);
   expect(downloadsOf(spec).packages).toContainEqual({ name: "open-iscsi", version: null });
   const asked = hostEntriesOf(spec).filter((entry) =>
-    needsOf(entry, spec, undefined).packages.includes("open-iscsi"),
+    hostDownloadsOf(entry, spec, undefined).packages.includes("open-iscsi"),
   );
   expect(asked.map(({ host }) => host.name)).toEqual(["w2"]);
 });

@@ -1,10 +1,10 @@
-import { broughtStep, installedStep } from "../../../components/programs/stepCommand";
+import { standardInputStep, installedStep } from "../../../components/programs/stepCommand";
 import { ecdsaKey, entriesOf, issue } from "../../support/companyPki";
 import { changeOf, firstKeys } from "../../support/keyStates";
+import { edited, stateAfter } from "../../support/plans";
 import { plan, type Plan } from "../../support/product";
 import type { Registration } from "../../support/registrations";
 import { agent, hosts, stackFile } from "../../support/stackFile";
-import { edited, stateAfter } from "../../support/plans";
 import { keepalived, withPods } from "../../support/staticPods";
 import { documentedSudoCommands, documentedSudoersRule } from "../../support/sudoersRule";
 
@@ -60,7 +60,7 @@ it("the documented sudo rule allows exactly the commands that the product runs",
   const commands = [
     ...plans.flatMap((one) => [...one.commands.values()].flatMap(commandsOf)),
     ...ofCommands.map((step) => installedStep(step, "admin").replace("sudo -n ", "/usr/bin/")),
-    broughtStep("volume-directories", "admin").replace("sudo -n ", "/usr/bin/"),
+    standardInputStep("volume-directories", "admin").replace("sudo -n ", "/usr/bin/"),
   ];
   expect([...documentedSudoCommands()].sort()).toEqual([...new Set(commands)].sort());
 });

@@ -86,7 +86,7 @@ function refusalOf(check: () => unknown, kind: new (message: string) => Error): 
 function validate(config: object): string {
   const fileName = path.join(folder, "Pulumi.prod.yaml");
   writeFileSync(fileName, dump({ config }, { styles: { "!!null": "empty" }, skipInvalid: true }));
-  const project = { name: projectName, config: {}, programFolder: folder, readsStackFile: true };
+  const project = { name: projectName, config: {}, programDirectory: folder, readsStackFile: true };
   const target = { project: project as Project, stack: "prod", fileName, defaultName: "prod" };
   return refusalOf(() => validateFile(target, { localFiles: true }), Failure).replace(
     /^ {2}line \d+: /gm,

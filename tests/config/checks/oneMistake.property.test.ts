@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 
 import fc from "fast-check";
 
-import { childrenOf, keysOf, kindsOf } from "../../../config/checks/schemaTree";
+import { childSchemasOf, schemaKeysOf, schemaVariantsOf } from "../../../config/checks/schemaTree";
 import { isTree } from "../../../config/common/tree";
 import { fragmentPaths, keyTable, type Fragment } from "../../../config/schema/fragments/keyTable";
 import { specSchema, type SpecInput } from "../../../config/schema/spec";
@@ -171,8 +171,11 @@ function exists(path: Path): boolean {
   }
   const parts = path.slice(0, -1).map((key) => (/^\d+$/.test(key) ? Number(key) : key));
   return parts
-    .reduce((schemas, part) => schemas.flatMap((one) => childrenOf(one, part)), kindsOf(specSchema))
-    .some((schema) => Object.hasOwn(keysOf(schema) ?? {}, keyOf(path)));
+    .reduce(
+      (schemas, part) => schemas.flatMap((one) => childSchemasOf(one, part)),
+      schemaVariantsOf(specSchema),
+    )
+    .some((schema) => Object.hasOwn(schemaKeysOf(schema) ?? {}, keyOf(path)));
 }
 
 /** The same value with another type. */

@@ -7,7 +7,7 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { findGaps, merged, type Site } from "../../../cli/shared/gaps/gaps";
+import { findGaps, mergedGaps, type Site } from "../../../cli/shared/gaps/gaps";
 import { gapLines } from "../../../cli/shared/gaps/ofPlan";
 import { programOf } from "../../../components/programs/bundle";
 import { assignments } from "../../../components/text/assignments";
@@ -127,7 +127,7 @@ async function gaps(settings: object, site: Partial<Site> = {}, shape = {}): Pro
     [tokens.host]: password,
   });
   const all = { prepared: [], withNewPods: ["cp1", "w1", "w2"], podImages: [], passwordsFor };
-  return gapLines(merged(await findGaps({ spec, hosts: { run: readRoute }, ...all, ...site })));
+  return gapLines(mergedGaps(await findGaps({ spec, hosts: { run: readRoute }, ...all, ...site })));
 }
 const privately = (host: string, entry: object = { caFile }): object => ({
   mirror: { images: `https://${host}` },

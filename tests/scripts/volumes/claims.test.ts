@@ -1,5 +1,5 @@
 // The step `volume-claims`, and volume-move.jq.
-import { ClusterClaims, type Judgement } from "../../../cli/commands/volumes/claims";
+import { ClusterClaims, type PodCheck } from "../../../cli/commands/volumes/claims";
 import { volumeAt } from "../../../cli/commands/volumes/volume";
 import { rulesParameter } from "../../../components/render/turns/rules";
 import type { Values } from "../../../components/steps/steps";
@@ -33,10 +33,10 @@ function add(name: string, nodes: readonly string[], template: Template = {}): v
 
 const claimsOf = (...pods: readonly string[]): string[] => pods.map((pod) => `shop/data-${pod}`);
 
-function judge(...pods: readonly string[]): Judgement {
+function judge(...pods: readonly string[]): PodCheck {
   const { code, stdout, stderr } = step("judge", { node: "w1", claims: claimsOf(...pods) });
   expect([code, stderr]).toEqual([0, ""]);
-  return JSON.parse(stdout) as Judgement;
+  return JSON.parse(stdout) as PodCheck;
 }
 
 const effects = (...pods: readonly string[]): Record<string, string> =>

@@ -13,17 +13,17 @@ import { certificatesIn } from "../../../../config/sources/pem";
 import { sectionsIn } from "../../../shared/hosts/sections";
 import type { Report } from "../findings";
 import type { FoundHost } from "../foundCluster";
-import { filled } from "./settings";
+import { withoutEmpty } from "./settings";
 import type { Component } from "./staticPod";
 
 /** A control plane node with the certificates that kubeadm has issued there, by file name. */
-export interface Certified {
+export interface CertifiedNode {
   readonly host: FoundHost;
   readonly certificates: ReadonlyMap<string, X509Certificate>;
 }
 
 /** Reads a control plane's certificates, without their keys. */
-export async function certificatesOf(host: FoundHost): Promise<Certified["certificates"]> {
+export async function certificatesOf(host: FoundHost): Promise<CertifiedNode["certificates"]> {
   return new Map(
     [...sectionsIn(await host.inspect("read-certificates", {}))].flatMap(([file, text]) => {
       const parsed = certificatesIn(text);
@@ -60,7 +60,7 @@ function hasWildcardFor(names: readonly string[], host: string): boolean {
 
 /** Returns the part of kubeadm's ClusterConfiguration that lists the names which the certificates have, and which new ones would lack. */
 export function certificateNameSettings(
-  nodes: readonly Certified[],
+  nodes: readonly CertifiedNode[],
   kubeadmCluster: KubeadmCluster,
   record: Tree,
   report: Report,
@@ -101,11 +101,11 @@ export function certificateNameSettings(
     kubeadmCluster.etcdEndpoints
       ? []
       : extraNames(`etcd/${kind}.crt`, `etcd.local.${kind}CertSANs`, ["localhost", "::1"]);
-  const local = filled({
+  const local = withoutEmpty({
     serverCertSANs: extraEtcdNames("server"),
     peerCertSANs: extraEtcdNames("peer"),
   });
-  return filled({ apiServer: filled({ certSANs }), etcd: filled({ local }) });
+  return withoutEmpty({ apiServer: withoutEmpty({ certSANs }), etcd: withoutEmpty({ local }) });
 }
 
 /**
@@ -115,7 +115,7 @@ export function certificateNameSettings(
  * @returns the components that restart because of a renewal.
  */
 export function reportRenewals(
-  { certificates }: Certified,
+  { certificates }: CertifiedNode,
   kubeadmCluster: KubeadmCluster,
   certSANs: readonly string[],
   { validityHours, earlyRenewalHours }: Spec["kubernetes"]["certificates"],

@@ -12,18 +12,22 @@ import { encryptionKeys } from "./encryption";
 import { moveFiles, reportMovedFiles, StackFiles } from "./files";
 import { imageSettings, withRenderedImage } from "./images";
 import { intentOf, withDerivedProbes } from "./intent";
-import { readPlanes, type Plane, type Planes } from "./planes";
-import { reportOutcome, type Change } from "./proof";
+import { reportOutcome, type Change } from "./outcome";
+import {
+  readControlPlaneNodes,
+  type RunningControlPlaneNode,
+  type ControlPlaneReading,
+} from "./readNodes";
 import { certificateSettings, recordedSettings, reportUnusedRecord } from "./record";
 import type { Rendering } from "./rendering";
 import { reportSecrets } from "./secrets";
 import {
-  beyond,
+  withoutCommon,
   clusterOf,
   commonEditsOf,
-  commonOf,
+  commonItems,
   extrasOf,
-  filled,
+  withoutEmpty,
   patchesOf,
   podEditsOf,
   unknownKeysOf,
@@ -41,14 +45,14 @@ import { withFilesVolume, withPortableVolumes } from "./volumes";
 export const describeControlPlanes: Describer = async (cluster) => {
   const findings = new Findings();
   const recorded = recordedSettings(cluster, findings.about());
-  const read = await readPlanes(cluster, findings);
+  const read = await readControlPlaneNodes(cluster, findings);
   const description = read && (await describeManifests(cluster, read, recorded, findings.about()));
   return { settings: {}, ...description, findings: findings.all };
 };
 
 async function describeManifests(
   cluster: FoundCluster,
-  { planes, frame }: Planes,
+  { planes, frame }: ControlPlaneReading,
   recorded: Tree,
   report: Report,
 ): Promise<Omit<Description, "findings">> {
@@ -80,9 +84,9 @@ async function describeManifests(
     frame.etcdEndpoints ? undefined : nodeWithSameVersion?.plain.of("etcd"),
     report,
   );
-  const commonExtras = commonOf(intended.map(({ extras }) => extras));
+  const commonExtras = commonItems(intended.map(({ extras }) => extras));
   const certificates = certificateSettings(cluster, report);
-  const unpatched = filled({
+  const unpatched = withoutEmpty({
     cluster: [recorded, images, certificateNames, clusterOf(commonExtras)].reduce(merge, {}),
     allowUnknownKeys: unknownKeysOf(
       intended.flatMap(({ extras }) => extras),
@@ -93,7 +97,9 @@ async function describeManifests(
 
   const edited = await Promise.all(
     intended.map(async (plane) => {
-      const ownSettings = filled({ cluster: clusterOf(beyond(commonExtras, plane.extras)) });
+      const ownSettings = withoutEmpty({
+        cluster: clusterOf(withoutCommon(commonExtras, plane.extras)),
+      });
       const rendering = await plane.renderer.render(unpatched, ownSettings);
       const changes = plane.changes.map((change) => withDerivedFields(change, plane, rendering));
       const edits = changes.flatMap(({ intent }) =>
@@ -106,7 +112,7 @@ async function describeManifests(
   const commonEdits = commonEditsOf(edited.map(({ edits }) => edits));
   const shared = {
     ...unpatched,
-    ...filled({ patches: patchesOf(commonEdits), files: files.of("plain") }),
+    ...withoutEmpty({ patches: patchesOf(commonEdits), files: files.of("plain") }),
   };
 
   const certSANs = (valueAt(certificateNames, "apiServer.certSANs") ?? []) as readonly string[];
@@ -114,7 +120,7 @@ async function describeManifests(
     edited.map(async (plane) => {
       const ownSettings = {
         ...plane.own,
-        ...filled({ patches: patchesOf(beyond(commonEdits, plane.edits)) }),
+        ...withoutEmpty({ patches: patchesOf(withoutCommon(commonEdits, plane.edits)) }),
       };
       const rendering = await plane.renderer.render(shared, ownSettings);
       const renewed = reportRenewals(plane, frame, certSANs, certificates.all, plane.report);
@@ -135,15 +141,15 @@ async function describeManifests(
     }),
   );
   return {
-    settings: filled({ kubernetes: shared }),
-    entries: filled(Object.fromEntries(entries)),
-    secrets: filled({ secretFiles: files.of("secret"), pki }),
+    settings: withoutEmpty({ kubernetes: shared }),
+    entries: withoutEmpty(Object.fromEntries(entries)),
+    secrets: withoutEmpty({ secretFiles: files.of("secret"), pki }),
   };
 }
 
 /** Pairs each running static pod of a node with its intended form, as far as that form does not depend on other settings. */
 async function intendedChanges(
-  { host, running, plain, report }: Plane,
+  { host, running, plain, report }: RunningControlPlaneNode,
   frame: KubeadmCluster,
   files: StackFiles,
 ): Promise<readonly Change[]> {
@@ -166,7 +172,7 @@ async function intendedChanges(
 /** Gives the intended pod the fields that kubeadm and kubeadm-ha derive from other settings: probes, the files' volume and the image. */
 function withDerivedFields(
   { running, intent }: Change,
-  { plain, report }: Plane,
+  { plain, report }: RunningControlPlaneNode,
   rendering: Rendering,
 ): Change {
   const defaultPod = plain.of(intent.component);

@@ -4,7 +4,7 @@ import { coerce } from "semver";
 import type { Tree } from "../../../../config/common/tree";
 import { kubeadmImages } from "../../../../config/facts/kubeadmImages";
 import type { Report } from "../findings";
-import { changed, type Intent } from "./intent";
+import { withPodChanges, type Intent } from "./intent";
 import { containerOf, type StaticPod } from "./staticPod";
 
 const upstreamRegistry = "registry.k8s.io";
@@ -105,7 +105,7 @@ export function withRenderedImage(intent: Intent, rendered: StaticPod, report: R
     report("loss", `${component} runs the image ${has}, and gets ${gets}`, fix);
   }
   return {
-    ...changed(intent, { image: gets }),
+    ...withPodChanges(intent, { image: gets }),
     reasons: [...intent.reasons, "it gets another image"],
   };
 }

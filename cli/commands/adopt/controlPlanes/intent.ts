@@ -203,13 +203,17 @@ function withKubeadmsMounts(intent: Intent, plain: StaticPod): Intent {
     .reduce((result, { name, mountPath }) => {
       const volume = treeAt(plain.pod, "spec.volumes")[name];
       const mount = treeAt(containerOf(plain), "volumeMounts")[mountPath];
-      const added = changed(result, { volumeMounts: { [mountPath]: mount } }, { [name]: volume });
+      const added = withPodChanges(
+        result,
+        { volumeMounts: { [mountPath]: mount } },
+        { [name]: volume },
+      );
       return { ...added, reasons: [...result.reasons, `kubeadm mounts ${mountPath}`] };
     }, intent);
 }
 
 /** Merges fields into the component's container, and volumes into its pod. `null` removes a field or a volume. */
-export function changed(intent: Intent, container: Tree, volumes: Tree = {}): Intent {
+export function withPodChanges(intent: Intent, container: Tree, volumes: Tree = {}): Intent {
   const spec = { containers: { [intent.component]: container }, volumes };
   return { ...intent, pod: merge(intent.pod, { spec }) };
 }
@@ -230,5 +234,5 @@ export function withDerivedProbes(intent: Intent, plain: StaticPod, rendered: St
   });
   if (derived.length === 0) return intent;
   const reasons = [...intent.reasons, "its probes ask at the address that its flags name"];
-  return { ...changed(intent, Object.fromEntries(derived)), reasons };
+  return { ...withPodChanges(intent, Object.fromEntries(derived)), reasons };
 }

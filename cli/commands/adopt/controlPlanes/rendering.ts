@@ -26,7 +26,7 @@ export interface Rendering {
 }
 
 /** The basic settings for every rendering, such as the version, the endpoint and the networks, from the ConfigMap kubeadm-config. */
-export function frameOf(
+export function baseKubeadmCluster(
   { version, configuration, controlPlanes }: FoundCluster,
   etcdEndpoints: readonly string[] | undefined,
 ): KubeadmCluster {
@@ -84,7 +84,7 @@ export class Renderer {
     ).kubernetes;
     const parameters = {
       KUBEADM_CONFIG: initConfiguration(
-        { ...frame, patchesFolder: "patches", fragments: { ...frame.fragments, cluster } },
+        { ...frame, patchesDirectory: "patches", fragments: { ...frame.fragments, cluster } },
         host,
       ),
       PATCHES: Object.entries(podPatches(given.patches, own.patches))

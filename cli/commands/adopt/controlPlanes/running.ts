@@ -1,7 +1,7 @@
 import { posix } from "node:path";
 
 import { valueAt } from "../../../../config/common/tree";
-import { manifestsFolder } from "../../../../config/facts/staticPods";
+import { manifestsDirectory } from "../../../../config/facts/staticPods";
 import type { Report } from "../findings";
 import type { FoundHost } from "../foundCluster";
 import { podIn, staticPodIn, type Component, type StaticPod } from "./staticPod";
@@ -21,8 +21,9 @@ export async function runningManifests(
   components: readonly Component[],
   report: Report,
 ): Promise<readonly Manifest[] | undefined> {
-  const files = await host.readFiles([`${manifestsFolder}/*`]);
-  const manifestPathOf = (component: Component): string => `${manifestsFolder}/${component}.yaml`;
+  const files = await host.readFiles([`${manifestsDirectory}/*`]);
+  const manifestPathOf = (component: Component): string =>
+    `${manifestsDirectory}/${component}.yaml`;
   for (const [path, text] of files) {
     // The kubelet ignores a name with a dot in front, and reads all others, whatever their ending.
     if (posix.basename(path).startsWith(".") || components.map(manifestPathOf).includes(path))
@@ -33,7 +34,7 @@ export async function runningManifests(
       report(
         "obstacle",
         what,
-        `keep the one that runs as ${String(name)}.yaml, and move the other out of ${manifestsFolder}`,
+        `keep the one that runs as ${String(name)}.yaml, and move the other out of ${manifestsDirectory}`,
       );
     }
   }

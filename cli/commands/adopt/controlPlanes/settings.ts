@@ -81,14 +81,14 @@ export function differencesOf(intent: StaticPod, rendered: StaticPod): readonly 
 }
 
 /** The items that all lists have. Each list belongs to one control plane node. */
-export function commonOf<T>([first = [], ...others]: readonly (readonly T[])[]): readonly T[] {
+export function commonItems<T>([first = [], ...others]: readonly (readonly T[])[]): readonly T[] {
   return first.filter((item) => others.every((list) => has(list, item)));
 }
 
 /** The edits that all nodes share. A mount or a container may need a volume, so a pod whose volumes differ between nodes shares no edit. */
 export function commonEditsOf(editsPerHost: readonly (readonly PodEdit[])[]): readonly PodEdit[] {
-  const common = commonOf(editsPerHost);
-  const unsharedVolumes = beyond(common, editsPerHost.flat()).filter(
+  const common = commonItems(editsPerHost);
+  const unsharedVolumes = withoutCommon(common, editsPerHost.flat()).filter(
     ({ path }) => path[1] === "volumes",
   );
   return common.filter(
@@ -97,7 +97,7 @@ export function commonEditsOf(editsPerHost: readonly (readonly PodEdit[])[]): re
 }
 
 /** The items that one node has in addition to the common ones. */
-export function beyond<T>(common: readonly T[], items: readonly T[]): readonly T[] {
+export function withoutCommon<T>(common: readonly T[], items: readonly T[]): readonly T[] {
   return items.filter((item) => !has(common, item));
 }
 
@@ -145,7 +145,7 @@ export function unknownKeysOf(extras: readonly Extra[], version: string): readon
 }
 
 /** Returns a section without the keys whose values are empty objects or lists. */
-export function filled<T extends Readonly<Record<string, object>>>(
+export function withoutEmpty<T extends Readonly<Record<string, object>>>(
   section: T,
 ): Readonly<Record<string, T[keyof T]>> {
   const entries = Object.entries(section) as [string, T[keyof T]][];

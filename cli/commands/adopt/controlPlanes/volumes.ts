@@ -6,7 +6,7 @@ import { valueAt } from "../../../../config/common/tree";
 import { controlPlaneFilesPath } from "../../../../config/sources/controlPlaneFiles";
 import type { Report } from "../findings";
 import type { Moved } from "./files";
-import { changed, type Intent } from "./intent";
+import { withPodChanges, type Intent } from "./intent";
 import { pathsIn } from "./namedFiles";
 import {
   containerOf,
@@ -59,8 +59,8 @@ export function withPortableVolumes(
         posix.resolve(mountPath) === controlPlaneFilesPath ||
         (providedFiles(mount) && !stillNeeded.has(name));
       if (isReplaced) {
-        const rest = changed(result, { volumeMounts: { [mountPath]: null } });
-        return isMounted(rest, name) ? rest : changed(rest, {}, { [name]: null });
+        const rest = withPodChanges(result, { volumeMounts: { [mountPath]: null } });
+        return isMounted(rest, name) ? rest : withPodChanges(rest, {}, { [name]: null });
       }
       if (!logVolumes.has(name) && name !== "flexvolume-dir") {
         report(
@@ -73,7 +73,7 @@ export function withPortableVolumes(
         pathType === "File" && !logVolumes.has(name) ? undefined : creatingTypes[pathType];
       if (type === undefined) return result;
       const reasons = [...result.reasons, `its volume ${name} becomes ${type}`];
-      return { ...changed(result, {}, { [name]: { hostPath: { type } } }), reasons };
+      return { ...withPodChanges(result, {}, { [name]: { hostPath: { type } } }), reasons };
     }, intent);
 }
 
@@ -95,5 +95,9 @@ export function withFilesVolume(intent: Intent, rendered: StaticPod): Intent {
   if (name === undefined) return intent;
   const mount = treeAt(containerOf(rendered), "volumeMounts")[controlPlaneFilesPath];
   const volume = treeAt(rendered.pod, "spec.volumes")[name];
-  return changed(intent, { volumeMounts: { [controlPlaneFilesPath]: mount } }, { [name]: volume });
+  return withPodChanges(
+    intent,
+    { volumeMounts: { [controlPlaneFilesPath]: mount } },
+    { [name]: volume },
+  );
 }

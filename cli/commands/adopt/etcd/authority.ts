@@ -5,7 +5,7 @@ import { posix } from "node:path";
 
 import { Failure } from "../../../../config/common/failure";
 import { certificatesIn, privateKeyIn, privateKeyText } from "../../../../config/sources/pem";
-import { forAll } from "../../../shared/hosts/pool";
+import { forAllHosts } from "../../../shared/hosts/pool";
 import { readUsersFile } from "../../../shared/setup/usersFile";
 import type { Description, Finding } from "../description";
 import { loss } from "../findings";
@@ -104,7 +104,7 @@ async function keyOnHosts(
     ...members.map(({ host, service }) => ({ host, path: pathIn(service, "trusted-ca-file") })),
     ...clients.map(({ host, authorities: { path } }) => ({ host, path })),
   ];
-  const read = await forAll(places, ({ host, path }) => {
+  const read = await forAllHosts(places, ({ host, path }) => {
     const { dir, name } = posix.parse(path);
     const stem = name.replace(/[-.](cert|crt)$/, "");
     return host.readFiles([path, `${dir}/${stem}*key*`, `${dir}/ca.key`]);

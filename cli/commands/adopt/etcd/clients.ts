@@ -4,7 +4,7 @@ import { isIPv4 } from "node:net";
 
 import { Failure } from "../../../../config/common/failure";
 import { httpsAddress } from "../../../../config/schema/values";
-import { forAll } from "../../../shared/hosts/pool";
+import { forAllHosts } from "../../../shared/hosts/pool";
 import { flagOf, onHost, staticPodIn } from "../controlPlanes/staticPod";
 import type { FoundHost } from "../foundCluster";
 
@@ -32,7 +32,7 @@ export interface Client {
  * @throws Failure if an API server does not use TLS with a client certificate.
  */
 export function readClients(controlPlanes: readonly FoundHost[]): Promise<Client[]> {
-  return forAll(controlPlanes, readClient);
+  return forAllHosts(controlPlanes, readClient);
 }
 
 async function readClient(host: FoundHost): Promise<Client> {
@@ -69,7 +69,7 @@ export function endpointsOf(clients: readonly Client[]): string[] {
 
 /** The addresses behind each API server's endpoints, as its host resolves them. A name without an address stays as it is. */
 export async function addressesBehind(clients: readonly Client[]): Promise<string[]> {
-  const all = await forAll(clients, async ({ host, endpoints }) => {
+  const all = await forAllHosts(clients, async ({ host, endpoints }) => {
     const hosts = endpoints.map((url) => new URL(url).hostname);
     const names = hosts.filter((hostname) => !isIPv4(hostname)).join(" ");
     const printed = names === "" ? "" : await host.inspect("resolve-names", { NAMES: names });

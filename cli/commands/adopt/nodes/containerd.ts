@@ -12,12 +12,20 @@ import {
 import { kubeadmImages } from "../../../../config/facts/kubeadmImages";
 import { shellLine } from "../../../shared/terminal/commandFor";
 import type { Finding } from "../description";
-import { loss, naming, note, obstacle } from "../findings";
+import { loss, findingIfAny, note, obstacle } from "../findings";
 import { whileDrained } from "../fixes";
 import type { FoundCluster } from "../foundCluster";
 import { readDump, tomlTree, type Dump } from "./containerdDump";
 import { filesIn, linesOf, type Inventory } from "./inventory";
-import { isAmong, isAt, isZero, pathOf, treeOf, type Leaf, type Reading } from "./leaves";
+import {
+  isAmong,
+  isAt,
+  isZero,
+  leafPathOf,
+  treeOf,
+  type Leaf,
+  type ProgramSettings,
+} from "./leaves";
 
 const configFile = "/etc/containerd/config.toml";
 const dropInDirectory = "/etc/containerd/conf.d";
@@ -28,7 +36,7 @@ const intoDropIn = `move them to a file in ${dropInDirectory} that begins with t
 const registrySections = ["mirrors", "configs", "auths"].map((key) => `registry.${key}`);
 
 /** A node's containerd. */
-export interface Containerd extends Reading {
+export interface Containerd extends ProgramSettings {
   /** The settings of {@link registrySections}, which may have passwords. */
   readonly ofRegistries: readonly Leaf[];
   /** Whether containerd reads the files of registries from the directory that kubeadm-ha uses. */
@@ -61,7 +69,7 @@ export function readContainerd(inventory: Inventory, cluster: FoundCluster): Con
   const registryDirectory = registryDirectoryOf(inventory, now, now.cri.some(isOfRegistries));
   const special = ["sandbox_image", "registry.config_path", systemdCgroupKey];
   const plain = custom.filter(
-    (leaf) => !isOfRegistries(leaf) && !isSecret(leaf) && !special.includes(pathOf(leaf)),
+    (leaf) => !isOfRegistries(leaf) && !isSecret(leaf) && !special.includes(leafPathOf(leaf)),
   );
   return {
     leaves: [...plain, ...sandbox.leaves, ...registryDirectory.leaves],
@@ -74,7 +82,7 @@ export function readContainerd(inventory: Inventory, cluster: FoundCluster): Con
         inventory,
         nonDefaultOutsideCri(now, defaults).filter((leaf) => !isAmong(leaf, fromDropIns)),
       ),
-      ...naming(custom.filter(isSecret).map(pathOf), (list) =>
+      ...findingIfAny(custom.filter(isSecret).map(leafPathOf), (list) =>
         loss(
           `containerd's ${list} ends: it may be secret, and the stack file is not`,
           `move it to the registry's hosts.toml in ${registryConfigPath}`,
@@ -115,7 +123,7 @@ function hasKeys(leaves: readonly Leaf[], { keys }: Leaf): boolean {
 }
 
 function valueIn(leaves: readonly Leaf[], path: string): unknown {
-  return leaves.find((leaf) => pathOf(leaf) === path)?.value;
+  return leaves.find((leaf) => leafPathOf(leaf) === path)?.value;
 }
 
 function nonDefault(leaves: readonly Leaf[], defaults: readonly Leaf[]): Leaf[] {
@@ -141,7 +149,7 @@ function pauseImageOf({ version, configuration }: FoundCluster): string {
 }
 
 /** Keeps a custom pause image. Another tag of kubeadm's own image is not kept, because it would stay through all upgrades. */
-function sandboxOf(now: Dump, defaults: Dump, cluster: FoundCluster): Reading {
+function sandboxOf(now: Dump, defaults: Dump, cluster: FoundCluster): ProgramSettings {
   const image = String(valueIn(now.cri, "sandbox_image"));
   const wanted = pauseImageOf(cluster);
   if (image === wanted) return { leaves: [], remarks: [] };
@@ -158,7 +166,7 @@ function registryDirectoryOf(
   inventory: Inventory,
   now: Dump,
   hasSections: boolean,
-): Reading & { readonly isOurs: boolean } {
+): ProgramSettings & { readonly isOurs: boolean } {
   const docker = "/etc/docker/certs.d";
   const both = `${registryConfigPath}:${docker}`;
   const given = valueIn(now.cri, "registry.config_path");
@@ -168,7 +176,7 @@ function registryDirectoryOf(
     (path === both && filesIn(inventory, docker).length === 0);
   if (isOurs) return { leaves: [], remarks: [], isOurs };
   if (path === "") {
-    const remarks = naming(filesIn(inventory, registryConfigPath), (list) =>
+    const remarks = findingIfAny(filesIn(inventory, registryConfigPath), (list) =>
       loss(
         `containerd ignores ${list}, and would begin to use that`,
         "remove it, or try it first with registry.config_path",
@@ -230,10 +238,10 @@ function serviceRemarks(inventory: Inventory, now: Dump): Finding[] {
 function dropInRemarks(inventory: Inventory, now: Dump, fromDropIns: readonly Leaf[]): Finding[] {
   const notYetInEffect = fromDropIns.filter((leaf) => !isAmong(leaf, [...now.cri, ...now.others]));
   return [
-    ...naming(filesIn(inventory, dropInDirectory), (list) =>
+    ...findingIfAny(filesIn(inventory, dropInDirectory), (list) =>
       note(`you still manage containerd's drop-ins, and a new machine lacks them: ${list}`),
     ),
-    ...naming(notYetInEffect.map(pathOf), (list) =>
+    ...findingIfAny(notYetInEffect.map(leafPathOf), (list) =>
       loss(
         `files in ${dropInDirectory} that containerd does not use yet would change ${list}`,
         `remove them, or try them first: add imports = ["${dropInDirectory}/*.toml"] to ${configFile}`,
@@ -251,28 +259,28 @@ function otherRemarks(inventory: Inventory, leaves: readonly Leaf[]): Finding[] 
     isAt(leaf, "plugins.io.containerd.internal.v1.opt") && leaf.value === "/var/lib/containerd/opt";
   const isVital = (leaf: Leaf): boolean =>
     ["root", "state", "grpc.address", "proxy_plugins"].some((path) => isAt(leaf, path)) ||
-    /^plugins\.io\.containerd\.snapshotter\..*\.(root_path|pool_name)$/.test(pathOf(leaf));
+    /^plugins\.io\.containerd\.snapshotter\..*\.(root_path|pool_name)$/.test(leafPathOf(leaf));
   // containerd logs at this level if its file names none.
   const isImplied = (leaf: Leaf): boolean => isAt(leaf, "debug.level") && leaf.value === "info";
   const lost = leaves.filter((leaf) => !isRoot(leaf) && !isDebians(leaf) && !isImplied(leaf));
   return [
-    ...naming(lost.filter(isVital).map(pathOf), (list) =>
+    ...findingIfAny(lost.filter(isVital).map(leafPathOf), (list) =>
       obstacle(`containerd would lose ${list}, and with that its running containers`, intoDropIn),
     ),
-    ...naming(lost.filter((leaf) => !isVital(leaf)).map(pathOf), (list) =>
+    ...findingIfAny(lost.filter((leaf) => !isVital(leaf)).map(leafPathOf), (list) =>
       loss(
         `these settings of containerd end, because containerd.settings cannot have them: ${list}`,
         intoDropIn,
       ),
     ),
-    ...naming(
+    ...findingIfAny(
       leaves.filter(isRoot).map(({ value }) => String(value)),
       (directory) =>
         note(
           `containerd keeps its root ${directory}; a new machine needs that line in ${configFile}`,
         ),
     ),
-    ...naming(
+    ...findingIfAny(
       leaves.filter(isDebians).map(({ value }) => String(value)),
       (directory) =>
         note(

@@ -5,7 +5,7 @@ import { parse } from "smol-toml";
 import { isTree, type Tree } from "../../../../config/common/tree";
 import { criPlugins, imageKeys, snapshotKeys } from "../../../../config/facts/containerd";
 import { runcOptions } from "../../../../config/schema/fragments/choices";
-import { isAt, isZero, leavesOf, pathOf, type Leaf } from "./leaves";
+import { isAt, isZero, leavesOf, leafPathOf, type Leaf } from "./leaves";
 
 /** What `containerd config dump` has printed. */
 export interface Dump {
@@ -64,13 +64,13 @@ function criKeys({ keys: [top, plugin, ...keys] }: Leaf): readonly string[] | un
 function isUnset(leaf: Leaf): boolean {
   const isOfRuntime = isAt(leaf, "containerd.runtimes");
   if (isOfRuntime && leaf.value === "podsandbox") return true;
-  const isBinaries = /^cni\.bin_dirs?$/.test(pathOf(leaf));
+  const isBinaries = /^cni\.bin_dirs?$/.test(leafPathOf(leaf));
   return (isOfRuntime || isBinaries || isAt(leaf, "registry")) && isZero(leaf.value);
 }
 
 function normalized(leaf: Leaf): Leaf[] {
   const { keys, value } = leaf;
-  if (pathOf(leaf) === "cni.bin_dirs" && Array.isArray(value)) {
+  if (leafPathOf(leaf) === "cni.bin_dirs" && Array.isArray(value)) {
     const single = {
       keys: ["cni", "bin_dir"],
       value: value.length === 1 ? String(value[0]) : null,

@@ -3,10 +3,10 @@
 import { minor } from "semver";
 
 import { listAt, type Tree } from "../../../../config/common/tree";
-import { forAll } from "../../../shared/hosts/pool";
+import { forAllHosts } from "../../../shared/hosts/pool";
 import type { Describer, Description, Finding } from "../description";
 import { isDualStack } from "../dualStack";
-import { about, merged, naming, note, obstacle, restart, unchecked } from "../findings";
+import { about, merged, findingIfAny, note, obstacle, restart, unchecked } from "../findings";
 import type { FoundCluster, FoundHost } from "../foundCluster";
 import { describeAptSources } from "./aptSources";
 import { dropInObstacles, readContainerd, sandboxImageOf, type Containerd } from "./containerd";
@@ -16,7 +16,7 @@ import { inventoryOf, type Inventory } from "./inventory";
 import { readKubelet } from "./kubelet";
 import { readKubeletArguments } from "./kubeletArguments";
 import { describeKubeProxy } from "./kubeProxy";
-import { commonOf, isAmong, leavesOf, pathOf, treeOf, type Leaf } from "./leaves";
+import { commonLeaves, isAmong, leavesOf, leafPathOf, treeOf, type Leaf } from "./leaves";
 import { readMetadata } from "./metadata";
 import { describePackages } from "./packages";
 import { accepted, type Accepted } from "./refused";
@@ -36,8 +36,9 @@ const entryKeys = Object.keys(sharedKeys) as readonly Key[];
 
 /** Whether a setting only works on one machine, even if all nodes have it. containerd does not start without a runtime's spec. */
 function isOfOneMachine(leaf: Leaf): boolean {
-  if (pathOf(leaf) === "address") return !/^(0\.0\.0\.0|::1?|127\..*)$/.test(String(leaf.value));
-  return /^(providerID|provider-id|podCIDR|pod-cidr|.*\.base_runtime_spec)$/.test(pathOf(leaf));
+  if (leafPathOf(leaf) === "address")
+    return !/^(0\.0\.0\.0|::1?|127\..*)$/.test(String(leaf.value));
+  return /^(providerID|provider-id|podCIDR|pod-cidr|.*\.base_runtime_spec)$/.test(leafPathOf(leaf));
 }
 
 interface ReadNode extends Readonly<Record<Key, Accepted>> {
@@ -50,11 +51,11 @@ interface ReadNode extends Readonly<Record<Key, Accepted>> {
 /** Describes the kubelets, containerd, their packages, the Nodes, kube-proxy and CoreDNS. */
 export const describeNodes: Describer = async (cluster) => {
   const hosts = [...cluster.controlPlanes, ...cluster.workers];
-  const inventories = await forAll(hosts, inventoryOf);
+  const inventories = await forAllHosts(hosts, inventoryOf);
   const keepsCgroupV1 =
     minor(cluster.version) >= 35 &&
     inventories.some((inventory) => inventory.facts("cgroup").includes("v1"));
-  const nodes = await forAll(inventories, (inventory) =>
+  const nodes = await forAllHosts(inventories, (inventory) =>
     readNode(inventory, cluster, keepsCgroupV1),
   );
   const services = "the kubelet and containerd, one node at a time; containers keep running";
@@ -131,15 +132,16 @@ async function readNode(
 function machineRemarks(leaves: readonly Leaf[]): Finding[] {
   // These cgroups come with the services, or the kubelet creates them. Others, such as kubeReservedCgroup, must exist before it starts.
   const isProvided = (leaf: Leaf): boolean =>
-    /^(kubelet|runtime|system)-?cgroups$/i.test(pathOf(leaf)) || leaf.value === "/etc/resolv.conf";
+    /^(kubelet|runtime|system)-?cgroups$/i.test(leafPathOf(leaf)) ||
+    leaf.value === "/etc/resolv.conf";
   const paths = leaves
     .filter((leaf) => !isProvided(leaf))
     .flatMap(({ value }) => (typeof value === "string" && /^\/./.test(value) ? [value] : []));
   return [
-    ...naming(paths, (list) =>
+    ...findingIfAny(paths, (list) =>
       note(`settings of the kubelet or containerd name ${list}, which a new machine needs too`),
     ),
-    ...naming(leaves.filter(isOfOneMachine).map(pathOf), (list) =>
+    ...findingIfAny(leaves.filter(isOfOneMachine).map(leafPathOf), (list) =>
       note(
         `the node's entry has ${list}, which a new node does not get; correct that when you replace the machine`,
       ),
@@ -150,7 +152,7 @@ function machineRemarks(leaves: readonly Leaf[]): Finding[] {
 /** Puts what all nodes have into the shared settings, and the rest into the nodes' entries. */
 function describeSettings(nodes: readonly ReadNode[]): Description {
   const shared = new Map(
-    entryKeys.map((key) => [key, shareable(commonOf(nodes.map((node) => node[key].leaves)))]),
+    entryKeys.map((key) => [key, shareable(commonLeaves(nodes.map((node) => node[key].leaves)))]),
   );
   const entries = nodes.flatMap((node) => {
     const ownSettings = entryKeys.flatMap((key) =>

@@ -1,6 +1,6 @@
 // Reads the mirrors in containerd's certs.d/REGISTRY/hosts.toml, so that `kubeadm-ha adopt` can put them into the setting `registries`.
 import { asTree, isTree } from "../../../../config/common/tree";
-import { apiOf, originOf, splitUrl } from "../../../../config/facts/registries";
+import { registryApiOf, originOf, splitUrl } from "../../../../config/facts/registries";
 import { httpUrl } from "../../../../config/schema/values";
 import { tomlTree } from "./containerdDump";
 
@@ -36,7 +36,7 @@ export function mirrorsAt(apis: readonly (string | undefined)[]): readonly strin
   const mirrors = apis.flatMap((api = "") => {
     const [server, path] = splitUrl(api);
     const url = path === "/v2" ? server : api;
-    return httpUrl.safeParse(url).success && apiOf(url) === api ? [url] : [];
+    return httpUrl.safeParse(url).success && registryApiOf(url) === api ? [url] : [];
   });
   return mirrors.length > 0 && mirrors.length === apis.length ? mirrors : undefined;
 }

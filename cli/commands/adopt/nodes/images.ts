@@ -1,12 +1,12 @@
 import { valueAt, type Tree } from "../../../../config/common/tree";
 import { kubeadmImages } from "../../../../config/facts/kubeadmImages";
 import type { Finding } from "../description";
-import { naming, note, obstacle } from "../findings";
+import { findingIfAny, note, obstacle } from "../findings";
 import type { FoundCluster } from "../foundCluster";
 import { isStacked } from "../record";
 import type { Containerd } from "./containerd";
 import { linesOf, type Inventory } from "./inventory";
-import { pathOf } from "./leaves";
+import { leafPathOf } from "./leaves";
 
 /**
  * Checks, for `kubeadm-ha adopt`, that a node can get kubeadm's images. `pulumi up` pulls missing images with ctr, which does not use the
@@ -28,7 +28,7 @@ export function imageRemarks(
       : []),
     ...logins.map((file) => `the logins in ${file}`),
     ...containerd.leaves
-      .filter((leaf) => pathOf(leaf) === "registry.config_path")
+      .filter((leaf) => leafPathOf(leaf) === "registry.config_path")
       .map(({ value }) => `the files in ${String(value)}`),
   ].join(" and ");
   if (unusedByCtr === "") return [];
@@ -47,7 +47,7 @@ export function imageRemarks(
   const crictl = "crictl -r unix:///run/containerd/containerd.sock";
   const pulls = missing.map((image) => `${crictl} pull ${image}`).join(" && ");
   const login = logins.length > 0 ? "; if the registry needs a login, add -u USER after pull" : "";
-  return naming(missing, (list) =>
+  return findingIfAny(missing, (list) =>
     obstacle(
       `the node lacks ${list}, which kubeadm-ha would pull without ${unusedByCtr}`,
       `run \`apt-get install cri-tools\` there, because kubeadm's package no longer brings crictl, and then \`${pulls}\`${login}`,

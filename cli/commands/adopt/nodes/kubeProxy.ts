@@ -6,13 +6,13 @@ import { isTree, listAt, valueAt, type Tree } from "../../../../config/common/tr
 import { kubeadmImages } from "../../../../config/facts/kubeadmImages";
 import { apiServerPort } from "../../../../config/facts/ports";
 import type { Description, Finding } from "../description";
-import { loss, naming, obstacle, restart } from "../findings";
+import { loss, findingIfAny, obstacle, restart } from "../findings";
 import { editRecord } from "../fixes";
 import type { FoundCluster } from "../foundCluster";
 import { textAt } from "../record";
 import { describeAbsent } from "./absentAddon";
 import { editsOf } from "./kubeProxyPod";
-import { isAmong, isAt, isZero, leavesOf, pathOf, treeOf, type Leaf } from "./leaves";
+import { isAmong, isAt, isZero, leavesOf, leafPathOf, treeOf, type Leaf } from "./leaves";
 import { accepted } from "./refused";
 import { yamlTree } from "./yamlTree";
 
@@ -52,7 +52,7 @@ export async function describeKubeProxy(cluster: FoundCluster): Promise<Descript
   const losses = [
     ...remarks,
     ...configMapLosses(cluster, data, proxyConfig),
-    ...naming(editsOf(daemonSet, image), (list) =>
+    ...findingIfAny(editsOf(daemonSet, image), (list) =>
       loss(
         `kubeadm replaces the DaemonSet kube-proxy, and these edits end: ${list}`,
         "move arguments to the ConfigMap kube-proxy; make other edits again after the takeover and after each upgrade",
@@ -91,7 +91,9 @@ function kubeadmDefaults({ version, configuration }: FoundCluster): Tree {
 function isUnset(leaf: Leaf): boolean {
   // kubespray writes one node's name into hostnameOverride. The argument in kubeadm's DaemonSet overrides it anyway.
   if (leaf.value === null || isAt(leaf, "hostnameOverride")) return true;
-  return isZero(leaf.value) && !zeroIsMeaningful.test(pathOf(leaf)) && !isAt(leaf, "featureGates");
+  return (
+    isZero(leaf.value) && !zeroIsMeaningful.test(leafPathOf(leaf)) && !isAt(leaf, "featureGates")
+  );
 }
 
 function configMapLosses(
@@ -105,13 +107,13 @@ function configMapLosses(
   const isEndpoint = [endpoint, `${endpoint}:${apiServerPort}`].includes(server.slice(8));
   const podSubnet = textAt(configuration, "networking.podSubnet");
   return [
-    ...naming(isEndpoint || server === "" || endpoint === "" ? [] : [server], (url) =>
+    ...findingIfAny(isEndpoint || server === "" || endpoint === "" ? [] : [server], (url) =>
       loss(
         `kube-proxy asks the API at ${url}, and will ask the cluster's endpoint, ${endpoint}`,
         "see that all nodes reach the endpoint",
       ),
     ),
-    ...naming(
+    ...findingIfAny(
       podSubnet !== "" && isZero(proxyConfig["clusterCIDR"]) ? [podSubnet] : [],
       (network) =>
         loss(
@@ -119,7 +121,7 @@ function configMapLosses(
           "try that value in the ConfigMap kube-proxy first",
         ),
     ),
-    ...naming(
+    ...findingIfAny(
       Object.keys(data).filter((key) => !["config.conf", "kubeconfig.conf"].includes(key)),
       (list) =>
         loss(

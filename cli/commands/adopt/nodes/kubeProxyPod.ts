@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from "node:util";
 
 import { isTree, valueAt, type Tree } from "../../../../config/common/tree";
-import { isAmong, isZero, leavesOf, pathOf, type Leaf } from "./leaves";
+import { isAmong, isZero, leavesOf, leafPathOf, type Leaf } from "./leaves";
 
 /** kubeadm's DaemonSet, with the defaults that the API adds. */
 function kubeadmSpec(image: string): Tree {
@@ -66,7 +66,7 @@ export function editsOf(daemonSet: Tree, image: string): string[] {
   return [
     ...now.filter((leaf) => !isAmong(leaf, usual)),
     ...usual.filter((leaf) => !isAmong(leaf, now)),
-  ].map((leaf) => pathOf(leaf).replace(/^template\.(spec\.)?/, ""));
+  ].map((leaf) => leafPathOf(leaf).replace(/^template\.(spec\.)?/, ""));
 }
 
 /** Makes a map of each list whose items have names, so that an edit has a short path. */

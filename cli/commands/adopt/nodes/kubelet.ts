@@ -6,13 +6,21 @@ import { addressIn, cidr } from "../../../../config/schema/values";
 import { shellLine } from "../../../shared/terminal/commandFor";
 import type { Finding } from "../description";
 import { ipv4SubnetIn } from "../dualStack";
-import { loss, naming, note, obstacle } from "../findings";
+import { loss, findingIfAny, note, obstacle } from "../findings";
 import { whileDrained } from "../fixes";
 import type { FoundCluster } from "../foundCluster";
 import { textAt } from "../record";
 import { resolverFiles, type Inventory } from "./inventory";
 import { argumentsOf, thresholdArguments } from "./kubeletArguments";
-import { isAmong, isAt, isZero, leavesOf, pathOf, type Leaf, type Reading } from "./leaves";
+import {
+  isAmong,
+  isAt,
+  isZero,
+  leavesOf,
+  leafPathOf,
+  type Leaf,
+  type ProgramSettings,
+} from "./leaves";
 import { yamlTree } from "./yamlTree";
 
 const configFile = "/var/lib/kubelet/config.yaml";
@@ -40,7 +48,7 @@ const addedByKubeadm = [
 ];
 
 /** Returns the settings with which kubeadm writes a configuration that means the same as this node's. */
-export function readKubelet(inventory: Inventory, cluster: FoundCluster): Reading {
+export function readKubelet(inventory: Inventory, cluster: FoundCluster): ProgramSettings {
   const found = yamlTree(inventory.files.get(configFile));
   if (found === undefined) {
     const fix = "correct it, or let kubeadm write it: kubeadm upgrade node phase kubelet-config";
@@ -82,7 +90,7 @@ function resolverRemarks({ files }: Inventory, configuration: Tree): Finding[] {
   const text = resolverFiles.map((path) => files.get(path) ?? "").join("\n");
   const nameServers: readonly string[] = text.match(/(?<=^nameserver[ \t]+)\S+/gm) ?? [];
   const clusterDns = listAt(configuration, "clusterDNS");
-  return naming(
+  return findingIfAny(
     nameServers.filter((address) => clusterDns.includes(address)),
     (list) =>
       note(
@@ -114,7 +122,7 @@ function isUnset(leaf: Leaf): boolean {
   if (value === null) return true;
   if (isAt(leaf, "logging")) return isZero(value);
   // An empty name turns the pods' name servers off.
-  if (value === "") return pathOf(leaf) !== "resolvConf";
+  if (value === "") return leafPathOf(leaf) !== "resolvConf";
   return value === "0s" && (keys.length === 1 || keys[1] === "webhook");
 }
 
@@ -187,7 +195,7 @@ function remarks(found: Tree, args: ReadonlyMap<string, string>): Finding[] {
   const requestsServingCertificate =
     (args.get("rotate-server-certificates") ?? String(found["serverTLSBootstrap"])) === "true";
   return [
-    ...naming(
+    ...findingIfAny(
       addedByKubeadm.filter((path) => isZero(valueAt(found, path))),
       (list) =>
         loss(
@@ -195,13 +203,15 @@ function remarks(found: Tree, args: ReadonlyMap<string, string>): Finding[] {
           `try kubeadm's values in ${configFile} first`,
         ),
     ),
-    ...naming(isTree(found["staticPodURLHeader"]) ? ["staticPodURLHeader"] : [], (name) =>
+    ...findingIfAny(isTree(found["staticPodURLHeader"]) ? ["staticPodURLHeader"] : [], (name) =>
       loss(
         `the kubelet's ${name} ends: it may be secret, and the stack file is not`,
         "move it to a file in the kubelet's --config-dir",
       ),
     ),
-    ...naming(forSwap, (list) => note(`the kubelet's ${list} ends, because no node has swap`)),
+    ...findingIfAny(forSwap, (list) =>
+      note(`the kubelet's ${list} ends, because no node has swap`),
+    ),
     ...(requestsServingCertificate
       ? [
           note(

@@ -5,11 +5,11 @@ import { canonicalList } from "../../../../config/schema/ipv6";
 import { kubernetes } from "../../../../config/schema/kubernetes";
 import type { Finding } from "../description";
 import { ipv6AddressIn } from "../dualStack";
-import { loss, naming, note, obstacle } from "../findings";
+import { loss, findingIfAny, note, obstacle } from "../findings";
 import { setKubeletArgument } from "../fixes";
 import { textAt } from "../record";
 import { linesOf, type Inventory } from "./inventory";
-import type { Reading } from "./leaves";
+import type { ProgramSettings } from "./leaves";
 
 const kubeadmFile = "/var/lib/kubelet/kubeadm-flags.env";
 const usersFile = "/etc/default/kubelet";
@@ -54,7 +54,7 @@ export function argumentsOf(inventory: Inventory): ReadonlyMap<string, string> {
 }
 
 /** What `kubeletArguments` needs so that this node, and a machine that replaces it, have these arguments. */
-export function readKubeletArguments(inventory: Inventory, isDualStack = false): Reading {
+export function readKubeletArguments(inventory: Inventory, isDualStack = false): ProgramSettings {
   const all = argumentsOf(inventory);
   const { host } = inventory;
   const ipv6 = isDualStack ? ipv6AddressIn(host) : undefined;
@@ -71,13 +71,13 @@ export function readKubeletArguments(inventory: Inventory, isDualStack = false):
     leaves,
     remarks: [
       ...obstacles(inventory, all),
-      ...naming(unsupported, (list) =>
+      ...findingIfAny(unsupported, (list) =>
         loss(
           `kubeletArguments cannot have the values of the kubelet's ${list}; they end when ${usersFile} or the machine is replaced`,
           "move them to /var/lib/kubelet/config.yaml, and restart the kubelet",
         ),
       ),
-      ...naming(changedAddress(inventory, all, addresses.join()), (address) =>
+      ...findingIfAny(changedAddress(inventory, all, addresses.join()), (address) =>
         loss(
           `the kubelet's --node-ip ${address} becomes ${addresses.join()}`,
           `to keep it, move it to ${kubeadmFile}`,
@@ -103,7 +103,7 @@ function obstacles(inventory: Inventory, all: ReadonlyMap<string, string>): Find
     (name) => inKubeadmFile.has(name) && inKubeadmFile.get(name) !== all.get(name),
   );
   return [
-    ...naming(otherPaths, (list) =>
+    ...findingIfAny(otherPaths, (list) =>
       obstacle(
         `the kubelet has other paths than kubeadm's: ${list}`,
         "copy these files to kubeadm's paths (/var/lib/kubelet/config.yaml, and kubelet.conf, bootstrap-kubelet.conf and manifests in /etc/kubernetes); correct the arguments in the files that `systemctl cat kubelet` names; then run `systemctl daemon-reload && systemctl restart kubelet`",
@@ -154,7 +154,7 @@ function pendingRemarks(inventory: Inventory): Finding[] {
   const waiting = [...argumentsIn(inventory, kubeadmFile, usersFile).keys()].filter(
     (name) => now.size > 0 && !now.has(name),
   );
-  return naming(waiting, (list) =>
+  return findingIfAny(waiting, (list) =>
     note(`the kubelet's files have arguments that it only gets with its restart: ${list}`),
   );
 }
@@ -162,7 +162,7 @@ function pendingRemarks(inventory: Inventory): Finding[] {
 function variableRemarks(inventory: Inventory, isReplaced: boolean): Finding[] {
   const names = [...variablesIn(inventory, usersFile).keys()];
   const fix = "move them to a drop-in of the service kubelet: systemctl edit kubelet";
-  return naming(
+  return findingIfAny(
     names.filter((name) => name !== "KUBELET_EXTRA_ARGS"),
     (list) =>
       isReplaced

@@ -35,13 +35,13 @@ export function treeOf(leaves: readonly Leaf[]): Tree {
 }
 
 /** A setting's path with dots. */
-export function pathOf({ keys }: Leaf): string {
+export function leafPathOf({ keys }: Leaf): string {
   return keys.join(".");
 }
 
 /** Whether a setting is at this path or below it. */
 export function isAt(leaf: Leaf, path: string): boolean {
-  return `${pathOf(leaf)}.`.startsWith(`${path}.`);
+  return `${leafPathOf(leaf)}.`.startsWith(`${path}.`);
 }
 
 /** Whether a list has this setting with the same value. */
@@ -55,12 +55,12 @@ export function isZero(value: unknown): boolean {
 }
 
 /** The settings that all of these lists have. */
-export function commonOf([first = [], ...others]: readonly (readonly Leaf[])[]): Leaf[] {
+export function commonLeaves([first = [], ...others]: readonly (readonly Leaf[])[]): Leaf[] {
   return first.filter((leaf) => others.every((leaves) => isAmong(leaf, leaves)));
 }
 
 /** The settings of one program, and what the user has to know about them. */
-export interface Reading {
+export interface ProgramSettings {
   readonly leaves: readonly Leaf[];
   readonly remarks: readonly Finding[];
 }

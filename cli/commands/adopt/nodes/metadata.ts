@@ -3,7 +3,7 @@
 import { asTree, listAt, valueAt, type Tree } from "../../../../config/common/tree";
 import { zoneLabel } from "../../../../config/facts/pools";
 import type { Finding } from "../description";
-import { naming, note } from "../findings";
+import { findingIfAny, note } from "../findings";
 import type { FoundNode } from "../foundCluster";
 import { textAt } from "../record";
 
@@ -61,10 +61,10 @@ export function readMetadata(host: FoundNode): { entry: Tree; remarks: readonly 
       ...(taints.length > 0 && { taints }),
     },
     remarks: [
-      ...naming(foreign, (list) =>
+      ...findingIfAny(foreign, (list) =>
         note(`the labels ${list} stay, and are left to the programs that have set them`),
       ),
-      ...naming(
+      ...findingIfAny(
         controlPlaneTaint && !(excludeFromBalancers in all) ? [excludeFromBalancers] : [],
         (label) =>
           note(`the Node stays without the label ${label}, but a machine that replaces it gets it`),

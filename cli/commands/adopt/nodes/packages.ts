@@ -1,7 +1,7 @@
 import { basename } from "node:path/posix";
 
 import type { Description, Finding } from "../description";
-import { about, naming, note, obstacle } from "../findings";
+import { about, findingIfAny, note, obstacle } from "../findings";
 import { converting, whileDrained } from "../fixes";
 import { linesOf, type Inventory } from "./inventory";
 
@@ -40,12 +40,12 @@ function remarksOf(node: Inventory): Finding[] {
   const names = node.facts("program").map((path) => basename(path));
   const missing = ["kubeadm", "kubectl"].filter((name) => !names.includes(name));
   return [
-    ...naming(unpackaged, (list) =>
+    ...findingIfAny(unpackaged, (list) =>
       obstacle(
         `these programs are not from a package, so no upgrade could replace them: ${list}`,
         converting("Programs from archives"),
       ),
     ),
-    ...naming(missing, (list) => note(`the takeover installs ${list}`)),
+    ...findingIfAny(missing, (list) => note(`the takeover installs ${list}`)),
   ];
 }

@@ -10,7 +10,7 @@ import type { Problem } from "../../../../config/common/problem";
 import { withoutIndexes } from "../../../../config/schema/fragments/readFragment";
 import { containerd, kubernetes } from "../../../../config/schema/kubernetes";
 import { loss } from "../findings";
-import { isAt, pathOf, treeOf, type Leaf, type Reading } from "./leaves";
+import { isAt, leafPathOf, treeOf, type Leaf, type ProgramSettings } from "./leaves";
 
 /** The settings that take another program's configuration, each with the words by which a message introduces one of its keys. */
 const programs = {
@@ -21,7 +21,7 @@ const programs = {
 };
 
 /** Settings that a stack file can have. */
-export interface Accepted extends Reading {
+export interface Accepted extends ProgramSettings {
   /** The paths that `allowUnknownKeys` needs for them. */
   readonly unknown: readonly string[];
 }
@@ -29,7 +29,7 @@ export interface Accepted extends Reading {
 /** Returns the leaves that `setting` accepts, and a loss for each of the others. */
 export function accepted(
   setting: keyof typeof programs,
-  { leaves, remarks }: Reading,
+  { leaves, remarks }: ProgramSettings,
   version: string,
 ): Accepted {
   const problemsWith = (allowed: readonly string[]): Problem[] =>
@@ -48,7 +48,7 @@ export function accepted(
     ),
   );
   const isRefused = (leaf: Leaf): boolean =>
-    problems.some(({ path }) => isAt(leaf, path) || path.startsWith(`${pathOf(leaf)}.`));
+    problems.some(({ path }) => isAt(leaf, path) || path.startsWith(`${leafPathOf(leaf)}.`));
   return {
     leaves: leaves.filter((leaf) => !isRefused(leaf)),
     remarks: [...remarks, ...losses],

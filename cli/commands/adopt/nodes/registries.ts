@@ -6,15 +6,15 @@ import { isDeepStrictEqual } from "node:util";
 import { kubeletLogins } from "../../../../components/render/hosts/registries";
 import { registryConfigPath } from "../../../../components/render/kubernetes/containerd";
 import { asTree, isTree, listAt, valueAt, type Tree } from "../../../../config/common/tree";
-import { hostOf, splitUrl } from "../../../../config/facts/registries";
+import { comparableHostOf, splitUrl } from "../../../../config/facts/registries";
 import { registries as schema } from "../../../../config/schema/registries";
 import type { Description } from "../description";
-import { about, loss, naming, note, obstacle } from "../findings";
+import { about, loss, findingIfAny, note, obstacle } from "../findings";
 import { textAt } from "../record";
 import type { Containerd } from "./containerd";
 import { anyRegistry, mirrorsAt, mirrorsInFile } from "./hostsFile";
 import { filesIn, type Inventory } from "./inventory";
-import { leavesOf, pathOf, treeOf } from "./leaves";
+import { leavesOf, leafPathOf, treeOf } from "./leaves";
 
 /** How a node reaches a registry, as far as `registries` can say it. */
 interface RegistryAccess {
@@ -54,22 +54,22 @@ export async function describeRegistries(
     return about(
       [inventory.host.name],
       [
-        ...naming(replaced, (file) =>
+        ...findingIfAny(replaced, (file) =>
           obstacle(
             `containerd's login moves to the setting registries, whose logins take the place of your ${file}`,
             "move that file's logins to /var/lib/kubelet/config.json, and remove it",
           ),
         ),
-        ...naming(places("file"), (list) =>
+        ...findingIfAny(places("file"), (list) =>
           note(`you still manage these files of registries, and a new machine lacks them: ${list}`),
         ),
-        ...naming(places("former"), (list) =>
+        ...findingIfAny(places("former"), (list) =>
           loss(
             `an earlier stack has written ${list}, which this one may remove`,
             "add its registries and mirror.images to the stack file before `pulumi up`",
           ),
         ),
-        ...naming(places("section"), (list) =>
+        ...findingIfAny(places("section"), (list) =>
           loss(
             `containerd's ${list} ends: it differs between the nodes, or the setting registries cannot say it`,
             `move it to a hosts.toml in ${registryConfigPath}, set registry.config_path, and restart containerd`,
@@ -81,11 +81,11 @@ export async function describeRegistries(
   const moved = [...common.keys()].map((registry) =>
     registry === anyRegistry ? "all registries" : registry,
   );
-  const rewritten = naming(moved, (list) =>
+  const rewritten = findingIfAny(moved, (list) =>
     note(`the settings registries and mirror.images write containerd's files for ${list}`),
   );
   const hasOwnLogins = nodes.some(([inventory]) => inventory.facts("logins").length > 0);
-  const limited = naming(limitedLogins(common, hasOwnLogins), (list) =>
+  const limited = findingIfAny(limitedLogins(common, hasOwnLogins), (list) =>
     loss(
       `containerd's login to ${list} moves to the setting registries; beside mirrors or the kubelet's own logins, it may not reach a registry that only takes tokens`,
       'see "Who gets a login" in kubeadm-ha/docs/configure/containerd.md, or give the pods imagePullSecrets',
@@ -102,7 +102,9 @@ function limitedLogins(
   common: ReadonlyMap<string, RegistryAccess>,
   hasOwnLogins: boolean,
 ): string[] {
-  const mirrorHosts = [...common.values()].flatMap(({ mirrors = [] }) => mirrors.map(hostOf));
+  const mirrorHosts = [...common.values()].flatMap(({ mirrors = [] }) =>
+    mirrors.map(comparableHostOf),
+  );
   const isLimited = (host: string, { mirrors }: RegistryAccess): boolean =>
     hasOwnLogins || mirrors !== undefined || mirrorHosts.includes(host) || common.has(anyRegistry);
   return [...common].flatMap(([host, access]) =>
@@ -128,7 +130,8 @@ function commonAccess(
   for (const [name, { mirrors, username }] of common) {
     // Our file for this registry would hide the user's file for all registries. And a password must not travel over plain HTTP.
     const hides = mirrors === undefined && names.has(anyRegistry) && !common.has(anyRegistry);
-    const leaks = username !== undefined && httpMirrors.some((url) => hostOf(url) === name);
+    const leaks =
+      username !== undefined && httpMirrors.some((url) => comparableHostOf(url) === name);
     if (hides || leaks) common.delete(name);
   }
   return common;
@@ -226,7 +229,7 @@ function endpointApi(url: string): string {
 
 function configAccess(table: Tree, files: ReadonlyMap<string, string>): RegistryAccess | undefined {
   const known = ["auth.username", "auth.password", "auth.auth", "tls.ca_file"];
-  if (!leavesOf(table).every((leaf) => known.includes(pathOf(leaf)))) return undefined;
+  if (!leavesOf(table).every((leaf) => known.includes(leafPathOf(leaf)))) return undefined;
   const encoded = Buffer.from(textAt(table, "auth.auth"), "base64").toString();
   const [, username = textAt(table, "auth.username"), password = textAt(table, "auth.password")] =
     /^([^:]*):(.*)$/s.exec(encoded) ?? [];

@@ -8,7 +8,7 @@ import { containerd } from "../../../../config/schema/kubernetes";
 import { note } from "../findings";
 import type { Containerd } from "./containerd";
 import type { Inventory } from "./inventory";
-import { pathOf } from "./leaves";
+import { leafPathOf } from "./leaves";
 
 const setting = "containerd.runtimes.runc.base_runtime_spec";
 
@@ -30,7 +30,7 @@ export async function withoutRuntimeSpec(
   inventory: Inventory,
   found: Containerd,
 ): Promise<Containerd & { readonly openFiles?: number }> {
-  const path = found.leaves.find((leaf) => pathOf(leaf) === setting)?.value;
+  const path = found.leaves.find((leaf) => leafPathOf(leaf) === setting)?.value;
   if (typeof path !== "string") return found;
   const customSpec = jsonIn((await inventory.host.readFiles([path])).get(path) ?? "");
   const openFiles = onlyLimitIn(customSpec, jsonIn(inventory.part("runtime-spec")));
@@ -41,7 +41,7 @@ export async function withoutRuntimeSpec(
   return {
     ...found,
     openFiles,
-    leaves: found.leaves.filter((leaf) => pathOf(leaf) !== setting),
+    leaves: found.leaves.filter((leaf) => leafPathOf(leaf) !== setting),
     remarks: [...found.remarks, replaced],
   };
 }

@@ -1,7 +1,7 @@
 // The findings of `kubeadm-ha adopt` about a node's operating system: what the first `pulumi up` changes there, such as swap, sysctls and
 // proxies, and what a new machine would lack.
 import type { Finding } from "../description";
-import { loss, naming, note, obstacle } from "../findings";
+import { loss, findingIfAny, note, obstacle } from "../findings";
 import { filesOfNeeds, linesOf, type Inventory } from "./inventory";
 
 /** What the preparation changes on every node (components/scripts/host/steps/prepare-node.sh). */
@@ -23,22 +23,22 @@ export const preparationRemarks: readonly Finding[] = [
 /** What the preparation changes on this node only, and what a machine that replaces it would lack. */
 export function systemRemarks(inventory: Inventory): Finding[] {
   return [
-    ...naming(inventory.facts("swap"), (list) =>
+    ...findingIfAny(inventory.facts("swap"), (list) =>
       loss(
         `the swap on ${list} is turned off for good`,
         "see first that the node's memory is enough without it: swapoff -a",
       ),
     ),
-    ...naming(inventory.facts("timer"), (timer) =>
+    ...findingIfAny(inventory.facts("timer"), (timer) =>
       obstacle(
         `kubespray's ${timer} is active: it removes the control plane's pods, even if it cannot renew their certificates`,
         `on the node, run \`systemctl disable --now ${timer}\`; kubeadm-ha renews the certificates after the takeover`,
       ),
     ),
-    ...naming(inventory.facts("unit"), (list) =>
+    ...findingIfAny(inventory.facts("unit"), (list) =>
       note(`you still manage these files of systemd, and a new machine lacks them: ${list}`),
     ),
-    ...naming(inventory.facts("logins"), (list) =>
+    ...findingIfAny(inventory.facts("logins"), (list) =>
       note(`you still manage the kubelet's logins in ${list}, and a new machine lacks them`),
     ),
     ...proxyRemarks(inventory.facts("proxy")),
@@ -49,7 +49,7 @@ export function systemRemarks(inventory: Inventory): Finding[] {
 function lostModulesAndSysctls({ files }: Inventory): Finding[] {
   return Object.entries(filesOfNeeds).flatMap(([setting, path]) => {
     const values = linesOf(files.get(path) ?? "").filter((line) => !line.startsWith("#"));
-    return naming(values, (list) =>
+    return findingIfAny(values, (list) =>
       loss(
         `these \`${setting}\` of the previous stack end at the next reboot: ${list}`,
         `before \`pulumi up\`, add them to \`nodes.${setting}\` or to the node's pool`,

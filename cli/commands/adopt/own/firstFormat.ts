@@ -5,7 +5,7 @@ import { sha256Of } from "../../../../config/common/sha256";
 import type { Role } from "../../../../config/facts/topology";
 import type { Spec } from "../../../../config/schema/spec";
 import { runPulumi } from "../../../shared/project/pulumi";
-import { revealed, type StateResource } from "../../../shared/project/state";
+import { revealSecrets, type StateResource } from "../../../shared/project/state";
 import type { Finding } from "../description";
 import type { HostIdentity } from "./hostIdentity";
 
@@ -53,7 +53,7 @@ function formerStateIn(exported: string): FormerState {
   const cluster = nameIn(pki?.urn ?? "").replace(/-pki$/, "");
   const output = (type: string, name: string, key: string): string | undefined => {
     const found = resources.find(({ urn }) => urn?.endsWith(`:${type}::${cluster}-${name}`));
-    return revealed(found?.outputs?.[key]) as string | undefined;
+    return revealSecrets(found?.outputs?.[key]) as string | undefined;
   };
   const certificate = output("SelfSignedCert", "etcd-ca", "certPem");
   const key = output("PrivateKey", "etcd-ca", "privateKeyPem");

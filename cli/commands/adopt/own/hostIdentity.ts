@@ -2,8 +2,8 @@
 // lost state from the answers.
 import { asFailure, Failure } from "../../../../config/common/failure";
 import { hostEntriesOf, type HostEntry } from "../../../../config/facts/topology";
-import { filesOf, ownKeyNames } from "../../../../config/sources/ownKeys";
-import { forAll } from "../../../shared/hosts/pool";
+import { pkiFileNamesOf, ownKeyNames } from "../../../../config/sources/ownKeys";
+import { forAllHosts } from "../../../shared/hosts/pool";
 import { sectionsIn } from "../../../shared/hosts/sections";
 import { StackHosts } from "../../../shared/hosts/stackHosts";
 import type { Stack } from "../../../shared/project/stack";
@@ -35,10 +35,12 @@ export function readIdentities(
   stack: Pick<Stack, "settings" | "sshPrivateKey">,
 ): Promise<readonly HostIdentity[]> {
   const hosts = new StackHosts(stack);
-  return forAll(hostEntriesOf(stack.settings.spec), async (entry) => {
+  return forAllHosts(hostEntriesOf(stack.settings.spec), async (entry) => {
     const { name, address } = entry.host;
     const files =
-      entry.role === "control-plane" ? [...ownKeyNames.flatMap(filesOf), "apiserver.crt"] : [];
+      entry.role === "control-plane"
+        ? [...ownKeyNames.flatMap(pkiFileNamesOf), "apiserver.crt"]
+        : [];
     const parameters = { ADDRESS: address, FILES: files.join(" ") };
     const printed = await hosts
       .run(name, "read-identity", parameters, AbortSignal.timeout(timeLimitMs))

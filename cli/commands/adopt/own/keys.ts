@@ -3,7 +3,12 @@
 import { encryptionKeysIn } from "../../../../components/render/kubernetes/encryption";
 import type { Spec } from "../../../../config/schema/spec";
 import { encryptionKeyFile, encryptionKeyIn } from "../../../../config/sources/encryptionKey";
-import { filesOf, ownKeyNames, parseOwnKeys, pathOf } from "../../../../config/sources/ownKeys";
+import {
+  pkiFileNamesOf,
+  ownKeyNames,
+  parseOwnKeys,
+  pkiPathOf,
+} from "../../../../config/sources/ownKeys";
 import type { Finding } from "../description";
 import type { HostIdentity } from "./hostIdentity";
 
@@ -43,12 +48,12 @@ export function keysOf(spec: Spec, given: Files, hosts: readonly HostIdentity[])
   };
   const refuseGiven = (file: string): void =>
     obstacle(
-      `${pathOf(file)} of the stack file is not the cluster's`,
-      `remove it, a CA with its certificate: pulumi config rm --path '${pathOf(file)}'`,
+      `${pkiPathOf(file)} of the stack file is not the cluster's`,
+      `remove it, a CA with its certificate: pulumi config rm --path '${pkiPathOf(file)}'`,
     );
 
   const found: Record<string, string> = {};
-  for (const file of wanted.flatMap(filesOf)) {
+  for (const file of wanted.flatMap(pkiFileNamesOf)) {
     const path = `/etc/kubernetes/pki/${file}`;
     const texts = members.map(({ texts }) => texts.get(`pki/${file}`));
     const text = commonText(path, texts);
@@ -59,7 +64,8 @@ export function keysOf(spec: Spec, given: Files, hosts: readonly HostIdentity[])
   const inStack = parseOwnKeys(JSON.stringify(given));
   for (const name of wanted) {
     const givenKey = inStack.get(name)?.publicPart;
-    if (givenKey === undefined) for (const file of filesOf(name)) added[file] = found[file] ?? "";
+    if (givenKey === undefined)
+      for (const file of pkiFileNamesOf(name)) added[file] = found[file] ?? "";
     else if (givenKey !== onHosts.get(name)?.publicPart) refuseGiven(`${name}.key`);
   }
   const etcdCa = isStacked ? undefined : inStack.get("etcd/ca")?.publicPart.trim();

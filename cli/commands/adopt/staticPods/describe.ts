@@ -4,14 +4,14 @@ import { isIPv4 } from "node:net";
 
 import { valueAt } from "../../../../config/common/tree";
 import {
-  listIn,
-  objectIn,
+  podListIn,
+  parsePodManifest,
   placeholdersIn,
   podFor,
   withSecrets,
 } from "../../../../config/facts/staticPods";
 import type { StaticPodSpec } from "../../../../config/schema/staticPods";
-import { filled } from "../controlPlanes/settings";
+import { withoutEmpty } from "../controlPlanes/settings";
 import type { Describer } from "../description";
 import { Findings } from "../findings";
 import type { FoundCluster, FoundHost } from "../foundCluster";
@@ -51,7 +51,7 @@ export const describeStaticPods: Describer = async (cluster) => {
     entries: Object.fromEntries(
       [...values.ofHosts].map(([name, staticPodValues]) => [name, { staticPodValues }]),
     ),
-    secrets: filled({ secretFiles: secrets.entries }),
+    secrets: withoutEmpty({ secretFiles: secrets.entries }),
     findings: findings.all,
   };
 };
@@ -87,7 +87,7 @@ function entryOf(context: Context, copies: readonly FoundPod[]): StaticPodSpec {
     const isUsual = mode === "0644" && placeholdersIn(texts.join(), "secret").length === 0;
     return { path, ...(!isUsual && { mode }), text: template(texts) };
   });
-  return { name: copies[0]?.name ?? "", manifest, files, ...filled({ values }) };
+  return { name: copies[0]?.name ?? "", manifest, files, ...withoutEmpty({ values }) };
 }
 
 /** The addresses of the endpoint that are not those of nodes. */
@@ -106,9 +106,9 @@ async function endpointAddresses(cluster: FoundCluster): Promise<string[]> {
 
 /** Whether a pod looks like the holder of a virtual IP: it names the address, and has the rights to add it to its host. */
 function holdsVirtualIp({ manifest, files }: FoundPod, address: string): boolean {
-  const pod = objectIn(manifest.text);
+  const pod = parsePodManifest(manifest.text);
   const rights = JSON.stringify(
-    listIn(pod, "containers").map((container) => container["securityContext"]),
+    podListIn(pod, "containers").map((container) => container["securityContext"]),
   );
   return (
     valueAt(pod, "spec.hostNetwork") === true &&

@@ -4,14 +4,14 @@ import { posix } from "node:path";
 
 import { YAMLException } from "js-yaml";
 
-import { faultOf } from "../../../../config/checks/rules/staticPods";
+import { staticPodFaultOf } from "../../../../config/checks/rules/staticPods";
 import { valueAt } from "../../../../config/common/tree";
 import { staticPods as components } from "../../../../config/facts/ownSettings";
 import {
   hostPathsIn,
   isPodFilePath,
-  manifestsFolder,
-  objectIn,
+  manifestsDirectory,
+  parsePodManifest,
   placeholders,
   type PodFile,
 } from "../../../../config/facts/staticPods";
@@ -37,7 +37,7 @@ const mostFiles = 20;
 /** Returns the pods that a stack file can hold. Each other pod gets a note. */
 export async function readPods(host: FoundHost, report: Report): Promise<FoundPod[]> {
   const pods: FoundPod[] = [];
-  for (const [path, running] of await host.readFiles([`${manifestsFolder}/*`])) {
+  for (const [path, running] of await host.readFiles([`${manifestsDirectory}/*`])) {
     const podName = valueAt(podIn(running), "metadata.name");
     // `runningManifests` reports further manifests of kubeadm's own pods.
     if (typeof podName !== "string" || Object.hasOwn(components, podName)) continue;
@@ -54,7 +54,7 @@ export async function readPods(host: FoundHost, report: Report): Promise<FoundPo
       continue;
     }
     const files: PodFile[] = [];
-    for (const mounted of new Set(hostPathsIn(objectIn(text)))) {
+    for (const mounted of new Set(hostPathsIn(parsePodManifest(text)))) {
       const found = await mountedFiles(host, posix.resolve("/", mounted), report);
       files.push(...found.filter((file) => !files.some((other) => other.path === file.path)));
     }
@@ -72,7 +72,7 @@ function whyManifestIsUnfit(path: string, name: string, text: string): string | 
   if (!/\.(ya?ml|json)$/.test(path) || !staticPods.safeParse([{ name, manifest: text }]).success)
     return "its name is not that of a file in YAML or JSON";
   try {
-    const fault = faultOf(objectIn(text));
+    const fault = staticPodFaultOf(parsePodManifest(text));
     return whyTextIsUnfit(text) ?? (fault && `a pod in staticPods ${fault}`);
   } catch (error) {
     if (!(error instanceof YAMLException)) throw error;

@@ -3,7 +3,7 @@
 import { mkdir, rename, rm } from "node:fs/promises";
 import path from "node:path";
 
-import type { Logins } from "../../../../config/charts/download";
+import type { RegistryLogins } from "../../../../config/charts/download";
 import { Failure } from "../../../../config/common/failure";
 import { ociDigestOf } from "../../../../config/common/sha256";
 import type { Architecture } from "../../../../config/facts/etcdReleases";
@@ -28,7 +28,7 @@ export function gatherImages(
   directory: string,
   sources: readonly string[],
   architectures: readonly Architecture[],
-  logins: Logins,
+  logins: RegistryLogins,
   previous: readonly BundledImage[],
 ): Promise<{ images: BundledImage[]; files: string[] }> {
   return Skopeo.with(logins, "origin", async (skopeo) => {
@@ -83,7 +83,7 @@ export function gatherImages(
 export async function requireImages(
   sources: readonly string[],
   architectures: readonly Architecture[],
-  logins: Logins,
+  logins: RegistryLogins,
 ): Promise<void> {
   if (sources.length === 0) return;
   const wanted = [...new Set(sources)].map((source) => ({ source }));

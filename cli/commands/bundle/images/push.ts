@@ -3,7 +3,12 @@ import path from "node:path";
 
 import { Failure } from "../../../../config/common/failure";
 import { ociDigestOf } from "../../../../config/common/sha256";
-import { apiOf, hostOf, splitUrl, type ImageSources } from "../../../../config/facts/registries";
+import {
+  registryApiOf,
+  comparableHostOf,
+  splitUrl,
+  type ImageSources,
+} from "../../../../config/facts/registries";
 import type { RegistryPasswords } from "../../../../config/sources/registryPasswords";
 import { firstMirrorOf, parseReference } from "../../../shared/downloads/reference";
 import { note } from "../../../shared/terminal/print";
@@ -42,14 +47,14 @@ function targetOf(image: BundledImage, sources: ImageSources): Remote {
       fix: "set `mirror.images`, or the `mirrors` of the image's registry in `registries`",
     });
   }
-  const [, api] = splitUrl(apiOf(url));
+  const [, api] = splitUrl(registryApiOf(url));
   if (!`${api}/`.startsWith("/v2/")) {
     throw new Failure(`skopeo cannot push to ${url}, because the path does not begin with /v2`, {
       fix: "for the push, name the registry's own host or port in the stack file",
     });
   }
   const isPlainHttp = url.startsWith("http:");
-  const host = hostOf(url);
+  const host = comparableHostOf(url);
   // Without a port, skopeo would try 443 before 80, and take a name without a dot for a user of Docker Hub.
   const needsPort = !host.includes(":") && (isPlainHttp || !host.includes("."));
   return {

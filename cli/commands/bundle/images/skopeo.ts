@@ -4,9 +4,9 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:
 import { devNull, homedir, tmpdir } from "node:os";
 import path from "node:path";
 
-import type { Logins } from "../../../../config/charts/download";
+import type { RegistryLogins } from "../../../../config/charts/download";
 import { Failure } from "../../../../config/common/failure";
-import { entryFor, originOf } from "../../../../config/facts/registries";
+import { registryEntryFor, originOf } from "../../../../config/facts/registries";
 import { readCaFile } from "../../../../config/sources/caFile";
 import { endingSignals } from "../../../shared/terminal/signals";
 import { run } from "../programs";
@@ -23,24 +23,24 @@ export interface Remote {
 
 /** The program skopeo, with the CAs and logins of the setting `registries` in a private directory. */
 export class Skopeo {
-  private readonly folder = mkdtempSync(path.join(tmpdir(), "kubeadm-ha-skopeo-"));
+  private readonly directory = mkdtempSync(path.join(tmpdir(), "kubeadm-ha-skopeo-"));
   /** The registries that were unreachable. Further images from them fail at once, without waiting again. */
   private readonly down = new Map<string, RegistryFault>();
   private help: Promise<string> | undefined;
 
   private constructor(
-    private readonly logins: Logins,
+    private readonly logins: RegistryLogins,
     private readonly side: "origin" | "mirror",
   ) {}
 
   /** Does some work with skopeo. The private directory is deleted afterward, and also at an interruption. */
   static async with<T>(
-    logins: Logins,
+    logins: RegistryLogins,
     side: "origin" | "mirror",
     work: (skopeo: Skopeo) => Promise<T>,
   ): Promise<T> {
     const skopeo = new Skopeo(logins, side);
-    const remove = (): void => rmSync(skopeo.folder, { recursive: true, force: true });
+    const remove = (): void => rmSync(skopeo.directory, { recursive: true, force: true });
     const stop = (): never => process.exit(130);
     process.once("exit", remove);
     for (const signal of endingSignals) process.once(signal, stop);
@@ -107,9 +107,9 @@ export class Skopeo {
   private accessTo({ host, isPlainHttp }: Remote): { flags: string[]; secrets: string[] } {
     if (isPlainHttp) return { flags: ["tls-verify=false"], secrets: [] };
     const { registries, passwords } = this.logins;
-    const { host: key = "", username, caFile } = entryFor(originOf(host), registries) ?? {};
+    const { host: key = "", username, caFile } = registryEntryFor(originOf(host), registries) ?? {};
     // Each call has its own files, because other calls are reading theirs.
-    const directory = mkdtempSync(path.join(this.folder, "call-"));
+    const directory = mkdtempSync(path.join(this.directory, "call-"));
     const flags = [];
     if (caFile !== undefined) {
       const ca = readCaFile(caFile);

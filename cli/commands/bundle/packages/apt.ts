@@ -12,7 +12,7 @@ import { withProgress } from "../../../shared/terminal/progress";
 import { isDiskFull, isProgramFailure, run } from "../programs";
 
 /** A repository of packages. */
-export interface Source {
+export interface AptRepository {
   /** The URL, suite and components, as in sources.list. */
   readonly entry: string;
   /** The file or the URL of the key that has signed it, or the repository of Kubernetes whose keyring has that key. */
@@ -38,7 +38,7 @@ export function bundleCache(): string {
 
 /** Runs `apt-get update` for these sources, and then some work. @throws Failure if a source does not answer, or has a wrong signature. */
 export async function withApt<T>(
-  sources: readonly Source[],
+  sources: readonly AptRepository[],
   architecture: Architecture,
   work: (apt: Apt) => Promise<T>,
 ): Promise<T> {
@@ -139,8 +139,8 @@ async function downloadKeyring(
 
 async function writeSources(
   etc: string,
-  sources: readonly Source[],
-  fetchKey: (key: Source["key"], file: string) => Promise<void>,
+  sources: readonly AptRepository[],
+  fetchKey: (key: AptRepository["key"], file: string) => Promise<void>,
 ): Promise<void> {
   const lines = [];
   for (const [i, key] of [...new Set(sources.map((source) => source.key))].entries()) {

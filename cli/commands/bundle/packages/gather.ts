@@ -13,7 +13,7 @@ import { sha256OfFile } from "../files";
 import { layout, type BundledRepository } from "../manifest";
 import type { Program } from "../programs";
 import { withApt, type Apt } from "./apt";
-import { withDependencies, type Resolved } from "./resolve";
+import { withDependencies, type ResolvedPackage } from "./resolve";
 import { hasIndex, indexFiles, writeIndex } from "./signedIndex";
 import { sourcesOf, type WantedPackages } from "./systems";
 
@@ -44,7 +44,7 @@ export async function gatherPackages(
   const groups = groupsOf(wanted);
   const checkedAt =
     previous && modifiedAt(path.join(directory, layout.apt, previous.suite, "InRelease"));
-  const pool = new Map<string, Resolved>();
+  const pool = new Map<string, ResolvedPackage>();
   for (const architecture of architectures) {
     await withApt(sourcesOf(wanted, architecture), architecture, async (apt) => {
       for (const entry of await resolveCached(apt, groups)) {
@@ -90,17 +90,17 @@ function groupsOf({ names, kubernetes, kubelets }: WantedPackages): string[][] {
 }
 
 /** Resolving takes seconds, so the last result is kept until the groups or the sources change. */
-async function resolveCached(apt: Apt, groups: readonly string[][]): Promise<Resolved[]> {
+async function resolveCached(apt: Apt, groups: readonly string[][]): Promise<ResolvedPackage[]> {
   const file = path.join(apt.cache, "resolved");
   const question = sha256Of(JSON.stringify([apt.state, groups]));
   const [asked, answer] = readLocalFile(file)?.split("\n") ?? [];
-  if (asked === question && answer !== undefined) return JSON.parse(answer) as Resolved[];
+  if (asked === question && answer !== undefined) return JSON.parse(answer) as ResolvedPackage[];
   const packages = await withProgress("resolving dependencies", withDependencies(apt, groups));
   writeToCache(file, Buffer.from(`${question}\n${JSON.stringify(packages)}`));
   return packages;
 }
 
-function fileNameOf({ name, version, architecture, sha256 }: Resolved): string {
+function fileNameOf({ name, version, architecture, sha256 }: ResolvedPackage): string {
   // Each minor version of Kubernetes has its own build of these under the same version, and a mirror's file must never change.
   const build = ["cri-tools", "kubernetes-cni"].includes(name) ? `.${sha256.slice(0, 8)}` : "";
   return `${name}_${version.replace(/^\d+:/, "")}_${architecture}${build}.deb`;
@@ -121,7 +121,7 @@ function modifiedAt(file: string): number | undefined {
 /** @param checkedAt when the bundle's files were last found whole. Only a file that was written later is hashed again. */
 async function isWhole(
   file: string,
-  { bytes, sha256 }: Resolved,
+  { bytes, sha256 }: ResolvedPackage,
   checkedAt: number,
 ): Promise<boolean> {
   const found = fs.statSync(file, { throwIfNoEntry: false });

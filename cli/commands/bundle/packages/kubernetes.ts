@@ -10,7 +10,7 @@ import { kubeadmApi } from "../../../../config/constants/versions";
 import { note } from "../../../shared/terminal/print";
 import { run } from "../programs";
 import { bundleCache, withApt } from "./apt";
-import { alone } from "./resolve";
+import { withoutDependencies } from "./resolve";
 import { kubernetesSources } from "./systems";
 
 const architecture = process.arch === "arm64" ? "arm64" : "amd64";
@@ -41,7 +41,7 @@ export async function kubeadmImagesOf(version: string, cluster: Tree): Promise<s
   try {
     if (!fs.existsSync(unpacked)) {
       await withApt(kubernetesSources([minor(version)]), architecture, async (apt) => {
-        for (const { origin, sha256 } of await alone(apt, `kubeadm=${version}-*`)) {
+        for (const { origin, sha256 } of await withoutDependencies(apt, `kubeadm=${version}-*`)) {
           note(`downloading kubeadm ${version}, to ask it for its images`);
           await apt.download(origin, inScratch("kubeadm.deb"), sha256);
         }

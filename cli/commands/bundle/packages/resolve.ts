@@ -4,7 +4,7 @@ import { isDiskFull, isProgramFailure } from "../programs";
 import type { Apt } from "./apt";
 
 /** A package as its origin's signed index describes it. */
-export interface Resolved {
+export interface ResolvedPackage {
   readonly name: string;
   readonly version: string;
   readonly architecture: string;
@@ -29,7 +29,7 @@ type Urls = Map<string, string>;
 export async function withDependencies(
   apt: Apt,
   groups: readonly (readonly string[])[],
-): Promise<Resolved[]> {
+): Promise<ResolvedPackage[]> {
   const urls: Urls = new Map();
   for (const group of groups) await addClosure(apt, group, urls);
   let others = recordsIn(await apt.run("apt-cache", ["dumpavail"])).filter(isOrdinary);
@@ -44,7 +44,7 @@ export async function withDependencies(
 }
 
 /** Resolves one package without its dependencies. @param wanted such as `kubeadm=1.37.2-*`. */
-export async function alone(apt: Apt, wanted: string): Promise<Resolved[]> {
+export async function withoutDependencies(apt: Apt, wanted: string): Promise<ResolvedPackage[]> {
   const printed = await apt
     .run("apt-get", ["download", "--print-uris", "-qq", wanted])
     .catch((error: unknown) => {
@@ -89,7 +89,7 @@ function urlsIn(printed: string): Urls {
   );
 }
 
-async function describePackages(apt: Apt, urls: Urls): Promise<Resolved[]> {
+async function describePackages(apt: Apt, urls: Urls): Promise<ResolvedPackage[]> {
   if (urls.size === 0) return [];
   const records = recordsIn(await apt.run("apt-cache", ["show", ...urls.keys()]));
   const byId = records.map((record) => [idOf(record), record] as const);

@@ -6,7 +6,7 @@ import { minor } from "semver";
 import { kubernetesRepository } from "../../../../components/render/hosts/apt";
 import { Failure } from "../../../../config/common/failure";
 import type { Architecture } from "../../../../config/facts/etcdReleases";
-import type { Source } from "./apt";
+import type { AptRepository } from "./apt";
 
 const codenames = new Map([
   ["debian-12", "bookworm"],
@@ -37,7 +37,7 @@ export interface WantedPackages {
 }
 
 /** The repositories for one system and architecture. @throws Failure for an unknown system, a missing keyring, or an unusable URL. */
-export function sourcesOf(wanted: WantedPackages, architecture: Architecture): Source[] {
+export function sourcesOf(wanted: WantedPackages, architecture: Architecture): AptRepository[] {
   const { system, names, kubernetes, kubelets } = wanted;
   const codename = codenames.get(system);
   if (codename === undefined) {
@@ -71,7 +71,7 @@ export function sourcesOf(wanted: WantedPackages, architecture: Architecture): S
 }
 
 /** The Kubernetes project's repositories for some minor versions (34 means 1.34). */
-export function kubernetesSources(minors: readonly number[]): Source[] {
+export function kubernetesSources(minors: readonly number[]): AptRepository[] {
   const urls = [...new Set(minors)]
     .sort((a, b) => a - b)
     .map((number) => kubernetesRepository(`1.${number}.0`));

@@ -14,11 +14,11 @@ const mostHosts = 10_000;
 export class Inventory {
   private readonly groups = new Map<string, Group>();
   /** The variables that each host has itself, without those of its groups. */
-  private readonly own = new Map<string, Tree>();
+  private readonly hostVariables = new Map<string, Tree>();
 
   /** All hosts, in the order of the file. */
   get hosts(): string[] {
-    return [...this.own.keys()];
+    return [...this.hostVariables.keys()];
   }
 
   /**
@@ -40,7 +40,7 @@ export class Inventory {
 
   /** Sets variables of a host. */
   addHostVariables(name: string, variables: Tree): void {
-    this.own.set(name, { ...this.own.get(name), ...variables });
+    this.hostVariables.set(name, { ...this.hostVariables.get(name), ...variables });
   }
 
   /** Makes a group part of another. */
@@ -74,7 +74,7 @@ export class Inventory {
       }))
       .sort((group, other) => group.depth - other.depth || (group.name < other.name ? -1 : 1));
     return new Map(
-      [...this.own].map(([host, ofHost]) => {
+      [...this.hostVariables].map(([host, ofHost]) => {
         const groups = ordered.filter(({ name, members }) => name === "all" || members.has(host));
         return [
           host,
@@ -99,7 +99,7 @@ export class Inventory {
     const isMeantAsGroup = (name: string): boolean =>
       this.membersOf(name).size > 0 && !this.membersOf(name).has(name);
     const isMeantAsHost = (name: string): boolean =>
-      this.own.has(name) && this.membersOf(name).size === 0;
+      this.hostVariables.has(name) && this.membersOf(name).size === 0;
     return [...this.groups].flatMap(([group, { hosts, children }]) => [
       ...[...hosts].filter(isMeantAsGroup).map((name) => ({ group, name, is: "group" as const })),
       ...[...children].filter(isMeantAsHost).map((name) => ({ group, name, is: "host" as const })),

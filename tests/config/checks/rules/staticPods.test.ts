@@ -1,6 +1,6 @@
 import { staticPodSecretProblems } from "../../../../config/checks/rules/staticPods";
 import { validPartOf } from "../../../../config/checks/validPart";
-import { imagesOf, podsOf, textFor } from "../../../../config/facts/staticPods";
+import { staticPodImagesOf, staticPodsOf, podTextFor } from "../../../../config/facts/staticPods";
 import { specOf } from "../../../support/spec";
 import { agent, stackFile } from "../../../support/stackFile";
 import { keepalived, manifestOf, withPods } from "../../../support/staticPods";
@@ -81,7 +81,7 @@ it("fills values first, lists the control planes by name, and leaves other brace
   const host = { name: "cp2", address: "10.0.0.1", staticPodValues: { a: "$& {{host.name}}" } };
   const text =
     "{{values.a}} {{ values.b }} {{ .Go }} ${x}\n- {{each.name}}\n+ {{peer.address}} {{host.address}}\n";
-  expect(textFor(text, { a: "no", b: "b" }, host, all)).toBe(
+  expect(podTextFor(text, { a: "no", b: "b" }, host, all)).toBe(
     "$& cp2 b {{ .Go }} ${x}\n- cp1\n- cp2\n- cp10\n+ 10.0.0.2 10.0.0.1\n+ 10.0.0.0 10.0.0.1\n",
   );
 });
@@ -92,7 +92,7 @@ it.each([
   ["registry.example.com:5000/a/b:v1@sha256:ab", "registry.example.com:5000/a/b@sha256:ab"],
 ])("gives the image %s the name that containerd has for it", (image, full) => {
   const spec = specOf(withPods([withManifest(manifestOf("a", image))]));
-  expect(imagesOf(podsOf(spec, { name: "cp1" }))).toEqual([full]);
+  expect(staticPodImagesOf(staticPodsOf(spec, { name: "cp1" }))).toEqual([full]);
 });
 
 it("refuses a file that would overwrite the configuration of our own load balancer", () => {

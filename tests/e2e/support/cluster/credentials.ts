@@ -1,10 +1,10 @@
-import { accessIn } from "../../../../cli/commands/kubeconfig/entries";
+import { kubeconfigEntriesIn } from "../../../../cli/commands/kubeconfig/entries";
 import { clusterStatus } from "../../../../lab/pulumi";
 import type { Suite } from "../suite/suite";
 
 /** The client certificate of a kubeconfig and its key, in PEM. */
 export function clientOf(kubeconfig: string): string {
-  const { user } = accessIn(kubeconfig);
+  const { user } = kubeconfigEntriesIn(kubeconfig);
   return ["client-certificate-data", "client-key-data"]
     .map((key) => Buffer.from(String(user[key]), "base64").toString())
     .join("");

@@ -10,13 +10,13 @@ import type { Findings, Report } from "../findings";
 import { installCommand } from "../fixes";
 import type { FoundCluster, FoundHost } from "../foundCluster";
 import { isStacked } from "../record";
-import { certificatesOf, type Certified } from "./certificates";
-import { frameOf, Renderer, type Rendering } from "./rendering";
+import { certificatesOf, type CertifiedNode } from "./certificates";
+import { baseKubeadmCluster, Renderer, type Rendering } from "./rendering";
 import { runningManifests, type Manifest } from "./running";
 import { flagOf, type Component } from "./staticPod";
 
 /** A control plane node as it runs. */
-export interface Plane extends Certified {
+export interface RunningControlPlaneNode extends CertifiedNode {
   readonly report: Report;
   readonly running: readonly Manifest[];
   readonly renderer: Renderer;
@@ -27,8 +27,8 @@ export interface Plane extends Certified {
 }
 
 /** All control plane nodes, and the basic settings (`frame`) with which their manifests are always rendered. */
-export interface Planes {
-  readonly planes: readonly Plane[];
+export interface ControlPlaneReading {
+  readonly planes: readonly RunningControlPlaneNode[];
   readonly frame: KubeadmCluster;
 }
 
@@ -36,10 +36,10 @@ export interface Planes {
  * Reads all control plane nodes. If one cannot be read, it reports an obstacle and returns `undefined`, because without that node nobody
  * can tell which settings are common to all.
  */
-export async function readPlanes(
+export async function readControlPlaneNodes(
   cluster: FoundCluster,
   findings: Findings,
-): Promise<Planes | undefined> {
+): Promise<ControlPlaneReading | undefined> {
   const stacked = isStacked(cluster.configuration);
   const components = (Object.keys(staticPods) as Component[]).filter(
     (component) => stacked || component !== "etcd",
@@ -51,7 +51,7 @@ export async function readPlanes(
   );
   const [apiServer] = manifests[0] ?? [];
   const servers = (apiServer && flagOf(apiServer, "etcd-servers")?.split(",")) ?? [];
-  const frame = frameOf(cluster, stacked ? undefined : servers);
+  const frame = baseKubeadmCluster(cluster, stacked ? undefined : servers);
   const planes = await Promise.all(
     cluster.controlPlanes.map(
       async (host, i) =>
@@ -68,7 +68,7 @@ async function readControlPlaneNode(
   running: readonly Manifest[],
   frame: KubeadmCluster,
   report: Report,
-): Promise<Plane | undefined> {
+): Promise<RunningControlPlaneNode | undefined> {
   const version = frame.kubernetesVersion;
   const fix = `run \`${installCommand(version, "kubeadm")}\` there`;
   const renderer = new Renderer(host, frame);

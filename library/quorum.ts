@@ -2,7 +2,7 @@ import * as pulumi from "@pulumi/pulumi";
 
 import { runError } from "../components/engine/plainError";
 import type { StackState } from "../components/state/state";
-import { hostEntriesOf, isAtEndpoint, majorityOf } from "../config/facts/topology";
+import { hostEntriesOf, isAtEndpoint, quorumOf } from "../config/facts/topology";
 import { isReplaced, recordOf } from "../config/settings/settingsRecord";
 import type { StackSettings } from "../config/settings/stackSettings";
 
@@ -36,7 +36,7 @@ export function refuseLossOfEtcd(name: string, state: StackState, settings: Stac
     .filter(({ host }) => host.gone || host.maintenance)
     .map(({ host }) => host.name)
     .filter((host) => members.some((member) => member.name === host && !replaced.includes(member)));
-  const replaceable = Math.max(0, size - majorityOf(size) - absent.length);
+  const replaceable = Math.max(0, size - quorumOf(size) - absent.length);
   if (replaced.length <= replaceable) return;
 
   const outcome = pulumi.runtime.isDryRun()

@@ -4,11 +4,17 @@
 import { withValue } from "../common/tree";
 import { standIn } from "../sources/chartSecrets";
 import { usesWord } from "./actions";
-import { candidatesOf, type Setting } from "./candidates";
-import { templatesOf, withRunningHooks, type Subject } from "./chartCopy";
-import { differing, fieldsThatDiffer, firstOf, placeOf, type Change } from "./differences";
+import { candidatesOf, type ValueGuess } from "./candidates";
+import { templatesOf, withRunningHooks, type ChartWithValues } from "./chartCopy";
+import {
+  differingDocuments,
+  fieldsThatDiffer,
+  abbreviatedList,
+  describePlace,
+  type Change,
+} from "./differences";
 import { titleOf, type Rendering } from "./documents";
-import { template } from "./template";
+import { renderWithHelm } from "./template";
 
 /** The time zone of the first rendering. It is 26 hours behind {@link secondZone}, so even a chart that prints only the day differs. */
 export const firstZone = "Etc/GMT+12";
@@ -23,7 +29,7 @@ const maxTrials = 24;
 type ChangingObject = Omit<Change, "verb">;
 
 /** Sleeps until the next second if the chart reads the clock, because two renderings within one second would agree on a timestamp. */
-export function awaitNextSecond(subject: Subject): void {
+export function awaitNextSecond(subject: ChartWithValues): void {
   const clock = /(?<![\w$.])(now|ago|date\w*|htmlDate\w*|durationRound)\b/;
   if (!usesWord(templatesOf(subject), clock)) return;
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1001 - (Date.now() % 1000));
@@ -35,10 +41,10 @@ export function awaitNextSecond(subject: Subject): void {
  *
  * @returns `undefined` if the renderings are the same.
  */
-export function unsteadiness(
+export function nondeterminismMessage(
   first: Rendering,
   second: Rendering,
-  subject: Subject,
+  subject: ChartWithValues,
 ): string | undefined {
   const changing = changingBetween(first, second);
   if (changing.length === 0) return undefined;
@@ -46,16 +52,17 @@ export function unsteadiness(
 }
 
 /** Searches greedily for values that make the chart deterministic: a guess is kept if it leaves fewer fields changing. */
-function adviceFor(changing: readonly ChangingObject[], subject: Subject): string {
+function adviceFor(changing: readonly ChangingObject[], subject: ChartWithValues): string {
   const guessesForTemplates = candidatesOf(subject);
-  const guessesFor = (objects: readonly ChangingObject[]): Setting[][] =>
+  const guessesFor = (objects: readonly ChangingObject[]): ValueGuess[][] =>
     guessesForTemplates(objects.map(({ source }) => source));
   const tried = new Set<string>();
-  let helpfulValues: Setting[] = [];
+  let helpfulValues: ValueGuess[] = [];
   let stillChanging = changing;
   let guesses = guessesFor(stillChanging);
   while (stillChanging.length > 0 && tried.size < maxTrials) {
-    const isNew = ({ path }: Setting): boolean => !helpfulValues.some((kept) => kept.path === path);
+    const isNew = ({ path }: ValueGuess): boolean =>
+      !helpfulValues.some((kept) => kept.path === path);
     const nextGuess = guesses
       .map((guess) => guess.filter(isNew))
       .find((guess) => guess.length > 0 && !tried.has(describeValues(guess)));
@@ -86,8 +93,8 @@ function adviceFor(changing: readonly ChangingObject[], subject: Subject): strin
 
 /** Renders the chart twice with these values. @returns the objects that still change, or `undefined` if the chart rejects the values. */
 function changingWith(
-  settings: readonly Setting[],
-  subject: Subject,
+  settings: readonly ValueGuess[],
+  subject: ChartWithValues,
 ): ChangingObject[] | undefined {
   const { helm, entry, archive, call } = subject;
   const values = settings.reduce(
@@ -101,7 +108,7 @@ function changingWith(
   );
   const skipsSchema = call.skipsSchema === true || settings.some(({ kind }) => kind === "secret");
   const render = (zone: string): Rendering | string =>
-    template(helm, entry, archive, { ...call, values, skipsSchema, zone });
+    renderWithHelm(helm, entry, archive, { ...call, values, skipsSchema, zone });
   const first = render(firstZone);
   if (typeof first === "string" || first.objects.length === 0) return undefined;
   const documents = Object.values(first).flat();
@@ -118,7 +125,7 @@ function changingWith(
 }
 
 function changingBetween(first: Rendering, second: Rendering): ChangingObject[] {
-  return differing(first, second, ({ text }) => text).map(([a, b]) => ({
+  return differingDocuments(first, second, ({ text }) => text).map(([a, b]) => ({
     title: titleOf(a),
     source: a.source,
     fields: b === undefined ? [] : fieldsThatDiffer(a.objects[0]?.value, b.objects[0]?.value),
@@ -130,10 +137,10 @@ function countFields(changing: readonly ChangingObject[]): number {
 }
 
 function describeObjects(changing: readonly ChangingObject[]): string {
-  return firstOf([...new Set(changing.map(placeOf))], 3).join(", ");
+  return abbreviatedList([...new Set(changing.map(describePlace))], 3).join(", ");
 }
 
-function describeValues(settings: readonly Setting[]): string {
+function describeValues(settings: readonly ValueGuess[]): string {
   const texts = settings.map(({ path, kind, value }) => {
     const wordsByKind = {
       secret: '"{{secret.NAME}}"',

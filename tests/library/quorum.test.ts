@@ -1,6 +1,6 @@
 import { recordOf } from "../../config/settings/settingsRecord";
 import { resolveSettings } from "../../config/settings/stackSettings";
-import { refuseLossOfEtcd } from "../../library/majority";
+import { refuseLossOfEtcd } from "../../library/quorum";
 import { formerState } from "../support/formerState";
 import { registrations } from "../support/registrations";
 import { agent, stackFile, type Shape } from "../support/stackFile";

@@ -4,7 +4,7 @@ import type { Cluster } from "./cluster";
 import type { Finding } from "./diagnosis";
 import type { Answers, KubeletCrashes } from "./facts";
 import type { LastRun } from "./lastRun";
-import type { Probe } from "./probe";
+import type { SmokeTestResult } from "./probe";
 import type { Readings } from "./readings";
 import type { WaitingAnswers } from "./waiting";
 
@@ -18,7 +18,7 @@ export interface Cause extends Finding {
 }
 
 /** Everything that `kubeadm-ha status` has learned about a cluster. */
-export interface Seen {
+export interface Observations {
   readonly spec: NamedSpec;
   /** What each host has reported. Workers are not asked at first. */
   readonly answers: Answers;
@@ -33,7 +33,7 @@ export interface Seen {
   /** What could not be read, in words. */
   readonly unchecked: readonly string[];
   /** The result of the smoke test, if it has run. */
-  readonly probe: Probe | undefined;
+  readonly probe: SmokeTestResult | undefined;
   /** The hosts' pending updates and reboots, if the hosts were asked for them. */
   readonly waiting: WaitingAnswers | undefined;
   /** This list is empty until the failing hosts have been asked for a diagnosis. */

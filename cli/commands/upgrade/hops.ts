@@ -17,7 +17,7 @@ import { InvalidStackFile, resolveSettings } from "../../../config/settings/stac
 import type { StackFile } from "../../../config/sources/stackFile";
 
 /** One hop of a route: one run of `pulumi up`. */
-export interface Leg {
+export interface Hop {
   /** The settings of that run. */
   readonly spec: Spec;
   /** The release of etcd afterwards; `undefined` if it is not known. */
@@ -31,8 +31,8 @@ export interface Leg {
  *
  * @throws Failure if the stack file is not valid with one of the versions.
  */
-export function legsOf(file: StackFile, state: StackState, versions: readonly string[]): Leg[] {
-  const hops: Leg[] = [];
+export function hopsOf(file: StackFile, state: StackState, versions: readonly string[]): Hop[] {
+  const hops: Hop[] = [];
   for (const version of versions) {
     const previous = hops.at(-1);
     const spec = specWith(file, version, previous?.spec.kubernetes.version);
@@ -81,7 +81,7 @@ function specWith(file: StackFile, version: string, previous: string | undefined
 const tagSetting = "kubernetes.cluster.etcd.local.imageTag";
 
 /** Warnings about a route: what does not follow the upgrade, and what may make a run fail. @param from the cluster's version. */
-export function remarksOn(from: string, hops: readonly Leg[]): string[] {
+export function remarksOn(from: string, hops: readonly Hop[]): string[] {
   const specs = hops.map(({ spec }) => spec);
   const [first] = specs;
   if (first === undefined) return [];
