@@ -6,6 +6,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { isMocked } from "../components/engine/isMocked";
 import { settle } from "../components/engine/settle";
 import { resolveConfig, type ClusterConfig, type GivenKeys } from "../config/clusterConfig";
+import { advisesSetSecret } from "../config/common/setSecret";
 import { valueAt } from "../config/common/tree";
 import type { HostAddress } from "../config/schema/spec";
 import { problemsText } from "../config/settings/stackSettings";
@@ -103,7 +104,7 @@ function resolveArgs(file: StackFile): ClusterConfig {
   try {
     return resolveConfig(file);
   } catch (error) {
-    if (!pulumi.RunError.isInstance(error) || !error.message.includes("set-secret")) throw error;
+    if (!pulumi.RunError.isInstance(error) || !advisesSetSecret(error.message)) throw error;
     const instead = `Instead of \`kubeadm-ha set-secret\`, use the cluster's arguments ${secretKeys.join(", ")}.`;
     throw new pulumi.RunError(`${error.message}\n${instead}`);
   }

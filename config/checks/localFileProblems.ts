@@ -1,6 +1,7 @@
 import { minor } from "semver";
 
 import type { Problem } from "../common/problem";
+import { setSecretCommand } from "../common/setSecret";
 import { parseChecksums, type Architecture } from "../facts/etcdReleases";
 import { etcdVersionOf } from "../facts/topology";
 import type { Spec } from "../schema/spec";
@@ -68,13 +69,12 @@ function sshKeyProblems(
     if (fault === undefined) return [];
     const message =
       fault === "damaged"
-        ? "is cut off or damaged; set it again with `kubeadm-ha set-secret sshPrivateKey < FILE`"
+        ? `is cut off or damaged; set it again with ${setSecretCommand("sshPrivateKey < FILE")}`
         : "is no private key without a passphrase; choose another one, or set ssh.agent: true";
     return [{ path: "sshPrivateKey", message }];
   }
   if (privateKeyFile !== undefined) return privateKeyFileProblems(privateKeyFile);
-  const message =
-    "there is no SSH key; set ssh.privateKeyFile or ssh.agent, or run `kubeadm-ha set-secret sshPrivateKey < FILE`";
+  const message = `there is no SSH key; set ssh.privateKeyFile or ssh.agent, or run ${setSecretCommand("sshPrivateKey < FILE")}`;
   return [{ path: "ssh", message }];
 }
 

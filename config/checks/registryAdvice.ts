@@ -1,3 +1,4 @@
+import { setSecretCommand } from "../common/setSecret";
 import {
   registryEntryFor,
   isDockerHubAlias,
@@ -30,7 +31,7 @@ function aliasAdvice(
   const change = registries.some((other) => other.host === "docker.io")
     ? "merge this entry into that of docker.io"
     : `set ${path}.host to docker.io`;
-  const password = `; then run \`kubeadm-ha set-secret registryPasswords docker.io\` and \`${removePasswordCommand(host)}\``;
+  const password = `; then run ${setSecretCommand("registryPasswords docker.io")} and \`${removePasswordCommand(host)}\``;
   return [
     `${path}.host is ${host}, but Docker Hub's images, such as nginx, belong to docker.io. They use neither the mirrors nor the login of this entry.\n  fix: ${change}${username === undefined ? "" : password}`,
   ];

@@ -14,6 +14,7 @@ import { validate } from "../checks/validate";
 import { validPartOf } from "../checks/validPart";
 import { Failure } from "../common/failure";
 import type { Problem } from "../common/problem";
+import { setSecretCommand } from "../common/setSecret";
 import { chartsOf } from "../facts/charts";
 import { separateLostHosts } from "../facts/lostHosts";
 import type { HostEntry } from "../facts/topology";
@@ -161,7 +162,7 @@ function secrecyProblems(file: StackFile): Problem[] {
     .filter((key) => file[key] !== undefined && !encryptedKeys.includes(key))
     .map((path) => ({
       path,
-      message: `must be encrypted: remove it, and set it again with \`kubeadm-ha set-secret ${path}\``,
+      message: `must be encrypted: remove it, and set it again with ${setSecretCommand(path)}`,
     }));
   return [...settings, ...secrets];
 }

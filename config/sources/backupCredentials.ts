@@ -1,5 +1,6 @@
 // Parses and checks the secret `backupCredentials`, a .env file with restic's password and keys for the repository of etcd's backups.
 import type { Problem } from "../common/problem";
+import { setSecretCommand } from "../common/setSecret";
 import type { Spec } from "../schema/spec";
 
 /** Environment variables for restic, by name. All values are secret. */
@@ -67,6 +68,6 @@ export function backupCredentialsProblems(
     mistakes.length > 0
       ? `in the secret backupCredentials, ${mistakes.join("; ")}`
       : `needs ${missing.join(" and ")} in the secret backupCredentials`;
-  const message = `${problem}; write a file with lines such as RESTIC_PASSWORD="…", and run \`kubeadm-ha set-secret backupCredentials < FILE\``;
+  const message = `${problem}; write a file with lines such as RESTIC_PASSWORD="…", and run ${setSecretCommand("backupCredentials < FILE")}`;
   return [{ path, message }];
 }

@@ -1,5 +1,6 @@
 // Reads and checks the secret `chartSecrets`, whose entries fill the placeholders `{{secret.NAME}}` in the values of Helm charts.
 import type { Problem } from "../common/problem";
+import { setSecretCommand } from "../common/setSecret";
 import { isTree } from "../common/tree";
 import type { ChartEntry } from "../facts/charts";
 import { placeholdersIn, withSecrets } from "../facts/staticPods";
@@ -36,7 +37,7 @@ export function chartSecretsProblems(
   charts: readonly ChartEntry[],
   text: string | undefined,
 ): Problem[] {
-  const setCommand = (name: string): string => `\`kubeadm-ha set-secret chartSecrets ${name}\``;
+  const setCommand = (name: string): string => setSecretCommand(`chartSecrets ${name}`);
   const secrets = namedTextsIn(text);
   if (secrets === undefined) {
     const message = `must have a text for each name; remove it, and add each value with ${setCommand("NAME")}`;

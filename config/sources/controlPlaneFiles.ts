@@ -2,6 +2,7 @@
 // and from the secret `secretFiles`.
 import { jsonIn } from "../common/json";
 import type { Problem } from "../common/problem";
+import { setSecretCommand } from "../common/setSecret";
 import type { Entry } from "../facts/ownSettings";
 import type { Spec } from "../schema/spec";
 import { fileTexts } from "../schema/values";
@@ -31,10 +32,10 @@ export function controlPlaneFilesProblems(
   text: string | undefined,
   controlPlanes: readonly Entry[] = [],
 ): Problem[] {
-  const addCommand = `kubeadm-ha set-secret secretFiles NAME < FILE`;
+  const addCommand = setSecretCommand("secretFiles NAME < FILE");
   const { data: secret } = fileTexts.safeParse(jsonIn(text ?? "{}"));
   if (secret === undefined) {
-    const message = `must have a text for each file name; remove it, and add each file with \`${addCommand}\``;
+    const message = `must have a text for each file name; remove it, and add each file with ${addCommand}`;
     return [{ path: "secretFiles", message }];
   }
   const known = new Set([...Object.keys(files), ...Object.keys(secret)]);
@@ -62,7 +63,7 @@ export function controlPlaneFilesProblems(
     })),
     ...missing.map(({ path, name }) => ({
       path,
-      message: `there is no file ${name} for ${controlPlaneFilesPath}; add it to kubernetes.files, or with \`${addCommand}\``,
+      message: `there is no file ${name} for ${controlPlaneFilesPath}; add it to kubernetes.files, or with ${addCommand}`,
     })),
   ];
 }

@@ -6,6 +6,7 @@ import { z } from "zod";
 
 import { jsonIn } from "../common/json";
 import type { Problem } from "../common/problem";
+import { setSecretCommand } from "../common/setSecret";
 import { etcdAccessFiles } from "../facts/topology";
 import type { EtcdTopology } from "../schema/spec";
 import { encryptionKeyFile, encryptionKeyIn, encryptionKeyProblems } from "./encryptionKey";
@@ -120,7 +121,7 @@ export function pkiFilesIn(text = "{}"): PkiFiles | undefined {
 
 /** The command that sets an entry of the secret, for messages. */
 export function setPkiFileCommand(file: string): string {
-  return `\`kubeadm-ha set-secret pki ${file} < FILE\``;
+  return setSecretCommand(`pki ${file} < FILE`);
 }
 
 /** The entries for an existing etcd, which etcdAccess.ts checks. The CA of an existing etcd is not one of the cluster's own keys. */

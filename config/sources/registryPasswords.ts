@@ -1,5 +1,6 @@
 // Reads the secret `registryPasswords`, and checks it against the usernames in the stack file's `registries`.
 import type { Problem } from "../common/problem";
+import { setSecretCommand } from "../common/setSecret";
 import { shortLivedLogin, useCredentialProvider } from "../facts/registries";
 import type { RegistrySpec } from "../schema/registries";
 import { namedTextsIn } from "./namedTexts";
@@ -17,8 +18,7 @@ export function registryPasswordsProblems(
   registries: readonly RegistrySpec[],
   text: string | undefined,
 ): Problem[] {
-  const setCommand = (host: string): string =>
-    `\`kubeadm-ha set-secret registryPasswords ${host}\``;
+  const setCommand = (host: string): string => setSecretCommand(`registryPasswords ${host}`);
   const secret = namedTextsIn(text);
   if (secret === undefined) {
     const message = `must have a password for each host; remove it, and add each password with ${setCommand("HOST")}`;

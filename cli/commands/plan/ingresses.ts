@@ -4,6 +4,7 @@ import type { LiveQuestions } from "../../../components/plan/questions";
 import { printableLine } from "../../../components/text/printable";
 import type { AnnotationRule } from "../../../config/addons/ingressRules";
 import { differenceOf, nginxClass } from "../../../config/addons/traefikNginx";
+import { nginxAnnotationPrefix } from "../../../config/constants/builtInAddons";
 import type { StackHosts } from "../../shared/hosts/stackHosts";
 import type { Ingress, Metadata } from "./ingressObject";
 import { shadowedPaths } from "./shadowedPaths";
@@ -20,8 +21,6 @@ export interface IngressFinding {
   readonly effect: "blocks" | "differs";
   readonly why: string;
 }
-
-const nginxPrefix = "nginx.ingress.kubernetes.io/";
 
 /** Reads the cluster's Ingresses through a control plane node, and checks them. @throws Failure */
 export async function askAboutIngresses(
@@ -63,7 +62,8 @@ export function findingsOf(
   const served = ingresses.filter((ingress) => classOf(ingress) === nginxClass);
   const withoutClass = ingresses.filter((ingress) => {
     const keys = Object.keys(ingress.metadata.annotations ?? {});
-    const needsNginx = !question.isDefault || keys.some((key) => key.startsWith(nginxPrefix));
+    const needsNginx =
+      !question.isDefault || keys.some((key) => key.startsWith(nginxAnnotationPrefix));
     return classOf(ingress) === undefined && needsNginx;
   });
   return [
@@ -91,16 +91,16 @@ function findingsOfIngress(
   const { metadata, spec } = ingress;
   const { namespace, annotations: allAnnotations = {} } = metadata;
   const nginxEntries = Object.entries(allAnnotations).filter(([key]) =>
-    key.startsWith(nginxPrefix),
+    key.startsWith(nginxAnnotationPrefix),
   );
   const annotations = new Map(
-    nginxEntries.map(([key, value]) => [key.slice(nginxPrefix.length), value]),
+    nginxEntries.map(([key, value]) => [key.slice(nginxAnnotationPrefix.length), value]),
   );
   const findings: Omit<IngressFinding, "ingress">[] = [];
   for (const [annotation, value] of Object.entries(allAnnotations)) {
     const rule = refused.find((candidate) => refuses(candidate, ingress, annotation, value));
-    const difference = annotation.startsWith(nginxPrefix)
-      ? differenceOf(annotation.slice(nginxPrefix.length), {
+    const difference = annotation.startsWith(nginxAnnotationPrefix)
+      ? differenceOf(annotation.slice(nginxAnnotationPrefix.length), {
           namespace,
           annotations,
           isBehindProxies,
@@ -126,7 +126,8 @@ function refuses(rule: AnnotationRule, ingress: Ingress, key: string, value: str
     "default-backend": defaultBackend !== undefined,
     "any-host": rules.some(({ host = "*" }) => host.startsWith("*")),
     passthrough:
-      (ingress.metadata.annotations?.[`${nginxPrefix}ssl-passthrough`] ?? "false") !== "false",
+      (ingress.metadata.annotations?.[`${nginxAnnotationPrefix}ssl-passthrough`] ?? "false") !==
+      "false",
   };
   return (
     (rule.onlyWith === undefined || has[rule.onlyWith]) &&

@@ -3,6 +3,7 @@
 import { YAMLException } from "js-yaml";
 
 import type { Problem } from "../../common/problem";
+import { setSecretCommand } from "../../common/setSecret";
 import { valueAt } from "../../common/tree";
 import { staticPods as components } from "../../facts/ownSettings";
 import {
@@ -84,7 +85,7 @@ export function staticPodSecretProblems(
         .filter((name) => !names.includes(name))
         .map((name) => ({
           path,
-          message: `there is no secret for {{secret.${name}}}; add it with \`kubeadm-ha set-secret secretFiles ${name} < FILE\``,
+          message: `there is no secret for {{secret.${name}}}; add it with ${setSecretCommand(`secretFiles ${name} < FILE`)}`,
         })),
     ),
   );
