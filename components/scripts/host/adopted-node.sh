@@ -1,26 +1,26 @@
-# What the preparation does on a node of a running cluster, once the host has its marker (adoption.sh).
+# Fits a node that another installer has set up to kubeadm-ha. The step prepare-node calls this after adoption.sh has taken the host over.
 # Uses host/adoption.sh (was_adopted), host/containerd-version.sh (toml_keys), host/kernel.sh (turn_swap_off).
 # Uses lib/files.sh (write_if_changed), node/node.sh (joined_before).
 
-# fit_adopted_node: gives a node that was taken over what our joins and preparations would have left on it.
+# fit_adopted_node: gives an adopted node the files and kubelet flags that it would have if kubeadm-ha had prepared and joined it.
 fit_adopted_node() {
   [[ -n ${ADOPT:-} ]] && was_adopted && joined_before || return 0
-  # The stack file has taken the place of these settings, so they may be dropped. An empty file means the same as none.
+  # containerd's present settings are recorded as ours, because the stack file replaces them. An empty config.toml means the same as none.
   if [[ ! -f $OUR_KEYS ]]; then
     [[ -f $CONTAINERD_TOML ]] || install -D -m 0644 /dev/null "$CONTAINERD_TOML"
     DRAFT='' write_if_changed "$OUR_KEYS" 0600 "$(toml_keys <"$CONTAINERD_TOML")"
   fi
-  # The user may have had these two in the file that gets kubernetes.kubeletArguments.
+  # The user may have had these two flags in /etc/default/kubelet, which kubernetes.kubeletArguments replaces.
   add_kubeadm_flag node-ip "$ADDRESS${IPV6_ADDRESS:+,$IPV6_ADDRESS}"
   add_kubeadm_flag hostname-override "$HOST_NAME"
-  # Format 1 has commented swap out of /etc/fstab, which today's teardown would not undo.
+  # The first format of kubeadm-ha (first-format.sh) commented swap out of /etc/fstab, which today's teardown would not undo.
   if grep -qs '^#kubeadm-ha# ' /etc/fstab; then
     DRAFT='' turn_swap_off
     DRAFT='' write_if_changed /etc/fstab 0644 "$(sed 's/^#kubeadm-ha# //' /etc/fstab)"
   fi
 }
 
-# add_kubeadm_flag NAME VALUE: unless the kubelet has it from kubeadm.
+# add_kubeadm_flag NAME VALUE: adds --NAME=VALUE to the kubelet's flags that kubeadm has written, unless they have that flag already.
 add_kubeadm_flag() {
   local text
   text=$(<"$KUBEADM_FLAGS_FILE")

@@ -1,19 +1,21 @@
-# Recognizes a host that the stack is to take over. ADOPT is the digest that the stack file has for it, and is empty for other hosts.
+# Recognizes an adoptee: a host of an existing cluster that the stack is about to take over. The preflight and the preparation use this.
+# ADOPT is the digest of the host's settings that `kubeadm-ha adopt` has written into the stack file. It is empty for other hosts.
 # Uses inspection/etcd-service.sh (find_etcd_service), inspection/settings-digest.sh (settings_digest), lib/lib.sh (owner).
 
-# is_unowned: succeeds if no stack has this host. The stack that has released it may still have its ADOPT, and must not take it back.
+# is_unowned: succeeds if no stack owns this host. It fails for the stack that has released the host, which may still have its ADOPT and
+# must not take the host back.
 is_unowned() {
   [[ $(owner) =~ ^(released-|$) && $(owner) != "released-$CLUSTER_ID "* ]] || has_first_format
 }
 
-# has_first_format: succeeds if this host of this cluster is as commit 07d14c2 has left it.
+# has_first_format: succeeds if this host belongs to this cluster, and still has the files of format 1 (commit 07d14c2).
 has_first_format() {
   local owner
   owner=$(owner)
   [[ ${owner#* } == "$HOST_NAME $ROLE" ]] && is_former_id "${owner%% *}"
 }
 
-# is_former_id ID: succeeds if the cluster had this id in format 1. With another id, no copy of the old state can clean its hosts.
+# is_former_id ID: succeeds if the cluster had this id in format 1. The id has changed so that no copy of the old state can erase the hosts.
 is_former_id() {
   [[ $(sha256sum <<<"after format 1: $1" | cut -c 1-16) == "$CLUSTER_ID" ]]
 }
@@ -23,13 +25,13 @@ is_adoptee() {
   [[ -n ${ADOPT:-} ]] && is_unowned && [[ $(settings_digest) == "$ADOPT" ]]
 }
 
-# has_changed_since_adopt: succeeds for a node that is to be taken over, and has other settings now. A reinstalled one is a new host.
-# That cannot be told from an etcd host whose service is stopped, because its unit and its data may be anywhere.
+# has_changed_since_adopt: succeeds if the host is to be taken over, but its settings no longer match ADOPT. A reinstalled node counts as a
+# new host. A reinstalled etcd host does not: it looks like a host whose etcd is stopped, because the unit and the data may be anywhere.
 has_changed_since_adopt() {
   [[ -n ${ADOPT:-} && (-e /etc/kubernetes/kubelet.conf || $ROLE == etcd) ]] && is_unowned && ! is_adoptee
 }
 
-# advice_for_changed_host: prints what to do then.
+# advice_for_changed_host: prints the fix for a host for which has_changed_since_adopt succeeds.
 advice_for_changed_host() {
   if [[ $ROLE == etcd ]] && ! find_etcd_service; then
     printf 'start its etcd; or if this is a new machine, remove adopt.hosts.%s' "$HOST_NAME"

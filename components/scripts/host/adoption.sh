@@ -1,11 +1,13 @@
-# How the preparation takes over a host of a running cluster. It restarts nothing: that is left to the host's update, in its turn.
+# Takes over a host of a running cluster, at the start of its preparation. Nothing restarts here: the host's update does that later, for
+# one host at a time.
 # Uses host/adoptee.sh (has_first_format), host/first-format.sh (convert_first_format), host/hosts-file.sh (disown_hosts_entries).
 # Uses lib/commands.sh (run_logged), lib/files.sh (write_if_changed), lib/lib.sh (note, owner).
 
-# What the host had before. The folder exists on every host that was taken over.
+# This directory keeps the host's previous configuration. It exists on every host that was taken over.
 BEFORE_ADOPTION=$STATE/before-adoption
 
-# adopt_host: runs before the marker is written, so an interrupted run repeats it.
+# adopt_host: saves the host's configuration, and records that it has joined. This runs before the marker that names the host's owner is
+# written, so the next run repeats an interrupted adoption.
 adopt_host() {
   note "taking this host over"
   install -d -m 0700 "$BEFORE_ADOPTION"
@@ -22,7 +24,7 @@ adopt_host() {
   if has_first_format; then convert_first_format; fi
 }
 
-# keep_former_configuration PATH...: saves those that exist in an archive. The paths have no leading slash.
+# keep_former_configuration PATH...: saves those of the paths that exist in a tar archive. The paths have no leading slash.
 keep_former_configuration() {
   local archive=$BEFORE_ADOPTION/configuration.tar
   install -m 0600 /dev/null "$archive.new"

@@ -1,15 +1,16 @@
-# The change from one package of containerd to the other. The two cannot be installed side by side.
+# Moves a node between the two packages of containerd: the distribution's `containerd` and Docker's `containerd.io`, which cannot be
+# installed side by side. The preparation only downloads the wanted package. The node's update installs it, and goes back if the node fails.
 # Uses host/containerd-version.sh (containerd_version), host/containerd.sh (restart_containerd).
 # Uses lib/baseline.sh (drop_from_baseline, to_baseline), lib/commands.sh (error_lines, run_logged, unmask).
 # Uses lib/files.sh (write_if_changed), lib/flush.sh (end_work, flush_to_disk), lib/lib.sh (die), lib/versions.sh (older).
 # Uses node/node-smoke-test.sh (fault), node/node.sh (joined_before).
 # Uses os/debian.sh (download_replacement, downloaded_names, missing_packages, packages_replaced_by, purge_removed, replace_with_downloads).
 
-# prepare-node downloads the wanted package into new/, and into former/ the packages that it replaces, as the way back. When both are
-# complete, it creates the file for-<package>.
+# prepare-node downloads the wanted package into new/, and the packages that it replaces into former/, for a rollback. When both downloads
+# are complete, it creates the file for-<package>.
 RUNTIME_DOWNLOADS=$STATE/containerd-packages
 
-# present_containerd: prints the name of the package that this node runs now; on a node without one, that of the wanted package.
+# present_containerd: prints the name of the installed package of containerd, or the name of the wanted package if neither is installed.
 present_containerd() {
   local name
   for name in "$CONTAINERD_PACKAGE" containerd containerd.io; do
@@ -19,7 +20,8 @@ present_containerd() {
   printf '%s' "$name"
 }
 
-# prepare_containerd_change PRESENT: a node that has not joined yet runs no pods, and gets the wanted package at once.
+# prepare_containerd_change PRESENT-PACKAGE: downloads the wanted package if it differs. A node that has not joined yet runs no pods, so
+# the package is installed there at once.
 prepare_containerd_change() {
   # An interrupted update has installed the wanted package, and may still need the way back.
   [[ $1 == "$CONTAINERD_PACKAGE" && -d $FORMER_NODE_FILES && -e $RUNTIME_DOWNLOADS/for-$1 ]] || rm -rf "$RUNTIME_DOWNLOADS"
@@ -46,12 +48,12 @@ download_containerd() {
   : >"$RUNTIME_DOWNLOADS/for-$CONTAINERD_PACKAGE"
 }
 
-# changes_containerd: succeeds if this node is to get the wanted package, or has it and has not been proved with it.
+# changes_containerd: succeeds if this node has yet to get the wanted package, or to pass its smoke test with that package.
 changes_containerd() {
   [[ -e $RUNTIME_DOWNLOADS/for-$CONTAINERD_PACKAGE ]]
 }
 
-# use_containerd new|former: replaces the package, or fails with a FAULT. Containers keep running, and the caller restarts containerd.
+# use_containerd new|former: installs the downloads, or sets FAULT and fails. Containers keep running, and the caller restarts containerd.
 use_containerd() {
   local text
   replace_with_downloads "$RUNTIME_DOWNLOADS/$1" >>"$LOG" 2>&1 ||
@@ -64,14 +66,14 @@ use_containerd() {
   run_logged systemctl enable containerd
 }
 
-# resume_containerd_change: after an interruption between the two packages, the node has no containerd that a step could work with.
+# resume_containerd_change: finishes a change that was interrupted between the two packages, which has left the node without containerd.
 resume_containerd_change() {
   changes_containerd && [[ -n $(missing_packages "$(present_containerd)") ]] || return 0
   use_containerd new || die "$FAULT"
   restart_containerd
 }
 
-# end_containerd_change: the teardown now removes the new packages, and no longer looks for the former ones.
+# end_containerd_change: deletes the downloads, and replaces the previous packages with the new ones in the list that the teardown removes.
 end_containerd_change() {
   local ours
   ours=$(grep -svxFf <(downloaded_names "$RUNTIME_DOWNLOADS/former") "$OUR_PACKAGES") || true
@@ -79,8 +81,8 @@ end_containerd_change() {
   end_work "$RUNTIME_DOWNLOADS"
 }
 
-# refuse_old_containerd: the preflight cannot always know which version a package source has. A package that is about to replace the
-# installed one is tried in this node's turn.
+# refuse_old_containerd: ends the step if containerd is too old for Kubernetes. The preflight cannot always know which version a package
+# source has. A package that is about to replace the installed one is only checked in this node's update.
 refuse_old_containerd() {
   local version
   version=$(containerd_version)

@@ -1,12 +1,13 @@
-# Our drop-ins for containerd's systemd unit. A reload of systemd is slow, so the caller causes one for all of them.
+# Writes our drop-ins for containerd's systemd unit when a node is prepared or updated. Reloading systemd is slow, so the caller does that
+# once for all drop-ins.
 # Uses host/containerd-version.sh (toml_lines), lib/files.sh (write_file, write_if_changed), lib/lib.sh (as_number).
 
 CONTAINERD_UNIT=/etc/systemd/system/containerd.service.d
-# The limit has a file of its own, because a member only gets it when it is this node's turn to be updated (update-node.sh).
+# The limit of open files has its own drop-in, because a node that has joined only gets a new limit in its update (update-node.sh).
 CONTAINERD_LIMITS=$CONTAINERD_UNIT/kubeadm-ha-limits.conf
 
 # configure_containerd_start: makes containerd wait for its disk, and read a configuration of the right version. This needs no restart.
-# With the hyphen, containerd also starts if our command fails.
+# The hyphen in `ExecStartPre=-` lets containerd start even if our command fails.
 configure_containerd_start() {
   mkdir -p "$DROP_INS"
   # Earlier releases kept containerd from starting with this file.
@@ -23,14 +24,15 @@ containerd_root() {
   toml_lines <"$CONTAINERD_TOML" | sed -nE 's/^root=.([^"'\'']+).*/\1/p' | grep . || echo /var/lib/containerd
 }
 
-# limit_open_files: succeeds if the limit has changed. Pods inherit it from containerd, whose unit has none since 2.0: they would get 1,024.
+# limit_open_files: sets containerd's limit of open files, and succeeds if that is a change. Pods inherit the limit. Since containerd 2.0
+# the packaged unit sets none, so pods would get 1,024.
 limit_open_files() {
   write_file "$CONTAINERD_LIMITS" 0644 <<<"# Written by kubeadm-ha.
 [Service]
 LimitNOFILE=$OPEN_FILES"
 }
 
-# allows_open_files: succeeds if containerd's unit has at least the wanted limit, as that of containerd 1.x has by itself.
+# allows_open_files: succeeds if containerd's unit has at least the wanted limit. The packaged unit of containerd 1.x already has.
 allows_open_files() {
   local limit
   limit=$(systemctl show --property=LimitNOFILESoft --value containerd)

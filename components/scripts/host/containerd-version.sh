@@ -1,9 +1,10 @@
-# Keeps containerd's configuration in the version that the installed containerd needs. containerd's service loads this file alone before
-# each start, because the system's own update may have brought another containerd.
+# Keeps config.toml in the format version (2, 3 or 4) that the installed containerd needs. containerd's service loads this file alone before
+# each start, because a system update may have installed another containerd. A failure here does not keep containerd from starting.
+# We switch between prepared copies, because `containerd config migrate` would write out every default, and merge the drop-ins.
 
 CONTAINERD_TOML=/etc/containerd/config.toml
 DROP_INS=/etc/containerd/conf.d
-# Each folder in here has one configuration in all versions, as 2.toml, 3.toml and 4.toml.
+# Each directory in here has one configuration in all versions, as 2.toml, 3.toml and 4.toml.
 CONFIG_VERSIONS=/var/lib/kubeadm-ha/containerd-versions
 
 # containerd_version: prints the version of the installed program, such as 2.2.1, or nothing if there is no program.
@@ -12,7 +13,8 @@ containerd_version() {
 }
 
 # config_version: prints the version that config.toml must have. containerd 2 reads older versions too, but a drop-in of a later version
-# than config.toml makes 2.0 to 2.2 lose the CRI settings of config.toml, and keeps 2.3 from starting.
+# than config.toml makes 2.0 to 2.2 lose the CRI settings of config.toml, and keeps 2.3 from starting. NVIDIA's GPU Operator, for example,
+# writes its drop-in in the newest version.
 config_version() {
   case $(containerd_version) in
     '' | 1.*) echo 2 ;;
@@ -21,7 +23,7 @@ config_version() {
   esac
 }
 
-# config_in_version VERSION: prints the configuration of the step's parameters. Version 4 has only moved settings that we do not write.
+# config_in_version VERSION: prints the wanted configuration in that version. Version 4 only moves settings that we do not write.
 config_in_version() {
   if [[ $1 == 2 ]]; then printf '%s\n' "$CONTAINERD_CONFIG"; else printf '%s\n' "${CONTAINERD_2_CONFIG/version = 3/version = $1}"; fi
 }
@@ -44,7 +46,7 @@ follow_containerd_version() {
   done
 }
 
-# versions_of FILE: prints the folder that has this configuration in all versions, and fails if there is none.
+# versions_of FILE: prints the directory that has the file's configuration in all versions, and fails if there is none.
 versions_of() {
   local settings known
   [[ -f $1 ]] || return 1

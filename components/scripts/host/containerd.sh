@@ -1,4 +1,4 @@
-# containerd's configuration on a node, and its restart.
+# Writes containerd's configuration when a node is prepared, restarts containerd if needed, and checks that it serves the kubelet.
 # Uses host/containerd-service.sh (configure_containerd_service, configure_containerd_start, limit_open_files).
 # Uses host/containerd-version.sh (config_in_version, config_version, toml_keys, toml_settings, versions_of).
 # Uses host/drop-ins.sh (drop_in_problem), host/registry-files.sh (is_of_registries).
@@ -7,11 +7,12 @@
 # Uses lib/wait.sh (wait_until), node/node-smoke-test.sh (containerd_error), node/node.sh (joined_before, kubeadm_images).
 
 FORMER_CONFIG=$STATE/containerd-former.toml
-# A member's new configuration waits here until it is this node's turn to be updated (update-node.sh).
+# On a node that has joined, a new configuration waits in this file until the node's update (update-node.sh).
 WANTED_CONTAINERD_TOML=$STATE/containerd-wanted.toml
 # This file lists the settings that we have written. Only these may be dropped when the stack file no longer has them.
 OUR_KEYS=$STATE/containerd-keys
 
+# write_registry_mirror: writes the default hosts.toml for `mirror.images`, or removes it when that setting is gone.
 write_registry_mirror() {
   local file=$CERTS_D/_default/hosts.toml
   if [[ -n $REGISTRY_MIRROR ]]; then
@@ -21,6 +22,8 @@ write_registry_mirror() {
   fi
 }
 
+# configure_containerd: writes config.toml and the unit's drop-ins, and restarts containerd if they have changed. If containerd rejects the
+# new configuration, the previous one is put back, and the step ends.
 configure_containerd() {
   local config=$CONTAINERD_TOML restart=$STATE/containerd-restart versions text said changed=no
   versions=$(keep_config_versions)
@@ -45,7 +48,7 @@ configure_containerd() {
   write_file "$config" 0644 keep_former_config "$config" <<<"$text" || true
   configure_containerd_start
   if ! joined_before && DRAFT='' limit_open_files; then changed=yes; fi
-  # All hosts are prepared at once. One that is being taken over restarts containerd in its turn, with the new configuration.
+  # All hosts are prepared at once, so an adopted node only restarts containerd in its update, together with the new configuration.
   if configure_containerd_service && [[ -z ${ADOPT:-} || ! -f $WANTED_CONTAINERD_TOML ]]; then changed=yes; fi
   unmask containerd.service
   # This also reloads systemd, even if the unit is enabled already.
@@ -66,7 +69,7 @@ configure_containerd() {
     "correct containerd.settings in the stack file, then $RUN_AGAIN; this host has its previous configuration back"
 }
 
-# keep_config_versions: writes the wanted configuration in all versions for follow_containerd_version, and prints their folder. The
+# keep_config_versions: writes the wanted configuration in all versions for follow_containerd_version, and prints their directory. The
 # versions of the configuration in use stay, because the node may have to return to it.
 keep_config_versions() {
   local sandbox root folder used version text
@@ -132,8 +135,8 @@ has_cri() {
     awk '$1 == "io.containerd.grpc.v1" && $2 == "cri" && $NF == "ok" { ok = 1 } END { exit !ok }'
 }
 
-# has_loaded_containers: before 1.6.22, containerd reports that it is ready while it still refuses the kubelet's requests. Hosts have no
-# crictl, so curl sends the kubelet's first request, which is an empty message of gRPC.
+# has_loaded_containers: fails while containerd still refuses the kubelet's requests. Before 1.6.22, containerd reports that it is ready too
+# early. Hosts have no crictl, so curl sends the kubelet's first request, which is an empty gRPC message.
 has_loaded_containers() {
   local answer
   answer=$(printf '\0\0\0\0\0' | curl -s -m 5 -D - -o /dev/null --noproxy '*' --http2-prior-knowledge -H content-type:application/grpc \

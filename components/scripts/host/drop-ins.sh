@@ -1,8 +1,9 @@
-# Checks the additions to containerd's configuration that the host's owner or other programs have put into DROP_INS.
+# Checks that the drop-ins that the user or other programs have put into /etc/containerd/conf.d do not undo our settings. The preparation,
+# `kubeadm-ha status` and `kubeadm-ha drift` use this.
 # Uses host/containerd-version.sh (containerd_version, toml_keys, toml_lines).
 
-# drop_in_problem TEXT: prints what is wrong with the drop-ins beside this configuration, or nothing. containerd 1.x replaces a plugin's
-# whole section with a drop-in's, and 2.x merges single settings.
+# drop_in_problem CONFIG-TEXT: prints what is wrong with the drop-ins, or nothing. It compares containerd's effective settings with and
+# without them. containerd 1.x replaces a plugin's whole section with a drop-in's section, and 2.x merges single settings.
 drop_in_problem() {
   local dump=(containerd -l fatal -c /dev/stdin config dump) alone all undone
   compgen -G "$DROP_INS/*.toml" >/dev/null || return 0
@@ -21,9 +22,11 @@ drop_in_problem() {
   echo
 }
 
-# undone_settings OUR-KEYS DEFAULTS WITH-DROP-INS WITHOUT-DROP-INS: compares the lines of these files. A setting counts as ours if our
-# file names it, or if it differs from the default: containerd 2 renames the settings of version 2. A list may get further entries. The
-# sandbox image may differ, because NVIDIA's drop-in keeps a copy of it through upgrades, and an older pause image works as well.
+# undone_settings OUR-KEYS DEFAULTS WITH-DROP-INS WITHOUT-DROP-INS: prints the keys of our settings that the drop-ins change. The first
+# file has keys, and the others have `key=value` lines.
+# - A setting is ours if our file names it, or if it differs from the default, because containerd 2 renames the settings of version 2.
+# - A drop-in may add entries to a list.
+# - The sandbox image may differ, because NVIDIA's drop-in keeps its copy through upgrades, and an older pause image works as well.
 undone_settings() {
   awk '{ key = $0; sub(/=.*/, "", key); value = substr($0, length(key) + 2) }
     part == 1 { ours[key] } part == 2 { usual[$0] } part == 3 { kept[key] = value }

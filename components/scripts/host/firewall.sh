@@ -1,4 +1,5 @@
-# The files of the setting `firewall`, and what the preparation, the teardown and `kubeadm-ha status` do with them.
+# Names the files of the setting `firewall`, which the step configure-firewall writes. The preparation and the teardown remove the firewall
+# with this file, and `kubeadm-ha status` checks that it is loaded.
 # Uses host/nftables.sh (drops_packets, unload_table), lib/commands.sh (attempt), lib/lib.sh (note).
 
 FIREWALL_TABLE='inet kubeadm-ha-firewall'
@@ -8,7 +9,7 @@ FIREWALL_LEAVING=/etc/kubeadm-ha-firewall.leaving.nft
 FIREWALL_SERVICE=kubeadm-ha-firewall
 FIREWALL_UNIT=/etc/systemd/system/$FIREWALL_SERVICE.service
 
-# remove_firewall: the rules' file goes last, so that an interrupted removal runs again.
+# remove_firewall: removes the unit and the rules. The rules' file goes last, so that an interrupted removal runs again.
 remove_firewall() {
   [[ -f $FIREWALL_RULES ]] || return 0
   note "removing the firewall"

@@ -1,8 +1,8 @@
-# A preflight's search for what another installer, such as kubespray, has left on a new node. `kubeadm reset` removes none of it.
+# The part of the preflight that looks on a new node for files of another installer, such as kubespray. `kubeadm reset` leaves them behind.
 # Uses host/steps/preflight.sh (finding).
 
-# Programs in /usr/local/bin and units in /etc/systemd/system come before those of our packages. Cilium's init containers run as root
-# without the right to write into a folder of another user.
+# check_former_installer: reports the leftovers with the commands that remove them. Programs in /usr/local/bin and units in
+# /etc/systemd/system would hide those of our packages. Cilium's init containers cannot write to /opt/cni/bin unless root owns it.
 check_former_installer() {
   local path files=() fix=''
   for path in /usr/local/bin/{kube{adm,let},containerd{,-shim-runc-v2},ctr,runc} /etc/systemd/system/{kubelet,containerd}.service; do

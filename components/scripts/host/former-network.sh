@@ -1,5 +1,5 @@
-# A preflight's search for the pod network of a former cluster, whose interfaces hold addresses and ports, and whose rules and programs
-# drop or redirect packets. The arrays FORMER_* are appended to this file (components/programs/networkVariables.ts).
+# The part of the preflight that looks on a new node for the pod network of a previous cluster. Its interfaces would hold addresses and
+# ports, and its rules would drop or redirect packets. components/programs/networkVariables.ts appends the variables FORMER_* to this file.
 # Uses host/steps/preflight.sh (finding).
 
 check_former_network() {

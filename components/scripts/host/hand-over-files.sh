@@ -1,9 +1,9 @@
-# What a release removes from a host, and what it keeps because the cluster needs it. Running services have some of these paths in their
-# settings, so nothing is moved.
+# Removes our files from a host when `kubeadm-ha release` hands the cluster over to plain kubeadm, and keeps the files that the cluster
+# needs. Nothing is moved, because running services have some of these paths in their settings.
 # Uses lib/commands.sh (attempt, run_logged), lib/files.sh (write_if_changed), lib/lib.sh (as_number).
 # Uses os/debian-repositories.sh (publish_repositories), os/debian-updates.sh (allow_automatic_updates).
 
-# leave_host: what only our scripts have done is first written into the host's own settings.
+# leave_host: moves what only our scripts have provided into the host's own settings, and then deletes the scripts, the state and the logs.
 leave_host() {
   if [[ $ROLE == control-plane || $ROLE == worker ]]; then
     publish_repositories
@@ -15,17 +15,17 @@ leave_host() {
   # The exporter stays, because its unit loads the rules that protect the ports with metrics, which stay open.
   rm -f "$OWN_METRICS/kubeadm-ha.prom"
   run_logged systemctl daemon-reload
-  # etcdctl goes before its keys (remove_etcd_records).
+  # This deletes etcdctl before its keys, which remove_etcd_records relies on.
   find -H "$LIBRARY" -mindepth 1 ! -path "$SCRIPTS" ! -path "$SCRIPTS/run" ! -path "$LIBRARY/check-load-balancer" \
     ! -path "$LIBRARY/guard-*" -delete
   remove_our_state
   LOG=/dev/null
-  # The folder of the API server's audit log stays.
+  # The directory of the API server's audit log stays.
   rm -rf "$LOG_DIRECTORY"/*.log /run/kubeadm-ha
   rmdir --ignore-fail-on-non-empty "$LOG_DIRECTORY"
 }
 
-# keep_inotify_limits: the kubelet's unit has raised them at each boot. A higher value of the host is not lowered.
+# keep_inotify_limits: writes the limits into the sysctl file, because our script will no longer raise them at boot. Higher values stay.
 keep_inotify_limits() {
   local limit now text
   [[ -f $SYSCTLS ]] || return 0
@@ -39,7 +39,7 @@ keep_inotify_limits() {
   write_if_changed "$SYSCTLS" 0644 "$text"
 }
 
-# remove_our_node_units: the drop-ins stay, without the lines that call our scripts. They make the services wait for their disks.
+# remove_our_node_units: removes the units and lines that are ours. The drop-ins stay, because they make the services wait for their disks.
 remove_our_node_units() {
   local file text
   for file in "$KUBELET_MOUNTS" "$CONTAINERD_UNIT"/kubeadm-ha-{start,guard}.conf; do
@@ -51,6 +51,7 @@ remove_our_node_units() {
   rm -f "$UNITS/$CNI_MODES".{service,path}
 }
 
+# remove_our_state: empties $STATE, except for the owner's marker, saved data, and the files that services or the user still need.
 remove_our_state() {
   local path kept=("$MARKER" "$BEFORE_ADOPTION" "$STATE"/{snapshots,replaced-etcd-data}) except=()
   if grep -qsF "$STATE/proxy.env" /etc/systemd/system/containerd.service.d/kubeadm-ha.conf; then kept+=("$STATE/proxy.env"); fi

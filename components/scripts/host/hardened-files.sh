@@ -1,4 +1,4 @@
-# The modes and owners that the hardened profile gives to a node's files.
+# Gives a node's files the strict modes and owners of `profile: hardened`, and undoes that when the profile is gone.
 # Uses etcd/etcd-user.sh (create_etcd_user, remove_etcd_user), lib/baseline.sh (service_to_baseline, to_baseline).
 # Uses lib/commands.sh (attempt, run_logged), lib/files.sh (write_file).
 # Uses os/debian.sh (forget_mode, has_overridden_mode, override_mode, unit_files_of).
@@ -7,7 +7,7 @@ CNI_MODES=kubeadm-ha-cni-modes
 # This file lists the packages' files whose mode we have overridden. It exists while the node has the profile.
 HARDENED_FILES=$STATE/hardened-files
 
-# follow_profile: brings the node's files to what PROFILE demands.
+# follow_profile: hardens the node's files, or undoes the hardening, as PROFILE says.
 follow_profile() {
   if [[ $PROFILE == hardened ]]; then harden_files; else unharden_files; fi
 }
@@ -17,22 +17,22 @@ harden_files() {
   run_logged touch "$HARDENED_FILES"
   for file in $(unit_files_of kubeadm kubelet); do
     if ! grep -qxF "$file" "$HARDENED_FILES"; then
-      # The host's owner has chosen a mode.
+      # A mode that the host's owner has chosen stays.
       if has_overridden_mode "$file"; then continue; fi
       echo "$file" >>"$HARDENED_FILES"
     fi
     override_mode 0600 "$file"
   done
   watch_cni_files
-  # A stacked etcd runs as root, and can use the folder all the same. Joins and restores replace only what is in it.
+  # A stacked etcd runs as root, so it can still use the directory. Joins and restores only replace the contents, and keep the owner.
   if [[ ${ETCD_TOPOLOGY:-} == stacked ]]; then
     create_etcd_user
     run_logged install -d -m 0700 -o etcd -g etcd "$ETCD_DATA"
   fi
 }
 
-# watch_cni_files: a pod network writes its files whenever its pod starts, with a mode of its own. Files that are older than the marker are
-# left alone: they are not ours, and after a change the teardown would think that they are.
+# watch_cni_files: installs a path unit that corrects the modes in /etc/cni/net.d, where the pod network writes whenever its pod starts.
+# Files that are older than our marker are left alone: they are not ours, and after a chmod the teardown would think that they are.
 watch_cni_files() {
   write_file "$UNITS/$CNI_MODES.service" 0644 <<UNIT || true
 # Written by kubeadm-ha.
@@ -61,7 +61,7 @@ UNIT
   run_logged systemctl start "$CNI_MODES.service"
 }
 
-# unharden_files: the pod network's files keep their mode, with which it works as well.
+# unharden_files: undoes harden_files. The pod network's files keep their strict mode, which does no harm.
 unharden_files() {
   local file
   [[ -f $HARDENED_FILES ]] || return 0
@@ -76,6 +76,7 @@ unharden_files() {
   rm -f "$HARDENED_FILES"
 }
 
+# hardened_files_to_baseline: records the modes and units in the baseline, with which `kubeadm-ha drift` later compares the host.
 hardened_files_to_baseline() {
   local file
   [[ -f $HARDENED_FILES ]] || return 0

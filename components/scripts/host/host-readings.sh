@@ -1,12 +1,13 @@
-# What `kubeadm-ha status` and the metrics read on a host itself. Each function read_* prints a line of JSON (cli/commands/status/facts.ts),
-# or nothing if this host has nothing to report.
+# Reads a host's clock, disks and certificate dates, for `kubeadm-ha status` and for the metrics. Each function read_* prints a line of JSON
+# (cli/commands/status/facts.ts), or nothing if this host has nothing to report.
 # Uses lib/dates.sh (epoch_seconds).
 
 read_time() {
   printf '{"time":%s}\n' "$EPOCHSECONDS"
 }
 
-# read_disks: prints the file systems that etcd, containerd, the kubelet and local volumes write to. Some file systems do not count inodes.
+# read_disks: prints the used and free space and inodes of each file system that etcd, containerd, the kubelet or local volumes write to.
+# awk turns the output of df into JSON, with 0 where a file system does not count inodes.
 read_disks() {
   local root
   root=$(sed -nE '/^\s*\[/q; s/^\s*root\s*=\s*.([^"'\'']+).*/\1/p' /etc/containerd/config.toml 2>>"$LOG") || true
@@ -24,11 +25,12 @@ read_disks() {
     END { if (all) print "{\"disks\":[" all "]}" }'
 }
 
-# keepalived_in_fault: keepalived logs each change of its state. To tell its state on request, it would write a file and another message.
+# keepalived_in_fault: succeeds if the last state that keepalived has logged is FAULT. Asking keepalived would make it write a file and log.
 keepalived_in_fault() {
   [[ $(timeout 1 journalctl -q -b -u keepalived -r -o cat 2>>"$LOG" | grep -im 1 'entering [a-z]* state') == *" FAULT "* ]]
 }
 
+# read_certificate_dates: prints the dates of the kubelet's certificate, and the latest start and the earliest expiry of all others.
 read_certificate_dates() {
   certificate_dates | awk '
     $3 { print "{\"kubeletCertificate\":{\"begins\":" $1 ",\"expires\":" $2 "}}"; next }

@@ -1,4 +1,4 @@
-# The stack's names in /etc/hosts.
+# Keeps the names of `network.hostsEntries` in a marked block of /etc/hosts. The preparation writes the block, and the teardown removes it.
 # Uses lib/baseline.sh (text_to_baseline, to_baseline).
 
 # write_hosts_entries TEXT: keeps the lines in one marked block. An empty text removes the block.
@@ -18,7 +18,7 @@ disown_hosts_entries() {
   done
 }
 
-# write_block FILE TEXT: does nothing if the file does not exist.
+# write_block FILE TEXT: replaces our marked block in the file with the text. It does nothing if the file does not exist.
 write_block() {
   local text block
   [[ -f $1 ]] || return 0

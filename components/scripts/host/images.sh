@@ -1,4 +1,4 @@
-# Pulls a node's images in advance. All hosts do that at the same time, whereas control planes join one after the other.
+# Pulls a node's images during its preparation. That saves time: all hosts are prepared at once, but control plane nodes join one by one.
 # Uses host/containerd-service.sh (containerd_root), host/containerd-version.sh (containerd_version).
 # Uses host/registry-client.sh (ask_registry, token_in_answer, token_service), host/registry-files.sh (is_of_registries).
 # Uses lib/commands.sh (run_or_die), lib/flush.sh (flush_to_disk), node/node.sh (kubeadm_images).
@@ -11,13 +11,13 @@ pull_images() {
   done
 }
 
-# fetch_image IMAGE: ends the step if the image cannot be pulled.
+# fetch_image IMAGE: pulls the image and flushes it to the disk, or ends the step.
 fetch_image() {
   local from="its registry" more=''
   [[ -z ${REGISTRY_MIRROR:-} ]] || from="the mirror (mirror.images)" more=$SEE_GAPS
   if grep -qs file "$BASELINES/registries/list"; then from="its registry or its mirror (registries)" more=$SEE_GAPS; fi
   run_or_die "the image $1 cannot be pulled" "check that $from answers and has the whole image, then $RUN_AGAIN$more" pull_image "$1"
-  # containerd has recorded the image on the disk, but not its unpacked files. No later run would pull the image again.
+  # containerd has flushed its record of the image, but not the unpacked files. After a power failure no run would pull the image again.
   flush_to_disk "$(containerd_root)"
 }
 
@@ -30,16 +30,16 @@ pull_image() {
   done
 }
 
-# pull_with HOSTS-FOLDER IMAGE: the options make ctr 2 pull as ctr 1 does: by itself, with this step's proxy, and without the manifests of
-# other platforms, which a mirror may lack.
+# pull_with HOSTS-DIRECTORY IMAGE: pulls with the registry settings in the directory. The options make ctr 2 pull as ctr 1 does: in its own
+# process, with this step's proxy, and without the manifests of other platforms, which a mirror may lack.
 pull_with() {
   local options=(--local --skip-metadata)
   [[ $(containerd_version) != 1.* ]] || options=()
   ctr -n k8s.io images pull "${options[@]}" --hosts-dir "$1" "$2"
 }
 
-# pull_with_token IMAGE: for a registry that only takes tokens, which pods get with the kubelet's login. ctr would need that login in
-# its arguments, so it gets a token in a copy of the registry's file.
+# pull_with_token IMAGE: pulls from a registry that only takes tokens, with the kubelet's login. ctr would need that login in its arguments,
+# where `ps` shows it. So this function fetches a token, and gives it to ctr in a temporary copy of the registry's hosts.toml.
 pull_with_token() {
   local registry=${1%%/*} path=${1#*/} copy=/run/kubeadm-ha/certs.d folder login ca hosts service token code=0
   is_of_registries "$KUBELET_LOGINS" || return 1

@@ -1,9 +1,9 @@
-# The kernel's limits for watching files. The kubelet's service loads this file alone.
+# Raises the kernel's limits for watching files. The preparation does so, and the kubelet's service loads this file alone at each start.
 
 INOTIFY_LIMITS=(fs.inotify.max_user_{instances=8192,watches=524288})
 
-# raise_inotify_limits: with the default of 128 instances, pods fail with "too many open files". A file in /etc/sysctl.d would lower
-# what the host's owner, or the kernel of a large machine, has set higher.
+# raise_inotify_limits: raises each limit that is too low. With the default of 128 instances, pods fail with "too many open files". A file
+# in /etc/sysctl.d would not do, because it would also lower a higher value of the host's owner, or of a large machine's kernel.
 raise_inotify_limits() {
   local limit now wanted
   for limit in "${INOTIFY_LIMITS[@]}"; do

@@ -1,7 +1,7 @@
-# Installing the scripts that a preparation has brought (launch/install.sh).
+# Installs kubeadm-ha's scripts on a host, at the start of its preparation. launch/install.sh has unpacked them into NEW_SCRIPTS.
 # Uses lib/flush.sh (flush_to_disk).
 
-# install_scripts: replaces the whole folder, so that an interruption leaves no mixture, and no file of an earlier release stays.
+# install_scripts: replaces the whole directory, so that an interruption leaves no mixture, and no file of an earlier release stays.
 install_scripts() {
   local new=$SCRIPTS.new old=$SCRIPTS.old
   rm -rf "$new" "$old"

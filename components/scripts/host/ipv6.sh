@@ -1,14 +1,14 @@
-# IPv6 on the nodes of a cluster with dual stack.
+# Turns IPv6 forwarding on when a node of a dual-stack cluster is prepared, and restores the previous settings at its teardown.
 # Uses host/adoption.sh (was_adopted), lib/baseline.sh (to_baseline), lib/commands.sh (attempt, run_logged).
 # Uses lib/files.sh (write_if_changed).
 
 IPV6_SYSCTLS=/etc/sysctl.d/99-zz-kubeadm-ha-ipv6.conf
-# The values that the settings of that file had before, a line `key=value` each, in the order in which the teardown sets them again.
+# This file has the previous values of those sysctls, as `key=value` lines, in the order in which the teardown restores them.
 IPV6_ORIGINALS=$STATE/ipv6-originals
 
-# forward_ipv6: once a host forwards, the kernel drops the default routes that routers have announced, and ignores further advertisements,
-# except on interfaces with accept_ra=2. So that comes first, also in the file, which is applied in its order at each boot. A node that
-# was taken over forwards already, and keeps its own settings.
+# forward_ipv6: turns forwarding on, now and at each boot. Once a host forwards, the kernel drops the default routes that routers have
+# advertised, and ignores further advertisements, except on interfaces with accept_ra=2. So accept_ra is set first, also in the file.
+# An adopted node forwards already, and keeps its own settings.
 forward_ipv6() {
   local key settings=()
   [[ -n $IPV6_ADDRESS ]] && ! was_adopted || return 0
@@ -23,8 +23,9 @@ forward_ipv6() {
   for key in "${settings[@]}"; do to_baseline sysctl "${key%=*}" "${key#*=}"; done
 }
 
-# ipv6_originals: names only the interfaces on which the kernel accepts advertisements now. systemd-networkd, NetworkManager and dhcpcd
-# read them by themselves, whether or not the host forwards, and set accept_ra to 0.
+# ipv6_originals: prints the present values of the sysctls that forward_ipv6 changes, but only for interfaces on which the kernel accepts
+# router advertisements now. systemd-networkd, NetworkManager and dhcpcd read advertisements themselves, and set accept_ra to 0. On other
+# interfaces, accept_ra=2 would add a second default route beside theirs, or make the host trust routers that its owner has excluded.
 ipv6_originals() {
   local name key
   for name in all default; do
@@ -46,7 +47,7 @@ ipv6_uplinks() {
   } | awk '{ print $2 }' | sort -u
 }
 
-# restore_ipv6: forwarding ends before accept_ra is set back, so the host keeps its default route.
+# restore_ipv6: restores the previous sysctls. Forwarding ends before accept_ra is set back, so the host keeps its default route.
 restore_ipv6() {
   local setting
   rm -f "$IPV6_SYSCTLS"

@@ -1,10 +1,10 @@
-# What Kubernetes needs of a node's kernel: modules, settings, and no swap.
+# Gives a node's kernel what Kubernetes needs, during the preparation: modules, sysctls, and no swap.
 # Uses host/inotify.sh (raise_inotify_limits), lib/baseline.sh (to_baseline), lib/commands.sh (attempt, run_logged, run_or_die).
 # Uses lib/files.sh (write_if_changed), lib/lib.sh (as_number, die).
 
 MODULES=(overlay br_netfilter)
 
-# A feature that is built into the kernel is as good as a loaded module.
+# load_modules: loads the modules, now and at each boot. A feature that is built into the kernel is as good as a loaded module.
 load_modules() {
   write_if_changed /etc/modules-load.d/kubeadm-ha.conf 0644 "$(printf '%s\n' "${MODULES[@]}")"
   local module
@@ -15,13 +15,14 @@ load_modules() {
   done
 }
 
+# feature_present MODULE: succeeds if the module is loaded, or built into the kernel.
 feature_present() {
   local pending
   [[ -d /sys/module/${1//-/_} ]] && return
   case $1 in
     overlay) grep -qw overlay /proc/filesystems ;;
     br_netfilter) [[ -e /proc/sys/net/bridge/bridge-nf-call-iptables ]] ;;
-    # An alias has no such directory, nor has every built-in module. modprobe knows them, and prints what is left to load.
+    # Aliases and some built-in modules have no directory in /sys/module. modprobe knows them, and prints what is left to load.
     *) pending=$(modprobe --dry-run --verbose "$1" 2>>"$LOG") && [[ -z $pending ]] ;;
   esac
 }
@@ -32,19 +33,20 @@ read_sysctl() {
   value=$(sysctl -n "$1" 2>>"$LOG") && printf '%s' "${value//[$'\t\n']/ }"
 }
 
-# The kubelet sets the vm and kernel values itself, except with protectKernelDefaults: then it demands them at each boot.
+# set_sysctls: sets the sysctls, now and at each boot. The kubelet normally sets the vm.* and kernel.* values itself, but with
+# protectKernelDefaults it demands that they are set already.
 set_sysctls() {
   local network=(net.bridge.bridge-nf-call-{iptables=1,ip6tables=1} net.ipv4.ip_forward=1)
   write_if_changed "$SYSCTLS" 0644 "$(printf '%s\n' "${network[@]}" vm.{overcommit_memory=1,panic_on_oom=0} \
     kernel.{panic=10,panic_on_oops=1} kernel.keys.root_{maxkeys=1000000,maxbytes=25000000})"
   run_logged sysctl -w "${network[@]}"
-  # In a container, the others may be read-only.
+  # In a container, the sysctls outside net.* may be read-only.
   attempt sysctl -p "$SYSCTLS"
   attempt raise_inotify_limits
   sysctls_to_baseline
 }
 
-# sysctls_to_baseline: leaves out those that this host does not let us set.
+# sysctls_to_baseline: records the sysctls for `kubeadm-ha drift`, except for the values that this host does not let us set.
 sysctls_to_baseline() {
   local setting now
   for setting in $(<"$SYSCTLS"); do
@@ -57,8 +59,8 @@ sysctls_to_baseline() {
   done
 }
 
-# turn_swap_off: also for later boots. Removing lines from /etc/fstab would not be enough, because systemd finds swap partitions by
-# itself. All swap is turned on by swap.target, so that is masked.
+# turn_swap_off: turns swap off, now and for later boots. Removing lines from /etc/fstab would not be enough, because systemd finds swap
+# partitions by itself. All swap is turned on by swap.target, so that target is masked.
 turn_swap_off() {
   if [[ $(systemctl is-enabled swap.target 2>>"$LOG") != masked ]]; then
     # The teardown unmasks the target only if this file says that we have masked it.

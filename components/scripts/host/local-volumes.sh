@@ -1,14 +1,17 @@
-# The directory of the setting `localStorage` on a node. The kubelet's service loads this file alone.
+# Looks after the directory in which a node keeps the volumes of `localStorage`: notices a missing disk, reports sizes, and keeps other
+# accounts out. The preflight, the preparation and `kubeadm-ha status` use this file, and the kubelet's service loads it alone.
 # Uses lib/lib.sh (warn).
 
 # The provisioner's scripts know this name, too (config/addons/localStorage.ts).
 DISK_IS_MISSING=.not-mounted
 
-# mark_below_disk DIRECTORY: if the directory is on a disk of its own, this writes a file into the directory that the mount hides. The file
-# therefore only shows while the disk is missing, and then no volume is created. The kubelet itself does not start without its own disk.
+# mark_below_disk DIRECTORY: if the directory is on its own disk, writes the file .not-mounted underneath the mount, where it only shows
+# while the disk is missing. The provisioner's helper pod only sees the volumes' directory, and creates no volume when it finds that file.
+# `RequiresMountsFor` would stop the whole node for one disk. The kubelet's own disk needs no file, because the kubelet waits for it.
 mark_below_disk() {
   local directory disk text
   directory=$(realpath -m "$1") disk=$directory
+  # Walk up to the nearest directory that has a mount unit.
   until [[ $(systemctl show -P LoadState "$(systemd-escape --path --suffix=mount "${disk:-/}")") == loaded || -z $disk ]]; do disk=${disk%/*}; done
   [[ $(realpath -m /var/lib/kubelet)/ != "$disk"/* ]] || return 0
   text="Written by kubeadm-ha: $disk is not mounted. To keep volumes on this disk instead, take $disk out of /etc/fstab, and delete this file."
@@ -31,10 +34,10 @@ read_volume_disk() {
   jq -nc --arg mount "${mount##*$'\n'}" '{volumeMount: ($mount | gsub("[^ -~]|[\"\\\\]"; "?"))}'
 }
 
-# read_largest_volumes DIRECTORY: prints the five largest claims. The provisioner calls a directory VOLUME_NAMESPACE_CLAIM.
+# read_largest_volumes DIRECTORY: prints the five largest claims as JSON. The provisioner names each directory VOLUME_NAMESPACE_CLAIM.
 read_largest_volumes() {
   local sizes
-  # Files vanish while du counts. After its time limit, the largest volumes would be those that it has not counted.
+  # du may fail because files vanish while it counts, which is harmless. After a timeout (124), the largest volumes would be missing.
   sizes=$(timeout 20 du -sxk "$1"/pvc-*_*_* 2>>"$LOG") || (($? != 124)) || return 0
   jq -Rnc '{largestVolumes: ([inputs
     | capture("^(?<kib>[0-9]+)\\t.*/pvc-[^_/]+_(?<namespace>[a-z0-9-]+)_(?<name>[a-z0-9.-]+)$") | {claim: "\(.namespace)/\(.name)", kib: (.kib | tonumber)}]

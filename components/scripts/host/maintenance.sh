@@ -1,10 +1,11 @@
-# What is under way on this host: how far its `kubeadm-ha maintenance` has come, and whether a step runs.
+# Tells how far `kubeadm-ha maintenance` has come on this host, and whether a step is running. The maintenance steps, `status` and `drift`
+# use these files and functions.
 
 RUN_MAINTENANCE_AGAIN="run \`kubeadm-ha maintenance\` again"
 
 # This file exists while the host is out of service for its maintenance. It says whether `--reboot always` is the reason.
 IN_MAINTENANCE=$STATE/maintenance
-# These two are in memory, so a reboot deletes them. The first says that `--reboot always` has still to reboot this host, and the
+# These two files are in memory, so a reboot deletes them. The first says that `--reboot always` has still to reboot this host, and the
 # second that the host is going down.
 REBOOT_ASKED=/run/kubeadm-ha/reboot-asked
 REBOOTING=/run/kubeadm-ha/rebooting

@@ -1,10 +1,11 @@
-# What makes this host readable for Prometheus: an exporter, rules that keep everybody else out, and metrics that this host writes itself.
+# Names the files that the step configure-monitoring writes, and removes them again, for the steps remove-monitoring and teardown. They are
+# an exporter for Prometheus, nftables rules that keep everybody else out, and metrics that this host writes itself.
 # Uses host/nftables.sh (unload_table), lib/commands.sh (attempt), lib/schedule.sh (unschedule).
 
 EXPORTER=kubeadm-ha-exporter
 EXPORTER_UNIT_FILE=/etc/systemd/system/$EXPORTER.service
 METRICS_RULES_FILE=/etc/kubeadm-ha-metrics.nft
-# This folder is in memory, and the exporter's user can read it.
+# This directory is in memory, and the exporter's user can read it.
 OWN_METRICS=/run/kubeadm-ha-metrics
 
 # remove_monitoring: removes everything but the packages, which stay until the teardown.

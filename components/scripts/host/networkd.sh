@@ -1,16 +1,17 @@
-# Keeps systemd-networkd from deleting what the cluster has set up. At each start it deletes the addresses, routes and routing rules
-# that it does not know. So does a reload once netplan has written its files again, which it does at every `systemctl daemon-reload`.
+# Keeps systemd-networkd from deleting what the cluster has set up. At each start, networkd deletes the addresses, routes and routing rules
+# that it does not know. So does a reload after netplan has written its files again, which happens at every `systemctl daemon-reload`.
+# That is why the preparation, which runs on all hosts at once, never reloads networkd.
 # Uses lib/commands.sh (run_or_die), lib/files.sh (write_file), lib/lib.sh (note), lib/wait.sh (wait_until).
 
-# Its name sorts first, because the first file that matches an interface decides.
+# This file's name sorts first, because the first file that matches an interface decides.
 NETWORKD_SETTINGS=/etc/systemd/network/00-kubeadm-ha.network
 # networkd reads this file only when it starts.
 NETWORKD_CONF=/etc/systemd/networkd.conf.d/kubeadm-ha.conf
 # This file has the id of the networkd process that was running when its files changed.
 NETWORKD_OUTDATED=/run/kubeadm-ha/networkd-outdated
 
-# fit_networkd: all hosts are prepared at once, so networkd is neither reloaded nor restarted on a host that serves a cluster. Its next
-# start reads the files before it deletes anything, and `kubeadm-ha maintenance` causes that start.
+# fit_networkd: writes networkd's settings, and only restarts networkd on a host that serves no cluster yet. Elsewhere its next start reads
+# the files before it deletes anything, and `kubeadm-ha maintenance` causes that start.
 fit_networkd() {
   local file
   if [[ $ROLE != load-balancer ]]; then keep_networkd_from_pods; fi
@@ -19,8 +20,8 @@ fit_networkd() {
   systemctl is-active -q kubelet haproxy nginx keepalived || restart_networkd
 }
 
-# keep_networkd_from_pods: where somebody's configuration matches every Ethernet interface, networkd also manages those of pods, and takes
-# them off their bridge.
+# keep_networkd_from_pods: makes networkd ignore the pod network's interfaces and routes. If the host's configuration matches every Ethernet
+# interface, networkd would also manage the interfaces of pods, and take them off their bridge.
 keep_networkd_from_pods() {
   write_networkd_file "$NETWORKD_SETTINGS" "[Match]
 Name=cni* flannel* veth* cali* vxlan.calico cilium* lxc* kube-*
@@ -37,8 +38,8 @@ networkd_files() {
   grep -hs '^NETWORK_FILE=' /run/systemd/netif/links/* | cut -d = -f 2- | sort -u || true
 }
 
-# keep_addresses NETWORK-FILE: keeps addresses without a lifetime, such as a virtual IP. The value `yes` would also keep an address whose
-# DHCP lease has expired. The host's own choice stays, and so does networkd's default for a root file system on the network, which is `yes`.
+# keep_addresses NETWORK-FILE: adds a drop-in that makes networkd keep static addresses, such as a virtual IP. The value `yes` would also
+# keep an expired DHCP lease. No drop-in is added if the host has its own setting, or a root file system on the network (default `yes`).
 keep_addresses() {
   local name=${1##*/}
   local ours=/etc/systemd/network/$name.d/kubeadm-ha.conf
@@ -52,7 +53,7 @@ KeepConfiguration=static"
   fi
 }
 
-# write_networkd_file PATH TEXT
+# write_networkd_file PATH TEXT: writes the file. If that is a change, it records that the running networkd is outdated.
 write_networkd_file() {
   write_file "$1" 0644 remember_networkd <<<"# Written by kubeadm-ha.
 $2" || true
@@ -67,12 +68,12 @@ networkd_has_former_settings() {
   [[ -f $NETWORKD_OUTDATED && $(<"$NETWORKD_OUTDATED") == [1-9]* && $(<"$NETWORKD_OUTDATED") == "$(main_pid_of systemd-networkd)" ]]
 }
 
-# main_pid_of SERVICE: prints 0 if it does not run.
+# main_pid_of SERVICE: prints the id of the service's main process, or 0 if the service does not run.
 main_pid_of() {
   systemctl show --property=MainPID --value "$1" 2>>"$LOG"
 }
 
-# restart_networkd: also waits for the host's addresses, because networkd asks a DHCP server for them again.
+# restart_networkd: restarts networkd, and waits for the host's addresses, because networkd asks a DHCP server for them again.
 restart_networkd() {
   local before
   before=$(leased_addresses)
@@ -86,12 +87,12 @@ leased_addresses() {
   ip -4 -oneline address show dynamic | awk '{ print $4 }' | sort
 }
 
-# has_leases ADDRESSES
+# has_leases ADDRESSES: succeeds if the host has exactly these addresses from DHCP.
 has_leases() {
   [[ $(leased_addresses) == "$1" ]]
 }
 
-# remove_networkd_files: networkd is not reloaded, which could cut this host off. It forgets the settings at its next start.
+# remove_networkd_files: removes our settings, which networkd forgets at its next start. A reload could cut this host off.
 remove_networkd_files() {
   local file
   rm -f "$NETWORKD_SETTINGS"

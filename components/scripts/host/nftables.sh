@@ -1,9 +1,10 @@
-# Keeps a table of ours loaded beside the host's own rules.
+# Keeps an nftables table of ours loaded beside the host's own rules. The firewall and the monitoring use this.
 # Uses lib/commands.sh (attempt), lib/reload.sh (write_unit).
 
 NFTABLES_DROP_INS=/etc/systemd/system/nftables.service.d
 
-# keep_loaded RULES-FILE: Debian's nftables service drops all rules when it starts, reloads or stops, so a drop-in loads the file again.
+# keep_loaded RULES-FILE: adds a drop-in that loads the file again whenever Debian's nftables service starts, reloads or stops, because
+# that service then drops all rules.
 keep_loaded() {
   local when text=$'# Written by kubeadm-ha.\n[Service]'
   for when in StartPost Reload StopPost; do text+=$'\n'"Exec$when=-/usr/sbin/nft -f $1"; done
@@ -20,13 +21,13 @@ unload_table() {
   rm -f "$1"
 }
 
-# drop_in_for RULES-FILE
+# drop_in_for RULES-FILE: prints the path of the drop-in that keep_loaded writes for the file.
 drop_in_for() {
   local name=${1##*/}
   printf %s "$NFTABLES_DROP_INS/${name%.nft}.conf"
 }
 
-# drops_packets 'FAMILY TABLE': fails if the table is missing, and also after `nft flush table`, which leaves its empty chains.
+# drops_packets 'FAMILY TABLE': succeeds if the table is loaded with a `drop`. It fails after `nft flush table`, which leaves empty chains.
 drops_packets() {
   [[ $(nft list table "${1% *}" "${1#* }" 2>>"$LOG") == *" drop"* ]]
 }

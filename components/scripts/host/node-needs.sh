@@ -1,13 +1,14 @@
-# The packages, kernel modules and sysctls that the user wants on a node: the section `nodes` of the stack file, and the node's pool.
+# Gives a node, during its preparation, the packages, kernel modules and sysctls that the user has listed in `nodes` or in the node's pool.
 # Uses host/kernel.sh (feature_present, read_sysctl), lib/baseline.sh (to_baseline), lib/commands.sh (run_or_die).
 # Uses lib/files.sh (write_if_changed), lib/lib.sh (die), os/debian.sh (install_by_exact_names, missing_packages).
 
 NODE_MODULES_FILE=/etc/modules-load.d/kubeadm-ha-nodes.conf
-# Its name sorts after that of SYSCTLS, because turning forwarding on resets other values.
+# This file's name sorts after the name in SYSCTLS, because turning forwarding on resets other values.
 NODE_SYSCTLS_FILE=/etc/sysctl.d/99-zzz-kubeadm-ha.conf
 CORRECT_NEEDS="correct it in \`nodes\` or in this node's pool"
 
-# provide_node_needs: a package may bring a module, and a module may bring a sysctl. Only what has worked is written down for later boots.
+# provide_node_needs: installs packages, loads modules, and sets sysctls. A package may bring a module, and a module may bring a sysctl,
+# hence this order. Only what has worked is written down for later boots.
 provide_node_needs() {
   local module name value
   install_node_packages
@@ -19,7 +20,7 @@ provide_node_needs() {
   keep_for_boot "$NODE_SYSCTLS_FILE" "$NODE_SYSCTLS"
 }
 
-# install_node_packages: unlike those of our own services, these packages may start theirs.
+# install_node_packages: installs the user's packages. Unlike our own packages, they may start their services.
 install_node_packages() {
   local package packages
   [[ -n $NODE_PACKAGES ]] || return 0
@@ -32,7 +33,7 @@ install_node_packages() {
   done
 }
 
-# load_node_module NAME: a boot skips a module that is on a blacklist, so this function does too.
+# load_node_module NAME: loads the module, or ends the step. A boot skips a blacklisted module, so this function refuses such a module.
 load_node_module() {
   feature_present "$1" || run_or_die "the kernel module $1 cannot be loaded" \
     "$CORRECT_NEEDS, or add the package that has it to \`packages\`" modprobe --use-blacklist "$1"
@@ -41,7 +42,7 @@ load_node_module() {
   to_baseline module "$1"
 }
 
-# set_node_sysctl NAME VALUE
+# set_node_sysctl NAME VALUE: sets the sysctl and records it in the baseline, or ends the step.
 set_node_sysctl() {
   local now said
   now=$(read_sysctl "$1") || die "the kernel has no sysctl $1" "$CORRECT_NEEDS, or add the module that has it to \`kernelModules\`"
@@ -54,7 +55,7 @@ set_node_sysctl() {
   to_baseline sysctl "$1" "$now"
 }
 
-# keep_for_boot FILE LINES: removes the file if there are no lines.
+# keep_for_boot FILE LINES: writes the lines into a file that each boot reads, or removes the file if there are no lines.
 keep_for_boot() {
   if [[ -n $2 ]]; then
     write_if_changed "$1" 0644 "# Written by kubeadm-ha."$'\n'"$2"

@@ -1,8 +1,8 @@
-# Fits a node's own network services to pods.
+# Gives the pods of a node a usable list of name servers. The preparation calls this.
 # Uses lib/commands.sh (run_logged), lib/files.sh (write_if_changed).
 
-# provide_resolv_conf: all kubelets read systemd-resolved's list of name servers, because it has no local address. Where
-# systemd-resolved does not run, its path becomes a link to /etc/resolv.conf.
+# provide_resolv_conf: makes sure that RESOLV_CONF exists. All kubelets read this file of systemd-resolved, because it lists the real name
+# servers and no loopback address. Where systemd-resolved does not run, the path becomes a link to /etc/resolv.conf.
 provide_resolv_conf() {
   # A file that is there stays, and systemd-resolved replaces the link.
   write_if_changed "$TMPFILES" 0644 "L $RESOLV_CONF - - - - /etc/resolv.conf"

@@ -1,4 +1,7 @@
-# The packages of Kubernetes and containerd on a node.
+# Installs the packages of Kubernetes and containerd when a node is prepared.
+# A pool may hold its workers at an older kubelet: kubeadm supports kubelets that are three minor versions older. Such a worker's update
+# still runs in every upgrade, because kubeadm converts the kubelet's files, and later releases rely on that: 1.37 needs the file
+# `instance-config.yaml`, which 1.34 introduces.
 # Uses host/containerd-package.sh (prepare_containerd_change, present_containerd, refuse_old_containerd), lib/baseline.sh (to_baseline).
 # Uses node/node.sh (joined_before), os/debian-repositories.sh (add_repositories).
 # Uses os/debian.sh (download_packages, has_downloads, hold_packages, keep_dependencies, missing_packages, unhold_packages).
@@ -8,11 +11,11 @@ KUBERNETES_PACKAGES=(kubelet kubeadm kubectl)
 # The CNI plugins come from the repository of Kubernetes too, but have versions of their own. A node's PACKAGES include this one.
 CNI_PACKAGE=kubernetes-cni
 
-# install_kubernetes: a member's kubelet and kubectl, and another package of containerd, are only downloaded here. They are installed when
-# it is this node's turn to be updated (update-node.sh).
+# install_kubernetes: installs the packages, and puts them on hold. On a node that has joined, a new kubelet, a new kubectl and another
+# package of containerd are only downloaded here. The node's update installs them (update-node.sh).
 #
 # On a worker that is held back, only the kubelet is older than the cluster. kubeadm must have the cluster's version to join it and to read
-# its ConfigMaps, and kubectl may be only one minor version older. That kubectl is installed at once, because no kubelet waits for a turn.
+# its ConfigMaps, and kubectl may be only one minor version older. That kubectl is installed at once, because the kubelet stays as it is.
 install_kubernetes() {
   local tools=${CLUSTER_VERSION:-$KUBERNETES_VERSION} runtime wanted package
   local own=("kubelet=$KUBERNETES_VERSION" "kubeadm=$tools" "kubectl=$tools")

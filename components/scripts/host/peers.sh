@@ -1,8 +1,10 @@
-# What a preflight checks between this host and others: that it is no clone of them, and the routes to them.
+# The part of the preflight that concerns other hosts: this host must be no clone of another, and must have routes to them.
+# Each preflight prints `identities` and `routes`. The Pulumi program compares them, and sends what looks like a conflict to a second
+# preflight, as the parameter SUSPECTED with lines `KIND VALUE OTHER-HOST`.
 # Uses host/steps/preflight.sh (finding), lib/lib.sh (warn).
 
-# check_suspected < SUSPECTED: checks the conflicts that the comparison of all hosts suspects: clones of one machine have the same
-# identities, and a route to a peer may be missing. A virtual IP that no host has yet counts as a peer.
+# check_suspected < SUSPECTED: reports each suspected conflict that still exists: an identity that a clone shares, or a missing route to a
+# peer. A virtual IP that no host has yet counts as a peer.
 check_suspected() {
   local kind value other own
   own=$(identities)
@@ -35,8 +37,8 @@ identities() {
   printf 'hostname %s\n' "$(uname -n)"
 }
 
-# routes: prints the networks that this host must not send to. Unless its first default route uses the interface of its own address, it
-# also prints the networks that it has routes to. A member prints nothing: it was checked when it joined, and now has routes to pods.
+# routes: prints `no-route NETWORK` for each network that this host blocks. Unless its first default route uses the interface of its own
+# address, it also prints `route NETWORK` for each route. A prepared host prints nothing: it was checked earlier, and has routes to pods.
 routes() {
   [[ ! -f $MARKER ]] || return 0
   ip -4 route show | awk -v interface="$(own_interface)" '
@@ -51,8 +53,8 @@ own_interface() {
   ip -4 -oneline address show to "$ADDRESS" | awk '{ interface = $2 } END { print interface }'
 }
 
-# warn_of_other_interface < SUSPECTED: on a host with two interfaces, packets to a peer may leave by the other one, with its source
-# address. Many networks drop them.
+# warn_of_other_interface < SUSPECTED: warns if packets to a peer leave by another interface, and so with another source address. Many
+# networks drop such packets.
 warn_of_other_interface() {
   local kind peer name names=()
   [[ ! -f $MARKER ]] || return 0

@@ -1,5 +1,5 @@
 # shellcheck disable=SC2153 # ADDRESS is a parameter
-# What a preflight checks of firewalls: the host's own, that of the setting `firewall`, and the lack of both.
+# The part of the preflight that concerns firewalls: the host's own firewall, the setting `firewall`, and a public host that has neither.
 # Uses host/steps/preflight.sh (finding), lib/lib.sh (not_checked, warn).
 
 # report_firewall: prints `firewall KIND` if a new host has a firewall of its own, which may already allow the ports. The program then says
@@ -19,8 +19,8 @@ report_firewall() {
   [[ -f $MARKER ]] || printf 'firewall %s\n' "$kind"
 }
 
-# refuses_the_rest: succeeds if a policy, or a rule without a condition, refuses incoming or forwarded packets. The forward chain of
-# iptables, which nft lists too, does not count, because flannel and kube-proxy add rules there that accept their packets.
+# refuses_the_rest: succeeds if the host denies by default: a policy, or a rule without a condition, refuses incoming or forwarded packets.
+# The forward chain of iptables, which nft lists too, does not count, because flannel and kube-proxy add rules there for their packets.
 refuses_the_rest() {
   local rules
   if ! rules=$(nft list ruleset 2>/dev/null); then
@@ -38,7 +38,8 @@ refuses_the_rest() {
     END { exit !found }' <<<"$rules"
 }
 
-# warn_of_public_address: IPv4 addresses are public unless they are private, shared, link-local or reserved for tests (RFC 6890).
+# warn_of_public_address: warns if the host has a public address. IPv4 addresses are public unless they are private, shared, link-local or
+# reserved for tests (RFC 6890).
 warn_of_public_address() {
   local address
   address=$(ip -oneline address show scope global | awk '
@@ -50,8 +51,8 @@ warn_of_public_address() {
     "set firewall: { enabled: true }, or { enabled: false } if another firewall protects this host (kubeadm-ha/docs/configure/firewall.md)"
 }
 
-# check_source_addresses: the other hosts' firewalls only admit this host's cluster address and the trusted networks. A host with several
-# addresses may send from another one, and the firewalls would then cut it off.
+# check_source_addresses: reports if this host would send to a peer from an address that the peer's firewall does not admit. The firewalls
+# only admit this host's cluster address and the trusted networks, and a host may have several addresses.
 check_source_addresses() {
   local network peer source admitted=" $ADDRESS "
   for network in $TRUSTED_NETWORKS; do

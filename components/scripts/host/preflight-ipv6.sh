@@ -1,6 +1,8 @@
-# What a preflight checks on the nodes of a cluster with dual stack.
+# The part of the preflight that checks a node's IPv6 address and routes in a dual-stack cluster.
 # Uses host/peers.sh (own_interface), host/steps/preflight.sh (finding, has_its_role), lib/lib.sh (warn).
 
+# check_ipv6_address: reports if the node lacks IPV6_ADDRESS, or cannot rely on it. NETWORK_CARD_FOR names a pod network that needs the
+# node's two addresses on one interface.
 check_ipv6_address() {
   local found interface others
   found=$(ip -6 -oneline address show to "$IPV6_ADDRESS" 2>/dev/null) || true
@@ -19,7 +21,8 @@ check_ipv6_address() {
     finding "has $IPV6_ADDRESS on $interface and $ADDRESS on $others, but $NETWORK_CARD_FOR needs both on one interface; use two addresses of one interface, or another pod network: network.cni"
 }
 
-# A member was warned when it joined, and now has routes to pods.
+# warn_of_ipv6: warns of IPv6 routes that clash with the cluster's networks, or are missing. A prepared node is skipped: it was warned
+# earlier, and now has routes to pods.
 warn_of_ipv6() {
   local subnet route
   ! has_its_role || return 0
@@ -34,7 +37,8 @@ warn_of_ipv6() {
   warn_of_ifupdown
 }
 
-# With the method `inet6 dhcp`, ifupdown sets accept_ra to 1 whenever the interface comes up, unless the stanza has another value.
+# warn_of_ifupdown: warns of interfaces with the method `inet6 dhcp`. ifupdown sets their accept_ra to 1 whenever they come up, unless the
+# stanza has another value.
 warn_of_ifupdown() {
   local names
   names=$(cat /etc/network/interfaces /etc/network/interfaces.d/* 2>/dev/null | awk '

@@ -1,15 +1,16 @@
 # shellcheck disable=SC2153 # ADDRESS is a parameter of preflight.sh
-# What a preflight checks of the hosts whose address others depend on. Workers do not get this file.
+# The part of the preflight for the hosts whose address others depend on: control plane nodes, etcd hosts and load balancers.
 # Uses host/steps/preflight.sh (finding), lib/lib.sh (warn).
 
-# check_virtual_ip INTERFACE
+# check_virtual_ip INTERFACE: reports if the virtual IP is not in a network that is directly attached to the interface.
 check_virtual_ip() {
   [[ -n $(ip -4 route show match "$VIRTUAL_IP" dev "$1" scope link) ]] ||
     finding "is in another network than loadBalancer.virtualIp, $VIRTUAL_IP; choose a free address of the network of $ADDRESS (clouds: kubeadm-ha/docs/start/topologies.md)"
 }
 
-# Once a control plane has joined, or `kubeadm init` has ended, the endpoint only changes by a move. A move that failed at its beginning has
-# only changed the stack's own kubeconfig. The address only changes without kubelet.conf, because the host is then set up again.
+# check_control_plane: reports if the stack file changes the API endpoint or the address of a control plane node that is set up.
+# - The endpoint may only change by a move (`formerLoadBalancer`). A move that failed early has only changed the stack's own kubeconfig.
+# - The address may only change if kubelet.conf is gone, because the host is then set up again.
 check_control_plane() {
   local endpoint address
   [[ -n $ENDPOINT && -f $STATE/admin.conf && (-f $STATE/joined || -f $STATE/kubeadm-init-ended) ]] || return 0
@@ -21,7 +22,8 @@ check_control_plane() {
     finding "has the address $address in etcd, and $ADDRESS in the stack file; revert \`address\`, or follow kubeadm-ha/docs/operate/endpoint.md#changing-ip-addresses, which keeps etcd's data and the snapshots"
 }
 
-# The address must not change, because certificates and etcd's members contain it. DHCP may have reserved it, as every cloud does.
+# warn_of_dhcp: warns of an address from DHCP, because certificates and etcd's members contain the address. This is no refusal, because the
+# DHCP server may have reserved the address, as every cloud does.
 warn_of_dhcp() {
   [[ -f $MARKER || $(ip -4 -oneline address show to "$ADDRESS") != *" dynamic "* ]] ||
     warn "the address $ADDRESS is from DHCP, and this host fails if it gets another" \

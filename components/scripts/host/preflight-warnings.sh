@@ -1,8 +1,8 @@
-# What a preflight warns of: it may be intended, so it is no reason to refuse a host.
+# The preflight's warnings about routes, name servers, the clock and containerd. Each of these may be intended, so none refuses the host.
 # Uses host/peers.sh (in_container), host/steps/preflight.sh (has_its_role), lib/lib.sh (not_checked, warn), os/debian.sh (is_as_packaged).
 
-# The cluster's networks would hide another one that this host reaches. This is only a warning, because an existing cluster cannot
-# change its networks.
+# warn_of_networks: warns if the pod or Service network hides a network that this host has a route to. This is only a warning, because an
+# existing cluster cannot change its networks.
 warn_of_networks() {
   local subnet route
   ! has_its_role || return 0
@@ -14,7 +14,7 @@ warn_of_networks() {
   done
 }
 
-# CoreDNS asks the host's name servers. In its pod a loopback address leads to CoreDNS itself, and it exits when it notices that loop.
+# warn_of_name_servers: warns of a loopback name server. In CoreDNS's pod that address is CoreDNS itself, which exits when it sees the loop.
 warn_of_name_servers() {
   local file=$POD_RESOLV_CONF
   if [[ -f $MARKER || -z $file ]]; then return; fi
@@ -23,8 +23,8 @@ warn_of_name_servers() {
     "set kubernetes.kubelet.resolvConf to a file with other name servers, or the cluster's DNS does not start"
 }
 
-# This is only a warning, because something unknown to systemd may set the clock, and the installation of certificates waits for a
-# clock that is behind. A container has its machine's clock.
+# warn_of_clock: warns if the clock is not synchronized. This is only a warning, because something unknown to systemd may set the clock, and
+# the installation of certificates waits for a clock that is behind. A container has its machine's clock.
 warn_of_clock() {
   local synchronized
   if in_container; then return; fi
@@ -34,8 +34,8 @@ warn_of_clock() {
     "install chrony, or \`timedatectl set-ntp true\`"
 }
 
-# The preparation replaces containerd's configuration. The package's own file needs no warning. Only keys are shown, because
-# values may be passwords.
+# warn_of_containerd: warns that the preparation will replace a config.toml that differs from the package's own file. Only keys are shown,
+# because values may be passwords.
 warn_of_containerd() {
   local file=/etc/containerd/config.toml keys
   [[ -n $CONTAINERD_PACKAGE && -f $file ]] && ! has_its_role || return 0

@@ -1,4 +1,5 @@
-# What the preparation of every host begins with: it takes the host for this cluster, and makes it ready to install packages.
+# The first part of every host's preparation: it marks the host as this cluster's, and makes it ready to install packages.
+# The marker is the file that names the host's cluster, name and role. A teardown only erases a host whose marker matches.
 # Uses host/adoptee.sh (advice_for_changed_host, has_changed_since_adopt, is_adoptee), host/adoption.sh (adopt_host).
 # Uses host/firewall.sh (remove_firewall), host/hosts-file.sh (write_hosts_entries), host/install-scripts.sh (install_scripts).
 # Uses host/service-updates.sh (reserve_service_updates), lib/baseline.sh (digest_of, to_baseline), lib/flush.sh (mark_done).
@@ -14,7 +15,7 @@ prepare_base() {
   to_baseline folder "$SCRIPTS" "$(digest_of "$SCRIPTS")"
   install -d -m 0700 "$STATE"
   if is_adoptee; then adopt_host; fi
-  # This comes before the marker, too: without it a teardown deletes /var/lib/etcd.
+  # This file says that the user runs etcd. It must exist before the marker, because without it a teardown deletes /var/lib/etcd.
   [[ -z ${EXISTING_ETCD:-} ]] || : >"$USERS_ETCD"
   mark_done "$MARKER" "cluster=$CLUSTER_ID
 name=$HOST_NAME
@@ -28,6 +29,7 @@ role=$ROLE"
   trust_mirror
 }
 
+# refuse_another_owner: ends the step if the host belongs to another cluster, has another name or role, or was released.
 refuse_another_owner() {
   local owner
   if is_adoptee; then return; fi
@@ -39,8 +41,8 @@ refuse_another_owner() {
     "remove that entry in one \`pulumi up\`, add this one in the next"
 }
 
-# On a machine's first boot SSH already answers while cloud-init installs packages and writes /etc/hosts. If cloud-init was installed
-# after the boot, it does not run before the next one, and `--wait` would not end.
+# wait_for_cloud_init: waits for a machine's first boot, in which SSH already answers while cloud-init installs packages and writes
+# /etc/hosts. If cloud-init was installed after the boot, it does not run before the next boot, and `--wait` would not end.
 wait_for_cloud_init() {
   [[ -e /run/cloud-init/enabled ]] || return 0
   local begin=$SECONDS

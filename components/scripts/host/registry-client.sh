@@ -1,9 +1,9 @@
-# Asks a registry over HTTPS. This uses openssl, because a host that is not prepared yet may have no curl. A login is only ever on
-# standard input, and no redirect is followed.
+# A small HTTPS client for image registries, with which steps try logins and look for images. It uses openssl, because a host that is not
+# prepared yet may have no curl. A login is only ever on standard input, and no redirect is followed.
 # Uses lib/lib.sh (as_number).
 
-# ask_registry URL CA [AUTHORIZATION [HEADER]]: sets ANSWER, and STATUS, which is empty if no server has answered. CA is certificates that
-# are trusted besides the host's own, and may be empty.
+# ask_registry URL CA [AUTHORIZATION [HEADER]]: sends a GET request. It sets ANSWER to the whole response, and STATUS to the HTTP status, or
+# to nothing if no server has answered. CA has certificates that are trusted besides the host's own, and may be empty.
 ask_registry() {
   local server=${1#https://} host port=443 options
   server=${server%%/*}
@@ -20,7 +20,7 @@ ask_registry() {
   STATUS=$(sed -nE '\|^HTTP/1\.[01] [0-9]{3}| { s/^\S+ (...).*/\1/p; q }' <<<"$ANSWER")
 }
 
-# add_proxy_options HOST PORT: adds the proxy of use_proxy to the caller's options, unless the host is an exception.
+# add_proxy_options HOST PORT: adds openssl's options for https_proxy to the caller's array `options`, unless no_proxy covers the host.
 add_proxy_options() {
   local exceptions exception password
   IFS=', ' read -ra exceptions <<<"${no_proxy:-}"
@@ -37,7 +37,7 @@ add_proxy_options() {
   options+=(-proxy_user "${BASH_REMATCH[3]}" -proxy_pass env:PROXY_PASSWORD)
 }
 
-# is_in_range HOST CIDR: fails unless both are of IPv4.
+# is_in_range HOST CIDR: succeeds if the host is an IPv4 address in that IPv4 network.
 is_in_range() {
   local four='([0-9]+)\.([0-9]+)\.([0-9]+)\.([0-9]+)' i difference=0
   [[ "$1 $2" =~ ^$four\ $four/([0-9]+)$ ]] || return 1

@@ -1,4 +1,4 @@
-# The files of the setting `registries` on a node (components/render/hosts/registries.ts).
+# Recognizes and removes the files that the step configure-registries has written on a node (components/render/hosts/registries.ts).
 # Uses lib/files.sh (return_original).
 
 CERTS_D=/etc/containerd/certs.d
@@ -9,8 +9,8 @@ is_of_registries() {
   grep -qsF 'kubeadm-ha for the setting registries.' "$1"
 }
 
-# remove_registry_files [KEPT...]: the user's own files stay, and those that were replaced come back. A CA goes after all files that
-# may name it.
+# remove_registry_files [KEPT-PATH...]: removes our files except the given ones, and puts back the user's files that they replaced. A CA is
+# removed after all files that may name it.
 # shellcheck disable=SC2120 # configure-registries passes them
 remove_registry_files() {
   local file
@@ -21,7 +21,8 @@ remove_registry_files() {
   done
 }
 
-# undo_early_registries: the files come before the preparation. If that never began, no installed teardown would remove them.
+# undo_early_registries: removes the files from a host whose preparation never began. They are written before the preparation, so such a
+# host has no installed teardown that would remove them.
 undo_early_registries() {
   [[ ! -f /var/lib/kubeadm-ha/marker ]] || return 0
   remove_registry_files

@@ -1,14 +1,15 @@
 # shellcheck disable=SC2034,SC2153 # steps use what seems unused here, and SERVICES is a parameter
-# The cluster's services on this host, which only `kubeadm-ha maintenance` updates and restarts, and what is waiting for that command.
+# Keeps automatic updates away from the cluster's services on this host, so that only `kubeadm-ha maintenance` updates and restarts them.
+# It also finds the updates and restarts that are waiting for that command.
 # Uses host/networkd.sh (main_pid_of, networkd_has_former_settings, restart_networkd), lib/commands.sh (run_or_die).
 # Uses lib/files.sh (write_if_changed), lib/lib.sh (die, note).
 # Uses os/debian-updates.sh (allow_automatic_updates, exempt_from_automatic_updates, exempted_updates).
 
-# Their names, one a line, in the order in which they are restarted.
+# This file lists the cluster's services, one a line, in the order in which they are restarted.
 CLUSTER_SERVICES=$STATE/services
 
-# reserve_service_updates [system]: the system's automatic updates reach all hosts within an hour, so they must leave the cluster's
-# services alone. With `system` they may do as they like.
+# reserve_service_updates [system]: lists the cluster's services, and exempts them from automatic updates, which reach all hosts within an
+# hour. With the argument `system`, automatic updates stay allowed.
 reserve_service_updates() {
   # With DHCP, a restart of systemd-networkd takes the host's address away until the server has answered.
   local service services=(systemd-networkd)
@@ -25,8 +26,8 @@ reserve_service_updates() {
   if [[ ${1:-} == system ]]; then allow_automatic_updates; else exempt_from_automatic_updates "${services[@]}"; fi
 }
 
-# outdated_services: prints those that run with a replaced program or library, or with former settings, one a line. Only a service's main
-# process counts: containerd's shims belong to their pods, and outlive its restart. Fails if systemd does not answer.
+# outdated_services: prints the services that run with a replaced program or library, or with old settings, one a line. Only a service's
+# main process counts: containerd's shims belong to their pods, and outlive its restart. Fails if systemd does not answer.
 outdated_services() {
   local service pid
   [[ -f $CLUSTER_SERVICES ]] || return 0
@@ -52,7 +53,7 @@ find_held_updates() {
     die "apt does not say which updates there are" "try \`apt-get upgrade --simulate\` on this host, then $RUN_AGAIN"
 }
 
-# restart_one_by_one SERVICE...
+# restart_one_by_one SERVICE...: restarts the services in this order, and ends the step if one does not start.
 restart_one_by_one() {
   local service
   for service; do

@@ -5,7 +5,8 @@
 SHUTDOWN_DELAY=/etc/systemd/logind.conf.d/zz-kubeadm-ha.conf
 KUBELET_SHUTDOWN_DELAY=/etc/systemd/logind.conf.d/99-kubelet.conf
 
-# allow_shutdown_delay SECONDS: without seconds it removes our file. It never lowers the host's own limit, which other programs may need.
+# allow_shutdown_delay SECONDS: writes our file, or removes it if SECONDS is empty. It never lowers the host's own limit, which other
+# programs may need.
 allow_shutdown_delay() {
   local file own delay=$1
   if [[ -z $delay ]]; then
@@ -22,11 +23,11 @@ allow_shutdown_delay() {
   write_file "$SHUTDOWN_DELAY" 0644 <<<"# Written by kubeadm-ha.
 [Login]
 InhibitDelayMaxSec=$delay" || true
-  # Also if the file is unchanged, because an interrupted run may have written it.
+  # logind is reloaded even if the file is unchanged, because an interrupted run may have written it.
   reload_logind
 }
 
-# own_shutdown_delay: prints the file that would decide without ours and the kubelet's, and its limit. Prints nothing if no file has one.
+# own_shutdown_delay: prints `FILE LIMIT` for the host's own InhibitDelayMaxSec, ignoring our file and the kubelet's; or prints nothing.
 own_shutdown_delay() {
   systemd-analyze cat-config systemd/logind.conf 2>>"$LOG" | awk -v ours="$SHUTDOWN_DELAY" -v kubelets="$KUBELET_SHUTDOWN_DELAY" '
     /^# \/[^ ]*\.conf$/ { file = $2 }
@@ -34,7 +35,7 @@ own_shutdown_delay() {
     END { print last }' || true
 }
 
-# lasts_at_least TIMESPAN SECONDS: the time span is in systemd's notation, such as `2min`.
+# lasts_at_least TIMESPAN SECONDS: succeeds if the time span, in systemd's notation such as `2min`, is at least that many seconds.
 lasts_at_least() {
   systemd-analyze timespan -- "$1" 2>/dev/null | awk -v seconds="$2" 'NR == 2 { lasts = $2 >= seconds * 1e6 } END { exit !lasts }'
 }

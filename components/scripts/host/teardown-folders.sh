@@ -1,11 +1,11 @@
-# How the teardown of every role removes folders, which may be mount points.
+# Empties and removes directories for the teardown of every role. They may be mount points, or have dead mounts below them.
 # Uses host/teardown-limits.sh (within), lib/commands.sh (attempt).
 
-# The cleanup of each role adds to these. They are removed at the end if they are empty then.
+# The cleanup of each role adds its directories to this list. They are removed at the end if they are empty then.
 FOLDERS=()
 
-# mounts_below PREFIX: prints the mount points that begin with it, each followed by a NUL, and inner ones first. It only reads the kernel's
-# table, which has real paths, so it does not touch a dead mount.
+# mounts_below PREFIX: prints the mount points that begin with the prefix, each followed by a NUL, and inner ones first. It only reads the
+# kernel's table, which has real paths, so it does not touch a dead mount.
 mounts_below() {
   local path
   awk '{ print $2 }' /proc/self/mounts | sort -r | while read -r path; do
@@ -15,18 +15,18 @@ mounts_below() {
   done
 }
 
-# has_mounts_below PREFIX
+# has_mounts_below PREFIX: succeeds if a mount point begins with the prefix.
 has_mounts_below() {
   [[ -n $(mounts_below "$1" | tr -d '\0') ]]
 }
 
-# unmount_below PREFIX [XARGS-OPTION...]: also detaches mounts that are in use. Without its last two options, umount would look at the
-# mount point, and run a helper that asks the file server.
+# unmount_below PREFIX [XARGS-OPTION...]: detaches the mounts below the prefix, even if they are in use. Without its last two options,
+# umount would look at the mount point, and run a helper that asks the file server.
 unmount_below() {
   mounts_below "$1" | attempt xargs -0r "${@:2}" umount --lazy --no-canonicalize --internal-only
 }
 
-# empty FOLDER...: deletes their contents, except for what is mounted below them. The folders may be mount points or symbolic links.
+# empty DIRECTORY...: deletes their contents, except for what is mounted below them. The directories may be mount points or symbolic links.
 empty() {
   local folder real
   for folder; do
@@ -36,7 +36,8 @@ empty() {
   done
 }
 
-# empty_around_mounts REAL-PATH: find's -xdev would hang at a dead mount, and would enter a volume that is a bind mount from the same disk.
+# empty_around_mounts REAL-PATH: empties the directory without touching the mounts below it. find's -xdev would hang at a dead mount, and
+# would enter a volume that is a bind mount from the same disk.
 empty_around_mounts() {
   local entry mount mounts kind
   mapfile -d '' mounts < <(mounts_below "$1/")
@@ -50,7 +51,8 @@ empty_around_mounts() {
   done
 }
 
-# empty_in_time FOLDER...: a large folder may take minutes, so a short test first tells whether its file system answers at all.
+# empty_in_time DIRECTORY...: empties each directory within a time limit. A large directory may take minutes, so a short test first tells
+# whether its file system answers at all.
 empty_in_time() {
   local folder
   for folder; do
@@ -63,7 +65,7 @@ touch_file_system() {
   [[ ! -d $1 ]] || stat -f "$1" &>/dev/null || true
 }
 
-# remove_folders: a mount point cannot be removed, so it gets the owner and the mode of a new file system.
+# remove_folders: removes the empty FOLDERS. A mount point cannot be removed, so it gets the owner and the mode of a new file system.
 remove_folders() {
   local folder
   for folder in "${FOLDERS[@]}"; do

@@ -1,15 +1,16 @@
 # Gives each part of a teardown or of a reset a time limit, and collects what had to stay on the host.
 # Uses lib/lib.sh (as_number, die, note).
 
-# What could not be removed, a line of text each.
+# This list describes each thing that could not be removed.
 LEFTOVERS=()
-# How long the step has waited for the parts that it gave up.
+# The step has waited this many seconds for the parts that it gave up.
 LOST_SECONDS=0
 # This file has the leftovers that a teardown has already reported since the last boot.
 REPORTED_LEFTOVERS=/run/kubeadm-ha/leftovers
 
 # within SECONDS WHAT COMMAND...: runs a part of the work. If it fails, the step ends. If it takes too long, it is killed, WHAT becomes a
 # leftover, TIMED_OUT is `yes`, and the step continues. WHAT is empty if a later part does the same work, or looks at the result.
+# A limit on a whole part, and not on single programs, also covers the shell's own tests of files, which hang at a dead mount too.
 #
 # `timeout` would wait for a process in uninterruptible sleep. Here the part runs in a subshell that nobody waits for, and that holds
 # neither the lock nor the SSH connection's output. So of its variables only FOLDERS and LEFTOVERS come back, and parts cannot be nested.
@@ -19,6 +20,8 @@ within() {
   limit=$(as_number "$1")
   # One fault blocks several parts, so they share a minute, and then get ten seconds each. Longer limits are for work that may be slow.
   if ((limit <= 60 && limit > 10 && limit > 60 - LOST_SECONDS)); then limit=$((LOST_SECONDS < 50 ? 60 - LOST_SECONDS : 10)); fi
+  # The part prints its output, a NUL, its two arrays as assignments, and another NUL. So `read` succeeds if the part has succeeded, ends
+  # with 1 if the part has failed, and with more than 128 after the time limit.
   exec {pipe}< <(
     exec </dev/null 2>&1 9>&-
     "${@:3}"
@@ -58,14 +61,15 @@ kill_tree() {
   kill -KILL "$1" 2>/dev/null || true
 }
 
-# unreported_leftovers: prints them, one a line.
+# unreported_leftovers: prints the LEFTOVERS that no teardown has reported since the last boot, one a line.
 unreported_leftovers() {
   local leftover
   for leftover in "${LEFTOVERS[@]}"; do grep -qsxF -- "$leftover" "$REPORTED_LEFTOVERS" || printf '%s\n' "$leftover"; done
 }
 
-# report_leftovers: ends the teardown if it has new leftovers, because Pulumi only keeps the output of a deletion that fails. It does not
-# fail twice for the same ones, so a host that cannot be rebooted does not stay in the stack for ever.
+# report_leftovers: ends the teardown if it has new leftovers, because Pulumi only keeps the output of a deletion that fails. A warning
+# would not do: a terminal erases the plugin's status lines at the end, and `pulumi destroy` runs no hooks. The teardown does not fail twice
+# for the same leftovers, so a host that cannot be rebooted does not stay in the stack forever.
 report_leftovers() {
   local new
   new=$(unreported_leftovers)

@@ -1,4 +1,5 @@
-# The one list of the files that say that work on this host has begun and not ended. Their names are a stored format: never change one.
+# The only list of the markers of unfinished work. A step creates such a file before it begins a change, and removes it when the change
+# works. `kubeadm-ha release` and the reset of a node read this list. The names are a stored format: never change one.
 # All other files of $STATE are in docs/develop/architecture.md#files-on-a-host, and a test fails for a file that is in neither place.
 
 # Each line has these columns:
@@ -43,7 +44,7 @@ unfinished_work() {
   done <<<"$UNFINISHED_WORK"
 }
 
-# how_to_finish FINISHER: prints the fix for a message.
+# how_to_finish FINISHER: prints the advice for a value of the list's second column.
 how_to_finish() {
   case $1 in
     up) printf %s "finish it with \`pulumi up\` (kubeadm-ha/docs/repair/troubleshooting.md)" ;;

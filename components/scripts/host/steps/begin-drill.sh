@@ -1,4 +1,4 @@
-# Causes a fault on this host for `kubeadm-ha drill`. It ends by itself, whatever happens to whoever began it. ACTION is one of these:
+# Causes a fault on this host for `kubeadm-ha drill`. The fault ends by itself, even if the command is killed. ACTION is one of these:
 # - `kill`: the static pod or service TARGET is killed. The kubelet or systemd starts it again.
 # - `stop`: the service TARGET is stopped for DURATION seconds.
 # - `isolate`: this host and its PEERS (addresses, separated by commas) do not reach each other for DURATION seconds. TARGET is
@@ -34,13 +34,14 @@ kill_target() {
   end_tasks SIGKILL "${containers[@]}"
 }
 
-# arrange_end COMMAND: systemd runs it after DURATION seconds. It refuses a second unit of this name, and so a second fault.
+# arrange_end COMMAND: makes systemd run the command after DURATION seconds. systemd refuses a second unit of this name, and so a second
+# fault.
 arrange_end() {
   systemd-run --quiet --collect --unit=kubeadm-ha-end-drill --on-active="$DURATION" --timer-property=AccuracySec=100ms bash -c "$1" ||
     die "systemd cannot end a fault later, so none was caused" "if another drill is under way on this host, try again in a minute"
 }
 
-# isolate FORWARD-POLICY
+# isolate FORWARD-POLICY: drops all packets from and to the PEERS. The policy, `accept` or `drop`, applies to forwarded packets.
 isolate() {
   local table='table ip kubeadm-ha-drill'
   command -v nft >/dev/null || die "this host lacks nftables, so no fault was caused" "add \`nodes: { packages: [nftables] }\` to the stack file, and run \`pulumi up\`"

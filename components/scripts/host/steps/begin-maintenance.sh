@@ -1,9 +1,10 @@
 # shellcheck disable=SC2034 # shared scripts use what seems unused here
-# Takes this host out of service, if the cluster can do without it, and installs the operating system's updates: all (PACKAGES=yes), or
-# those that the system leaves to this step (PACKAGES=held). Then it reboots the host if that is needed, or wanted (REBOOT=yes), and prints
-# `rebooting`. Otherwise it restarts the cluster's services that are outdated. verify-host and end-maintenance follow.
-# MEMBERS has a line for each host with an etcd member: name address; it is empty if this host has none. VIRTUAL_IP is empty if no other
-# load balancer can take it over.
+# The first step of `kubeadm-ha maintenance` on a host. verify-host and end-maintenance follow.
+# 1. It takes the host out of service, if the cluster can do without it.
+# 2. It installs the operating system's updates: all (PACKAGES=yes), or those that automatic updates hold back (PACKAGES=held).
+# 3. If a reboot is needed, or wanted (REBOOT=yes), it prints `rebooting` and reboots. Otherwise it restarts the outdated services.
+# MEMBERS has a line `NAME ADDRESS` for each host with an etcd member, and is empty if this host has none. VIRTUAL_IP is empty if no other
+# load balancer can take the address over.
 # Uses cluster/cluster.sh (other_control_planes, require_api_server), control-plane/static-pods.sh (end_containers).
 # Uses control-plane/user-pods.sh (end_all_user_pods), etcd/etcdctl.sh (find_healthy_member, release_member).
 # Uses etcd/existing-members.sh (require_existing_majority), host/maintenance.sh (going_down).
@@ -43,7 +44,7 @@ install_held_updates() {
   [[ -z $HELD_UPDATES ]] || install_updates_of $HELD_UPDATES
 }
 
-# restart_outdated_services: a keepalived that has released the virtual IP is not among them, because it does not run.
+# restart_outdated_services: restarts the running services that are outdated. That leaves out a keepalived that this step has stopped.
 restart_outdated_services() {
   find_outdated_services
   [[ -n $OUTDATED_SERVICES ]] || return 0
@@ -61,7 +62,7 @@ release_host() {
     [[ -z $others ]] || require_api_server "$others"
     [[ -z $ETCD_ENDPOINTS ]] || require_existing_majority "$HOST_NAME" "$ADDRESS" yes
   fi
-  # With one or two members, etcd has no majority without this host in any case.
+  # With one or two members, etcd has no quorum without this host in any case.
   (($(awk NF <<<"$MEMBERS" | wc -l) > 2)) || return 0
   ETCD_HOSTS=$MEMBERS
   wait_until 120 "another etcd member" find_healthy_member "$ADDRESS" ||

@@ -1,5 +1,7 @@
-# Tries the CAs and the logins of `registries` from this node, and changes nothing. A server that does not answer only gets a warning,
-# because a mirror that is down must not keep a node from being replaced.
+# Tries the CAs and the logins of `registries` from this node before a run changes any host. A server that does not answer only gets a
+# warning, because a mirror that is down must not keep a node from being replaced.
+# SERVERS has a line `NAME API-URL COMPANY LOGIN CA` for each registry. COMPANY is `mirrors` if the registry is a mirror or has one. LOGIN
+# and CA are in Base64, or `-`.
 # Uses host/registry-client.sh (ask_registry, token_in_answer, token_service), lib/lib.sh (as_number, die, warn), lib/proxy.sh (use_proxy).
 : "${HOST_NAME:?}" "${SERVERS?}" "${PROXY_EXCEPTIONS:?}"
 
@@ -15,7 +17,7 @@ main() {
   done <<<"$SERVERS"
 }
 
-# The functions below read the variables of main's line.
+# The functions below read main's variables name, api, company, login and ca.
 
 check_without_login() {
   is_answered "$api/" || return 0
@@ -24,6 +26,7 @@ check_without_login() {
   fi
 }
 
+# check_login: tries the login at the registry, and then at its token service. It ends the step if the login is refused.
 check_login() {
   local service token
   is_answered "$api/" "Basic $login" || return 0
@@ -64,7 +67,8 @@ refuse_login() {
     "correct its username in registries, or run \`kubeadm-ha set-secret registryPasswords $name\`"
 }
 
-# warn_of_unused_login: for a registry that only takes tokens. The kubelet's login gets them, and from 2.1 on containerd's own does.
+# warn_of_unused_login: warns if pulls would not use the login of a registry that only takes tokens. containerd fetches tokens with its own
+# login from 2.1 on. An older containerd needs the login from the kubelet.
 warn_of_unused_login() {
   local version
   version=$(containerd --version 2>/dev/null | grep -oE '[0-9]+\.[0-9]+' | head -n 1) || true

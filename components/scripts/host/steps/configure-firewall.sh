@@ -1,5 +1,6 @@
-# Loads the rules of the setting `firewall` in one transaction, now and at each boot. A host that was admitted and is not among HOSTS any
-# more stays admitted, because it has yet to be drained. At its end the run repeats this step with DISMISS, which ends that.
+# Loads the RULES of the setting `firewall` in one transaction, now and at each boot. HOSTS are the addresses that the firewall admits.
+# A host that has left HOSTS stays admitted, because it has yet to be drained. At its end the run repeats this step with DISMISS, and such
+# a host is then only admitted for the GRACE time.
 # Uses host/nftables.sh (keep_loaded), lib/baseline.sh (to_baseline), lib/commands.sh (run_logged, run_or_die).
 # Uses lib/files.sh (write_if_changed), lib/reload.sh (write_unit).
 : "${HOST_NAME:?}" "${RULES:?}" "${HOSTS?}" "${DISMISS:=}"
@@ -14,7 +15,7 @@ main() {
   run_or_die "nftables rejects the firewall's rules; nothing was changed" "use a kernel with nftables' modules nft_ct and nft_fib_inet" \
     nft --check -f - <<<"$RULES$wanted"
   [[ -z $leaving ]] || DRAFT='' write_if_changed "$FIREWALL_LEAVING" 0644 "$leaving"
-  # Unlike a file's name, a pattern may match nothing.
+  # The include uses a pattern, because nft accepts a pattern that matches nothing, but not the name of a missing file.
   write_if_changed "$FIREWALL_RULES" 0644 "$RULES$wanted
 include \"${FIREWALL_LEAVING%.nft}*.nft\""
   if [[ -z $leaving || -n $DISMISS ]]; then rm -f "$FIREWALL_LEAVING"; fi
@@ -39,7 +40,7 @@ admissions() {
   done
 }
 
-# firewall_unit: the rules are there before the network is, and so before the kubelet and etcd.
+# firewall_unit: prints a systemd unit that loads the rules before the network is up, and so before the kubelet and etcd start.
 firewall_unit() {
   cat <<UNIT
 # Written by kubeadm-ha.

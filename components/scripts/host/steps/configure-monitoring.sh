@@ -1,4 +1,5 @@
-# Makes this host readable for Prometheus, and for nobody else. The firewall rules come first, because other steps open ports with metrics later.
+# Sets up the setting `monitoring` on a host: starts an exporter for Prometheus, and keeps everybody else from the ports with metrics. The
+# nftables rules come first, because later steps open such ports.
 # Uses host/nftables.sh (keep_loaded), lib/baseline.sh (service_to_baseline, to_baseline), lib/commands.sh (run_logged, run_or_die).
 # Uses lib/files.sh (write_if_changed), lib/lib.sh (die), lib/reload.sh (reload_if_needed, write_unit), lib/schedule.sh (schedule).
 # Uses lib/wait.sh (wait_until), os/packages.sh (brought).
@@ -23,8 +24,8 @@ ADDRESS=$ADDRESS"
       "journalctl -u $EXPORTER; if another program has the port, move that one"
 }
 
-# Debian starts the package's own service at each boot, at another port and with all collectors. So it is disabled,
-# unless the package was there before and is the user's.
+# stop_packaged_exporter: disables the package's own service, which Debian starts at each boot, at another port and with all collectors.
+# The service stays if the user has installed the package.
 stop_packaged_exporter() {
   if brought prometheus-node-exporter; then run_logged systemctl disable --now prometheus-node-exporter; fi
 }

@@ -1,5 +1,5 @@
-# Writes the files of `registries`, and removes those that are no longer wanted. containerd reads them at each pull, and the kubelet
-# every five minutes, so nothing restarts.
+# Writes the files of `registries` on a node, before its preparation, and removes the files that are no longer wanted. containerd reads them
+# at each pull, and the kubelet every five minutes, so nothing restarts. FILES has a line `PATH MODE BASE64-TEXT` for each file.
 # Uses host/prepare-base.sh (refuse_another_owner), host/registry-files.sh (remove_registry_files).
 # Uses lib/files.sh (keep_original, write_if_changed).
 : "${HOST_NAME:?}" "${ROLE:?}" "${CLUSTER_ID:?}" "${FILES?}" "${ADOPT:=}"

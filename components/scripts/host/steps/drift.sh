@@ -1,7 +1,8 @@
-# Compares this host with its baselines, for `kubeadm-ha drift`, and changes nothing. Prints these lines, with tabs between the columns
-# (cli/commands/drift/hostAnswer.ts):
+# Compares this host with its baselines, for `kubeadm-ha drift`, and changes nothing. A baseline is a step's record of what it has set up,
+# with lines `KIND NAME VALUE`. The function compare_KIND checks each line.
+# The step prints these lines, with tabs between the columns (cli/commands/drift/hostAnswer.ts):
 # - `maintenance`, and nothing else, while `kubeadm-ha maintenance` has taken the host out of service;
-# - `baseline NAME`, before the lines about it;
+# - `baseline NAME`, before the differences from that baseline;
 # - `differs KIND NAME EXPECTED FOUND [DIFF]`, with the diff in Base64;
 # - `added-settings`, if the preparation would refuse to overwrite containerd's configuration.
 # Uses control-plane/running-pods.sh (second_manifests), host/containerd.sh (lost_settings), host/drop-ins.sh (drop_in_problem).
@@ -33,7 +34,8 @@ main() {
   done
 }
 
-# wait_for_quiet: a host that is being changed, or is starting, differs for good reasons. The shared lock keeps steps from beginning.
+# wait_for_quiet: waits until the host has booted and no step runs, because until then differences are normal. The shared lock then keeps
+# other steps from beginning.
 wait_for_quiet() {
   local later="try again when that has ended"
   wait_until 60 "the boot" has_booted || die "the host is still starting" "$later; \`systemctl list-jobs\` shows what it waits for"
@@ -47,19 +49,19 @@ has_booted() {
   [[ $(systemctl is-system-running || true) != @(initializing|starting) ]]
 }
 
-# differs KIND NAME EXPECTED FOUND [DIFF]
+# differs KIND NAME EXPECTED FOUND [DIFF]: prints one difference.
 differs() {
   local IFS=$'\t'
   printf 'differs\t%s\n' "$*"
 }
 
-# report_second_manifests: no baseline can list the files that must not exist.
+# report_second_manifests: reports stray copies of static pod manifests. No baseline can list the files that must not exist.
 report_second_manifests() {
   local pod file
   while IFS=$'\t' read -r pod file; do differs manifest "$file" absent "a second manifest of $pod"; done < <(second_manifests)
 }
 
-# compare_file PATH 'MODE OWNER DIGEST'
+# compare_file PATH 'MODE OWNER DIGEST': compares a file's access and contents. A diff is only shown if it cannot reveal a secret.
 compare_file() {
   local access=${2% *} now text=$TEXTS$1
   if [[ ! -f $1 ]]; then
@@ -78,7 +80,7 @@ compare_file() {
   fi
 }
 
-# compare_wanted_file PATH 'MODE OWNER DIGEST': the step has given these values, and not read them from the host.
+# compare_wanted_file PATH 'MODE OWNER DIGEST': compares a file whose values the step has taken from its parameters, and not from the host.
 compare_wanted_file() {
   compare_file "$@"
 }
@@ -89,18 +91,18 @@ compare_text() {
   lines=$(diff_from "$TEXTS$1" "$2") || differs file "$1" unchanged changed "$(sed '1001s/.*/…/; 1002,$d' <<<"$lines" | base64 -w 0)"
 }
 
-# compare_block PATH: only our lines count.
+# compare_block PATH: compares only our marked block, in a file such as /etc/hosts.
 compare_block() {
-  # The preparation would not create it.
+  # A missing file is no difference, because the preparation would not create it.
   [[ ! -f $1 ]] || compare_text "$1" <(sed -n '/^# begin kubeadm-ha$/,/^# end kubeadm-ha$/p' "$1")
 }
 
-# compare_copy PATH ORIGINAL: the original is secret, and in another baseline.
+# compare_copy PATH ORIGINAL: compares a copy with its original, which is secret, and is checked by another baseline.
 compare_copy() {
   [[ ! -f $2 ]] || compare_file "$1" "$(mode_of_copy "$1") root:root $(digest_of "$2")"
 }
 
-# compare_mode PATH 'MODE OWNER'
+# compare_mode PATH 'MODE OWNER': compares only the access, and skips a missing path.
 compare_mode() {
   local now
   now=$(access_of "$1" 2>>"$LOG") || return 0
@@ -111,7 +113,7 @@ compare_credential() {
   [[ -e $1 ]] || differs credential "$1" present missing
 }
 
-# compare_folder PATH DIGEST
+# compare_folder PATH DIGEST: compares the digest of a whole directory.
 compare_folder() {
   [[ $(digest_of "$1") == "$2" ]] || differs file "$1" unchanged changed
 }
@@ -120,7 +122,7 @@ compare_containerd_keys() {
   [[ ! -f $1 || -z $(CONTAINERD_CONFIG=$(<"$TEXTS$1") lost_settings) ]] || echo added-settings
 }
 
-# compare_drop_ins FOLDER
+# compare_drop_ins DIRECTORY: reports drop-ins that undo our settings of containerd.
 compare_drop_ins() {
   local problem
   [[ -f $CONTAINERD_TOML ]] || return 0
@@ -128,7 +130,7 @@ compare_drop_ins() {
   [[ -z $problem ]] || differs drop-in "$1" harmless "$problem"
 }
 
-# compare_package NAME [VERSION]
+# compare_package NAME [VERSION]: reports a package that is missing, or has another version.
 compare_package() {
   local version
   [[ -n $(missing_packages "$1${2:+=$2}") ]] || return 0
@@ -140,14 +142,14 @@ compare_hold() {
   is_held "$1" || differs hold "$1" held "not held"
 }
 
-# compare_sysctl NAME VALUE
+# compare_sysctl NAME VALUE: reports a sysctl with another value.
 compare_sysctl() {
   local now
   now=$(read_sysctl "$1") || true
   [[ $now == "$2" ]] || differs sysctl "$1" "$2" "${now:-missing}"
 }
 
-# compare_limit NAME LOWEST
+# compare_limit NAME LOWEST: reports a sysctl that is below the lowest value.
 compare_limit() {
   local now
   now=$(sysctl -n "$1" | as_number)
@@ -158,7 +160,7 @@ compare_module() {
   feature_present "$1" || differs module "$1" loaded "not loaded"
 }
 
-# compare_swap TARGET
+# compare_swap TARGET: reports if systemd's swap target is not masked, or swap is on.
 compare_swap() {
   local now
   now=$(systemctl is-enabled "$1" 2>>"$LOG") || true
@@ -178,7 +180,7 @@ compare_active() {
   [[ $now == @(active|reloading) ]] || differs unit "$1" active "${now:-missing}"
 }
 
-# compare_nftables 'FAMILY TABLE'
+# compare_nftables 'FAMILY TABLE': reports a table whose rules are not loaded.
 compare_nftables() {
   drops_packets "$1" || differs nftables "$1" loaded "not loaded"
 }

@@ -1,4 +1,4 @@
-# Ends the maintenance of this host, which works again: its node accepts pods, unless the user had made it unschedulable.
+# The last step of `kubeadm-ha maintenance` on a host that works again. It uncordons the node, unless the user had cordoned it before.
 # Uses lib/flush.sh (end_work), turns/turn-record.sh (return_this_node).
 : "${HOST_NAME:?}" "${ROLE:?}"
 

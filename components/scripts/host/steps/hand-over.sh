@@ -1,5 +1,5 @@
 # Hands this host over to plain kubeadm, for `kubeadm-ha release`, and restarts nothing. It brings its own program, because it removes
-# the installed ones. Each ACTION has ended on all hosts that get it before the next begins (docs/develop/design.md#releasing-a-cluster):
+# the installed scripts. The command runs each ACTION on all its hosts before the next begins (docs/develop/design.md#releasing-a-cluster):
 # - `check` and `check-cluster` change nothing;
 # - `hold` makes `pulumi destroy` fail;
 # - `mark` gives the host another owner, so that a teardown leaves it alone, and every other step refuses it;
@@ -45,7 +45,8 @@ main() {
   esac
 }
 
-# refuse_work_under_way: also refuses what a run has left half done, because only our files say how to finish it.
+# refuse_work_under_way: ends the step if something runs here, or a run has left work half done, because only our files say how to finish
+# it. In a key rotation, for example, kubeadm could neither drop the old keys nor give a new node the controller manager's signing file.
 refuse_work_under_way() {
   local file finisher meaning
   ! step_runs || die "a run of Pulumi, a backup or another command is at work here" "wait until it has ended, then $RUN_AGAIN"
@@ -56,8 +57,8 @@ refuse_work_under_way() {
   done <<<"$(unfinished_work)"
 }
 
-# has_former_settings FILE: succeeds for what a takeover has left on a node that runs with its own settings. No run may be able to finish
-# there.
+# has_former_settings FILE: succeeds if this marker of unfinished work is only left from a takeover, on a node that still runs with its
+# previous settings. Such a marker must not block the release, because it may be that no run can finish on that node.
 has_former_settings() {
   local files
   was_adopted || return 1
@@ -71,13 +72,15 @@ has_former_settings() {
   esac
 }
 
-# hold_claim: the deletion of the claim's resource cannot remove a folder (launch/claim.sh), and no teardown runs after it has failed.
+# hold_claim: turns the claim file into a directory, to make `pulumi destroy` fail. The deletion of the claim's resource cannot remove a
+# directory (launch/claim.sh), and no teardown runs after that deletion has failed.
 hold_claim() {
   [[ -d $STATE/claim ]] || rm -f "$STATE/claim"
   mkdir -p "$STATE/claim"
 }
 
-# mark_released: the marker must stay. Without one, a teardown would remove the files of `registries`, and a preparation would take the host.
+# mark_released: writes `released-` into the owner's marker, and stops our steps and timers. The marker must stay: without it, a teardown
+# would remove the files of `registries`, and a preparation would take the host.
 mark_released() {
   local step
   write_if_changed "$SCRIPTS/run" 0755 "$(refusing_runner)"
@@ -87,7 +90,7 @@ role=$ROLE"
   for step in backup renew-certificates approve-kubelets write-metrics; do unschedule "$step"; done
 }
 
-# refusing_runner: prints what takes the place of launch/run.sh. The steps that Pulumi runs for a deletion succeed.
+# refusing_runner: prints a replacement for launch/run.sh that refuses every step, except for the steps that Pulumi runs for a deletion.
 refusing_runner() {
   cat <<RUNNER
 #!/usr/bin/env bash

@@ -1,13 +1,14 @@
-# Prints what this host sees of the cluster, for `kubeadm-ha status`: a line of JSON for each part (HostFacts in cli/commands/status/facts.ts).
-# A part that refuses or fails has no line. All are asked at the same time and have READ_SECONDS, so that this host answers in any case.
-# A part that runs, but has not answered in that time, is named as slow.
-# PARTS are load-balancer, forwarded-ports, control-plane, etcd, existing-etcd, key-replacement and waiting, separated by spaces. The part `waiting` says what
-# waits for `kubeadm-ha maintenance`, and what is wrong with the drop-ins of containerd. Beside other parts it is missing if apt would have
-# to be asked. If it is the only part, this host may be a worker, and only adds its time, disks and certificates.
-# Or PARTS is `kubelet`: then this node only says how often its kubelet has crashed. Or it is `volumes`, for the largest claims on this node.
-# BACKEND is the section of HAProxy's statistics; empty without one.
-# NODE_NAMES are the nodes whose kubelets are asked, and NETWORK_PODS further lists for read_system_pods, a line each.
-# The part `existing-etcd` is for any etcd that is not stacked. ETCD_ENDPOINTS are only given if the user runs that etcd.
+# Prints what this host sees of the cluster, for `kubeadm-ha status`, as lines of JSON (HostFacts in cli/commands/status/facts.ts).
+# All readings are taken at the same time, with `cat <(...) <(...)`, and each has READ_SECONDS, so that this host answers in any case.
+# A reading that fails has no line. A component that runs, but has not answered in time, is named as slow.
+# PARTS says what to read, separated by spaces:
+# - `load-balancer`, `forwarded-ports`, `control-plane`, `etcd` and `key-replacement` read what their names say.
+# - `existing-etcd` is for any etcd that is not stacked. ETCD_ENDPOINTS are only given if the user runs that etcd.
+# - `waiting` says what waits for `kubeadm-ha maintenance`, and what is wrong with containerd's drop-ins. Beside other parts it does not
+#   wait for apt. As the only part it also suits a worker, and only adds the host's time, disks and certificates.
+# - `kubelet`, as the only part, says how often the kubelet has crashed. `volumes`, as the only part, lists the node's largest claims.
+# BACKEND is the section of HAProxy's statistics, or empty. NODE_NAMES are the nodes whose kubelets are asked. NETWORK_PODS has further
+# lists for read_system_pods, one a line.
 # Uses addons/ingress.sh (read_ingress_certificates, read_unsafe_ingresses), backup/snapshots.sh (backup_records, newest_record).
 # Uses cluster/readings.sh (read_key_replacement, read_kubelet_starts, read_kubelets, read_leases, read_nodes, read_system_pods).
 # Uses cluster/readings.sh (read_together, read_unapproved, read_unavailable_apis, read_volume_moves, read_waiting_pods).
@@ -23,7 +24,7 @@
 : "${READ_SECONDS:=}" "${INGRESS_RULES:=}" "${DEFAULT_CERTIFICATE:=}" "${ETCD_ENDPOINTS:=}" "${VOLUMES_DIRECTORY:=}"
 READ_SECONDS=${READ_SECONDS:-2}
 
-# The last two are the time limits of the shared functions.
+# API_SECONDS and ETCDCTL_SECONDS are the time limits of the shared functions.
 export WITHOUT_LOCK=yes API_SECONDS=$READ_SECONDS ETCDCTL_SECONDS=$READ_SECONDS
 
 main() {
@@ -53,7 +54,7 @@ own_readings() {
   cat <(read_disks) <(read_certificate_dates) <(volume_disk)
 }
 
-# volume_disk: only nodes have local-volumes.sh.
+# volume_disk: reports the disk of the local volumes. Only nodes have local-volumes.sh, which defines read_volume_disk.
 volume_disk() {
   if [[ -n $VOLUMES_DIRECTORY ]] && declare -F read_volume_disk >/dev/null; then read_volume_disk "$VOLUMES_DIRECTORY"; fi
 }
@@ -78,7 +79,7 @@ cluster_lists() {
   read_volume_moves
 }
 
-# slow READING
+# slow READING: reports that a reading has timed out.
 slow() {
   printf '{"slow":["%s"]}\n' "$1"
 }
@@ -90,7 +91,7 @@ changes() {
   fi
 }
 
-# waiting SECONDS: prints nothing unless all is known. apt gets so much time.
+# waiting APT-SECONDS: reports the updates, restarts and reboot that wait for a maintenance. It prints nothing unless all three are known.
 waiting() {
   local updates restarts reboot=false
   updates=$(exempted_updates "$1") && restarts=$(outdated_services) || return 0
@@ -98,7 +99,7 @@ waiting() {
   printf '{"waiting":{"updates":%s,"restarts":%s,"reboot":%s}}\n' "$(json_list "$updates")" "$(json_list "$restarts")" "$reboot"
 }
 
-# kubelet_crashes: systemd counts only the starts that follow an exit of the service's own, and begins at 0 when somebody restarts it.
+# kubelet_crashes: reports how often systemd has restarted the kubelet after an exit. A restart by hand resets the count to 0.
 kubelet_crashes() {
   local count
   count=$(systemctl show -p NRestarts --value kubelet 2>>"$LOG") || return 0
@@ -146,7 +147,7 @@ load_balancer() {
   printf '{"loadBalancer":{"answers":%s,"keepalived":%s,"virtualIp":%s,"down":%s%s}}\n' "$answers" "$keepalived" "$virtual_ip" "$down" "$fault"
 }
 
-# 28 is curl's status after its time limit.
+# api_server: reports whether this host's API server is ready. curl exits with 28 after its time limit.
 api_server() {
   local code status=0 ready=false
   code=$(curl -s -o /dev/null -m "$READ_SECONDS" -w '%{http_code}' --cacert "$PKI/ca.crt" "https://$ADDRESS:6443/readyz") || status=$?
@@ -154,6 +155,7 @@ api_server() {
   if ((status == 28)); then slow apiServerReady; else printf '{"apiServerReady":%s}\n' "$ready"; fi
 }
 
+# apart_from_etcd: reports if this host's API server is ready when its checks of etcd are left out.
 apart_from_etcd() {
   if api_answers "$ADDRESS:6443" '/readyz?exclude=etcd&exclude=etcd-readiness'; then printf '{"readyApartFromEtcd":true}\n'; fi
 }
@@ -165,7 +167,7 @@ existing_members() {
   for url in $ETCD_ENDPOINTS; do existing_member "$url" & done | jq -sc '{existingMembers: sort_by(.url)}'
 }
 
-# existing_member URL: a member needs quorum to answer a read. If etcd has users, a refusal of the key is an answer, too.
+# existing_member URL: reports whether the member serves a read, which needs quorum. If etcd has users, "permission denied" counts too.
 existing_member() {
   local said serves=false
   tcp_open "$(host_of "$1")" "${1##*:}" || return 0
@@ -173,7 +175,8 @@ existing_member() {
   printf '{"url":"%s","serves":%s}\n' "$1" "$serves"
 }
 
-# guard_readings: only control plane nodes and load balancers have guards.sh. A load balancer has no jq.
+# guard_readings: reports the servers that this host's guards have taken out of service, and the guards that have stopped. Only control
+# plane nodes and load balancers have guards.sh. awk writes the JSON, because a load balancer has no jq.
 guard_readings() {
   local stopped
   declare -F taken_out >/dev/null || return 0
@@ -186,8 +189,8 @@ guard_readings() {
   [[ -z $stopped ]] || printf '{"stoppedGuards":%s}\n' "$(json_list "$stopped")"
 }
 
-# A member reports its status without a majority, too. etcdctl also tries until its time limit if the connection or a certificate is
-# refused, so its exit status does not tell a slow member from one that is down.
+# etcd_member: reports the status of this host's member, which answers without quorum too. etcdctl also retries until its time limit if the
+# connection or a certificate is refused, so its exit code does not tell a slow member from a member that is down.
 etcd_member() {
   local said
   { said=$(member_status 2>&1 >&3) && return; } 3>&1
@@ -200,7 +203,7 @@ connection_fails() {
   (($? != 124))
 }
 
-# member_status: the ids become texts, because jq would round them.
+# member_status: prints the member's id, version, role, size and errors. sed turns the ids into strings, because jq would round them.
 member_status() {
   etcdctl_at "$ADDRESS" endpoint status -w json | sed -E 's/("(member_id|leader)": *)([0-9]+)/\1"\3"/g' | jq -c '.[]?.Status | {etcd: {
     id: .header.member_id,
@@ -212,8 +215,8 @@ member_status() {
     errors: (.errors // [])}}'
 }
 
-# etcd_disk: reports a disk on which five small writes in a row each take more than 25 ms to flush, as those of etcd's log do. etcd wants
-# 10 ms, and a busy disk has single outliers. The file has no name, so nothing is left of it.
+# etcd_disk: reports a disk on which five small writes in a row, like those of etcd's log, each take more than 25 ms to flush. etcd wants
+# 10 ms, and a busy disk has single outliers. The test file is deleted as soon as it is open, so nothing is left of it.
 etcd_disk() {
   local file=$ETCD_DATA/.kubeadm-ha-probe-$BASHPID probe said took least=$((READ_SECONDS * 1000)) _
   [[ -d $ETCD_DATA/member ]] && { exec {probe}>"$file"; } 2>/dev/null || return 0

@@ -1,8 +1,9 @@
 # shellcheck disable=SC2034 # shared scripts use what seems unused here
-# Reports what `kubeadm-ha maintenance` has to do on this host, and what an interrupted call has left here, as JSON. REBOOT is `needed`,
-# `always`, or `ask`: then the host remembers that `--reboot always` has to reboot it. With PACKAGES=yes the updates of the operating
-# system are counted, and the packages whose installation was interrupted. With PACKAGES=held only the updates are counted that the system
-# leaves to this command. ROUND tells the calls for different sets of hosts apart.
+# Reports as JSON what `kubeadm-ha maintenance` has to do on this host, and what an interrupted call has left here.
+# - REBOOT is `needed`, `always`, or `ask`. With `ask`, the host remembers that `--reboot always` has to reboot it.
+# - PACKAGES=yes counts all updates of the operating system, and the packages whose installation was interrupted. PACKAGES=held only counts
+#   the updates that automatic updates hold back.
+# - ROUND tells the calls for different sets of hosts apart.
 # Uses host/maintenance.sh (json_list), host/service-updates.sh (find_held_updates, find_outdated_services).
 # Uses os/debian-updates.sh (pending_updates, reboot_needed, refresh_package_lists, unfinished_updates).
 : "${HOST_NAME:?}" "${PACKAGES:?}" "${REBOOT:?}" "${ROUND:=}"
@@ -36,7 +37,8 @@ main() {
     "$begun" "$asked" "$reboot" "$updates" "$(json_list "$OUTDATED_SERVICES")"
 }
 
-# find_current_held_updates: the servers may no longer have the packages of older lists. A host without such updates needs no server.
+# find_current_held_updates: sets HELD_UPDATES from fresh package lists, because the servers may no longer have the packages of older lists.
+# A host without such updates contacts no server.
 find_current_held_updates() {
   find_held_updates
   [[ -n $HELD_UPDATES ]] || return 0

@@ -1,5 +1,6 @@
-# Checks whether a host meets the requirements of its role. Changes nothing, and reports all problems at once. Prints `kind value` a
-# line: what identifies this machine, and its routes (peers.sh), to be compared with the other hosts'; and warnings.
+# Checks whether a host meets the requirements of its role, before a run changes any host. It changes nothing, and reports all problems at
+# once. If there are none, it prints warnings, and lines `KIND VALUE` with the machine's identities and routes (peers.sh), which the Pulumi
+# program compares between hosts.
 # Uses host/adoptee.sh (advice_for_changed_host, has_changed_since_adopt, is_adoptee), host/former-installer.sh (check_former_installer).
 # Uses host/former-network.sh (check_former_network), host/local-volumes.sh (warn_of_open_volumes).
 # Uses host/peers.sh (check_suspected, identities, own_interface, routes, warn_of_other_interface).
@@ -65,12 +66,13 @@ main() {
   warn_of_containerd
 }
 
+# finding TEXT: records a problem. The text continues the host's name, and ends with the fix.
 finding() {
   FINDINGS+=("$*")
 }
 
-# has_its_role: succeeds if the host is prepared, or a member of the cluster that is being taken over. What new hosts must not have is
-# then a part of its role.
+# has_its_role: succeeds if the host is prepared, or is a member of the cluster that is being taken over. Such a host rightly has what a new
+# host must not have, such as ports in use.
 has_its_role() {
   [[ -f $MARKER ]] || is_adoptee || has_changed_since_adopt
 }
@@ -107,7 +109,7 @@ check_resources() {
   esac
 }
 
-# check_own_disk FOLDER MIB: checks the folder only if it is a separate file system.
+# check_own_disk DIRECTORY MIB: checks the directory's free space only if it is a separate file system.
 check_own_disk() {
   ! mountpoint -q "$1" || check_disk "$1" "$2"
 }
@@ -132,7 +134,7 @@ check_address() {
   [[ -z $VIRTUAL_IP ]] || check_virtual_ip "$interface"
 }
 
-# A host that carries our marker is ours only with this very cluster, name and role.
+# check_owner: reports a host that has another Kubernetes, or whose marker names another cluster, name or role.
 check_owner() {
   local cluster name role path others=()
   if is_adoptee; then
@@ -152,7 +154,7 @@ check_owner() {
     fi
     [[ -z $KUBERNETES_VERSION ]] || check_former_network
     [[ -z $KUBERNETES_VERSION ]] || check_former_installer
-    # Workers are checked too, because a reset of any node deletes this folder's data. A new file system contains lost+found.
+    # Workers are checked too, because a reset of any node deletes this directory's data. A new file system contains lost+found.
     if [[ $ROLE != load-balancer ]] && has_files /var/lib/etcd -mindepth 1 -maxdepth 1 ! -name lost+found; then
       finding "already has data in /var/lib/etcd that kubeadm-ha did not write; move them away first"
     fi
@@ -168,14 +170,14 @@ check_owner() {
   fi
 }
 
-# has_files FOLDER TEST...: succeeds if `find` finds something. A folder that cannot be read is a finding, because a reset would empty it.
+# has_files DIRECTORY TEST...: succeeds if `find` finds something. An unreadable directory is a finding, because a reset would empty it.
 has_files() {
   local found=''
   [[ ! -e $1 ]] || found=$(find "$1/" "${@:2}" 2>/dev/null) || finding "not checked: what is in $1; make it readable"
   [[ -n $found ]]
 }
 
-# A port may be in use only on a host that is already ours.
+# check_ports: reports the role's ports that are in use on a new host.
 check_ports() {
   local port listening program
   ! has_its_role || return 0
@@ -187,7 +189,7 @@ check_ports() {
   done
 }
 
-# The preparation turns off the swap that systemd turns on. Any other swap would be back at the next boot.
+# check_swap: reports swap that would be back at the next boot. The preparation only turns off the swap that systemd turns on.
 check_swap() {
   case $ROLE in
     control-plane | worker) ;;
@@ -201,8 +203,8 @@ check_swap() {
     finding "has swap on $device that is not from /etc/fstab and would be back at every boot; remove what turns it on (for example zram-tools), then \`swapoff -a\`"
 }
 
-# The host must reach the API's endpoint. While nothing listens there a refused connection is good enough: packets go there and come
-# back.
+# check_reach: reports if a new host does not reach the API endpoint, REACH (`ADDRESS PORT`). Nothing may listen there yet, so a refused
+# connection is good enough: it shows that packets go there and come back.
 check_reach() {
   [[ ! -f $MARKER ]] || return 0
   local address=${REACH% *} port=${REACH#* } answer
@@ -279,7 +281,7 @@ check_containerd() {
     finding "has the package $other, which cannot be installed beside $CONTAINERD_PACKAGE; set containerd.package: $other, or remove it with Docker, if this host is not a node yet: $(removal_command "$other")"
 }
 
-# Where the version is not known before the installation, the preparation checks it.
+# check_containerd_version: reports a containerd that is too old. Where the version is not known yet, the preparation checks it.
 check_containerd_version() {
   local version fix="update it with \`kubeadm-ha maintenance\`, or on a new host with the package manager"
   version=$(installed_version "$CONTAINERD_PACKAGE")

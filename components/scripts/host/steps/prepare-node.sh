@@ -1,4 +1,5 @@
-# Makes a host ready for kubeadm: kernel settings, container runtime, packages, images.
+# Makes a node ready for kubeadm: kernel settings, container runtime, packages and images. It runs on all nodes at once, before their joins
+# and updates, so it leaves changes of a running kubelet to the node's update.
 # Uses etcd/etcd-programs.sh (install_etcd_programs), host/adopted-node.sh (fit_adopted_node).
 # Uses host/containerd.sh (configure_containerd, refuse_lost_settings, write_registry_mirror), host/images.sh (pull_images).
 # Uses host/ipv6.sh (forward_ipv6), host/kernel.sh (load_modules, set_sysctls, turn_swap_off).
@@ -28,7 +29,7 @@ main() {
   turn_swap_off
   allow_shutdown_delay "$SHUTDOWN_SECONDS"
   wait_for_disks
-  # kubeadm only sets the mode of a folder that it creates, not that of a data disk.
+  # kubeadm only sets the mode of a directory that it creates, and not the mode of a mounted data disk.
   if [[ $HAS_ETCD == yes && -d /var/lib/etcd ]]; then chmod 0700 /var/lib/etcd; fi
   close_volumes "$VOLUMES_DIRECTORY"
   [[ -z $VOLUMES_DIRECTORY ]] || attempt mark_below_disk "$VOLUMES_DIRECTORY"
@@ -63,7 +64,8 @@ RequiresMountsFor=$(realpath -m /var/lib/{etcd,kubelet} | xargs)
 ExecStartPre=-/bin/bash -c 'source $SCRIPTS/shared/inotify.sh && raise_inotify_limits'${VOLUMES_DIRECTORY:+$volumes}"
 }
 
-# schedule_approvals: the step must run before the first kubelet asks for a serving certificate, and with the scripts of this release.
+# schedule_approvals: starts or removes the service that approves the kubelets' serving certificates. It must run before the first kubelet
+# asks for a certificate, and with the scripts of this release.
 schedule_approvals() {
   if [[ -n $APPROVES_KUBELETS ]]; then
     schedule approve-kubelets minutely "HOST_NAME=$HOST_NAME" exec

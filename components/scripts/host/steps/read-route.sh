@@ -1,11 +1,12 @@
-# Answers a question of `kubeadm-ha plan --live` or `kubeadm-ha upgrade` (cli/shared/gaps/), and changes nothing. It brings its own program, so it
-# also works on a host that no run has prepared. ITEMS has a line for each thing that is asked about:
-# - `host`: packages. It prints the `architecture`, the version of `containerd`, each image and release of etcd that the host `has`, and
-#   what try_installation says of the packages. SOURCES has apt's entries for Kubernetes, unless APT_SOURCE has that of a mirror;
-# - `packages`: names. It prints `name version` for each that APT_SOURCE or SOURCES have;
-# - `http`: `URL CA AUTHORIZATION`, the last two in base64 or `-`. It prints the number of each line, and the answer in base64;
-# - `images`: `IMAGE any|own`. It prints those that containerd finds: with `own`, only by a file that the user has written;
-# - `apis`: a version of Kubernetes. It prints the APIs that clients have used and that version lacks.
+# Finds out whether this host can get the packages and images that a run needs, for `kubeadm-ha plan --live` and `kubeadm-ha upgrade`
+# (cli/shared/gaps/). It changes nothing, and brings its own program, so it also works on a host that no run has prepared.
+# QUESTION is one of the following, and ITEMS has a line for each thing that is asked about:
+# - `host`: ITEMS are packages. Prints the `architecture`, the version of `containerd`, each image and etcd release that the host `has`, and
+#   what try_installation says of the packages. SOURCES has apt's entries for Kubernetes, unless APT_SOURCE has a mirror's entry.
+# - `packages`: ITEMS are names. Prints `name version` for each package that APT_SOURCE or SOURCES offer.
+# - `http`: ITEMS are `URL CA AUTHORIZATION`, the last two in Base64 or `-`. Prints the number of each line, and the response in Base64.
+# - `images`: ITEMS are `IMAGE any|own`. Prints the images that containerd finds; with `own`, only through a hosts.toml of the user's.
+# - `apis`: ITEMS is a version of Kubernetes. Prints the APIs that clients have used and that this version lacks.
 # Uses cluster/check-upgrade.sh (removed_apis), cluster/cluster.sh (cluster_record), host/containerd-package.sh (present_containerd).
 # Uses host/containerd-version.sh (containerd_version), host/registry-client.sh (add_proxy_options, ask_registry), lib/lib.sh (die).
 # Uses lib/proxy.sh (use_proxy), os/debian-trial.sh (offered_packages, open_sources, try_installation).
@@ -54,8 +55,8 @@ try_packages() {
   fi
 }
 
-# for_each_item FUNCTION: calls it with the number and the words of each line. Several calls run at a time, because each may wait for a
-# server that does not answer.
+# for_each_item FUNCTION: calls the function with the number and the words of each line of ITEMS. Eight calls run at a time, because each
+# may wait for a server that does not answer.
 for_each_item() {
   local words number=0
   while read -ra words; do
@@ -95,7 +96,7 @@ ask_with_curl() {
     curl -qsSig --http1.1 --raw --suppress-connect-headers -m 15 ${2:+--cacert "$ca" --capath /etc/ssl/certs} -K - -K <(printf 'url = "%s"\n' "$1")
 }
 
-# ask_without_tls URL HEADER: prints the answer. A host that is not prepared yet may have no curl.
+# ask_without_tls URL HEADER: prints the response to a plain HTTP request. It uses bash's /dev/tcp, because a new host may have no curl.
 ask_without_tls() {
   local server=${1#http://} target address options=() headers=("$2")
   server=${server%%/*}
@@ -109,7 +110,7 @@ ask_without_tls() {
     timeout 15 bash -c 'exec 3<>"/dev/tcp/$1" && cat >&3 && exec cat <&3' - "${address/://}"
 }
 
-# found_by_containerd NUMBER IMAGE any|own
+# found_by_containerd NUMBER IMAGE any|own: prints the image if containerd can resolve it.
 found_by_containerd() {
   local registry=${2%%/*}
   [[ $3 == any || -n $(grep -sL 'Written by kubeadm-ha' "$CERTS_D"/{"$registry","${registry/:/_}_"}/hosts.toml || true) ]] || return 0
@@ -121,7 +122,7 @@ used_apis() {
   members=$(cluster_record members 2>/dev/null || true)
   [[ -n $members ]] || die "not checked: whether clients use APIs that $ITEMS lacks, because the Kubernetes API does not answer" \
     "see \`kubeadm-ha status\`, repair the cluster, then try again"
-  # They are not set in front of the call: that would export them, and a large cluster's list is too long for the environment.
+  # These variables are not set in front of the call: that would export them, and a large cluster's list is too long for the environment.
   # shellcheck disable=SC2034 # removed_apis reads them
   local MEMBERS=$members KUBERNETES_VERSION=$ITEMS
   removed_apis

@@ -1,5 +1,5 @@
-# Removes from a host everything that kubeadm-ha put there. It never talks to the cluster, acts only on a host whose marker is this
-# very host's, and succeeds on a clean or a half-prepared one.
+# Removes everything that kubeadm-ha has put on a host, when the host leaves the stack or the stack is destroyed. It never talks to the
+# cluster, only acts if the host's marker names this cluster, name and role, and also succeeds on a clean or a half-prepared host.
 # Uses control-plane/teardown-control-plane.sh (clean_control_plane), etcd/teardown-etcd.sh (clean_etcd).
 # Uses host/firewall.sh (remove_firewall), host/hosts-file.sh (write_hosts_entries), host/monitoring.sh (remove_monitoring).
 # Uses host/networkd.sh (remove_networkd_files), host/teardown-folders.sh (empty, has_mounts_below, remove_folders, unmount_below).
@@ -20,7 +20,7 @@ main() {
   within 60 '' flush_to_disk
 }
 
-# tear_down: whatever may wait runs in `within` (teardown-limits.sh).
+# tear_down: does the work. Each part that may hang runs with a time limit, by `within` (teardown-limits.sh).
 tear_down() {
   if [[ ! -f $MARKER ]]; then
     note "nothing of ours here"
@@ -59,7 +59,7 @@ tear_down() {
   remove_our_folders
 }
 
-# clean_role: each of these functions is in a file teardown-*.sh of its subject.
+# clean_role: removes what is special to the host's role. The functions are in the files teardown-*.sh of their subjects.
 clean_role() {
   case $ROLE in
     load-balancer) within 60 "the load balancer" clean_load_balancer ;;
@@ -88,7 +88,7 @@ remove_our_folders() {
   rm -rf "$LIBRARY" /run/kubeadm-ha "$LOG_DIRECTORY" /usr/kubeadm-ha-aside
 }
 
-# Debian's packages of Prometheus leave their user and folders behind.
+# clean_prometheus: removes the user and the directories that Debian's packages of Prometheus leave behind, if we installed the exporter.
 clean_prometheus() {
   brought prometheus-node-exporter || return 0
   # An interrupted installation leaves the service masked.

@@ -1,5 +1,5 @@
-# After begin-maintenance: waits until what this host does for the cluster works again. Prints `rebooting` if it is still to go down.
-# MEMBERS and VIRTUAL_IP are those of begin-maintenance. verify-load-balancer verifies load balancers.
+# Follows begin-maintenance, and waits until this host's part of the cluster works again. Prints `rebooting` if the host has yet to go down.
+# MEMBERS and VIRTUAL_IP mean the same as in begin-maintenance. Load balancers are checked by verify-load-balancer.
 # Uses control-plane/static-pods.sh (works), etcd/etcdctl.sh (serves), host/maintenance.sh (going_down), lib/commands.sh (run_logged).
 # Uses lib/lib.sh (die), lib/wait.sh (wait_until), node/leases.sh (lease_of, node_ready, renews_lease).
 # Uses node/node-smoke-test.sh (prove_kubelet, prove_node).
@@ -32,7 +32,7 @@ require() {
   wait_until "$1" "$HOST_NAME" "${@:4}" || die "not healthy after its maintenance: $2" "$3, or \`kubeadm-ha repair $HOST_NAME\`; then $RUN_MAINTENANCE_AGAIN"
 }
 
-# After a short reboot the API has the former state until the kubelet reports again.
+# node_reports: succeeds if the kubelet renews its Lease and the node is Ready. After a short reboot the API still has the old Ready.
 node_reports() {
   local lease
   lease=$(lease_of "$HOST_NAME") && renews_lease "$HOST_NAME" "$lease" && node_ready "$HOST_NAME"

@@ -1,7 +1,8 @@
 # shellcheck disable=SC2153 # ADDRESS is a parameter
-# Writes metrics that no program has: what waits for `kubeadm-ha maintenance`, when this host's first certificate expires, when etcd's
-# newest backup was created, which nodes serve the forwarded ports, which servers the guards have taken out, and on a control plane the
-# state of the cluster's own pods, and whether the nodes take pods and can be reached. systemd runs it every two minutes.
+# Writes the Prometheus metrics that no exporter has. systemd runs this step every two minutes. The metrics say:
+# - what waits for `kubeadm-ha maintenance`, when this host's first certificate expires, and when etcd's newest backup was created;
+# - which nodes serve the forwarded ports, and which servers the guards have taken out of service;
+# - on a control plane node, the state of the cluster's own pods, and whether the nodes take pods and can be reached.
 # Uses backup/snapshots.sh (backup_records, newest_record), cluster/readings.sh (read_nodes, read_system_pods, read_waiting_pods).
 # Uses guard/guards.sh (stopped_guards, taken_out), host/firewall.sh (firewall_is_missing), host/host-readings.sh (first_expiry).
 # Uses host/service-updates.sh (outdated_services), lib/files.sh (write_if_changed), lib/lib.sh (owner).
@@ -39,7 +40,7 @@ metrics() {
   fi
 }
 
-# waiting_metrics: what cannot be read has no value.
+# waiting_metrics: prints how many updates, restarts and reboots are waiting. A number that cannot be read is left out.
 waiting_metrics() {
   local name=kubeadm_ha_waiting_for_maintenance found reboot=0
   printf '# HELP %s How many updates, restarts of services and reboots wait for kubeadm-ha maintenance.\n# TYPE %s gauge\n' $name $name
@@ -55,7 +56,7 @@ firewall_metrics() {
   printf '# HELP %s Whether the rules of the firewall are loaded.\n# TYPE %s gauge\n%s %d\n' $name $name $name $loaded
 }
 
-# guard_metrics: a server that is in use, and a guard that runs, have no value.
+# guard_metrics: prints a series for each server that is taken out, and for each guard that has stopped.
 guard_metrics() {
   local name=kubeadm_ha_server_taken_out
   printf '# HELP %s A guard on this host has taken this server out.\n# TYPE %s gauge\n' $name $name
@@ -65,6 +66,7 @@ guard_metrics() {
   stopped_guards | sed -nE 's/^[a-z]+$/'$name'{guard="&"} 1/p'
 }
 
+# pod_metrics: turns the JSON of read_system_pods into two metrics for each pod: readiness and restarts.
 pod_metrics() {
   jq -r '.pods | values | map(.labels = "{pod=\"\(.name)\",app=\"\(.app)\",node=\"\(.node // "")\"}") |
     "# HELP kubeadm_ha_pod_ready Whether a pod of the control plane, DNS or the network is ready.\n# TYPE kubeadm_ha_pod_ready gauge",
@@ -73,7 +75,8 @@ pod_metrics() {
     (.[] | "kubeadm_ha_pod_restarts_total\(.labels) \(.restarts)")'
 }
 
-# node_metrics < READINGS: a node that is not Ready has an alert of its own, and no values for pressure and the pod network.
+# node_metrics < READINGS: turns the JSON about nodes and pods into metrics of pressure, reachability and unscheduled pods. A node that is
+# not Ready is left out, because it has an alert of its own.
 node_metrics() {
   jq -rs 'def gauge(name; help): "# HELP kubeadm_ha_\(name) \(help)\n# TYPE kubeadm_ha_\(name) gauge";
     add | select(.nodes) | .podsReached as $reached | (.nodes | map(select(.ready))) as $ready |
@@ -86,7 +89,7 @@ node_metrics() {
     (.unplacedPods | values | "kubeadm_ha_pods_without_node \(if all($ready[]; .closedBy) then length else 0 end)")'
 }
 
-# gauge NAME MEANING SECONDS
+# gauge NAME MEANING SECONDS: prints a metric whose value is a point in time.
 gauge() {
   printf '# HELP kubeadm_ha_%s_timestamp_seconds %s\n# TYPE kubeadm_ha_%s_timestamp_seconds gauge\nkubeadm_ha_%s_timestamp_seconds %s\n' \
     "$1" "$2" "$1" "$1" "$3"
