@@ -1,5 +1,5 @@
 # shellcheck disable=SC2153 # lib.sh sets STATE
-# Finds out which copies of etcd's data this host has, whether they are intact, and how new they are. It changes none of them.
+# Finds out, before a restore, which copies of etcd's data this host has, whether they are intact, and how new they are. It changes no copy.
 # Uses backup/restore.sh (databases_aside, has_space, has_whole_pages).
 # Uses backup/snapshots.sh (can_restore, is_whole, snapshot_names, snapshot_revision), etcd/etcdctl.sh (etcdctl_at, has_data, serves).
 # Uses lib/lib.sh (as_number), lib/records.sh (pick), lib/wait.sh (wait_until).
@@ -8,8 +8,9 @@ MEMBER_DATABASE=$ETCD_DATA/member/snap/db
 # A running etcd locks its database, so a copy is checked in its place.
 DATABASE_COPY=$STATE/inspected.db
 
-# inspect_etcd_data ADDRESS: prints lines of the layout `etcd-data` for the member on this host, and for the newest intact snapshot if that
-# is newer. `from` is the value of restore.from for these data. `state` is intact, damaged, empty or unchecked. An unknown `revision` is 0.
+# inspect_etcd_data ADDRESS: prints a line `HOST FROM STATE REVISION` (the layout `etcd-data`) for the member on this host, and for the
+# newest intact snapshot if that is newer. FROM is the value of restore.from for these data. STATE is intact, damaged, empty or unchecked.
+# An unknown REVISION is 0.
 inspect_etcd_data() {
   local databases database from result state revision=0 origin
   databases=$(member_databases)
@@ -28,8 +29,8 @@ inspect_etcd_data() {
   inspect_snapshots "$revision"
 }
 
-# member_databases: prints the member's database, and then those that were put aside, the latest first. It prints nothing for a member that
-# is set up and has lost its data, because what was put aside before its last start may be months old.
+# member_databases: prints the member's database, and then the databases that were put aside, the latest first. It prints nothing for a
+# member that is set up and has lost its data, because what was put aside before its last start may be months old.
 member_databases() {
   if has_data; then
     echo "$MEMBER_DATABASE"
@@ -39,7 +40,7 @@ member_databases() {
   databases_aside
 }
 
-# inspect_database FILE ADDRESS: prints its state and its revision. The address is that of the member which may have the file open.
+# inspect_database FILE ADDRESS: prints the database's state and revision. ADDRESS belongs to the member that may have the file open.
 inspect_database() (
   local file=$1 revision
   trap 'rm -f "$DATABASE_COPY"{,.part}' EXIT
@@ -66,8 +67,8 @@ copy_open_database() {
   has_space "$STATE" "$(stat -c %s "$1")" && wait_until 60 "a copy of etcd's database" copy_between_writes "$@"
 }
 
-# copy_between_writes FILE ADDRESS: an etcd with quorum keeps writing, so it makes the copy itself. Without quorum it may not answer
-# clients, but it commits what it has applied within 100 ms, and then leaves the file as it is.
+# copy_between_writes FILE ADDRESS: tries once to write a consistent DATABASE_COPY. An etcd with quorum keeps writing, so it is asked for a
+# snapshot. Without quorum it may not answer, but it commits what it has applied within 100 ms, and then the file can be copied.
 copy_between_writes() {
   if serves "$2" && ETCDCTL_SECONDS=600 etcdctl_at "$2" --command-timeout=10m snapshot save "$DATABASE_COPY"; then return; fi
   install -m 0600 "$1" "$DATABASE_COPY" && cmp -s "$1" "$DATABASE_COPY"
@@ -85,8 +86,8 @@ inspect_snapshots() {
   done
 }
 
-# newest_etcd_data < LINES: prints the line of the newest data that are not known to be damaged, or nothing. Of equally new data, it prefers
-# those that were checked, and then a member's.
+# newest_etcd_data < LINES: prints the line of the newest data that are not known to be damaged, or nothing. Among equally new data, it
+# prefers checked data, and then a member's data.
 newest_etcd_data() {
   pick etcd-data line revision!=0 | sort -s -k 4,4nr -k 3,3 -k 2,2r | sed -n 1p
 }

@@ -1,5 +1,5 @@
-# The backup repository, in which restic keeps encrypted copies of snapshots outside of the cluster. Its address, password and keys are in
-# the environment (load_backup_settings). All members use the same repository.
+# Sends snapshots to the backup repository, lists them, and deletes old ones. restic keeps these encrypted copies outside of the cluster,
+# in one repository for all members. Its address, password and keys are in the environment (load_backup_settings).
 # Uses backup/snapshots.sh (backup_warning), lib/commands.sh (run_or_die), lib/files.sh (write_if_changed), lib/lib.sh (die, note, owner).
 # Uses lib/proxy.sh (use_proxy), lib/records.sh (pick).
 
@@ -11,7 +11,7 @@ has_repository() {
   [[ -n ${RESTIC_REPOSITORY:-} ]]
 }
 
-# open_repository [create]: ends the step if the repository cannot be used. With `create`, a missing one is created.
+# open_repository [create]: ends the step if the repository cannot be used. With `create`, a missing repository is created.
 open_repository() {
   local said code=0
   install -d -m 0700 /run/kubeadm-ha
@@ -47,8 +47,8 @@ restic_words() {
     awk '!seen[$0]++' | tail -n 3 | cut -c 1-300
 }
 
-# use_former_password: tries the password as earlier releases read it, and created their repositories with: it ended at its first `#`, or
-# `\n` was a line break.
+# use_former_password: tries the password as earlier releases misread it, because they created their repositories with that. They cut the
+# password at its first `#`, or took `\n` for a line break.
 use_former_password() {
   local former
   for former in "${RESTIC_PASSWORD%%#*}" "${RESTIC_PASSWORD//\\n/$'\n'}"; do
@@ -66,7 +66,7 @@ use_former_password() {
 # encrypts everything that it sends.
 use_sftp_key() {
   [[ -n ${SFTP_PRIVATE_KEY:-} ]] || return 0
-  # The folder is not in /run, from which many systems let no program start.
+  # The directory is not in /run, from which many systems let no program start.
   local folder=$STATE/sftp
   write_if_changed "$folder/key" 0600 "$SFTP_PRIVATE_KEY"
   write_if_changed "$folder/ssh" 0700 "#!/bin/sh
@@ -83,14 +83,14 @@ restic_within() {
   )
 }
 
-# put_login_into_address: before 0.16.1, restic only finds the login of a REST server in its address. That is a variable, too, and restic
-# hides the password in its messages.
+# put_login_into_address: adds a REST server's login to RESTIC_REPOSITORY, the only place where restic before 0.16.1 finds it. That is safe,
+# because the address is an environment variable too, and restic hides the password in its messages.
 put_login_into_address() {
   [[ $RESTIC_REPOSITORY =~ ^(rest:https?://)([^/@]+(/.*)?)$ && -n ${RESTIC_REST_USERNAME:-} ]] || return 0
   RESTIC_REPOSITORY=${BASH_REMATCH[1]}$(for_url "$RESTIC_REST_USERNAME"):$(for_url "${RESTIC_REST_PASSWORD:-}")@${BASH_REMATCH[2]}
 }
 
-# for_url TEXT: prints it in percent-encoding. It runs no program, whose arguments everybody could see.
+# for_url TEXT: prints the text in percent-encoding. It runs no program, because everybody can see a program's arguments.
 for_url() {
   local i
   for ((i = 0; i < ${#1}; i++)); do
@@ -98,7 +98,7 @@ for_url() {
   done
 }
 
-# run_restic ARGUMENTS...: waits while another member deletes old snapshots, which locks the repository.
+# run_restic ARGUMENTS...: runs restic, and retries while another member has locked the repository to delete old snapshots.
 run_restic() {
   local begin=$SECONDS errors=/run/kubeadm-ha/restic-errors.$STEP
   until restic_within 3600 --quiet "$@" 2>"$errors"; do
@@ -114,7 +114,7 @@ run_restic() {
   [[ $1 != forget ]] || ! grep 'unable to remove' "$errors" >&2
 }
 
-# send_to_repository KIND FOLDER NAME...: sends these files of the folder, each under the path /NAME.
+# send_to_repository KIND DIRECTORY NAME...: sends these files of the directory, each under the path /NAME. KIND is `etcd` or `stack`.
 send_to_repository() {
   local name
   for name in "${@:3}"; do
@@ -132,8 +132,8 @@ forget_old_copies() {
       "if the store is append-only, delete them from another machine; otherwise $REPOSITORY_HELP"
 }
 
-# days_to_keep: prints how many days back the last REPOSITORY_DAYS days reach on which one of COPIES was made. restic ignores copies from
-# the future. But if this host's clock has jumped ahead, restic would count from the new copy, and delete all good ones.
+# days_to_keep: prints the days for --keep-within that keep the copies of the last REPOSITORY_DAYS days that have any. A fixed number would
+# not do: if this host's clock has jumped ahead, restic counts back from the new copy, and would delete all good copies.
 days_to_keep() {
   local dates days=0
   mapfile -t dates < <(pick copy name owner=own <<<"$COPIES" | grep -oE '^[0-9]{8}' |
@@ -146,7 +146,7 @@ days_to_keep() {
   echo $((days > REPOSITORY_DAYS ? days : REPOSITORY_DAYS))
 }
 
-# days_since YYYYMMDD
+# days_since YYYYMMDD: prints how many whole days have passed since that date.
 days_since() {
   echo $(((EPOCHSECONDS - $(date -u -d "$1" +%s)) / 86400))
 }
@@ -156,16 +156,16 @@ cluster_id() {
   owner | cut -d ' ' -f 1
 }
 
-# send_file KIND FILE NAME
+# send_file KIND FILE NAME: stores one file, with its kind, its size and the cluster's id as tags.
 send_file() {
   local size
   size=$(stat -c %s "$2")
   run_restic backup --stdin --stdin-filename "$3" --host "$HOST_NAME" --tag "$1,bytes-$size,cluster-$(cluster_id)" <"$2"
 }
 
-# read_copies KIND...: sets COPIES to a line of the layout `copy` for each file, the oldest first. The id is restic's. The owner is `own`,
-# or `unknown` for copies of earlier releases, which lack the cluster's id. It takes no lock: that needs write access, and a lost member may
-# have left one. Others may write to the repository, so a copy whose name or size could not be ours is left out.
+# read_copies KIND...: sets COPIES to a line `NAME BYTES RESTIC-ID OWNER` (the layout `copy`) for each file, the oldest first. OWNER is
+# `own`, or `unknown` for copies of earlier releases, which lack the cluster's id. Others may write to the repository, so a copy whose name
+# or size could not be ours is left out. No lock is taken: that needs write access, and a lost member may have left its lock.
 read_copies() {
   local list=/run/kubeadm-ha/restic-list.$$
   run_or_die "the backup repository cannot be read" "$REPOSITORY_HELP" restic_to "$list" snapshots --no-lock --json "${@/#/--tag=}"
@@ -176,7 +176,7 @@ read_copies() {
   rm -f "$list"
 }
 
-# restic_to FILE ARGUMENTS...
+# restic_to FILE ARGUMENTS...: runs restic, and writes its output to the file.
 restic_to() {
   run_restic "${@:2}" >"$1"
 }

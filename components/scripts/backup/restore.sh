@@ -1,11 +1,13 @@
-# What the steps share that restore etcd: where the snapshot comes from, and where the data go.
+# What the steps of an etcd restore share: getting the snapshot, putting the old data aside, and unpacking the snapshot as a new cluster.
+# A restore raises the revision, which would make a wrong source look newer than the right one. So restored data count with their source's
+# revision until etcd writes to them (RESTORED_FROM).
 # Uses backup/repository.sh (cluster_id, has_repository, open_repository, read_copies, restic_to).
 # Uses backup/snapshots.sh (can_restore, is_whole, load_backup_settings, oldest_first, snapshot_file, snapshot_names, snapshot_revision).
 # Uses etcd/etcdctl.sh (etcd_record, find_healthy_member), lib/commands.sh (cannot_check, run_logged, run_or_die).
 # Uses lib/files.sh (contains, write_if_changed), lib/flush.sh (mark_done), lib/lib.sh (as_number, die, note), lib/records.sh (pick).
 # Uses lib/wait.sh (wait_until).
 
-# The data that restores have replaced are kept here, in a folder for each. Only the teardown deletes them.
+# The data that restores have replaced are kept here, in a directory for each restore. Only the teardown deletes them.
 REPLACED_DATA=$STATE/replaced-etcd-data
 # This file has the id of the last restore that this host took part in.
 LAST_RESTORE=$STATE/restored
@@ -21,7 +23,7 @@ ANOTHER_SOURCE="choose another one for restore.from: \`kubeadm-ha backup list\` 
 # read_copies sets this to the copies in the repository.
 COPIES=''
 
-# took_part RESTORE
+# took_part RESTORE: succeeds if this host has already done its part of the restore with this id.
 took_part() {
   contains "$LAST_RESTORE" "$1"
 }
@@ -53,7 +55,7 @@ get_snapshot() {
   elif [[ $name -ef $MEMBER_DATABASE ]]; then
     die "$name is the database of the etcd member on this host, which may still change; nothing was changed" \
       "set restore.from: member, or name a copy of the file"
-  # It gets a second name, because the next backup may delete the oldest snapshot.
+  # The snapshot gets a hard link, because the next backup may delete the oldest snapshot.
   elif ! ln -L "$name" "$new" 2>>"$LOG"; then
     require_space "$STATE" "$(stat -Lc %s "$name")"
     cp "$name" "$new"
@@ -67,7 +69,7 @@ get_snapshot() {
   note "the snapshot is $SNAPSHOT_NAME, with revision $SNAPSHOT_REVISION"
 }
 
-# passes_checksum FROM FILE: only a path may lead to a database without a checksum.
+# passes_checksum FROM FILE: succeeds if the snapshot's checksum is right. A member's database has none, and only passes if FROM is a path.
 passes_checksum() {
   if [[ $1 == /* ]] && has_whole_pages "$2"; then return; fi
   is_whole "$2"
@@ -78,7 +80,7 @@ has_whole_pages() {
   (($(stat -Lc %s "$1") % 4096 == 0))
 }
 
-# fetch_snapshot NAME FILE FROM
+# fetch_snapshot NAME FILE FROM: downloads the snapshot from the repository into the file, or ends the step. FROM is restore.from.
 fetch_snapshot() {
   local size id whose
   has_repository || die "there is no snapshot $1 on this host; nothing was changed" \
@@ -96,7 +98,7 @@ fetch_snapshot() {
   fi
 }
 
-# has_space FOLDER BYTES: succeeds if that much and another 256 MiB are free, and sets NEEDED_MIB and FREE_MIB. etcd also allocates 128 MiB
+# has_space DIRECTORY BYTES: succeeds if that and 256 MiB more are free, and sets NEEDED_MIB and FREE_MIB. etcd also allocates 128 MiB
 # for its log, and must not stop because its disk is full.
 has_space() {
   NEEDED_MIB=$(($(as_number "$2") / 1024 / 1024 + 256))
@@ -104,13 +106,13 @@ has_space() {
   ((FREE_MIB >= NEEDED_MIB))
 }
 
-# require_space FOLDER BYTES
+# require_space DIRECTORY BYTES: ends the step unless has_space succeeds.
 require_space() {
   has_space "$@" || die "the restore needs $NEEDED_MIB MiB in $1, and only $FREE_MIB MiB are free there; nothing was changed" "make room there"
 }
 
-# require_space_for_old_data: checks that there is room for them if they must be copied to another file system. Sets COPIED to their size,
-# which is free on etcd's disk before the restored data are written.
+# require_space_for_old_data: checks that there is room for etcd's old data, if they must be copied to another file system. Sets COPIED to
+# their size, which becomes free on etcd's disk before the restored data are written.
 require_space_for_old_data() {
   COPIED=0
   [[ -e $ETCD_DATA/member && $(stat -c %d "$ETCD_DATA/member") != "$(stat -c %d "$STATE")" ]] || return 0
@@ -118,12 +120,13 @@ require_space_for_old_data() {
   require_space "$STATE" "$COPIED"
 }
 
-# newest_snapshot: prints its name. Copies without a cluster's id only count until this cluster has sent one with its id.
+# newest_snapshot: prints the name of the newest snapshot on this host or in COPIES. Copies without a cluster's id only count until this
+# cluster has sent a copy with its id.
 newest_snapshot() {
   { snapshot_names && { pick copy name owner=own <<<"$COPIES" | grep . || pick copy name <<<"$COPIES"; }; } | oldest_first | tail -n 1
 }
 
-# highest_revision [REVISION...]: prints the highest of these, of the snapshots that this host knows, and of earlier restores.
+# highest_revision [REVISION...]: prints the highest revision among the arguments, the snapshots that this host knows, and earlier restores.
 highest_revision() {
   {
     printf '%s\n' 0 "$@"
@@ -166,11 +169,11 @@ copy_data() {
   cp -a "$1" "$2" 2>>"$LOG" && find "$2" -type f -exec sync -d {} +
 }
 
-# unpack_snapshot FILE FOLDER NAME PEER-ADDRESS: writes the data of a new etcd cluster with one member, and sets NEW_REVISION.
-# Kubernetes' clients ignore everything that is older than the last revision they saw, so the new revision must be higher than any that the
-# cluster ever had, even if those data are lost. So it is the time in microseconds, which grows faster than etcd writes, and is exact in
-# JSON until 2255. If a known revision is higher, a clock is or was wrong, and the new one is a billion above that. The billion is not
-# always added, because the revision would then be ahead of the clock at the next restore.
+# unpack_snapshot FILE DIRECTORY NAME PEER-ADDRESS: writes the data of a new etcd cluster with one member, and sets NEW_REVISION.
+# Kubernetes' clients ignore everything older than the last revision they saw, so the new revision must be higher than any that the cluster
+# ever had, even in lost data. We use the time in microseconds, which grows faster than etcd writes, and is exact in JSON until 2255.
+# If a known revision is higher, a clock is or was wrong, and the new revision is a billion above the known one. The billion is not always
+# added, because the revision would then be ahead of the clock at the next restore.
 unpack_snapshot() {
   local old known options=()
   old=${SNAPSHOT_REVISION:-$(snapshot_revision "$1" | as_number)} || die "the data to restore are damaged: $(tail -n 1 "$LOG" | cut -c 1-300)" "$ANOTHER_SOURCE"
@@ -212,8 +215,8 @@ replace_data() {
   mark_done "$RESTORED_DATA" "$source"
 }
 
-# disarm_former_alarm ETCDCTL...: restored data still have the alarm CORRUPT of a former member, with which etcd refuses all writes. A full
-# store raises NOSPACE again by itself.
+# disarm_former_alarm ETCDCTL...: disarms an alarm CORRUPT that came with the restored data, because etcd would refuse all writes. That also
+# disarms NOSPACE, but a full store raises that alarm again.
 disarm_former_alarm() {
   [[ $("$@" alarm list 2>>"$LOG") != *CORRUPT* ]] || run_logged "$@" alarm disarm
 }
@@ -226,8 +229,8 @@ is_restored() {
   [[ $restored == "$1" ]]
 }
 
-# read_restored: sets the caller's `restored`, to nothing if etcd has no majority. It may lose that at any moment, because a restore stops
-# all other members at once.
+# read_restored: sets the caller's `restored` to the id of etcd's last restore, or to nothing if etcd has no quorum. etcd may lose its
+# quorum at any moment, because a restore stops all other members at once.
 read_restored() {
   restored=''
   find_healthy_member || return 0

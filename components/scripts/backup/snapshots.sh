@@ -1,4 +1,5 @@
-# Snapshots of etcd on this host: how they are created, verified and kept. A name has the time, the host and etcd's revision.
+# Creates, verifies and rotates the snapshots of etcd on this host, for backups and before risky changes. A snapshot's name has the time,
+# the host and etcd's revision, as in 20260105T030000Z-cp1-r4711.db.
 # Uses etcd/etcdctl.sh (etcdctl_at, status_field), host/adoption.sh (was_adopted), lib/commands.sh (run_logged, run_or_die).
 # Uses lib/lib.sh (as_number, die, note, warn).
 
@@ -16,13 +17,13 @@ can_restore() {
   [[ $("$LIBRARY/${1:-etcdutl}" snapshot restore --help 2>&1) == *--bump-revision* ]]
 }
 
-# backup_warning WHAT FIX: also keeps the warning in a file. If systemd runs the backup, it would otherwise only be in the journal.
+# backup_warning WHAT FIX: warns, and keeps the warning in a file. If systemd runs the backup, it would otherwise only be in the journal.
 backup_warning() {
   if [[ $STEP == backup ]]; then warn "$@" >>"$BACKUP_WARNINGS"; fi
   warn "$@"
 }
 
-# load_backup_settings: fails if backups are disabled.
+# load_backup_settings: exports the settings of the backups, and fails if backups are disabled.
 load_backup_settings() {
   [[ -s $BACKUP_SETTINGS_FILE ]] || return 1
   # They are exported, because restic reads its settings from the environment.
@@ -57,7 +58,7 @@ oldest_first() {
 }
 
 # backup_records ADDRESS: prints what etcd has recorded of each member's last backup: the host, the time in seconds since 1970, and the
-# snapshot's name. The member at this address also answers without a majority.
+# snapshot's name. The member at this address also answers without quorum.
 backup_records() {
   etcdctl_at "$1" get kubeadm-ha/backup/ --prefix --consistency=s |
     awk 'sub(/^kubeadm-ha\/backup\//, "") { host = $0; next } host ~ /^[a-z0-9.-]+$/ && $1 ~ /^[1-9][0-9]*$/ { print host, $1, $2 }'
@@ -104,7 +105,7 @@ snapshot_before() {
   create_snapshot "$HEALTHY_MEMBER"
 }
 
-# snapshot_before_takeover: the link keeps the snapshot when newer ones have taken its place.
+# snapshot_before_takeover: takes a snapshot before a cluster is adopted. A hard link keeps it when the rotation has deleted the original.
 snapshot_before_takeover() {
   snapshot_before "the takeover"
   if [[ -n ${SNAPSHOT:-} ]] && was_adopted; then run_logged cp -lf "$SNAPSHOTS/$SNAPSHOT" "$BEFORE_ADOPTION/etcd.db"; fi
@@ -127,9 +128,9 @@ is_whole() {
   [[ $(head -c -32 "$1" | sha256sum) == "$(tail -c 32 "$1" | od -An -v -tx1 | tr -d ' \n')  -" ]]
 }
 
-# snapshot_revision FILE: prints its revision, and fails if the database is damaged. jq would round a large revision, or print it with an
-# exponent. etcdutl runs bbolt's check of all pages, and reads every key. Damage can make it panic, loop or allocate without end, so its time
-# and memory are limited.
+# snapshot_revision FILE: prints the file's revision, and fails if the database is damaged. etcdutl checks all pages, and reads every key.
+# Damage can make it panic, loop or allocate without end, so its time and memory are limited. grep extracts the revision, because jq would
+# round a large number, or print it with an exponent.
 snapshot_revision() {
   local mib
   # etcdutl jumps around in the file, which is only fast once the file is in the page cache.
@@ -142,13 +143,13 @@ snapshot_revision() {
   } 3>&1 | grep -oP '"revision":\K\d+'
 }
 
-# member_revision ADDRESS: prints the revision of the member there, which also answers without a majority.
+# member_revision ADDRESS: prints the revision of the member there, which also answers without quorum.
 member_revision() {
   etcdctl_at "$1" endpoint status -w fields 2>>"$LOG" | status_field Revision | grep .
 }
 
-# delete_old_snapshots: keeps at most SNAPSHOTS_KEPT of them, and at most SNAPSHOTS_MIB. The new SNAPSHOT always stays. Snapshots with a
-# higher revision are from before somebody has rolled etcd back by hand. They are deleted first, because they would otherwise stay for ever.
+# delete_old_snapshots: keeps at most SNAPSHOTS_KEPT snapshots, and at most SNAPSHOTS_MIB. The new SNAPSHOT always stays. Snapshots with a
+# higher revision date from before a rollback of etcd by hand. awk lists them first for deletion, because they would otherwise stay forever.
 delete_old_snapshots() {
   local names
   mapfile -t names < <(snapshot_names | awk -v new="$SNAPSHOT" '

@@ -1,11 +1,11 @@
-# Keeps the snapshot from before a minor upgrade until an upgrade to a later version. It has a second link in the folder
+# Keeps the snapshot from before a minor upgrade until an upgrade to a later version. The snapshot gets a hard link in the directory
 # SNAPSHOTS/before-1.MINOR, where the rotation does not look. The file `taken` there says that the present attempt has its snapshot.
 # Uses backup/snapshots.sh (snapshot_before), etcd/etcdctl.sh (etcd_record), lib/commands.sh (run_logged).
 # Uses lib/flush.sh (end_work, mark_done), lib/lib.sh (owner), lib/versions.sh (later_minor).
 
 # snapshot_before_version RUNNING: takes the snapshot before the cluster goes from this version to KUBERNETES_VERSION.
 snapshot_before_version() {
-  # shellcheck disable=SC2153 # SNAPSHOTS is the folder, and SNAPSHOT the newest file
+  # shellcheck disable=SC2153 # SNAPSHOTS is the directory, and SNAPSHOT the newest file
   local folder=$SNAPSHOTS/before-${KUBERNETES_VERSION%.*}
   snapshot_before "the change to Kubernetes $KUBERNETES_VERSION"
   [[ -n $1 && -n ${SNAPSHOT:-} && ! -e $folder/taken ]] && later_minor "$KUBERNETES_VERSION" "$1" || return 0

@@ -1,18 +1,19 @@
 # Reads a checkpoint of etcd, a file member/snap/*.snap, from an array of its bytes. The file is a protocol buffer with two lists of voters:
-# raft's own, and that of etcd's store of members. No program of etcd's releases prints them.
+# raft's own, and the list in etcd's store of members. No program of etcd's releases prints them, so voters.sh compares them with this file.
 
-# The bytes of the number at the beginning. Each has seven bits, the lowest first, and the last one is below 128.
+# Takes bytes, and gives the bytes of the number at their beginning. Each has seven bits, the lowest first, and the last one is below 128.
 def varint: .[:(.[:10] | map(. < 128) | index(true)) + 1];
 
+# Takes digits in this base, the lowest first, and gives their number.
 def decimal($base): reduce reverse[] as $digit (0; . * $base + $digit % $base);
 
-# A member's id, as etcdctl prints it. It is too large for jq's numbers.
+# Takes the bytes of a member's id, and gives the id as etcdctl prints it. The id is too large for jq's numbers.
 def hexadecimal:
   [.[] | (1, 2, 4, 8, 16, 32, 64) as $bit | (. / $bit | floor) % 2]
   | [range(0; length; 4) as $at | .[$at:$at + 4] | decimal(2) | "0123456789abcdef"[.:. + 1]]
   | reverse | join("") | sub("^0+"; "");
 
-# The bytes of each value of a message's field. These messages only have numbers, and values with a length.
+# Takes a message, and gives the bytes of each value of this field. These messages only have numbers, and values with a length.
 def field($number):
   select(length > 0) | .[0] as $key | .[1:] | varint as $head | .[$head | length:]
   | (if $key % 8 == 0 then 0 else $head | decimal(128) end) as $size

@@ -1,4 +1,5 @@
-# What the steps of an external etcd's hosts share beside etcdctl.sh: our record in etcd, the certificates, and the service on this host.
+# What the steps on the hosts of an external etcd share: our record in etcd (the keys below kubeadm-ha/), the member's certificates, and its
+# systemd service. The functions that also suit a stacked etcd are in etcdctl.sh.
 # Uses etcd/etcdctl.sh (etcd_members, etcd_record, etcdctl_at, find_healthy_member, has_data), etcd/former-etcd.sh (refuse_former_etcd).
 # Uses lib/commands.sh (cannot_check, run_logged, run_or_die), lib/files.sh (write_if_changed), lib/lib.sh (die), lib/records.sh (pick).
 # Uses lib/reload.sh (need_reload, write_unit), lib/wait.sh (wait_until).
@@ -11,8 +12,8 @@ ETCD_START=/run/kubeadm-ha/etcd-start.env
 # This file exists from the beginning of init-etcd to its end.
 ETCD_INITIALIZING=$STATE/etcd-initializing
 
-# is_our_etcd ADDRESS: succeeds if an etcd with this stack's CA runs there, with or without a majority. It asks the port for peers, which
-# answers earlier than the one for clients, and only speaks HTTP 1.
+# is_our_etcd ADDRESS: succeeds if an etcd with this stack's CA runs there, with or without quorum. It asks the peer port, which answers
+# earlier than the client port, and only speaks HTTP 1.
 is_our_etcd() {
   local pki=$PKI/etcd code
   code=$(curl -s --http1.1 -o /dev/null -m 3 -w '%{http_code}' --cacert "$pki/ca.crt" \
@@ -20,7 +21,7 @@ is_our_etcd() {
   [[ $code == 200 ]]
 }
 
-# require_majority: waits for a healthy member among MEMBERS, and ends the step unless that one belongs to this cluster.
+# require_majority: waits for a healthy member among MEMBERS, and ends the step unless there is one, and it belongs to this cluster.
 require_majority() {
   ETCD_HOSTS=$MEMBERS
   wait_until 90 "etcd's quorum" find_healthy_member || die_without_majority
@@ -40,7 +41,7 @@ die_without_majority() {
  nothing was changed" "$advice"
 }
 
-# write_etcd_record FIELD TEXT: tries twice, because a leader that dies does not confirm a write.
+# write_etcd_record FIELD TEXT: writes the key kubeadm-ha/FIELD. It tries twice, because a leader that dies does not confirm a write.
 write_etcd_record() {
   local write=(etcdctl_at "$HEALTHY_MEMBER" put "kubeadm-ha/$1" "$2")
   "${write[@]}" >>"$LOG" 2>&1 || run_or_die "etcd does not accept a write" \
@@ -61,7 +62,7 @@ refuse_another_etcd() {
 # not help.
 refuse_alarms() {
   local id kind name listed alarms=''
-  # It is asked twice, because a leader that dies does not answer.
+  # etcd is asked twice, because a leader that dies does not answer.
   listed=$(etcdctl_at "$HEALTHY_MEMBER" alarm list 2>>"$LOG") || listed=$(etcdctl_at "$HEALTHY_MEMBER" alarm list 2>>"$LOG") ||
     cannot_check "whether etcd has an alarm: $(tail -n 1 "$LOG" | cut -c 1-300)" "see that enough of its members are healthy for quorum"
   while read -r id kind; do
@@ -94,7 +95,7 @@ refuse_unknown_data() {
       "move them away if nobody needs them, then $RUN_AGAIN"
 }
 
-# install_certificates: copies them from our own folder to where etcd reads them at each handshake.
+# install_certificates: copies the member's certificates from our own directory to where etcd reads them at each handshake.
 install_certificates() {
   local name
   install -d -m 0755 /etc/etcd "$ETCD_PKI"
@@ -105,7 +106,7 @@ install_certificates() {
   for name in client.key client.crt; do install_file "$name" root; done
 }
 
-# install_file NAME OWNER: replaces the file only if its text, mode or owner differs.
+# install_file NAME OWNER: copies one certificate or key to etcd's directory, if its text, mode or owner differs there.
 install_file() {
   local mode=0600
   if [[ $1 == *.crt ]]; then mode=0644; fi
@@ -131,28 +132,28 @@ configure_member() {
   write_unit "$ETCD_SERVICE" <<<"${ETCD_UNIT%$'\n'}"
 }
 
-# start_etcd: does not wait, because the service is only ready once etcd has found a leader. The caller waits for that.
+# start_etcd: starts the service without waiting, because it is only ready once etcd has found a leader. The caller waits for that.
 start_etcd() {
   systemctl reset-failed etcd 2>>"$LOG" || true
   run_logged systemctl start --no-block etcd
 }
 
-# stop_external_etcd: does nothing on a host without the service.
+# stop_external_etcd: stops the service, if this host has it.
 stop_external_etcd() {
   refuse_former_etcd
   [[ ! -f $ETCD_SERVICE ]] || run_logged systemctl stop etcd
 }
 
-# start_once SETTINGS: starts with settings that apply to this start only.
+# start_once SETTINGS: starts etcd with environment variables that apply to this start only.
 start_once() {
   write_if_changed "$ETCD_START" 0600 "$1"
   start_etcd
 }
 
-# delete_data: must only be called when it is certain that nobody needs them.
+# delete_data: deletes the member's data. Call it only when it is certain that nobody needs them.
 delete_data() {
   install -d -m 0700 -o etcd -g etcd "$ETCD_DATA"
-  # The folder is renamed before it is deleted, because etcd must never start with half of a member's data.
+  # The directory is renamed before it is deleted, because etcd must never start with half of a member's data.
   rm -rf "$ETCD_DATA/removed"
   [[ ! -e $ETCD_DATA/member ]] || mv -T "$ETCD_DATA/member" "$ETCD_DATA/removed"
   rm -f "$ETCD_MEMBER"

@@ -1,11 +1,11 @@
-# Installs etcd's programs on a control plane.
+# Installs etcd, etcdctl and etcdutl on a control plane node during its preparation, so that steps can use them outside etcd's container.
 # Uses backup/snapshots.sh (can_restore), host/image-files.sh (unpack_from_image), host/images.sh (fetch_image).
 # Uses lib/commands.sh (run_logged, run_or_die), node/node.sh (kubeadm_images).
 
 # An image of etcd is unpacked here for a while.
 ETCD_IMAGE=$STATE/etcd-image
 
-# install_etcd_programs: copies them out of kubeadm's etcd image. Steps need them to ask and change etcd's members, and for snapshots.
+# install_etcd_programs: copies the programs out of kubeadm's etcd image. Steps need them to manage etcd's members, and for snapshots.
 install_etcd_programs() {
   local image name folder=$ETCD_IMAGE
   image=$(kubeadm_images | grep '/etcd:')
@@ -23,7 +23,7 @@ install_etcd_programs() {
   rm -rf "$folder"
 }
 
-# unpack_etcd IMAGE
+# unpack_etcd IMAGE: unpacks the image's programs below ETCD_IMAGE, and pulls the image again if that fails.
 unpack_etcd() {
   # An interrupted run of an earlier release may have left the image mounted.
   ! mountpoint -q "$ETCD_IMAGE" || run_logged umount "$ETCD_IMAGE"

@@ -1,4 +1,4 @@
-# Downloads a release of an external etcd, and verifies its checksum.
+# Downloads a release of etcd to a host of an external etcd, verifies its checksum, and installs it in /opt/etcd/vVERSION.
 # Uses lib/commands.sh (run_logged, run_or_die), lib/lib.sh (die, note).
 
 RELEASES=/opt/etcd
@@ -6,7 +6,7 @@ RELEASES=/opt/etcd
 # install_release: installs ETCD_VERSION from ETCD_SOURCE beside the other releases, unless it is there.
 install_release() {
   rm -rf "$RELEASES"/.new.*
-  # A release's folder is renamed last: if it exists, it is complete.
+  # A release's directory is renamed last: if it exists, it is complete.
   [[ -d $RELEASES/v$ETCD_VERSION ]] || download_release
 }
 
@@ -15,7 +15,7 @@ release_works() {
   [[ -n $("$1/etcd" --version) && -n $("$1/etcdctl" version) ]] 2>>"$LOG"
 }
 
-# download_release: also replaces a release that is installed.
+# download_release: downloads and installs ETCD_VERSION, even if that release is installed already.
 download_release() {
   local architecture wanted name url work sum
   case $(uname -m) in
@@ -40,7 +40,7 @@ download_release() {
   unpack "$work" "$name" "$url"
 }
 
-# unpack FOLDER NAME URL: installs the three programs of the archive.
+# unpack DIRECTORY NAME URL: installs the three programs of the archive in that directory. NAME is the archive's top directory.
 unpack() {
   local programs=$1/programs version
   mkdir -m 0755 "$programs"

@@ -1,4 +1,5 @@
-# What a stacked and an external etcd need before their next minor version.
+# Prepares a stacked or an external etcd for its next minor version, before the first member is upgraded.
+# A checkpoint is raft's own snapshot (member/snap/*.snap), from which a starting member replays its log. It is not a backup.
 # Uses etcd/etcdctl.sh (etcd_members, etcd_metric, etcdctl_at, host_of, serves, status_field).
 # Uses lib/lib.sh (as_number, die, not_checked, note), lib/ports.sh (tcp_open), lib/records.sh (pick), lib/versions.sh (older).
 # Uses lib/wait.sh (wait_until, waited).
@@ -11,7 +12,8 @@ running_versions() {
   done | sort -V -u
 }
 
-# answering_members: prints their addresses. A member that has not been taken over yet may advertise a client URL that this host cannot use.
+# answering_members: prints the addresses of the members whose client port this host reaches. A member that has not been taken over yet may
+# advertise a client URL that this host cannot use.
 answering_members() {
   local client
   for client in "$HEALTHY_MEMBER" $(etcd_members | pick etcd client client!=- client!="https://$HEALTHY_MEMBER:2379"); do
@@ -20,14 +22,15 @@ answering_members() {
 }
 
 # release_before_upgrade RUNNING: prints the release from which etcd will be upgraded. That is INTERMEDIATE_ETCD if this run installs it.
+# The checks on the hosts compare the running releases, and accept an older one only if the step for the intermediate release follows.
 release_before_upgrade() {
   if [[ ${1%.*} == "${INTERMEDIATE_ETCD%.*}" ]] && older "$1" "$INTERMEDIATE_ETCD"; then set -- "$INTERMEDIATE_ETCD"; fi
   printf '%s' "$1"
 }
 
-# make_etcd_ready_for RELEASE: at its start etcd reads its log from its last checkpoint on, where the next minor version must not meet
-# certain entries. etcd has no command for a checkpoint, but saves one after a number of entries (`snapshot-count`). So empty entries are
-# added (docs/develop/design.md#etcd-between-minor-versions).
+# make_etcd_ready_for RELEASE: makes etcd save a checkpoint after the log entries that this release must not replay. etcd has no command for
+# a checkpoint, but saves one after a number of entries (`snapshot-count`). So empty entries are added
+# (docs/develop/design.md#etcd-between-minor-versions).
 make_etcd_ready_for() {
   [[ $1 == 3.[67].* ]] || return 0
   case "$(running_versions | tail -n 1) $1" in
@@ -36,7 +39,8 @@ make_etcd_ready_for() {
   esac
 }
 
-# reach_first_checkpoint: 3.6 takes the entry with a young cluster's first version for a downgrade, and can then forget a voter.
+# reach_first_checkpoint: fills a young cluster's log to 10,000 entries. etcd 3.6 takes the entry with the cluster's first version for a
+# downgrade. The checkpoint that it then saves may lie between two joins, and so lack a voter.
 reach_first_checkpoint() {
   local index begin=$SECONDS
   index=$(etcdctl_at "$HEALTHY_MEMBER" endpoint status -w fields | status_field RaftIndex | as_number)
@@ -49,7 +53,8 @@ reach_first_checkpoint() {
   waited "$begin" "etcd's first checkpoint"
 }
 
-# reach_new_checkpoints RELEASE: 3.7 ends at an entry that 3.5 has written.
+# reach_new_checkpoints RELEASE: makes each member save a new checkpoint, because etcd 3.7 exits at a log entry that 3.5 has written.
+# Nothing is written if every member has saved three checkpoints since its start.
 reach_new_checkpoints() {
   local address count is_recent=no begin=$SECONDS
   local -A before=()
@@ -82,7 +87,7 @@ reach_new_checkpoints() {
   waited "$begin" "etcd's checkpoints"
 }
 
-# checkpoints_of ADDRESS: prints how many that member has saved since its start, or nothing if it does not answer.
+# checkpoints_of ADDRESS: prints how many checkpoints that member has saved since its start, or nothing if it does not answer.
 checkpoints_of() {
   etcd_metric "$1" etcd_debugging_snap_save_total_duration_seconds_count | as_number
 }

@@ -1,7 +1,7 @@
-# The user etcd. An external etcd runs as this user, and with the hardened profile it owns the folder of a stacked one.
+# Creates and removes the user etcd. An external etcd runs as this user, which in the hardened profile also owns a stacked etcd's directory.
 # Uses lib/commands.sh (attempt, run_logged), lib/files.sh (write_if_changed).
 
-# create_etcd_user: the file that says so is written first, because only a user that we have created is removed again.
+# create_etcd_user: creates the user if it is missing. A file records that first, because only a user that we have created is removed again.
 create_etcd_user() {
   if getent passwd etcd >/dev/null; then return; fi
   write_if_changed "$STATE/etcd-user" 0600 etcd

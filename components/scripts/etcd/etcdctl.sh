@@ -1,15 +1,16 @@
-# Asks and changes etcd's members, stacked or external. etcdctl talks to them directly, so this works while the API server is down, and from
-# a host that is not a member yet. ETCD_HOSTS lists the hosts that may have a member, in the layout `host`.
+# Reads and changes the membership of a stacked or an external etcd, without costing it its quorum. etcdctl talks to the members directly,
+# so this works while the API server is down, and from a host that is not a member yet.
+# ETCD_HOSTS has a line `NAME ADDRESS` for each host that may have a member. `pick` selects columns of such lists by name (lib/records.sh).
 # Uses backup/snapshots.sh (snapshot_before), etcd/voters.sh (refuse_lost_voters, secure_checkpoint), lib/commands.sh (attempt).
 # Uses lib/lib.sh (die, note), lib/ports.sh (tcp_open), lib/records.sh (among, except, pick), lib/wait.sh (wait_until).
 
 ETCD_DATA=/var/lib/etcd
-# This file marks the data of a stacked member that has joined. Data alone prove nothing: on a new disk etcd may create useless ones.
+# This file marks the data of a stacked member that has joined. Data alone prove nothing: on a new disk etcd may create useless data.
 COMPLETE_DATA=$ETCD_DATA/member/complete
 # On a host of an external etcd, this file says whose data the host holds: the cluster's id and the member's id.
 ETCD_MEMBER=$STATE/etcd-member
 
-# has_data: looks for a write-ahead log, because even an etcd that failed to start has created folders.
+# has_data: succeeds if the member has a write-ahead log. Directories prove nothing, because even an etcd that fails to start creates them.
 has_data() {
   compgen -G "$ETCD_DATA/member/wal/*.wal" >/dev/null
 }
@@ -23,7 +24,7 @@ etcdctl_at() {
     --cacert="$PKI/etcd/ca.crt" --cert="$PKI/etcd/client.crt" --key="$PKI/etcd/client.key" "$@" </dev/null
 }
 
-# serves ADDRESS: succeeds if this member answers a read, which needs a majority. A learner never does. `endpoint health` is not used,
+# serves ADDRESS: succeeds if this member answers a read, which needs quorum. A learner never does. `endpoint health` is not used,
 # because it also fails when the store is full.
 serves() {
   tcp_open "$1" 2379 && etcdctl_at "$1" get kubeadm-ha/cluster --keys-only >>"$LOG" 2>&1
@@ -46,7 +47,7 @@ etcd_record() {
   etcdctl_at "$HEALTHY_MEMBER" get "kubeadm-ha/$1" --print-value-only
 }
 
-# etcd_members [OPTION]: prints a line of the layout `etcd` for each member. `peer` and `client` are URLs, and `learner` is true or false.
+# etcd_members [OPTION]: prints `id status name peer client learner` for each member. `peer` and `client` are URLs, and `learner` a boolean.
 # A member that has never started has - for its name and its client URL.
 # shellcheck disable=SC2120 # voters.sh passes an option
 etcd_members() {
@@ -60,7 +61,7 @@ member_ids() {
 }
 
 # leaving_ids STAYING ADDRESS...: works like member_ids, without the members that have one of the names in STAYING. An address alone does
-# not say whose member it is: a host with another name may have got the address of one that leaves.
+# not say whose member it is: a host with another name may have got the address of a member that leaves.
 leaving_ids() {
   etcd_members | except etcd name "$1" | among etcd peer "$(printf 'https://%s:2380 ' "${@:2}")" | pick etcd id
 }
@@ -70,12 +71,12 @@ own_entry() {
   etcd_members | pick etcd learner id="$1" peer="https://${ADDRESS:?}:2380" | sed 's/true/learner/; s/false/voter/'
 }
 
-# learner_started ID
+# learner_started ID: succeeds once the new member has contacted the cluster.
 learner_started() {
   [[ $(etcd_members | pick etcd status id="$1") == started ]]
 }
 
-# promote ID: makes a learner a voter. Only the leader knows whether it has all data, so callers repeat this until it succeeds.
+# promote ID: makes a learner a voter. Only the leader knows whether the learner has all data, so callers repeat this until it succeeds.
 promote() {
   [[ $(own_entry "$1") == voter ]] || etcdctl_at "$HEALTHY_MEMBER" member promote "$1"
 }
@@ -91,24 +92,24 @@ initial_cluster() {
   done | paste -sd,
 }
 
-# peer_urls < ADDRESSES: prints the URL at which etcd's other members reach each of them.
+# peer_urls < ADDRESSES: prints the peer URL for each address.
 peer_urls() {
   sed 's|.*|https://&:2380|'
 }
 
-# host_of URL
+# host_of URL: prints the host of an https URL, or of the first URL in a list.
 host_of() {
   local host=${1#https://}
   printf '%s' "${host%%[:,]*}"
 }
 
-# majority_without ID...: would a majority of today's voters serve without these? Sets VOTERS, NEEDED and LEFT. Without the members'
-# list, as during an election, VOTERS is 0.
+# majority_without ID...: succeeds if a quorum of today's voters would serve without these members. Sets VOTERS, NEEDED (the quorum) and
+# LEFT (the other voters that serve). If etcd does not list its members, as during an election, VOTERS is 0.
 majority_without() {
   local list id peer
   VOTERS=0 NEEDED=1 LEFT=0
   list=$(etcd_members) || return 1
-  # The peer URL has the member's address. One that has not been taken over yet may advertise any client URL, even a local one.
+  # The peer URL has the member's address. A member that has not been taken over yet may advertise any client URL, even a local one.
   while read -r id peer; do
     VOTERS=$((VOTERS + 1))
     if [[ " $* " != *" $id "* ]] && serves "$(host_of "$peer")"; then LEFT=$((LEFT + 1)); fi
@@ -117,8 +118,8 @@ majority_without() {
   ((LEFT >= NEEDED))
 }
 
-# refuse_majority_loss ID...: ends the step if etcd would have no majority without these voters. If all members serve, and the caller has
-# set IN_TURN because no machine is replaced, any number can leave one after the other. That sets a failed growth from one member back.
+# refuse_majority_loss ID...: ends the step if etcd would have no quorum without these voters. If all members serve, and the caller has set
+# IN_TURN because no machine is replaced, any number can leave one after the other. That lets a user undo a failed growth from one member.
 refuse_majority_loss() {
   local names advice
   if (($# == 0)) || majority_without "$@"; then return; fi
@@ -141,7 +142,7 @@ all_serve() {
   majority_without && ((LEFT == VOTERS))
 }
 
-# remove_etcd_member ID NAME: removes it, unless that would cost etcd its majority. A voter's removal is preceded by a snapshot.
+# remove_etcd_member ID NAME: removes the member, unless that would cost etcd its quorum. A snapshot is taken before a voter is removed.
 remove_etcd_member() {
   wait_until 60 "quorum without $2" removable "$1" ||
     die "etcd has $VOTERS voting members and needs $NEEDED; without $2 only $LEFT would be healthy" \
@@ -153,20 +154,20 @@ remove_etcd_member() {
     die "etcd does not remove the member $2: $(tail -n 1 "$LOG" | cut -c 1-300)" "check etcd's logs on its members"
 }
 
-# member_removed ID: also succeeds if the member is gone although etcdctl has failed. After an election, for example, etcd may carry out a
-# request that it did not confirm in time.
+# member_removed ID: tries to remove the member, and succeeds if it is gone, even if etcdctl has failed. After an election, for example,
+# etcd may carry out a request that it did not confirm in time.
 member_removed() {
   local left
   if etcdctl_at "$HEALTHY_MEMBER" member remove "$1"; then return; fi
   left=$(etcd_members) && [[ -n $left && -z $(pick etcd id id="$1" <<<"$left") ]]
 }
 
-# is_learner ID
+# is_learner ID: succeeds if the member has no vote yet.
 is_learner() {
   [[ $(etcd_members | pick etcd learner id="$1") == true ]]
 }
 
-# removable ID: succeeds if the healthy members are a majority of those that would be left. So one of two members can leave.
+# removable ID: succeeds if the healthy members are a quorum of the members that would be left. So one of two members can leave.
 removable() {
   is_learner "$1" || majority_without "$1" ||
     ((VOTERS > 0 && LEFT > (VOTERS - 1) / 2))
@@ -183,9 +184,9 @@ remove_members_at() {
   done
 }
 
-# release_member [CONDITION [despite-lost-voters]]: every planned stop of the member on this host begins here. It waits until the others are
-# a majority, sees that the member will start with the right voters, and lets another member lead. An update accepts less than a majority,
-# and passes its own condition, which gets the member's id.
+# release_member [CONDITION [despite-lost-voters]]: makes it safe to stop the member on this host; every planned stop begins here. It waits
+# until the others have quorum, sees that the member will start with the right voters (voters.sh), and lets another member lead. An update
+# accepts less than quorum, and passes its own CONDITION, a function that gets the member's id.
 release_member() {
   local id peer peers condition=${1:-majority_without}
   id=$(member_ids "$ADDRESS")
@@ -206,8 +207,8 @@ release_member() {
     "run the repair that \`kubeadm-ha status\` names, then $RUN_AGAIN"
 }
 
-# can_restart ID: succeeds if a majority serves without this member. It also accepts a single member, or two with the other one healthy, as
-# etcd has them while others join or are replaced. These cannot restart without a short outage.
+# can_restart ID: succeeds if a quorum serves without this member. It also accepts a single member, or two with the other one healthy, as
+# etcd has them while others join or are replaced. Such a cluster cannot restart a member without a short outage.
 can_restart() {
   majority_without "$1" || ((VOTERS == 1 || (VOTERS == 2 && LEFT == 1)))
 }
@@ -229,6 +230,7 @@ leads() {
     [[ $(status_field MemberID <<<"$status") == "$(status_field Leader <<<"$status")" ]]
 }
 
+# healthy_successor ID: prints the id of another voter that serves, or nothing.
 healthy_successor() {
   local id peer
   while read -r id peer; do
@@ -249,13 +251,13 @@ quota_of() {
   etcd_metric "$1" etcd_server_quota_backend_bytes
 }
 
-# etcd_metric ADDRESS NAME: prints a whole number, or nothing if the member does not answer.
+# etcd_metric ADDRESS NAME: prints that metric of the member as a whole number, or nothing if the member does not answer.
 etcd_metric() {
   curl -sf -m 5 --cacert "$PKI/etcd/ca.crt" --cert "$PKI/etcd/client.crt" --key "$PKI/etcd/client.key" "https://$1:2379/metrics" |
     awk -v name="$2" '$1 == name { printf "%.0f", $2 }' || true
 }
 
-# require_etcdctl: for steps that a user may start after a first run that failed.
+# require_etcdctl: ends the step if etcdctl or its key is missing, as when a user starts a command after a first run that failed.
 require_etcdctl() {
   [[ -x $LIBRARY/etcdctl && -f $PKI/etcd/client.key ]] || die "etcd is not set up on this host yet" "run \`pulumi up\`"
 }

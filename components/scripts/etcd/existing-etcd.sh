@@ -1,26 +1,26 @@
-# An etcd that the user runs (`etcd.topology: existing`). Steps only read from it. Those that do get ETCD_ENDPOINTS, its URLs separated by
-# spaces, and ETCD_PREFIX, below which the API servers keep their keys.
+# Checks and uses the access to an etcd that the user runs (`etcd.topology: existing`). Steps only read from that etcd. They get
+# ETCD_ENDPOINTS, its URLs separated by spaces, and ETCD_PREFIX, below which the API servers keep their keys.
 # Uses backup/snapshots.sh (is_whole, refuse_full_disk), control-plane/static-pods.sh (end_containers, without_kubelet, works).
 # Uses etcd/etcdctl.sh (etcdctl_at), lib/files.sh (contains, write_file, write_if_changed), lib/flush.sh (end_work).
 # Uses lib/lib.sh (die, note, warn), lib/wait.sh (wait_until), node/node.sh (mode_of_copy).
 
 # This file exists from a change of etcd's CAs until the API server has restarted: it reads them only when it starts.
 NEW_ETCD_CA=$STATE/new-etcd-ca
-# This file says that etcd was empty before this host ran `kubeadm init`, so what it has now is of an interrupted attempt.
+# This file says that etcd was empty before this host ran `kubeadm init`, so any data there now come from an interrupted attempt.
 ETCD_WAS_EMPTY=$STATE/etcd-was-empty
 
-# first_key_at URL [OPTION...]: prints the first key of a cluster that this member has, or nothing.
+# first_key_at URL [OPTION...]: prints the first key below ETCD_PREFIX that this member has, or nothing.
 first_key_at() {
   etcdctl_at "${1#https://}" get "${ETCD_PREFIX:?}" --prefix --keys-only --limit=1 "${@:2}" 2>>"$LOG"
 }
 
-# lets_in URL: succeeds if this member accepts the files in $PKI/etcd, and they accept it. It needs no majority for that.
+# lets_in URL: succeeds if this member accepts the certificate in $PKI/etcd, and the CA there accepts the member. That needs no quorum.
 lets_in() {
   first_key_at "$1" --consistency=s >/dev/null
 }
 
-# try_etcd_access CAS CERTIFICATE KEY: ends the step unless etcd accepts these. An API server keeps its connections, so wrong files would
-# only show later, and then on all control planes at once.
+# try_etcd_access CAS CERTIFICATE KEY: ends the step unless these credentials work with etcd. An API server keeps its connections, so wrong
+# files would only show later, and then on all control plane nodes at once.
 try_etcd_access() {
   local trial=$STATE/etcd-trial url accepting=() failing=() lost=() error=''
   install -d -m 0700 "$trial" "$trial/etcd"
@@ -45,15 +45,15 @@ try_etcd_access() {
     "bring that member back, or correct etcd.endpoints"
 }
 
-# last_etcd_error: etcdctl ends with "context deadline exceeded", and has the reason in the line of JSON before.
+# last_etcd_error: prints why etcdctl has failed. Its last line only says "context deadline exceeded"; the reason is in the JSON before.
 last_etcd_error() {
   local reason
   reason=$(tail -n 2 "$LOG" | jq -Rr 'fromjson? | objects | .error // empty' | tail -n 1)
   printf '%.400s' "${reason:-$(tail -n 1 "$LOG")}"
 }
 
-# use_etcd_access: gives a running API server the files in $PKI/etcd, also for an external etcd of ours. It reads the client's pair at each
-# handshake, and repeats one that falls between the two files. One that is being taken over may still read other paths.
+# use_etcd_access: gives a running API server the files in $PKI/etcd, also for an external etcd of ours. The API server reads its key pair
+# at each handshake, and repeats a handshake that falls between the two writes. An adopted API server may still read other paths.
 use_etcd_access() {
   local folder=/etc/kubernetes/pki part
   [[ -f $MANIFESTS/kube-apiserver.yaml || -f $folder/apiserver-etcd-client.crt ]] || return 0
@@ -72,7 +72,7 @@ revive_with_new_etcd_ca() {
   if wait_until 120 "the API server" works kube-apiserver; then end_work "$NEW_ETCD_CA"; fi
 }
 
-# find_existing_member: sets HEALTHY_MEMBER to the host and port of one that has a majority.
+# find_existing_member: sets HEALTHY_MEMBER to the host and port of a member that has quorum.
 find_existing_member() {
   local url
   for url in ${ETCD_ENDPOINTS:?}; do
@@ -83,7 +83,7 @@ find_existing_member() {
   return 1
 }
 
-# refuse_used_etcd: a new cluster would take the objects of another one for its own, and change them.
+# refuse_used_etcd: ends the step if etcd has keys below ETCD_PREFIX. A new cluster would take another cluster's objects, and change them.
 refuse_used_etcd() {
   local key seen="$CLUSTER_ID ${ETCD_PREFIX:?} ${ETCD_ENDPOINTS:?}"
   if contains "$ETCD_WAS_EMPTY" "$seen"; then return; fi

@@ -1,4 +1,5 @@
-# Guards the majority of an existing etcd whose members run on the stack's hosts, as kubespray's do. Like existing-etcd.sh, it only reads.
+# Keeps a restart or a drill from costing an etcd that the user runs its quorum, where its members are on the stack's hosts, as with
+# kubespray. Like existing-etcd.sh, it only reads.
 # etcd itself says where its members are: ETCD_ENDPOINTS may name only some of them, or a load balancer.
 # Uses etcd/etcdctl.sh (etcd_members, host_of), etcd/existing-etcd.sh (find_existing_member, first_key_at, last_etcd_error).
 # Uses lib/lib.sh (die), lib/ports.sh (has_address), lib/records.sh (pick), lib/wait.sh (wait_until).
@@ -36,8 +37,8 @@ is_among() {
   return 1
 }
 
-# count_existing_voters ADDRESSES: sets VOTERS and NEEDED, and THERE to the client URLs of the voters on these hosts. If there are any, LEFT
-# is how many others serve, and SILENT names the rest. Without an answer of etcd it fails, and VOTERS is 0.
+# count_existing_voters ADDRESSES: sets VOTERS, NEEDED (the quorum), and THERE to the client URLs of the voters on these hosts. If there are
+# any, LEFT is how many other voters serve, and SILENT names the rest. If etcd does not answer, it fails, and VOTERS is 0.
 count_existing_voters() {
   local voters name client peer others=()
   VOTERS=0 NEEDED=1 LEFT=0 THERE='' SILENT=''
@@ -53,7 +54,7 @@ count_existing_voters() {
   done
 }
 
-# existing_etcd_spares ADDRESSES PAUSE: succeeds if a majority serves without these hosts. With PAUSE=yes, one or two members pass if all
+# existing_etcd_spares ADDRESSES PAUSE: succeeds if a quorum serves without these hosts. With PAUSE=yes, one or two members pass if all
 # others serve: they cannot restart without a pause of etcd.
 existing_etcd_spares() {
   count_existing_voters "$1" || return 1

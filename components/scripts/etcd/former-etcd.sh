@@ -1,17 +1,18 @@
-# The etcd service that a host had before its adoption, and the files that make it ours or the user's again. Each function can run again
-# after an interruption anywhere in itself or in another one (docs/develop/design.md#taking-over-an-external-etcd).
+# Replaces the user's own etcd service with ours when an etcd host is adopted, and puts the user's back if ours fails. prepare-etcd records
+# the user's service, and join-etcd replaces it. Each function can run again after an interruption anywhere in this file
+# (docs/develop/design.md#taking-over-an-external-etcd).
 # Uses etcd/etcd-member.sh (configure_member, install_certificates), inspection/etcd-service.sh (etcd_data_folder, find_etcd_service).
 # Uses lib/commands.sh (cannot_check, run_logged), lib/files.sh (write_if_changed), lib/flush.sh (flush_to_disk), lib/lib.sh (die).
 
-# This folder exists until the member runs as ours. Its file `service` has the user's unit, the owner of the data and their folder. Its
-# folder `files` has the originals, and exists while any of them may be replaced.
+# This directory exists until the member runs as ours. Its file `service` has the user's unit, the owner of the data and their directory.
+# Its directory `files` has the user's original files, and exists while any of them may be replaced.
 FORMER_ETCD=$STATE/former-etcd
 
 awaits_takeover() {
   [[ -f $FORMER_ETCD/service ]]
 }
 
-# refuse_former_etcd: for whatever would stop the member, or delete its data.
+# refuse_former_etcd: ends the step if the member is still the user's. Whatever would stop the member or delete its data calls this first.
 refuse_former_etcd() {
   ! awaits_takeover || die "the etcd member of this host has not been taken over yet; nothing was changed" \
     "keep the section adopt in the stack file, remove restore if it has that, and $RUN_AGAIN"
@@ -45,7 +46,7 @@ is_being_replaced() {
   [[ -d $FORMER_ETCD/files ]]
 }
 
-# keep_former_files: changes nothing else.
+# keep_former_files: saves copies of the user's files, and the modes in /etc/etcd. It changes nothing else.
 keep_former_files() {
   local path new=$FORMER_ETCD/new
   rm -rf "$new"
@@ -60,7 +61,8 @@ keep_former_files() {
   sync "$FORMER_ETCD"
 }
 
-# mask_both_units: must precede every other change. Started without its data, the user's unit may create a new, empty cluster.
+# mask_both_units: stops and masks the user's unit and ours. This must precede every other change: started without its data, the user's
+# unit may create a new, empty cluster.
 mask_both_units() {
   local unit
   for unit in $(former_units); do
@@ -74,7 +76,7 @@ mask_both_units() {
   run_logged systemctl daemon-reload
 }
 
-# replace_former_files: leaves our unit enabled, and stopped.
+# replace_former_files: moves the data to our place, and installs our files. It leaves our unit enabled, and stopped.
 replace_former_files() {
   local path
   mask_both_units
@@ -100,7 +102,8 @@ move_member() {
   sync "$1" "$2"
 }
 
-# keep_files_private: install_certificates opens these folders to all users, and keys of the user may be in them.
+# keep_files_private: moves a restriction from these directories to the files in them. install_certificates opens the directories to all
+# users, and keys of the user may be in them.
 keep_files_private() {
   local folder who
   for folder in /etc/etcd "$ETCD_PKI"; do
@@ -110,7 +113,7 @@ keep_files_private() {
   done
 }
 
-# return_former_files: starts the user's service again. Its unit returns last, when all that it needs is back.
+# return_former_files: puts the user's files back, and starts the user's service. The unit returns last, when all that it needs is back.
 return_former_files() {
   local path mode unit
   mask_both_units

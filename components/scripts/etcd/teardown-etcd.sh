@@ -1,7 +1,8 @@
-# What teardown removes from an etcd host.
+# The part of the teardown for a host of an external etcd.
 # Uses etcd/etcd-user.sh (remove_etcd_user), host/teardown-folders.sh (empty), lib/commands.sh (attempt).
 
-# kubeadm never changes an external etcd: its data are deleted here, so that a later cluster is a new one.
+# clean_etcd: removes the service, its programs, its user and its data. kubeadm never changes an external etcd, so without this a later
+# cluster would find the old data.
 clean_etcd() {
   FOLDERS+=(/var/lib/etcd)
   attempt systemctl disable --now etcd

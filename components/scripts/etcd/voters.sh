@@ -1,11 +1,12 @@
-# Whether the member on this host counts the voters that `member list` shows. etcd 3.6 can save a checkpoint in which raft lacks a voter,
-# and then starts without that voter for good (docs/develop/design.md#lost-voters).
+# Works around a bug of etcd 3.6, which can save a checkpoint (raft's snapshot file) that lacks a voter. After its next start, the member
+# then ignores that voter for good, although `member list` shows it (docs/develop/design.md#lost-voters). Each planned stop of a member
+# checks for such lost voters first, and `kubeadm-ha status` reports them.
 # Uses etcd/etcd-upgrade.sh (reach_first_checkpoint, write_empty_entries).
 # Uses etcd/etcdctl.sh (etcd_members, etcdctl_at, host_of, status_field), lib/commands.sh (cannot_check), lib/lib.sh (die, note).
 # Uses lib/records.sh (pick), lib/wait.sh (wait_until, waited).
 
 # secure_checkpoint: lets the member save a checkpoint from which it starts with the voters that it counts now. The caller has set
-# HEALTHY_MEMBER. If that takes too long, lost_voters still names them.
+# HEALTHY_MEMBER. If that takes too long, this gives up, and lost_voters still names the missing voters.
 secure_checkpoint() {
   local former begin=$SECONDS
   can_lose_voters || return 0
@@ -51,7 +52,7 @@ can_lose_voters() {
   [[ $(etcdctl_at "$ADDRESS" endpoint status -w fields 2>>"$LOG" | status_field Version) == 3.6.* ]]
 }
 
-# newest_checkpoint: prints its path, or nothing. The names have raft's term and index, with leading zeros.
+# newest_checkpoint: prints the newest checkpoint's path, or nothing. The names sort by age: they have raft's term and index, zero-padded.
 newest_checkpoint() {
   local files=("$ETCD_DATA"/member/snap/*.snap)
   [[ ! -f ${files[-1]} ]] || printf '%s' "${files[-1]}"

@@ -1,4 +1,4 @@
-# Finishes the work of a dpkg that was interrupted. The rules of debian.sh apply.
+# Finishes the work of a dpkg that was interrupted, before a step installs or removes packages. Other scripts reach it through debian.sh.
 # Uses lib/commands.sh (attempt, run_or_die), lib/lib.sh (die, note), lib/wait.sh (wait_until), os/debian.sh (apt_retry).
 
 # dpkg_interrupted: succeeds if dpkg was interrupted, by a power failure or because a step was ended. apt refuses to work until dpkg's
@@ -17,7 +17,7 @@ dpkg_packages_in() {
   dpkg-query -W -f '${db:Status-Abbrev}|${Package}\n' | sed -nE "s/^($1)\|//p"
 }
 
-# dpkg_finish: lets dpkg configure what was unpacked. It may have to wait: when apt is ended, its dpkg still finishes the current package.
+# dpkg_finish: lets dpkg configure what was unpacked. It may have to wait: when apt is killed, its dpkg still finishes the current package.
 dpkg_finish() {
   note "an installation was interrupted here: finishing it"
   wait_until 1800 "the running installation" dpkg_configure ||
@@ -25,7 +25,7 @@ dpkg_finish() {
       "check which (ps -e | grep dpkg), then try again"
 }
 
-# dpkg_configure: fails only while another dpkg is running.
+# dpkg_configure: configures the unpacked packages, and fails only while another dpkg is running.
 dpkg_configure() {
   local said
   said=$(dpkg --configure -a --force-confdef --force-confold 2>&1) || true
@@ -38,8 +38,8 @@ dpkg_half_unpacked() {
   dpkg_packages_in '[ih](H.|.R)'
 }
 
-# dpkg_resume_from FOLDER: after an interruption, unpacks those of its packages again that are half unpacked. apt would take them for
-# installed, because they have the wanted version.
+# dpkg_resume_from DIRECTORY: after an interruption, unpacks the half-unpacked packages again, from the downloads in the directory. apt
+# would take them for installed, because they have the wanted version.
 dpkg_resume_from() {
   local name
   dpkg_interrupted || return 0

@@ -1,4 +1,5 @@
-# apt's repositories and their keys. The rules and the variables of debian.sh apply.
+# Gives apt the repositories of Kubernetes and Docker, or the stack's mirror, and their keys. Our installations use a separate list of
+# sources, so the host's own list stays as it is until a release. debian.sh defines the variables.
 # shellcheck disable=SC2153 # debian.sh sets APT_SOURCES.
 # Uses lib/files.sh (write_if_changed), lib/lib.sh (die, note), lib/proxy.sh (use_proxy), os/debian.sh (install_packages, missing_packages).
 
@@ -30,13 +31,14 @@ record_containerd_source() {
   fi
 }
 
-# containerd_source: prints the recorded source, or nothing. Docker's gets today's code name, which a release upgrade has changed.
+# containerd_source: prints the recorded source, or nothing. Docker's source gets the system's present code name, which a release upgrade
+# may have changed.
 containerd_source() {
   [[ ! -f $CONTAINERD_SOURCE ]] || sed "s|https://download\.docker\.com/.*|$(apt_docker_repository)|" "$CONTAINERD_SOURCE"
 }
 
-# publish_repositories: adds the sources of Kubernetes and containerd to the host's own, for upgrades without kubeadm-ha. One that the host
-# has already is left out, because apt refuses two entries of one repository with different keys.
+# publish_repositories: adds the sources of Kubernetes and containerd to the host's own list, for upgrades without kubeadm-ha. A source that
+# the host has already is left out, because apt refuses two entries of one repository with different keys.
 publish_repositories() {
   local list=/etc/apt/sources.list.d/kubeadm-ha.list entry url wanted=$APT_SOURCE text=''
   if [[ -n $KUBERNETES_REPOSITORY && -s $KEYRINGS/kubeadm-ha.asc ]]; then
@@ -54,7 +56,8 @@ publish_repositories() {
 $text"
 }
 
-# remove_repository_keys: a host that was released and taken over again has a list of sources that needs these keys.
+# remove_repository_keys: removes our keys, and the list of publish_repositories, which needs them. A host has that list if it was released
+# and taken over again.
 remove_repository_keys() {
   rm -f /etc/apt/sources.list.d/kubeadm-ha.list "$KEYRINGS"/kubeadm-ha{,-docker}.asc
 }
@@ -70,8 +73,8 @@ apt_add_repository() {
   REPOSITORIES+="deb [signed-by=$KEYRINGS/$1.asc] $2"$'\n'
 }
 
-# apt_refresh_keyring NAME COMMAND...: the command gets the file to write as its last argument. A keyring is fetched for each installation,
-# because keys expire. If that fails, the last keyring is used, which may still be valid.
+# apt_refresh_keyring NAME COMMAND...: fetches a keyring with the command, which gets the file to write as its last argument. That happens
+# for each installation, because keys expire. If it fails, the last keyring is used, which may still be valid.
 apt_refresh_keyring() {
   local keyring=$KEYRINGS/$1.asc said
   mkdir -p "$KEYRINGS"
@@ -86,7 +89,7 @@ apt_refresh_keyring() {
   note "the last key is used, because no key can be fetched from $said"
 }
 
-# apt_download_key URL FILE: prints the URL and the reason if it fails.
+# apt_download_key URL FILE: downloads a key, or prints the URL and the reason, and fails.
 apt_download_key() {
   local said
   said=$(curl -fsSL --retry 3 --connect-timeout 10 -m 60 -o "$2" "$1" 2>&1) || { printf '%s: %s\n' "$1" "$said" && return 1; }
@@ -96,9 +99,10 @@ apt_download_key() {
 # ones. DOWNLOAD is a command like apt_download_key. `kubeadm-ha bundle create` runs this function too, so it uses no other.
 #
 # All repositories have the same key, but each keeps the copy that was current at its last release. gpgv (Debian 12, Ubuntu) only reads the
-# first copy, which must not have expired. sqv (Debian 13) needs the copy that was current when the repository was signed. So the keyring
-# has every copy, the newest first. A copy is the newer, the later it first appears. The search begins four minor versions back, where no
-# releases are made any more, because the newest repository is not always the first to get a renewed copy.
+# first copy, and reports `EXPKEYSIG` if that has expired. sqv (Debian 13) needs the copy that was current when the repository was signed,
+# or reports `No binding signature at time`. So the keyring has every copy, the newest first; the later a copy first appears, the newer it
+# is. The search begins four minor versions back, where no releases are made any more, because the newest repository is not always the
+# first to get a renewed copy. It ends at the first repository that does not exist, so it need not know the newest version.
 apt_kubernetes_keyring() {
   local rest=${2##*/v1.} own minor said key keys=''
   rest=${rest%%/*}
@@ -143,7 +147,7 @@ package_advice() {
   fi
 }
 
-# apt_write_sources: writes a separate folder of sources for our installations. The host's own entries for our repositories are left
+# apt_write_sources: writes a separate directory of sources for our installations. The host's own entries for our repositories are left
 # out, because apt refuses two entries of one repository with different keys. With a mirror all of the host's entries are left out,
 # because it may be unable to reach them.
 apt_write_sources() {

@@ -1,11 +1,11 @@
-# What apt would get from a package source, for the step read-route. The rules of debian.sh apply. All that apt writes goes into a
-# temporary folder. The step brings this file, so hosts do not have it.
+# Tries out what apt would get from a package source, without changing the host: all that apt writes goes into a temporary directory. The
+# step read-route uses this for `kubeadm-ha plan --live`, and brings the file along, so hosts do not have it installed.
 # Uses host/containerd-package.sh (present_containerd), os/debian-repositories.sh (apt_docker_repository, apt_write_sources).
 # Uses os/debian.sh (missing_packages).
 
-# open_sources FOLDER ENTRIES [own]: reads the lists of these entries of apt's source list, and with `own` those of the host's entries
-# as a preparation does. It prints apt's complaints, each after the word `source`. The mirror's entry is checked with APT_KEY, because
-# the host may have a former key. The others are not checked, because a run fetches their keys anew.
+# open_sources DIRECTORY ENTRIES [own]: downloads the package lists of these lines of apt's source list. With `own` it adds the host's
+# sources, as a preparation does. It prints apt's complaints, each after the word `source`. The mirror's entry is checked with APT_KEY,
+# because the host may have an old key. The other entries are not checked, because a run fetches their keys anew.
 open_sources() {
   local folder=$1 APT_SOURCES=$1/sources REPOSITORIES
   mkdir -p "$folder"/{lists,archives}/partial
@@ -15,13 +15,13 @@ open_sources() {
   [[ -n $APT_SOURCE || -z $CONTAINERD_PACKAGE || "$CONTAINERD_PACKAGE $(present_containerd)" != *containerd.io* ]] ||
     REPOSITORIES+="deb [trusted=yes] $(apt_docker_repository)"$'\n'
   if [[ -n ${3:-} ]]; then apt_write_sources; else APT_SOURCE=$2 apt_write_sources; fi
-  # The host's own hooks are left out, because they take an update for one of the host's own lists.
+  # The host's apt hooks are left out, because they would take this update for an update of the host's own lists.
   printf '#clear APT::Update::%s;\n' Pre-Invoke Post-Invoke Post-Invoke-Success >"$folder/apt.conf"
   APT_TRIAL=(-c "$folder/apt.conf" -o Dir::Etc::sourcelist=/dev/null -o "Dir::Etc::sourceparts=$APT_SOURCES"
     -o "Dir::State::lists=$folder/lists" -o "Dir::Cache=$folder" -o "Dir::Cache::archives=$folder/archives" -o "Dir::Log=$folder"
     -o Dir::Cache::pkgcache=pkgcache.bin -o Dir::Cache::srcpkgcache= -o Debug::NoLocking=true)
   apt-get -q "${APT_TRIAL[@]}" -o Acquire::Retries=1 -o Acquire::http::Timeout=20 update --error-on=any >"$folder/said" 2>&1 && return
-  # The first lines have the cause. The folder's name differs between hosts that have the same complaint.
+  # The first lines have the cause. The directory's name is removed, because it differs between hosts that have the same complaint.
   sed -nE "/Some index files/d; s|$folder/||g; s/^(E: |W: (GPG|OpenPGP))/source \2/p" "$folder/said" | sed -n 1,2p | cut -c 1-400
 }
 
@@ -30,10 +30,10 @@ offered_packages() {
   { apt-cache "${APT_TRIAL[@]}" madison "$@" 2>/dev/null || true; } | awk -F ' *[|] *' '{ sub(/^ */, ""); sub(/-.*/, "", $2); print $1, $2 }'
 }
 
-# try_installation REMOVABLE PACKAGE...: works out the installation of install_packages from the open sources. It prints `lacks PACKAGE`
-# for each that they lack. For the others it prints `file URL SIZE` for each download, or apt's reasons after the word `refused`.
-# REMOVABLE is a regular expression for the packages that may be removed, and may be empty. A preparation downloads those too, as the
-# way back (containerd-package.sh).
+# try_installation REMOVABLE PACKAGE...: simulates install_packages with the open sources. It prints `lacks PACKAGE` for each package that
+# they lack. For the other packages it prints `file URL SIZE` for each download, or apt's reasons after the word `refused`.
+# REMOVABLE is a regular expression for the packages that may be removed, and may be empty. The sources must have those packages too,
+# because a preparation downloads them for a rollback (containerd-package.sh).
 try_installation() {
   local package offered said found=() options=(--no-install-recommends --allow-downgrades --allow-change-held-packages)
   [[ -n $1 ]] || options+=(--no-remove)

@@ -1,14 +1,14 @@
-# Updates of Debian and Ubuntu: what unattended-upgrades and needrestart leave alone, and what a maintenance installs. The rules of
-# debian.sh apply.
+# System updates on Debian and Ubuntu. The preparation keeps unattended-upgrades and needrestart away from the cluster's services, and
+# `kubeadm-ha maintenance` finds and installs the updates.
 # Uses lib/commands.sh (attempt, run_or_die), lib/files.sh (write_if_changed), lib/lib.sh (as_number), lib/proxy.sh (use_proxy).
 # Uses os/debian-dpkg.sh (dpkg_finish, dpkg_interrupted, dpkg_reinstall_half_unpacked, dpkg_unfinished).
 # Uses os/debian-repositories.sh (containerd_source), os/debian.sh (apt_retry).
 
-# Both programs read these files whenever they run, also if they are installed later. The names sort last, so that a file of the host
+# unattended-upgrades and needrestart read these files even if they are installed later. The names sort last, so that a file of the host
 # that assigns the whole list does not drop our entries.
 APT_EXEMPTIONS=/etc/apt/apt.conf.d/99zz-kubeadm-ha
 NEEDRESTART_EXEMPTIONS=/etc/needrestart/conf.d/zz-kubeadm-ha.conf
-# apt's last answer: a line with the time of the last change of apt's files, and then the packages that had an update.
+# This file caches apt's last answer: a line with the time of the last change of apt's files, and then the packages that had an update.
 APT_ANSWER=/run/kubeadm-ha/upgradable
 
 # apt_patterns_of SERVICE...: prints the packages whose update replaces or restarts these services. unattended-upgrades takes each line
@@ -26,7 +26,7 @@ apt_patterns_of() {
   done
 }
 
-# exempt_from_automatic_updates SERVICE...: the system then neither replaces nor restarts them.
+# exempt_from_automatic_updates SERVICE...: keeps the system from replacing or restarting these services.
 exempt_from_automatic_updates() {
   local services
   write_if_changed "$APT_EXEMPTIONS" 0644 "// Written by kubeadm-ha. \`kubeadm-ha maintenance\` updates these packages, on one host at a time.
@@ -43,7 +43,7 @@ $(apt_patterns_of "$@" | sed 's/.*/  "&";/')
 # allow_automatic_updates: undoes exempt_from_automatic_updates.
 allow_automatic_updates() {
   rm -f "$APT_EXEMPTIONS" "$NEEDRESTART_EXEMPTIONS"
-  # These folders are only empty without needrestart.
+  # These directories are only empty without needrestart.
   rmdir /etc/needrestart{/conf.d,} 2>/dev/null || true
 }
 
@@ -57,7 +57,7 @@ exempted_updates() {
   grep -E "${patterns:-^$}" <<<"$names" | grep . || true
 }
 
-# apt_upgradable SECONDS: prints the packages that `apt-get upgrade` would replace, which leaves out those on hold and phased updates.
+# apt_upgradable SECONDS: prints the packages that `apt-get upgrade` would replace, which leaves out held packages and phased updates.
 # apt needs about a second for that, so it is only asked again when its files have changed.
 apt_upgradable() {
   local changed said
@@ -82,7 +82,7 @@ install_updates_of() {
     apt_retry apt_of_host install --only-upgrade --no-remove "$@"
 }
 
-# refresh_package_lists: ends the step if one of the host's sources does not answer.
+# refresh_package_lists: runs `apt-get update`, and ends the step if one of the host's sources does not answer.
 refresh_package_lists() {
   run_or_die "the package lists cannot be updated" \
     "correct this host's own package sources (/etc/apt), or remove those that it cannot reach: without any, it only reboots and restarts" \
@@ -94,14 +94,14 @@ pending_updates() {
   apt_of_host upgrade --simulate 2>>"$LOG" | awk '$1 == "Inst"' && dpkg_unfinished
 }
 
-# finish_interrupted_updates: does nothing if no installation was interrupted.
+# finish_interrupted_updates: completes an installation that was interrupted, if there is one.
 finish_interrupted_updates() {
   dpkg_interrupted || return 0
   dpkg_finish
   dpkg_reinstall_half_unpacked apt_retry apt_of_host install
 }
 
-# install_updates: leaves the packages that are on hold, such as the kubelet, as they are.
+# install_updates: removes old kernels, and installs all updates, except for packages on hold, such as the kubelet.
 install_updates() {
   # Each new kernel is another package, so a small /boot would be full one day. apt keeps the running kernel and the newest.
   attempt apt_of_host purge '?and(?garbage,?name(^linux-))'

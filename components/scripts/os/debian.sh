@@ -1,5 +1,6 @@
-# The packages and paths of Debian and Ubuntu. Only this file and debian-*.sh know apt and dpkg. Other scripts use only the variables up to
-# PACKAGE_NOISE and the functions whose names do not begin with apt_ or dpkg_, so another family of Linux has to define just these.
+# Finds, installs, repairs and removes packages on Debian and Ubuntu, for all steps. Only this file and debian-*.sh know apt and dpkg.
+# Other scripts use only the variables up to PACKAGE_NOISE and the functions whose names do not begin with apt_ or dpkg_, so another family
+# of Linux has to define just these.
 # A package is given as NAME, or as NAME=VERSION with the version of its program, such as kubelet=1.37.2.
 # Uses lib/commands.sh (attempt, run_logged, run_or_die), lib/lib.sh (die, note).
 # Uses os/debian-dpkg.sh (dpkg_finish, dpkg_interrupted, dpkg_packages_in, dpkg_reinstall_half_unpacked, dpkg_resume_from, dpkg_unfinished).
@@ -9,7 +10,7 @@
 KUBELET_ARGUMENTS_FILE=/etc/default/kubelet
 # cloud-init may write /etc/hosts from this template.
 HOSTS_TEMPLATE=/etc/cloud/templates/hosts.debian.tmpl
-# What a user does whose host cannot reach a repository.
+# These texts go into the advice for a host that cannot reach a repository.
 USE_MIRROR="set mirror.apt"
 SEE_GAPS="; \`kubeadm-ha plan --live\` lists all that the mirror lacks"
 # These regular expressions are for error_lines: how an error of the package manager begins, and which of its lines explain nothing.
@@ -24,11 +25,11 @@ APT_SOURCES=$STATE/sources.list.d
 # This file has the entry of apt's source list that containerd.io comes from.
 CONTAINERD_SOURCE=$STATE/containerd.list
 SEE_SOURCE="check that the package source answers and has all files ($APT_SOURCES on the host), then $RUN_AGAIN${APT_SOURCE:+$SEE_GAPS}"
-# How apt reports an expired key, with gpgv and with Debian 13's sqv, and how sqv reports a key that was renewed after the repository was
-# signed. And what these messages have of the source of Kubernetes: its address, or its key's name or id.
+# The first pattern matches apt's report of an expired key (from gpgv, or from Debian 13's sqv), and sqv's report of a key that was renewed
+# after the repository was signed. The second recognizes Kubernetes' source in such a report, by its address, or its key's name or id.
 APT_OUTDATED_KEY='EXPKEYSIG|KEYEXPIRED|Expired on |No binding signature at time'
 APT_OF_KUBERNETES='(pkgs|packages)\.k8s\.io|isv:kubernetes|234654DA9A296436'
-# The repositories that add_repositories adds.
+# This pattern matches the repositories that add_repositories adds.
 APT_UPSTREAM='(pkgs\.k8s\.io|download\.docker\.com)'
 # These entries of apt's source list are either a mirror, which is used alone, or what is needed beside the host's own entries.
 REPOSITORIES=${APT_SOURCE:-}
@@ -38,9 +39,9 @@ APT=(apt-get -q -y -o DPkg::Lock::Timeout=1800 -o Acquire::Retries=3 -o APT::Get
   -o APT::Keep-Downloaded-Packages=false -o Dir::Etc::sourcelist=/dev/null -o "Dir::Etc::sourceparts=$APT_SOURCES"
   -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold)
 
-# --- Questions of the preflight. It gets only the functions that it calls, so these use nothing else of this file.
+# --- Questions of the preflight. A preflight gets only the functions that it calls, so these use nothing else of this file.
 
-# is_supported_system "ID VERSION_ID": takes the values of /etc/os-release.
+# is_supported_system "ID VERSION_ID": succeeds if kubeadm-ha supports the system with these values in /etc/os-release.
 is_supported_system() {
   case $1 in
     "debian 12" | "debian 13" | "ubuntu 22.04" | "ubuntu 24.04" | "ubuntu 26.04") ;;
@@ -112,7 +113,7 @@ package_of() {
 
 # --- Installing
 
-# install_packages PACKAGE...: installs those that are missing, and adds everything that comes with them to OUR_PACKAGES.
+# install_packages PACKAGE...: installs the missing packages, and adds everything that comes with them to OUR_PACKAGES.
 install_packages() {
   local missing
   if dpkg_interrupted; then
@@ -133,7 +134,7 @@ install_by_exact_names() {
   install_packages "${@:2}"
 }
 
-# missing_packages PACKAGE...: prints those that are not installed, one a line, as the package manager names them.
+# missing_packages PACKAGE...: prints the packages that are not installed, one a line, as the package manager names them.
 missing_packages() {
   local package status version
   for package; do
@@ -152,7 +153,7 @@ installed_version() {
   dpkg-query -W -f '${db:Status-Status} ${Version}\n' "$1" 2>/dev/null | sed -nE 's/^installed ([^-]*).*/\1/p' || true
 }
 
-# download_packages FOLDER PACKAGE...: downloads those that are missing, for install_downloads.
+# download_packages DIRECTORY PACKAGE...: downloads the missing packages into the directory, for install_downloads.
 download_packages() {
   local missing
   mapfile -t missing < <(missing_packages "${@:2}")
@@ -163,37 +164,37 @@ download_packages() {
     apt_install -o "Dir::Cache::archives=$1" --allow-change-held-packages --download-only "${missing[@]}"
 }
 
-# has_downloads FOLDER
+# has_downloads DIRECTORY: succeeds if the directory has a package.
 has_downloads() {
   compgen -G "$1/*.deb" >/dev/null
 }
 
-# install_downloads FOLDER: also replaces packages that are on hold.
+# install_downloads DIRECTORY: installs the directory's packages, even in place of packages that are on hold.
 install_downloads() {
   dpkg_resume_from "$1"
   run_logged "${APT[@]}" install --no-install-recommends --no-remove --allow-downgrades --allow-change-held-packages "$1"/*.deb
 }
 
-# download_replacement FOLDER NAME...: downloads packages for replace_with_downloads, also those that are installed, or that conflict with
-# installed ones. They do not count as OUR_PACKAGES yet.
+# download_replacement DIRECTORY NAME...: downloads packages for replace_with_downloads, even if they are installed, or conflict with
+# installed packages. They do not count as OUR_PACKAGES yet.
 download_replacement() {
   local name
   note "downloading ${*:2}"
   mkdir -p "$1/partial"
   OUR_PACKAGES=/dev/null run_or_die "not all of these can be downloaded: ${*:2}" "$SEE_SOURCE" \
     apt_install -o "Dir::Cache::archives=$1" -o APT::Get::Remove=true --download-only --reinstall "${@:2}"
-  # apt only remarks on an installed package that no source has.
+  # apt does not fail for an installed package that no source has.
   for name in "${@:2}"; do
     grep -qxF "$name" <(downloaded_names "$1") || die "no package source has $name" "$SEE_SOURCE"
   done
 }
 
-# downloaded_names FOLDER: prints the names of its packages, one a line.
+# downloaded_names DIRECTORY: prints the names of the directory's packages, one a line.
 downloaded_names() {
   find "$1" -maxdepth 1 -name '*.deb' -printf '%f\n' | cut -d _ -f 1
 }
 
-# downloaded_version FOLDER NAME: prints the version of the package's program, or nothing if the folder lacks the package.
+# downloaded_version DIRECTORY NAME: prints the version of the package's program, or nothing if the directory lacks the package.
 downloaded_version() {
   find "$1" -maxdepth 1 -name "$2_*.deb" -printf '%f\n' | sed -E 's/^[^_]*_([0-9]+%3a)?([^-_]*).*/\2/'
 }
@@ -203,13 +204,13 @@ packages_replaced_by() {
   "${APT[@]}" --simulate install --no-install-recommends "$1" 2>>"$LOG" | awk '$1 == "Remv" { print $2 }'
 }
 
-# replace_with_downloads FOLDER: installs its packages, and removes those that conflict with them.
+# replace_with_downloads DIRECTORY: installs the directory's packages, and removes the packages that conflict with them.
 replace_with_downloads() {
   dpkg_resume_from "$1"
   "${APT[@]}" -o "Dir::Cache::archives=$1" install --no-install-recommends --allow-downgrades "$1"/*.deb
 }
 
-# purge_removed NAME...: deletes what is left of those packages that were removed.
+# purge_removed NAME...: deletes the configuration files of each of these packages that has been removed.
 purge_removed() {
   local name
   for name; do
@@ -217,8 +218,7 @@ purge_removed() {
   done
 }
 
-# keep_dependencies PACKAGE NAME...: marks those of these that the package depends on as wanted for their own sake, so that no
-# `apt autoremove` takes them.
+# keep_dependencies PACKAGE NAME...: marks each NAME that the package depends on as installed by hand, so that no `apt autoremove` takes it.
 keep_dependencies() {
   local names
   mapfile -t names < <(dpkg-query -W -f '${Depends} ${Recommends}' "$1" 2>/dev/null | tr -s ' ,' '\n' | grep -xFf <(printf '%s\n' "${@:2}") || true)
@@ -230,7 +230,7 @@ hold_packages() {
   run_logged apt_retry apt-mark hold "$@"
 }
 
-# decompress_zstd FILE: replaces the file by its content. apt can do that on every host.
+# decompress_zstd FILE: decompresses the file in place. It uses apt's helper, because every host has that.
 decompress_zstd() {
   mv "$1" "$1.zst" && /usr/lib/apt/apt-helper cat-file "$1.zst" >"$1" && rm "$1.zst"
 }
@@ -245,23 +245,23 @@ override_mode() {
   run_logged dpkg-statoverride --force-statoverride-add --update --add root root "$1" "$2"
 }
 
-# has_overridden_mode FILE
+# has_overridden_mode FILE: succeeds if dpkg has an override for the file's mode.
 has_overridden_mode() {
   dpkg-statoverride --list "$1" >>"$LOG" 2>&1
 }
 
-# forget_mode MODE FILE: undoes override_mode. dpkg does not know the former mode any more.
+# forget_mode MODE FILE: undoes override_mode, and gives the file this mode, because dpkg does not know the previous mode any more.
 forget_mode() {
   attempt dpkg-statoverride --remove "$2"
   [[ ! -f $2 ]] || chmod "$1" "$2"
 }
 
-# is_held NAME: asks dpkg, because apt-mark would write apt's cache.
+# is_held NAME: succeeds if the package is on hold. It asks dpkg, because apt-mark would write apt's cache.
 is_held() {
   grep -qxF "$1" <(dpkg_packages_in 'h..')
 }
 
-# unhold_packages NAME...: succeeds even if they are unknown.
+# unhold_packages NAME...: takes the packages off hold, and succeeds even if they are unknown.
 unhold_packages() {
   apt_retry apt-mark unhold "$@" >>"$LOG" 2>&1 || true
 }
@@ -314,14 +314,14 @@ differs_from_package() {
   [[ -n $package ]] && grep -qxF "$1" <(dpkg --verify "$package" | awk '/^(missing|..5)/ { print $2 }')
 }
 
-# unpack_installed_version FOLDER NAME: downloads the installed version of a package, and unpacks its files below the folder.
+# unpack_installed_version DIRECTORY NAME: downloads the installed version of a package, and unpacks its files below the directory.
 unpack_installed_version() {
   local version
   version=$(dpkg-query -W -f '${Version}' "$2")
   mkdir -p "$1/partial"
   run_or_die "$2 $version cannot be downloaded" "$SEE_SOURCE" \
     apt_install -o "Dir::Cache::archives=$1" --allow-change-held-packages --download-only --reinstall "$2=$version"
-  # apt only remarks on an installed package that no source has.
+  # apt does not fail for an installed package that no source has.
   has_downloads "$1" || die "no package source has $2 $version, so its binary stays corrupt" \
     "let the source offer that version again, or install a newer one with \`sudo apt-get install $2\` on this host, then $RUN_AGAIN"
   run_logged dpkg-deb --extract "$1/$2"_*.deb "$1"

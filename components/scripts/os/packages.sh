@@ -1,10 +1,10 @@
-# What is the same for packages on every family of Linux.
+# The handling of packages that is the same on every family of Linux. The family's own file, debian.sh, does the installing.
 # Uses lib/baseline.sh (to_baseline), lib/commands.sh (run_logged), os/debian.sh (install_packages, missing_packages).
 
-# The names of the packages that our steps have installed, one a line. The teardown removes them.
+# This file lists the packages that our steps have installed, one a line. The teardown removes them.
 OUR_PACKAGES=$STATE/packages
 
-# brought PACKAGE...: succeeds if our steps have installed one of them.
+# brought PACKAGE...: succeeds if our steps have installed at least one of these packages.
 brought() {
   grep -qsxFf <(printf '%s\n' "$@") "$OUR_PACKAGES"
 }

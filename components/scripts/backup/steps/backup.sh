@@ -5,7 +5,7 @@
 # Uses lib/lib.sh (die), lib/schedule.sh (await_synchronized_clock), lib/wait.sh (wait_until).
 : "${HOST_NAME:?}" "${ADDRESS:?}"
 
-# A backup has its own lock, so that a long one does not delay other steps.
+# A backup has its own lock, so that a long backup does not delay other steps.
 export LOCK=/run/kubeadm-ha/backup-lock
 
 main() {

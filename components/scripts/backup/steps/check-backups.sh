@@ -1,7 +1,7 @@
 # shellcheck disable=SC2034 # etcdctl.sh uses what seems unused here
 # Warns if the newest backup of etcd is older than three intervals, and repeats the warnings of this host's last backup. Every run that
-# verifies the cluster runs this step, so it also settles the snapshots of upgrades. MEMBERS lists the hosts with an etcd member,
-# in the layout `host`.
+# verifies the cluster runs this step, so it also deletes the snapshots that earlier upgrades have kept. MEMBERS has a line `NAME ADDRESS`
+# for each host with an etcd member.
 # Uses backup/snapshots.sh (backup_records, newest_record), backup/upgrade-snapshots.sh (settle_upgrade_snapshots).
 # Uses etcd/etcdctl.sh (find_healthy_member), lib/lib.sh (as_number, not_checked, warn).
 : "${HOST_NAME:?}" "${MEMBERS:?}" "${INTERVAL_HOURS:?}"

@@ -1,8 +1,9 @@
 # shellcheck disable=SC2034,SC2153 # shared scripts use what seems unused here, and set STATE
-# Runs on the host whose etcd member is restored, before anything is stopped. It refuses the restore while etcd works, gets the snapshot, and
-# proves that the source is intact and that no newer data are overlooked. It does not change etcd. MEMBERS lists the hosts with an etcd
-# member, in the layout `host`. RESTORE identifies the restore, in which each host takes part once. INSPECTED is what inspect-etcd-data has
-# printed on the other hosts.
+# The check before a restore, on the host whose etcd member is restored. It refuses the restore while etcd works, gets the snapshot, and
+# makes sure that the source is intact and that no host has newer data. It does not change etcd.
+# - MEMBERS has a line `NAME ADDRESS` for each host with an etcd member.
+# - FROM is restore.from: `latest`, `member`, a snapshot's name, or a path. RESTORE is the restore's id; each host takes part in it once.
+# - INSPECTED is what inspect-etcd-data has printed on the other hosts.
 # Uses backup/etcd-data.sh (inspect_etcd_data, member_databases, newest_etcd_data).
 # Uses backup/restore.sh (get_snapshot, highest_revision, is_restored, require_etcdutl, require_space, require_space_for_old_data).
 # Uses backup/restore.sh (took_part), backup/snapshots.sh (member_revision), control-plane/running-pods.sh (refuse_second_manifests).
@@ -10,7 +11,7 @@
 # Uses lib/records.sh (pick).
 : "${HOST_NAME:?}" "${MEMBERS:?}" "${FROM:?}" "${RESTORE:?}" "${EVEN_IF_HEALTHY:?}" "${INSPECTED:=}"
 
-# The data that all hosts have, in the layout `etcd-data`.
+# The copies of etcd's data on all hosts, as lines `HOST FROM STATE REVISION` (the layout `etcd-data` of lib/records.sh).
 FOUND=''
 # The snapshot only replaces FETCHED_SNAPSHOT after all checks, because after a refusal the user may return to an unfinished restore.
 NEW_SNAPSHOT=$FETCHED_SNAPSHOT.new
@@ -42,7 +43,7 @@ main() {
   require_space "$ETCD_DATA" $(($(stat -c %s "$source") - $(as_number "${COPIED:-0}")))
   # shellcheck disable=SC2046 # numbers
   write_if_changed "$HIGHEST_REVISION" 0600 "$(highest_revision $(pick etcd-data revision <<<"$FOUND"))"
-  # After a failed restore of the same snapshot both are links to it, and `mv` refuses those.
+  # After a failed restore of the same snapshot, both paths are links to one file, which `mv` refuses.
   [[ $source != "$NEW_SNAPSHOT" || $source -ef $FETCHED_SNAPSHOT ]] || mv -f "$source" "$FETCHED_SNAPSHOT"
 }
 
@@ -56,8 +57,8 @@ refuse_another_source() {
     "to restore from $FROM, write another restore.reason; otherwise remove the section \`restore\`"
 }
 
-# find_etcd_data: sets FOUND. A member whose database was not checked, such as one in maintenance, is asked for its revision. This host's
-# turn is last, so that in an etcd that works no other member seems to be ahead.
+# find_etcd_data: sets FOUND. A member whose database was not checked, such as one in maintenance, is asked for its revision. This host is
+# inspected last, so that in an etcd that works no other member seems to be ahead.
 find_etcd_data() {
   local name address revision
   FOUND=$(pick etcd-data line state!=unchecked <<<"$INSPECTED")
@@ -69,7 +70,8 @@ find_etcd_data() {
   FOUND+=$'\n'$(inspect_etcd_data "$(pick host address name="$HOST_NAME" <<<"$MEMBERS")")
 }
 
-# check_member DATABASE: `member` stands for the newest data. A user who names the database by its path wants it even if others are newer.
+# check_member DATABASE: ends the step unless this member's data are intact. With FROM=member they must also be the newest; a user who
+# names the database by its path wants it even if other data are newer.
 check_member() {
   local state revision
   read -r state revision < <(pick etcd-data 'state revision' name="$HOST_NAME" from=member <<<"$FOUND")
@@ -85,7 +87,8 @@ check_member() {
   note "the member's data are $1, with revision $revision"
 }
 
-# check_snapshot: a user who names a snapshot, or sets evenIfHealthy, wants to go back in time. `latest` alone is also the default.
+# check_snapshot: gets the snapshot. With FROM=latest, the default, it ends the step if a member has newer data. A user who names a
+# snapshot, or sets evenIfHealthy, wants to go back in time.
 check_snapshot() {
   if [[ -z ${HEALTHY_MEMBER:-} && -n $(newest_etcd_data <<<"$FOUND") ]]; then ANOTHER_SOURCE+="; or $(propose_source)"; fi
   get_snapshot "$FROM" "$NEW_SNAPSHOT"
@@ -93,7 +96,7 @@ check_snapshot() {
   refuse_older "the snapshot $SNAPSHOT_NAME" "$SNAPSHOT_REVISION" "$SNAPSHOT_NAME" < <(pick etcd-data line from=member <<<"$FOUND")
 }
 
-# refuse_older WHAT REVISION FROM < LINES: ends the step if one of the lines has newer data. FROM restores the source all the same.
+# refuse_older WHAT REVISION FROM < LINES: ends the step if a line has newer data. FROM is the restore.from that would accept the loss.
 refuse_older() {
   local name revision
   read -r name revision <<<"$(newest_etcd_data | pick etcd-data 'name revision')"
@@ -101,7 +104,7 @@ refuse_older() {
   refuse_source "$name has newer data than $1 (revision $2)" "to lose the newer writes, set restore.from: $3; otherwise "
 }
 
-# refuse_source WHAT [BEGINNING-OF-THE-FIX]
+# refuse_source WHAT [BEGINNING-OF-THE-FIX]: ends the step with a list of all copies of the data, and proposes the newest.
 refuse_source() {
   local name from state revision list=''
   while read -r name from state revision; do

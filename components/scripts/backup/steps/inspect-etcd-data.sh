@@ -1,5 +1,5 @@
-# Runs before a restore on every etcd member but the one that is restored. It prints which data the host has, in the layout `etcd-data`, so
-# that fetch-snapshot can compare them with the restore's source. It changes nothing.
+# Runs before a restore on every etcd member except the member that is restored. It prints a line `HOST FROM STATE REVISION` for each copy
+# of etcd's data on the host, so that fetch-snapshot can compare them with the restore's source. It changes nothing.
 # Uses backup/etcd-data.sh (inspect_etcd_data), backup/snapshots.sh (can_restore), control-plane/running-pods.sh (refuse_second_manifests).
 # Uses lib/lib.sh (not_checked, owner), lib/records.sh (pick).
 : "${HOST_NAME:?}" "${ADDRESS:?}"

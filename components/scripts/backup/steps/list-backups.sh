@@ -1,5 +1,5 @@
-# Prints the backups that this host can restore: a line `place name bytes` for each, where the place is the host's name or `repository`.
-# A snapshot that is kept from before an upgrade has a line that ends with the minor version of that upgrade.
+# Prints the backups that this host can restore, for `kubeadm-ha backup list`: a line `PLACE NAME BYTES` for each, where PLACE is the host's
+# name or `repository`. For a snapshot that is kept from before an upgrade, the line ends with the minor version of that upgrade.
 # Uses backup/repository.sh (has_repository, open_repository, read_copies), backup/snapshots.sh (load_backup_settings).
 # Uses lib/records.sh (pick).
 : "${HOST_NAME:?}"

@@ -1,6 +1,7 @@
 # shellcheck disable=SC2034 # etcdctl.sh uses what seems unused here
-# Says which objects are newer than the snapshot FROM, and changes nothing. It reads only the keys in etcd, so it needs no API server. It
-# prints `snapshot NAME`, and then `created KEY` or `changed KEY` for each object. MEMBERS lists the hosts with an etcd member, in the layout `host`.
+# Lists the objects that a restore of the snapshot FROM would lose or set back, and changes nothing. It reads only the keys in etcd, so it
+# needs no API server. It prints `snapshot NAME`, and then `created KEY` or `changed KEY` for each object that is newer than the snapshot.
+# MEMBERS has a line `NAME ADDRESS` for each host with an etcd member.
 # Uses backup/repository.sh (has_repository, open_repository, read_copies), backup/restore.sh (newest_snapshot).
 # Uses backup/snapshots.sh (load_backup_settings, snapshot_revision), etcd/etcdctl.sh (etcdctl_at, find_healthy_member), lib/lib.sh (die).
 : "${HOST_NAME:?}" "${ROLE:?}" "${MEMBERS:?}" "${FROM:?}"

@@ -1,5 +1,6 @@
-# Restores one control plane, which the others then join. With stacked etcd its member becomes a cluster of one, and its API server is
-# started. An external etcd was restored before, and then a control plane is only started if none is left.
+# Brings the first control plane node back in a restore; the others then join it. With stacked etcd, its member is restored as a cluster of
+# one, and its API server is started. An external etcd was restored earlier, and the node is then only started if no API server answers.
+# FROM is restore.from, and RESTORE is the restore's id, by which a repeated run sees that the work is done.
 # Uses backup/restore.sh (disarm_former_alarm, put_data_aside, replace_data, took_part), cluster/check-upgrade.sh (record_settings).
 # Uses cluster/cluster.sh (cluster_record, install_pki, record_adopted_cluster, write_cluster_record).
 # Uses control-plane/kubeadm-upgrade.sh (update_kubeadm_rbac), control-plane/static-pods.sh (start_static_pods, stop_stacked_etcd).
@@ -14,6 +15,7 @@
 # These are only given for a cluster that was taken over.
 : "${CLUSTER_ID:=}" "${SETTINGS:=}" "${JOIN_RBAC:=}"
 
+# This file exists while `kubeadm init` runs, so that the next run notices an interruption.
 KUBEADM_RUNS=$STATE/kubeadm-restore
 
 main() {
@@ -29,8 +31,8 @@ cluster_is_restored() {
   [[ $restored == "$RESTORE" ]]
 }
 
-# read_restored_cluster: sets the caller's `restored`, to nothing if the API is down. A cluster that lacks the record or the administrator's
-# rights has not been restored.
+# read_restored_cluster: sets the caller's `restored` to the id of the last restore, or to nothing if the API is down. A cluster that lacks
+# the record or the administrator's rights has not been restored.
 read_restored_cluster() {
   local error=/run/kubeadm-ha/record-error
   restored=''
@@ -76,8 +78,8 @@ restore_control_plane() {
   accept_replaced_machines
 }
 
-# reset_former_member: a member without kubelet.conf is set up like a new machine. That gives it manifests and certificates for another
-# address (docs/operate/endpoint.md#changing-ip-addresses). The reset empties etcd's directory, so the data are put aside first.
+# reset_former_member: resets a node without kubelet.conf, so that it is set up like a new machine, with manifests and certificates for
+# another address (docs/operate/endpoint.md#changing-ip-addresses). The reset empties etcd's directory, so the data are put aside first.
 reset_former_member() {
   note "this host has no kubelet.conf: setting it up again"
   if [[ $ETCD_TOPOLOGY == stacked ]]; then
@@ -89,7 +91,7 @@ reset_former_member() {
 }
 
 start_control_plane() {
-  # They may serve the endpoint.
+  # The user's static pods come first, because they may serve the API endpoint.
   install_user_pods
   if [[ -e /etc/kubernetes/kubelet.conf ]]; then
     start_static_pods etcd kube-apiserver
@@ -107,8 +109,8 @@ start_control_plane() {
   run_logged kube annotate node "$HOST_NAME" kubeadm-ha/control-plane-
 }
 
-# record_running_settings: writes kubeadm's record, which nodes read when they join. The snapshot may be older than a change of settings, or than
-# the last upgrade. The kubelets' settings follow with the first update, which proves them.
+# record_running_settings: writes kubeadm's ConfigMap, which nodes read when they join, because the snapshot may be older than a change of
+# settings or the last upgrade. The kubelets' settings follow with the first update, which tests them.
 record_running_settings() {
   local version
   # The version is that of the running API server, because the stack file may already have the version of the next upgrade.

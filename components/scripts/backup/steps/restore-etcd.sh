@@ -1,6 +1,6 @@
 # shellcheck disable=SC2034 # etcdctl.sh uses what seems unused here
-# Restores one member of an external etcd, which becomes a cluster of one that the others join. MEMBERS lists the wanted members in the
-# layout `member`. FROM is restore.from, and RESTORE identifies the restore.
+# Restores one member of an external etcd, which becomes a cluster of one that the others join. MEMBERS lists the wanted members (the layout
+# `member` of lib/records.sh). FROM is restore.from, and RESTORE is the restore's id, by which a repeated run sees that the work is done.
 # Uses backup/restore.sh (disarm_former_alarm, is_restored, replace_data, took_part).
 # Uses etcd/etcd-member.sh (configure_member, install_certificates, last_errors, refuse_another_etcd, start_etcd, stop_external_etcd).
 # Uses etcd/etcd-member.sh (write_etcd_record), etcd/etcdctl.sh (etcd_record, etcdctl_at, member_ids, serves).
@@ -36,7 +36,7 @@ $(last_errors)" "journalctl -u etcd"
   refuse_another_etcd
   write_if_changed "$ETCD_MEMBER" 0600 "$CLUSTER_ID $(member_ids "$ADDRESS")"
   run_logged systemctl enable etcd
-  # The record gets today's machines, so that the next check does not take those that were replaced since the snapshot for new replacements.
+  # The record gets today's machines, so that the next check does not take a replacement since the snapshot for a new replacement.
   recorded=$(etcd_record members)
   MEMBERS=$(wanted_members "$recorded")
   write_etcd_record members "$(new_record "$recorded")"
@@ -44,7 +44,7 @@ $(last_errors)" "journalctl -u etcd"
   write_etcd_record restored "$RESTORE"
 }
 
-# record_older_snapshot: one from before the takeover has no record, or one of format 1.
+# record_older_snapshot: writes our record into a snapshot from before the cluster's adoption, which has no record, or a record of format 1.
 record_older_snapshot() {
   local id
   id=$(etcd_record cluster)

@@ -1,4 +1,5 @@
-# Installs a member's certificates and keys in a folder of ours. join-etcd passes them on to etcd, one member after the other.
+# Installs the certificates and keys of an external etcd's member in a directory of ours, on all hosts at once. join-etcd later passes them
+# on to etcd, one member after the other.
 # Uses etcd/etcd-member.sh (install_certificates, start_etcd), etcd/etcdctl.sh (has_data), etcd/former-etcd.sh (awaits_takeover).
 # Uses keys/key-digests.sh (refuse_dropped_keys), lib/certificates.sh (refuse_replaced_etcd_ca, wait_for_clock, write_or_remove).
 # Uses lib/files.sh (write_if_changed).
@@ -20,11 +21,10 @@ main() {
   write_or_remove "$BACKUP_SETTINGS_FILE" "$BACKUP_SETTINGS"
   local name
   for name in server peer client; do wait_for_clock "$PKI/etcd/$name.crt"; done
-  # The files in etcd's folder are still the user's.
+  # Until the member is taken over, the files in etcd's directory are the user's.
   if awaits_takeover; then return; fi
-  # Members with expired certificates do not reach each other. There is no majority to wait for then, so all get the new ones at once.
+  # Members with expired certificates do not reach each other. There is no quorum to protect then, so all get the new certificates at once.
   [[ ! -f $ETCD_PKI/peer.crt ]] || openssl x509 -in "$ETCD_PKI/peer.crt" -noout -checkend 0 >>"$LOG" || install_certificates
-  # This step runs on all hosts at once. A member that somebody has stopped must not wait for its turn to join, because those before it
-  # may need it for their majority.
+  # A member that somebody has stopped is started now, and not in its own join, because the members before it may need it for their quorum.
   if [[ -f $ETCD_MEMBER && -f $ETCD_SERVICE ]] && has_data && ! systemctl is-active -q etcd; then start_etcd; fi
 }

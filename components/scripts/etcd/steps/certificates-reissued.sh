@@ -1,5 +1,6 @@
-# The second round in the replacement of an external etcd's CA (components/resources/etcd/caReplacement.ts): all hosts trust the new CA, and this one
-# begins to show its certificates. etcd and the API server read them at each handshake, so nothing restarts. A control plane is only a client.
+# The second of three rounds that replace an external etcd's CA (components/resources/etcd/caReplacement.ts). All hosts trust the new CA by
+# now, and this host gets certificates from it. etcd and the API server read certificates at each handshake, so nothing restarts. A control
+# plane node only gets a client certificate.
 # Uses etcd/etcd-member.sh (install_certificates), lib/certificates.sh (wait_for_clock), lib/files.sh (write_if_changed), lib/lib.sh (note).
 : "${HOST_NAME:?}" "${ROLE:?}" "${ETCD_CA_CERTIFICATE:?}" "${CLIENT_CERTIFICATE:?}" "${CLIENT_KEY:?}"
 : "${SERVER_CERTIFICATE:=}" "${SERVER_KEY:=}" "${PEER_CERTIFICATE:=}" "${PEER_KEY:=}"
@@ -7,7 +8,7 @@
 main() {
   local used=/etc/kubernetes/pki/apiserver-etcd-client part
   if [[ $ROLE == etcd ]]; then used=$ETCD_PKI/client; fi
-  # That certificate is replaced last. If the new CA has issued it, it may already be a renewed one, which must stay.
+  # The client certificate is replaced last, so it shows that the work is done. It may already be a renewed certificate, which must stay.
   if [[ ! -f $used.crt ]] || is_of_new_ca "$used.crt"; then return; fi
   note "installing the certificates of etcd's new CA"
   wait_for_clock <(printf '%s' "$CLIENT_CERTIFICATE")
@@ -27,7 +28,7 @@ is_of_new_ca() {
   openssl verify -no_check_time -trusted <(printf '%s' "$ETCD_CA_CERTIFICATE") "$1" >>"$LOG" 2>&1
 }
 
-# write_pair NAME KEY CERTIFICATE
+# write_pair NAME KEY CERTIFICATE: writes both files into our own directory of etcd's keys.
 write_pair() {
   write_if_changed "$PKI/etcd/$1.key" 0600 "$2"
   write_if_changed "$PKI/etcd/$1.crt" 0600 "$3"

@@ -1,6 +1,8 @@
 # Runs before any member joins an external etcd, on one etcd host, which need not be a member yet. It refuses what would cost etcd its
-# majority, and removes what replaced machines have left in it. MEMBERS lists the wanted members in the layout `member`. It prints the time,
-# and the names of removed members.
+# quorum, and removes the members of replaced machines. It prints the time, and the names of the members that the stack file has dropped.
+# A dropped member that still runs only leaves later, after the API servers have stopped using it.
+# MEMBERS lists the wanted members (the layout `member` of lib/records.sh). They are compared with the record, the list of members that
+# kubeadm-ha keeps. It is stored in etcd itself, so it can be read without the Kubernetes API, and is part of every snapshot.
 # Uses backup/upgrade-snapshots.sh (snapshot_before_version), etcd/etcd-member.sh (require_majority, write_etcd_record).
 # Uses etcd/etcd-upgrade.sh (make_etcd_ready_for, release_before_upgrade, running_versions).
 # Uses etcd/etcdctl.sh (etcd_members, etcd_record, host_of, refuse_majority_loss, remove_etcd_member, serves).
@@ -19,7 +21,7 @@ main() {
   members=$(etcd_members)
   replaced=$(replaced_members "$recorded")
   removed=$(removed_members "$recorded" | pick member name)
-  # A member that stays may have the address of one that leaves.
+  # A member that stays may have the address of a member that leaves.
   leaving=$(except etcd name "$(staying_members "$recorded")" <<<"$members")
   refuse_running_machines "$replaced" "$recorded" "$leaving"
   # shellcheck disable=SC2034 # refuse_majority_loss reads it
@@ -45,7 +47,8 @@ entries_of() {
   done
 }
 
-# etcd can neither be downgraded nor skip a minor version, and some releases only upgrade from a late patch release.
+# refuse_another_release: ends the step if etcd cannot change to ETCD_VERSION. etcd can neither be downgraded nor skip a minor version, and
+# some releases only upgrade from a late patch release.
 refuse_another_release() {
   local running lowest highest
   running=$(running_versions)
@@ -65,7 +68,7 @@ refuse_another_release() {
       "set etcd.version to the newest 3.$was first; nothing was changed"
 }
 
-# keep_snapshot_of_version: takes the snapshot before another version of Kubernetes. The control planes cannot, because etcd is on other hosts.
+# keep_snapshot_of_version: takes a snapshot before Kubernetes changes its version. The control plane nodes cannot, as etcd is elsewhere.
 keep_snapshot_of_version() {
   local recorded
   recorded=$(etcd_record version)
@@ -95,13 +98,14 @@ remove_learners() {
   done < <(pick etcd 'id name' learner=true <<<"$1")
 }
 
-# not_serving NAMES RECORD: prints those of the names whose member does not serve. These must leave first, because no member can join while
+# not_serving NAMES RECORD: prints the names whose member does not serve. Such members must leave first, because no member can join while
 # etcd waits for them.
 not_serving() {
   local name
   for name in $1; do serves "$(recorded_address "$name" "$2")" || printf '%s\n' "$name"; done
 }
 
+# remove_entries NAMES RECORD ETCD-MEMBERS: removes the etcd members that belong to these recorded names.
 remove_entries() {
   local name id members
   for name in $1; do

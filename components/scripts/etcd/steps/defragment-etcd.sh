@@ -1,6 +1,6 @@
 # shellcheck disable=SC2034 # shared scripts use what seems unused here
-# Gives the unused space in etcd's databases back, and prints a line for each result. A member does not answer meanwhile, so they take
-# turns, and only while all are healthy. cli/commands/etcd/defragment.ts calls these actions:
+# Frees the unused space in etcd's databases, for `kubeadm-ha etcd defragment`, and prints a line for each result. A member does not answer
+# meanwhile, so the members take turns, and only while all are healthy. cli/commands/etcd/defragment.ts calls these actions:
 #   begin   compacts the history during the alarm NOSPACE, and prints `member ID ADDRESS NAME` for each member, in the order of their turns
 #   member  defragments the member with MEMBER_ID
 #   end     disarms the alarm NOSPACE
@@ -38,8 +38,8 @@ list_turns() {
   done <<<"$members"
 }
 
-# defragment_in_turn: the API server beside a stacked member has no other one, so the load balancer may drop it meanwhile. It gets time to
-# return before the next one is dropped. During the alarm NOSPACE it may not be ready at all.
+# defragment_in_turn: defragments MEMBER_ID, and waits until all members serve. A stacked member's API server has no other member, so the
+# load balancer may drop it meanwhile. It gets time to return before the next member's turn. During NOSPACE it may not be ready at all.
 defragment_in_turn() {
   local member name peer client api_server=''
   member=$(etcd_members | pick etcd 'name peer client' id="$MEMBER_ID")
@@ -68,7 +68,7 @@ require_all_healthy() {
   every_member_serves || die "members are only defragmented while all are healthy, and these are not: $UNHEALTHY" "$SEE_MEMBERS"
 }
 
-# current_alarms: prints the alarms NOSPACE, and ends the step if there is another one: etcdctl can only disarm all of them.
+# current_alarms: prints the alarms NOSPACE, and ends the step if there is another alarm, because etcdctl can only disarm all alarms.
 current_alarms() {
   local alarms others
   alarms=$(etcdctl_at "$HEALTHY_MEMBER" alarm list 2>>"$LOG") || die "etcd does not list its alarms" "$SEE_MEMBERS"
@@ -77,12 +77,12 @@ current_alarms() {
   printf '%s' "$alarms"
 }
 
-# own_status ADDRESS FIELD
+# own_status ADDRESS FIELD: prints a field of that member's `endpoint status`.
 own_status() {
   etcdctl_at "$1" endpoint status -w fields 2>>"$LOG" | status_field "$2"
 }
 
-# leader_last: prints `id peer name` for each member. So the leadership changes only once.
+# leader_last: prints `id peer name` for each member, with the leader last, so that the leadership changes only once.
 leader_last() {
   local leader members
   leader=$(printf %x "$(own_status "$HEALTHY_MEMBER" Leader)")
@@ -100,7 +100,7 @@ compact_history() {
   printf 'compacted the history up to revision %s\n' "$revision"
 }
 
-# defragment_member ID NAME ADDRESS
+# defragment_member ID NAME ADDRESS: defragments the member, and prints its size before and after.
 defragment_member() {
   local before said
   before=$(own_status "$3" DBSize | as_number)
@@ -111,7 +111,7 @@ defragment_member() {
   printf '%s: %s MiB before, %s MiB now\n' "$2" $((before >> 20)) $(($(own_status "$3" DBSize | as_number) >> 20))
 }
 
-# disarm_if_room: with less than a tenth of a quota free, the alarm would soon return.
+# disarm_if_room: disarms the alarm NOSPACE if every member has a tenth of its quota free. With less, the alarm would soon return.
 disarm_if_room() {
   local members name client size quota
   members=$(etcd_members | pick etcd 'name client')

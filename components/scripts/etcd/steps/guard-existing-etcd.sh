@@ -1,6 +1,7 @@
-# Asks an existing etcd about the host GUARDED_NAME, which need not be this one: only control planes can log in to etcd. ACTION is one of these:
-# - `restart`: fails unless etcd keeps its majority while that host restarts. One or two members may pause.
-# - `fault`: fails unless etcd keeps its majority without that host.
+# Protects an etcd that the user runs while a command takes the host GUARDED_NAME out of service. The step may run on another host, because
+# only control plane nodes can log in to etcd. ACTION is one of these:
+# - `restart`: fails unless etcd keeps its quorum while that host restarts. An etcd of one or two members may pause.
+# - `fault`: fails unless etcd keeps its quorum without that host.
 # - `return`: waits until the member on that host serves again.
 # Each succeeds at once if that host has no member.
 # Uses etcd/existing-members.sh (existing_members_serve, require_existing_majority), lib/lib.sh (die), lib/wait.sh (wait_until).

@@ -1,8 +1,9 @@
 # shellcheck disable=SC2034 # shared scripts use what seems unused here
-# Keeps the requests of this host's API server away from a member of an external etcd, for `kubeadm-ha etcd defragment`.
-#   hold     has the etcd guard take the member out, and prints `connections NUMBER`: how many the API server had to it
-#   release  ends that, and waits until the API server has its CONNECTIONS again
-# The defragmentation does not depend on either, so they only warn if they do not succeed.
+# Keeps the requests of this host's API server away from a member of an external etcd, for `kubeadm-ha etcd defragment`. It uses the etcd
+# guard, the service on this host that blocks the API server's connections to a member that is out of service. ACTION is one of these:
+#   hold     has the guard take the member out, and prints `connections NUMBER`: how many connections the API server had to the member
+#   release  ends the hold, and waits until the API server has its CONNECTIONS again
+# The defragmentation does not depend on either action, so they only warn if they do not succeed.
 # Uses guard/guards.sh (taken_out), lib/lib.sh (as_number, warn), lib/wait.sh (wait_until).
 : "${HOST_NAME:?}" "${ACTION:?}" "${MEMBER_NAME:?}" "${MEMBER_ADDRESS:?}" "${CONNECTIONS:=}"
 
@@ -38,7 +39,7 @@ hold_member() {
     warn_not_held "the etcd guard has not taken it out within 15 s" "see \`journalctl -u kubeadm-ha-guard-etcd\` on $HOST_NAME"
 }
 
-# warn_not_held WHY FIX
+# warn_not_held WHY FIX: warns that the member still gets requests.
 warn_not_held() {
   warn "requests are not kept away from $MEMBER_NAME, because $1" "$2"
 }
@@ -55,8 +56,8 @@ member_is_out() {
   [[ $'\n'$(taken_out) == *$'\n'"etcd $MEMBER_NAME "* ]]
 }
 
-# member_is_used: the API server has a client for each kind of object, and each client returns in its own time. If the API server has
-# stopped or has fewer clients now, the other members show how many connections to expect.
+# member_is_used: succeeds once the API server's connections are back. It has a client for each kind of object, and each returns in its own
+# time. If the API server has stopped or has fewer clients now, the other members show how many connections to expect.
 member_is_used() {
   local to_member to_others
   count_etcd_connections

@@ -1,6 +1,6 @@
 # shellcheck disable=SC2034 # etcdctl.sh uses HEALTHY_MEMBER
 # Initializes an external etcd, once, by starting its first member alone. This must never create a second cluster, so no other step starts a
-# member without others, and this one only does if no other member answers.
+# member without others, and this step only does if no other member answers.
 # Uses etcd/etcd-member.sh (configure_member, delete_data, install_certificates, is_our_etcd, last_errors, member_id, refuse_unknown_data).
 # Uses etcd/etcd-member.sh (start_once, stop_external_etcd, write_etcd_record), etcd/etcdctl.sh (etcd_record, member_ids, serves).
 # Uses etcd/former-etcd.sh (refuse_former_etcd), lib/commands.sh (run_logged), lib/files.sh (contains, write_if_changed).
@@ -58,7 +58,7 @@ refuse_existing_etcd() {
   refuse_unknown_data
 }
 
-# Nobody can have joined before this step has ended, so starting again loses nothing.
+# initialize_etcd: deletes any data, and starts a new cluster. No member can have joined before this step has ended, so nothing is lost.
 initialize_etcd() {
   write_if_changed "$ETCD_INITIALIZING" 0600 "$CLUSTER_ID"
   stop_external_etcd
@@ -81,6 +81,7 @@ etcd_is_recorded() {
   [[ $(etcd_record cluster) == "$CLUSTER_ID" ]]
 }
 
+# complete_etcd: writes our record into the new etcd, and records on this host that the initialization has ended.
 complete_etcd() {
   HEALTHY_MEMBER=$ADDRESS
   write_etcd_record members ""

@@ -1,5 +1,5 @@
-# Makes the host a member of the external etcd, where it is not one already, and keeps it as the stack file wants it; prints the
-# member's id. Members run this one after the other.
+# Makes this host a member of the external etcd, or updates its member to the stack file's release, settings and certificates. It prints the
+# member's id. The hosts run this step one after the other. With INTERMEDIATE_ETCD it only installs that patch release.
 # Uses backup/restore.sh (put_data_aside).
 # Uses etcd/etcd-member.sh (configure_member, delete_data, install_certificates, last_errors, member_id, refuse_another_etcd).
 # Uses etcd/etcd-member.sh (refuse_unknown_data, require_majority, start_etcd, start_once, stop_external_etcd).
@@ -60,7 +60,7 @@ install_intermediate_release() {
   [[ -n $release ]] || cannot_check "whether this member needs etcd $ETCD_VERSION, because its unit starts another program" \
     "set etcd.version to $ETCD_VERSION for one run"
   ! older "$ETCD_VERSION" "$release" || return 0
-  # This is a job, so that only the download uses the proxy.
+  # This is a background job, so that only the download uses the proxy.
   {
     use_proxy
     install_release
@@ -95,7 +95,7 @@ take_over_member() {
   fi
   is_being_replaced || keep_former_files
   note "taking the member over from $FORMER_UNIT"
-  # This is a job because bash would ignore errors inside `if ! (replace_former_files)`.
+  # This is a background job, because bash would ignore errors inside `if ! (replace_former_files)`.
   replace_former_files &
   if ! wait $!; then
     return_former_files
@@ -116,7 +116,7 @@ $said" "see journalctl -u etcd, correct etcd in the stack file, then $RUN_AGAIN;
   forget_former_etcd
 }
 
-# member_to_baseline: names the files, because a run that only promotes a learner writes none.
+# member_to_baseline: records the member's files for `kubeadm-ha drift`. They are named here, because promoting a learner writes none.
 member_to_baseline() {
   local file
   for file in "$ETCD_SETTINGS" "$ETCD_SERVICE" "$ETCD_PKI"/{ca.crt,{server,peer,client}.{crt,key}}; do to_baseline file "$file"; done
@@ -145,6 +145,7 @@ wait_for_etcd() {
   wait_until 300 "$1" has_outcome "$restarts" "${@:2}" && "${@:2}" >>"$LOG" 2>&1
 }
 
+# has_outcome RESTARTS COMMAND...: succeeds if the command does, or if etcd has crashed three times since it had that many restarts.
 has_outcome() {
   "${@:2}" || (($(count_restarts) >= $(as_number "$1") + 3))
 }
@@ -166,7 +167,7 @@ update_member() {
   restart_with_new_settings
 }
 
-# restart_with_new_settings: a member that does not work with them gets its former ones back.
+# restart_with_new_settings: restarts etcd with the wanted settings. If it does not work, it gets its previous settings, and the step ends.
 restart_with_new_settings() {
   local environment unit said
   environment=$(cat "$ETCD_SETTINGS" 2>>"$LOG") || true
@@ -188,7 +189,7 @@ restart_etcd() {
   wait_for_etcd "the restart" is_fresh
 }
 
-# is_running: also counts an etcd that waits for a leader, whose service is still activating.
+# is_running: succeeds if etcd has a process, even if it waits for a leader and its service is still activating.
 is_running() {
   [[ $(systemctl show -p ActiveState --value etcd) == *activ* && $(systemctl show -p MainPID --value etcd) != 0 ]]
 }
@@ -242,8 +243,8 @@ finish_learner() {
   note "promoted"
 }
 
-# add_learner: only asks etcd when it has no learner, because etcd keeps each request that it refuses (docs/develop/design.md). It does not ask
-# again if etcd has this member, which may have been added although etcdctl failed.
+# add_learner: adds this host as a learner, but only asks when etcd has no other learner, because etcd keeps each request that it refuses
+# (docs/develop/design.md). It does not ask again if etcd has this member, which may have been added although etcdctl failed.
 add_learner() {
   local members learner
   members=$(etcd_members) || return 1
@@ -267,7 +268,7 @@ serves_new_certificates() {
   serves_certificate 2379 server && serves_certificate 2380 peer
 }
 
-# serves_certificate PORT NAME
+# serves_certificate PORT NAME: succeeds if etcd shows the certificate NAME.crt at that port.
 serves_certificate() {
   local served
   served=$(timeout 5 openssl s_client -connect "$ADDRESS:$1" -CAfile "$ETCD_PKI/ca.crt" -cert "$ETCD_PKI/client.crt" \

@@ -1,5 +1,5 @@
-# Prints what etcd's members say of themselves, for `kubeadm-ha etcd members` (cli/commands/etcd/members.ts reads it). Without a majority etcd does
-# not list its members, but each still reports its status. MEMBERS has a line for each host with an etcd member: name address.
+# Prints what etcd's members say of themselves, for `kubeadm-ha etcd members` (cli/commands/etcd/members.ts). Without quorum etcd does not
+# list its members, but each still reports its status. MEMBERS has a line `NAME ADDRESS` for each host with an etcd member.
 # Uses etcd/etcdctl.sh (etcd_members, etcd_metric, etcdctl_at, find_healthy_member, quota_of, require_etcdctl, serves).
 # Uses lib/records.sh (pick).
 : "${HOST_NAME:?}" "${MEMBERS:?}"
@@ -17,7 +17,7 @@ main() {
   wait
 }
 
-# report_member ADDRESS: prints one line, or nothing if the member does not answer.
+# report_member ADDRESS: prints `status ADDRESS HEALTH QUOTA USED-BYTES FIELDS...`, or nothing if the member does not answer.
 report_member() {
   local status health=unhealthy quota used
   status=$(etcdctl_at "$1" endpoint status -w fields 2>>"$LOG") || return 0

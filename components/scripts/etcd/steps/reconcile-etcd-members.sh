@@ -1,5 +1,5 @@
-# Runs after the joins, on one etcd host. It makes etcd's members equal to the stack file, verifies them, and prints them
-# (report_etcd_members). MEMBERS lists the wanted members in the layout `joined-etcd`.
+# Runs after the joins of an external etcd, on one of its hosts. It removes the members that the stack file has dropped, verifies the rest,
+# and prints them. MEMBERS has a line `NAME ADDRESS ID MODE` for each wanted member (the layout `joined-etcd` of lib/records.sh).
 # Uses etcd/etcd-member.sh (refuse_alarms, require_majority, write_etcd_record).
 # Uses etcd/etcdctl.sh (etcd_members, etcd_record, etcdctl_at, peer_urls, remove_members_at), lib/commands.sh (repair_advice).
 # Uses lib/lib.sh (die), lib/members.sh (removed_members), lib/ports.sh (is_silent), lib/records.sh (except, pick).
@@ -21,7 +21,7 @@ all_healthy() {
   [[ -z $(unhealthy) ]]
 }
 
-# unhealthy: prints the members that run and are not healthy. One whose host is down does no harm, because there is a majority without it.
+# unhealthy: prints the members that run and are not healthy. A member whose host is down does no harm, because etcd has quorum without it.
 unhealthy() {
   local name address
   while read -r name address; do
@@ -33,8 +33,7 @@ reports_health() {
   etcdctl_at "$1" endpoint health >>"$LOG" 2>&1
 }
 
-# report_etcd_members: prints the layout `etcd-report`. A healthy member has only its id, one that is down also its name, and one in
-# maintenance also its mode.
+# report_etcd_members: prints a line for each member: `ID` if it is healthy, `ID NAME` if it is down, and `ID NAME maintenance`.
 report_etcd_members() {
   local name address id mode
   while read -r name address id mode; do
@@ -48,8 +47,8 @@ report_etcd_members() {
   done < <(pick joined-etcd 'name address id mode' id!=- <<<"$MEMBERS")
 }
 
-# remove_unwanted_members: removes the recorded members that the stack file no longer has. One that somebody else has added is not in the
-# record, and verify_members reports it.
+# remove_unwanted_members: removes the recorded members that the stack file no longer has. A member that somebody else has added is not in
+# the record, and verify_members reports it.
 remove_unwanted_members() {
   local recorded removed name address
   recorded=$(etcd_record members)
@@ -61,7 +60,8 @@ remove_unwanted_members() {
   done < <(pick member 'name address' <<<"$removed")
 }
 
-# Hosts in maintenance are not compared: etcd may have been restored without one, and what an interrupted join left is no member yet.
+# verify_members: ends the step unless etcd has exactly the wanted members. Hosts in maintenance are not compared: etcd may have been
+# restored without such a host, and what an interrupted join left is no member yet.
 verify_members() {
   local id name address wanted away there
   wanted=$(pick joined-etcd 'id name address' mode!=maintenance <<<"$MEMBERS" | while read -r id name address; do

@@ -1,6 +1,6 @@
 # shellcheck disable=SC2034 # etcdctl.sh uses ETCD_HOSTS
-# Takes the place of init-etcd for an etcd that runs already: it takes a snapshot, and writes our record. It never starts or stops a
-# member; join-etcd takes each one over. MEMBERS lists the wanted members in the layout `host`.
+# Takes the place of init-etcd when a running external etcd is adopted: it takes a snapshot, and writes our record into etcd. It never
+# starts or stops a member; join-etcd takes each member over. MEMBERS has a line `NAME ADDRESS` for each wanted member.
 # Uses backup/snapshots.sh (snapshot_before_takeover).
 # Uses etcd/etcd-member.sh (die_without_majority, member_id, refuse_alarms, refuse_another_etcd, write_etcd_record).
 # Uses etcd/etcdctl.sh (etcd_members, etcd_record, find_healthy_member, peer_urls), host/adoptee.sh (is_former_id), lib/lib.sh (die, note).
@@ -31,7 +31,7 @@ main() {
   note "taken over"
 }
 
-# refuse_other_members: later steps would remove a learner, and fail for a member that the stack file lacks.
+# refuse_other_members: ends the step if etcd has a learner, which later steps would remove, or a member that the stack file lacks.
 refuse_other_members() {
   local members others
   members=$(etcd_members)

@@ -1,7 +1,7 @@
 # shellcheck disable=SC2034 # etcdctl.sh and static-pods.sh use what seems unused here
-# The first and the last round in the replacement of an external etcd's CA (components/resources/etcd/caReplacement.ts), on one member or control
-# plane after the other. With FORMER=keep the host trusts the new CA beside its former ones, and with FORMER=drop only the new one. GONE has
-# the addresses of the hosts that are lost for good.
+# The first and the last of three rounds that replace an external etcd's CA (components/resources/etcd/caReplacement.ts). It runs on one
+# etcd host or control plane node after the other. With FORMER=keep the host trusts the new CA beside its previous CAs, and with FORMER=drop
+# only the new CA. GONE has the addresses of the hosts that are lost for good.
 # Uses cluster/cluster.sh (other_control_planes, require_api_server).
 # Uses control-plane/static-pod-rollback.sh (failing_static_pod, wait_for_static_pods).
 # Uses control-plane/static-pods.sh (end_containers, without_kubelet, works), etcd/etcd-member.sh (install_file, last_errors).
@@ -33,16 +33,16 @@ main() {
   end_work "$RESTART_NEEDED"
 }
 
-# trust FILE CERTIFICATES: the file is written last, because it says what is done. An API server only checks servers with it, and no
-# member has a certificate of a former CA any more when that is dropped. So this is not worth another restart.
+# trust FILE CERTIFICATES: installs these CAs, and records that a restart is needed. FILE is written last, because it says what is done.
+# Dropping a CA is not worth a restart of an API server: it only checks servers with the CAs, and no member uses the dropped CA any more.
 trust() {
   [[ $ROLE != etcd && $FORMER == drop ]] || write_if_changed "$RESTART_NEEDED" 0600 "$FORMER"
   write_if_changed "$PKI/etcd/ca.crt" 0600 "$2"
   if [[ $ROLE == etcd ]]; then install_file ca.crt etcd; else write_if_changed "$1" 0600 "$2"; fi
 }
 
-# restart_member: one that does not serve is no part of a majority, and may need the others' new certificates to serve again. So nothing
-# waits for it. The next member checks the majority anyway.
+# restart_member: restarts etcd, and waits until it serves. Nothing waits for a member that did not serve before: it is no part of a quorum,
+# and may need the others' new certificates to serve again. The next member checks the quorum anyway.
 restart_member() {
   local former
   has_data || return 0
@@ -60,7 +60,8 @@ restart_member() {
 $(last_errors)" "journalctl -u etcd, then $RUN_AGAIN; the next members were not changed"
 }
 
-# only_lost_members_lack ID: a lost member can only be replaced with the new CA, so its absence is worth a short outage.
+# only_lost_members_lack ID: succeeds if the member can restart, or if only GONE members are missing for that. A lost member can only be
+# replaced with the new CA, so this is worth a short outage.
 only_lost_members_lack() {
   local lost
   if can_restart "$1"; then return; fi
@@ -69,7 +70,7 @@ only_lost_members_lack() {
   ((VOTERS > 0 && LEFT + lost == VOTERS - 1))
 }
 
-# serves_anew FORMER-INVOCATION
+# serves_anew PREVIOUS-INVOCATION: succeeds if systemd has started etcd again since that invocation, and etcd serves.
 serves_anew() {
   [[ $(systemctl show -p InvocationID --value etcd) != "$1" ]] && systemctl is-active -q etcd && serves "$ADDRESS"
 }
