@@ -1,12 +1,14 @@
-# What the cluster keeps of the applied add-ons, in Secrets of kube-system, so that every control plane has it and a restore takes it back
-# with the objects. A mark says which content of an add-on was applied last, and is `stale` while a run may change its objects. The
-# manifests are for `kubeadm-ha drift`. They are PACKED by gzip and base64, and may have secrets.
+# Records which add-ons have been applied, for the step apply-manifests. The record is in Secrets of kube-system, so that every control
+# plane node has it, and a restore takes it back together with the objects. It has two parts:
+# - An add-on's mark is the digest of what was applied last, or `stale` while a run may change its objects. An add-on whose mark differs is
+#   applied again. An add-on without a mark is not: it was renamed, or an earlier release has applied it.
+# - The manifests are kept for `kubeadm-ha drift`. They are PACKED by gzip and base64, and may have secrets.
 # Uses addons/manifests.sh (without_secrets), lib/commands.sh (run_logged), lib/lib.sh (die), node/node.sh (kube).
 
 DELIVERY_FILE=/run/kubeadm-ha/addons
 MARKS_SECRET=kubeadm-ha-addons
 ADDON_LABEL=kubeadm-ha/addon
-# A Secret holds 1 MiB. This is in characters of base64, and so a multiple of four.
+# A Secret holds 1 MiB, so a manifest is split into parts of this many characters. The parts are Base64, hence a multiple of four.
 PART_CHARACTERS=1000000
 
 # addon_marks: prints a line with the name and the mark of each add-on.
@@ -14,13 +16,13 @@ addon_marks() {
   kube -n kube-system get secret "$MARKS_SECRET" --ignore-not-found -o json | jq -r '.data // {} | to_entries[] | "\(.key) \(.value | @base64d)"'
 }
 
-# write_marks < LINES: replaces all marks.
+# write_marks < LINES: replaces all marks with these lines `NAME MARK`.
 write_marks() {
   jq -cRn --arg name "$MARKS_SECRET" --arg key "$ADDON_LABEL" '{apiVersion: "v1", kind: "Secret", type: "kubeadm-ha/addons",
     metadata: {$name, labels: {($key): ""}}, data: ([inputs | split(" ") | {(.[0]): (.[1] | @base64)}] | add // {})}' | write_secrets
 }
 
-# store_manifest NAME PACKED
+# store_manifest NAME PACKED: stores the add-on's manifest in as many Secrets as it needs, and deletes the parts that are left over.
 store_manifest() {
   local count=$(((${#2} + PART_CHARACTERS - 1) / PART_CHARACTERS))
   fold -w "$PART_CHARACTERS" <<<"$2" | jq -cRn --arg name "$1" --arg key "$ADDON_LABEL" --arg count "$count" '[inputs] | to_entries[]
@@ -29,24 +31,24 @@ store_manifest() {
     kube -n kube-system delete secrets -l "$ADDON_LABEL=$1,kubeadm-ha/parts!=$count" --wait=false &>"$ANSWER"
 }
 
-# stored_manifest NAME: prints its text, or fails if the cluster does not have all of it.
+# stored_manifest NAME: prints the add-on's manifest, or fails if the cluster does not have all its parts.
 stored_manifest() {
   kube -n kube-system get secrets -l "$ADDON_LABEL=$1" -o json |
     jq -j '.items | sort_by(.metadata.name | split(".")[-1] | tonumber)[].data.manifest' | unpacked 2>/dev/null
 }
 
-# forget_manifests NAME...: deletes those of all other add-ons.
+# forget_manifests NAME...: deletes the stored manifests of all add-ons except these.
 forget_manifests() {
   local IFS=,
   run_logged kube -n kube-system delete secrets --field-selector type=kubeadm-ha/manifest -l "$ADDON_LABEL${*:+ notin ($*)}" --wait=false
 }
 
-# unpacked < PACKED
+# unpacked < PACKED: prints the manifest's text.
 unpacked() {
   base64 -d | gzip -d
 }
 
-# write_secrets < OBJECTS: the API's answer may quote them, so only known phrases of it reach the file ANSWER.
+# write_secrets < OBJECTS: applies the Secrets. The API's error may quote them, so only known phrases of the error reach the file ANSWER.
 write_secrets() {
   local said
   said=$(kube -n kube-system apply --server-side --force-conflicts --field-manager=kubeadm-ha -f - 2>&1) && return
@@ -54,7 +56,7 @@ write_secrets() {
   return 1
 }
 
-# until_written COMMAND...: repeats one of these writes while a webhook does not answer yet, and ends the step if the write fails.
+# until_written COMMAND...: repeats a write of this record while a webhook does not answer yet, and ends the step if the write fails.
 until_written() {
   local begin=$SECONDS said
   until "$@"; do

@@ -1,7 +1,8 @@
-# What the add-ons of the settings `ingress` and `localStorage` need of the cluster.
+# Checks that the cluster has no rival of the built-in add-ons `ingress` and `localStorage`, before apply-manifests installs them.
 # Uses lib/lib.sh (die), node/node.sh (kube).
 
-# refuse_other_classes ADD-ON...: nobody else's classes may be in their place. The validation has checked those of the stack's add-ons.
+# refuse_other_classes ADD-ON...: ends the step if somebody else's StorageClass or IngressClass is in the way of one of these add-ons. The
+# classes in the stack's own add-ons were checked with the stack file.
 refuse_other_classes() {
   if [[ " $* " == *" kubeadm-ha.local-storage "* ]]; then
     refuse_foreign storageclasses '.metadata.name == "local-path" or .provisioner == "rancher.io/local-path"' \
@@ -13,7 +14,7 @@ refuse_other_classes() {
     Traefik "remove it in the way that it was installed, or remove ingress and use loadBalancer.ports"
 }
 
-# refuse_foreign RESOURCE CONDITION WHAT FIX
+# refuse_foreign RESOURCE JQ-CONDITION WHAT FIX: ends the step if an object that is not ours meets the condition.
 refuse_foreign() {
   local found
   found=$(kube get "$1" -o json | jq -r "$OBJECT_FUNCTIONS"'

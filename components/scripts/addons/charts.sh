@@ -1,5 +1,7 @@
-# What a chart needs beside its objects: its hooks, and the record of its release. An ADDON is the JSON of config/sources/addons.ts. It may
-# have secrets, so like OBJECTS (manifests.sh) it never becomes a program's argument.
+# Installs a Helm chart without Helm, for the step apply-manifests. The chart arrives rendered; this file runs its hooks around the apply,
+# and keeps the record of its release. In the arguments, ADDON is the add-on's JSON (config/sources/addons.ts), OBJECTS are JSON lines, WHAT
+# names the add-on in messages, and OWNER is explained in manifests.sh. ADDON and OBJECTS may have secrets, so no program gets them as an
+# argument.
 #
 # The record is a Secret in the release's namespace, which is written when the last hook has succeeded. So it is missing after a first
 # installation that has failed, it goes with its namespace, and a restore takes it back to the time of the objects.
@@ -8,13 +10,12 @@
 # Uses addons/uninstall.sh (uninstall_data), addons/workloads.sh (read_states, wait_for_workloads).
 # Uses lib/commands.sh (run_logged, run_or_die), lib/lib.sh (die, note), lib/wait.sh (wait_until), node/node.sh (kube).
 
-# How long a hook may run and an add-on may take to get ready, unless the add-on says otherwise.
+# A hook may run, and an add-on may take to get ready, for this long, unless the add-on says otherwise.
 TIMEOUT_SECONDS=300
-# What precedes the release's name in that of its record.
+# The record's name is this prefix and the release's name.
 RECORD_PREFIX=kubeadm-ha-release-
 
-# addon_objects WHAT ADDON JQ-PATH: prints the objects of the manifest at that path, without the skipped hooks. All that name no namespace
-# get the add-on's: kubectl removes it again from those whose kind has none.
+# addon_objects WHAT ADDON JQ-PATH: prints the objects of the manifest at that path in ADDON, as placed_objects does.
 addon_objects() {
   local manifest objects
   manifest=$(jq -r "$3 // empty" <<<"$2") || return 1
@@ -23,7 +24,8 @@ addon_objects() {
   placed_objects "$2" <<<"$objects"
 }
 
-# placed_objects ADDON < OBJECTS
+# placed_objects ADDON < OBJECTS: prints the objects without the skipped hooks. An object without a namespace gets the add-on's namespace,
+# which kubectl removes again if the kind has none.
 placed_objects() {
   jq -c --argjson addon "$(jq -c '{namespace, skippedHooks}' <<<"$1")" '
     select(.metadata.annotations["helm.sh/hook"] | IN($addon.skippedHooks[]?) | not)
@@ -36,30 +38,30 @@ release_objects() {
   addon_objects "$1" "$2" '([.release.hooks // {} | del(.["pre-delete", "post-delete"])[]] | join("\n---\n"))' && release_record "$2"
 }
 
-# may_be_chart ADDON: fails for a plain manifest, which spares it many starts of jq.
+# may_be_chart ADDON: a quick test that fails for a plain manifest, which saves many starts of jq.
 may_be_chart() {
   [[ $1 == *'"release"'* ]]
 }
 
-# release_record ADDON: prints nothing unless it is a chart.
+# release_record ADDON: prints the Secret that records the chart's release, or nothing if the add-on is no chart.
 release_record() {
   may_be_chart "$1" || return 0
   jq -c --arg prefix "$RECORD_PREFIX" --slurpfile hooks <(uninstall_data "$1") 'select(.release) | {apiVersion: "v1", kind: "Secret",
     type: "kubeadm-ha/release", metadata: {name: ($prefix + .release.name), namespace}, data: ({revision: (.release.revision | @base64)} + $hooks[0])}' <<<"$1"
 }
 
-# time_limit ADDON: prints the value for LIMIT.
+# time_limit ADDON: prints the add-on's time limit in seconds, which callers keep in LIMIT.
 time_limit() {
   jq -r ".timeoutSeconds // $TIMEOUT_SECONDS" <<<"$1"
 }
 
-# has_secrets ADDON: prints the value for HAS_SECRETS. It also takes a list of add-ons.
+# has_secrets ADDON: prints `yes` if the chart has secret values, and else `no`, for HAS_SECRETS. It also takes a list of add-ons.
 has_secrets() {
   jq -r 'if [.] | flatten | any(.release.secrets[0]) then "yes" else "no" end' <<<"$1"
 }
 
-# release_change ADDON: prints `install`, `takeover` (helm-release.sh) or `upgrade`, or `record` if only its uninstall hooks differ. It
-# prints nothing if the cluster has this rendering of the chart, or if it is no chart.
+# release_change ADDON: compares the chart with its record in the cluster. It prints `install`, `takeover` (helm-release.sh), `upgrade`, or
+# `record` if only the uninstall hooks differ. It prints nothing if the cluster has this rendering, or if the add-on is no chart.
 release_change() {
   local record change revisions
   record=$(release_record "$1") || return 1
@@ -98,7 +100,7 @@ install_with() {
   fi
 }
 
-# prepare_release OWNER WHAT ADDON OBJECTS: the first hooks may need the chart's CRDs and namespaces.
+# prepare_release OWNER WHAT ADDON OBJECTS: creates the chart's CRDs and namespaces, which its first hooks may need.
 prepare_release() {
   local namespace found
   apply_manifest "$1" "$2" "$(jq -c 'select(.kind | IN("Namespace", "CustomResourceDefinition"))' <<<"$4")"
@@ -107,8 +109,8 @@ prepare_release() {
   [[ -n $found ]] || run_logged kube create namespace "$namespace"
 }
 
-# run_hooks OWNER WHAT ADDON EVENT: as with Helm, each hook ends before the next one begins, and those that have succeeded are only deleted
-# after the last one, which may need their account.
+# run_hooks OWNER WHAT ADDON EVENT: runs the hooks of an event such as pre-install. As with Helm, each hook ends before the next begins, and
+# the hooks that have succeeded are only deleted after the last hook, which may need their ServiceAccount.
 run_hooks() {
   local objects hooks hook title problem='' succeeded=()
   objects=$(addon_objects "$2" "$3" ".release.hooks[\"$4\"]") || exit
@@ -134,13 +136,14 @@ run_hooks() {
   [[ -z $problem ]] || die "$title" "$problem. The next run repeats the hooks: correct that, then $RUN_AGAIN"
 }
 
+# These jq functions take a hook. `runs` is true for a Job or a Pod, and `has_policy` tests the hook's delete policy.
 # shellcheck disable=SC2016 # These variables are jq's.
 HOOK_FUNCTIONS='
   def runs: "\(.apiVersion) \(.kind)" | IN("batch/v1 Job", "v1 Pod");
   def has_policy($policy): .metadata.annotations["helm.sh/hook-delete-policy"] // "before-hook-creation"
     | any(ascii_downcase | splits("[, ]+"); . == $policy);'
 
-# wait_for_hook OBJECT: waits for the end of a Job or a Pod. It sets the caller's `problem` unless that has succeeded.
+# wait_for_hook OBJECT: waits for the end of a Job or a Pod, and sets the caller's `problem` unless it has succeeded.
 wait_for_hook() {
   local STATES='' runs
   runs=$(jq "$HOOK_FUNCTIONS runs" <<<"$1")
@@ -159,15 +162,15 @@ has_ended() {
   return 1
 }
 
-# hook_advice OBJECT: the hook's log may have secrets, so the message only says where it is.
+# hook_advice OBJECT: prints how to find out why the hook has failed. Its log may have secrets, so the advice only says where the log is.
 hook_advice() {
   jq -r "$HOOK_FUNCTIONS"'"kubectl -n \(.metadata.namespace)" as $kubectl | "\(.kind | ascii_downcase)/\(.metadata.name)" as $name
     | if has_policy("hook-failed") then "the chart has it deleted, so see `\($kubectl) get events`, or follow `\($kubectl) logs \($name)` during the next run"
       else "`\($kubectl) logs \($name)` and `\($kubectl) describe \($name)` show why" end' <<<"$1"
 }
 
-# delete_hook OBJECT POLICY: deletes it if it has this policy. Unlike with Helm, a former Job or Pod always makes way, so that a run can be
-# repeated, and an object that holds data always stays.
+# delete_hook OBJECT POLICY: deletes the hook if it has this delete policy. Unlike with Helm, an earlier Job or Pod is always deleted before
+# the hook runs, so that a run can be repeated, and an object that holds data always stays.
 delete_hook() {
   local entry found
   entry=$(jq -r --arg policy "$2" --arg data "$DATA_KINDS" "$OBJECT_FUNCTIONS$HOOK_FUNCTIONS"'

@@ -1,5 +1,6 @@
-# Sends OBJECTS (manifests.sh) to the API, and removes the fields that their earlier manifest had. They are applied on the server, which
-# knows who has set each field. It refuses some objects that `kubectl apply` accepts, and these are applied on the client.
+# Applies OBJECTS (JSON, one a line) so that the fields that have left their manifest are removed. manifests.sh calls this. It uses
+# server-side apply, in which the API server knows who has set each field. The server refuses some objects that a client-side
+# `kubectl apply` accepts, and these are applied on the client.
 # Uses addons/manifests.sh (installed_objects), node/node.sh (kube).
 
 # The server refuses a list with a key twice, a null in a custom resource, and a change that does not fit a field which it has not got from
@@ -7,8 +8,11 @@
 REFUSED_ON_SERVER='is invalid|failed to create typed patch object'
 LAST_APPLIED=kubectl.kubernetes.io/last-applied-configuration
 
-# `fields_of` joins what these managers own. `only` reduces a value to such fields. A list's item of which only the name is left stays
-# whole: somebody has changed the value of that variable.
+# These jq functions work with an object's managedFields:
+# - `fields_of` takes an object, and merges the fields that these managers own.
+# - `names` takes the key of a list item in managedFields, and is true if it stands for this item.
+# - `only` reduces a value to such fields. A list item of which only the name is ours stays whole: somebody has changed that variable's
+#   value.
 # shellcheck disable=SC2016 # These variables are jq's.
 FIELD_FUNCTIONS='
   def is_of($managers): (.manager | IN($managers[])) and (.subresource | not);
@@ -19,13 +23,13 @@ FIELD_FUNCTIONS='
     elif type == "array" then map(. as $item | first($fields | keys[] | select(. != "." and names($item))) as $key | only($fields[$key]))
     elif type == "object" then with_entries(($fields["f:\(.key)"] | values) as $inner | .value |= only($inner)) else . end;'
 
-# field_manager OWNER: add-ons have one of their own. With the same one, an add-on that patches an object of ours would remove all its other
-# fields.
+# field_manager OWNER: prints the name of the field manager. Add-ons have their own, because with a shared manager an add-on that patches an
+# object of ours would remove all the object's other fields.
 field_manager() {
   if [[ $1 == addons ]]; then echo kubeadm-ha-addons; else echo kubeadm-ha; fi
 }
 
-# apply_fields MANAGER < OBJECTS: its errors may quote the objects.
+# apply_fields MANAGER < OBJECTS: applies all objects on the server, and tries the refused objects one by one. Its errors may quote objects.
 apply_fields() {
   local objects said named others object status=0
   objects=$(cat)
@@ -47,12 +51,13 @@ apply_fields() {
   return "$status"
 }
 
-# apply_on_server MANAGER OBJECTS
+# apply_on_server MANAGER OBJECTS: runs a server-side apply, which needs no copy of each object in an annotation.
 apply_on_server() {
   kube apply --server-side --force-conflicts "--field-manager=$1" -f - <<<"$2"
 }
 
-# apply_either_way MANAGER OBJECT: when the server accepts the object again, kubectl hands it the client's fields, and drops the annotation.
+# apply_either_way MANAGER OBJECT: tries the server, and then the client. Once the server accepts the object again, kubectl hands the
+# client's fields over to the server, and drops the annotation.
 apply_either_way() {
   local said answer
   if { said=$(apply_on_server "$1" "$2" 2>&1 >&3); } 3>&1; then
@@ -65,15 +70,15 @@ apply_either_way() {
       apply_on_server "$1" "$2" 2>/dev/null || true
       return 0
     fi
-    # A key that is there twice is not the reason, then. The client's answer begins with its whole patch.
+    # If the client fails too, a duplicate key is not the reason, so the client's error is shown, without the patch with which it begins.
     [[ $said != *"duplicate entries"* ]] || said=$(sed '/error when applying patch:$/,/^Name: /d' <<<"$answer")
   fi
   printf '%s\n' "$said" >&2
   return 1
 }
 
-# apply_on_client MANAGER OBJECT: the client removes what the annotation has and the manifest lacks. An object without the annotation first
-# gets one with the manager's fields.
+# apply_on_client MANAGER OBJECT: runs a client-side apply, which removes what the annotation LAST_APPLIED has and the manifest lacks. An
+# object without the annotation first gets one with the manager's fields. `kubectl replace` would also remove what controllers have set.
 apply_on_client() {
   local former
   former=$(installed_objects "$2" . | jq -c --arg manager "$1" --arg key "$LAST_APPLIED" "$FIELD_FUNCTIONS"'
@@ -86,7 +91,8 @@ apply_on_client() {
   return 1
 }
 
-# remove_former_keys MANAGER OBJECTS: the API moves a Secret's `stringData` to `data`, where a key would stay when it leaves the manifest.
+# remove_former_keys MANAGER OBJECTS: deletes the keys that have left the `stringData` of a Secret. An apply would keep them, because the
+# API has moved them to `data`.
 remove_former_keys() {
   local secrets changed
   [[ $2 == *'"Secret"'* ]] || return 0

@@ -1,10 +1,11 @@
-# Takes over the release that Helm has installed under a chart's name and namespace. An ADDON is as in charts.sh. The objects only become
-# the owner's when the upgrade has succeeded. So whoever gives up after a failure, and deletes the chart's entry, loses none of them.
+# Takes over a release that Helm has installed, when the stack file gets a chart with the same name and namespace. charts.sh calls this, and
+# explains the arguments. The objects only become ours when the upgrade has succeeded. So a user who gives up after a failure, and deletes
+# the chart's entry, loses none of them.
 # Uses addons/charts.sh (has_secrets, placed_objects, release_objects, release_record), addons/fields.sh (field_manager).
 # Uses addons/manifests.sh (apply_manifest, installed_objects, manifest_fails, objects_in, record_objects, without_fields).
 # Uses lib/commands.sh (run_logged), lib/lib.sh (die, warn), node/node.sh (kube).
 
-# Until then, this is their owner. It is also the revision of the record while Helm's Secrets are put aside.
+# During a takeover, the objects have this owner. It is also the revision in our record while Helm's Secrets are put aside.
 TAKING_OVER=helm
 
 # helm_revisions ADDON: prints the status and the content of Helm's last deployed revision and of later ones, which may have created
@@ -15,7 +16,7 @@ helm_revisions() {
     | select(.[-1].status != "uninstalled") | .[(map(.status == "deployed") | indices(true)[-1] // 0):][] | "\(.status) \(.release)"'
 }
 
-# helm_objects WHAT ADDON: prints the objects of those revisions.
+# helm_objects WHAT ADDON: prints the objects of the revisions that helm_revisions finds. It ends the step if Helm is changing the release.
 helm_objects() {
   local revisions content manifest
   revisions=$(helm_revisions "$2") || die "Helm's release of $1 cannot be read" "$RUN_AGAIN when the API answers"
@@ -29,9 +30,9 @@ helm_objects() {
   done <<<"$revisions"
 }
 
-# take_fields OWNER WHAT ADDON OBJECTS HELMS-OBJECTS: gives Helm's fields to the owner's field manager, so that applying removes those that
-# the chart no longer has. Helm does not annotate hooks and the folder crds/. A Secret that leaves the chart is not taken while the chart
-# names it: it has the password that Helm has generated, and is now the chart's `existingSecret`.
+# take_fields OWNER WHAT ADDON OBJECTS HELMS-OBJECTS: gives Helm's fields to our field manager, so that the apply removes the fields that
+# the chart no longer has. Hooks and the objects of crds/ lack Helm's annotation, and are recognized by their field manager. A Secret that
+# leaves the chart is not taken while the chart names it: it has the password that Helm has generated, and is now the `existingSecret`.
 take_fields() {
   local hooks leaving
   hooks=$(release_objects "$2" "$3") || exit
@@ -47,8 +48,8 @@ take_fields() {
     | .metadata.annotations[$key] //= $taking'
 }
 
-# end_takeover OWNER WHAT ADDON OBJECTS HELMS-OBJECTS: Helm finds its releases by a label. With another one, no `helm uninstall` deletes
-# the objects and no `helm upgrade` sets them back, while the Secrets still have the release's values and history.
+# end_takeover OWNER WHAT ADDON OBJECTS HELMS-OBJECTS: makes the objects ours, and hides the release from Helm by changing the label of its
+# Secrets. Then `helm uninstall` and `helm upgrade` cannot touch the objects, while the Secrets keep the release's values and history.
 end_takeover() {
   local hooks namespace name HAS_SECRETS
   HAS_SECRETS=$(has_secrets "$3")
@@ -64,8 +65,8 @@ end_takeover() {
   apply_manifest "$1" "the record of $2" "$(release_record "$3")"
 }
 
-# edit_objects OWNER WHAT ADDON OBJECTS JQ-FILTER: replaces those in the cluster for which the filter prints an object. A controller may
-# write the same object meanwhile, so it tries several times.
+# edit_objects OWNER WHAT ADDON OBJECTS JQ-FILTER: passes each of these objects, as the cluster has it, through the filter, and writes it
+# back if it has changed. A controller may write the same object meanwhile, so this tries several times.
 edit_objects() {
   local manager edited said tries
   manager=$(field_manager "$1")

@@ -1,10 +1,15 @@
-# What the add-on of the setting `ingress` needs of the cluster, and does in it. INGRESS_RULES is `IngressRules` of
-# config/addons/ingressRules.ts, in JSON.
+# Applies the built-in add-on `ingress`, which is Traefik, and checks that Traefik can serve the cluster's Ingresses as they ask for.
+# apply-manifests and `kubeadm-ha status` use this. INGRESS_RULES is `IngressRules` of config/addons/ingressRules.ts, in JSON.
+# The default class also serves Ingresses without a class, because the Ingresses of add-ons are created before the class exists.
 # Uses addons/manifests.sh (apply_manifest), cluster/cluster.sh (nodes_down), cluster/readings.sh (read_lists).
 # Uses lib/commands.sh (run_logged), lib/lib.sh (die), lib/words.sh (last_words), node/node.sh (kube).
 
-# Takes a list of all Ingresses and IngressClasses, and gives a sentence for each thing that is wrong. An admission policy never looks at the
-# objects that exist already.
+# This jq program takes a list of all Ingresses and IngressClasses, and gives a list of sentences, one for each of these faults in turn:
+# 1. Another IngressClass is a default too.
+# 2. The class for nginx's Ingresses is missing, or names another controller.
+# 3. An Ingress without a class would no longer be served.
+# 4. An Ingress that Traefik serves has an annotation that a rule refuses.
+# An admission policy is not enough for this, because it never looks at the objects that exist already.
 # shellcheck disable=SC2016 # These variables are jq's.
 INGRESS_FAULTS='($ENV.INGRESS_RULES | fromjson) as $wanted
   | map(select(.spec.controller) | {name: .metadata.name, controller: .spec.controller, isOurs: (.spec.controller == "traefik.io/ingress-controller"),
@@ -29,10 +34,11 @@ INGRESS_FAULTS='($ENV.INGRESS_RULES | fromjson) as $wanted
         | "the annotation \($key) of the Ingress \($name) \(.problem); \(.fix)" end)
     | gsub("[^ -~]"; "?")]'
 
-# The resources of the Gateway API that Traefik watches. It waits for ever unless each has the version v1, which all have since 1.5.
+# Traefik watches these resources of the Gateway API. It waits forever unless each has the version v1, which all have since 1.5.
 GATEWAY_RESOURCES='backendtlspolicies gatewayclasses gateways grpcroutes httproutes referencegrants tlsroutes'
 
-# apply_ingress OBJECTS: the checks come only now, because the earlier add-ons of this run may bring or correct Ingresses and CRDs.
+# apply_ingress OBJECTS: checks the cluster, and applies Traefik. The checks come this late because the earlier add-ons of this run may
+# bring or correct Ingresses and CRDs.
 apply_ingress() {
   refuse_unsafe_ingresses
   [[ $1 != *'"kind":"GatewayClass"'* ]] || require_gateway_api
@@ -48,14 +54,14 @@ refuse_unsafe_ingresses() {
 $faults" "correct or delete them (kubeadm-ha/docs/start/first-application.md#refused-annotations), then $RUN_AGAIN"
 }
 
-# read_unsafe_ingresses: is the same check for `kubeadm-ha status` (readings.sh).
+# read_unsafe_ingresses: prints the same faults as JSON, for `kubeadm-ha status` (readings.sh).
 read_unsafe_ingresses() {
   INGRESS_RULES=$INGRESS_RULES read_lists unsafeIngresses "$INGRESS_FAULTS | {unsafeIngresses: .}" \
     /apis/networking.k8s.io/v1/{ingressclasses,ingresses}'?resourceVersion=0'
 }
 
-# read_ingress_certificates DEFAULT-SECRET: prints the first certificate of each Secret that an Ingress of these classes names, and of the default one. The
-# keys stay on this host.
+# read_ingress_certificates DEFAULT-SECRET: prints as JSON the first certificate of the default Secret, and of each Secret that an Ingress
+# of Traefik's classes names. The private keys stay on this host.
 read_ingress_certificates() {
   # shellcheck disable=SC2016 # These variables are jq's.
   INGRESS_RULES=$INGRESS_RULES DEFAULT_CERTIFICATE=$1 read_lists ingressCertificates '($ENV.INGRESS_RULES | fromjson) as $wanted
@@ -67,14 +73,15 @@ read_ingress_certificates() {
     '/apis/networking.k8s.io/v1/ingresses?resourceVersion=0' '/api/v1/secrets?fieldSelector=type%3Dkubernetes.io%2Ftls&resourceVersion=0'
 }
 
-# crashing_traefik: prints a pod of the newest template that has failed twice, and its node. A reboot is no failure. It fails if there is none.
+# crashing_traefik: prints `POD NODE` for a pod of Traefik's newest template that has crashed twice, or fails. A reboot is no crash.
 crashing_traefik() {
   kube -n kube-system get pods -l "k8s-app=traefik,pod-template-generation=$(traefik_generation)" -o json | jq -er 'first(.items[]
     | select(any(.status.containerStatuses[]?; .restartCount >= 2 and .state.running == null and (.lastState.terminated.reason | IN("Error", "OOMKilled"))))
     | "\(.metadata.name) \(.spec.nodeName)")'
 }
 
-# refuse_crashing_traefik "POD NODE": a DaemonSet goes no further than its first pod that is not Ready, so waiting would not help.
+# refuse_crashing_traefik "POD NODE": ends the step with the pod's last log line. Waiting would not help, because a DaemonSet's rollout
+# stops at the first pod that is not Ready.
 refuse_crashing_traefik() {
   local said
   said=$(kube -n kube-system logs "${1% *}" --tail 1 2>&1) || true
@@ -96,8 +103,8 @@ require_gateway_api() {
     "install its standard-install.yaml (kubeadm-ha/docs/start/first-application.md#the-gateway-api), or set ingress.gatewayApi: false, then $RUN_AGAIN"
 }
 
-# unblock_traefik_rollout: a DaemonSet replaces one pod at a time, and the pod of a node that is down counts as that one for ever. A higher
-# limit could stop all pods that serve. Such a node gets a new pod when it returns.
+# unblock_traefik_rollout: deletes Traefik's pods on nodes that are down; such a node gets a new pod when it returns. The DaemonSet allows
+# one unavailable pod, and such a pod would use that up forever. A higher limit could stop all pods that serve.
 unblock_traefik_rollout() {
   local down node generation outdated
   down=$(nodes_down)

@@ -1,23 +1,26 @@
-# Applies manifests so that their objects can be pruned later (prune.sh). An OWNER is `pod-network`, `metrics-server` or `addons`. The
-# cluster's record lists the objects of each owner's manifests, and an annotation marks those that the owner has created. OBJECTS are in
-# JSON, a line each. They may be Secrets, so they never become an argument, and never go into a file or a log.
+# Applies manifests so that their objects can be pruned later (prune.sh). The steps for the pod network and for add-ons use this.
+# - An OWNER is `pod-network`, `metrics-server` or `addons`. The cluster's record, a ConfigMap, lists the objects of each owner's manifests,
+#   and an annotation marks the objects that the owner has created.
+# - OBJECTS are JSON, one a line. They may be Secrets, so they never become a program's argument, and never go into a file or a log.
+# - WHAT names the manifest in messages, as in "the add-on cert-manager".
 # Uses addons/fields.sh (apply_fields, field_manager), cluster/cluster.sh (cluster_record, write_cluster_record), lib/lib.sh (die, warn).
 # Uses lib/wait.sh (waited), node/node.sh (kube).
 
 OWNER_ANNOTATION=kubeadm-ha/owner
-# How long a manifest may wait for a CRD or a webhook, whose pod may have to pull its image first.
+# A manifest may wait this long for a CRD or a webhook, whose pod may have to pull its image first.
 APPLY_SECONDS=300
-# The errors that can pass while it waits.
+# These errors may go away meanwhile.
 NOT_YET='no matches for kind|failed calling webhook|conversion webhook|could not find the requested resource|unable to handle the request'
 NOT_YET+='|being terminated|is terminating|deadline exceeded|Timeout exceeded|[(]Timeout[)]'
-# What kubectl prints beside its errors, for example while an APIService is down.
+# kubectl prints such lines beside its errors, for example while an APIService is down.
 KUBECTL_NOISE='^([EWI][0-9]{4} |Warning: |ensure CRDs are installed|$)'
 # Whether the API server has warned that an add-on violates a Pod Security Standard (pod-security.sh).
 SAW_VIOLATION=no
-# Whether the objects are those of a chart with secret values, which may be in any field but their names (charts.sh).
+# Whether the objects come from a chart with secret values, which may be in any field but their names (charts.sh).
 HAS_SECRETS=no
 
-# `entry` is an object's line in the layout `object`. Whether its kind has namespaces is not known before the object exists.
+# In these jq functions, `entry` gives an object's line `KIND GROUP NAMESPACE NAME` (the layout `object`). Before an object exists, it is
+# not known whether its kind has namespaces, so `entry` assumes `default`, and only `installed_entry` gives `-`.
 # shellcheck disable=SC2016 # These variables are jq's.
 OBJECT_FUNCTIONS='
   def entry($namespace): "\(.kind) \(.apiVersion | split("/") | if length > 1 then .[0] else "-" end) \($namespace) \(.metadata.name)";
@@ -25,15 +28,16 @@ OBJECT_FUNCTIONS='
   def installed_entry: entry(.metadata.namespace // "-");
   def owner: .metadata.annotations["'$OWNER_ANNOTATION'"];'
 
-# parse_manifest MANIFEST: prints JSON. Before 1.33, kubectl takes every text that begins with a brace for JSON, also YAML in flow style.
+# parse_manifest MANIFEST: prints the manifest as JSON. Before 1.33, kubectl takes every text that begins with a brace for JSON, so YAML in
+# flow style gets a `---` in front.
 parse_manifest() {
   local text=$1
   [[ ! $text =~ ^[[:space:]]*\{ ]] || jq empty <<<"$text" 2>/dev/null || text=$'---\n'$text
   kubectl patch --local --type merge -p '{}' -o json -f - <<<"$text"
 }
 
-# objects_in WHAT MANIFEST: prints its objects, without what an object has that was saved from a cluster. kubectl's errors may quote the
-# manifest, and are cut there.
+# objects_in WHAT MANIFEST: prints the manifest's objects, without the fields, such as the UID, of an object that was saved from a cluster.
+# kubectl's errors may quote the manifest, so they are cut at the first quote.
 objects_in() {
   local said
   if ! { said=$({ parse_manifest "$2" |
@@ -42,17 +46,17 @@ objects_in() {
   fi
 }
 
-# recorded_objects OWNER: prints a line of the layout `object` for each.
+# recorded_objects OWNER: prints `KIND GROUP NAMESPACE NAME` for each object in the owner's record.
 recorded_objects() {
   cluster_record "objects.$1" | sed '/^<no value>$/d'
 }
 
-# object_lines OBJECTS: prints the same for these.
+# object_lines OBJECTS: prints `KIND GROUP NAMESPACE NAME` for each of the objects.
 object_lines() {
   jq -r "$OBJECT_FUNCTIONS entry" <<<"$1"
 }
 
-# record_objects OWNER OBJECTS: adds them to the record. That comes before they are applied, so an interrupted run forgets none.
+# record_objects OWNER OBJECTS: adds the objects to the record. That comes before they are applied, so an interrupted run forgets none.
 record_objects() {
   local former all
   former=$(recorded_objects "$1")
@@ -60,8 +64,8 @@ record_objects() {
   [[ $all == "$former" ]] || write_cluster_record "objects.$1" "$all"
 }
 
-# installed_objects OBJECTS [JQ-FILTER]: prints those that the cluster has, by default only their kind and their metadata. One of an unknown
-# kind does not exist.
+# installed_objects OBJECTS [JQ-FILTER]: prints those of the objects that exist, as the cluster has them; by default only their kind and
+# their metadata. An object of an unknown kind counts as missing.
 installed_objects() {
   local names said filter=${2:-'{apiVersion, kind, metadata}'}
   names=$(jq -c '{apiVersion, kind, metadata: (.metadata | {name, namespace} | del(.[] | nulls))}' <<<"$1") || return 1
@@ -71,9 +75,9 @@ installed_objects() {
   fi
 }
 
-# with_owner OWNER OBJECTS: prints them, with the annotation on those that are new or have it already. The others existed before, and are
-# only changed. An object that moves from an add-on to another owner changes hands, but an add-on that patches the pod network takes nothing.
-# With ADOPTS=yes, an object that only kubeadm-ha can have created gets it, too.
+# with_owner OWNER OBJECTS: prints the objects, with the owner's annotation on each that is new or has it already. The other objects existed
+# before, so they are only changed, and never pruned. An object that moves from an add-on to another owner changes hands, but an add-on
+# that patches the pod network takes nothing. With ADOPTS=yes, an object that only kubeadm-ha can have created gets the annotation too.
 with_owner() {
   local installed
   installed=$(installed_objects "$2") || return 1
@@ -86,8 +90,8 @@ with_owner() {
       then .metadata.annotations[$key] = $owner else del(.metadata.annotations[$key]) end' <<<"$2"
 }
 
-# apply_manifest OWNER WHAT OBJECTS: applies them in three parts: what others need, Secrets, and the rest. A part that fails does not hold
-# up the next, which may bring or repair the webhook that it waits for.
+# apply_manifest OWNER WHAT OBJECTS: applies the objects in three parts: what others need, Secrets, and the rest. A part that fails does not
+# hold up the next part, which may bring or repair the webhook that the failed part waits for.
 apply_manifest() {
   local begin=$SECONDS waiting='first secrets rest' failed part errors said heard=''
   while true; do
@@ -116,7 +120,8 @@ apply_manifest() {
   [[ $1 != addons ]] || pass_on_warnings "$2" "$heard"
 }
 
-# pass_on_warnings WHAT SAID: shows the API server's first warnings, but for those about a format in a CRD's schema, which do no harm.
+# pass_on_warnings WHAT OUTPUT: shows the API server's first five warnings. Warnings about a format in a CRD's schema do no harm, and are
+# left out. A warning of Pod Security only sets SAW_VIOLATION.
 pass_on_warnings() {
   local text
   printf %s "$2" >>"$LOG"
@@ -127,7 +132,7 @@ pass_on_warnings() {
     tr '\t' ' ' | cut -c 1-400)
 }
 
-# apply_part OWNER first|secrets|rest OBJECTS
+# apply_part OWNER first|secrets|rest OBJECTS: applies one part of the objects. `first` is Namespaces, CRDs and ServiceAccounts.
 apply_part() {
   local objects
   objects=$(jq -cn --arg part "$2" '[inputs | select($part == (if .kind | IN("Namespace", "CustomResourceDefinition", "ServiceAccount")
@@ -138,7 +143,7 @@ apply_part() {
   apply_fields "$(field_manager "$1")" <<<"$objects"
 }
 
-# without_secrets < ERRORS: the API and webhooks may quote a Secret that they refuse, so only known phrases are printed.
+# without_secrets < ERRORS: prints only the known phrases of the errors, because the API and webhooks may quote a Secret that they refuse.
 without_secrets() {
   local known
   known=$(grep -oE "$NOT_YET|(Secret|namespaces) \"[a-z0-9.-]+\" (is invalid|not found)|field is immutable|denied the request|Forbidden" |
@@ -146,7 +151,7 @@ without_secrets() {
   echo "a Secret is refused${known:+ (${known//,/, })}; \`kubectl apply --server-side --dry-run=server\` shows the whole answer"
 }
 
-# without_fields OBJECTS ERRORS: the same for a chart with secret values. It prints the objects that the errors name, and known phrases.
+# without_fields OBJECTS ERRORS: censors the errors for a chart with secret values. It prints the objects that they name, and known phrases.
 without_fields() {
   local named known
   named=$(jq -r --rawfile errors <(printf %s "$2") '"\"\(.metadata.name)\"" as $name | select($errors | contains($name))
@@ -158,13 +163,13 @@ field not declared in schema|failed to create typed patch object|(Invalid|Requir
   echo "the API's answer may quote a secret value of the chart; \`helm template ... | kubectl apply --server-side --dry-run=server -f -\` shows it"
 }
 
-# without_values < ERRORS: the API quotes a structure that it refuses, such as a Job's whole pod. Its words must not be taken for the
-# reason, which comes after it.
+# without_values < ERRORS: cuts out the structure that the API quotes when it refuses one, such as a Job's whole pod. The words in it must
+# not be taken for the reason, which comes after it.
 without_values() {
   sed -E 's/(Invalid value: )[][A-Za-z0-9.&*]*\{.*\}\]?: /\1{...}: /'
 }
 
-# manifest_fails WHAT ERRORS OBJECTS
+# manifest_fails WHAT ERRORS OBJECTS: ends the step with the first errors, and with advice that fits them.
 manifest_fails() {
   local advice="correct it"
   printf '%s' "$2" >>"$LOG"
@@ -179,7 +184,8 @@ manifest_fails() {
 $(grep -vE "$KUBECTL_NOISE" <<<"$2" | sed -nE 's/^(.{250}).{6,}(.{145})$/\1 ... \2/; 1,10s/^/    /p')" "$advice, then $RUN_AGAIN"
 }
 
-# immutable_advice ERRORS OBJECTS: only a Job's deletion is spelled out, because that of another object may take data with it.
+# immutable_advice ERRORS OBJECTS: prints the advice for a change of an immutable field. Only a Job's deletion is spelled out, because
+# deleting another object may take data with it.
 immutable_advice() {
   local commands
   commands=$(jq -r --rawfile errors <(printf %s "$1") 'select(.kind == "Job" and .apiVersion == "batch/v1") | .metadata | .name as $name

@@ -1,12 +1,13 @@
-# What metrics-server needs beside its manifest: a cluster without another one, and the proof that it serves metrics.
+# The checks around metrics-server in the step apply-manifests: before, that the cluster has no other; afterwards, that it serves metrics.
 # Uses addons/manifests.sh (installed_objects), cluster/cluster.sh (node_states), lib/lib.sh (die, warn), lib/records.sh (except, pick).
 # Uses lib/wait.sh (wait_until), node/node.sh (kube).
 
 METRICS_API=v1beta1.metrics.k8s.io
-# How long its pods may take to pull their image, and to read the kubelets twice.
+# Its pods may take this long to pull their image, and to read the kubelets twice.
 METRICS_SECONDS=300
 
-# refuse_other_metrics_server OBJECTS: only one program can serve the API, and ours could not be removed again from somebody else's objects.
+# refuse_other_metrics_server OBJECTS: ends the step if somebody else has installed these objects. Only one program can serve the metrics
+# API, and our changes could not be removed again from somebody else's objects.
 refuse_other_metrics_server() {
   local other
   other=$(installed_objects "$(jq -c 'select(.kind | IN("APIService", "Deployment"))' <<<"$1")" |
@@ -15,7 +16,8 @@ refuse_other_metrics_server() {
     "remove it in the way that it was installed, or set metricsServer: false, then $RUN_AGAIN"
 }
 
-# prove_metrics: a node without metrics is only a warning, because it may be in maintenance, and lack its serving certificate.
+# prove_metrics: ends the step unless metrics-server serves metrics. A single node without metrics is only a warning, because the node may
+# be in maintenance, and lack its serving certificate.
 prove_metrics() {
   local ready lacking=''
   ready=$(node_states | pick node-state name ready=True)
@@ -30,7 +32,7 @@ $(metrics_server_state | cut -c 1-400 | sed 's/^/    /')" \
     warn "no metrics of: $(paste -sd ' ' <<<"$lacking")" "kubectl -n kube-system logs -l k8s-app=metrics-server"
 }
 
-# serves_metrics: the pods of a former manifest do not count.
+# serves_metrics: succeeds if the Deployment is rolled out, so that no pod of an earlier manifest answers, and a node has metrics.
 serves_metrics() {
   kube -n kube-system get deployment metrics-server -o json | jq -e '.metadata.generation as $wanted | .status
     | .observedGeneration == $wanted and .updatedReplicas == .replicas and .availableReplicas > 0' && [[ -n $(nodes_with_metrics) ]]
@@ -40,7 +42,7 @@ nodes_with_metrics() {
   kube get --raw "/apis/${METRICS_API#*.}/${METRICS_API%%.*}/nodes" | jq -r '.items[].metadata.name'
 }
 
-# has_metrics_of NAMES: sets the caller's `lacking` to those that have none.
+# has_metrics_of NAMES: succeeds if all these nodes have metrics, and sets the caller's `lacking` to the nodes without.
 has_metrics_of() {
   lacking=$(except host name "$(nodes_with_metrics || true)" <<<"$1")
   [[ -z $lacking ]]

@@ -1,11 +1,11 @@
-# Finds the workloads that get no pod because Pod Security refuses their pods. The API server's warning does not tell: it names no object,
-# and it also comes for a namespace whose label allows the pods. So a pod of each workload is created in a dry run.
+# Finds an add-on's workloads that get no pod because Pod Security refuses their pods. The API server's warning does not tell: it names no
+# object, and it also comes for a namespace whose label allows the pods. So a pod of each workload is created in a dry run.
 # Uses lib/lib.sh (not_checked), node/node.sh (kube).
 
 ENFORCE_LABEL=pod-security.kubernetes.io/enforce
 
-# warn_of_refused_pods OBJECTS [die]: gives one warning for each namespace, or ends the step. A pod may be refused for another reason before
-# Pod Security sees it. That is only reported if the API server has warned of a violation (SAW_VIOLATION in manifests.sh).
+# warn_of_refused_pods OBJECTS [die]: gives one warning for each namespace, or with `die` ends the step. A pod may be refused for another
+# reason before Pod Security sees it. That is only reported if the API server has warned of a violation (SAW_VIOLATION in manifests.sh).
 warn_of_refused_pods() {
   local trials said verdicts namespace titles reason
   trials=$(trial_pods "$1")
@@ -13,6 +13,7 @@ warn_of_refused_pods() {
   # Here "forbidden" is an answer, and no reason to ask again.
   said=$(jq -c .pod <<<"$trials" | UNREADY=${UNREADY/orbidden|/} kube create --dry-run=server -o name -f - 2>&1) || true
   [[ $HAS_SECRETS == yes ]] || printf '%s\n' "$said" >>"$LOG"
+  # jq matches kubectl's output with the trial pods, and prints `NAMESPACE TITLES REASON`, with tabs, for the pods that were not created.
   verdicts=$(jq -rn --rawfile said <(printf %s "$said") '($said | split("\n")) as $lines
     | [inputs | .pod.metadata as {$name, $namespace} | select($lines | any(. == "pod/\($name)") | not)
       | {title, $namespace, reason: (first($lines[] | select(contains("\"\($name)\"")) | capture("violates PodSecurity (?<why>.*)").why) // "")}]

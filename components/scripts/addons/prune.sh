@@ -1,4 +1,8 @@
-# Deletes the objects that have left an owner's manifests (manifests.sh).
+# Deletes the objects that have left an owner's manifests (manifests.sh), after the apply. An object whose deletion would lose data only
+# goes if the user has named it in `addonsMayDelete`, which arrives as MAY_DELETE. The functions pass objects around in three forms:
+# - An ENTRY is a line of the record, such as `Deployment apps shop web`: kind, API group, namespace and name, with `-` for none.
+# - A TITLE is how messages and MAY_DELETE name an object, such as `PersistentVolumeClaim/shop/data`.
+# - FOUND is a line of find_object, which describes the object as the cluster has it.
 # Uses addons/manifests.sh (installed_objects, object_lines, recorded_objects), addons/uninstall.sh (records_among, run_uninstall_hooks).
 # Uses cluster/cluster.sh (write_cluster_record), lib/commands.sh (run_or_die), lib/lib.sh (die, note, warn).
 # Uses lib/records.sh (among, except, pick), lib/wait.sh (wait_until), node/node.sh (kube).
@@ -13,16 +17,19 @@ BUILT_IN_GROUPS+=' flowcontrol.apiserver internal.apiserver networking node rbac
 TRAEFIK_CLASS=GatewayClass.gateway.networking.k8s.io/traefik
 # An object stays if this annotation is `keep`.
 KEEP_POLICY=helm.sh/resource-policy
-# How long the deletions may wait for finalizers: those of objects with data together, and those of all others.
+# The deletions may wait this long for finalizers: once for all objects with data, and once for all other objects.
 PRUNE_SECONDS=120
-# How far the owners of owners are followed. They may form a circle.
+# The owners of owners are only followed this far, because they may form a circle.
 OWNER_LEVELS=5
 
-# prune_objects OWNER OBJECTS [PATTERN]: prunes what the record has beside these objects, or only the lines of it that match the pattern.
-# The last one goes first, so that a custom resource goes while its controller still runs. With any pattern, the pre-delete hooks of all
-# charts that leave come before. Their post-delete hooks still find the release's record and its Namespace.
+# prune_objects OWNER OBJECTS [PATTERN]: prunes the entries of the record that are not among these objects, or only the entries that match
+# the pattern. The last entry goes first, so that a custom resource goes while its controller still runs. With any pattern, the pre-delete
+# hooks of all charts that leave come before. Their post-delete hooks still find the release's record and its Namespace.
 prune_objects() {
   local recorded leaving records entry rest
+  # The functions below share these variables. DONE has the entries that leave the record. RETAINED has the entries that their policy keeps,
+  # and STAYING the entries that stay for their data. The rest is for warnings: KEPT has the titles of STAYING, UNTOLD what MAY_DELETE
+  # lacks, and FOREIGN the titles of objects that we did not create.
   local OWNER=$1 WANTED DEPENDENTS GOING DONE='' STAYING='' RETAINED='' KEPT='' UNTOLD='' FOREIGN=''
   WANTED=$(object_lines "$2")
   recorded=$(recorded_objects "$OWNER")
@@ -40,13 +47,13 @@ prune_objects() {
   warn_of_kept
 }
 
-# prune_each < ENTRIES
+# prune_each < ENTRIES: prunes the objects in this order, with one time limit for all of them.
 prune_each() {
   local entry PRUNE_BEGIN=$SECONDS
   while read -r entry; do prune_object "$entry" </dev/null; done
 }
 
-# without_lines LINES < LINES
+# without_lines EXCLUDED < LINES: prints the lines that are not among the excluded lines.
 without_lines() {
   grep -vxFf <(printf '%s\n' "$1") || true
 }
@@ -69,8 +76,8 @@ data_with_owners() {
     inputs | "\([.kind, .metadata.namespace, .metadata.name | values] | join("/")) \([.metadata | uids($levels)] | join(" "))"' <<<"$data"
 }
 
-# going_with_contents ENTRIES: prints `Namespace/NAME` for each Namespace among them that will be deleted, and `KIND.GROUP` for each such
-# CRD. Their contents need not be named, and go first, while their controllers still run.
+# going_with_contents ENTRIES: prints `Namespace/NAME` for each Namespace among the entries that will be deleted, and `KIND.GROUP` for each
+# such CRD. MAY_DELETE need not name their contents, which go first, while their controllers still run.
 going_with_contents() {
   local entry found owner kind group namespace name retained
   while read -r entry; do
@@ -85,7 +92,7 @@ going_with_contents() {
   done < <(among object kind 'Namespace CustomResourceDefinition' <<<"$1")
 }
 
-# retained_among ENTRIES: prints those that their policy keeps, as the cluster has them.
+# retained_among ENTRIES: prints the entries whose object its resource policy keeps, as the cluster spells them.
 retained_among() {
   local entry found
   while read -r entry; do
@@ -94,14 +101,14 @@ retained_among() {
   done <<<"$1"
 }
 
-# is_retained FOUND: succeeds if its policy keeps the object, unless MAY_DELETE names this very object.
+# is_retained FOUND: succeeds if the object's resource policy keeps it, unless MAY_DELETE names this very object.
 is_retained() {
   local owner keeps entry
   read -r _ owner _ keeps entry <<<"$1"
   [[ $keeps == true && $owner == "$OWNER" ]] && ! grep -qxF -- "$(titles_of <<<"$entry")" <<<"${MAY_DELETE:-}"
 }
 
-# titles_of < ENTRIES: prints their names as MAY_DELETE has them.
+# titles_of < ENTRIES: prints the title of each entry.
 titles_of() {
   local kind group namespace name
   while read -r kind group namespace name; do
@@ -125,8 +132,8 @@ untold_data() {
   } | without_lines "${MAY_DELETE:-}"
 }
 
-# prune_object ENTRY: adds it to DONE, unless it stays in the record for a later run. All is decided by the object that the API returns,
-# because kubectl also finds one by a kind that is misspelled.
+# prune_object ENTRY: deletes the object if it may go, and adds the entry to DONE unless it stays in the record for a later run. The object
+# that the API returns decides, and not the entry, because kubectl also finds an object by a kind that is misspelled.
 prune_object() {
   local found uid owner waits kind group namespace name title untold
   found=$(find_object "$1") || exit
@@ -158,15 +165,15 @@ prune_object() {
   DONE+=$1$'\n'
 }
 
-# on_object get|delete ENTRY OPTIONS...: names no version, because the cluster may no longer serve the one of the manifest.
+# on_object get|delete ENTRY OPTIONS...: runs kubectl on the object, without an API version: the manifest's may no longer be served.
 on_object() {
   local kind group namespace name
   read -r kind group namespace name <<<"$2"
   kube -n "$namespace" "$1" --ignore-not-found "${@:3}" -- "$kind.${group/#-/v1.}" "$name"
 }
 
-# find_object ENTRY: prints its UID, its owner, whether its deletion takes time, whether its policy is `keep`, and its entry; nothing if it
-# or its kind does not exist.
+# find_object ENTRY: prints `UID OWNER WAITS KEEPS ENTRY`, or nothing if the object or its kind does not exist. WAITS is true if the
+# deletion takes time, and KEEPS if the resource policy is `keep`.
 find_object() {
   on_object get "$1" -o json 2>"$ANSWER" | jq -r "$OBJECT_FUNCTIONS"'
     "\(.metadata.uid) \(owner // "" | capture("^(?<word>[a-z-]+)$").word // "-") \(.metadata.finalizers != null or .kind == "Namespace") "
@@ -175,7 +182,7 @@ find_object() {
     die "cannot read the object $1: $(tail -n 1 "$ANSWER")" "$RUN_AGAIN when the API serves it"
 }
 
-# is_wanted KIND GROUP NAMESPACE NAME: a manifest may give any namespace to an object that has none.
+# is_wanted KIND GROUP NAMESPACE NAME: succeeds if a manifest still has the object. For a cluster-wide object any namespace there matches.
 is_wanted() {
   local conditions=(kind="$1" group="$2" name="$4")
   [[ $3 == - ]] || conditions+=(namespace="$3")
@@ -189,7 +196,7 @@ holds() {
   [[ -n $held ]]
 }
 
-# held_by ENTRIES KIND NAME: prints these objects.
+# held_by ENTRIES KIND NAME: prints the entries that the deletion of this Namespace or CRD would take with it.
 held_by() {
   local kind
   case $2 in
@@ -206,7 +213,7 @@ kind_defined_by() {
   kube get CustomResourceDefinition "$1" -o 'jsonpath={.spec.names.kind}' </dev/null || die "cannot read the CustomResourceDefinition $1"
 }
 
-# delete_object ENTRY TITLE WAITS: Kubernetes finishes a deletion by itself, so one that hangs is only a warning.
+# delete_object ENTRY TITLE WAITS: deletes the object. Kubernetes finishes a deletion by itself, so a deletion that hangs is only a warning.
 delete_object() {
   note "pruning $2"
   run_or_die "$2 has left its manifest, and cannot be deleted" "delete it with kubectl, then $RUN_AGAIN" on_object delete "$1" --wait=false

@@ -1,12 +1,13 @@
-# Runs the uninstall hooks of charts that have left the stack file. The step no longer gets such a chart, so the record of its release
-# (charts.sh) has the hooks, if the chart had `uninstallHooks`: a key for each event, with an ADDON that has only these hooks, compressed.
+# Runs the uninstall hooks of charts that have left the stack file, while prune.sh deletes their objects. The step no longer gets such a
+# chart, so a chart with `uninstallHooks` keeps its hooks in the Secret that records its release (charts.sh). That Secret has the keys
+# pre-delete and post-delete, each with a compressed add-on in JSON that has only the hooks of this event.
 # Uses addons/charts.sh (has_secrets, run_hooks, time_limit), addons/prune.sh (find_object), lib/commands.sh (run_logged), lib/lib.sh (die).
 # Uses node/node.sh (kube).
 
-# A Secret holds 1 MiB, which this is in base64, less some room for the revision.
+# A Secret holds 1 MiB. This is that size in Base64, less some room for the revision.
 MOST_HOOK_BYTES=1390000
 
-# uninstall_data ADDON: prints those keys of its record, as an object in JSON.
+# uninstall_data ADDON: prints the keys pre-delete and post-delete for the chart's record, as a JSON object.
 uninstall_data() {
   local event addon
   for event in pre-delete post-delete; do
@@ -16,13 +17,13 @@ uninstall_data() {
   done | jq -cs 'add // {}'
 }
 
-# records_among < ENTRIES: prints the records of releases.
+# records_among < ENTRIES: prints the entries (prune.sh) that are records of releases.
 records_among() {
   grep "^Secret - [^ ]* $RECORD_PREFIX" || true
 }
 
-# run_uninstall_hooks OWNER LEAVING EVENT: only runs those that the plan has named, for which UNINSTALLS has a line with the namespace and
-# the release. Hooks that have succeeded leave the record, because a later run may find the objects gone that they need.
+# run_uninstall_hooks OWNER LEAVING-ENTRIES EVENT: runs the hooks of the releases that the plan has named, for which UNINSTALLS has a line
+# `NAMESPACE RELEASE`. Hooks that have succeeded leave the record, because the objects that they need may be gone in a later run.
 run_uninstall_hooks() {
   local namespace name addon HAS_SECRETS LIMIT again=$RUN_AGAIN RUN_AGAIN
   while read -r _ _ namespace name; do
@@ -38,7 +39,7 @@ run_uninstall_hooks() {
   done < <(records_among <<<"$2")
 }
 
-# forget_hooks NAMESPACE RECORD EVENT: a hook may have deleted the record, too.
+# forget_hooks NAMESPACE RECORD EVENT: removes the event's hooks from the record, unless a hook has deleted the record.
 forget_hooks() {
   local found
   found=$(find_object "Secret - $1 $2") || exit

@@ -1,8 +1,9 @@
-# Waits for the workloads among an add-on's OBJECTS (manifests.sh). No message quotes a log, an event or a status, which may have secrets.
+# Waits until the workloads of an add-on with `wait`, or a chart's hooks, are ready or have ended. OBJECTS are JSON, one a line. No message
+# quotes a log, an event or a status, because these may have secrets.
 # Uses addons/ingress.sh (crashing_traefik, refuse_crashing_traefik), addons/pod-security.sh (warn_of_refused_pods).
 # Uses cluster/cluster.sh (nodes_down), lib/lib.sh (die), lib/wait.sh (wait_until), node/node.sh (kube).
 
-# wait_for_workloads WHAT OBJECTS SECONDS: ends the step unless they get ready. A Job that is gone has been cleaned up after its end.
+# wait_for_workloads WHAT OBJECTS SECONDS: ends the step unless the workloads get ready in time. A Job that is gone counts as ended.
 wait_for_workloads() {
   local workloads down failed STATES='' CRASHING='' fix="correct that, or raise the add-on's timeoutSeconds"
   # The built-in add-ons have no such setting.
@@ -21,7 +22,7 @@ wait_for_workloads() {
     die "$1 is not ready, because this has failed: $failed" "\`kubectl logs\` shows why; correct that, delete what has failed, then $RUN_AGAIN"
 }
 
-# have_settled OBJECTS NODES-DOWN WHAT: sets STATES. Succeeds if one of them has failed, or if there is none to wait for.
+# have_settled OBJECTS NODES-DOWN WHAT: sets STATES, and succeeds if a workload has failed, or if there is none left to wait for.
 have_settled() {
   read_states "$1" "$2" && { grep -q '^failed ' <<<"$STATES" || ! grep -q '^waiting ' <<<"$STATES"; } && return
   if [[ $3 == "the add-on kubeadm-ha.ingress" ]] && CRASHING=$(crashing_traefik); then return; fi
@@ -29,14 +30,15 @@ have_settled() {
   return 1
 }
 
-# titles_in_state STATE: prints those of STATES in one line.
+# titles_in_state STATE: prints the workloads of STATES that are in this state, in one line.
 titles_in_state() {
   [[ -n $STATES ]] || printf 'the API does not list its workloads'
   sed -n "s/^$1 //p" <<<"$STATES" | paste -sd , | sed 's/,/, /g'
 }
 
-# read_states OBJECTS NODES-DOWN: sets STATES to a line for each of them that exists: `waiting`, `ready`, `ended` or `failed`, and its title.
-# The rules are those of `kubectl rollout status`. A DaemonSet that tolerates every taint still counts the nodes that are down.
+# read_states OBJECTS NODES-DOWN: sets STATES to a line `STATE KIND/NAMESPACE/NAME` for each object that exists. STATE is `waiting`,
+# `ready`, `ended` or `failed`, by the rules of `kubectl rollout status`. A DaemonSet that tolerates every taint still wants pods on the
+# nodes that are down, so that many pods are excused.
 read_states() {
   local names found
   names=$(jq -c '{apiVersion, kind, metadata: (.metadata | {name, namespace} | del(.[] | nulls))}' <<<"$1") || return 1

@@ -1,4 +1,5 @@
-# What the steps of `kubeadm-ha convert` share. They run on nodes that no stack has yet.
+# What the steps of `kubeadm-ha convert` share. That command moves a cluster of another installer, such as kubespray, to packages, kubeadm's
+# paths and one API endpoint, so that it can be adopted. No stack manages these nodes yet, so this file overrides the shared defaults.
 # shellcheck disable=SC2034 # The shared scripts and the steps use these variables.
 # Uses lib/lib.sh (die), lib/wait.sh (wait_until), node/node.sh (kube).
 
@@ -11,22 +12,22 @@ APT_SOURCE=''
 PROXY_EXCEPTIONS=localhost
 # The packages take the place of the user's programs, so no teardown removes them.
 OUR_PACKAGES=/dev/null
-# Every node has this credential. The steps that need the administrator's say so.
+# Every node has this credential. The steps that need the administrator's credential set this variable again.
 ADMIN_CONF=/etc/kubernetes/kubelet.conf
 
-# What stage-conversion has prepared: `packages/`, the trees of files `new/` and `former/`, and `keys`, a link to the keys' former folder.
+# stage-conversion fills this directory: `packages/`, the file trees `new/` and `former/`, and `keys`, a link to the keys' old directory.
 STAGED=$STATE/conversion
 # This file exists from the first change of a node until the node works. It has the Node's name, and then the pods that were ready.
 BEGUN=$STAGED/begun
 # This file exists if the conversion disables kubespray's timer, and a rollback enables the timer again.
 HAD_RENEWAL_TIMER=$STAGED/renewal-timer
 
-# with_usual_keys < TEXT: replaces KEYS_FOLDER by kubeadm's folder in all paths.
+# with_usual_keys < TEXT: replaces KEYS_FOLDER, where the other installer keeps the keys, with /etc/kubernetes/pki in all paths.
 with_usual_keys() {
   sed -E "s#(^|[ =\"'])${KEYS_FOLDER//./\\.}([/ \"']|\$)#\1/etc/kubernetes/pki\2#g"
 }
 
-# await_api_servers ADDRESSES: an API server is only ready if its etcd serves.
+# await_api_servers ADDRESSES: ends the step unless all these API servers get ready. That covers etcd, without which none is ready.
 await_api_servers() {
   local address
   for address in $1; do

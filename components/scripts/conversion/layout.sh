@@ -1,4 +1,5 @@
-# Finds out where a node differs from one with packages and kubeadm's paths. Nothing here changes the node.
+# Finds out, for `kubeadm-ha convert`, where a node differs from a node with packages and kubeadm's paths. Nothing here changes the node.
+# A program or a unit is called loose if no package has installed it. KEYS_FOLDER is where the other installer keeps the cluster's keys.
 # Uses conversion/conversion.sh (with_usual_keys), host/containerd-version.sh (containerd_version).
 # Uses inspection/services.sh (command_of, property), os/debian.sh (package_of).
 
@@ -18,19 +19,19 @@ missing_programs() {
   done
 }
 
-# programs_named SERVICE [NAME...]: prints the programs with these names that are in PATH, or beside the service's own program.
+# programs_named SERVICE [NAME...]: prints the programs with the service's name or these names, in PATH or beside the service's program.
 programs_named() {
   local own
   own=$(command_of "$1" | sed -n 1p)
   PATH=${own%/*}:$PATH type -aP "$@" | sed -E 's|^/s?bin/|/usr&|' | sort -u || true
 }
 
-# loose_programs SERVICE [NAME...]: prints those of them that no package has brought.
+# loose_programs SERVICE [NAME...]: works like programs_named, but prints only the programs that no package has installed.
 loose_programs() {
   programs_named "$@" | without_packaged
 }
 
-# without_packaged < FILES
+# without_packaged < FILES: prints the files that belong to no package.
 without_packaged() {
   local file
   while read -r file; do
@@ -51,7 +52,7 @@ arguments_of() {
   command_of "$1" | sed 1d | sed -zE 's/\n([^-])/=\1/g'
 }
 
-# kubelet_argument NAME: prints its value.
+# kubelet_argument NAME: prints the value of the running kubelet's flag --NAME.
 kubelet_argument() {
   arguments_of kubelet | sed -n "s/^--$1=//p" | tail -n 1
 }
@@ -65,7 +66,7 @@ containerd_too_old() {
   printf 'the package %s has version %s, which may not read the settings and the data of containerd %s' "$@"
 }
 
-# files_with_keys_folder: prints those of the components' files that have a path in KEYS_FOLDER.
+# files_with_keys_folder: prints the manifests, and the kubelet's configuration file, that name a path in KEYS_FOLDER.
 files_with_keys_folder() {
   local file
   for file in "$MANIFESTS"/{etcd,kube-{apiserver,controller-manager,scheduler}}.yaml "$(kubelet_argument config)"; do

@@ -1,6 +1,8 @@
-# Finds an etcd that systemd runs on this host, whatever its unit is called. It needs no other script.
+# Finds and reads an etcd that systemd runs on this host, whatever its unit is called, for the adoption of an external etcd. It needs no
+# other script.
 
-# find_etcd_service: sets ETCD_PROCESS and ETCD_PROCESS_UNIT. An etcd in a container or in a pod does not count.
+# find_etcd_service: sets ETCD_PROCESS to the process's directory in /proc, and ETCD_PROCESS_UNIT to its unit, or fails. An etcd in a
+# container or in a pod does not count.
 find_etcd_service() {
   local files file
   mapfile -t files < <(grep -lxs etcd /proc/[0-9]*/comm || true)
@@ -12,12 +14,12 @@ find_etcd_service() {
   return 1
 }
 
-# etcd_variables: prints those of the process that configure etcd or Go's runtime.
+# etcd_variables: prints the process's environment variables that configure etcd or Go's runtime.
 etcd_variables() {
   tr '\0' '\n' <"$ETCD_PROCESS/environ" | grep -E '^(ETCD_|GO[A-Z]+=)' || true
 }
 
-# etcd_configuration_file: prints the file that the process was given in place of flags, if any.
+# etcd_configuration_file: prints the contents of the file that the process was given in place of flags, if any.
 etcd_configuration_file() {
   local path
   path=$({ etcd_variables && tr '\0' '\n' <"$ETCD_PROCESS/cmdline"; } |
@@ -26,7 +28,7 @@ etcd_configuration_file() {
   [[ ! -f $path ]] || cat "$path"
 }
 
-# etcd_data_folder: prints the folder that has the process's `member/`.
+# etcd_data_folder: prints the process's data directory, which contains `member/`.
 etcd_data_folder() {
   find "$ETCD_PROCESS/fd" -lname '*/member/snap/db' -printf '%l\n' 2>/dev/null | sed -n '1s|/member/snap/db$||p' || true
 }

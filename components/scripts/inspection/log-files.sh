@@ -1,10 +1,10 @@
-# Reads logs in files: those of steps, containers and nginx. The kubelet and the API server are not needed for that.
+# Reads the log files of steps, containers and nginx, for `kubeadm-ha logs` and `support`. That needs neither a kubelet nor an API server.
 
-# A program of sed that removes what containerd writes between the time and a container's line.
+# This sed program removes what containerd writes between the time and a container's line.
 export WITHOUT_STREAM='s/^([^ ]+) std(out|err) [FP] /\1 /'
 
-# log_lines PATTERN LINES [SECONDS]: prints the last lines of these files and of their uncompressed former ones. LINES may be `all`.
-# Files and lines that are older than the seconds are left out; a line without a date has that of the one before it.
+# log_lines PATTERN LINES [SECONDS]: prints the last lines of these files, and of their rotated files that are not compressed. LINES may be
+# `all`. Files and lines that are older than the seconds are left out; a line without a date has the date of the line before it.
 log_lines() {
   local since=''
   [[ -z ${3:-} ]] || since=$(date -d "$3 seconds ago" +%FT%T)

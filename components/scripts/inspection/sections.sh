@@ -1,4 +1,5 @@
-# What the steps that only read a host share. Unlike other steps they go on after an error, and need nothing that a run installs.
+# Lets a step that only reads a host print several named outputs, each after a line with the record separator (\036) and the name. The steps
+# of `kubeadm-ha support` and `adopt` use this. Unlike other steps they go on after an error, and need nothing that a run installs.
 
 # shellcheck disable=SC2034 # The steps use it.
 STATE_FOLDER=/var/lib/kubeadm-ha
@@ -6,8 +7,8 @@ export LC_ALL=C SYSTEMD_PAGER='' SYSTEMD_COLORS=0
 # The cluster cannot be reached through an HTTP proxy.
 unset {http,https,all}_proxy {HTTP,HTTPS,ALL}_PROXY
 
-# section NAME COMMAND...: prints the output of these lines of shell as one file of the archive (cli/shared/hosts/sections.ts). Each has
-# 15 seconds, and keeps its last two MiB. After 90 seconds no more are started, so that a slow host still answers.
+# section NAME COMMAND...: prints the output of these lines of shell as one file of the archive (cli/shared/hosts/sections.ts). Each line
+# has 15 seconds, and keeps its last two MiB. After 90 seconds no more are started, so that a slow host still answers.
 section() {
   local line
   printf '\036%s\n' "$1"
@@ -22,7 +23,7 @@ section() {
   done
 }
 
-# part NAME COMMAND...: unlike `section`, it leaves errors out and cuts nothing off, because a program reads the output.
+# part NAME COMMAND...: prints one command's output for a program to read. Unlike `section`, it leaves errors out, and cuts nothing off.
 part() {
   printf '\036%s\n' "$1"
   "${@:2}" 2>/dev/null || true

@@ -1,11 +1,11 @@
-# What systemd says of a service.
+# Asks systemd about a service, for the steps of `kubeadm-ha adopt` and `convert` that read a node of another installer.
 
-# property SERVICE NAME
+# property SERVICE NAME: prints the value of one of the unit's properties, with times in UTC.
 property() {
   TZ=UTC systemctl show --value --property "$2" "$1"
 }
 
-# command_of SERVICE: prints its program and its arguments, a line each.
+# command_of SERVICE: prints the program and the arguments of the service's main process, one a line.
 command_of() {
   tr '\0' '\n' <"/proc/$(property "$1" MainPID)/cmdline"
 }

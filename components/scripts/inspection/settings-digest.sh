@@ -1,4 +1,5 @@
-# What `kubeadm-ha adopt` writes into the stack file for each host, and the preflight compares. It needs etcd-service.sh.
+# Computes a digest of a host's Kubernetes and etcd settings. `kubeadm-ha adopt` writes it into the stack file, and the preflight compares
+# it, so that a takeover does not drop a setting that somebody has changed in between.
 # Uses inspection/etcd-service.sh (etcd_service_settings, find_etcd_service).
 
 # settings_digest: prints a digest of the settings that a takeover replaces with those of the stack file.

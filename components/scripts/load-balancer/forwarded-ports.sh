@@ -1,4 +1,5 @@
-# What a load balancer can find out about the nodes behind its forwarded ports. Their sections in its configuration are called port-NAME.
+# Reports which nodes serve the ports that a load balancer forwards (`loadBalancer.ports`), for `kubeadm-ha status` and the metrics. In the
+# configuration of HAProxy or nginx, each such port has a section called port-NAME.
 # Uses lib/ports.sh (tcp_open).
 
 # port_states: prints `NAME NODE up` or `NAME NODE down` for each node of each forwarded port.
@@ -12,7 +13,7 @@ port_states() {
   fi
 }
 
-# try_nodes < LINES: nginx does not report the state of its servers, so this host tries all of them at once.
+# try_nodes < LINES: turns lines `NAME NODE ADDRESS:PORT` into states by connecting to all at once, because nginx reports no states.
 try_nodes() {
   local name node target
   while read -r name node target; do

@@ -1,11 +1,13 @@
-# What teardown removes from a load balancer, and the preparation from a control plane that no longer is one.
+# Removes HAProxy or nginx, keepalived and their files from a host. The teardown does that, and so does the preparation of a control plane
+# node that is no longer a load balancer.
 # Uses guard/guards.sh (remove_guard), lib/commands.sh (attempt), lib/files.sh (return_original), lib/lib.sh (note).
 # Uses os/packages.sh (brought).
 
-# On a control plane, this file says that this stack has set the load balancer up. After a release and a takeover, it is the user's.
+# On a control plane node, this file says that this stack has set the load balancer up. After a release and a takeover, it is the user's.
 OWN_LOAD_BALANCER=$STATE/load-balancer
 
-# give_up_load_balancer: the packages stay until the teardown. Earlier releases have only written the baseline.
+# give_up_load_balancer: removes our load balancer from a control plane node, except for the packages, which stay until the teardown.
+# Earlier releases did not write OWN_LOAD_BALANCER, so their load balancer is recognized by its baseline.
 give_up_load_balancer() {
   [[ -f $OWN_LOAD_BALANCER || -d $BASELINES/configure ]] || return 0
   note "removing the load balancer"

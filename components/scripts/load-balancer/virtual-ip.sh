@@ -1,8 +1,8 @@
-# keepalived's virtual IP: starting the service, and finding out which machine has the address.
+# Starts keepalived safely, and finds out which machine has the virtual IP, for the steps that configure and verify a load balancer.
 # Uses lib/commands.sh (run_logged), lib/ports.sh (has_address, tcp_open), lib/wait.sh (wait_until).
 
-# start_keepalived: fails, and stops keepalived again, if it takes the virtual IP from another load balancer. That happens when it does
-# not receive the other's VRRP packets.
+# start_keepalived: starts keepalived. It fails, and stops keepalived again, if this host takes the virtual IP from another load balancer.
+# That happens when this host does not receive the other's VRRP packets.
 start_keepalived() {
   local elsewhere=no
   if tcp_open "$VIRTUAL_IP" "$PORT"; then elsewhere=yes; fi
@@ -32,7 +32,7 @@ link_address() {
 }
 
 # claims_virtual_ip MAC-ADDRESS: prints `yes` if that machine answers an ARP request for the virtual IP, and fails if it cannot be asked.
-# A connection to an address that this host has, too, would not leave it. So the kernel gets a neighbour entry that it has to confirm.
+# A connection to an address that this host has too would not leave the host. So the kernel gets a neighbor entry that it has to confirm.
 claims_virtual_ip() {
   local entry
   ip -4 neighbour replace "$VIRTUAL_IP" dev "$INTERFACE" lladdr "$1" nud probe >/dev/null || return 1

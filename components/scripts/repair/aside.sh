@@ -1,11 +1,11 @@
-# Puts damaged files aside instead of deleting them. They stay on their file system, in a directory beside them, so a repair needs no space
-# for a copy, and `mv` brings them back.
+# Puts damaged files aside for `kubeadm-ha repair`, instead of deleting them. They are renamed into a directory on their own file system,
+# so a repair needs no space for a copy, and `mv` brings them back. A rename also works on a disk that cannot read the files any more.
 # Uses lib/commands.sh (run_logged), lib/lib.sh (die, note), repair/diagnose-host.sh (used_directories).
 
 ASIDE='kubeadm-ha-aside'
 printf -v ASIDE_TIME '%(%Y%m%dT%H%M%S)T' -1
 
-# refuse_mounts PATH...: ends the step if one of them is a mount point, or has one below it.
+# refuse_mounts PATH...: ends the step if one of the paths is a mount point, or has a mount point below it.
 refuse_mounts() {
   local path mount
   for path; do
@@ -33,7 +33,7 @@ put_aside() {
   (printf 'aside\t%s\n' "$target") || true
 }
 
-# report_aside: prints such a line for all that repairs have put aside on this host, also those whose caller was killed.
+# report_aside: prints `aside TARGET` for all that repairs have put aside on this host, including repairs whose caller was killed.
 report_aside() {
   local directory
   while read -r directory; do

@@ -1,4 +1,4 @@
-# Finds the corrupt binaries of the cluster's packages, and takes them from their packages again.
+# Finds corrupt binaries of the cluster's packages for the step diagnose, and restores them from their packages for the step repair.
 # Uses lib/commands.sh (run_logged), lib/flush.sh (flush_to_disk), lib/proxy.sh (use_proxy), os/debian-repositories.sh (add_repositories).
 # Uses os/debian.sh (differs_from_package, package_of, unpack_installed_version), repair/aside.sh (put_aside).
 # Uses repair/findings.sh (report_cause, service_state).
@@ -17,7 +17,8 @@ damaged_binaries() {
   done
 }
 
-# binary_works NAME: the exit code is not enough, because an empty file runs as a script.
+# binary_works NAME: succeeds if the program prints its version, and its service does not fail. The exit code is not enough, because an
+# empty file runs as a script.
 binary_works() {
   local said question=(-v)
   case $1 in
@@ -36,7 +37,8 @@ examine_binaries() {
   return $status
 }
 
-# repair_binaries: no package is installed, because its scripts would restart services, and might bring another version.
+# repair_binaries: downloads the package of each damaged binary, and copies only that file. Installing the package would restart services,
+# and might bring another version.
 repair_binaries() (
   local file package directory=$STATE/repair-package
   use_proxy

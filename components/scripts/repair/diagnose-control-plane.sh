@@ -1,10 +1,11 @@
-# Examines what only a control plane node has: the certificates that kubeadm has issued there, and its static pods.
+# The part of the step diagnose for a control plane node's certificates and static pods. Each function examine_* reports the cause of a
+# fault with report_cause (findings.sh), which always fails, or succeeds silently.
 # Uses control-plane/running-pods.sh (second_manifests), control-plane/static-pods.sh (running_containers, works).
 # Uses lib/baseline.sh (diff_from), node/node.sh (embedded), repair/diagnose-node.sh (certificate_problem).
 # Uses repair/findings.sh (own_error, pod_log, report_cause, service_log).
 
 # broken_certificates: prints a line for each certificate or kubeconfig that a component needs and cannot use: its path below
-# /etc/kubernetes without an ending, and the problem.
+# /etc/kubernetes without the extension, and the problem.
 broken_certificates() {
   local name file problem names=(apiserver apiserver-kubelet-client front-proxy-client)
   [[ $ETCD_TOPOLOGY != stacked ]] || names+=(apiserver-etcd-client etcd/server etcd/peer)

@@ -1,10 +1,11 @@
-# Examines the etcd member on this host, stacked or external. MEMBERS lists all hosts with a member.
+# The part of the step diagnose for the etcd member on this host, stacked or external. MEMBERS lists all hosts with a member. Each function
+# examine_* reports the cause of a fault with report_cause (findings.sh), which always fails, or succeeds silently.
 # Uses control-plane/static-pods.sh (running_containers), etcd/etcd-release.sh (release_works).
 # Uses etcd/etcdctl.sh (etcd_members, etcdctl_at, find_healthy_member, has_data, member_ids, own_entry, serves), lib/ports.sh (tcp_open).
 # Uses repair/diagnose-control-plane.sh (static_pod_finding), repair/diagnose-node.sh (certificate_problem).
 # Uses repair/findings.sh (own_error, pod_log, report_cause, service_finding, service_log, service_state).
 
-# How etcd reports data with which it cannot start. A member that was rolled back to a hypervisor's snapshot panics with `tocommit`.
+# etcd logs these words for data with which it cannot start. A member that was rolled back to a hypervisor's snapshot panics (`tocommit`).
 DAMAGED_MEMBER='^panic: |^unexpected fault address|"level":"panic"|wal: |walpb: |snap: |crc mismatch|invalid database|checksum error'
 DAMAGED_MEMBER+='|failed to (recover|open|read|find) (v3 backend|database|WAL)|already been bootstrapped|unexpected EOF'
 
@@ -24,6 +25,7 @@ examine_etcd() {
   if [[ -n $damage ]]; then
     report_cause etcd damaged "$damage" "$error"
   elif [[ $has_quorum == no ]] && tcp_open "$ADDRESS" 2380; then
+    # The member runs, and only lacks quorum, which is reported below.
     :
   elif [[ $ROLE == etcd ]]; then
     service_finding etcd "does not serve"
@@ -34,7 +36,8 @@ examine_etcd() {
   return 1
 }
 
-# examine_member_certificates: Pulumi issues those of an external etcd. The baseline knows which of them are damaged.
+# examine_member_certificates: reports an expired certificate of an external etcd, which only Pulumi can issue again. Damaged certificates
+# are found by the comparison with the baseline.
 examine_member_certificates() {
   local problem
   problem=$(certificate_problem "$ETCD_PKI/peer.crt" "$ETCD_PKI"/peer.{crt,key})
@@ -54,7 +57,7 @@ member_damage() {
   fi
 }
 
-# has_crashed: the errors of a member that runs, or that somebody has stopped, prove no damage.
+# has_crashed: succeeds if etcd has crashed. The errors of a member that runs, or that somebody has stopped, prove no damage.
 has_crashed() {
   if [[ $ROLE == etcd ]]; then [[ $(service_state etcd) == fails ]]; else [[ -z $(running_containers etcd) ]]; fi
 }

@@ -1,8 +1,9 @@
-# What all parts of a host need: the right machine, its disks and its clock. It also examines the host's load balancer.
+# The part of the step diagnose for what every host needs: the right machine, its disks and its clock; and for its load balancer. Each
+# function examine_* reports the cause of a fault with report_cause (findings.sh), which always fails, or succeeds silently.
 # Uses host/containerd-service.sh (containerd_root), host/host-readings.sh (keepalived_in_fault), lib/lib.sh (as_number, owner).
 # Uses repair/findings.sh (report_cause, service_finding, service_log, service_state).
 
-# The remedies that a repair has begun and not ended, one a line. The file exists from the beginning of a repair to its end.
+# This file lists the remedies that a repair has begun and not ended, one a line. It exists from the beginning of a repair to its end.
 REPAIR=$STATE/repair
 
 examine_machine() {
@@ -16,7 +17,7 @@ examine_machine() {
   [[ ! -e $LOCK ]] || flock --nonblock --shared "$LOCK" true || report_cause host busy "a step is changing this host"
 }
 
-# used_directories: prints those that the host's parts write to, a line each.
+# used_directories: prints the directories that the host's services write to, one a line.
 used_directories() {
   [[ -z $MEMBERS ]] || echo "$ETCD_DATA"
   [[ $ROLE != @(control-plane|worker) ]] || { containerd_root 2>>"$LOG" && printf '%s\n' /var/lib/kubelet /var/log/pods; }
@@ -35,7 +36,8 @@ examine_disks() {
   done < <(used_directories)
 }
 
-# examine_file_system DIRECTORY: etcd allocates two files of 64 MiB for its log, and an image needs at least as much.
+# examine_file_system DIRECTORY: reports a file system that hangs, is read-only, or is full. A data directory needs 128 MiB, because etcd
+# allocates two files of 64 MiB for its log, and an image needs at least as much.
 examine_file_system() {
   local mount free inodes free_inodes needed=128
   if [[ $1 == "$STATE" || $1 == @(/etc|/run|/var/log/pods) ]]; then needed=1; fi
@@ -51,7 +53,8 @@ examine_file_system() {
   fi
 }
 
-# examine_clock: Kubernetes dates its certificates back by five minutes, so a smaller difference stops nothing.
+# examine_clock: reports a clock that is more than five minutes off NOW, the caller's time. Kubernetes dates its certificates back by five
+# minutes, so a smaller difference stops nothing.
 examine_clock() {
   local difference direction=behind
   difference=$(($(date +%s) - SECONDS - NOW))
@@ -72,7 +75,7 @@ examine_load_balancer() {
     "$(service_log keepalived | grep -aiE 'fail|error|exited|not (found|exec)|disabling|no .*address|down' | tail -n 1)"
 }
 
-# load_balancer_works haproxy|nginx
+# load_balancer_works haproxy|nginx: succeeds if the service runs, and passes the load balancer's health check.
 load_balancer_works() {
   [[ $(service_state "$1") == runs ]] && timeout 3 "$LIBRARY/check-load-balancer" once 2>>"$LOG"
 }

@@ -1,10 +1,11 @@
-# Examines what every node has: containerd, the kubelet, and the Node in the cluster.
+# The part of the step diagnose for what every node has: containerd, the kubelet, and the Node in the cluster. Each function examine_*
+# reports the cause of a fault with report_cause (findings.sh), which always fails, or succeeds silently.
 # Uses host/containerd-service.sh (containerd_root), host/containerd.sh (has_cri), lib/dates.sh (epoch_seconds).
 # Uses repair/findings.sh (own_error, report_cause, service_finding, service_log, service_state).
 
-# How bbolt, the database of containerd and etcd, reports a damaged file.
+# bbolt, the database of containerd and etcd, reports a damaged file with these words.
 DAMAGED_DATABASE='invalid database|checksum error|version mismatch|file size too small|invalid freelist|freepages|/bbolt[@/].*\.go:[0-9]+'
-# How a kubelet or a container reports an image whose files are missing or empty.
+# A kubelet or a container reports an image whose files are missing or empty with these words.
 DAMAGED_IMAGE='exec format error|blob not found|content digest sha256:[0-9a-f]+: not found|failed to stat parent|parent snapshot .* does not exist'
 
 examine_containerd() {
@@ -15,7 +16,7 @@ examine_containerd() {
   if [[ $(service_state containerd) == fails ]]; then
     log=$(service_log containerd)
     error=$(own_error <<<"$log")
-    # Only the last words count, and the stack trace that follows them.
+    # Only the last error counts, and the stack trace that follows it.
     if [[ -n $error && $(grep -aF -A 40 -e "$error" <<<"$log") =~ $DAMAGED_DATABASE|"failed to recover state" ]]; then
       report_cause containerd damaged "containerd's data are damaged" "$error" || return
     fi
@@ -23,8 +24,8 @@ examine_containerd() {
   service_finding containerd "does not serve the kubelet"
 }
 
-# database_error: prints what a running containerd says of a database that it cannot open, or nothing. It goes on without the plugins that
-# need its main database. It opens that of a snapshotter only on demand, so the Node stays Ready although no container can start.
+# database_error: prints a running containerd's error for a database that it cannot open, or nothing. containerd goes on without the plugins
+# that need its main database. It opens a snapshotter's database only on demand, so the Node stays Ready although no container can start.
 database_error() {
   local database snapshotter
   {
@@ -37,7 +38,7 @@ database_error() {
   } 2>>"$LOG" | grep -aE "$DAMAGED_DATABASE" | sed -nE '1s/^\s*(Message:\s*|ctr: )?//p' || true
 }
 
-# containerd_works: listing the containers reads the database.
+# containerd_works: succeeds if containerd runs, has its CRI plugin, and lists the containers, for which it must read its database.
 containerd_works() {
   [[ $(service_state containerd) == runs ]] && timeout 5 ctr -n k8s.io containers ls -q &>/dev/null && has_cri
 }
@@ -56,7 +57,7 @@ examine_kubelet() {
   fi
 }
 
-# kubelet_works: any answer counts, also a failed handshake (status 35), as that of a kubelet that waits for its serving certificate.
+# kubelet_works: succeeds if the kubelet answers at all. A failed handshake (curl's 35) counts: it may wait for its serving certificate.
 kubelet_works() {
   local port
   [[ $(service_state kubelet) == runs ]] || return 1

@@ -1,5 +1,5 @@
-# How a diagnosis reports a part that fails, and how it finds that part's own last error. The part's words also cover the causes that no
-# check knows.
+# Lets the step diagnose report a part of a host that fails, such as containerd or etcd, together with that part's own last error. The
+# part's error also explains the causes that no check knows.
 # Uses lib/lib.sh (as_number, print_text).
 
 # report_cause PART CODE TEXT [ERROR]: prints a line with tabs between these columns, and fails, so that the parts above this one are not
@@ -51,15 +51,15 @@ pod_log() {
   [[ -z $newest ]] || tail -n 5000 "${newest#* }" | sed -E 's/^[^ ]+ std(out|err) [FP] //'
 }
 
-# How programs say why they end. A stack trace of any length may follow.
+# Programs say with these words why they exit. A stack trace of any length may follow.
 LAST_WORDS='^panic: |^fatal error: |^unexpected fault address|"level":"(panic|fatal)"|level=fatal|^F[0-9]{4} |command failed|^(Error|containerd): '
 LAST_WORDS+='|^exec .*: |\[ALERT\] .*(parsing|annot|failed)|\[emerg\] |Failed to start (ContainerManager|cAdvisor)|failed to load plugin.*cri'
 # Other errors only count at the end of a log, because a part that works has some too.
 OTHER_ERRORS='^E[0-9]{4} |"level":"error"|level=error'
-# What systemd says of a program that cannot say anything.
+# systemd logs these words for a program that could not log anything itself.
 SYSTEMD_ERRORS='Failed (at step|to (execute|locate|spawn))|Main process exited'
 
-# own_error < LOG: prints the line that best says why a part has failed, or nothing. Of etcd's lines in JSON it keeps the words.
+# own_error < LOG: prints the line that best says why a part has failed, or nothing. etcd's JSON loses its prefix and its stack trace.
 own_error() {
   local log end
   log=$(cat)
@@ -68,7 +68,7 @@ own_error() {
     tail -n 1 | sed -E 's/^\{"level":.*"caller":"[^"]*",//; s/,"stacktrace":.*//'
 }
 
-# service_finding SERVICE PROBLEM: reports a service that does not work. The problem is for one that runs all the same.
+# service_finding SERVICE PROBLEM: reports a service that does not work. PROBLEM is the text for the case that the service runs.
 service_finding() {
   local state
   state=$(service_state "$1")

@@ -1,10 +1,12 @@
-# Gives containerd a new, empty store. The pods' volumes are in the kubelet's directory and elsewhere, and stay.
+# The remedy of `kubeadm-ha repair` for damaged data of containerd: it ends all containers, and gives containerd a new, empty store. The
+# pods' volumes stay, because they are in the kubelet's directory and elsewhere.
 # Uses etcd/etcdctl.sh (can_restart, member_ids, release_member, serves), host/containerd-service.sh (containerd_root).
 # Uses host/containerd.sh (restart_containerd), host/teardown-folders.sh (unmount_below), lib/commands.sh (attempt, run_logged).
 # Uses lib/flush.sh (flush_to_disk), lib/lib.sh (as_number, die, note, warn), lib/wait.sh (wait_until).
 # Uses network/pod-networks.sh (remove_network), repair/aside.sh (put_aside, refuse_mounts).
 
-# guard_containerd: the node's etcd member is a container, and ends with the others.
+# guard_containerd: ends the step if the remedy is not safe. The node's etcd member ends with the other containers, so etcd must keep its
+# quorum without it.
 guard_containerd() {
   local root
   root=$(containerd_root)
@@ -17,7 +19,8 @@ guard_containerd() {
       "first bring the other members back, as \`kubeadm-ha status\` says, then $RUN_AGAIN"
 }
 
-# warn_of_space DIRECTORY: the kubelet's garbage collection cannot free what is put aside, and evicts pods when a tenth of the disk is left.
+# warn_of_space DIRECTORY: warns if new images may not fit beside the old data. The kubelet's garbage collection cannot free what is put
+# aside, and the kubelet evicts pods when a tenth of the disk is left.
 warn_of_space() {
   local used size free
   used=$(timeout 30 du -sxm --exclude="$ASIDE" "$1" 2>>"$LOG" | cut -f 1) || true
@@ -47,7 +50,8 @@ repair_containerd() {
   attempt systemctl start kubelet
 }
 
-# end_all_containers: works without containerd. The first process of each container is a child of a shim, and gets 30 s to end.
+# end_all_containers: ends the containers by signals, without containerd. Each container's first process is a child of a shim, and gets
+# 30 s to end.
 end_all_containers() {
   local shims
   shims=$(pgrep -d , -f '^[^ ]*containerd-shim[^ ]* -namespace k8s\.io ') || return 0
@@ -64,7 +68,7 @@ end_all_containers() {
   kill -KILL ${shims//,/ } 2>>"$LOG" || true
 }
 
-# lacks_processes PGREP-ARGUMENTS...
+# lacks_processes PGREP-ARGUMENTS...: succeeds if no process matches.
 lacks_processes() {
   ! pgrep "$@"
 }

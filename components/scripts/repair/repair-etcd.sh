@@ -1,5 +1,6 @@
 # shellcheck disable=SC2153 # ADDRESS is a parameter of repair.sh
-# Replaces the data of the etcd member on this host with those of the others. That is only safe while the others are right.
+# The remedies of `kubeadm-ha repair` for etcd. The main remedy puts this member's data aside, and lets the member join again. That is only
+# safe while the other members' data are right.
 # Uses backup/snapshots.sh (member_revision), control-plane/join-control-plane.sh (return_to_etcd).
 # Uses control-plane/static-pods.sh (stop_stacked_etcd), etcd/etcd-member.sh (stop_external_etcd).
 # Uses etcd/etcdctl.sh (etcd_members, etcdctl_at, find_healthy_member, hand_over_leadership, host_of, leads, majority_without, member_ids).
@@ -22,8 +23,8 @@ guard_etcd() {
 $HASHES" "restore a snapshot, or the member that is right (kubeadm-ha/docs/repair/disaster-recovery.md)"
 }
 
-# others_agree: compares the hashes of the other voters that serve, at one revision. Sets HASHES. A compaction between two questions changes
-# the hash, so the caller repeats this.
+# others_agree: succeeds if the other voters that serve have the same hash at one revision, and sets HASHES for a message. A compaction
+# between two questions changes the hash, so the caller repeats this.
 others_agree() {
   local revision name address hash hashes=()
   HASHES=''
@@ -38,7 +39,7 @@ others_agree() {
   [[ $(printf '%s\n' "${hashes[@]}" | sort -u) == +([0-9]) ]]
 }
 
-# repair_etcd: an external member only leaves here. The step join-etcd then lets it join again.
+# repair_etcd: stops the member, and puts its data aside. A stacked member joins again here, and an external member in the step join-etcd.
 repair_etcd() {
   local was_corrupt=no
   if is_reported_corrupt; then was_corrupt=yes; fi
@@ -56,8 +57,8 @@ repair_etcd() {
   : >"$COMPLETE_DATA"
 }
 
-# repair_leadership: while a lost voter leads, the members that do not count it answer no read, so any of them may succeed it. etcdctl may
-# report a failure although that has worked, because such a successor sends nothing to this member.
+# repair_leadership: moves the leadership away from this member, a lost voter (etcd/voters.sh). While it leads, the members that do not
+# count it answer no read, so every voter is tried. etcdctl may report a failure after a success, as such a successor sends nothing here.
 repair_leadership() {
   local id
   HEALTHY_MEMBER=$ADDRESS

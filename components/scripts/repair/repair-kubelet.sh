@@ -1,5 +1,5 @@
-# Repairs what the kubelet keeps on a node, and the node's place in the cluster. /var/lib/kubelet/pods, with the pods' volumes, is never
-# touched, and containers keep running.
+# The remedies of `kubeadm-ha repair` for the kubelet's files, the node's place in the cluster, and a control plane node's certificates.
+# /var/lib/kubelet/pods, with the pods' volumes, is never touched.
 # Uses control-plane/certificate-dates.sh (refuse_wrong_clock), control-plane/join-control-plane.sh (mark_control_plane).
 # Uses control-plane/kubeadm-certificates.sh (restart_with_renewed_certificates), control-plane/kubeadm-upgrade.sh (use_own_api_server).
 # Uses failover/failover-server.sh (return_to_chosen_server), keys/key-files.sh (trust_in_kubeconfigs).
@@ -35,12 +35,12 @@ repair_credential() {
   [[ $has_files == yes ]] || put_aside /var/lib/kubelet "$KUBELET_CONFIG_FILE" "$KUBEADM_FLAGS_FILE"
   write_patches "$PATCHES"
   if [[ $ROLE == worker ]]; then request_credential; else issue_credential "$has_files"; fi
-  # kubeadm may have written other settings than those of this node's last update.
+  # kubeadm may have written other settings than this node's last update did.
   [[ ! -f $UPDATED_TEXTS$KUBELET_CONFIG_FILE ]] || write_file "$KUBELET_CONFIG_FILE" 0600 <"$UPDATED_TEXTS$KUBELET_CONFIG_FILE" || true
   restart_service kubelet
 }
 
-# request_credential: kubeadm's phase writes a worker's files, and the kubelet then requests a certificate.
+# request_credential: lets kubeadm write a worker's files, and waits until the kubelet has got a new certificate from the cluster.
 request_credential() {
   rejoin_worker "$JOIN_CONFIG"
   wait_until 180 "the kubelet's new certificate" has_credential ||
@@ -48,8 +48,8 @@ request_credential() {
   rm -f /etc/kubernetes/bootstrap-kubelet.conf
 }
 
-# issue_credential HAS-FILES: a control plane signs its kubelet's certificate itself, because its API server may be the only one, and needs
-# a kubelet to start.
+# issue_credential HAS-FILES: signs the kubelet's certificate on a control plane node itself, because its API server may be the only one,
+# and needs a kubelet to start. HAS-FILES is `no` if kubeadm must also write the kubelet's settings.
 issue_credential() {
   local file=${KUBELET_CERTIFICATE%/*}/kubelet-client-$ASIDE_TIME.pem
   issue_again kubeconfig kubelet
@@ -68,8 +68,8 @@ has_credential() {
   [[ -z $(credential_problem) ]]
 }
 
-# repair_registration: a kubelet only registers its Node when it starts, and the pod network only writes its addresses into the Node when
-# its pod starts. The new Node may get another range of pod addresses.
+# repair_registration: brings back a deleted Node. It restarts the kubelet, which only registers its Node when it starts, and the pod
+# network's pod, which only then writes its addresses into the Node. The new Node may get another range of pod addresses.
 repair_registration() {
   local created
   own_node &>/dev/null || restart_service kubelet
@@ -81,8 +81,8 @@ repair_registration() {
   follow_pod_range
 }
 
-# repair_pod_network [TIME]: deletes this node's pods of the pod network, or those that are older than the time. Their successors set the
-# node up again.
+# repair_pod_network [TIME]: deletes the pod network's pods on this node; with a time, only the older pods. Their successors set the node up
+# again.
 repair_pod_network() {
   local namespace name
   while read -r namespace name; do
@@ -93,7 +93,7 @@ repair_pod_network() {
     | select(.metadata.ownerReferences[0].kind == "DaemonSet" and (.spec | installs_cni)) | "\(.metadata.namespace) \(.metadata.name)"')
 }
 
-# repair_certificates: lets kubeadm issue those again that a control plane's components cannot use.
+# repair_certificates: lets kubeadm issue the broken certificates and kubeconfigs of a control plane node again.
 repair_certificates() {
   local name
   refuse_wrong_clock
@@ -114,7 +114,7 @@ repair_certificates() {
   restart_with_renewed_certificates
 }
 
-# issue_again PHASE NAME
+# issue_again PHASE NAME: runs `kubeadm init phase PHASE NAME`, where PHASE is `certs` or `kubeconfig`.
 issue_again() {
   note "issuing $2 again"
   run_logged kubeadm init phase "$1" "$2" --config /dev/stdin <<<"$KUBEADM_CONFIG"

@@ -1,4 +1,5 @@
-# The archive in which a volume travels between two nodes. A pod or a worker has chosen its contents, and root unpacks it.
+# Packs, unpacks and compares the tar archive in which `kubeadm-ha volumes` moves a volume between two nodes. The archive cannot be trusted:
+# a pod or a worker has chosen its contents, and root unpacks it.
 # Uses lib/lib.sh (die).
 
 # The extended attributes include the ACLs, with numeric ids.
@@ -9,8 +10,8 @@ pack_volume() {
   strict_tar "the volume could not be read" tar --create "${ARCHIVE_OPTIONS[@]}" --format=posix --sparse --warning=no-file-ignored -C "$1" .
 }
 
-# unpack_volume DIRECTORY < ARCHIVE: tar can write to nothing but this directory, and cannot create devices. So no name and no link in the
-# archive leads to the host's files, whatever the version of tar makes of it. The C library needs /proc to set modes.
+# unpack_volume DIRECTORY < ARCHIVE: unpacks in a chroot in which tar can only write to this directory, and cannot create devices. So no
+# name and no link in the archive leads to the host's files, whatever tar's version makes of it. The C library needs /proc to set modes.
 unpack_volume() {
   # shellcheck disable=SC2016 # The inner shell expands these variables.
   local jail='mount -t tmpfs jail /run/kubeadm-ha
@@ -26,15 +27,15 @@ unpack_volume() {
     tar --extract "${ARCHIVE_OPTIONS[@]}" --read-full-records --warning=no-timestamp -C /volume 9>&-
 }
 
-# volume_digest DIRECTORY: prints a digest of the names, contents, owners, modes, times and links. File systems differ in where they keep holes
-# and in the order of extended attributes, so the digest has neither.
+# volume_digest DIRECTORY: prints a digest of the names, contents, owners, modes, times and links. File systems differ in where they keep
+# holes, and in the order of extended attributes, so the digest has neither.
 volume_digest() {
   strict_tar "the volume could not be read" tar --create --blocking-factor=256 --numeric-owner --format=gnu --sort=name \
     --warning=no-file-ignored -C "$1" . > >(openssl dgst -sha256 -r)
 }
 
-# strict_tar WHAT COMMAND...: ends the step at tar's first message. tar only warns of an attribute that it cannot set, or of a name that it
-# has changed, and on a full disk it would go on to the archive's end.
+# strict_tar WHAT COMMAND...: runs the command, and ends the step at tar's first message. tar only warns of an attribute that it cannot set,
+# or of a name that it has changed, and on a full disk it would go on to the archive's end.
 strict_tar() {
   local messages said='' process
   { exec {messages}< <(exec "${@:2}" 2>&1 <&4 >&3); } 3>&1 4<&0

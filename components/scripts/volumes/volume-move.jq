@@ -1,13 +1,16 @@
-# What the move of local volumes does to their pods, and where those pods can run. These functions need all others of `ask_survey`. After a
-# move the pods can run on no other node than the target, so they check more of the scheduler's rules than a drain does.
+# Predicts what the move of local volumes does to their pods, and on which nodes those pods can run, for the step volume-claims. It builds
+# on the jq files of turns/, where `$cluster` is the survey of all nodes and pods. `$users` are the pods that use the volumes.
+# After a move the pods can only run on the target, so this checks more of the scheduler's rules than a drain does. A trial pod would ask
+# the scheduler itself, but would need the application's labels, and so get its requests.
 
+# Gives the pods that use one of these claims, each named as `namespace/name`.
 def pods_using($claims): [$cluster.onNode[][] | select(any("\(.namespace)/\(.claims[])"; IN($claims[])))];
 
-# The PodDisruptionBudgets that would refuse the eviction of any of these pods now. All of them are down at the same time.
+# Takes pods that are all down at the same time, and gives the names of the PodDisruptionBudgets that would refuse their eviction now.
 def refusing_budgets: [.[] | select(.ending | not) | . as $pod | budgets | select(. as $budget | $pod | is_subject_to($budget))]
   | group_by(.name) | map(select(length > .[0].allowed)[0].name);
 
-# Why an application of `judge` cannot be stopped for a move, although a drain could go on, or null.
+# Takes an application as `judge` describes it, and gives why it cannot be stopped for a move although a drain could go on, or null.
 def move_blocker($pods): ($pods | refusing_budgets) as $budgets
   | if $pods[0] | is_node_bound then {why: "its pod belongs to its node", fix: "remove the claim from that pod"}
     elif $pods[0].role == "task" then {why: "its pod would be ended before it has finished", fix: "wait until the pod has finished, or delete it"}
@@ -19,18 +22,19 @@ def move_blocker($pods): ($pods | refusing_budgets) as $budgets
       mayClear: any($cluster.ofApplication[.id][]; is_starting)}
     else null end;
 
-# The applications of these pods, in the form of `preview-turns`.
+# Gives the effect of the move on each application of these pods, in the form that the step preview-turns prints.
 def judge_move($node; $users): judge({kind: "volumes", nodes: [$node], evicts: [$users[].uid]}) | map(.id as $id
   | if .effect == "blocks" then . else . + ((move_blocker($users | map(select(.application == $id))) | values | . + {effect: "blocks"}) // {}) end
   | {application, kind, why, fix, pods, budgets: [], effect: (if .effect == "blocks" then (if .mayClear then "waits" else .effect end)
     elif .effect == "pauses" then .effect else "moves" end)} | del(.why, .fix | nulls));
 
-# These functions take a term of a pod's affinity, anti-affinity or topology spread. Any namespace counts as selected by its labels.
+# The next two functions take a term of an affinity, anti-affinity or topology spread of the pod $owner. They say whether the term selects
+# $pod, and whether $pod and $node are in one topology domain. A namespaceSelector counts as selecting every namespace.
 def term_selects($owner; $pod): (.namespaces // [$owner.namespace]) as $namespaces
   | (.namespaceSelector != null or ($pod.namespace | IN($namespaces[]))) and (.labelSelector | selects($pod.labels // {}));
 def shares_domain($pod; $node): $node.labels[.topologyKey] as $domain | $domain != null and $cluster.nodes[$pod.node].labels[.topologyKey] == $domain;
 
-# Why a pod does not fit among the pods that stay where they are, if it runs on this node.
+# Takes a pod, and gives a sentence for each reason why it could not run on this node beside the pods that stay where they are.
 def neighbor_conflicts($node; $staying): . as $pod
   | ($staying[] as $other | select(any($pod.neighbors.avoids[]?; term_selects($pod; $other) and shares_domain($other; $node))
       or any($other.neighbors.avoids[]?; term_selects($other; $pod) and shares_domain($other; $node)))
@@ -45,12 +49,12 @@ def neighbor_conflicts($node; $staying): . as $pod
     | "a topology spread constraint keeps \($pod.name) away"),
   (.neighbors.ports[]? | select(IN($staying[] | select(.node == $node.name).neighbors.ports[]?)) | "another pod has the host port \(.)");
 
-# The resources of which a node has too little for these pods.
+# Takes pods, and gives the names of the resources of which this node has too little for them.
 def scarce_resources($node; $staying): . as $pods | ("pods", ([.[] | .requests[], .initRequests[], (.podRequests | values) | keys[]] | unique[])) as $resource
   | select(([$pods[], ($staying[] | select(.node == $node.name)) | requested($resource)] | add) > ($node.allocatable[$resource] // 0 | amount) * 1.000001)
   | $resource;
 
-# Why this node could not run these pods, or null.
+# Takes a node, and gives the first reason why it could not run these pods, or null.
 def why_not_on($users): . as $node | [$cluster.onNode[][] | select(.node and (.ending | not) and (.uid | IN($users[].uid) | not))] as $staying
   | first((select(.ready | not) | "it is not Ready"),
     (select(.cordoned and ($users == [] or any($users[]; tolerates_cordon | not))) | "it is cordoned"),
@@ -62,7 +66,7 @@ def why_not_on($users): . as $node | [$cluster.onNode[][] | select(.node and (.e
     ($users | select(. != []) | map(select(.ending | not)) | "it has too little \(scarce_resources($node; $staying)) left for the pods' requests"),
     null);
 
-# What is still missing after a move, in words. The request says how many pods must run on its node, and how many must be Ready.
+# Gives a sentence on what is still missing after a move, or nothing. The request says how many pods must run on its node, and be Ready.
 def what_lacks($users; $request): [$users[] | select(.node == $request.node and (.ending or .pending | not))] as $running
   | select(($running | length) < $request.running or ($running | map(select(.ready)) | length) < $request.ready)
   | first(($users[] | select(is_ready | not) | "\(.namespace)/\(.name) \(

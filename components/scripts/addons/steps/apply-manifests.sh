@@ -1,6 +1,11 @@
-# Applies and prunes metrics-server and the user's add-ons. It is the last step of a run, so that a broken add-on holds up no other. ADDONS
-# is a list in JSON, of `AddonSummary` in components/state/addonSummaries.ts; DELIVERY_FILE has their manifests (`deliveryOf`).
-# MAY_DELETE has a line for each object with data that may be pruned.
+# Applies and prunes metrics-server and the user's add-ons, on a control plane node. It comes late in a run, so that a broken add-on holds
+# up no change of the cluster itself.
+# - ADDONS is a JSON list of `AddonSummary` (components/state/addonSummaries.ts). The manifests arrive in DELIVERY_FILE (`deliveryOf`).
+# - MAY_DELETE has a line for each object with data that may be pruned.
+# - An add-on is due, which means that this run applies it, if the run asks for that, or if its mark differs. The mark is the digest that
+#   the cluster has recorded for the add-on (applied-addons.sh).
+# - A bootstrap is an add-on that is installed once, and then belongs to another tool. It counts as a whole: creating each missing object
+#   would bring back the objects that its new owner has deleted on purpose.
 # Uses addons/applied-addons.sh (addon_marks, forget_manifests, store_manifest, unpacked, until_written, write_marks).
 # Uses addons/built-in-addons.sh (refuse_other_classes), addons/charts.sh (has_secrets, install_with, placed_objects, release_objects).
 # Uses addons/helm-release.sh (end_takeover), addons/ingress.sh (apply_ingress).
@@ -10,9 +15,10 @@
 # Uses lib/lib.sh (die), node/node.sh (kube).
 : "${HOST_NAME:?}" "${METRICS_SERVER?}" "${ADDONS:?}" "${MAY_DELETE?}" "${INGRESS_RULES:=}"
 
-# No add-on can have this name.
+# This is metrics-server's key among the marks. No add-on can have this name.
 METRICS_MARK=metrics.server
 
+# `stub` turns [apiVersion, kind, namespace, name] into an object that has only these fields.
 # shellcheck disable=SC2016 # These variables are jq's.
 STUB='def stub: . as [$apiVersion, $kind, $namespace, $name] | {$apiVersion, $kind, metadata: {$name, $namespace}};'
 
@@ -49,7 +55,8 @@ main() {
   complete_record "$metrics_mark"
 }
 
-# read_delivery: fills the caller's `names`, and for each name `addons`, `digests`, `packed`, `stubs` and `asked`.
+# read_delivery: reads DELIVERY_FILE into main's variables: `names`, and by name `addons` (the JSON), `digests`, `packed` (the manifest),
+# `stubs` (its objects with only their names) and `asked` (whether the run asks for the add-on).
 read_delivery() {
   local lines=() line fields name
   [[ ! -f $DELIVERY_FILE ]] || mapfile -t lines <"$DELIVERY_FILE"
@@ -71,6 +78,7 @@ read_delivery() {
   former_metrics=$(jq -r .formerMetricsMark <<<"${lines[0]}")
 }
 
+# read_marks: reads the cluster's marks into main's `marks`.
 read_marks() {
   local lines name value may_be_renamed=no
   lines=$(addon_marks) || die "the record of the add-ons cannot be read" "$RUN_AGAIN when the API answers"
@@ -83,13 +91,13 @@ read_marks() {
   : "${marks[$METRICS_MARK]:=$former_metrics}"
 }
 
-# is_due NAME MARK: succeeds if the run asks for it, or if a run that has failed has left something else in the cluster.
+# is_due NAME MARK: succeeds if the run asks for the add-on, or if a failed run has left another mark in the cluster.
 is_due() {
   [[ ${asked[$1]} == true || ${marks[$1]:-$2} != "$2" ]]
 }
 
-# sort_addon NAME: adds its objects to those that are `wanted`, and to those that are `owned` or `handed` to another owner. If it has to be
-# applied, its name goes to `due`, and its whole objects to `objects`.
+# sort_addon NAME: adds the add-on's objects to main's `wanted`, and either to `owned`, or for a bootstrap to `handed`. If the add-on has to
+# be applied, its name goes to `due`, and its whole objects to `objects`.
 sort_addon() {
   local what="the add-on $1" own only=cat
   own=${stubs[$1]}$'\n'$(release_objects "$what" "${addons[$1]}")$'\n' || exit
@@ -119,8 +127,8 @@ is_bootstrap() {
   [[ $(jq .bootstrap <<<"${addons[$1]}") == true ]]
 }
 
-# is_missing WHAT OBJECTS: a bootstrap is missing if the cluster has none of its workloads. Its other objects may be left over, or may have
-# been created for it. Without workloads, its objects count but for Namespaces and CRDs, which other add-ons may share.
+# is_missing WHAT OBJECTS: succeeds if the cluster has none of a bootstrap's workloads. Its other objects may be left over, or may have been
+# created for it. Without workloads, all its objects count, except for Namespaces and CRDs, which other add-ons may share.
 is_missing() {
   local telling found
   telling=$(jq -cs '[map(select(.kind | IN("Deployment", "StatefulSet", "DaemonSet"))),
@@ -130,12 +138,12 @@ is_missing() {
   [[ -z $found ]]
 }
 
-# of_metrics_server < OBJECTS: prints those that this run also applies for metrics-server.
+# of_metrics_server < OBJECTS: prints the objects that this run also applies for metrics-server.
 of_metrics_server() {
   jq -c --slurpfile own <(printf %s "$metrics") 'select([.kind, .metadata.name] | IN($own[] | [.kind, .metadata.name]))'
 }
 
-# mark_as_stale: after a failure, the next run then applies all that this run may have changed or pruned, also for the former stack file.
+# mark_as_stale: marks all that this run may change or prune, so that after a failure the next run applies it, even with the old stack file.
 # A webhook that refuses the marks may need one of the add-ons, so only the last write of a run must succeed.
 mark_as_stale() {
   local name
@@ -144,8 +152,8 @@ mark_as_stale() {
   if [[ -z $metrics && -n $METRICS_SERVER ]]; then mark "$METRICS_MARK" "$metrics_mark"; else mark "$METRICS_MARK" stale; fi || true
 }
 
-# postpone_takeover takes the arguments of end_takeover. Helm keeps its release until all add-ons have succeeded, so that setting the stack
-# file back after a failure deletes none of its objects.
+# postpone_takeover: saves the arguments of end_takeover for end_takeovers. Helm keeps its release until all add-ons have succeeded, so that
+# reverting the stack file after a failure deletes none of the release's objects.
 postpone_takeover() {
   takeovers+=("$@")
 }
@@ -168,7 +176,7 @@ hand_over_objects() {
   [[ $rest == "$recorded" ]] || write_cluster_record objects.addons "$rest"
 }
 
-# mark NAME MARK: writes the caller's other `marks`, too.
+# mark NAME MARK: sets one mark, and writes all of main's `marks` to the cluster.
 mark() {
   local name
   marks[$1]=$2
@@ -176,7 +184,7 @@ mark() {
 }
 
 # complete_record METRICS-MARK: forgets the bootstraps and the add-ons that have left, and stores the manifests that the cluster lacks.
-# These include that of an unchanged add-on that was renamed, or that an earlier release has applied.
+# These include the manifest of an unchanged add-on that was renamed, or that an earlier release has applied.
 complete_record() {
   local name
   for name in "${!marks[@]}"; do [[ " ${ordinary[*]} " == *" $name "* ]] || marks[$name]=''; done
@@ -188,9 +196,9 @@ complete_record() {
   forget_manifests "${ordinary[@]}"
 }
 
-# create_namespaces OBJECTS: creates the missing Namespaces of the due add-ons, because an earlier add-on may need that of a later one. An
+# create_namespaces OBJECTS: creates the missing Namespaces of the due add-ons, because an earlier add-on may need a later add-on's. An
 # add-on's `namespace` that no manifest has is not recorded, and so is never pruned. A failure is left to the add-on that needs the
-# Namespace: an earlier one may repair the webhook that refuses it.
+# Namespace, because an earlier add-on may repair the webhook that refuses it.
 create_namespaces() {
   local existing missing name
   existing=$(kube get namespaces -o 'jsonpath={range .items[*]}{.metadata.name}{"\n"}{end}')
@@ -204,7 +212,7 @@ create_namespaces() {
   done
 }
 
-# install_metrics_server OBJECTS: without objects it removes it.
+# install_metrics_server OBJECTS: applies and prunes metrics-server. With no objects, that removes it.
 install_metrics_server() {
   record_objects metrics-server "$1"
   apply_manifest metrics-server metrics-server "$1"

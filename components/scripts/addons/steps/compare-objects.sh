@@ -1,14 +1,16 @@
-# Asks the API server what applying the manifests again would change, for `kubeadm-ha drift`. In a dry run it stores nothing. The step
-# brings its own program, so it also works with the scripts of an earlier release. APPLIED_MANIFESTS is a list in JSON, with the field `manager`
-# of each, its `manifest` or the `addon` whose manifest the cluster keeps, and perhaps its `namespace`. It prints `unknown`, a tab and the
-# position of each manifest that the cluster has lost. For each object it prints `object`, a tab, and a line of JSON
-# (cli/commands/drift/objectAnswer.ts). That line may have the values of a Secret, so it must never be shown or logged.
+# Asks the API server, in a dry run, what applying the manifests again would change, for `kubeadm-ha drift`. The step brings its own
+# program, so it also works with the scripts of an earlier release.
+# APPLIED_MANIFESTS is a JSON list. Each item has a `manager`, perhaps a `namespace`, and either a `manifest` or the name of the `addon`
+# whose manifest the cluster keeps. The step prints these lines, with a tab after the first word (cli/commands/drift/objectAnswer.ts):
+# - `unknown POSITION` for each manifest that the cluster has lost;
+# - `object JSON` for each object. That line may have the values of a Secret, so it must never be shown or logged.
 # Uses addons/applied-addons.sh (stored_manifest), addons/manifests.sh (installed_objects, objects_in), lib/lib.sh (die).
 # Uses node/node.sh (kube).
 : "${HOST_NAME:?}" "${APPLIED_MANIFESTS:?}"
 
 export WITHOUT_LOCK=yes FINAL_ERRORS='is invalid|denied'
 
+# In these jq functions, `among` looks an object up in an index of installed objects, and `answer` gives the object's line of output.
 # shellcheck disable=SC2016 # These variables are jq's.
 ANSWER_FUNCTIONS=$OBJECT_FUNCTIONS'
   def among($index): $index[entry] // $index[entry("-")];
@@ -37,7 +39,7 @@ require_answer() {
     die "the Kubernetes API does not answer: ${said##*$'\n'}" "repair what \`kubeadm-ha status\` reports, then try again"
 }
 
-# lasting_objects SOURCE MANIFEST: prints its objects without those that may be gone for a good reason: Helm's hooks, and Jobs that expire.
+# lasting_objects SOURCE MANIFEST: prints the manifest's objects, except Helm's hooks and Jobs that expire, which may rightly be gone.
 lasting_objects() {
   local objects
   objects=$(objects_in "the last run" "$2") || return 1
@@ -46,8 +48,8 @@ lasting_objects() {
     | if (.metadata.namespace // "") == "" then .metadata.namespace = $namespace else . end' <<<"$objects"
 }
 
-# compare_objects OBJECTS: kubectl prints no object if the API refuses one of them, so the list is halved until that object is found. The
-# API's words may quote the object, and are not printed.
+# compare_objects OBJECTS: prints the answer for each object. kubectl prints no object if the API refuses one, so the list is halved until
+# that object is found. The API's error may quote the object, and is not printed.
 compare_objects() {
   local said half reason=failed
   if { said=$(dry_run_answers "$1" 2>&1 >&3); } 3>&1; then return; fi
@@ -58,7 +60,7 @@ compare_objects() {
     compare_objects "$(sed "1,${half}d" <<<"$1")"
     return
   fi
-  # The run has then applied it on the client (fields.sh).
+  # A run applies such an object on the client (fields.sh), so the dry run does the same.
   if [[ $said =~ $REFUSED_ON_SERVER ]] && { said=$(dry_run_answers "$1" on-client 2>&1 >&3); } 3>&1; then return; fi
   case $said in
     *"failed calling webhook"* | *"conversion webhook"*) reason=webhook ;;
@@ -68,8 +70,8 @@ compare_objects() {
   jq -r --argjson source "$SOURCE" --arg result "$reason" "$ANSWER_FUNCTIONS"' answer({$result})' <<<"$1"
 }
 
-# dry_run_answers OBJECTS [on-client]: prints the answers for all of them, or fails without any. An object that is being deleted counts as
-# missing. The annotation of the owner stays as it is, because users may remove or set it.
+# dry_run_answers OBJECTS [on-client]: prints the answers for all objects, or fails and prints none. An object that is being deleted counts
+# as missing. The owner's annotation is not compared, because users may remove or set it.
 dry_run_answers() {
   local live existing applied='' side=(--server-side --force-conflicts)
   [[ -z ${2:-} ]] || side=()

@@ -1,4 +1,5 @@
-# Begins the turn of a node for its conversion (turn.sh), if the other control planes serve. It runs on a control plane.
+# Takes the node NODE out of service before `kubeadm-ha convert` changes it, if the other API servers are ready. That begins the node's turn
+# (turns/turn.sh), and end-conversion-turn ends it. The step runs on a control plane node.
 # Uses conversion/conversion.sh (await_api_servers), turns/turn.sh (begin_turn).
 : "${HOST_NAME:?}" "${NODE:?}" "${KIND:?}" "${API_SERVERS?}" "${DRAIN_SECONDS:?}" "${RULES:=}"
 # shellcheck disable=SC2034 # The shared scripts read them.

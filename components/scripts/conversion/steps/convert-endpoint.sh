@@ -1,4 +1,7 @@
-# One stage of a node's move from a proxy on localhost, or from any other address, to the cluster's new endpoint.
+# Moves a node from a proxy on localhost, or from any other address, to the new API endpoint, for `kubeadm-ha convert`. STAGE is one of:
+# - `check`: tests that the node reaches the cluster at ENDPOINT, and changes nothing;
+# - `certify`: adds the endpoint to the API server's certificate;
+# - `use`: points the node's kubeconfigs at the endpoint.
 # Uses control-plane/kubeadm-certificates.sh (await_api_server_certificate, certificate_has).
 # Uses endpoint/control-plane-servers.sh (move_control_plane), endpoint/servers.sh (move_node), lib/commands.sh (cannot_check).
 # Uses lib/files.sh (write_if_changed), lib/lib.sh (die), node/node.sh (kube, retry_api).
@@ -13,8 +16,8 @@ main() {
   esac
 }
 
-# check_endpoint: the certificates may still lack the endpoint, but they all have the name `kubernetes`. A dry run installs nothing, so a
-# worker may have no kubectl yet.
+# check_endpoint: asks the endpoint for this node. The certificates may still lack the endpoint, but all have the name `kubernetes`. A dry
+# run installs nothing, so a worker may have no kubectl yet.
 check_endpoint() {
   if command -v kubectl >/dev/null; then
     try_endpoint ask_endpoint_with_kubectl --tls-server-name kubernetes
@@ -25,7 +28,7 @@ check_endpoint() {
   fi
 }
 
-# ask_endpoint_with_kubectl [OPTION...]
+# ask_endpoint_with_kubectl [OPTION...]: reads this node's Node through the endpoint.
 ask_endpoint_with_kubectl() {
   kube --server "https://$ENDPOINT" "$@" get --raw "/api/v1/nodes/$HOST_NAME"
 }
@@ -42,7 +45,7 @@ kubelet_credential() {
   if [[ -n $file ]]; then cat "$file"; else sed -n "s/^ *$1-data: *//p" "$KUBELET_CONF" | base64 -d; fi
 }
 
-# try_endpoint COMMAND...: asks several times, because a load balancer may lead each connection to another API server.
+# try_endpoint COMMAND...: ends the step unless the command succeeds seven times, because each connection may reach another API server.
 try_endpoint() {
   local i said
   for ((i = 0; i < 7; i++)); do
@@ -52,7 +55,8 @@ try_endpoint() {
   done
 }
 
-# add_endpoint_to_certificate: keeps the key and all names. kubeadm would only give the certificate the names in its record.
+# add_endpoint_to_certificate: signs the API server's certificate again, with the same key, all its names, and the endpoint. kubeadm would
+# only give the certificate the names in its ConfigMap.
 add_endpoint_to_certificate() {
   local name=${ENDPOINT%:*} kind=DNS names certificate
   if ! certificate_has "$name"; then

@@ -1,5 +1,5 @@
-# Gives a drained node what stage-conversion has prepared, and restarts its services and containers. If the node does not work then, it
-# gets its former programs and files back.
+# Converts a drained node, for `kubeadm-ha convert`: installs the packages and files that stage-conversion has put into STAGED, and restarts
+# the node's services and containers. If the node does not work then, it gets its previous programs and files back.
 # Uses control-plane/static-pods.sh (end_containers, end_tasks, running_tasks), conversion/layout.sh (without_packaged).
 # Uses lib/commands.sh (attempt, cannot_check, run_logged), lib/files.sh (write_if_changed), lib/flush.sh (flush_to_disk).
 # Uses lib/lib.sh (die, note), lib/proxy.sh (use_proxy), lib/wait.sh (wait_until), node/node-smoke-test.sh (fault), node/node.sh (kube).
@@ -13,7 +13,7 @@ main() {
     pods=$(pods_here) || cannot_check "which pods run on this node" "see that the API answers"
     write_if_changed "$BEGUN" 0600 "$HOST_NAME"$'\n'"$(awk '$2 == "True"' <<<"$pods")"
   fi
-  # In the background, a failed command ends only the switch. As a condition, the switch would go on after it.
+  # switch_node runs in the background, so that a failed command ends it, but not the step. Inside a condition, bash would ignore errors.
   switch_node &
   wait $! || set_node_back
   cp -aT "$STAGED/former" "$STATE/before-conversion"
@@ -43,7 +43,8 @@ pods_here() {
     -o "jsonpath={range .items[*]}$columns{'\n'}{end}"
 }
 
-# copy_keys: the former folder stays, because files of the user's may name it. kubespray's /etc/kubernetes/pki is a link to that folder.
+# copy_keys: copies the keys to /etc/kubernetes/pki, which with kubespray is only a link to their directory. That directory stays, because
+# files of the user's may name it.
 copy_keys() {
   local usual=/etc/kubernetes/pki folder
   [[ -d $STAGED/keys ]] || return 0
@@ -53,12 +54,13 @@ copy_keys() {
   run_logged cp -aT --no-preserve=ownership "$folder" "$usual"
 }
 
-# files_of_tree new|former: prints the paths that its files have on the host.
+# files_of_tree new|former: prints the paths that the files of this staged tree have on the host.
 files_of_tree() {
   find "$STAGED/$1" ! -type d -printf '/%P\n' | sort
 }
 
-# install_tree new|former: a rename also replaces a program that runs. The kubelet ignores a manifest whose name begins with a dot.
+# install_tree new|former: copies the staged tree to the host. Each file is renamed into place, which also works for a running program. Its
+# temporary name begins with a dot, so the kubelet does not take it for a manifest.
 install_tree() {
   local file
   while read -r file; do
@@ -68,7 +70,7 @@ install_tree() {
   done < <(files_of_tree "$1")
 }
 
-# remove_only_in TREE OTHER-TREE: a file stays if a package has brought its own to that path meanwhile.
+# remove_only_in TREE OTHER-TREE: deletes the host's files that only the first tree has, unless a package now owns the path.
 remove_only_in() {
   comm -23 <(files_of_tree "$1") <(files_of_tree "$2") | without_packaged | xargs -rd '\n' rm -f
   hash -r
@@ -104,7 +106,8 @@ start_services() {
   wait_until 300 "the pods" pods_are_back || fault "these pods have not become ready again: $awaited"
 }
 
-# pods_are_back: sets the caller's `awaited`. A pod with its former containers only looks ready, until the kubelet has reported on it.
+# pods_are_back: succeeds if the pods that were ready are ready with new containers, and sets the caller's `awaited` to the rest. A pod with
+# its old containers only looks ready, until the kubelet has reported on it.
 pods_are_back() {
   local now
   now=$(pods_here) || return 1
@@ -112,7 +115,7 @@ pods_are_back() {
   [[ -z $awaited ]]
 }
 
-# set_node_back: ends the step. The packages stay installed, and the former programs and units take precedence over them.
+# set_node_back: rolls the node back, and ends the step. The packages stay installed, but the previous programs and units take precedence.
 set_node_back() {
   note "rolling the node back"
   stop_services

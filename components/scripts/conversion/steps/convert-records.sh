@@ -1,4 +1,5 @@
-# Writes the keys' folder and the endpoint into the cluster's ConfigMaps, when all nodes are converted. It runs on a control plane.
+# The last step of `kubeadm-ha convert`, on a control plane node. It writes the keys' new directory and the new endpoint into the cluster's
+# ConfigMaps, and restarts the pods that read the endpoint there. KEYS_FOLDER and ENDPOINT are empty if they do not change.
 # Uses conversion/conversion.sh (with_usual_keys), endpoint/control-plane-servers.sh (move_kube_proxy, set_server_in_map).
 # Uses lib/commands.sh (run_logged, run_or_die), lib/lib.sh (note, warn), node/node.sh (kube).
 : "${HOST_NAME:?}" "${KEYS_FOLDER?}" "${ENDPOINT?}" "${MOVES_CALICO:?}"
@@ -9,7 +10,7 @@ main() {
   install -d -m 0700 "$STATE"
   if [[ -n $KEYS_FOLDER ]]; then
     edit_config_map kubelet-config kubelet with_usual_keys
-    # This one is last, because the next run takes KEYS_FOLDER from it.
+    # This ConfigMap is last, because the next run takes KEYS_FOLDER from it.
     edit_config_map kubeadm-config ClusterConfiguration with_usual_keys
   fi
   [[ -n $ENDPOINT ]] || return 0
@@ -22,7 +23,8 @@ main() {
   edit_config_map kubeadm-config ClusterConfiguration sed -e '/^controlPlaneEndpoint:/d' -e "/^kind:/i controlPlaneEndpoint: $ENDPOINT"
 }
 
-# move_calico: its pods read the ConfigMap only when they start. The annotation restarts them once, however often this step runs.
+# move_calico: writes the endpoint into Calico's ConfigMap, and restarts the pods, which only read it when they start. An annotation causes
+# that restart, so it happens once, however often this step runs.
 move_calico() {
   local map=kubernetes-services-endpoint users user
   run_logged kube -n kube-system patch configmap "$map" --type merge \
@@ -44,7 +46,7 @@ move_calico() {
   done
 }
 
-# edit_config_map NAME KEY FILTER...: the API refuses the edit if somebody else has made one meanwhile.
+# edit_config_map NAME KEY FILTER...: pipes one key's text through the command. The API refuses the edit if somebody else was faster.
 edit_config_map() {
   local object text
   object=$(kube -n kube-system get configmap "$1" -o json)

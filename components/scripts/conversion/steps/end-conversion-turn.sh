@@ -1,4 +1,5 @@
-# Ends the turn of a converted node (turn.sh). It runs on a control plane.
+# Puts the node NODE back into service after `kubeadm-ha convert` has changed it, once it and all API servers are ready. That ends the
+# node's turn (turns/turn.sh). The step runs on a control plane node.
 # Uses conversion/conversion.sh (await_api_servers), lib/lib.sh (die), lib/wait.sh (wait_until), node/leases.sh (node_ready).
 # Uses turns/turn.sh (end_turn).
 : "${HOST_NAME:?}" "${NODE:?}" "${KIND:?}" "${API_SERVERS:?}" "${RULES:=}"

@@ -1,5 +1,5 @@
-# Prints what `kubeadm-ha convert` has to do on this node, and all that stands in its way, as `kind value` a line. It changes
-# nothing.
+# The first step of `kubeadm-ha convert` on each node. It prints what has to be converted there, and all that stands in the way, as lines
+# `KIND VALUE`, such as `part containerd` or `missing jq`. It changes nothing.
 # Uses conversion/layout.sh (arguments_of, containerd_too_old, kubelet_argument, missing_programs, parts_to_convert, programs_named).
 # Uses conversion/layout.sh (running_containerd_version), inspection/services.sh (has_renewal_timer), lib/lib.sh (die, owner).
 # Uses lib/versions.sh (older).
@@ -32,7 +32,7 @@ main() {
   done
 }
 
-# obstacle WHAT FIX
+# obstacle WHAT FIX: prints a reason why the node cannot be converted, with its fix.
 obstacle() {
   printf 'obstacle %s\t%s\n' "$1" "$2"
 }

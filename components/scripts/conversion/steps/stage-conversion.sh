@@ -1,5 +1,5 @@
-# Installs the programs that the later steps need. Then it downloads the packages and writes the files that convert-node installs, and
-# copies the files that convert-node replaces. The node's services stay as they are.
+# Prepares a node for convert-node, in `kubeadm-ha convert`, and leaves its services as they are. It installs the tools that later steps
+# need. Then it fills STAGED: packages/ gets the downloads, new/ the files to install, and former/ copies of the files that will go.
 # Uses conversion/conversion.sh (with_usual_keys).
 # Uses conversion/layout.sh (arguments_of, containerd_too_old, files_with_keys_folder, kubelet_argument, loose_programs, loose_units).
 # Uses conversion/layout.sh (missing_programs, parts_to_convert, running_containerd_version).
@@ -23,7 +23,7 @@ main() {
   if [[ $parts == *keys* ]]; then stage_keys; fi
 }
 
-# install_missing_programs: they stay after a rollback, which needs them too.
+# install_missing_programs: installs the tools that the node lacks, such as jq. They stay after a rollback, which needs them too.
 install_missing_programs() {
   local missing REPOSITORIES=''
   mapfile -t missing < <(missing_programs)
@@ -38,7 +38,7 @@ install_missing_programs() {
       "reinstall these packages, then $RUN_AGAIN; no node was drained"
 }
 
-# stage_removal FILE...: convert-node removes what is in former/ and not in new/.
+# stage_removal FILE...: copies the files to former/. convert-node removes what is in former/ and not in new/.
 stage_removal() {
   local file
   for file; do
@@ -46,7 +46,7 @@ stage_removal() {
   done
 }
 
-# stage_file FILE TEXT
+# stage_file FILE TEXT: saves the present file in former/, and writes the text, with the keys' new paths, to new/.
 stage_file() {
   local text=$2
   stage_removal "$1"
@@ -54,8 +54,8 @@ stage_file() {
   write_if_changed "$STAGED/new$1" "$(stat -Lc %a "$1" 2>/dev/null || echo 600)" "$text"
 }
 
-# stage_service SERVICE [PROGRAM...]: the package's unit brings the command. The former unit's other settings, such as an HTTP proxy or
-# limits, go into a drop-in.
+# stage_service SERVICE [PROGRAM...]: stages the removal of the service's programs and units that no package owns. The package's unit brings
+# the command. The old unit's other settings, such as an HTTP proxy or limits, go into a drop-in.
 stage_service() {
   local programs units settings
   mapfile -t programs < <(loose_programs "$@")
@@ -91,7 +91,7 @@ stage_kubernetes() {
   download_packages "$STAGED/packages" "${KUBERNETES_PACKAGES[@]/%/=$KUBERNETES_VERSION}" "$CNI_PACKAGE"
   stage_service kubelet kubeadm kubectl
   if has_renewal_timer; then touch "$HAD_RENEWAL_TIMER"; fi
-  # kubespray's file with the arguments.
+  # kubespray keeps the kubelet's arguments in this file.
   stage_removal /etc/kubernetes/kubelet.env
   own=$(grep -sv '^\s*#' "$KUBELET_ARGUMENTS_FILE" | sed -E "s/^\w+=//; s/[\"' ]/\n/g") || true
   while read -r argument; do
@@ -100,7 +100,7 @@ stage_kubernetes() {
   stage_file /var/lib/kubelet/kubeadm-flags.env "KUBELET_KUBEADM_ARGS=\"${arguments[*]}\""
   settings=$(<"$(kubelet_argument config)")
   stage_file /var/lib/kubelet/config.yaml "$settings"
-  # The packages stay if the node is set back, and their drop-in would then replace the former unit's command.
+  # The packages stay if the node is rolled back, and their drop-in would then replace the old unit's command.
   [[ $(property kubelet DropInPaths) == */10-kubeadm.conf* ]] ||
     write_if_changed "$STAGED/former/etc/systemd/system/kubelet.service.d/10-kubeadm.conf" 0644 "# Hides the drop-in of the package kubeadm."
 }

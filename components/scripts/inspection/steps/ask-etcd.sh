@@ -1,6 +1,6 @@
 # shellcheck disable=SC2154 # find_etcd_service sets ETCD_PROCESS
-# Asks the user's etcd for its members, with the user's etcdctl, for `kubeadm-ha adopt` (cli/commands/adopt/etcd/members.ts). Prints nothing on
-# a host without etcdctl.
+# Asks the user's etcd for its members, with the user's etcdctl, for `kubeadm-ha adopt` (cli/commands/adopt/etcd/members.ts). Prints nothing
+# on a host without etcdctl.
 # Uses inspection/etcd-service.sh (find_etcd_service), inspection/sections.sh (part).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${CA_FILE:?}" "${CERTIFICATE_FILE:?}" "${KEY_FILE:?}"
 

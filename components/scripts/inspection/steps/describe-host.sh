@@ -43,7 +43,7 @@ describe_logs() {
   done
 }
 
-# copy_files FILE...: each one that exists becomes a section.
+# copy_files FILE...: prints each file that exists as a section.
 copy_files() {
   local file
   for file; do [[ ! -f $file ]] || section "files$file" "cat -- ${file@Q}"; done

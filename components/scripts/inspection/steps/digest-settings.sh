@@ -1,4 +1,4 @@
-# Prints the digest that `kubeadm-ha adopt` writes into the stack file for this host.
+# Prints the digest of this host's settings (settings-digest.sh), which `kubeadm-ha adopt` writes into the stack file.
 # Uses inspection/settings-digest.sh (settings_digest).
 : "${HOST_NAME:?}"
 

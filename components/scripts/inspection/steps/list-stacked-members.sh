@@ -1,4 +1,5 @@
-# Prints the members of a stacked etcd in JSON, for `kubeadm-ha adopt` (cli/commands/adopt/stackedMembers.ts). etcdctl is only in etcd's container.
+# Prints the members of a stacked etcd in JSON, for `kubeadm-ha adopt` (cli/commands/adopt/stackedMembers.ts). It uses etcd's HTTP API,
+# because etcdctl is only in etcd's container.
 : "${HOST_NAME:?}" "${ADDRESS:?}"
 
 main() {

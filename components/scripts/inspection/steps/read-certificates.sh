@@ -1,4 +1,5 @@
-# Prints the certificates that kubeadm has issued on a control plane, under the names of their files. The keys in kubeconfigs stay here.
+# Prints the certificates that kubeadm has issued on a control plane node, each as a section with its file's name. The private keys in the
+# kubeconfigs are not printed.
 # Uses inspection/sections.sh (section).
 : "${HOST_NAME:?}"
 

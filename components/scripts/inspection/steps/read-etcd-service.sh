@@ -17,7 +17,7 @@ main() {
   part hindrances list_hindrances
 }
 
-# list_hindrances: prints what on this host keeps our service from taking the place of this one, each in a line.
+# list_hindrances: prints a line for each reason why our etcd service cannot replace the user's on this host.
 list_hindrances() {
   local system path data mount target=/var/lib/etcd
   # shellcheck disable=SC1091
@@ -28,7 +28,7 @@ list_hindrances() {
   for path in /etc/etcd{,/pki} "$target"; do
     [[ ! -L $path ]] || echo "has a link at $path, where kubeadm-ha needs a directory"
   done
-  # Our releases are in such folders, and those of other versions are deleted.
+  # Our releases are in such directories, and the directories of other versions are deleted.
   for path in /opt/etcd/v*; do
     [[ ! -e $path ]] || is_bare_release "$path" || echo "has $path, which kubeadm-ha would take for a release of its own"
   done

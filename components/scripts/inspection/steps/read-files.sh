@@ -1,4 +1,4 @@
-# Prints files for `kubeadm-ha adopt`: for each a line with the number of its pattern, its path and its text, the last two in base64.
+# Prints the files that match PATTERNS, for `kubeadm-ha adopt`. Each file is a line `PATTERN-NUMBER PATH TEXT`, the last two in Base64.
 # PATTERNS has a path in each line, in which * stands for any part of a name.
 : "${HOST_NAME:?}" "${PATTERNS:?}"
 

@@ -1,5 +1,5 @@
-# Prints what a stack needs of a host to manage its cluster again after its state was lost (cli/commands/adopt/own/hostIdentity.ts). FILES has
-# the names of the keys and certificates to print, separated by spaces. Only a control plane has them.
+# Prints what `kubeadm-ha adopt` needs from a host to rebuild a stack whose state was lost (cli/commands/adopt/own/hostIdentity.ts). FILES
+# has the names of the keys and certificates to print, separated by spaces. Only a control plane node has them.
 # Uses inspection/sections.sh (section), inspection/settings-digest.sh (settings_digest).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${FILES?}"
 
@@ -9,7 +9,7 @@ main() {
   local file client=client
   optional marker "cat $STATE_FOLDER/marker"
   optional restored "cat $STATE_FOLDER/restored"
-  # A host that never got its keys has none of the cluster's in this folder.
+  # A host without our marker never got its keys, so any keys on it are not the cluster's.
   [[ -f $STATE_FOLDER/marker ]] || return 0
   for file in $FILES; do optional "pki/$file" "cat /etc/kubernetes/pki/$file"; done
   optional encryption "cat /etc/kubernetes/files/kubeadm-ha-encryption.yaml"
@@ -29,7 +29,7 @@ main() {
   fi
 }
 
-# describe_first_format: for a host that has the scripts of commit 07d14c2 (cli/commands/adopt/own/firstFormat.ts).
+# describe_first_format: prints the further sections of a host with the scripts of commit 07d14c2 (cli/commands/adopt/own/firstFormat.ts).
 describe_first_format() {
   optional first-format "echo $(settings_digest)"
   optional member "cat $STATE_FOLDER/{joined,etcd-member}"
@@ -37,7 +37,7 @@ describe_first_format() {
     /var/lib/kubelet/{config.yaml,kubeadm-flags.env} -newer $STATE_FOLDER/joined"
 }
 
-# optional NAME COMMAND: a section that is empty if the command fails.
+# optional NAME COMMAND: prints a section without the command's errors, so it is empty if the command fails.
 optional() {
   section "$1" "{ $2; } 2>/dev/null"
 }

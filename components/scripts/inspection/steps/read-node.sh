@@ -1,5 +1,5 @@
-# Prints what `kubeadm-ha adopt` cannot read in a node's files: how its kubelet and containerd run, and what they come from. containerd's
-# settings may have passwords.
+# Prints what `kubeadm-ha adopt` cannot read in a node's files: how the kubelet and containerd run, and how they were installed. The output
+# includes containerd's settings, which may have passwords.
 # Uses host/containerd-version.sh (config_version), inspection/sections.sh (part).
 # Uses inspection/services.sh (command_of, has_renewal_timer, property), lib/dates.sh (epoch_seconds).
 # Uses os/debian.sh (is_installed, package_keys, package_origins, package_sources).
@@ -21,7 +21,7 @@ imports = [\"$DROP_INS/*.toml\"]"
   fi
 }
 
-# facts: prints `kind value` a line.
+# facts: prints a line `KIND VALUE` for each thing that matters to an adoption, such as `package kubeadm` or `cgroup v1`.
 facts() {
   local name file
   for name in kubeadm kubelet kubectl containerd containerd.io; do
@@ -54,12 +54,12 @@ facts() {
   if (($(stat -c %Y /etc/containerd/config.toml || echo 0) > $(start_of containerd))); then echo "edited containerd"; fi
 }
 
-# start_of SERVICE: prints when it has started, in seconds since 1970.
+# start_of SERVICE: prints when the service has started, in seconds since 1970.
 start_of() {
   property "$1" ExecMainStartTimestamp | epoch_seconds || date +%s
 }
 
-# containerd_dump FILE: prints all settings, whatever the file's version is and whatever it imports.
+# containerd_dump FILE: prints containerd's effective settings with this file, whatever the file's version is and whatever it imports.
 containerd_dump() {
   containerd -l fatal -c "$1" config dump
 }

@@ -1,4 +1,5 @@
-# Prints what the Kubernetes API has at API_PATH, for `kubeadm-ha adopt` and `plan`; nothing if it has no such object. With --raw, kubectl writes no cache.
+# Prints what the Kubernetes API has at API_PATH, or nothing if it has no such object, for `kubeadm-ha adopt` and `plan`. With --raw,
+# kubectl writes no cache on the host.
 : "${HOST_NAME:?}" "${API_PATH:?}"
 
 main() {

@@ -1,5 +1,5 @@
-# Prints the manifests that this host's kubeadm renders from a configuration, and kubeadm's version. A dry run contacts nothing, and only
-# writes below the folder that it is given, which is in memory.
+# Prints kubeadm's version, and the static pod manifests that this host's kubeadm renders from KUBEADM_CONFIG and PATCHES. kubeadm's dry run
+# contacts nothing, and only writes below a temporary directory in memory.
 # Uses inspection/sections.sh (section).
 : "${HOST_NAME:?}" "${KUBEADM_CONFIG:?}" "${PATCHES?}"
 
@@ -14,11 +14,11 @@ main() {
   # With an external etcd the second phase does nothing.
   dry_run control-plane all && dry_run etcd local || return
   section version "kubeadm version -o short"
-  # Up to 1.31 kubeadm writes them into new folders below the one that it is given.
+  # Up to 1.31, kubeadm writes the manifests into new directories below the directory that it is given.
   while read -r file; do section "${file##*/}" "cat $file"; done < <(find rendered -name '*.yaml')
 }
 
-# dry_run PHASE...: runs without this shell's environment, whose proxy variables kubeadm would copy into the manifests.
+# dry_run PHASE...: runs a phase of `kubeadm init` without this shell's environment, whose proxy variables would end up in the manifests.
 dry_run() {
   env -i PATH="$PATH" KUBEADM_INIT_DRYRUN_DIR="$FOLDER/rendered" kubeadm init phase "$@" --dry-run \
     --config kubeadm.yaml </dev/null >/dev/null 2>errors && return

@@ -23,15 +23,15 @@ existing_logs() {
   for file in $LOG_FILES; do [[ ! -f $file ]] || printf '%s\n' "$file"; done
 }
 
-# show_journal [OPTION]: replaces the shell that calls it, so that this one's end is that of journalctl.
+# show_journal [OPTION]: replaces the calling subshell with journalctl, so that killing the subshell ends journalctl.
 show_journal() {
   # shellcheck disable=SC2086 # a list of options
   exec journalctl --no-pager --no-hostname --output=short-iso $JOURNAL "--lines=$LAST_LINES" \
     ${SINCE_SECONDS:+"--since=-${SINCE_SECONDS}s"} "$@"
 }
 
-# follow_logs: looks for new files every second, because each start of a container writes another one. It also ends when a reader does,
-# which happens if nobody takes the output any more.
+# follow_logs: prints new lines until standard input ends. It looks for new files every second, because each start of a container writes
+# another file. It also ends when a reader does, which happens if nobody takes the output any more.
 follow_logs() {
   local file from=0 readers=()
   local -A followed=()

@@ -1,4 +1,5 @@
-# Prints why a node's preparation would refuse the drop-ins of containerd beside this configuration, or nothing.
+# Tries the drop-ins in this node's /etc/containerd/conf.d with the configuration of containerd that a run would write, and changes nothing.
+# It prints why the node's preparation would refuse the drop-ins, or nothing.
 # Uses host/containerd-version.sh (config_in_version, config_version), host/drop-ins.sh (drop_in_problem).
 : "${HOST_NAME:?}" "${CONTAINERD_CONFIG:?}" "${CONTAINERD_2_CONFIG:?}"
 

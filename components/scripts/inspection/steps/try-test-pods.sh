@@ -1,4 +1,4 @@
-# Asks the Kubernetes API whether it would create the test pods of the proofs (test-objects.sh) with this IMAGE. Prints nothing if it would,
+# Asks the Kubernetes API whether it would create the pods of the smoke tests (test-objects.sh) with this IMAGE. Prints nothing if it would,
 # `refused` with the answer of a policy, or `failed` with any other error. In a dry run the API stores nothing, and with --raw, kubectl
 # writes no cache.
 # Uses smoke-test/test-objects.sh (probe_daemon, probe_labels, probe_pod, refusal_in).
@@ -11,7 +11,7 @@ main() {
     said=$(create_in_dry_run /api/v1 pods \
       '{"apiVersion": "v1", "kind": "Pod", "metadata": {"generateName": "'"$PROBE"'-", "labels": '"$(probe_labels 0)"'}, "spec": '"$pod"'}' &&
       create_in_dry_run /apis/apps/v1 daemonsets "$(probe_daemon 0 "$pod")") && return
-    # The API only looks for the name after admission, and a failed proof leaves its DaemonSet.
+    # "already exists" means that admission has passed. A smoke test that has failed leaves its DaemonSet behind.
     [[ $said != *"already exists"* ]] || return 0
     if ! refusal=$(refusal_in "$said"); then
       echo "failed $(grep -v '^Warning: ' <<<"${said:-kubectl has failed}")"
@@ -21,7 +21,7 @@ main() {
   echo "refused $refusal"
 }
 
-# create_in_dry_run API RESOURCE OBJECT: prints kubectl's errors.
+# create_in_dry_run API RESOURCE OBJECT: tries to create the object in kube-system, and prints kubectl's errors.
 create_in_dry_run() {
   { kubectl --kubeconfig /etc/kubernetes/admin.conf --request-timeout=60s create --raw "$1/namespaces/kube-system/$2?dryRun=All" -f - \
     <<<"$3" >/dev/null; } 2>&1

@@ -1,5 +1,5 @@
-# Configures the load balancer without closing a connection, after HAProxy or nginx itself has checked the configuration. Then it
-# configures the virtual IP, which keepalived keeps on one of the load balancers.
+# Configures HAProxy or nginx (KIND) on a load balancer without closing a connection, after the program itself has checked the new
+# configuration. Then it configures the virtual IP, which keepalived keeps on one of the load balancers. The hosts run this step in turn.
 # Uses guard/guards.sh (install_guard, remove_guard), keys/key-digests.sh (refuse_dropped_keys).
 # Uses lib/baseline.sh (service_to_baseline, to_baseline), lib/commands.sh (cannot_check, run_logged, unmask).
 # Uses lib/files.sh (contains, is_ours, keep_original, return_original, set_access, write_if_changed), lib/lib.sh (die, note, owner).
@@ -17,7 +17,7 @@ declare -A CONFIGS=([haproxy]=/etc/haproxy/haproxy.cfg [nginx]=/etc/nginx/nginx.
 
 main() {
   read -r _ INTERFACE _ < <(ip -4 -oneline address show to "$ADDRESS")
-  # The host that has the virtual IP may get the new address or port only after this one.
+  # MOVES says that the virtual IP or the port changes. The host that holds the virtual IP may only get that change after this host.
   MOVES=no
   if is_ours "$KEEPALIVED" && ! { has_virtual_ip && tcp_open 127.0.0.1 "$PORT"; }; then MOVES=yes; fi
   if [[ -f $STATE/joined ]]; then refuse_other_load_balancer; fi
@@ -30,12 +30,13 @@ main() {
   if [[ -n $VIRTUAL_IP ]]; then configure_virtual_ip; else remove_virtual_ip; fi
 }
 
+# has_virtual_ip: succeeds if keepalived's configuration has this virtual IP, whichever host holds the address now.
 has_virtual_ip() {
   grep -qsF " $VIRTUAL_IP/32 " "$KEEPALIVED"
 }
 
-# refuse_other_load_balancer: a control plane that was taken over may run the user's, on which the former endpoint depends. Preflight
-# does not check the ports of a member.
+# refuse_other_load_balancer: ends the step if an adopted control plane node runs the user's own load balancer, on which the previous
+# endpoint depends. The preflight does not check the ports of a node that has joined.
 refuse_other_load_balancer() {
   local fix="put the new load balancer on dedicated hosts, or remove yours from this host first; this host's load balancer was not changed"
   if ! is_ours "${CONFIGS[$KIND]}" && systemctl is-active -q "$KIND"; then die "this host runs a $KIND that is not kubeadm-ha's" "$fix"; fi
@@ -46,7 +47,7 @@ refuse_other_load_balancer() {
   die "another program listens on port $PORT" "choose another loadBalancer.port; this host's load balancer was not changed"
 }
 
-# refuse_taken_ports: a load balancer that cannot listen on one of its ports would not start again, not even for the API.
+# refuse_taken_ports: ends the step if another program has a port to forward. The load balancer would not start again, not even for the API.
 refuse_taken_ports() {
   local name port program
   while read -r name port _; do
@@ -81,8 +82,8 @@ configure_balancer() {
     die "$KIND does not answer on port $PORT" "journalctl -u $KIND"
 }
 
-# keep_last_backend: ends the step if the only API servers that work are those that the new configuration drops. New control planes could
-# not join either, because they do so through the load balancer.
+# keep_last_backend: ends the step if the new configuration drops the only API servers that work. New control plane nodes could not join
+# either, because they do so through the load balancer.
 keep_last_backend() {
   local kind wanted name address working=()
   wanted=$(backends_in <<<"$BALANCER_CONFIG" | cut -d ' ' -f 2)
@@ -99,8 +100,8 @@ keep_last_backend() {
  run, when others work. To restore a snapshot on new hosts, switch ${working[*]} off, and keep their entries with \`gone: true\`"
 }
 
-# trust_ca: lets HAProxy end a chain at an intermediate CA, or at either of two during a replacement. With the root instead, it would accept
-# every server of the company.
+# trust_ca: marks each of the cluster's CAs as a trust anchor, so that HAProxy accepts a chain that ends at an intermediate CA, or at either
+# of two CAs during a rotation. Trusting the root instead would make HAProxy accept every server of the company.
 trust_ca() {
   local trusted
   trusted=$(awk -v mark='openssl x509 -addtrust serverAuth' '{ print | mark } /^-----END/ { close(mark) }' "$PKI/ca.crt")
@@ -112,7 +113,8 @@ answers() {
   "$CHECK" && tcp_open 127.0.0.1 "$PORT"
 }
 
-# Only one kind can have the port. The other one is ended at once, because a graceful stop of nginx closes the port and waits for its connections.
+# stop_other_kind: stops HAProxy if nginx replaces it, and the other way round, because only one can have the port. The service is ended at
+# once, because a graceful stop of nginx closes the port and waits for its connections.
 stop_other_kind() {
   local kind
   for kind in "${!CONFIGS[@]}"; do
@@ -124,13 +126,13 @@ stop_other_kind() {
   done
 }
 
-# restart_always SERVICE [LINE...]: whatever ends it, systemd starts it again, without a limit.
+# restart_always SERVICE [LINE...]: writes a drop-in, with these further lines, that makes systemd restart the service without a limit.
 restart_always() {
   local lines=("[Unit]" "StartLimitIntervalSec=0" "[Service]" "Restart=always" "RestartSec=100ms" "${@:2}")
   write_unit "/etc/systemd/system/$1.service.d/kubeadm-ha.conf" < <(printf '%s\n' "${lines[@]}")
 }
 
-# load SERVICE: makes it use the current configuration; a service that already does is left alone.
+# load SERVICE: starts or reloads the service, unless it already runs with the current configuration.
 load() {
   if systemctl is-active -q "$1"; then
     reload_if_needed "$1" systemctl reload "$1"
@@ -140,7 +142,7 @@ load() {
   fi
 }
 
-# activate FILE: replaces it with FILE.new, where they differ.
+# activate FILE: replaces the file with FILE.new, if they differ.
 activate() {
   to_baseline file "$1"
   if cmp -s "$1.new" "$1"; then
@@ -152,14 +154,14 @@ activate() {
   mv -f "$1.new" "$1"
 }
 
-# enable SERVICE: lets it start at each boot. `systemctl enable` takes a second, so it only runs where needed.
+# enable SERVICE: lets the service start at each boot. `systemctl enable` takes a second, so it only runs where needed.
 enable() {
   unmask "$1.service"
   systemctl is-enabled -q "$1" || run_logged systemctl enable "$1"
   service_to_baseline "$1"
 }
 
-# A virtual IP that is new to this host must be free, or be held by another load balancer of this cluster.
+# refuse_taken_address: ends the step unless a new virtual IP is free, or is held by another load balancer of this cluster.
 refuse_taken_address() {
   local holder peer
   holder=$(link_address "$VIRTUAL_IP") ||
@@ -192,15 +194,15 @@ configure_virtual_ip() {
     rm -f "$RELOAD_NEEDED-keepalived"
     start_keepalived || note "the one with the virtual IP does not know this load balancer yet"
   fi
-  # The later steps prove the virtual IP in any case.
+  # While the address or the port changes, it may not answer yet. The later steps test the virtual IP in any case.
   [[ $MOVES == no ]] || return 0
   wait_until 20 "the virtual IP" tcp_open "$VIRTUAL_IP" "$PORT" ||
     die "nobody answers at the virtual IP $VIRTUAL_IP, port $PORT" \
       "journalctl -u keepalived on the load balancers; check that they reach one another by IP protocol 112 (VRRP)"
 }
 
-# keepalived ignores VRRP packets that are not from a peer, but a flood of them keeps it from advertising. So nftables drops them
-# before, in a separate table, which leaves the host's firewall alone.
+# restrict_vrrp: makes nftables drop VRRP packets that are not from a peer. keepalived ignores them, but a flood of them keeps it from
+# advertising. The rules have a separate table, which leaves the host's firewall alone.
 restrict_vrrp() {
   local others
   others=$(vrrp_peers | paste -sd,)
@@ -217,7 +219,8 @@ table ip kubeadm-ha-vrrp {
   to_baseline nftables "ip kubeadm-ha-vrrp"
 }
 
-# Debian's keepalived ends with a signal even when a file is correct, so only its output counts.
+# check_keepalived FILE: ends the step if keepalived rejects the file. Only the output counts, because Debian's keepalived ends with a
+# signal even when a file is correct.
 check_keepalived() {
   local said
   said=$(keepalived --config-test --use-file "$1" 2>&1) || true

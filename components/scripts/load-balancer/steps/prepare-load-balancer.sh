@@ -1,4 +1,4 @@
-# Makes a host ready to be a load balancer.
+# Prepares a dedicated load balancer host: installs our scripts and its packages. The services only start in configure-load-balancer.
 # Uses host/networkd.sh (fit_networkd), host/prepare-base.sh (prepare_base), os/packages.sh (install_without_start).
 : "${PACKAGES:?}" "${SERVICES:?}"
 

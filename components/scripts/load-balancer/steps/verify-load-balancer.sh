@@ -1,4 +1,5 @@
-# Verifies that this load balancer reaches every API server whose host is up, and that the virtual IP leads to one.
+# The smoke test of a load balancer, at the end of a run or a maintenance: it reaches every API server whose host is up, and the virtual IP
+# leads to an API server. SERVERS has a line `NAME ADDRESS` for each API server.
 # Uses host/first-format.sh (remove_former_check), lib/commands.sh (cannot_check), lib/lib.sh (die, warn), lib/ports.sh (is_silent).
 # Uses lib/wait.sh (wait_until), load-balancer/backends.sh (ready, server_states).
 # Uses load-balancer/virtual-ip.sh (claims_virtual_ip, link_address, start_keepalived, vrrp_peers).

@@ -1,6 +1,8 @@
 # Finds out why a part of this host does not work, for `kubeadm-ha status` and `kubeadm-ha repair`, and changes nothing. It examines the
 # parts from the bottom up, and prints a finding (findings.sh) for the deepest one that fails. It prints nothing for a healthy host.
 # With WAIT_SECONDS it first gives the parts that long to start.
+# A finding mainly shows the part's own error, and a check only recognizes a cause if its remedy differs. Logs only prove damage if the part
+# has crashed, because a slow etcd also logs words such as `data_corruption`.
 # Uses lib/wait.sh (wait_until), repair/binaries.sh (examine_binaries).
 # Uses repair/diagnose-control-plane.sh (examine_certificates, examine_static_pods).
 # Uses repair/diagnose-etcd.sh (examine_etcd, examine_member_certificates).
@@ -18,7 +20,8 @@ main() {
   if [[ -n $found && $ROLE == @(control-plane|worker) ]]; then report_empty_dirs; fi
 }
 
-# has_settled: sets the caller's `found`, and fails if waiting may still change that. The members of a healthy etcd elect a leader in seconds.
+# has_settled: sets the caller's `found` to a new diagnosis, and fails if waiting may still change it. A missing quorum is final after
+# 45 s, because a healthy etcd elects a leader in seconds.
 has_settled() {
   found=$(diagnose) || true
   [[ -z $found || $found == *$'\t'@(stopped|damaged|binary|credential|certificate|second-manifest|disk-*|clock|pressure|maintenance|expired)$'\t'* ]] ||
@@ -37,7 +40,7 @@ diagnose() {
     found=$(grep -v $'\tstopped\t' <<<"$found") || true
     [[ -n $found ]] || report_cause host maintenance "its maintenance has not ended" || return
   fi
-  # A wrong clock only counts as a cause if something fails: it may be the caller's that is wrong.
+  # A wrong clock only counts as a cause if something fails, because the caller's clock may be the wrong one.
   [[ -z $found ]] || { examine_clock && printf '%s\n' "$found"; }
 }
 

@@ -1,6 +1,8 @@
-# Applies the remedies of `kubeadm-ha repair` that no step of a run has, in the order of REMEDIES. `restart:NAME` restarts a service or a
-# static pod unless it works. Each other remedy NAME has a function repair_NAME, and may have a guard guard_NAME. With ONLY_CHECK, only the
-# guards run. It prints a line `aside DIRECTORY` for the files that it has put aside.
+# Applies the remedies of `kubeadm-ha repair` that no step of a run has, in the order of REMEDIES. It prints a line `aside DIRECTORY` for
+# the files that it has put aside.
+# - `restart:NAME` restarts a service or a static pod unless it works.
+# - Each other remedy NAME has a function repair_NAME, and may have a safety check guard_NAME. With ONLY_CHECK, only those checks run.
+# Each remedy checks its conditions again on the host, because the user may have waited long at the command's question.
 # Uses control-plane/static-pods.sh (end_containers, without_kubelet, works), etcd/etcdctl.sh (serves).
 # Uses host/host-readings.sh (keepalived_in_fault), lib/commands.sh (attempt, unmask), lib/files.sh (write_file, write_if_changed).
 # Uses lib/flush.sh (end_work, mark_done), lib/lib.sh (note), node/node-baseline.sh (undo_kubelet_edits), repair/aside.sh (report_aside).
@@ -28,14 +30,15 @@ main() {
   done
 }
 
-# end_repair: a node's step `certificates` brings the join credential, which no member keeps.
+# end_repair: removes the repair's marker, and the join credential that the step `certificates` has brought, which no member may keep.
 end_repair() {
   rm -f "$STATE/join.conf"
   end_work "$REPAIR"
   report_aside
 }
 
-# apply_remedy NAME: a remedy that is interrupted may leave a state that no diagnosis recognizes, so the marker names it until it has ended.
+# apply_remedy NAME: runs repair_NAME. An interrupted remedy may leave a state that no diagnosis recognizes, so the file REPAIR names the
+# remedy until it has ended.
 apply_remedy() {
   local others
   others=$(grep -vxF "$1" "$REPAIR") || true
@@ -44,12 +47,12 @@ apply_remedy() {
   mark_done "$REPAIR" "$others"
 }
 
-# restart_part NAME: never fails because the part does not start, which the next diagnosis explains.
+# restart_part NAME: restarts a service or a static pod. It does not fail if the part does not start, because the next diagnosis says why.
 restart_part() {
   case $1 in
     containerd) containerd_works || restart_service containerd ;;
     kubelet)
-      # With this limit, the function plans no drop-in for containerd.
+      # With this limit of open files, undo_kubelet_edits plans no drop-in for containerd.
       OPEN_FILES=0 undo_kubelet_edits
       restart_service kubelet
       ;;
@@ -67,13 +70,14 @@ restart_part() {
   esac
 }
 
-# end_static_pod NAME: an API server without its etcd member accepts requests and never answers, which delays a new kubelet by minutes.
+# end_static_pod NAME: ends the pod's containers. The API server ends before etcd: without its member it accepts requests and never answers,
+# which delays a new kubelet by minutes.
 end_static_pod() {
   [[ $1 != etcd ]] || end_containers kube-apiserver
   end_containers "$1"
 }
 
-# restart_service NAME: etcd's service is only ready once etcd has quorum, so nothing waits for it.
+# restart_service NAME: unmasks and restarts the service. It does not wait for etcd, whose service is only ready once etcd has quorum.
 restart_service() {
   unmask "$1.service"
   attempt systemctl reset-failed "$1"

@@ -1,5 +1,6 @@
-# What `kubeadm-ha volumes` does in the cluster, on a control plane node (docs/develop/design.md#moving-a-volume). ACTION names a function
-# below, and REQUEST is its argument in JSON. cli/commands/volumes/claims.ts has the types of both the requests and the answers.
+# The part of `kubeadm-ha volumes` that talks to the Kubernetes API, on a control plane node (docs/develop/design.md#moving-a-volume). The
+# step runs the function claims_ACTION, and REQUEST is its argument in JSON. cli/commands/volumes/claims.ts has the types of the requests
+# and the answers. `survey` reads lists from the API, and `ask_survey` runs a jq filter on them (turns/survey.sh).
 # shellcheck disable=SC2016 # These variables are jq's.
 # Uses lib/commands.sh (attempt, cannot_check, run_logged), lib/lib.sh (as_number, die, warn), lib/wait.sh (awaiting, wait_until).
 # Uses lib/words.sh (last_words), node/api-requests.sh (api_get), node/node.sh (kube), turns/drain.sh (drain_advice, evict_pods).
@@ -9,7 +10,7 @@
 RUN_AGAIN="run the command again"
 case $ACTION in
   list | judge) export WITHOUT_LOCK=yes ;;
-  # A step that still runs has lost its caller.
+  # A step that still holds this lock has lost its caller, so TAKE_OVER ends it.
   *) export LOCK=/run/kubeadm-ha/volume-claims-lock TAKE_OVER=yes SHOWS_PROGRESS=yes ;;
 esac
 
@@ -17,7 +18,7 @@ main() {
   "claims_$ACTION"
 }
 
-# requested FILTER: prints a part of the request.
+# requested JQ-FILTER: prints a part of the request.
 requested() {
   jq -rc "$1" <<<"$REQUEST"
 }
@@ -27,6 +28,7 @@ ask_about_claims() {
   ask_survey "$JQ_VOLUME_MOVE"' pods_using($request.claims) as $users | '"$1" --argjson request "$REQUEST" "${@:2}"
 }
 
+# claims_list: prints a line of JSON for each pod with claims, each volume that is tied to a node, each claim, and each move under way.
 claims_list() {
   {
     survey pods && ask_survey '$cluster.onNode[][] | select(.claims != []) | {pod: {name, claims: ["\(.namespace)/\(.claims[])"],
@@ -45,7 +47,8 @@ claims_judge() {
   ask_about_claims '{applications: judge_move($request.node; $users), obstacles: ($cluster.nodes | map_values(why_not_on($users)))}'
 }
 
-# claims_record: an admission policy that refuses the new PersistentVolume must do so before the old one is deleted.
+# claims_record: records the move in a ConfigMap. It first tries the new PersistentVolumes in a dry run, because an admission policy that
+# refuses them must do so before the old volumes are deleted.
 claims_record() {
   local said
   said=$(requested '{apiVersion: "v1", kind: "List", items: [.volumes[] | .metadata.name += "-trial"]}' | kube create --dry-run=server -f - 2>&1) ||
@@ -63,7 +66,7 @@ claims_stop() {
   evict_users true
 }
 
-# claims_restart: a pod that has waited for its volume is on the wrong node, or would only try again in two minutes.
+# claims_restart: evicts the pods that have waited for the volume. They are on the wrong node, or would only try again in two minutes.
 claims_restart() {
   local node
   node=$(requested .node)
@@ -72,7 +75,7 @@ claims_restart() {
     warn "$node is cordoned, so no new pod starts on the volumes there" "run \`kubectl uncordon $node\`"
 }
 
-# evict_users CONDITION: evicts the pods with these claims for which jq's condition holds at first. Their successors stay.
+# evict_users JQ-CONDITION: evicts the pods with these claims that meet the condition at the first look. Their successors stay.
 evict_users() {
   local NAMESPACES CHOOSES=$1 UIDS=null
   NAMESPACES=$(requested '.claims[0] | split("/")[0]')
@@ -80,6 +83,7 @@ evict_users() {
     "if a pod's node has died, run \`kubeadm-ha out-of-service\` for that node; $(drain_advice)"
 }
 
+# choose_users: sets CHOSEN for evict_pods to a line for each of those pods that still exists.
 choose_users() {
   survey pods || return 1
   [[ $UIDS != null ]] || UIDS=$(ask_about_claims "[\$users[] | select($CHOOSES).uid]")
@@ -94,8 +98,9 @@ claims_bind() {
   for volume in "${volumes[@]}"; do await_claim "$volume" "$(requested .node)"; done
 }
 
-# replace_volume VOLUME: a PersistentVolume's node is immutable. With `Retain`, the provisioner deletes no directory with the old object.
-# An annotation tells that policy from a `Retain` that the user has set during the move, which stays.
+# replace_volume VOLUME-JSON: deletes the PersistentVolume and creates it again, because its node is immutable: `MutablePVNodeAffinity` is
+# alpha. The record of the move keeps the object meanwhile. With the policy `Retain`, the provisioner deletes no directory with the old
+# object. An annotation tells our `Retain` from a `Retain` that the user has set during the move, which stays.
 replace_volume() {
   local name found wanted=$1 ours=kubeadm-ha/retained-for-move place='.spec | [.nodeAffinity, .local]'
   name=$(jq -r .metadata.name <<<"$wanted")
@@ -118,7 +123,8 @@ replace_volume() {
   run_logged kube create -f - <<<"$wanted"
 }
 
-# await_claim VOLUME NODE: the claim has been `Lost` for a moment. Its new annotation makes the controller look at it without a wait.
+# await_claim VOLUME-JSON NODE: waits until the claim, which has been `Lost` for a moment, is bound again. Its new annotation makes the
+# controller look at it at once.
 await_claim() {
   local name namespace claim
   read -r name namespace claim < <(jq -r '"\(.metadata.name) \(.spec.claimRef | "\(.namespace) \(.name)")"' <<<"$1")
@@ -135,7 +141,7 @@ is_settled() {
   [[ $answer != '{'* || $(jq -r .status.phase <<<"$answer") == @(Bound|Released) ]]
 }
 
-# claims_await: waits until enough pods with these claims run on the node, and until enough of those are Ready.
+# claims_await: waits until enough pods with these claims run on the node, and until enough of them are Ready.
 claims_await() {
   local NAMESPACES limit begin=$SECONDS lacking='the API does not list the pods'
   NAMESPACES=$(requested '.claims[0] | split("/")[0]') limit=$(rule readySeconds 600 | as_number)

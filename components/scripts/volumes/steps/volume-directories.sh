@@ -1,20 +1,21 @@
-# Works on the directories of local volumes on this node, for `kubeadm-ha volumes` (docs/develop/design.md#moving-a-volume). PATHS has a line
-# for each volume, such as /srv/volumes/pvc-1_shop_data. No pod can mount these other directories of that volume:
+# Works on the directories of local volumes on this node, for `kubeadm-ha volumes` (docs/develop/design.md#moving-a-volume). PATHS has each
+# volume's live directory, such as /srv/volumes/pvc-1_shop_data. A move also uses these directories beside it, which no pod can mount:
 #   .pvc-1.outgoing       on the source, while the data are copied
 #   .pvc-1.sent-to-NODE   on the source, once NODE has an equal copy on its disk
 #   .pvc-1.incoming       on the target, while the data are copied
 #   .pvc-1.verified       on the target, once that copy is equal and on the disk, until the claim is bound there
-# ACTION names a function below, which runs for each path. Each action can be repeated.
+# For each path, the step runs the function volume_ACTION, which reads main's variables: `live` is the path, `parent` its directory, and
+# `aside` the stem of the names above. Each action can be repeated.
 # Uses host/local-volumes.sh (close_volumes, lacks_volume_disk), lib/flush.sh (flush_to_disk), lib/lib.sh (die, note).
 # Uses lib/wait.sh (awaiting), volumes/volume-archive.sh (pack_volume, unpack_volume, volume_digest).
 : "${HOST_NAME:?}" "${ACTION:?}" "${PATHS:?}" "${TARGET:=}"
 
 RUN_AGAIN="run the command again"
-# The archive for `receive` follows this program.
+# For `receive`, the archive follows this program on standard input.
 exec 7<&0
 case $ACTION in
   look | measure) export WITHOUT_LOCK=yes ;;
-  # A step that still runs has lost its caller.
+  # A step that still holds this lock has lost its caller, so TAKE_OVER ends it.
   *) export LOCK=/run/kubeadm-ha/volume-directories-lock TAKE_OVER=yes SHOWS_PROGRESS=yes ;;
 esac
 
@@ -46,7 +47,8 @@ volume_look() {
     "${copies[*]}" "$size" "$free" "$inodes" "$free_inodes" "$is_kubelets" "$is_missing"
 }
 
-# volume_measure: prints the size of the data, and what an archive cannot carry. A running pod may delete files meanwhile.
+# volume_measure: prints as JSON the size of the data, with hard links counted once, and the number of devices and mounts, which an archive
+# cannot carry. A running pod may delete files meanwhile.
 volume_measure() {
   local data=$live
   [[ -d $data ]] || data=$aside.outgoing
@@ -57,13 +59,15 @@ volume_measure() {
     END { printf "{\"bytes\":%.0f,\"files\":%d,\"devices\":%d,\"mounts\":%d}\n", blocks * 512, files, devices, mounts }'
 }
 
-# volume_put_aside: a pod that runs keeps its mount, but no new pod can mount the volume. What an earlier move has left here is stale.
+# volume_put_aside: renames the live directory, so that no new pod can mount it; a running pod keeps its mount. It also deletes the stale
+# copies of earlier moves.
 volume_put_aside() {
   [[ ! -d $aside.outgoing ]] || return 0
   [[ ! -d $live ]] || rm -rf --one-file-system "$aside".sent-to-*
   rename_directory "$live" "$aside.outgoing"
 }
 
+# volume_send: waits until no container has the volume mounted, and prints its archive.
 volume_send() {
   local begin=$SECONDS
   # Each container has its own table of mounts, which shows the directory under its new name.
@@ -89,7 +93,7 @@ volume_digest_source() {
   volume_digest "$aside.outgoing"
 }
 
-# volume_digest_copy: a comparison may only read the page cache, so it does not replace the flush.
+# volume_digest_copy: flushes the copy, and prints its digest. The digest may only read the page cache, so it does not replace the flush.
 volume_digest_copy() {
   flush_to_disk "$aside.incoming" &
   local flush=$!
@@ -117,7 +121,7 @@ volume_put_back() {
   fi
 }
 
-# volume_drop_copy: a copy that is half deleted must not count as verified.
+# volume_drop_copy: deletes the target's copy. A verified copy is renamed first, because half of it must not count as verified.
 volume_drop_copy() {
   rm -rf --one-file-system "$aside.incoming"
   [[ -d $aside.verified ]] || return 0
@@ -129,7 +133,7 @@ volume_drop_source() {
   rm -rf --one-file-system "$aside.sent-to-$TARGET"
 }
 
-# rename_directory FROM TO: the next step of the move relies on the new name, also after a loss of power.
+# rename_directory FROM TO: renames and flushes, because the next step of the move relies on the new name, also after a power failure.
 rename_directory() {
   local said
   said=$(mv --no-target-directory "$1" "$2" 2>&1) || die "a directory could not be renamed: $said"
