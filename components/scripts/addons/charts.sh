@@ -32,7 +32,8 @@ placed_objects() {
     | if $addon.namespace and (.metadata.namespace // "") == "" then .metadata.namespace = $addon.namespace else . end'
 }
 
-# release_objects WHAT ADDON: prints a chart's record, and the hooks that have or may have run. They are not pruned while the chart has them.
+# release_objects WHAT ADDON: prints a chart's record, and the hooks that have or may have run. They are not pruned while the chart has
+# them.
 release_objects() {
   may_be_chart "$2" || return 0
   addon_objects "$1" "$2" '([.release.hooks // {} | del(.["pre-delete", "post-delete"])[]] | join("\n---\n"))' && release_record "$2"

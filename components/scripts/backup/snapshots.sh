@@ -50,8 +50,8 @@ snapshot_file() {
   return 1
 }
 
-# oldest_first < NAMES: sorts snapshots by their revisions, which only grow, also in a restore. The dates may come from wrong clocks, so they
-# only decide between snapshots of the same data, and a date in the future comes first.
+# oldest_first < NAMES: sorts snapshots by their revisions, which only grow, also in a restore. The dates may come from wrong clocks, so
+# they only decide between snapshots of the same data, and a date in the future comes first.
 oldest_first() {
   awk -v now="$(date -u -d '5 minutes' +%Y%m%dT%H%M%SZ)" '
     NF { print (match($0, /-r[0-9]+\.db$/) ? substr($0, RSTART + 2, RLENGTH - 5) : 0), ($0 < now), $0 }' | sort -k 1,1n -k 2 | cut -d ' ' -f 3-

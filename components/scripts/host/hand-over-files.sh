@@ -15,7 +15,7 @@ leave_host() {
   # The exporter stays, because its unit loads the rules that protect the ports with metrics, which stay open.
   rm -f "$OWN_METRICS/kubeadm-ha.prom"
   run_logged systemctl daemon-reload
-  # This deletes etcdctl before its keys, which remove_etcd_records relies on.
+  # This deletes etcdctl before remove_our_state deletes its keys. remove_etcd_records does nothing once either is gone.
   find -H "$LIBRARY" -mindepth 1 ! -path "$SCRIPTS" ! -path "$SCRIPTS/run" ! -path "$LIBRARY/check-load-balancer" \
     ! -path "$LIBRARY/guard-*" -delete
   remove_our_state

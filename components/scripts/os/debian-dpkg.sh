@@ -48,7 +48,8 @@ dpkg_resume_from() {
 }
 
 # dpkg_reinstall_half_unpacked COMMAND...: installs half-unpacked packages again, with a command that installs packages. apt reinstalls
-# nothing while dependencies of other packages are missing. So a first call installs those, although it then fails at the half-unpacked ones.
+# nothing while dependencies of other packages are missing. So a first call installs those, although it then fails at the half-unpacked
+# ones.
 dpkg_reinstall_half_unpacked() {
   local half
   mapfile -t half < <(dpkg_half_unpacked)

@@ -3,8 +3,8 @@
 # Uses os/debian.sh (differs_from_package, package_of, unpack_installed_version), repair/aside.sh (put_aside).
 # Uses repair/findings.sh (report_cause, service_state).
 
-# damaged_binaries: prints a line `NAME FILE` for each binary that fails and differs from its package. A binary that works may differ, because
-# its owner may have patched it.
+# damaged_binaries: prints a line `NAME FILE` for each binary that fails and differs from its package. A binary that works may differ,
+# because its owner may have patched it.
 damaged_binaries() {
   local name file names=()
   mapfile -t names < <(grep -sxE 'haproxy|nginx|keepalived' "$CLUSTER_SERVICES")

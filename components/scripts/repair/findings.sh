@@ -33,8 +33,8 @@ service_state() {
   fi
 }
 
-# service_log SERVICE: prints the journal of its last start, and of the start before that if the service has crashed then. Earlier errors may
-# belong to damage that has been repaired since.
+# service_log SERVICE: prints the journal of its last start, and of the start before that if the service has crashed then. Earlier errors
+# may belong to damage that has been repaired since.
 service_log() {
   journalctl --boot -u "$1" -n 5000 -o cat --no-pager 2>>"$LOG" | awk '
     /^(Starting|Started) / && !(/^Started / && is_starting) { before = has_crashed ? last : ""; last = ""; has_crashed = 0; is_starting = /^Starting / }

@@ -76,7 +76,8 @@ remove_only_in() {
   hash -r
 }
 
-# stop_services: ends all containers, because each depends on the shim and the runc that have started it. The API server ends before its etcd.
+# stop_services: ends all containers, because each depends on the shim and the runc that have started it. The API server ends before its
+# etcd.
 stop_services() {
   local tasks signal
   attempt systemctl stop kubelet
