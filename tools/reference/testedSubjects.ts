@@ -244,7 +244,7 @@ export const subjects: readonly Subject[] = [
     tested:
       "the example pipelines with a shared backend; OIDC also with the API servers of Kubernetes 1.30, 1.32 and 1.34, without hosts",
     untested:
-      "GitHub and GitLab themselves; a real identity provider, kubelogin, and a login in a browser",
+      "GitHub and GitLab themselves; the job `patch`, which no scenario runs; a real identity provider, kubelogin, and a login in a browser",
   },
   {
     subject: "[Applications](../operate/applications.md)",
