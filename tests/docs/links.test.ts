@@ -103,9 +103,9 @@ describe("the manual's index", () => {
     expect([...listed].sort()).toEqual(pages.map((page) => [basename(page), page]).sort());
   });
 
-  /** Where the table leads for a page that was merged into another, by its file name. */
+  /** Where the index leads for a page that was merged into another, by its file name. */
   const moved = new Map(
-    [...read(index).matchAll(/^\| `([\w-]+\.md)` +\| \[.*\]\(([^)#]+)/gm)].map(([, name, path]) => [
+    [...read(index).matchAll(/^- `([\w-]+\.md)`: \[.*\]\(([^)#]+)/gm)].map(([, name, path]) => [
       name,
       join("docs", path),
     ]),

@@ -47,18 +47,23 @@ function usualOption(commands: readonly Command[], name: string): Option {
   return usual;
 }
 
+/** A command's help without its paragraph of examples, which repeat the options and the manual's procedures. */
+function withoutExamples(help: string): string {
+  return help.replace(/\nExamples:\n(?:\n* .*\n)+/, "");
+}
+
 /** A command's section, without the help of the common options. This function hides them in the command. */
 function sectionOf(command: Command, commonOptions: readonly Option[]): string {
   const [, ...words] = fullCommandName(command).split(" ");
   const heading = `${"#".repeat(words.length + 1)} ${words.join(" ")}`;
-  // The help of a group would repeat the summaries and the examples of its commands, which follow.
+  // The help of a group would repeat the summaries of its commands, which follow.
   if (command.commands.length > 0) return `${heading}\n\n${describeGroup(command)}\n`;
 
   const common = command.options.filter((option) =>
     commonOptions.some((usual) => isSameOption(option, usual)),
   );
   for (const option of common) option.hideHelp();
-  const help = `\`\`\`\n${helpOf(command.helpOption(false))}\`\`\`\n`;
+  const help = `\`\`\`\n${withoutExamples(helpOf(command.helpOption(false)))}\`\`\`\n`;
 
   const has = (name: string) => command.options.some(({ long }) => long === name);
   const lacking = clusterOptions.filter((name) => !has(name));
@@ -104,7 +109,7 @@ Run them in the directory of your Pulumi project, as \`npx kubeadm-ha COMMAND\`.
 error. The exit code is 0 after success and 1 after an error, unless a command's help says more.
 
 ${list.join("")}
-Every command has \`--help\`, and these options unless its section says otherwise:
+Every command has \`--help\`, which also shows examples. It has these options unless its section says otherwise:
 
 ${describeOptions(clusterOptions)}
 A command takes the following options if its section names them:
