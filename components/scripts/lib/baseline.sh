@@ -1,10 +1,10 @@
-# The baseline: what the steps have put on this host, with which `kubeadm-ha drift` compares it. A step whose parameter BASELINE has a name
-# (`hasBaseline` in its definition) collects a draft while it works, which replaces the baseline of that name when the step has succeeded.
-# So a baseline is as old as the step's inputs in Pulumi's state, and what a step no longer writes is no longer expected.
+# Records a baseline: the files, services and other things that a step has put on this host. `kubeadm-ha drift` compares the host with it. A
+# step whose parameter BASELINE has a name (`hasBaseline` in its definition) collects a draft while it works. When the step succeeds, the
+# draft replaces the baseline of that name. So what a step no longer writes is no longer expected.
 
-# Each baseline is a folder. Its file `list` has the columns kind, name and value, separated by tabs, and `texts/` has copies of files.
+# Each baseline is a directory. Its file `list` has the columns kind, name and value, separated by tabs, and `texts/` has copies of files.
 BASELINES=$STATE/baselines
-# The folder of the draft; empty while there is none. `DRAFT='' write_file …` keeps a file out of the baseline.
+# The directory of the draft, or empty while there is no draft. `DRAFT='' write_file …` keeps a file out of the baseline.
 DRAFT=''
 
 begin_baseline() {
@@ -14,12 +14,13 @@ begin_baseline() {
   : >"$DRAFT/list"
 }
 
-# to_baseline KIND NAME [VALUE]: each kind has a function compare_KIND in steps/drift.sh. A `file` counts as it is at the end of the step.
+# to_baseline KIND NAME [VALUE]: adds an entry to the draft. Each kind has a function compare_KIND in steps/drift.sh. A `file` is recorded
+# as it is at the end of the step.
 to_baseline() {
   [[ -z $DRAFT ]] || printf '%s\t%s\t%s\n' "$1" "$2" "${3:-}" >>"$DRAFT/list"
 }
 
-# drop_from_baseline KIND NAME: takes back a to_baseline without a value.
+# drop_from_baseline KIND NAME: removes an entry that was added without a value.
 drop_from_baseline() {
   local rest
   [[ -n $DRAFT ]] || return 0
@@ -27,7 +28,7 @@ drop_from_baseline() {
   printf '%s\n' "$rest" >"$DRAFT/list"
 }
 
-# written_to_baseline PATH: adds a file that a step has written, unless it is one of the steps' own notes.
+# written_to_baseline PATH: adds a file that a step has written, unless the file only holds the steps' own bookkeeping.
 written_to_baseline() {
   case $1 in
     "$PKI"/* | "$STATE"/files/* | "$STATE"/scheduled/* | "$STATE"/admin.conf | "$STATE"/*.env) ;;
@@ -43,19 +44,19 @@ text_to_baseline() {
   cat >"$DRAFT/texts$1"
 }
 
-# service_to_baseline UNIT: adds a service or a timer that is enabled and runs.
+# service_to_baseline UNIT: records that a service or a timer must be enabled and running.
 service_to_baseline() {
   to_baseline enabled "$1"
   to_baseline active "$1"
 }
 
-# save_baseline NAME: leaves the folder alone if nothing has changed.
+# save_baseline NAME: makes the draft the baseline of this name. The stored directory is left alone if nothing has changed.
 save_baseline() {
   local kind name value list new=$BASELINES/.new
   list=$(sort -u "$DRAFT/list")
   while IFS=$'\t' read -r kind name value; do
     if [[ $kind == file ]]; then
-      # The step has removed it again.
+      # The step may have removed the file again.
       [[ -f $name ]] || continue
       value=$(describe_file "$name")
     fi
@@ -73,8 +74,8 @@ save_baseline() {
   DRAFT=''
 }
 
-# describe_file PATH: prints its mode, its owner and its digest. A file that everybody may read is no secret, so its text is kept too,
-# unless it is a certificate or a public key, whose lines say nothing.
+# describe_file PATH: prints the file's mode, owner and digest. A file that everybody may read is no secret, so its text goes into the draft
+# too. Certificates and public keys are left out, because a diff of their lines tells nothing.
 describe_file() {
   local access
   access=$(access_of "$1")
@@ -82,7 +83,7 @@ describe_file() {
   printf '%s %s' "$access" "$(digest_of "$1")"
 }
 
-# access_of PATH: prints its mode and its owner, such as `644 root:root`.
+# access_of PATH: prints the file's mode and owner, such as `644 root:root`.
 access_of() {
   stat -Lc '%a %U:%G' "$1"
 }
@@ -92,7 +93,7 @@ is_public() {
   [[ ${1%% *} == *[4-7] ]]
 }
 
-# digest_of PATH: that of a folder covers the names and texts of its files.
+# digest_of PATH: prints the SHA-256 of a file, or of the names and texts of all files in a directory.
 digest_of() {
   local sum
   if [[ -d $1 ]]; then
@@ -103,8 +104,8 @@ digest_of() {
   printf '%s' "${sum%% *}"
 }
 
-# diff_from TEXT-FILE PATH: prints the differences, and fails if there are any. etcd's list of members does not count: it only matters at
-# a member's first start, and changes whenever the member joins again.
+# diff_from TEXT-FILE PATH: prints the differences between the two files, and fails if there are any. etcd's list of members is ignored: the
+# list only matters at a member's first start, and changes whenever the member joins again.
 diff_from() {
   diff --unified --ignore-matching-lines='^ *- --initial-cluster=' --label stack --label host "$1" "$2"
 }

@@ -1,10 +1,11 @@
-# What the steps that install keys and certificates share.
+# Helpers for the steps that install keys and certificates on nodes and etcd hosts.
 # Uses lib/dates.sh (epoch_seconds), lib/files.sh (write_if_changed), lib/lib.sh (as_number, die), lib/wait.sh (wait_until).
 
-# This file has the CAs that an external etcd had before its stack lost its state.
+# This file lists the CAs that an external etcd had before Pulumi's state was lost and rebuilt.
 REPLACED_ETCD_CAS=$STATE/replaced-etcd-cas
 
-# refuse_replaced_etcd_ca CERTIFICATE: ends the step of a run with that former state, whose certificates would cut this host off from etcd.
+# refuse_replaced_etcd_ca CERTIFICATE: ends the step if this CA is in that list. The run then uses the lost state, whose certificates would
+# cut this host off from etcd.
 refuse_replaced_etcd_ca() {
   [[ ! -f $REPLACED_ETCD_CAS || $(<"$REPLACED_ETCD_CAS") != *"${1%$'\n'}"* ]] ||
     die "this state has the CA that etcd had before \`kubeadm-ha adopt\` rebuilt the state; no certificate was changed" \
@@ -16,8 +17,8 @@ write_or_remove() {
   if [[ -n $2 ]]; then write_if_changed "$1" 0600 "$2"; else rm -f "$1"; fi
 }
 
-# wait_for_clock CERTIFICATE: the stack's certificates are valid from the moment Pulumi created them, by its machine's clock. A host
-# whose clock is behind would reject them.
+# wait_for_clock CERTIFICATE-FILE: waits until the certificate is valid by this host's clock. The stack's certificates begin at the moment
+# when Pulumi created them, so a host whose clock is behind would reject them.
 wait_for_clock() {
   local begin
   begin=$(openssl x509 -noout -startdate -in "$1" | cut -d= -f2 | epoch_seconds)

@@ -1,28 +1,28 @@
-# Running commands with their output in the step's log, and reporting their errors.
+# Runs commands with their output in the step's log, and turns their failures into messages for the user.
 # Uses lib/lib.sh (die, note), os/debian-repositories.sh (package_advice).
 
-# Most fixes end with these words. A command that runs a step sets them to its own name.
+# Most fixes in messages end with these words. A kubeadm-ha command that runs a step replaces them with its own name.
 RUN_AGAIN=${RUN_AGAIN:-"run \`pulumi up\` again"}
 ETCD_IS_FULL="etcd is out of space (alarm NOSPACE): follow \"No space left\" in kubeadm-ha/docs/operate/etcd.md (delete what fills it,\
  and run \`kubeadm-ha etcd defragment\`), then $RUN_AGAIN"
 
-# repair_advice HOST...: prints the fix for hosts that are members, and that a run cannot bring back by itself.
+# repair_advice HOST...: prints the fix for members of the cluster that `pulumi up` cannot bring back by itself.
 repair_advice() {
   printf 'run %sthen %s' "$(printf "\`kubeadm-ha repair %s\`, " "$@")" "$RUN_AGAIN"
 }
 
-# run_logged COMMAND...: if the command fails, the step ends with the errors in its output.
+# run_logged COMMAND...: runs the command. If the command fails, the step ends with the errors from its output.
 run_logged() {
   run_or_die "" "" "$@"
 }
 
-# attempt COMMAND...: if the command fails, the step continues.
+# attempt COMMAND...: runs the command. If the command fails, the step notes that and continues.
 attempt() {
   "$@" >>"$LOG" 2>&1 || note "\`${*:1:3}\` failed; continuing"
 }
 
-# cannot_check WHAT FIX: ends the step, because a check that protects data or the API could not run. It must not be called inside
-# wait_until, which would hide the message, or inside a command substitution whose status is not tested.
+# cannot_check WHAT FIX: ends the step, because a check that protects data or the API could not run. Do not call this inside wait_until,
+# which would hide the message, or inside a command substitution whose exit code is not tested.
 cannot_check() {
   die "not checked: $1" "$2, then $RUN_AGAIN"
 }
@@ -48,8 +48,9 @@ run_or_die() {
 $said" "${advice:+$advice; }the whole output is in $LOG on the host"
 }
 
-# error_lines < OUTPUT: prints at most 15 lines. It prefers the last lines that are marked as errors, then the end of the output, then
-# the lines around the errors. It leaves out kubeadm's table of the system's features, and the package manager's noise.
+# error_lines < OUTPUT: picks at most 15 lines of a command's output for a message. It prefers the last lines that are marked as errors,
+# then the end of the output, then the lines around the errors. kubeadm's table of system features and the package manager's noise are left
+# out.
 error_lines() {
   sed -E 's/\x1b\[[0-9;]*[A-Za-z]//g; /^$|^(OS|KERNEL_VERSION|(CGROUPS|CONFIG)_\w+): /d' | sed -E "/$PACKAGE_NOISE/d" |
     awk -v package_error="^[ \t]*($PACKAGE_ERROR)" '

@@ -1,13 +1,13 @@
-# Writing files so that an interruption leaves no half of one, and keeping the files that the host had before.
+# Writes files atomically, and keeps the files that the host had before, so that the teardown can put them back.
 # Uses lib/baseline.sh (written_to_baseline), lib/lib.sh (die).
 
-# write_file PATH MODE [COMMAND...] < TEXT: replaces the file as a whole or not at all, even if the power fails. Returns 1 if the file
-# already had this text. The command runs just before the old text is replaced. The file becomes part of the step's baseline.
+# write_file PATH MODE [COMMAND...] < TEXT: replaces the file as a whole or not at all, even if the power fails. It returns 1 if the file
+# already had this text. The command runs just before the old text is replaced. The file joins the step's baseline (baseline.sh).
 write_file() {
   local path=$1 mode=$2 temporary
   written_to_baseline "$path"
   mkdir -p "${path%/*}"
-  # Callers test the return status, which disables `set -e` here: failures are handled explicitly.
+  # Callers test the exit code, which disables `set -e` here, so each failure is handled explicitly.
   if ! { temporary=$(mktemp "$path.XXXXXX") && cat >"$temporary" && chmod "$mode" "$temporary"; }; then
     [[ -z $temporary ]] || rm -f "$temporary"
     die "cannot write $path"
@@ -23,13 +23,13 @@ write_file() {
   fi
 }
 
-# set_access MODE PATH: also gives the file back to root.
+# set_access MODE PATH: sets the file's mode, and makes root its owner.
 set_access() {
   [[ -O $2 && -G $2 ]] || chown 0:0 "$2"
   chmod "$1" "$2"
 }
 
-# write_if_changed PATH MODE TEXT
+# write_if_changed PATH MODE TEXT: works like write_file, but also succeeds if the file already had this text.
 write_if_changed() {
   write_file "$1" "$2" <<<"${3%$'\n'}" || true
 }

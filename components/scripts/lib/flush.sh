@@ -1,5 +1,6 @@
-# Flushes what a step and its programs have written, so that a power failure cannot undo it. kubeadm, the kubelet and containerd leave
-# their files in the page cache. A marker must never reach the disk before the files that it vouches for, so it changes after a flush.
+# Flushes what a step and its programs have written, so that a power failure cannot undo it. kubeadm, the kubelet and containerd leave their
+# files in the page cache. A marker is a file that tells the next run whether some work is done. It must never reach the disk before that
+# work, so markers only change after a flush.
 # Uses lib/files.sh (write_file), lib/lib.sh (die).
 
 # Each of these directories may have its own disk. A plain `sync` would also wait for the pods' volumes, and for a dead NFS server.
@@ -23,7 +24,7 @@ mark_done() {
   write_file "$1" 0600 flush_to_disk <<<"$2" || true
 }
 
-# end_work MARKER...: removes markers of unfinished work (unfinished-work.sh), or the copies that a rollback needs.
+# end_work MARKER...: flushes, and then removes markers of unfinished work (unfinished-work.sh) or copies that were kept for a rollback.
 end_work() {
   local marker
   for marker; do

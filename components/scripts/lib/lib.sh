@@ -1,4 +1,5 @@
-# What every step shares: how it runs, its log and its messages. A step names its parameters (: "${NAME:?}") and defines main.
+# The base of every step: how a step runs, logs and fails. A step is a script that Pulumi, a kubeadm-ha command or a timer runs as root on a
+# host. The script names its parameters (: "${NAME:?}") and defines `main`, which run_step calls.
 # Uses lib/baseline.sh (begin_baseline, save_baseline), lib/flush.sh (flush_to_disk), lib/lock.sh (take_lock).
 
 set -Eeuo pipefail
@@ -8,12 +9,13 @@ LIBRARY=/usr/local/lib/kubeadm-ha
 SCRIPTS=$LIBRARY/scripts
 LOG_DIRECTORY=/var/log/kubeadm-ha
 LOG=/dev/null
+# This file says which cluster owns the host, and under which name and role.
 MARKER=$STATE/marker
 PKI=$STATE/pki
 export LC_ALL=C
 
-# run_step STEP: takes the host's lock and opens the step's log, unless WITHOUT_LOCK is `yes`, and runs main. Its standard input is
-# closed: it may contain the rest of this program. A step that holds the host's lock only succeeds when its work is on the disk.
+# run_step STEP: takes the host's lock and opens the step's log, unless WITHOUT_LOCK is `yes`, and runs main. main gets no standard input,
+# which may contain the rest of this program. A step that holds the host's lock only succeeds when its work is on the disk.
 run_step() {
   STEP=$1
   trap 'unexpected "$LINENO" "$BASH_COMMAND"' ERR
@@ -37,8 +39,8 @@ print_text() {
   printf '%s\n' "${text//'<{%'/'<{?'}"
 }
 
-# as_number [TEXT]: prints the text, or else its input, if that is a whole number or empty. Otherwise it fails, and prints a `?`, which no
-# arithmetic accepts. Bash's arithmetic would run the command in a text such as `x[$(command)]`.
+# as_number [TEXT]: prints the text, or else the standard input, if that is a whole number or empty. Otherwise it fails, and prints a `?`,
+# which no arithmetic accepts. Without this check, bash's arithmetic would run the command in a text such as `x[$(command)]`.
 as_number() {
   local text=${1-} pattern='^[[:space:]]*(-?[0-9]+)?[[:space:]]*$'
   (($# > 0)) || read -rd '' text || true

@@ -5,8 +5,8 @@ HOST_LOCK=/run/kubeadm-ha/lock
 # A step that leaves the host's configuration alone may choose another lock.
 LOCK=$HOST_LOCK
 
-# take_lock: waits for the lock, or with TAKE_OVER=yes ends the step that holds it. The step's log is opened only afterwards, because
-# an earlier run of the same step may still be writing to it.
+# take_lock: waits for the lock, or with TAKE_OVER=yes ends the step that holds the lock. The step's log is opened only afterwards, because
+# an earlier run of the same step may still be writing to the log.
 take_lock() {
   install -d -m 0700 "$LOG_DIRECTORY" "${LOCK%/*}"
   exec 9<>"$LOCK"

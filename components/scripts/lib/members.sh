@@ -1,11 +1,13 @@
-# Compares the members that the stack file wants (MEMBERS) with those that the cluster has recorded. Both are lists of the layout `member`.
-# An identity changes when the machine is replaced. In MEMBERS it is - for a host in maintenance.
+# Compares the members that the stack file wants (MEMBERS) with those that the cluster has recorded (the argument RECORD). A member is a
+# node or an etcd host. Both lists have a line `name address identity role ipv6` for each member (records.sh). The identity changes when the
+# machine is replaced. In MEMBERS, a host in maintenance has the identity `-`.
 # Uses lib/records.sh (among, except, index_by_name, pick).
 
-# A machine that still runs also counts as replaced if only its identity has changed. Switched off, it would fail the next run.
+# Part of a fix: a running machine whose identity has changed also counts as replaced. If the user switched it off, the next run would fail.
 IF_SAME_MACHINE="if it was not replaced, leave it on, and revert its \`generation\`, \`address\` or /etc/machine-id"
 
-# wanted_members RECORD: prints MEMBERS with the recorded line for each host in maintenance. One that has never joined is left out.
+# wanted_members RECORD: prints MEMBERS, with the recorded line for each host in maintenance. Such a host is left out if it has never
+# joined.
 wanted_members() {
   local name identity line
   local -A recorded_lines=()
@@ -26,7 +28,7 @@ replaced_members() {
   done
 }
 
-# removed_members RECORD [NAMES]: prints the recorded lines of the members that are not among these names. Default: those in MEMBERS.
+# removed_members RECORD [NAMES]: prints the recorded lines of the members that are not among NAMES, by default the names in MEMBERS.
 removed_members() {
   except member name "${2-$(pick member name <<<"$MEMBERS")}" <<<"$1"
 }
@@ -48,7 +50,7 @@ new_record() {
   removed_members "$1"
 }
 
-# recorded_address NAME RECORD
+# recorded_address NAME RECORD: prints the address that the record has for this member.
 recorded_address() {
   pick member address name="$1" <<<"$2"
 }

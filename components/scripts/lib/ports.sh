@@ -1,11 +1,11 @@
 # Checks of addresses: whether this host has one, and whether something listens there.
 
-# has_address ADDRESS
+# has_address ADDRESS: succeeds if an interface of this host has the IPv4 address.
 has_address() {
   [[ -n $(ip -4 -oneline address show to "$1") ]]
 }
 
-# tcp_open HOST PORT: succeeds if it accepts a connection.
+# tcp_open HOST PORT: succeeds if the port accepts a connection.
 tcp_open() {
   # shellcheck disable=SC2016 # expanded by the inner shell
   timeout 2 bash -c 'exec 3<>"/dev/tcp/$0/$1"' "$1" "$2" 2>/dev/null

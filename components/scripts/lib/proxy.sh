@@ -1,4 +1,4 @@
-# The host's HTTP proxy, which only downloads may use.
+# Keeps the host's HTTP proxy away from the steps, except for their downloads.
 
 # Steps talk to the cluster, which an HTTP proxy cannot reach. On some systems sudo passes on the proxy of /etc/environment.
 unset {http,https,all,no}_proxy {HTTP,HTTPS,ALL,NO}_PROXY

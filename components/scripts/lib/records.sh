@@ -1,5 +1,6 @@
-# Lists with a line for each host, member or pod, whose columns are separated by spaces. This file names the columns, and other scripts
-# select them by name. Each reader passes over its input once, and no list becomes an argument of a program: it may be too long for that.
+# Reads the lists that steps pass around: a line for each host, member or pod, with columns separated by spaces. A layout names the columns
+# of a list, so that scripts select them by name. For example, `pick host address name=cp1 <<<"cp1 10.0.0.1"` prints 10.0.0.1.
+# Each function reads its list once, and never passes the list as an argument of a program, for which it may be too long.
 
 # A last column whose name ends in three dots takes the rest of its line.
 declare -gA LAYOUTS=(
@@ -31,7 +32,7 @@ declare -gA LAYOUTS=(
 JQ_COLUMNS='def without_codes_below($lowest; $replacement): tostring | explode | map(if . < $lowest then $replacement else . end) | implode;
   def as_word: without_codes_below(33; "?" | explode[0]); def as_line: without_codes_below(32; " " | explode[0]);'
 
-# The readers' awk programs begin with these functions. Values are compared as texts, because an id such as 1e5 looks like a number.
+# The awk programs below begin with these functions. Values are compared as texts, because an id such as 1e5 looks like a number.
 # shellcheck disable=SC2016 # These variables are awk's.
 COLUMN_FUNCTIONS='
   BEGIN { has_rest = sub(/\.\.\.$/, "", layout); count = split(layout, names); for (i = 1; i <= count; i++) number[names[i]] = i }
@@ -75,7 +76,7 @@ except() {
   filter_by_words 0 "$@"
 }
 
-# filter_by_words 1|0 LAYOUT COLUMN WORDS < LINES
+# filter_by_words 1|0 LAYOUT COLUMN WORDS < LINES: keeps (1) or drops (0) the lines that have one of the words in this column.
 filter_by_words() {
   awk -v keep="$1" -v layout="${LAYOUTS[$2]}" -v tested="$3" "$COLUMN_FUNCTIONS"'
     BEGIN { tested = column(tested) }

@@ -1,13 +1,13 @@
-# Steps that systemd runs at certain times, without Pulumi.
+# Installs and removes the systemd timers that run steps without Pulumi, such as the backups and the renewal of certificates.
 # Uses lib/baseline.sh (service_to_baseline), lib/commands.sh (run_logged), lib/files.sh (write_file, write_if_changed).
 # Uses lib/lib.sh (as_number, note), lib/wait.sh (wait_until).
 
 UNITS=/etc/systemd/system
-# This folder has the parameters of each scheduled step, as shell assignments.
+# This directory has the parameters of each scheduled step, as shell assignments.
 SCHEDULED=$STATE/scheduled
 
-# schedule STEP CALENDAR PARAMETERS [TYPE [TIMER-SETTING]]: installs a timer. A run that the host has missed follows at its next boot. A
-# step that runs for long has the type `exec`, because a boot is not complete until each `oneshot` has ended.
+# schedule STEP CALENDAR PARAMETERS [TYPE [TIMER-SETTING]]: installs a timer for the step. A run that the host has missed follows at its
+# next boot. A step that runs for long needs the service type `exec`, because a boot is not complete until each `oneshot` has ended.
 schedule() {
   local name=kubeadm-ha-$1
   write_if_changed "$SCHEDULED/$1" 0600 "$3"
@@ -42,7 +42,7 @@ EOF
   service_to_baseline "$name.timer"
 }
 
-# unschedule STEP: removes its timer, and ends the step if it is running.
+# unschedule STEP: removes the step's timer, and ends the step if it is running.
 unschedule() {
   local name=kubeadm-ha-$1
   [[ -f $UNITS/$name.service ]] || return 0

@@ -1,17 +1,18 @@
-# Comparing versions such as 1.37.2.
+# Compares versions such as 1.37.2.
 # Uses lib/lib.sh (as_number).
 
-# older VERSION OTHER: succeeds if the first is older.
+# older VERSION OTHER: succeeds if VERSION is older than OTHER.
 older() {
   [[ $1 != "$2" && $(printf '%s\n' "$1" "$2" | sort -V | head -n 1) == "$1" ]]
 }
 
+# minor_of VERSION: prints 37 for 1.37.2.
 minor_of() {
   local rest=${1#*.}
   as_number "${rest%%.*}"
 }
 
-# later_minor VERSION OTHER: succeeds if the first is of a later minor version.
+# later_minor VERSION OTHER: succeeds if VERSION has a higher minor version than OTHER.
 later_minor() {
   [[ -n $1 ]] && (($(minor_of "$1") > $(minor_of "$2")))
 }

@@ -1,7 +1,7 @@
-# Waiting with a time limit.
+# Waits for a condition with a time limit, and reports long waits.
 # Uses lib/lib.sh (as_number, note, print_text).
 
-# wait_until SECONDS WHAT COMMAND...: repeats the command until it succeeds, and fails when the time is up.
+# wait_until SECONDS WHAT COMMAND...: repeats the command until it succeeds, and fails when the time is up. WHAT names the wait in the log.
 wait_until() {
   local limit=$1 what=$2 begin=$SECONDS
   shift 2
@@ -12,7 +12,7 @@ wait_until() {
   waited "$begin" "$what"
 }
 
-# waited BEGIN WHAT: notes in the log how long a wait took, if that was two seconds or more.
+# waited BEGIN WHAT: notes in the log how long a wait took, if that was two seconds or more. BEGIN is an earlier value of SECONDS.
 waited() {
   local seconds=$((SECONDS - ${1//[^0-9]/}))
   ((seconds < 2)) || note "waited $seconds s for $2"
