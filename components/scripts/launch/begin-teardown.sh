@@ -1,11 +1,11 @@
-# Begins a teardown: runs the one that is installed on the host, which matches the version that prepared the host. Its parameters
-# are teardown.sh's.
+# Pulumi sends this program to a host that has left the stack. It starts the teardown that is installed on the host, because that one
+# matches the release that prepared the host. The parameters are those of host/steps/teardown.sh.
 # shellcheck disable=SC2153
 set -euo pipefail
 
 main() {
   local library=/usr/local/lib/kubeadm-ha state=/var/lib/kubeadm-ha
-  # The stack still has this host: Pulumi has replaced the resource, not removed it (claim.sh).
+  # A claim means that the stack still has this host: Pulumi has replaced the teardown's resource, not removed it (claim.sh).
   [[ ! -f $state/claim ]] || return 0
   # An upload stays in the login user's home until a preparation has succeeded (run-upload.sh).
   rm -f .kubeadm-ha-????????.sh
@@ -19,7 +19,8 @@ main() {
       "  fix: copy it from another $ROLE, or run \`pulumi up\` with this host in the stack file; then remove the host again" >&2
     exit 1
   fi
-  # Without a marker the host was never prepared. At most our folders are there, and they stay if they have other files.
+  # Without the marker file, which names the host's cluster, the host was never prepared. Our directories may exist all the same. They stay
+  # if they contain other files.
   [[ -z $(find "$state" -type f ! -name 'marker.*' 2>/dev/null) ]] || return 0
   rm -rf "$state" "$library" /run/kubeadm-ha /var/log/kubeadm-ha
 }

@@ -1,6 +1,6 @@
-# Refuses an older kubeadm-ha, which would misread or overwrite what this one has put on the host. It is installed with the line
-# FORMAT=<number> in front. Older releases call it, so its path, its arguments and its status 3 must never change. They only show its
-# standard output.
+# Refuses a step of an older kubeadm-ha, which would misread or overwrite what this release has stored on the host. The script is installed
+# with the line FORMAT=<number> in front, the version of the stored data. Older releases call this script, so its path, its arguments and
+# its exit code 3 must never change. They only show its standard output.
 # usage: bash check-format CALLERS_FORMAT [CLUSTER_ID]
 : "${FORMAT:?}"
 marker=/var/lib/kubeadm-ha/marker
@@ -8,7 +8,7 @@ marker=/var/lib/kubeadm-ha/marker
 ((FORMAT > ${1//[^0-9]/})) || exit 0
 # Another cluster's steps leave the host alone anyway, and its deletions must succeed.
 [[ -z ${2:-} ]] || grep -qxE "cluster=(released-)?$2" "$marker" || exit 0
-# The rest of the caller's program is still being sent.
+# The rest of the caller's program is still arriving on standard input.
 cat >/dev/null
 name=$(sed -n 's/^name=//p' "$marker")
 printf '%s\n' "${name:-$(uname -n)}: a newer kubeadm-ha has prepared this host (format $FORMAT, not $1); nothing was changed" \

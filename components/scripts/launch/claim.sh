@@ -1,6 +1,7 @@
-# The stack's claim on a host. While it exists, a teardown does nothing: Pulumi also runs one after it has replaced the teardown's
-# resource (`pulumi up --replace`, `pulumi state taint`), and then the host stays in the cluster.
-# usage: claim | release. A host that is not prepared yet is claimed by its preparation.
+# Sets or removes the claim, a file that says that the stack still has this host. While the file exists, a teardown does nothing. Pulumi
+# also runs the teardown when it replaces that resource (`pulumi up --replace`, `pulumi state taint`), and then the host must stay in the
+# cluster. A host that is not prepared yet gets its claim from its preparation.
+# usage: claim | release
 : "${CLUSTER_ID:?}"
 set -euo pipefail
 

@@ -1,15 +1,17 @@
-# Comes in front of a preparation, with this host's scripts behind it, each as `script NAME <<…`. They are unpacked here, and
-# installed when the step knows that the host is ours (install_scripts).
+# The first part of the program that prepares a host (`preparationProgram` in components/programs/bundle.ts). The host's scripts follow,
+# each as `script NAME <<…`, and are unpacked below /run. The step installs them later, once it knows that the host is ours
+# (install_scripts).
 set -euo pipefail
-# On a released host, `run` only says why it refuses (hand-over.sh). Only a takeover with another id gets past it.
+# After `kubeadm-ha release`, the installed `run` only prints a refusal (hand-over.sh). Only an adoption with another cluster id goes on.
 ! grep -qs "^cluster=released-${ADOPT:+$CLUSTER_ID\$}" /var/lib/kubeadm-ha/marker || exec /usr/local/lib/kubeadm-ha/scripts/run prepare
-# The login's may be stricter.
+# The login user's umask may be stricter.
 umask 022
 NEW_SCRIPTS=/run/kubeadm-ha/scripts
 rm -rf "$NEW_SCRIPTS"
 install -d -m 0700 "${NEW_SCRIPTS%/*}"
 mkdir -p "$NEW_SCRIPTS"/{shared,steps}
 
+# script NAME < TEXT: writes one script into the new directory.
 script() {
   cat >"$NEW_SCRIPTS/$1"
 }

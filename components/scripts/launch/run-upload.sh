@@ -1,14 +1,14 @@
-# Runs the preparation's program that Pulumi has uploaded into the login user's home. After a successful run the program is moved
-# to a folder of ours, where later preparations find it.
+# Pulumi uploads the program that prepares a host into the login user's home. This script checks that file's digest and runs it as root.
+# After a success, the file moves to /usr/local/lib/kubeadm-ha, where later preparations find it.
 : "${HOST_NAME:?}" "${PROGRAM_FILE:?}" "${PROGRAM_DIGEST:?}" "${PROGRAM_UPLOAD:?}"
 set -euo pipefail
-# On a released host, `run` only says why it refuses (hand-over.sh). Only a takeover with another id gets past it.
+# After `kubeadm-ha release`, the installed `run` only prints a refusal (hand-over.sh). Only an adoption with another cluster id goes on.
 ! grep -qs "^cluster=released-${ADOPT:+$CLUSTER_ID\$}" /var/lib/kubeadm-ha/marker || exec /usr/local/lib/kubeadm-ha/scripts/run prepare
 export LC_ALL=C
 UPLOADED_PROGRAM=$PWD/$PROGRAM_FILE
 KEPT_PROGRAM=/usr/local/lib/kubeadm-ha/prepare.sh
 
-# read_program FILE: the file is read once, so the text that was checked is the text that runs.
+# read_program FILE: sets PROGRAM_TEXT, and succeeds if it has the expected digest. The file is read once, so the checked text is what runs.
 read_program() {
   PROGRAM_TEXT=$(cat -- "$1" 2>/dev/null) && [[ $(printf '%s\n' "$PROGRAM_TEXT" | sha256sum) == "$PROGRAM_DIGEST  -" ]]
 }
