@@ -1,11 +1,12 @@
-# What the dates of a control plane's certificates say, and whether this host's clock can judge them.
+# Reads the dates of a control plane node's certificates, and checks that this host's clock is good enough to renew them.
 # Uses endpoint/servers.sh (server_in), host/host-readings.sh (certificate_dates), keys/control-plane-keys.sh (certificate_in).
 # Uses lib/dates.sh (epoch_seconds), lib/lib.sh (as_number, die), lib/schedule.sh (clock_state), node/node.sh (kubelet_certificate_expired).
 
-# future_certificates: prints kubeadm's names for those that are not valid yet, and that this host can sign. kubeadm only lists when they end.
+# future_certificates: prints kubeadm's names for the certificates that are not valid yet, and whose CA's key is on this host. kubeadm
+# itself only lists when certificates end.
 future_certificates() {
   local name file ca
-  # One openssl for all certificates shows whether they must be read one by one.
+  # One call of openssl for all certificates shows whether they must be read one by one.
   [[ -n $(certificate_dates | awk -v now="$EPOCHSECONDS" '$1 > now') ]] || return 0
   while read -r name file ca; do
     if [[ -f $KUBEADM_PKI/$ca.key ]] && begins_after "/etc/kubernetes/$file" "$EPOCHSECONDS"; then echo "$name"; fi
@@ -31,8 +32,8 @@ refuse_wrong_clock() {
     "correct the clock that is wrong (\`kubeadm-ha status\` names it), for example with \`timedatectl set-ntp true\`, then try again"
 }
 
-# api_time: prints the median time of three answers at the endpoint, which usually come from different API servers, or nothing. Their
-# certificates are not verified, because that needs the right time.
+# api_time: prints the median time of three answers at the endpoint, which usually come from different API servers, or prints nothing. The
+# servers' certificates are not verified, because verifying them needs the right time.
 api_time() {
   local server i
   server=$(server_in /etc/kubernetes/admin.conf)
@@ -52,15 +53,16 @@ stale_components() {
   done
 }
 
-# was_issued_after KUBECONFIG TIME: fails for a file that was only edited or copied. kubeadm backdates a certificate by five minutes. In
-# 1.30 it takes the start of the CA instead, and the certificate ends after a year. No restart helps against a file from the future.
+# was_issued_after KUBECONFIG TIME: succeeds if the kubeconfig's certificate was issued after TIME, and the file not just edited or copied.
+# kubeadm backdates a certificate by five minutes. kubeadm 1.30 takes the start of the CA instead, so there the end, a year after the issue,
+# tells the time. A file that is dated in the future does not count, because no restart would help.
 was_issued_after() {
   local begin end since
   read -r begin end < <(validity_of "$1") && since=$(as_number "$2") || return 1
   (($(stat -c %Y "$1") <= EPOCHSECONDS && ($(as_number "$begin") + 300 >= since || $(as_number "${end:-0}") - 365 * 24 * 3600 >= since)))
 }
 
-# begins_after FILE TIME
+# begins_after FILE TIME: succeeds if the certificate in the file only becomes valid after TIME, in seconds since 1970.
 begins_after() {
   local begin
   [[ -f $1 ]] && read -r begin _ < <(validity_of "$1") && (($(as_number "$begin") > $(as_number "$2")))

@@ -1,4 +1,5 @@
-# A control plane's files in the baseline `update`: its static pods, the files that they read, and the cluster's keys.
+# Adds a control plane node's static pods, the files that they read, and the cluster's keys to the baseline `update`: the record of what the
+# last update has written (lib/baseline.sh). With the baseline's copies, an update can also undo manual edits that have broken the API.
 # Uses cluster/cluster.sh (cluster_record, key_copies), control-plane/control-plane-files.sh (reads_changed_files).
 # Uses control-plane/static-pods.sh (replace_static_pods, static_pods, without_kubelet, works).
 # Uses keys/control-plane-keys.sh (is_as_installed), lib/baseline.sh (diff_from, to_baseline), lib/commands.sh (run_logged).
@@ -22,14 +23,15 @@ control_plane_to_baseline() {
   done < <(key_copies)
 }
 
-# keep_proved_manifests: undo_manifest_edits must never return to an older etcd, which may be unable to read the data.
+# keep_proved_manifests: copies the manifests that have just passed the smoke test into the baseline. Otherwise undo_manifest_edits could
+# return to an older etcd, which may be unable to read the data.
 keep_proved_manifests() {
   local name
   for name in $(static_pods); do keep_proved "$MANIFESTS/$name.yaml"; done
 }
 
-# undo_manifest_edits: puts back the manifests that somebody has changed or deleted, if no API server answers. An update needs one. While
-# the API works, the update replaces them itself, with all its precautions.
+# undo_manifest_edits: puts back the manifests that somebody has changed or deleted, if no API server answers, because an update needs the
+# API. While the API works, the update replaces the manifests itself, with all its precautions.
 undo_manifest_edits() {
   local name file edited=() readers=()
   for name in $(static_pods); do
@@ -38,7 +40,7 @@ undo_manifest_edits() {
     if ! diff_from "$UPDATED_TEXTS$file" "$file" &>/dev/null; then
       edited+=("$name")
     elif reads_changed_files "$file"; then
-      # The wanted files come with the manifests, so the update would no longer see that this pod must restart.
+      # The wanted files are installed with the manifests, after which the update would no longer see that this pod must restart.
       readers+=("$name")
     fi
   done

@@ -1,14 +1,14 @@
-# The files that arguments of the API server, the controller manager and the scheduler name, such as an audit policy. These components read
-# them only when they start.
+# Installs the files that arguments of the API server, the controller manager and the scheduler name, such as an audit policy. These
+# components only read the files when they start, so a changed file calls for a restart.
 # Uses lib/commands.sh (run_logged).
 
-# This folder has the files as the stack file wants them.
+# This directory has the files as the stack file wants them.
 WANTED_FILES=$STATE/files
-# The static pods see them here (config/sources/controlPlaneFiles.ts).
+# The static pods read the files from this directory (config/sources/controlPlaneFiles.ts).
 USED_FILES=/etc/kubernetes/files
 
-# install_files FOLDER: replaces the used files with those of the folder. USED_FILES itself stays, because running static pods have it
-# mounted.
+# install_files DIRECTORY: replaces the files in USED_FILES with those of this directory. USED_FILES itself stays, because running static
+# pods have mounted it.
 install_files() {
   local name new=$USED_FILES/.new
   run_logged install -d -m 0700 "$USED_FILES"
@@ -23,7 +23,7 @@ install_files() {
   done
 }
 
-# reads_changed_files MANIFEST: succeeds if this static pod reads the files, and they are not the wanted ones.
+# reads_changed_files MANIFEST: succeeds if this static pod reads USED_FILES, and the files there differ from the wanted ones.
 reads_changed_files() {
   grep -qsF "$USED_FILES" "$1" && ! diff -rq "$WANTED_FILES" "$USED_FILES" >>"$LOG" 2>&1
 }

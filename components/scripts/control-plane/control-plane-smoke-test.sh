@@ -1,23 +1,25 @@
-# What it means that a control plane works with new static pods: they serve and stay up, and the cluster does its work through this API
-# server. A proof that fails sets FAILED to the component, and FAULT to its error.
+# The smoke test of a control plane node whose static pods an update has replaced. The pods must serve and stay up, and the cluster must be
+# able to create and place a pod through this API server. A check that fails sets FAILED to the component, and FAULT to its error.
 # Uses control-plane/static-pod-rollback.sh (failing_static_pod, last_error, wait_for_static_pods).
 # Uses control-plane/static-pods.sh (running_containers, static_pods, works), lib/wait.sh (wait_until).
 # Uses node/leases.sh (own_lease, wait_for_own_lease), node/node-smoke-test.sh (fault, kubelet_error).
 # Uses smoke-test/cluster-smoke-test.sh (hold_since, leave_out_pods, through_api_server), smoke-test/kubelet-smoke-test.sh (prove_kubelets).
 # Uses smoke-test/test-pods.sh (prove_controllers, remove_probes).
 
-# Whether the cluster did its work before the change. If it did not, the proof does not demand that: the change may be its repair, and one
-# repaired control plane may not be enough.
+# Whether the cluster created and placed a pod before the change. If not, the smoke test does not demand it afterwards: the change may be a
+# repair, and one repaired control plane node may not be enough.
 ACTED_BEFORE=yes
 # Whether admission accepted the test pods before the change. If it did, a refusal comes from the new settings.
 ADMITTED_BEFORE=no
 
+# remember_control_plane: sets the two variables above. Call it before the change.
 remember_control_plane() {
   works kube-apiserver && PATIENCE=30 control_plane_acts || ACTED_BEFORE=no
   [[ -n $REFUSAL ]] || ADMITTED_BEFORE=yes
 }
 
-# The proof is tried twice, because a component may end once for another reason. A leader does if its API server was away for too long.
+# prove_control_plane: runs the smoke test. It tries twice, because a component may end once for another reason. For example, a leader ends
+# if its API server was unavailable for too long.
 prove_control_plane() {
   local _ begin before lease
   for _ in first second; do
@@ -41,11 +43,12 @@ prove_control_plane() {
   fault "it does not stay up: $(last_error "$FAILED")"
 }
 
+# admits_kubelet: succeeds if this host's API server accepts the kubelet's credential.
 admits_kubelet() {
   kubectl --kubeconfig "$KUBELET_CONF" "--server=https://$ADDRESS:6443" --request-timeout=10s -n kube-node-lease get lease "$HOST_NAME"
 }
 
-# control_plane_acts: proves through this host's API server that a pod is created and placed, and that the kubelet is reached.
+# control_plane_acts: checks through this host's API server that a pod is created and placed, and that the kubelet is reached.
 control_plane_acts() {
   local result=0
   { through_api_server "$ADDRESS" prove_controllers '' "$HOST_NAME" || { [[ $ADMITTED_BEFORE == no ]] && leave_out_pods; }; } &&
@@ -54,8 +57,8 @@ control_plane_acts() {
   return "$result"
 }
 
-# static_containers: prints a line for each static pod, with its name and the id of its container. Without an answer of containerd the
-# id is missing, which counts as a component that does not run.
+# static_containers: prints a line for each static pod, with its name and the id of its container. If containerd does not answer, the id is
+# missing, which counts as a component that does not run.
 static_containers() {
   local name
   for name in $(static_pods); do printf '%s %s\n' "$name" "$(running_containers "$name" | xargs || true)"; done

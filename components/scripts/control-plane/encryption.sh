@@ -1,5 +1,6 @@
-# The configuration with the generated key for Secrets (components/render/kubernetes/encryption.ts). No API server may write with the key
-# before all can read with it. So a running one first gets the file with another provider in front, which the step `encrypt` takes out.
+# Introduces the generated key for Secrets in two phases, because no API server may write with the key before all can read with it. A
+# running API server first gets an EncryptionConfiguration (components/render/kubernetes/encryption.ts) with the provider `identity` in
+# front, so that it still writes plain text. The step `encrypt` later removes that line, which it finds by the comment ONLY_READING.
 # Uses lib/lib.sh (die), node/node.sh (is_set_up).
 
 ENCRYPTION_FILE=kubeadm-ha-encryption.yaml
@@ -14,8 +15,8 @@ encrypts() {
   return 1
 }
 
-# encryption_for_this_host CONFIGURATION: prints it as this host may have it now. A host that has yet to join may write at once, because
-# joins follow the updates of all members.
+# encryption_for_this_host CONFIGURATION: prints the configuration for this host's present phase. A host that has yet to join may write with
+# the key at once, because joins follow the updates of all members.
 encryption_for_this_host() {
   if encrypts || ! is_set_up; then
     printf '%s\n' "$1"
@@ -24,7 +25,8 @@ encryption_for_this_host() {
   fi
 }
 
-# refuse_other_encryption_key CONFIGURATION: ends the step if a key in use is not in it. This host's copy may be the last one.
+# refuse_other_encryption_key CONFIGURATION: ends the step if the configuration lacks a key that is in use. This host's copy of that key may
+# be the last one.
 refuse_other_encryption_key() {
   local used
   used=$(grep -s '^ *secret: ' "$USED_FILES/$ENCRYPTION_FILE") || return 0

@@ -1,5 +1,6 @@
 # shellcheck disable=SC2153 # ADDRESS is a parameter of join.sh
-# How a control plane joins the cluster, and how it joins stacked etcd again after it has lost its member.
+# The parts of the step `join` that only concern control plane nodes. They also let a node join stacked etcd again after it has lost its
+# etcd member. A new etcd member begins as a learner, which does not vote, and is promoted when it has all data.
 # Uses backup/restore.sh (put_data_aside).
 # Uses cluster/cluster.sh (cluster_record, find_stacked_etcd, other_control_planes, require_api_server, set_apart).
 # Uses control-plane/static-pods.sh (start_static_pods, stop_stacked_etcd).
@@ -9,7 +10,8 @@
 # Uses network/pod-range.sh (follow_pod_range), node/kubelet.sh (kubelet_version).
 # Uses node/node.sh (api_answers, is_set_up, joined_before, kube, kubeadm_images).
 
-# A join that was interrupted after its last step is complete all the same.
+# is_complete_control_plane: succeeds if this host's API server is ready, and its stacked etcd member votes. A join that was interrupted
+# after its last phase is then complete all the same.
 is_complete_control_plane() {
   api_answers "$ADDRESS:6443" /readyz || return 1
   [[ $ETCD_TOPOLOGY == stacked ]] || return 0
@@ -19,7 +21,7 @@ is_complete_control_plane() {
 }
 
 # mark_control_plane: gives the Node the labels and the taint that kubeadm sets. They are missing after the restore of a snapshot that is
-# older than this control plane, because then its kubelet registers the Node anew.
+# older than this node, because then its kubelet registers the Node anew.
 mark_control_plane() {
   local labels role=node-role.kubernetes.io/control-plane
   labels=$(kube get node "$HOST_NAME" -o 'jsonpath={.metadata.labels}')
@@ -28,7 +30,8 @@ mark_control_plane() {
   run_logged kube label node "$HOST_NAME" --overwrite "$role="
 }
 
-# A member whose Node was deleted is reset before it joins again, so it needs the API server of another control plane.
+# require_another_control_plane: ends the step unless another API server works. A member whose Node was deleted is reset before it joins
+# again, and so loses its own API server.
 require_another_control_plane() {
   local others
   others=$(other_control_planes)
@@ -37,8 +40,8 @@ require_another_control_plane() {
   require_api_server "$others"
 }
 
-# clear_learners: waits until stacked etcd has no learner. It accepts one at a time, and keeps each request that it refuses in its log, so
-# members that restart would look for peers that never existed (docs/develop/design.md).
+# clear_learners: waits until stacked etcd has no learner. etcd accepts one learner at a time, and keeps each request that it refuses in its
+# log, so members that restart would look for peers that never existed (docs/develop/design.md).
 clear_learners() {
   [[ $ETCD_TOPOLOGY == stacked ]] || return 0
   local learner name
@@ -64,26 +67,27 @@ learner_address() {
   peer=$(etcd_members | pick etcd peer learner=true) && host_of "$peer"
 }
 
-# return_after_restore: brings a control plane that was a member back, with the settings that it had. Its update needs other API servers,
-# a Node with the kubelet's real version, and pods that start. A new machine joins after the updates.
+# return_after_restore: brings a control plane node back into the restored cluster, with the settings that it had. This precedes the
+# updates, which need other API servers, a Node with the kubelet's real version, and pods that start. A new machine joins after the updates.
 return_after_restore() {
   local node
   is_set_up && joined_before || return 0
   return_to_etcd
-  # The snapshot may be older than this control plane. A kubelet only registers its Node when it starts.
+  # The snapshot may be older than this node. A kubelet only registers its Node when it starts.
   node=$(kube get node "$HOST_NAME" --ignore-not-found -o name)
   [[ -n $node ]] || run_logged systemctl restart kubelet
-  # If the Node does not come, the join resets this host.
+  # If the Node does not appear, the later join resets this host.
   wait_until 90 "the kubelet to report" node_is_current || return 0
   mark_control_plane
   follow_pod_range
 }
 
+# node_is_current: succeeds if the Node reports the version of the installed kubelet.
 node_is_current() {
   [[ $(kubelet --version) == "Kubernetes v$(kubelet_version)" ]]
 }
 
-# return_to_etcd: lets a control plane join stacked etcd again if it is no member any more, or has lost its data.
+# return_to_etcd: lets this node join stacked etcd again if it is no etcd member any more, or has lost its data.
 return_to_etcd() {
   local id entry
   [[ $ETCD_TOPOLOGY == stacked ]] || return 0
@@ -108,8 +112,8 @@ return_to_etcd() {
   wait_until 180 "the API server" api_answers "$ADDRESS:6443" /readyz || die "the API server does not start" "journalctl -u kubelet"
 }
 
-# refuse_other_peer_url: a member of a cluster that is being taken over may work under another URL, for example after a restore by hand.
-# It must not be taken for one that was removed.
+# refuse_other_peer_url: ends the step if this host's etcd member serves, although etcd lists no member with its address. In a cluster that
+# is being adopted, the member may have another URL, for example after a restore by hand. It must not be taken for a removed member.
 refuse_other_peer_url() {
   if was_adopted && [[ ! -d $BASELINES/update ]] && serves "$ADDRESS"; then
     die "etcd does not know this host's member as https://$ADDRESS:2380; the member was not changed" \
@@ -117,6 +121,7 @@ refuse_other_peer_url() {
   fi
 }
 
+# join_etcd_again: puts the member's data aside, and starts the member as a new learner.
 join_etcd_again() {
   local id image copy=$UPDATED_TEXTS$MANIFESTS/etcd.yaml
   note "joining etcd again"
@@ -126,8 +131,8 @@ join_etcd_again() {
   run_or_die "etcd accepts no new member" "see that all its members are healthy" \
     etcdctl_at "$HEALTHY_MEMBER" member add "$HOST_NAME" --peer-urls="https://$ADDRESS:2380" --learner
   id=$(member_ids "$ADDRESS")
-  # The image is set too, because during an upgrade the other members may already have the next version. The baseline's copy gets
-  # it as well, or undo_manifest_edits could return to the older one.
+  # The image is set too, because during an upgrade the other members may already have the next version. The baseline's copy of the manifest
+  # gets the image as well, or undo_manifest_edits could return to the older version.
   image=${KUBERNETES_VERSION:+s|image: .*etcd:.*|image: $(kubeadm_images | grep /etcd:)|}
   sed -i -e "s|\(--initial-cluster=\).*|\1$(initial_cluster)|" -e "$image" "$STOPPED_MANIFESTS/etcd.yaml"
   [[ -z $image || ! -f $copy ]] || sed -i "$image" "$copy"

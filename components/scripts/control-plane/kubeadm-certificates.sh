@@ -1,4 +1,5 @@
-# The certificates that kubeadm has issued on a control plane. An API server and etcd read theirs again while they run.
+# Renews the certificates that kubeadm has issued on a control plane node, and restarts the components that need it. The API server and etcd
+# reload their certificates while they run. The update and the weekly step `renew-certificates` use these functions.
 # Uses cluster/cluster-lock.sh (own_api_server), cluster/cluster.sh (login_user_kubeconfig).
 # Uses control-plane/certificate-dates.sh (future_certificates, kubelet_certificate_invalid, refuse_wrong_clock, stale_components).
 # Uses control-plane/static-pods.sh (end_containers), control-plane/user-pods.sh (restart_pods_older_than).
@@ -6,15 +7,15 @@
 # Uses lib/lib.sh (as_number, die, note), lib/wait.sh (wait_until).
 
 API_SERVER_CERTIFICATE=/etc/kubernetes/pki/apiserver
-# A new certificate is issued here. The folder is on the same file system, so that a rename replaces the old one as a whole.
+# New certificates are issued in this directory. It is on the same file system, so that a rename replaces the old file as a whole.
 NEW_CERTIFICATES=/etc/kubernetes/pki/new
-# These are renewed if kubeadm cannot list the certificates, which happens with an external etcd while the API is down.
+# These certificates are renewed if kubeadm cannot list any, which happens with an external etcd while the API is down.
 OWN_CERTIFICATES="apiserver apiserver-kubelet-client front-proxy-client admin.conf super-admin.conf controller-manager.conf scheduler.conf"
 # This file names the certificates that are being renewed, until the components that use them have been restarted.
 RENEWING=$STATE/renewing-certificates
 
-# add_certificate_names KUBEADM-CONFIG-FILE: gives the API server a new certificate if its own lacks one of CERTIFICATE_NAMES. A name that
-# is no longer wanted is no reason for a new one.
+# add_certificate_names KUBEADM-CONFIG-FILE: gives the API server a new certificate if the present one lacks a name of CERTIFICATE_NAMES. A
+# name that is no longer wanted is no reason for a new certificate.
 add_certificate_names() {
   local name names missing=()
   # An array keeps the shell from expanding a name with an asterisk.
@@ -31,9 +32,9 @@ await_api_server_certificate() {
     die "the API server does not use its new certificate" "see /var/log/pods/kube-system_kube-apiserver-$HOST_NAME* on this host, then $RUN_AGAIN"
 }
 
-# issue_component_certificate NAME KUBEADM-CONFIG-FILE: uses another folder, because kubeadm does not replace a certificate, and an API server
-# cannot start without one. The key is moved first: after an interruption the certificate still lacks the names, so the next run issues both
-# again.
+# issue_component_certificate NAME KUBEADM-CONFIG-FILE: replaces a certificate and its key. kubeadm issues them in another directory,
+# because it does not replace an existing certificate, and an API server cannot start without one. The key is moved first: after an
+# interruption the certificate still lacks the names, so the next run issues both again.
 issue_component_certificate() {
   rm -rf "$NEW_CERTIFICATES"
   install -d -m 0700 "$NEW_CERTIFICATES"
@@ -45,7 +46,7 @@ issue_component_certificate() {
   rm -rf "$NEW_CERTIFICATES"
 }
 
-# certificate_has NAME-OR-ADDRESS: succeeds if the API server's certificate is valid for it.
+# certificate_has NAME-OR-ADDRESS: succeeds if the API server's certificate is valid for this name or address.
 certificate_has() {
   local kind=host
   if [[ $1 =~ ^[0-9.]+$|: ]]; then kind=ip; fi
@@ -58,8 +59,8 @@ api_server_shows_certificate() {
   [[ $shown == "$(openssl x509 -noout -fingerprint -in "$API_SERVER_CERTIFICATE.crt")" ]]
 }
 
-# renew_kubelet_certificate: issues a new one if it is not valid. Otherwise the kubelet would not start, and neither would etcd and the API
-# server.
+# renew_kubelet_certificate: issues a new client certificate for the kubelet if the present one is not valid. Otherwise the kubelet would
+# not start, and neither would etcd and the API server.
 renew_kubelet_certificate() {
   local kubeconfig
   kubelet_certificate_invalid || return 0
@@ -71,7 +72,7 @@ renew_kubelet_certificate() {
   run_logged systemctl restart kubelet
 }
 
-# certificates_due END: prints the names of those that are not valid yet, or expire before END, which is in seconds since 1970.
+# certificates_due END: prints the names of the certificates that are not valid yet, or expire before END (seconds since 1970).
 certificates_due() {
   local name names
   names=$(kubeadm certs check-expiration -o json 2>>"$LOG" | jq -r --argjson limit "$1" '.certificates[]
@@ -82,8 +83,8 @@ certificates_due() {
   printf '%s' "$names"
 }
 
-# renew_certificates END [OPTION...]: renews those that are due by END. The options are for `kubeadm certs renew`. Pulumi renews the
-# certificates of an external etcd.
+# renew_certificates END [OPTION...]: renews the certificates that are due by END. The options are for `kubeadm certs renew`. Pulumi renews
+# the certificates of an external etcd.
 renew_certificates() {
   local name names
   names=$(certificates_due "$1")
@@ -96,18 +97,20 @@ renew_certificates() {
   if [[ -f $SIGNER_CERTIFICATE ]]; then trust_in_kubeconfigs; fi
 }
 
-# api_server_must_restart: succeeds if its loopback certificate needs that. An API server creates this certificate when it starts, for one
-# year up to 1.32 and for three years since. Only from 1.36 on does it restart by itself when that ends. So an older one is restarted when
-# its serving certificate is renewed, and also when the loopback certificate ends within 30 days.
+# api_server_must_restart: succeeds if the API server needs a restart to get a new loopback certificate. An API server creates that
+# certificate when it starts, for one year up to 1.32 and for three years since. Only from 1.36 on does it restart by itself when the
+# certificate ends. So an older API server is restarted when its serving certificate is renewed, and when the loopback certificate ends
+# within 30 days.
 api_server_must_restart() {
   { needs_restarts && grep -qsE '^apiserver( |$)' "$RENEWING"; } || loopback_certificate_ends 30
 }
 
+# needs_restarts: succeeds if this host's API server is older than 1.36.
 needs_restarts() {
   grep -qs 'kube-apiserver:v1\.3[0-5]\.' "$MANIFESTS/kube-apiserver.yaml"
 }
 
-# loopback_certificate_ends DAYS: succeeds if that certificate of an API server before 1.36 ends within so many days.
+# loopback_certificate_ends DAYS: succeeds if the loopback certificate of an API server before 1.36 ends within so many days.
 loopback_certificate_ends() {
   local server
   needs_restarts || return 1
@@ -117,7 +120,8 @@ loopback_certificate_ends() {
 }
 
 # restart_with_renewed_certificates [NAME...]: ends the controller manager and the scheduler if their certificates were renewed, also by
-# hand, because they only read them when they start. The kubelet starts them again. The caller has already restarted the named ones.
+# hand. They only read their certificates when they start, and the kubelet starts them again. NAME is a pod that the caller has already
+# restarted.
 restart_with_renewed_certificates() {
   local name names='' stale
   restart_pods_older_than /etc/kubernetes/admin.conf

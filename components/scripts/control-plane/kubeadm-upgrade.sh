@@ -1,9 +1,10 @@
-# What `kubeadm upgrade apply` does beside manifests, certificates, settings and addons. A test compares its phases with our steps.
+# kubeadm-ha does not run `kubeadm upgrade apply`. These functions do the parts of its work that do not concern manifests, certificates,
+# settings or add-ons. A test compares kubeadm's phases with our steps.
 # Uses cluster/cluster.sh (cluster_record, write_cluster_record), lib/commands.sh (run_logged).
 
-# update_kubeadm_rbac: creates the roles and bindings that the installed kubeadm expects, such as the one that lets API servers reach
-# kubelets. It does so only once for each release, because a user may have removed some on purpose. The phase always creates a token, so
-# that gets one second to live.
+# update_kubeadm_rbac: creates the roles and bindings that the installed kubeadm expects, such as the binding that lets API servers reach
+# kubelets. It does so only once for each release, because a user may have removed some on purpose. kubeadm's phase always creates a token,
+# so the token gets one second to live.
 update_kubeadm_rbac() {
   local version
   version=$(kubeadm version -o short)
@@ -13,8 +14,8 @@ update_kubeadm_rbac() {
   write_cluster_record kubeadmRbac "$version"
 }
 
-# use_own_api_server: points the kubelet at the API server on this host, before the kubelet is upgraded. Up to 1.32 kubeadm points it at the
-# load balancer, where it would meet older API servers, and could start no pod (kubernetes issue 127316).
+# use_own_api_server: points the kubelet at the API server on this host, before the kubelet is upgraded. Up to 1.32, kubeadm points the
+# kubelet at the load balancer, where it would meet older API servers and could start no pod (kubernetes issue 127316).
 use_own_api_server() {
   run_logged sed -i "s|^\( *server: \).*|\1https://${ADDRESS:?}:6443|" /etc/kubernetes/kubelet.conf
 }

@@ -1,9 +1,9 @@
-# Lets kubeadm render the manifests that a control plane's update wants. Nothing that runs is changed.
+# Lets kubeadm render the manifests of the static pods into a directory of ours, for an update or a rollback. Nothing that runs is changed.
 # Uses lib/commands.sh (run_or_die), lib/files.sh (write_if_changed), lib/lib.sh (note), node/patches.sh (write_patches).
 
-# kubeadm's configuration, while this step runs.
+# This file has kubeadm's configuration while the step runs.
 SETTINGS_FILE=$STATE/kubeadm-settings.yaml
-# The same with this control plane's own settings and the patches. It is only for the manifests, and never goes into kubeadm's record.
+# This file adds the node's own settings and the patches. It is only for the manifests, and never goes into kubeadm's ConfigMap.
 OWN_SETTINGS_FILE=$STATE/kubeadm-own-settings.yaml
 
 # render_manifests: writes kubeadm's configuration and the patches, and lets kubeadm render the manifests into RENDERED.
@@ -15,21 +15,21 @@ render_manifests() {
     settings=$OWN_SETTINGS_FILE
     write_if_changed "$settings" 0600 "$OWN_CONFIG"
   fi
-  # The phases only warn of an unknown key.
+  # The phases of `kubeadm init` only warn of an unknown key.
   run_or_die "kubeadm rejects the settings" "correct kubernetes in the stack file, then $RUN_AGAIN; nothing was changed" \
     kubeadm config validate --config "$settings"
   rm -rf "$RENDERED"
   install -d -m 0700 "$RENDERED"
   render "$settings" control-plane all
   [[ $ETCD_TOPOLOGY != stacked ]] || render "$settings" etcd local
-  # Up to 1.31 kubeadm writes them into new folders below the one that it is given.
+  # Up to 1.31, kubeadm writes the manifests into new subdirectories.
   find "$RENDERED" -mindepth 2 -name '*.yaml' -exec mv -t "$RENDERED" {} +
   if [[ -f $RENDERED/etcd.yaml ]]; then keep_initial_cluster; fi
   if [[ $VERIFY_KUBELETS == later ]]; then postpone_verification; fi
 }
 
-# postpone_verification: keeps an API server that does not verify kubelets yet from starting with it, because they get their certificates
-# only afterwards. It prints the time, which makes this step run once more when all nodes are updated.
+# postpone_verification: removes the argument with which the API server would begin to verify kubelets, because the kubelets only get their
+# serving certificates later in the run. It prints the time, which makes this step run once more when all nodes are updated.
 postpone_verification() {
   verifies_kubelets "$RENDERED" || return 0
   if verifies_kubelets "$MANIFESTS" || verifies_kubelets "$UPDATED_TEXTS$MANIFESTS"; then return; fi
@@ -38,12 +38,12 @@ postpone_verification() {
   printf '%(%s)T' -1
 }
 
-# verifies_kubelets FOLDER: succeeds if the API server's manifest in this folder does.
+# verifies_kubelets DIRECTORY: succeeds if the API server's manifest in this directory has a CA for the kubelets' certificates.
 verifies_kubelets() {
   grep -qs -e '^ *- --kubelet-certificate-authority=.' "$1/kube-apiserver.yaml"
 }
 
-# render SETTINGS-FILE PHASE...
+# render SETTINGS-FILE PHASE...: runs a phase of `kubeadm init` as a dry run, which writes its manifests into RENDERED.
 render() {
   KUBEADM_INIT_DRYRUN_DIR=$RENDERED run_or_die "kubeadm rejects the settings" \
     "correct kubernetes.cluster in the stack file, the patches, or this node's own settings, then $RUN_AGAIN; nothing was changed" \

@@ -1,14 +1,15 @@
-# Whether a control plane node runs its static pods as their manifests say. The kubelet reads every file in the manifests' directory whose
-# name does not begin with a dot. If two files define the same pod, it may run either.
+# Checks that a control plane node runs its static pods as their manifests say. The kubelet reads every file in the manifests' directory
+# whose name does not begin with a dot. If two files define the same pod, such as etcd.yaml and etcd.yaml.bak, the kubelet may run either.
 # Uses addons/manifests.sh (parse_manifest), control-plane/static-pods.sh (running_containers, static_pods).
 # Uses control-plane/user-pods.sh (parts_in, pods_in), lib/lib.sh (die), lib/wait.sh (wait_until).
 
-# pod_in FILE: prints the manifest as JSON, and fails for a file that is no manifest. kubectl's errors may quote a secret.
+# pod_in FILE: prints the manifest as JSON, and fails for a file that is no manifest. kubectl's errors are hidden: they may quote a secret.
 pod_in() {
   { parse_manifest "$(<"$1")"; } 2>/dev/null
 }
 
-# user_pod_parts KIND: prints the containers or the paths of the pods that staticPods has put on this host, or is about to.
+# user_pod_parts container|file: prints the containers or the paths of the pods that the setting staticPods has put on this host, or is
+# about to.
 user_pod_parts() {
   local list
   for list in "$POD_TRACES" "$WANTED_PODS"; do parts_in "$list" "$1" "$(pods_in "$list")"; done
@@ -33,7 +34,7 @@ second_manifests() {
   done
 }
 
-# refuse_second_manifests: ends the step, because with such a file the pod can neither be changed nor stopped.
+# refuse_second_manifests: ends the step if there is such a file, with which the pod can neither be changed nor stopped.
 refuse_second_manifests() {
   local pod file found='' files=()
   while IFS=$'\t' read -r pod file; do
@@ -55,7 +56,8 @@ require_running_as_written() {
   done
 }
 
-# runs_as_written NAME: sets the caller's `difference`. Whether the pod runs at all is for the smoke test to say.
+# runs_as_written NAME: succeeds if the pod's running containers match its manifest, and otherwise sets the caller's `difference`. Whether
+# the pod runs at all is for the smoke test to say.
 runs_as_written() {
   local ids id wanted running
   difference="not checked, because containerd or kubectl fails"
@@ -66,8 +68,9 @@ runs_as_written() {
   done
 }
 
-# compare_container NAME POD-JSON CONTAINER-JSON: sets the caller's `difference`. It names arguments without their values, which may be
-# secret. The kubelet expands variables, so of an argument with a `$` only the name is compared, and with a `$` in a name no argument is.
+# compare_container NAME POD-JSON CONTAINER-JSON: fails if the image or the arguments differ, and sets the caller's `difference`. That text
+# leaves out the arguments' values, which may be secret. The kubelet expands variables. So if a value has a `$`, only the argument's name is
+# compared, and if a name has a `$`, no argument is compared.
 compare_container() {
   local found wanted_image image arguments
   # shellcheck disable=SC2016 # These variables are jq's.
@@ -89,7 +92,8 @@ compare_container() {
   return 1
 }
 
-# is_same_image WANTED RUNNING: containerd records any name of an image that has several. A name with a digest says nothing of a version.
+# is_same_image WANTED RUNNING: succeeds unless the two names are known to mean different images. containerd may record any of an image's
+# names, so different tags are compared by their digests. A name with a digest tells no version, and always passes.
 is_same_image() {
   local digests
   [[ ${1##*:} != "${2##*:}" && $1$2 != *sha256:* ]] || return 0

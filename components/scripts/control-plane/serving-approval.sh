@@ -1,25 +1,28 @@
-# Approves the kubelets' requests for serving certificates, as far as the cluster's record vouches for them. A Node's own status does not
-# count, because its kubelet writes it. No request is denied, so that another approver can still approve it.
+# Approves the kubelets' requests for serving certificates (CertificateSigningRequests). A request may only ask for the name and the
+# addresses that kubeadm-ha has recorded in the cluster for that node. The Node's own status does not count, because its kubelet writes it.
+# No request is denied, so that another approver can still approve it.
 # Uses cluster/cluster.sh (cluster_record), host/ipv6.sh (ipv6_digits), lib/lib.sh (not_checked, note, warn).
 # Uses lib/members.sh (recorded_address), lib/records.sh (pick), node/node.sh (kube), node/serving-requests.sh (waiting_requests).
 
-# approves_kubelets: succeeds if the stack file has asked for that (prepare-node.sh).
+# approves_kubelets: succeeds if the stack file asks kubeadm-ha to approve requests, for which prepare-node.sh schedules a step.
 approves_kubelets() {
   [[ -f $SCHEDULED/approve-kubelets ]]
 }
 
-# answer_requests < LINES: answers each request as soon as its line of JSON arrives. One that fails still waits at the next attempt.
+# answer_requests < LINES: answers each request as soon as its line of JSON arrives. If an answer fails, the next attempt finds the request
+# again.
 answer_requests() {
   local request
   while read -r request; do answer_request "$request" </dev/null || true; done
 }
 
+# answer_request JSON: approves the request, or annotates it with the reason against it.
 answer_request() {
   local members name objection
   # The record is empty between `init` and `check-members`.
   members=$(cluster_record members 2>>"$LOG") && [[ -n $members ]] || return 1
   name=$(jq -r '.metadata.name | @uri' <<<"$1") || return 1
-  # Both writes have the version that was judged, so the API refuses them if the request has changed, or has been answered meanwhile.
+  # Both writes carry the resourceVersion that was checked, so the API refuses them if the request has changed or was answered meanwhile.
   if objection=$(vouch_for "$1" "$members"); then
     jq --arg key "$OBJECTION_KEY" 'del(.metadata.annotations[$key]) | .status.conditions = [{type: "Approved", status: "True",
       reason: "KubeadmHaMember", message: "It has only the name and the address that kubeadm-ha has recorded for this node."}]' <<<"$1" |
@@ -41,7 +44,7 @@ vouch_for() {
   [[ -n $address ]] || object "$node is not a node of the stack" || return 1
   jq -e '.spec | .signerName == "kubernetes.io/kubelet-serving" and .usages - ["digital signature", "key encipherment"] == ["server auth"]' \
     <<<"$1" >/dev/null || object "it is not only for a kubelet's server" || return 1
-  # Of several blocks, openssl and the signer might read different ones.
+  # If the text had several PEM blocks, openssl and the signer might read different ones.
   pem=$(jq -er '.spec.request | @base64d
     | select(test("\\A-----BEGIN CERTIFICATE REQUEST-----\n[A-Za-z0-9+/=\n]+-----END CERTIFICATE REQUEST-----\n?\\z"))' <<<"$1") ||
     object "it is not a single request in PEM" || return 1
@@ -59,7 +62,8 @@ object() {
 }
 
 # names_only NAME ADDRESS IPV6-ADDRESS PEM: succeeds if the request asks for some of these, and nothing else. The IPv6 address may be empty.
-# The bytes are compared, because in openssl's text a name with a line break could hide others, and a second list of names is not shown.
+# The DER bytes are compared, because in openssl's text a name with a line break could hide others, and a second list of names is not shown.
+# The tag 82 is a DNS name, 87 an IP address, and 30 a sequence.
 names_only() {
   local structure asked name address ipv6='' addresses names
   structure=$(openssl asn1parse <<<"$4" 2>>"$LOG") || return 1
@@ -78,24 +82,25 @@ names_only() {
   return 1
 }
 
-# der TAG CONTENT: prints an element of ASN.1 with less than 128 bytes, all in hexadecimal digits. A node's name has at most 63.
+# der TAG CONTENT: prints an ASN.1 element of less than 128 bytes, all in hexadecimal digits. A node's name has at most 63 bytes.
 der() {
   printf '%s%02X%s' "$1" $((${#2} / 2)) "$2"
 }
 
-# requested_names PEM: prints them for a message.
+# requested_names PEM: prints the names and addresses that the request asks for, for a message.
 requested_names() {
   openssl req -noout -text <<<"$1" 2>>"$LOG" | sed -n '/Subject Alternative Name/ { n; s/^ *//p; q }' | tr -cd ' -~' | cut -c 1-300 |
     grep . || printf 'no name'
 }
 
-# approve_waiting_requests: lets a run go on without the timer's step, which may not be running.
+# approve_waiting_requests: answers the waiting requests once, so that a run does not depend on the scheduled step, which may not be
+# running.
 approve_waiting_requests() {
   approves_kubelets || return 0
   waiting_requests 2>>"$LOG" | answer_requests || true
 }
 
-# warn_of_objections: a kubelet whose request is not approved may still have a certificate, but only until that expires.
+# warn_of_objections: warns of requests that were not approved. Their kubelets may still have a certificate, but only until that expires.
 warn_of_objections() {
   local found
   approves_kubelets || return 0

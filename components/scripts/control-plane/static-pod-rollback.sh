@@ -1,11 +1,12 @@
-# While an update replaces the static pods of a control plane, it keeps their last manifests that worked, with the files that they read. If
-# the new ones do not work, it returns to these.
+# Takes a failed change of a control plane node's static pods back. Before an update replaces them, it keeps their manifests and the files
+# that they read in FORMER_MANIFESTS. If the new pods do not work, the update returns to those copies.
 # Uses control-plane/static-pods.sh (replace_static_pods, static_pods, without_kubelet, works).
 # Uses failover/failover-server.sh (keep_controller_manager_home), lib/commands.sh (run_logged), lib/files.sh (write_file).
 # Uses lib/flush.sh (end_work, flush_to_disk), lib/lib.sh (die, note), lib/versions.sh (later_minor), lib/wait.sh (wait_until).
 # Uses node/node-baseline.sh (keep_proved).
 
-# keep_former_manifests NAME...: does not overwrite those that an interrupted run has kept, which are the last ones that worked.
+# keep_former_manifests NAME...: copies the manifests of these pods. The copies of an interrupted run stay, because they are the last that
+# worked.
 keep_former_manifests() {
   local name
   install -d -m 0700 "$FORMER_MANIFESTS" "$USED_FILES"
@@ -17,7 +18,7 @@ keep_former_manifests() {
   flush_to_disk "$FORMER_MANIFESTS"
 }
 
-# return_to_former_manifests FAILED ERROR
+# return_to_former_manifests FAILED-POD ERROR: puts the previous manifests back, and ends the step with this error.
 return_to_former_manifests() {
   local failed=$1 said=$2
   note "$failed does not work with the new settings; rolling back to the previous ones"
@@ -32,20 +33,20 @@ return_to_former_manifests() {
  this control plane node has its previous settings back, and the next ones were not changed"
 }
 
-# replace_with_former_manifests FAILED: puts them back after this static pod has failed. etcd keeps its new manifest unless it is the one,
-# because an older etcd may not be able to read its data.
+# replace_with_former_manifests FAILED-POD: puts the previous manifests back. etcd keeps its new manifest unless etcd itself has failed,
+# because an older etcd may not be able to read the data.
 replace_with_former_manifests() {
   local name former names=()
   for name in $(static_pods); do
     if [[ -f $FORMER_MANIFESTS/$name.yaml && ($name != etcd || $1 == etcd) ]]; then names+=("$name"); fi
   done
-  # After a rollback that has failed here, the controller manager is newer than the API servers that have gone back.
+  # If a rollback of the Kubernetes version fails here, the controller manager that returns is newer than the other nodes' API servers.
   former=$(sed -n 's/^ *image: .*kube-controller-manager:v//p' "$FORMER_MANIFESTS/kube-controller-manager.yaml" 2>/dev/null) || true
   if [[ -f $CHOSEN_SERVER ]] && later_minor "$former" "$KUBERNETES_VERSION"; then keep_controller_manager_home; fi
   without_kubelet replace_static_pods "$FORMER_MANIFESTS" "${names[@]}"
 }
 
-# wait_for_static_pods: waits longer for etcd, which the others need, and which takes minutes to load gigabytes of data.
+# wait_for_static_pods: waits until all static pods work. etcd gets extra time, because it takes minutes to load gigabytes of data.
 wait_for_static_pods() {
   [[ $ETCD_TOPOLOGY != stacked ]] || wait_until 300 "etcd" works etcd || return 1
   wait_until 150 "the static pods" static_pods_work
@@ -55,8 +56,8 @@ static_pods_work() {
   [[ -z $(failing_static_pod) ]]
 }
 
-# failing_static_pod: prints the name of one that does not work. etcd is checked first and the API server next, because the others need
-# them.
+# failing_static_pod: prints the name of a static pod that does not work. etcd is checked first and the API server next, because the others
+# need them.
 failing_static_pod() {
   local name
   for name in $(static_pods | sed -n '/^etcd$/p') $(static_pods); do

@@ -1,4 +1,4 @@
-# Stops and starts single static pods of a control plane. Its other pods keep running.
+# Stops, starts and replaces kubeadm's static pods on a control plane node, one by one. The node's other pods keep running.
 # Uses control-plane/control-plane-files.sh (install_files), control-plane/running-pods.sh (refuse_second_manifests).
 # Uses etcd/etcdctl.sh (serves), failover/failover-server.sh (end_blind_controller_manager, stand_in_for_kubelet).
 # Uses lib/commands.sh (run_logged), lib/lib.sh (die), lib/wait.sh (wait_until), node/node.sh (api_answers).
@@ -7,18 +7,18 @@
 MANIFESTS=/etc/kubernetes/manifests
 # The manifests of stopped static pods are kept here, so they also stay stopped after a reboot.
 STOPPED_MANIFESTS=$STATE/stopped-manifests
-# While an update replaces static pods, this folder has the last manifests that worked.
+# While an update replaces static pods, this directory has the last manifests that worked.
 FORMER_MANIFESTS=$STATE/former-manifests
-# This folder has the wanted manifests until they work.
+# This directory has the wanted manifests until they work.
 RENDERED=$STATE/rendered-manifests
 
-# static_pods: prints those of a control plane in the order in which they must end. An API server must not run without its etcd.
+# static_pods: prints the names of kubeadm's static pods in the order in which they must end. An API server must not run without its etcd.
 static_pods() {
   printf '%s\n' kube-apiserver kube-controller-manager kube-scheduler
   [[ $ETCD_TOPOLOGY != stacked ]] || echo etcd
 }
 
-# works NAME: does this static pod serve?
+# works NAME: succeeds if this static pod passes its health check.
 works() {
   case $1 in
     etcd) serves "${ADDRESS:?}" ;;
@@ -35,7 +35,7 @@ is_healthy() {
   [[ $(curl -sk -o /dev/null -m 3 -w '%{http_code}' "https://${address:-127.0.0.1}:$2/healthz") == 200 ]]
 }
 
-# stop_stacked_etcd: also stops the API server, which needs it.
+# stop_stacked_etcd: stops this node's etcd member, and the API server that needs it.
 stop_stacked_etcd() {
   refuse_second_manifests
   install -d -m 0700 "$STOPPED_MANIFESTS"
@@ -50,7 +50,7 @@ stop_static_pods() {
   done
 }
 
-# start_static_pods NAME...: starts those of them that were stopped.
+# start_static_pods NAME...: starts these static pods, as far as they were stopped.
 start_static_pods() {
   without_kubelet restore_manifests "$@"
 }
@@ -60,15 +60,16 @@ restore_manifests() {
   for name; do move_manifest "$name" "$STOPPED_MANIFESTS" "$MANIFESTS"; done
 }
 
-# move_manifest NAME FROM TO: between two file systems, mv deletes the original while its copy is only in the page cache.
+# move_manifest NAME FROM TO: moves and flushes a manifest. Between two file systems, mv deletes the original while the copy is only in the
+# page cache.
 move_manifest() {
   [[ -f $2/$1.yaml ]] || return 0
   mv -f "$2/$1.yaml" "$3/"
   sync "$3/$1.yaml"
 }
 
-# replace_static_pods FOLDER NAME...: gives them the manifests and files of this folder, each as a whole. Nothing ends before all
-# replacements are on the disk. The kubelet ignores a manifest whose name begins with a dot.
+# replace_static_pods DIRECTORY NAME...: gives these pods the manifests and files of the directory, each file as a whole. No pod ends before
+# all new manifests are on the disk. Until then their names begin with a dot, so that the kubelet ignores them.
 replace_static_pods() {
   local name
   for name in "${@:2}"; do
@@ -82,8 +83,8 @@ replace_static_pods() {
   for name in "${@:2}"; do run_logged mv -f "$MANIFESTS/.$name.new" "$MANIFESTS/$name.yaml"; done
 }
 
-# without_kubelet COMMAND...: stops the kubelet while the command runs. So nothing starts ended containers again, and the new kubelet does
-# not wait for old pods. The kubelet runs again however this step ends: if the step is killed, a timer of systemd starts it.
+# without_kubelet COMMAND...: stops the kubelet while the command runs. So nothing restarts the containers that the command ends, and the
+# new kubelet does not wait for old pods. The kubelet runs again however this step ends: if the step is killed, a systemd timer starts it.
 without_kubelet() {
   local unit=kubeadm-ha-start-kubelet stand_in=''
   trap 'systemctl start kubelet' EXIT
@@ -104,8 +105,7 @@ without_kubelet() {
 }
 
 # end_containers NAME: ends the containers with this name in kube-system's pods. They are killed after ten seconds, because an API server
-# with open watches would take a minute. Only those that ran at the beginning count, because a running kubelet may have started new ones by
-# then.
+# with open watches would take a minute. Only the containers that ran at the beginning count, because a running kubelet may start new ones.
 end_containers() {
   local running containers
   running=$(running_containers "$1") || die "containerd does not answer" "see journalctl -u containerd, restart it, then $RUN_AGAIN"
@@ -117,19 +117,20 @@ end_containers() {
   wait_until 20 "$1 to end" have_ended "${containers[@]}" || die "$1 does not end" "ctr -n k8s.io tasks ls; restart this host"
 }
 
-# end_tasks SIGNAL CONTAINER...
+# end_tasks SIGNAL CONTAINER...: sends the signal to each container.
 end_tasks() {
   local container
   for container in "${@:2}"; do ctr -n k8s.io tasks kill --signal "$1" "$container" >>"$LOG" 2>&1 || true; done
 }
 
-# have_ended CONTAINER...
+# have_ended CONTAINER...: succeeds if none of these containers runs.
 have_ended() {
   local tasks
   tasks=$(running_tasks) && ! grep -qxF "$(printf '%s\n' "$@")" <<<"$tasks"
 }
 
-# running_containers NAME: fails if containerd does not answer. A name with slashes is NAMESPACE/POD/CONTAINER.
+# running_containers NAME: prints the ids of the running containers with this name, and fails if containerd does not answer. NAME is a
+# container in kube-system, or NAMESPACE/POD/CONTAINER.
 running_containers() {
   local containers tasks label='labels."io.kubernetes' namespace=kube-system pod='' name=$1
   [[ $1 != */* ]] || IFS=/ read -r namespace pod name <<<"$1"

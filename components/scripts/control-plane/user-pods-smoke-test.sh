@@ -1,14 +1,15 @@
-# Proves that the user's static pods work, and returns to their former files if a change has broken them or the endpoint.
+# Checks that the pods of the setting staticPods work after a change, and puts their previous files back if the change has broken the pods
+# or the endpoint. The last functions let such a pod (kube-vip) serve the endpoint during `kubeadm init`.
 # Uses control-plane/static-pods.sh (running_containers, without_kubelet).
 # Uses control-plane/user-pods.sh (copy_below, install_user_pods, parts_in, pods_in, put_pod_file, replace_user_pods).
 # Uses lib/commands.sh (run_logged), lib/files.sh (write_if_changed), lib/flush.sh (end_work, flush_to_disk), lib/lib.sh (die, note).
 # Uses lib/wait.sh (wait_until), node/node.sh (api_answers, kube).
 
-# While pods change, this folder has what worked before: `names` of the pods, their `traces`, the `paths` that may change, and below `files`
-# those of them that existed. `served` says that the API has answered at the endpoint.
+# While pods change, this directory has what worked before: the pods' `names`, a copy of POD_TRACES as `traces`, the `paths` that may
+# change, and below `files` a copy of each path that existed. The file `served` says that the API has answered at the endpoint.
 FORMER_PODS=$USER_PODS/former
 
-# keep_former_pods NAMES: does not overwrite what an interrupted run has kept.
+# keep_former_pods NAMES: copies the files of these pods into FORMER_PODS. The copies of an interrupted run stay.
 keep_former_pods() {
   local path
   install -d -m 0700 "$FORMER_PODS" "$FORMER_PODS/files"
@@ -61,7 +62,7 @@ user_pods_work() {
   return 1
 }
 
-# containers_stay_up CONTAINERS: sets the caller's `failing`.
+# containers_stay_up CONTAINERS: succeeds if all of them run for ten seconds. Otherwise the caller's `failing` names the first that did not.
 containers_stay_up() {
   local -A ids=()
   for failing in $1; do
@@ -73,8 +74,8 @@ containers_stay_up() {
   done
 }
 
-# container_logs NAMESPACE/POD/CONTAINER: copies the end of its log into the step's, because the kubelet deletes it with the pod, and says
-# where it is. The message does not quote the log, which may repeat a line with a secret.
+# container_logs NAMESPACE/POD/CONTAINER: copies the end of the container's log into the step's log, because the kubelet deletes logs with
+# the pod. It prints where the copy is, and does not quote the log, which may repeat a line with a secret.
 container_logs() {
   local namespace pod container
   IFS=/ read -r namespace pod container <<<"$1"
@@ -85,16 +86,16 @@ container_logs() {
   fi
 }
 
-# start_user_pods: is for a control plane that has joined. It has no former pods to return to.
+# start_user_pods: installs and checks the pods on a node that has just joined, and so has no previous pods to return to.
 start_user_pods() {
   install_user_pods
   user_pods_work "$(pods_in "$WANTED_PODS")" ||
     die "$FAULT" "correct staticPods in the stack file, or this host's staticPodValues, then $RUN_AGAIN"
 }
 
-# with_early_rights KUBEADM-INIT...: gives admin.conf its rights as soon as this host's API server answers. kube-vip needs them to bring the
-# endpoint up, and some releases of kubeadm create them through that endpoint. The binding has another name than kubeadm's, because kubeadm
-# fails if its own appears while it creates it.
+# with_early_rights KUBEADM-INIT...: runs the command, and gives admin.conf its rights as soon as this host's API server answers. kube-vip
+# needs these rights to bring the endpoint up, but some releases of kubeadm create them through that endpoint. Our binding has another name
+# than kubeadm's, because kubeadm fails if its own binding appears while it creates it.
 with_early_rights() {
   "$@" &
   while kill -0 $! 2>/dev/null; do
@@ -107,7 +108,7 @@ with_early_rights() {
   wait $!
 }
 
-# end_early_rights: kubeadm's own binding exists when `kubeadm init` has ended.
+# end_early_rights: deletes our binding. kubeadm's own binding exists when `kubeadm init` has ended.
 end_early_rights() {
   has_user_pods || return 0
   run_logged kube delete clusterrolebinding kubeadm-ha:early-admins --ignore-not-found

@@ -1,4 +1,5 @@
-# The user's static pods on a control plane (the setting staticPods): installing them, ending them, and giving their virtual IPs up.
+# Installs and ends the user's static pods on a control plane node (the setting staticPods). Such a pod may hold a virtual IP, as kube-vip
+# does, which the node must give up when the pod ends.
 # Uses cluster/cluster.sh (cluster_record), control-plane/static-pods.sh (end_containers, running_containers, without_kubelet).
 # Uses lib/baseline.sh (access_of), lib/commands.sh (attempt, run_logged, run_or_die), lib/files.sh (set_access, write_if_changed).
 # Uses lib/lib.sh (note), lib/ports.sh (has_address), lib/wait.sh (wait_until).
@@ -9,17 +10,18 @@ USER_PODS=$STATE/static-pods
 # - NAME container NAMESPACE/POD/CONTAINER
 # - NAME file PATH MODE plain|secret TEXT-IN-BASE64
 WANTED_PODS=$USER_PODS/wanted
-# This file has the first three columns of whatever may be on this host. A line is written before the host gets what it names.
+# This file lists whatever may be on this host, with the first three columns of WANTED_PODS. A line is written before the host gets what the
+# line names, so that nothing is forgotten after an interruption.
 POD_TRACES=$USER_PODS/traces
-# The host's own files that a pod's files have replaced are here, under their whole paths.
+# This directory keeps the host's own files that a pod's files have replaced, under their whole paths.
 POD_ORIGINALS=$USER_PODS/originals
 
-# pods_in FILE [KIND]: prints the names of the pods, or of those that have a line of this kind.
+# pods_in FILE [KIND]: prints the names of the pods in one of the two lists, or only of the pods that have a line of this kind.
 pods_in() {
   [[ ! -f $1 ]] || awk -v kind="${2:-}" 'NF && (kind == "" || $2 == kind) && !seen[$1]++ { print $1 }' "$1"
 }
 
-# parts_in FILE KIND NAMES: prints the addresses, containers or paths of these pods.
+# parts_in FILE address|container|file NAMES: prints the addresses, containers or paths of these pods.
 parts_in() {
   [[ ! -f $1 ]] || awk -v kind="$2" -v names=" ${3//$'\n'/ } " '$2 == kind && index(names, " " $1 " ") && !seen[$3]++ { print $3 }' "$1"
 }
@@ -35,7 +37,8 @@ stale_pod_files() {
     awk '$2 != "file" { next } FILENAME == ARGV[1] { wanted[$3]; next } !($3 in wanted) { print $1, $3 }' "$WANTED_PODS" "$POD_TRACES"
 }
 
-# is_in_place PATH MODE TEXT-IN-BASE64: another mode of a manifest is no reason for a restart, because only the kubelet reads it.
+# is_in_place PATH MODE TEXT-IN-BASE64: succeeds if the file has this text and mode. A manifest's mode is ignored: only the kubelet reads a
+# manifest, so another mode is no reason for a restart.
 is_in_place() {
   [[ -f $1 ]] && [[ $1 == "$MANIFESTS"/* || $(access_of "$1") == "${2#0} root:root" ]] && cmp -s "$1" <(base64 -d <<<"$3")
 }
@@ -95,7 +98,8 @@ keep_pod_originals() {
   done < <(wanted_pod_files)
 }
 
-# copy_below FOLDER PATH: keeps the file's mode and owner. In coreutils 9.1, `cp -a --parents` only takes an absolute path in the folder /.
+# copy_below DIRECTORY PATH: copies the file to DIRECTORY/PATH with its mode and owner. `cp -a --parents` cannot do that: in coreutils 9.1
+# it only takes an absolute path if the working directory is /.
 copy_below() {
   run_logged mkdir -p "$1${2%/*}"
   run_logged cp -aL "$2" "$1$2"
@@ -109,10 +113,11 @@ write_pod_files() {
   done < <(wanted_pod_files)
 }
 
-# put_pod_file PATH MODE < TEXT: replaces the file as a whole. The kubelet would run write_file's temporary file, whose name has no dot in front.
+# put_pod_file PATH MODE < TEXT: replaces the file as a whole. write_file is not used, because the kubelet would run its temporary file,
+# whose name has no dot in front.
 put_pod_file() {
   local new=${1%/*}/.${1##*/}.new
-  # The kubelet creates a folder in place of a file that a pod mounts and the host lacks.
+  # The kubelet creates a directory in place of a file that a pod mounts and the host lacks.
   [[ ! -d $1 ]] || run_or_die "$1 is a directory, and staticPods has a file with this path" "move it away, then $RUN_AGAIN" rmdir "$1"
   run_logged install -D -m "$2" /dev/stdin "$new"
   run_logged sync -d "$new"
@@ -157,7 +162,7 @@ end_all_user_pods() {
   end_user_pods "$names"
 }
 
-# drop_address ADDRESS: a program that was killed has left its virtual IP on the interface.
+# drop_address ADDRESS: removes a virtual IP that a killed program has left on an interface.
 drop_address() {
   local interface address
   while read -r _ interface _ address _; do
@@ -166,7 +171,7 @@ drop_address() {
   done < <(ip -4 -oneline address show to "$1")
 }
 
-# give_up_virtual_ips: stops the pods that have one, also beyond a reboot. install_user_pods starts them again.
+# give_up_virtual_ips: stops the pods that have a virtual IP, also beyond a reboot. install_user_pods starts them again.
 give_up_virtual_ips() {
   local names
   names=$(pods_in "$POD_TRACES" address)
@@ -176,7 +181,7 @@ give_up_virtual_ips() {
   without_kubelet replace_user_pods "$names" rm -f $(manifests_of "$names")
 }
 
-# remove_user_pods: is for the teardown, which has tried to end them before.
+# remove_user_pods: removes the pods' addresses and files during the teardown, which has already tried to end the pods.
 remove_user_pods() {
   local names address path
   names=$(pods_in "$POD_TRACES")
@@ -184,14 +189,14 @@ remove_user_pods() {
   for address in $(parts_in "$POD_TRACES" address "$names"); do drop_address "$address"; done
   for path in $(parts_in "$POD_TRACES" file "$names"); do
     remove_pod_file "$path"
-    # Folders such as /srv or a user's home were there before.
+    # The teardown removes the directories in FOLDERS. Directories such as /srv or a user's home were there before.
     [[ ${path%/*} != /@(etc|opt|srv)/* ]] || FOLDERS+=("${path%/*}")
   done
   rm -f "$POD_TRACES"
 }
 
-# restart_pods_older_than KUBECONFIG: ends the containers that are older than this file, if their manifest names it. kube-vip only reads its
-# certificate and its CAs when it starts. The kubelet starts the containers again.
+# restart_pods_older_than KUBECONFIG: ends the containers that are older than this file, if their manifest names the file. kube-vip only
+# reads its certificate and its CAs when it starts. The kubelet starts the containers again.
 restart_pods_older_than() {
   local name container id ended=no
   for name in $(pods_in "$POD_TRACES"); do

@@ -1,16 +1,17 @@
-# Approves the kubelets' requests for serving certificates (serving-approval.sh). It watches them, because a worker that a run updates
-# cannot call a control plane, and is not reached until it has its certificate. systemd starts it again whenever it has ended.
+# Approves the kubelets' requests for serving certificates (serving-approval.sh). systemd keeps this step running on the control plane
+# nodes. It must watch for requests, because a worker's update cannot call a control plane node, and no API server reaches that worker until
+# it has its certificate.
 # Uses control-plane/serving-approval.sh (answer_requests), node/api-requests.sh (curl_api).
 : "${HOST_NAME:?}"
 
-# Requests are also answered while another step runs, which may be waiting for that.
+# Requests must also be answered while another step holds the host's lock, because that step may be waiting for a certificate.
 export WITHOUT_LOCK=yes
 
 main() {
-  # systemd ends it at each shutdown, which is no failure.
+  # systemd ends this step at each shutdown, which is no failure.
   trap 'exit 0' TERM
   while ((SECONDS < 3600)); do
-    # Before the cluster exists, and while its API is away, there is nothing to do.
+    # Before the cluster exists, and while its API is unavailable, there is nothing to do.
     watch_requests 2>>"$LOG" | answer_requests || true
     sleep 2
   done

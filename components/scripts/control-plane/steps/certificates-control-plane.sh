@@ -1,5 +1,6 @@
-# Installs the cluster's keys and certificates on a control plane, and the files that the settings of its components name. They go into our
-# own folders, because `kubeadm reset` empties kubeadm's. The step runs again after a restore, because the host may have to join again.
+# Installs the cluster's keys and certificates on a control plane node, and the files that the settings of its components name. They go into
+# our own directories, because `kubeadm reset` empties kubeadm's. The step runs again after a restore, because the host may have to join
+# again.
 # Uses control-plane/encryption.sh (encryption_for_this_host, refuse_other_encryption_key).
 # Uses etcd/existing-etcd.sh (try_etcd_access, use_etcd_access), keys/key-digests.sh (refuse_dropped_keys).
 # Uses lib/certificates.sh (refuse_replaced_etcd_ca, wait_for_clock, write_or_remove), lib/files.sh (write_file, write_if_changed).
@@ -34,14 +35,14 @@ main() {
   write_if_changed "$JOIN_CONF" 0600 "$JOIN_KUBECONFIG"
   write_or_remove "$BACKUP_SETTINGS_FILE" "$BACKUP_SETTINGS"
   write_wanted_files
-  # The step `encrypt` changes this file, so it is not in the baseline.
+  # The step `encrypt` changes this file, so the file stays out of the baseline that `kubeadm-ha drift` checks.
   [[ -z $encryption ]] || DRAFT='' write_if_changed "$WANTED_FILES/$ENCRYPTION_FILE" 0600 "$encryption"
   wait_for_clock "$PKI/ca.crt"
   wait_for_clock "$PKI/etcd/client.crt"
   [[ -n $ETCD_CA_KEY ]] || use_etcd_access
 }
 
-# write_replacement_files: writes those that only exist during a replacement of keys.
+# write_replacement_files: writes or removes the files that only exist while the cluster's CA is rotated.
 write_replacement_files() {
   local signer=''
   if (($(grep -c 'BEGIN CERTIFICATE' <<<"$CA_CERTIFICATE") > 1)); then signer=$(openssl x509 <<<"$CA_CERTIFICATE"); fi
@@ -50,6 +51,7 @@ write_replacement_files() {
   write_or_remove "$NEXT_CA/ca.key" "$NEXT_CA_KEY"
 }
 
+# write_wanted_files: writes the files of FILES, a JSON object with the text for each name, except the encryption configuration.
 write_wanted_files() {
   local name
   rm -rf "$WANTED_FILES"

@@ -1,5 +1,5 @@
-# Makes the API servers store every Secret again that is not encrypted yet. An empty patch does that, and changes nothing else. It cannot
-# be in conflict with another change, and needs no Secret's contents.
+# Makes the API servers store every Secret again that is not encrypted yet. An empty patch does that, and changes nothing else. Such a patch
+# cannot conflict with another change, and needs no Secret's contents.
 # Uses lib/lib.sh (die, note), node/node.sh (kube).
 : "${HOST_NAME:?}"
 

@@ -1,5 +1,5 @@
-# Lets this control plane's API server write Secrets with the generated key. It runs on one control plane after the other, when all can read
-# with that key.
+# Lets this node's API server write Secrets with the generated key (encryption.sh). The step runs on one control plane node after the other,
+# once all API servers can read with that key.
 # Uses cluster/cluster.sh (other_control_planes, require_api_server).
 # Uses control-plane/static-pod-rollback.sh (failing_static_pod, wait_for_static_pods).
 # Uses control-plane/static-pods.sh (end_containers, without_kubelet), lib/files.sh (write_if_changed), lib/lib.sh (die, note).
@@ -25,12 +25,13 @@ main() {
     "see /var/log/pods on this host, then $RUN_AGAIN; the next control planes were not changed"
 }
 
-# The API server ends first, so that after an interruption none runs with a file that is no longer there.
+# end_api_server_and_allow_writing: ends the API server first, so that after an interruption it does not run on with an outdated file.
 end_api_server_and_allow_writing() {
   end_containers kube-apiserver
   allow_writing
 }
 
+# allow_writing: removes the provider that only reads from both copies of the configuration.
 allow_writing() {
   local text file
   text=$(grep -vF "$ONLY_READING" "$WANTED_FILES/$ENCRYPTION_FILE")

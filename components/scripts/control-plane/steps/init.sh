@@ -1,5 +1,6 @@
-# Initializes the cluster, once: `kubeadm init` on the first control plane. This must never create a second cluster: the CA and the
-# cluster id show whether what answers at the endpoint is ours.
+# Initializes the cluster, once: runs `kubeadm init` on the first control plane node. This step must never create a second cluster. So it
+# first asks the endpoint, where the CA and the cluster id show whether our cluster answers already. The step ends by writing the cluster's
+# record, a ConfigMap with that id. EXISTS is set if the step runs again (`pulumi up --replace`): then the cluster must answer.
 # Uses cluster/cluster.sh (cluster_record, create_cluster_record, install_pki).
 # Uses control-plane/user-pods-smoke-test.sh (end_early_rights, has_user_pods, with_early_rights).
 # Uses control-plane/user-pods.sh (end_all_user_pods, install_user_pods), etcd/existing-etcd.sh (refuse_used_etcd).
@@ -9,10 +10,10 @@
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${CLUSTER_ID:?}" "${ENDPOINT:?}" "${KUBEADM_CONFIG:?}" "${JOIN_RBAC:?}" "${SETTINGS:?}"
 : "${BALANCER:?}" "${EXISTS?}" "${ETCD_TOPOLOGY:?}" "${PATCHES:=}" "${ETCD_ENDPOINTS:=}" "${ETCD_PREFIX:=}"
 
-# This file says that `kubeadm init` has ended. What follows it may still be missing.
+# This file says that `kubeadm init` has ended. The work of complete_cluster may still be missing.
 KUBEADM_ENDED=$STATE/kubeadm-init-ended
-# The version of the kubeadm that has created the cluster's roles in this run. With it in the record, the first update does not create
-# them again (update_kubeadm_rbac).
+# The version of the kubeadm that has created the cluster's roles in this run. It goes into the cluster's record, so that the first update
+# does not create the roles again (update_kubeadm_rbac).
 RBAC_VERSION=''
 OF_USER_PODS="if staticPods serve the endpoint, see their output in /var/log/pods on this host, and correct them"
 
@@ -71,7 +72,8 @@ kubeadm_has_run() {
     compgen -G '/etc/kubernetes/manifests/*.yaml' >/dev/null
 }
 
-# Nobody can have joined a cluster that has no record yet, so starting again loses nothing.
+# initialize_cluster: runs `kubeadm init`. An interrupted attempt is reset first, which loses nothing: nobody joins a cluster without a
+# record.
 initialize_cluster() {
   write_if_changed "$STATE/kubeadm-init.yaml" 0600 "$KUBEADM_CONFIG"
   # kubeadm init only warns of an unknown key.
@@ -87,8 +89,8 @@ initialize_cluster() {
   install_user_pods
   write_patches "$PATCHES"
   [[ $ETCD_TOPOLOGY != stacked ]] || create_etcd_data
-  # The kubelet must not start at boot yet. If this host loses power now, another control plane may initialize the cluster, and this one
-  # would come back with a second one.
+  # The kubelet must not start at boot yet. If this host loses power now, another control plane node may initialize the cluster, and this
+  # host would come back with a second cluster.
   run_logged systemctl disable --no-reload kubelet
   note "kubeadm init"
   local advice='' helpers=(with_one_reconnection)
@@ -101,20 +103,21 @@ initialize_cluster() {
   mark_done "$KUBEADM_ENDED" "$CLUSTER_ID"
 }
 
-# with_one_reconnection KUBEADM-INIT...: repeats the phases that use the API, if kubeadm has failed although the API answers. When HAProxy
-# finds the API server ready, it closes the connections that it has let through before. kubeadm does not repeat every request, and its error
-# depends on the moment.
+# with_one_reconnection KUBEADM-INIT...: runs the command, and repeats its phases that use the API if it has failed although the API
+# answers. When HAProxy finds the API server ready, HAProxy closes the connections that it has let through before. kubeadm does not repeat
+# every request, and its error depends on the moment.
 with_one_reconnection() {
   "$@" && return
   endpoint_answers --cacert "$PKI/ca.crt" || return 1
   "$@" --skip-phases=preflight,certs,kubeconfig,etcd,control-plane,kubelet-start
 }
 
-# create_etcd_data: creates the first member's data before kubeadm runs. The static pod is set up to only join a cluster, so that it never
-# starts a second one if its disk is replaced (docs/develop/design.md). The member is alone, so its election need not wait for peers.
+# create_etcd_data: creates the first etcd member's data before kubeadm runs. etcd's static pod is set up to only join a cluster, so that it
+# never starts a second cluster if its disk is replaced (docs/develop/design.md). The member is alone, so its election need not wait for
+# peers.
 create_etcd_data() {
   local unit=kubeadm-ha-create-etcd url=https://$ADDRESS:2380
-  # An interrupted run may have left it running.
+  # An interrupted run may have left the unit running.
   systemctl stop "$unit" 2>>"$LOG" || true
   run_logged systemd-run --collect --unit="$unit" --service-type=notify --property=PrivateNetwork=yes --property=RuntimeMaxSec=60 \
     "$LIBRARY/etcd" --data-dir="$ETCD_DATA" --name="$HOST_NAME" --initial-advertise-peer-urls="$url" --initial-cluster="$HOST_NAME=$url" \
@@ -123,12 +126,13 @@ create_etcd_data() {
   : >"$COMPLETE_DATA"
 }
 
+# complete_cluster: does the work that follows `kubeadm init`.
 complete_cluster() {
   local advice="check the load balancer's journal, and firewalls between them"
   run_logged systemctl start kubelet
   if [[ $BALANCER == existing ]]; then advice=$HAIRPIN; fi
   if has_user_pods; then advice=$OF_USER_PODS; fi
-  # The user may have corrected them since `kubeadm init` has ended.
+  # The user may have corrected the setting staticPods since `kubeadm init` has ended.
   install_user_pods
   wait_until 180 "the API through the load balancer" api_answers "$ENDPOINT" /readyz ||
     die "the API server runs but does not answer through the load balancer at $ENDPOINT" "$advice"

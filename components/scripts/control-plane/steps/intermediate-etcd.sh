@@ -1,5 +1,6 @@
-# Gives a stacked etcd member the patch release that it must run before the next minor version, one control plane after the other. Only
-# the image in its manifest changes, because the installed kubeadm would render the arguments of the next minor version.
+# Upgrades a stacked etcd member to the patch release INTERMEDIATE_ETCD, which etcd must run before its next minor version (such as 3.5.32
+# before 3.6). The step runs on one control plane node after the other. Only the image in the manifest changes, because the installed
+# kubeadm would render the arguments of the next minor version.
 # Uses backup/snapshots.sh (snapshot_before), cluster/check-upgrade.sh (etcd_release_in).
 # Uses cluster/cluster.sh (cluster_record, find_stacked_etcd, other_control_planes, require_api_server).
 # Uses control-plane/running-pods.sh (refuse_second_manifests).
@@ -10,7 +11,7 @@
 # Uses lib/wait.sh (wait_until), node/node-baseline.sh (keep_proved), node/update-node.sh (return_unharmed_node).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${ETCD_TOPOLOGY:?}" "${INTERMEDIATE_ETCD:?}" "${IMAGE:?}" "${REGISTRY_MIRROR?}" "${PROXY_EXCEPTIONS:?}"
 
-# This folder has the manifest in `former/` and in `new/` until the new one works.
+# This directory has the manifest in `former/` and in `new/` until the new manifest works.
 INTERMEDIATE=$STATE/intermediate-etcd
 
 # shellcheck disable=SC2034 # die reads it.
@@ -49,7 +50,7 @@ replace_etcd_image() {
   wait_until 300 "the API" cluster_record clusterId || die "the Kubernetes API does not answer" \
     "see /var/log/pods on this host, and the other control planes, then $RUN_AGAIN; nothing was restarted"
   find_stacked_etcd
-  # Only the first control plane finds no member with this release.
+  # Only the first control plane node finds no member with this release, so only that node takes a snapshot.
   if older "$(running_versions | tail -n 1)" "$INTERMEDIATE_ETCD"; then snapshot_before "etcd $INTERMEDIATE_ETCD"; fi
   others=$(other_control_planes)
   if [[ -n $others ]]; then
@@ -70,10 +71,11 @@ replace_etcd_image() {
   without_kubelet replace_static_pods "$INTERMEDIATE/new" etcd
 }
 
+# return_to_former_etcd: puts the previous manifest back, and ends the step.
 return_to_former_etcd() {
   local failed said
   failed=$(failing_static_pod)
-  # It has recovered at the last moment.
+  # The pod may have recovered at the last moment.
   [[ -n $failed ]] || return 0
   said=$(last_error "$failed")
   note "$failed does not work with etcd $INTERMEDIATE_ETCD; rolling back to the previous release"

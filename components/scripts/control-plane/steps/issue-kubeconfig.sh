@@ -1,4 +1,4 @@
-# Prints a kubeconfig with a new key and a certificate for a person. It needs no API server, and leaves only a line in the journal.
+# Prints a kubeconfig with a new key and a certificate for a person. The step needs no API server, and leaves only a line in the journal.
 # PERSON_GROUPS are separated by commas.
 # Uses keys/key-files.sh (trusting), lib/commands.sh (error_lines), lib/lib.sh (die, note).
 : "${HOST_NAME:?}" "${PERSON:?}" "${PERSON_GROUPS?}" "${VALID_SECONDS:?}" "${KUBEADM_CONFIG:?}"
@@ -12,8 +12,8 @@ main() {
   note "issued a certificate for the user $PERSON with the groups ${PERSON_GROUPS:-(none)}, valid for $VALID_SECONDS s"
 }
 
-# issue: uses our copy of the CA, which is there before kubeadm's. During a replacement the kubeconfig must work in all phases that follow,
-# so its certificate comes from the new CA, and it trusts both.
+# issue: signs with our copy of the CA, which exists before kubeadm's. While the CA is rotated, the kubeconfig must work in all phases that
+# follow. So its certificate then comes from the new CA, and it trusts both CAs.
 issue() {
   local folder=$PKI
   if [[ -f $NEXT_CA/ca.key ]]; then folder=$NEXT_CA; fi

@@ -1,5 +1,5 @@
-# Runs on a control plane that has left the stack file, before the cluster removes it. It hands the virtual IPs of the user's static pods to
-# the other control planes, while its own API server still serves.
+# Runs on a control plane node that has left the stack file, before the cluster removes it. The step stops the user's static pods that hold
+# a virtual IP, such as kube-vip, so that another node takes the address while this API server still serves.
 # Uses control-plane/user-pods-smoke-test.sh (endpoint_still_answers, keep_former_pods, return_to_former_pods).
 # Uses control-plane/user-pods.sh (give_up_virtual_ips, pods_in), lib/flush.sh (end_work), lib/lib.sh (die).
 : "${HOST_NAME:?}" "${ENDPOINT:?}"

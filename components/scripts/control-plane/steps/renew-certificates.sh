@@ -1,6 +1,6 @@
-# Renews kubeadm's certificates on a control plane that expire within 30 days or are not valid yet, and the kubelet's if it is not valid.
-# It also restarts the components whose certificates somebody has renewed by hand. systemd runs it every week or at the next boot, and when
-# the clock is set: `pulumi up` renews certificates earlier, but nobody may have run it for a long time.
+# Renews kubeadm's certificates on a control plane node if they expire within 30 days or are not valid yet, and the kubelet's certificate if
+# it is not valid. The step also restarts the components whose certificates somebody has renewed by hand. systemd runs it every week or at
+# the next boot, and when the clock is set. `pulumi up` renews certificates earlier, but nobody may have run it for a long time.
 # Uses cluster/cluster-lock.sh (end_cluster_lock, take_cluster_lock), cluster/cluster.sh (other_control_planes).
 # Uses control-plane/certificate-dates.sh (kubelet_certificate_invalid, stale_components).
 # Uses control-plane/kubeadm-certificates.sh (api_server_must_restart, certificates_due, loopback_certificate_ends, renew_certificates).
@@ -9,7 +9,8 @@
 # Uses lib/schedule.sh (await_synchronized_clock), lib/wait.sh (wait_until), node/node.sh (api_answers).
 : "${HOST_NAME:?}"
 
-# The host's lock follows the cluster's. Otherwise this step would keep the holder of the cluster's lock from this host while it waits.
+# The step takes the cluster's lock (a Lease) first, and the host's lock only then. Otherwise it would, while it waits, keep the holder of
+# the cluster's lock from working on this host.
 export WITHOUT_LOCK=yes
 HOLDER="the renewal of certificates by the timer on $HOST_NAME"
 UNFINISHED=''
@@ -34,12 +35,14 @@ main() {
   [[ $LOCK_STATE != taken ]] || wait_until 120 "the API server" unlock || true
 }
 
+# is_due_within DAYS: succeeds if a certificate must be renewed within so many days.
 is_due_within() {
   [[ -n $(certificates_due $(($(date +%s) + $(as_number "$1") * 24 * 3600))) ]] || kubelet_certificate_invalid || loopback_certificate_ends "$1"
 }
 
-# may_renew: also succeeds if the API does not answer, which the renewal may repair. An operation that has not finished may have left
-# another control plane down, and its Lease must stay for the next holder to see.
+# may_renew: tries to take the cluster's lock. It also succeeds if the API does not answer, which the renewal may repair. An earlier holder
+# that has not finished may have left another control plane node down. Then the lock is given back, still marked as unfinished for the next
+# holder.
 may_renew() {
   local former
   IFS=$'\t' read -r LOCK_STATE former _ <<<"$(take_cluster_lock "$HOLDER" 300)"

@@ -1,5 +1,5 @@
-# Gives a control plane the user's static pods, one control plane after the other. PODS has the lines of user-pods.sh. The step needs no API,
-# because these pods may be what serves the endpoint.
+# Installs the pods of the setting staticPods, on one control plane node after the other. PODS has the lines that user-pods.sh explains. The
+# step needs no API, because these pods may be what serves the endpoint.
 # Uses control-plane/running-pods.sh (refuse_second_manifests).
 # Uses control-plane/user-pods-smoke-test.sh (endpoint_still_answers, keep_former_pods, return_to_former_pods, user_pods_work).
 # Uses control-plane/user-pods.sh (changed_user_pods, install_user_pods, wanted_pod_files), lib/baseline.sh (text_to_baseline, to_baseline).
@@ -24,21 +24,21 @@ main() {
   changed=$(changed_user_pods)
   [[ -z $changed ]] || keep_former_pods "$changed"
   install_user_pods
-  # The proof also runs after an interrupted run, which has replaced the pods and not seen them work.
+  # The smoke test also runs after an interrupted run, which has replaced the pods and not seen them work.
   [[ -d $FORMER_PODS ]] || return 0
   user_pods_work "$(<"$FORMER_PODS/names")" || undo "$FAULT"
   endpoint_still_answers || undo "the API does not answer at $ENDPOINT with the new static pods"
   end_work "$FORMER_PODS"
 }
 
-# undo FAULT
+# undo ERROR: puts the previous pods back, and ends the step with this error.
 undo() {
   return_to_former_pods
   die "$1" "correct staticPods in the stack file, or this host's staticPodValues, then $RUN_AGAIN;\
  this control plane node has its previous static pods back, and the next ones were not changed"
 }
 
-# user_pods_to_baseline: adds the files as they are wanted, because a join may be what writes them.
+# user_pods_to_baseline: records the wanted files for `kubeadm-ha drift`, and not the present ones, because a later join may write them.
 user_pods_to_baseline() {
   local path mode secrecy text sum
   while read -r _ path mode secrecy text; do
