@@ -1,7 +1,9 @@
-# Requests to the API without kubectl, whose start takes several times as long as a whole request with curl. A node's turn has twenty requests.
+# Sends requests to the API with curl, because starting kubectl takes several times as long as a whole request. That matters where a step
+# makes many requests: a node's turn (turns/turn.sh) makes twenty.
 # Uses node/node.sh (embedded, kube).
 
-# curl_api PATH CURL-OPTION...: asks the server of `kube`, with its credential. The key reaches curl through a pipe, or as the kubelet's file.
+# curl_api PATH CURL-OPTION...: sends a request with the kubeconfig that `kube` uses. curl gets the key through a pipe, or from the
+# kubelet's file.
 curl_api() {
   local file=${ADMIN_CONF:-/etc/kubernetes/kubelet.conf} text request
   [[ -f $file ]] && text=$(<"$file") && [[ $text =~ \ server:\ ([^[:space:]]+) ]] || return 1
@@ -25,7 +27,7 @@ api_get() {
   quick_request "$1" || kube get --raw "$1"
 }
 
-# patch_node NODE PATCH: applies a merge patch in the same way, but does not wait.
+# patch_node NODE PATCH: applies a merge patch. If curl fails, kubectl repeats the request, but does not wait for an API server.
 patch_node() {
   quick_request "/api/v1/nodes/$1?fieldManager=kubectl-patch" -X PATCH -H 'Content-Type: application/merge-patch+json' --data-raw "$2" >/dev/null ||
     FINAL_ERRORS=. kube patch node "$1" --type merge -p "$2"

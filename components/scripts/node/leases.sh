@@ -1,30 +1,32 @@
-# Whether a node's kubelet runs, by its lease and its Node.
+# Finds out whether a node's kubelet runs. The Node's status is not enough, because it stays Ready for a while after the kubelet has died.
+# So these functions watch the kubelet renew its Lease. An argument LEASE is what lease_of has printed earlier.
 # Uses lib/commands.sh (cannot_check), lib/lib.sh (as_number, die), lib/wait.sh (wait_until), node/api-requests.sh (quick_request).
 # Uses node/node.sh (kube).
 
-# lease_of NODE: prints when its kubelet last renewed its lease, and for how many seconds that holds. It prints nothing if there is no
-# lease.
+# lease_of NODE: prints when the node's kubelet last renewed its lease, and for how many seconds the lease holds. Without a lease it prints
+# nothing.
 lease_of() {
   kube -n kube-node-lease get lease "$1" --ignore-not-found -o 'jsonpath={.spec.renewTime} {.spec.leaseDurationSeconds}'
 }
 
-# lease_moved NODE LEASE: has its kubelet renewed its lease since then?
+# lease_moved NODE LEASE: succeeds if the node's kubelet has renewed its lease since LEASE was read.
 lease_moved() {
   local now
   now=$(lease_of "$1") || return 1
   [[ -n $now && $now != "$2" ]]
 }
 
-# renews_lease NODE LEASE: succeeds if its kubelet is alive. A kubelet renews its lease four times within the lease's duration, so half of
-# that is long enough to wait. A shorter lease than the default also needs the seven seconds that a kubelet may pause after a failure.
+# renews_lease NODE LEASE: waits for a renewal, and succeeds if one comes. A kubelet renews its lease four times within the lease's
+# duration, so half of that is long enough to wait. A shorter lease than the default also needs the seven seconds that a kubelet may pause
+# after a failure.
 renews_lease() {
   local seconds
   [[ -n $2 ]] && seconds=$(as_number "${2#* }") || return 1
   wait_until $((seconds / 2 + (seconds < 40 ? 7 : 0))) "$1 to renew its lease" lease_moved "$1" "$2"
 }
 
-# renew_own_lease: does that in the kubelet's place, and never fails. With `failover: fast`, a node whose kubelet is away for a quarter of a
-# minute counts as dead.
+# renew_own_lease: renews this node's lease in the kubelet's place, and never fails. With `failover: fast`, a node counts as dead if its
+# kubelet is silent for a quarter of a minute.
 renew_own_lease() {
   quick_request "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/$HOST_NAME" -X PATCH \
     -H 'Content-Type: application/merge-patch+json' --data-raw "{\"spec\":{\"renewTime\":\"$(date -u +%FT%T).000000Z\"}}" >/dev/null || true
@@ -50,23 +52,25 @@ wait_for_own_lease() {
   wait_until "$1" "the kubelet" own_lease_moved
 }
 
-# own_lease_moved: an unknown lease is read first, because any old one would differ from it.
+# own_lease_moved: succeeds if this node's lease differs from the caller's `before`. If that is unknown, the lease is read first, because
+# any old lease would differ from the word `unknown`.
 own_lease_moved() {
   [[ $before != unknown ]] || before=$(own_lease)
   [[ $before != unknown ]] && lease_moved "$HOST_NAME" "$before"
 }
 
-# node_ready NODE: succeeds if the API has it as Ready, which is still so for a while after a host has lost power.
+# node_ready NODE: succeeds if the Node is Ready, which is still so for a while after a host has lost power.
 node_ready() {
   [[ $(readiness_of "$1") == True ]]
 }
 
+# readiness_of NODE: prints True, False or Unknown, or nothing if the Node does not exist.
 readiness_of() {
   kube get node "$1" --ignore-not-found -o 'jsonpath={.status.conditions[?(@.type=="Ready")].status}'
 }
 
-# can_end_pods NODE: succeeds if its kubelet works. A node counts as Ready for up to a minute after its kubelet has ended, and is not
-# Ready for a moment after its kubelet has started.
+# can_end_pods NODE: succeeds if the node's kubelet works, as a drain needs. A node counts as Ready for up to a minute after its kubelet has
+# ended, and is not Ready for a moment after its kubelet has started.
 can_end_pods() {
   local ready lease
   { ready=$(readiness_of "$1") && lease=$(lease_of "$1"); } ||

@@ -1,10 +1,11 @@
-# The kubelet's files in the baseline `update`. kubeadm writes most of them, so write_file does not add them.
+# Adds the kubelet's files to the baseline `update`: the record of what the last update or join has written (lib/baseline.sh). kubeadm
+# writes most of these files, so write_file does not add them. With the baseline's copies, an update also undoes manual edits.
 # Uses host/hardened-files.sh (hardened_files_to_baseline), lib/baseline.sh (text_to_baseline, to_baseline).
 # Uses lib/files.sh (is_ours, set_access, write_file), lib/lib.sh (note), node/node-rollback.sh (keep_node_files).
 
-# The copies of the files with which the last update or join has succeeded.
+# This directory has copies of the files with which the last update or join has succeeded.
 UPDATED_TEXTS=$BASELINES/update/texts
-# Without one of these, a node has to join again.
+# A node that lacks one of these paths has to join again.
 KUBELET_CREDENTIALS=(/etc/kubernetes/kubelet.conf /var/lib/kubelet/pki)
 
 kubelet_to_baseline() {
@@ -19,7 +20,8 @@ kubelet_to_baseline() {
   hardened_files_to_baseline
 }
 
-# settings_to_baseline FILE: adds a file of kubeadm's with its text. kubeadm keeps the mode of a file that exists, so it is set here.
+# settings_to_baseline FILE: adds a file that kubeadm has written, with its text. kubeadm keeps the mode of an existing file, so the mode is
+# set here.
 settings_to_baseline() {
   [[ -f $1 ]] || return 0
   set_access 0600 "$1"
@@ -28,8 +30,8 @@ settings_to_baseline() {
   text_to_baseline "$1" <"$1"
 }
 
-# keep_proved FILE...: brings the baseline's copies up to date at once. The update may still fail, and the next one must not take these
-# files for manual changes.
+# keep_proved FILE...: copies files that have passed the smoke test into the stored baseline at once. The update may still fail, and the
+# next update must not take these files for manual changes.
 keep_proved() {
   local file
   for file; do
@@ -38,7 +40,7 @@ keep_proved() {
 }
 
 # undo_kubelet_edits: puts back the files that somebody has changed or deleted, because the update may start the kubelet before it writes
-# them. Keeping the present ones as the former ones makes update_node restart the kubelet and prove the node.
+# them. The edited files are kept as the previous ones, so update_node sees a change, restarts the kubelet and runs the smoke test.
 undo_kubelet_edits() {
   local file edited=()
   # An interrupted update has newer files than the baseline.

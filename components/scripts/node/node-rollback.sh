@@ -1,30 +1,32 @@
-# While an update changes a node, it keeps the last settings of the kubelet and containerd that worked, and in an upgrade the kubelet itself.
+# Takes a failed update of a node back. Before the update, it keeps the last settings of the kubelet and containerd that worked, and in an
+# upgrade also the kubelet's binary. update-node.sh returns to these copies if the node fails its smoke test.
 # Uses host/containerd-service.sh (allows_open_files), lib/commands.sh (run_logged), lib/files.sh (write_if_changed).
 # Uses lib/flush.sh (end_work).
 
 FORMER_NODE_FILES=$STATE/former-kubelet
-# The program is kept because its package cannot be installed again: each minor version has its own repository.
+# The binary is kept because its package cannot be installed again: each minor version has its own repository.
 FORMER_KUBELET=$LIBRARY/former-kubelet/kubelet
-# After a failed upgrade, systemd runs the former kubelet instead of the installed one.
+# After a failed upgrade, this drop-in makes systemd run the previous kubelet instead of the installed one.
 FORMER_KUBELET_UNIT=/etc/systemd/system/kubelet.service.d/kubeadm-ha-former.conf
 
 node_files() {
   printf '%s\n' "$KUBELET_CONFIG_FILE" "$KUBELET_ARGUMENTS_FILE" "$KUBEADM_FLAGS_FILE" "$CONTAINERD_TOML" "$CONTAINERD_LIMITS"
 }
 
+# keep_node_files: copies the files of node_files into FORMER_NODE_FILES, which appears only when it is complete.
 keep_node_files() {
   local file
   rm -rf "$FORMER_NODE_FILES.new"
   install -d -m 0700 "$FORMER_NODE_FILES.new"
   run_logged touch "$KUBELET_ARGUMENTS_FILE"
-  # Without a former file, the first limit restarts nothing. An empty one makes it a change.
+  # A file without a copy never counts as changed. With an empty copy, containerd's first limit of open files does cause a restart.
   [[ -e $CONTAINERD_LIMITS ]] || allows_open_files || run_logged install -D -m 0644 /dev/null "$CONTAINERD_LIMITS"
   for file in $(node_files); do [[ ! -f $file ]] || run_logged cp -p "$file" "$FORMER_NODE_FILES.new"; done
   run_logged sync "$FORMER_NODE_FILES.new"/*
   run_logged mv "$FORMER_NODE_FILES.new" "$FORMER_NODE_FILES"
 }
 
-# keep_former_kubelet: does not overwrite the one that an interrupted or failed upgrade has kept.
+# keep_former_kubelet: copies the kubelet's binary. The copy of an interrupted or failed upgrade stays.
 keep_former_kubelet() {
   [[ ! -f $FORMER_KUBELET ]] || return 0
   run_logged install -D -m 0755 "$(command -v kubelet)" "$FORMER_KUBELET.new"
@@ -32,7 +34,7 @@ keep_former_kubelet() {
   run_logged mv "$FORMER_KUBELET.new" "$FORMER_KUBELET"
 }
 
-# differs_from_former FILE...: succeeds if one of them differs from its kept copy.
+# differs_from_former FILE...: succeeds if one of the files differs from its kept copy.
 differs_from_former() {
   local file former
   for file; do
@@ -42,6 +44,7 @@ differs_from_former() {
   return 1
 }
 
+# return_former_node: puts the kept files back, and makes systemd use the kept kubelet. The caller restarts the services.
 return_former_node() {
   local file
   for file in $(node_files); do

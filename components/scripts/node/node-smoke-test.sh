@@ -1,6 +1,6 @@
-# What it means that a node works: its kubelet and containerd stay up, a new pod starts on it and has a network, and an API server reaches
-# its kubelet. A node proves that by itself, with a static pod, because a worker's credential may create no other pod.
-# Every proof returns 1 if it fails, and FAULT says why: its caller may have something to undo first.
+# The smoke test of a node after a change: its kubelet and containerd stay up, a new pod starts on it and has a network, and an API server
+# reaches its kubelet. The node runs the test by itself, with a static pod, because a worker's credential may create no other pod.
+# A check that fails returns 1 and sets FAULT to the reason. It does not end the step, because its caller may have something to undo first.
 # Uses host/containerd-version.sh (toml_settings), lib/commands.sh (run_logged), lib/files.sh (is_ours, write_if_changed).
 # Uses lib/lib.sh (as_number, not_checked, note), lib/ports.sh (is_silent), lib/records.sh (among, pick), lib/wait.sh (wait_until).
 # Uses node/leases.sh (node_ready, own_lease, wait_for_own_lease), node/node.sh (kube), node/serving-requests.sh (missing_certificate).
@@ -8,31 +8,32 @@
 
 NODE_PROBE=kubeadm-ha-probe
 NODE_PROBE_FILE=/etc/kubernetes/manifests/$NODE_PROBE.yaml
-# A kubelet looks for a shortage every ten seconds, and reports what it found up to ten seconds later.
+# A kubelet looks for a shortage of memory or disk every ten seconds, and reports what it found up to ten seconds later.
 STAYS_UP_SECONDS=25
-# A new kubelet has admitted its pods again and reported its room by then, so the test pod can run during the rest of that time.
+# By this time a new kubelet has admitted its pods again and reported its room, so the test pod can run during the rest of STAYS_UP_SECONDS.
 TEST_POD_SECONDS=15
 # The kubelet's errors count from this time on, in seconds since 1970.
 printf -v WATCHED_SINCE '%(%s)T' -1
 FAULT=''
-# What remember_pods has found before the change.
+# remember_pods sets these two variables before the change.
 PODS_BEFORE=''
 WAS_FULL=no
 
-# fault TEXT: sets FAULT and fails, so that the proof can return.
+# fault TEXT: sets FAULT and fails, so that a check can end with `|| fault "…" || return 1`.
 fault() {
   FAULT=$1
   return 1
 }
 
-# remember_pods: is called before a change, so that the proof does not blame the change for pods that had already failed.
+# remember_pods: notes the node's pods before a change, so that the smoke test does not blame the change for pods that had already failed.
 remember_pods() {
   local room
   PODS_BEFORE=$(own_pods) || true
   if room=$(room_for_pods) && is_full "$PODS_BEFORE" "$room"; then WAS_FULL=yes; fi
 }
 
-# prove_kubelet SECONDS: is called after a start of the kubelet or containerd, which must stay up for so long.
+# prove_kubelet SECONDS: checks after a restart that the kubelet and containerd stay up for so long, that the kubelet reaches the API, and
+# that it has kept its pods.
 prove_kubelet() {
   local lease patience=180
   watch_services
@@ -40,7 +41,7 @@ prove_kubelet() {
   # With `failover: fast`, the change must be taken back before Kubernetes evicts the node's pods.
   if [[ $lease != unknown && ${UPGRADE:-no} == no ]] && grep -qs ^HTTP2_PING_TIMEOUT_SECONDS= "$KUBELET_ARGUMENTS_FILE"; then patience=15; fi
   services_stay_up "$1" || return 1
-  # A new kubelet may restart all containers, as that of 1.31 does, and on a control plane these include its API server.
+  # A new kubelet may restart all containers, as the kubelet 1.31 does. On a control plane node these include the API server.
   wait_for_own_lease "$patience" "$lease" || fault "the kubelet does not reach the API: $(kubelet_error)" || return 1
   has_kept_pods
 }
@@ -55,8 +56,9 @@ has_kept_pods() {
   [[ -z $ended || $(read_turn "$HOST_NAME" 2>>"$LOG") == *'"emergency":true'* ]] || fault "the kubelet has ended a pod that ran before: $ended"
 }
 
-# prove_node: follows prove_kubelet with TEST_POD_SECONDS, where the node has got other settings or programs. What can still go wrong
-# until STAYS_UP_SECONDS is checked again then. Such a fault replaces the test pod's, because it is the likely cause.
+# prove_node: checks that a node with other settings or programs can run a new pod. Call it after `prove_kubelet TEST_POD_SECONDS`. It
+# checks the services and the pods again at STAYS_UP_SECONDS. A fault of theirs replaces the test pod's fault, because it is the likely
+# cause.
 prove_node() {
   local result=0
   has_no_pressure || return 1
@@ -65,7 +67,7 @@ prove_node() {
   [[ $NODE_CONDITIONS != *Ready=* ]] || ! has_pod_network || becomes_ready
 }
 
-# has_no_pressure: also sets NODE_CONDITIONS to the lines of bad_conditions.
+# has_no_pressure: succeeds unless the node is short of memory, disk or process ids. It sets NODE_CONDITIONS to the lines of bad_conditions.
 has_no_pressure() {
   NODE_CONDITIONS=$(bad_conditions 2>>"$LOG") || fault "not checked: the node's conditions, because the API does not answer" || return 1
   [[ $NODE_CONDITIONS != *Pressure=True* ]] || fault "the node takes no new pods: $(grep Pressure <<<"$NODE_CONDITIONS")"
@@ -75,7 +77,7 @@ becomes_ready() {
   wait_until 60 "the node to be Ready" node_ready "$HOST_NAME" || fault "the node is not Ready: $(bad_conditions)"
 }
 
-# There may be no pod network yet: it is installed after the first control plane's update, or by the user.
+# has_pod_network: fails until the pod network is installed, which happens after the first control plane node's update, or by the user.
 has_pod_network() {
   [[ $(ls /etc/cni/net.d 2>>"$LOG") =~ \.(conf|json) ]]
 }
@@ -93,14 +95,14 @@ prove_room_and_pod() {
   fi
 }
 
-# watch_services: begins the time of services_stay_up.
+# watch_services: notes the present state of the kubelet and containerd, with which services_stay_up compares them.
 watch_services() {
   declare -gA LIVES=([containerd]=$(life_of containerd) [kubelet]=$(life_of kubelet))
   UP_SINCE=$SECONDS
 }
 
-# services_stay_up SECONDS: returns so long after watch_services. It asks systemd, because a kubelet renews its lease and its Node stays
-# Ready even while it exits a second after each start.
+# services_stay_up SECONDS: fails if a service ends within so many seconds after watch_services. It asks systemd, because a kubelet renews
+# its lease and its Node stays Ready even while the kubelet exits a second after each start.
 services_stay_up() {
   local service
   while :; do
@@ -126,7 +128,7 @@ prove_new_pod() {
   return "$result"
 }
 
-# start_new_pod SIZE HAS-NETWORK: sets NEW_POD_RUN to its label `run`.
+# start_new_pod limits|defaults HAS-NETWORK: writes the test pod's manifest (see probe_pod), and sets NEW_POD_RUN to the pod's label `run`.
 start_new_pod() {
   NEW_POD_RUN=$(date +%s%N)
   # The kubelet ignores a file whose name begins with a dot, and so never reads half of this one.
@@ -136,7 +138,7 @@ start_new_pod() {
   run_logged mv -f "${NODE_PROBE_FILE%/*}/.$NODE_PROBE" "$NODE_PROBE_FILE"
 }
 
-# check_new_pod HAS-NETWORK
+# check_new_pod true|false: starts the test pod, and checks that an API server gets its logs. With `true`, it also checks the pod's network.
 check_new_pod() {
   local refusal
   start_new_pod limits "$1"
@@ -161,7 +163,7 @@ check_new_pod() {
     fault "an API server does not reach the kubelet: $(probe_logs 2>&1 | tail -n 1 | cut -c 1-400)$(missing_certificate "$HOST_NAME")"
 }
 
-# new_pod_runs: sets NEW_POD_ADDRESS. The API may still have the pod of an earlier proof.
+# new_pod_runs: succeeds if the test pod runs, and sets NEW_POD_ADDRESS. The label tells it from the pod of an earlier test.
 new_pod_runs() {
   NEW_POD_ADDRESS=$(kube -n kube-system get pods -l "run=$NEW_POD_RUN" --field-selector "spec.nodeName=$HOST_NAME,status.phase=Running" \
     -o 'jsonpath={.items[*].status.podIP}') && [[ -n $NEW_POD_ADDRESS ]]
@@ -171,8 +173,8 @@ new_pod_runs_or_is_refused() {
   new_pod_runs || mirror_refusal
 }
 
-# mirror_refusal [PATTERN]: prints why admission refuses the API's copy of the test pod, and fails if it does not. The kubelet runs a static
-# pod all the same, so then only containerd knows of it.
+# mirror_refusal [PATTERN]: prints why admission refuses the mirror pod, the API's copy of the test pod, and fails if admission does not.
+# The kubelet runs a static pod all the same, so then only containerd knows of the pod.
 mirror_refusal() {
   local line
   # The kubelet writes a long error over several lines, and only the first has its level and the date.
@@ -186,7 +188,7 @@ new_pod_has_process() {
   [[ -n $(pod_process "$NODE_PROBE-$HOST_NAME") ]]
 }
 
-# pod_process POD: prints the id of one of its processes on this host, and fails if containerd does not answer.
+# pod_process POD: prints the id of one of the pod's processes on this host, and fails if containerd does not answer.
 pod_process() {
   local containers tasks
   [[ -n $1 ]] || return 0
@@ -195,20 +197,22 @@ pod_process() {
   awk 'NR == FNR { own[$1]; next } $1 in own && $3 == "RUNNING" { print $2; exit }' <(echo "$containers") - <<<"$tasks"
 }
 
-# probe_logs: a control plane also asks its own API server, because the others may still demand a serving certificate that its kubelet has
-# just given up.
+# probe_logs: gets the test pod's logs, for which an API server must reach the kubelet. A control plane node also asks its own API server,
+# because the others may still demand a serving certificate that its kubelet has just given up.
 probe_logs() {
   local logs=(-n kube-system logs "$NODE_PROBE-$HOST_NAME")
   kube "${logs[@]}" || { [[ -n ${ADMIN_CONF:-} ]] && kube "--server=https://$ADDRESS:6443" "${logs[@]}"; }
 }
 
-# refuses ADDRESS: a test pod listens on no port, so a refusal shows that packets get there and back.
+# refuses ADDRESS: succeeds if a connection is answered at all. A test pod listens on no port, so a refusal shows that packets get there and
+# back.
 refuses() {
   ! is_silent "$1" 9
 }
 
-# sandbox_image: prints the one image that every node has. It is read from containerd's configuration, which may be the former one after a
-# failed update. A node that is being taken over still has the user's, which need not name one.
+# sandbox_image: prints containerd's pause image, the one image that every node has. It is read from containerd's present configuration,
+# which may be the previous one after a failed update. A node that is being adopted still has the user's configuration, which need not name
+# the image.
 sandbox_image() {
   local file=$CONTAINERD_TOML
   if [[ -f $WANTED_CONTAINERD_TOML ]] && ! is_ours "$file"; then file=$WANTED_CONTAINERD_TOML; fi

@@ -1,56 +1,57 @@
-# What the steps of every node share: access to the API, kubeadm.
+# The basics of all steps on nodes: access to the API (`kube`), whether this host has joined, and `kubeadm reset`.
 # Uses host/teardown-limits.sh (within), host/unfinished-work.sh (forget_work_after_reset), lib/commands.sh (run_logged, run_or_die).
 # Uses lib/files.sh (contains), lib/lib.sh (die), lib/wait.sh (waited), network/pod-networks.sh (reset_network).
 # Uses node/teardown-node.sh (list_mounted_volumes, stop_kubelet_in_time, unmount_volumes).
 
-# The join credential; its path is also in kubeadm's configuration (components/render/kubernetes/kubeadm.ts).
+# The kubeconfig with which this host joins. Its path is also in kubeadm's configuration (components/render/kubernetes/kubeadm.ts).
 JOIN_CONF=$STATE/join.conf
 # This file has the cluster's id once this host is a member.
 JOINED_FILE=$STATE/joined
-# This file says that etcd is the user's. A member may run on this very node, so /var/lib/etcd is not ours.
+# This file says that the user runs etcd. An etcd member may run on this very node, so /var/lib/etcd is not ours.
 USERS_ETCD=$STATE/existing-etcd
-# What prepare-node has downloaded for the upgrade of a member's kubelet.
+# This directory has the packages that prepare-node has downloaded for the upgrade of the kubelet.
 KUBELET_PACKAGES=$STATE/kubelet-packages
-# Its name sorts after 99-sysctl.conf, which is Debian 12's /etc/sysctl.conf.
+# This file's name sorts after 99-sysctl.conf, which is Debian 12's /etc/sysctl.conf.
 SYSCTLS=/etc/sysctl.d/99-zz-kubeadm-ha.conf
 TMPFILES=/etc/tmpfiles.d/kubeadm-ha.conf
 RESOLV_CONF=/run/systemd/resolve/resolv.conf
 KUBELET_MOUNTS=/etc/systemd/system/kubelet.service.d/kubeadm-ha.conf
 # kubectl would otherwise leave its discovery cache in root's home.
 export KUBECACHEDIR=/run/kubeadm-ha/kubectl
-# ctr 2 would repeat these warnings at every call, where they hide its errors.
+# ctr 2 would repeat its deprecation warnings at every call, where they hide its errors.
 export CONTAINERD_SUPPRESS_DEPRECATION_WARNINGS=true
 
-# The kubelet renews it while it runs.
+# The kubelet renews this client certificate while it runs.
 KUBELET_CERTIFICATE=/var/lib/kubelet/pki/kubelet-client-current.pem
 
 kubelet_certificate_expired() {
   [[ -f $KUBELET_CERTIFICATE ]] && ! openssl x509 -noout -checkend 0 -in "$KUBELET_CERTIFICATE" >>"$LOG" 2>&1
 }
 
-# embedded certificate|key KUBECONFIG: prints that part of the client's credential.
+# embedded certificate|key KUBECONFIG: prints the client certificate or the key that is embedded in the kubeconfig.
 embedded() {
   sed -n "s/^ *client-$1-data: //p" "$2" 2>>"$LOG" | base64 -d 2>>"$LOG"
 }
 
-# mode_of_copy PATH: prints the mode of a key or a certificate in kubeadm's folder. The user's etcd may run on this host, and read its CA there.
+# mode_of_copy PATH: prints the mode for a key or a certificate in kubeadm's directory. The user's etcd may run on this host, and read its
+# CA there.
 mode_of_copy() {
   if [[ $1 == */pki/etcd/ca.crt && -f $USERS_ETCD ]]; then echo 644; else echo 600; fi
 }
 
-# is_set_up: succeeds if kubeadm has configured the kubelet. It looks at both files, because the disk with the kubelet's folder may have
+# is_set_up: succeeds if kubeadm has configured the kubelet. Both files must exist, because the disk with the kubelet's directory may have
 # been replaced.
 is_set_up() {
   [[ -e /etc/kubernetes/kubelet.conf && -e /var/lib/kubelet/config.yaml ]]
 }
 
-# joined_before: is this host a member?
+# joined_before: succeeds if this host has completed its join to this cluster.
 joined_before() {
   contains "$JOINED_FILE" "$CLUSTER_ID"
 }
 
-# Errors of API servers that are starting or stopping, and of load balancers in front of them. nginx has no health check that would
-# keep requests away from these.
+# This pattern matches the errors of API servers that are starting or stopping, and of load balancers in front of them. nginx has no health
+# check that would keep requests away from such a server.
 UNREADY='orbidden|authorized|credentials|unable to handle|was refused|reset by|EOF|GOAWAY|handshake'
 
 # retry_api COMMAND...: repeats the command while it fails because an API server is not ready, for up to 20 s from its first failure.
@@ -59,7 +60,7 @@ retry_api() {
   [[ ${!#} != - ]] || input=$(cat)
   until { said=$("$@" 2>&1 >&3 <<<"$input"); } 3>&1; do
     begin=${begin:-$SECONDS}
-    # A caller may name more errors that are final in FINAL_ERRORS.
+    # A caller may set FINAL_ERRORS to a pattern of errors that must not be retried.
     if [[ ! $said =~ $UNREADY || $said =~ ${FINAL_ERRORS:-^$} ]] || ((SECONDS - begin >= 20)); then
       printf '%s\n' "$said" >&2
       return 1
@@ -70,20 +71,20 @@ retry_api() {
   [[ -z $said ]] || printf '%s\n' "$said" >&2
 }
 
-# kube ARGUMENTS...: runs kubectl with this host's credential. On a control plane that is the administrator's (cluster.sh). On a worker it
-# is the kubelet's, with the further rights of components/render/kubernetes/addonParameters.ts.
+# kube ARGUMENTS...: runs kubectl with this host's credential. A control plane node has the administrator's credential (cluster.sh). A
+# worker has the kubelet's, with the further rights of components/render/kubernetes/addonParameters.ts.
 kube() {
   retry_api kubectl --kubeconfig "${ADMIN_CONF:-/etc/kubernetes/kubelet.conf}" --request-timeout=20s "$@"
 }
 
-# delete_node NAME: without a limit, kubectl would wait for a week until the Node's finalizers are gone.
+# delete_node NAME: deletes the Node. Without a time limit, kubectl would wait for a week until the Node's finalizers are gone.
 delete_node() {
   run_or_die "the Node $1 could not be deleted" \
     "if \`kubectl get node $1 -o yaml\` shows finalizers, repair their controller or remove them; then $RUN_AGAIN" \
     kube delete node "$1" --ignore-not-found --timeout=60s
 }
 
-# api_answers HOST:PORT PATH: does an API server of this cluster (by its CA) answer 200 within API_SECONDS?
+# api_answers HOST:PORT PATH: succeeds if an API server with this cluster's CA answers with the status 200 within API_SECONDS.
 api_answers() {
   [[ $(curl -s -o /dev/null -m "${API_SECONDS:-3}" -w '%{http_code}' --cacert "$PKI/ca.crt" "https://$1$2") == 200 ]]
 }
@@ -97,7 +98,7 @@ kubeadm_images() {
   fi
 }
 
-# remember_images: lets kubeadm_images answer without kubeadm, in a step that changes neither kubeadm nor KUBEADM_CONFIG from then on.
+# remember_images: caches the answer of kubeadm_images. The step must change neither kubeadm nor KUBEADM_CONFIG afterwards.
 remember_images() {
   LISTED_IMAGES=$(kubeadm_images) || LISTED_IMAGES=''
 }
@@ -113,27 +114,30 @@ reset_kubeadm() {
   within 300 "what \`kubeadm reset\` removes, which has not ended in five minutes" reset_with run_logged
   refuse_leftovers
   if [[ -d /var/lib/etcd && ! -f $USERS_ETCD ]]; then find -H /var/lib/etcd -mindepth 1 -delete; fi
-  # The next Node may get other pod addresses, and a bridge keeps its old one: no pod would start.
+  # The next Node may get another pod range, but a bridge would keep its old address, and no pod would start.
   within 300 "the pod network" reset_network
   refuse_leftovers
   forget_work_after_reset
   rm -rf "$BASELINES/update"
 }
 
-# refuse_leftovers: unlike a teardown, a reset must be complete, because the host is used again.
+# refuse_leftovers: ends the step if something could not be removed. Unlike a teardown, a reset must be complete, because the host is used
+# again.
 refuse_leftovers() {
   ((${#LEFTOVERS[@]} == 0)) ||
     die "this host cannot be reset, because this stays:$(printf '\n    %s' "${LEFTOVERS[@]}")" "reboot the host, then $RUN_AGAIN"
 }
 
-# reset_with RUNNER: runs `kubeadm reset`. Where it finds no cluster's settings, one of its phases empties /var/lib/etcd.
+# reset_with run_logged|attempt: runs `kubeadm reset` through this function. The phase remove-etcd-member is skipped beside the user's etcd,
+# because it empties /var/lib/etcd if it finds no cluster's settings.
 reset_with() {
   local skipped=()
   [[ ! -f $USERS_ETCD ]] || skipped=(--skip-phases=remove-etcd-member)
   "$1" kubeadm reset --force --cri-socket unix:///run/containerd/containerd.sock "${skipped[@]}"
 }
 
-# A kubelet can store any text as its version. jq's function `kubelet_version` reads that of a Node, and gives NO_VERSION for such a text.
+# A kubelet can store any text as its version. The jq function `kubelet_version` reads a Node's version, and gives NO_VERSION for any other
+# text.
 NO_VERSION=none
 VERSION_OF_NODE='def kubelet_version: .status.nodeInfo.kubeletVersion // ""
   | if test("\\Av[0-9](\\.(0|[1-9][0-9]{0,3})){2}([-+][0-9A-Za-z.+_-]{1,64})?\\z") then . else "'$NO_VERSION'" end;'

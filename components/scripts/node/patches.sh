@@ -1,10 +1,10 @@
-# kubeadm's patches: those of the static pods, and this node's own settings of the kubelet. They are in no record of the cluster, so each
-# step that lets kubeadm write these files brings them.
+# Writes the files for kubeadm's `--patches`: the patches of the static pods, and this node's own settings of the kubelet. The cluster
+# stores no patches, so every step that lets kubeadm write the patched files gets them as a parameter.
 
-# Its path is also in kubeadm's configuration (components/render/kubernetes/ownSettings.ts).
+# This path is also in kubeadm's configuration (components/render/kubernetes/ownSettings.ts).
 PATCHES_FOLDER=$STATE/patches
 
-# write_patches OBJECT: fills the folder from an object in JSON with the patch of each file. An empty text means no patches.
+# write_patches JSON: fills the directory from an object that has the patch for each file name. An empty text means no patches.
 write_patches() {
   local name
   rm -rf "$PATCHES_FOLDER"

@@ -1,13 +1,15 @@
-# Sets a member's kubelet up again in place. Unlike `kubeadm reset`, that leaves the containers and their volumes alone.
+# Sets up the kubelet of a node that has already joined once more, for a repair or a rollback. Unlike `kubeadm reset` and a new join, that
+# leaves the containers and their volumes alone.
 # Uses lib/commands.sh (error_lines, run_logged), lib/files.sh (write_file, write_if_changed), lib/flush.sh (end_work), lib/lib.sh (die).
 # Uses lib/wait.sh (wait_until), node/kubelet.sh (delete_checkpoints, write_kubelet_arguments), node/node-baseline.sh (keep_proved).
 # Uses node/node-rollback.sh (forget_former_node, run_installed_kubelet), os/debian.sh (has_downloads, hold_packages, install_downloads).
 
-# rejoin_worker JOIN-CONFIGURATION: lets kubeadm write the kubelet's files, and start it. It needs the join credential.
+# rejoin_worker JOIN-CONFIGURATION: lets kubeadm write the kubelet's files and start the kubelet. kubeadm needs the join credential for
+# that.
 rejoin_worker() {
   write_file "$KUBEADM_PKI/ca.crt" 0644 <"$PKI/ca.crt" || true
   write_if_changed "$STATE/kubeadm-join.yaml" 0600 "$1"
-  # kubeadm refuses the name of a Node that is Ready, as this one is for most of a minute after its kubelet has stopped.
+  # kubeadm refuses the name of a Node that is Ready, and this Node stays Ready for most of a minute after its kubelet has stopped.
   wait_until 120 "the Node to count as down" kubeadm join phase kubelet-start --config "$STATE/kubeadm-join.yaml" ||
     die "kubeadm does not set the kubelet up again: $(error_lines <"$LOG" | tail -n 3)" "see $LOG on the host, then $RUN_AGAIN"
 }
@@ -17,8 +19,8 @@ rejoin_control_plane() {
   run_logged kubeadm init phase kubelet-start --config /dev/stdin <<<"$1"
 }
 
-# replace_kubelet_in_place REJOIN CONFIGURATION: installs the kubelet that the preparation has downloaded, without a drain and without a
-# way back, and calls one of the functions above. The downloads are deleted last, so they tell that this work has not ended.
+# replace_kubelet_in_place REJOIN CONFIGURATION: installs the kubelet that the preparation has downloaded, without a drain and without a way
+# back. REJOIN is one of the two functions above. The downloads are deleted last, so they tell the next run that this work has not ended.
 replace_kubelet_in_place() {
   delete_checkpoints /var/lib/kubelet/*_state
   if has_downloads "$KUBELET_PACKAGES"; then install_downloads "$KUBELET_PACKAGES"; fi

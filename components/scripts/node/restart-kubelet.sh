@@ -1,9 +1,9 @@
-# The one way to restart the kubelet of a member, and to take a change back with which it does not work. Containers keep running. The
-# node's turn (turn.sh) has moved the pods away that the new kubelet would reject.
+# Restarts the kubelet of a node that has joined, and takes the change back if the kubelet does not work with it. Every step that restarts a
+# kubelet uses this file. Containers keep running. The pods that the new kubelet would reject have been moved away before (turns/turn.sh).
 # Uses lib/commands.sh (run_logged), lib/files.sh (write_if_changed), lib/flush.sh (end_work), lib/lib.sh (die, note).
 # Uses node/node-smoke-test.sh (prove_kubelet, remember_pods), turns/turn-record.sh (return_this_node).
 
-# A kubelet has admitted its pods again and probed them by then.
+# After so many seconds, a new kubelet has admitted its pods again and probed them.
 SETTLES_SECONDS=10
 
 # restart_kubelet [SECONDS]: succeeds if the new kubelet stays up for so long, reports to the API, and has kept the pods that ran at
@@ -13,14 +13,15 @@ restart_kubelet() {
   prove_kubelet "${1:-$SETTLES_SECONDS}"
 }
 
-# start_kubelet start|restart: a kubelet reads its keys when it starts, whatever it is started for.
+# start_kubelet start|restart: also removes the marker that asks for a restart with new keys, because a kubelet reads its keys at every
+# start.
 start_kubelet() {
   run_logged systemctl "$1" kubelet
   end_work "$KUBELET_RESTART"
 }
 
-# change_kubelet WHAT FIX RESTART UNDO: runs the function RESTART. If that fails, the function UNDO gives the node its former files back,
-# RESTART runs again, and the step ends.
+# change_kubelet WHAT FIX RESTART UNDO: runs the function RESTART. If that fails, the function UNDO gives the node its previous files back,
+# RESTART runs again, and the step ends. WHAT names the change in the message, and FIX says what to correct.
 change_kubelet() {
   local why
   remember_pods
@@ -40,7 +41,7 @@ remember_access() {
   FORMER_KUBECONFIG=$(<"$KUBELET_CONF") FORMER_CAS=$(cat "$KUBEADM_PKI/ca.crt" 2>>"$LOG") || true
 }
 
-# restart_with_new_access WHAT FIX: restarts the kubelet after a change of those files. The proof uses the kubelet's own credential.
+# restart_with_new_access WHAT FIX: restarts the kubelet after a change of those files. The checks use the kubelet's own credential.
 restart_with_new_access() {
   local ADMIN_CONF=$KUBELET_CONF
   note "restarting the kubelet with $1"

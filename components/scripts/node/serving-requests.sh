@@ -1,19 +1,20 @@
-# The kubelets' requests for serving certificates, as every node may read them.
+# Reads the kubelets' requests for serving certificates (CertificateSigningRequests), which every node may do.
+# control-plane/serving-approval.sh approves them.
 # Uses node/node.sh (kube).
 
 SIGNING_REQUESTS=/apis/certificates.k8s.io/v1/certificatesigningrequests
 SERVING_REQUESTS="$SIGNING_REQUESTS?fieldSelector=spec.signerName%3Dkubernetes.io/kubelet-serving"
 # This annotation says why a request was not approved (serving-approval.sh).
 OBJECTION_KEY=kubeadm-ha/not-approved
-# A filter of jq for the requests that nobody has answered. A kubelet gives one up after 15 minutes, and makes another.
+# This jq filter selects the requests that nobody has answered. A kubelet gives up a request after 15 minutes, and makes another.
 STILL_WAITING='select((.status.conditions // []) == [] and now - (.metadata.creationTimestamp | fromdate) < 960)'
 
-# waiting_requests: prints a line of JSON for each.
+# waiting_requests: prints a line of JSON for each request that nobody has answered.
 waiting_requests() {
   kube get --raw "$SERVING_REQUESTS" | TZ=UTC jq -c ".items[] | $STILL_WAITING"
 }
 
-# missing_certificate NODE: prints an addition to the error of a kubelet that is not reached, if it waits for its certificate.
+# missing_certificate NODE: prints an addition for the error "the kubelet is not reached", if that kubelet still waits for its certificate.
 missing_certificate() {
   grep -qs '^serverTLSBootstrap: true' "$KUBELET_CONFIG_FILE" || return 0
   waiting_requests 2>>"$LOG" | jq -rs --arg user "system:node:$1" --arg key "$OBJECTION_KEY" '

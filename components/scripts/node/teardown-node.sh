@@ -1,4 +1,6 @@
-# What teardown removes from a node: Kubernetes, its network, its containers.
+# The part of the teardown that removes Kubernetes, the pod network and the containers from a node that has left the stack.
+# A teardown must end even if a mount or a process hangs. So each part runs as `within SECONDS LEFTOVER COMMAND`, where LEFTOVER tells the
+# user what stays if the time runs out. The directories in FOLDERS are removed at the end, if they are empty.
 # Uses host/adoption.sh (was_adopted), host/hardened-files.sh (unharden_files), host/ipv6.sh (restore_ipv6).
 # Uses host/registry-files.sh (remove_registry_files), host/shutdown-delay.sh (remove_shutdown_delay).
 # Uses host/teardown-folders.sh (empty_in_time, has_mounts_below, mounts_below, unmount_below), host/teardown-limits.sh (within).
@@ -23,7 +25,7 @@ clean_node() {
   within 300 "the pod network" remove_network
   empty_in_time "${ours[@]}"
   FOLDERS+=("${ours[@]}")
-  # The kubelet and the runtime create these folders for optional plugins.
+  # The kubelet and the runtime create these directories for optional plugins.
   FOLDERS+=(/var/lib/cni/networks /var/lib/cni)
   FOLDERS+=(/usr/libexec/kubernetes{/kubelet-plugins{/volume{/exec,},},} /lib/modules /run/netns)
   FOLDERS+=(/etc/cni{/net.d,} /opt/cni{/bin,} /etc/containerd{/certs.d,/conf.d,} /opt/containerd{/bin,/lib,})
@@ -32,37 +34,38 @@ clean_node() {
   remove_containerd
 }
 
-# stop_kubelet_in_time SYSTEMCTL-ARGUMENT...: a kubelet may hang at a dead mount, and systemd would only kill it after 90 s.
+# stop_kubelet_in_time SYSTEMCTL-ARGUMENT...: kills the kubelet if it has not stopped in 20 s. It may hang at a dead mount, and systemd
+# would only kill it after 90 s.
 stop_kubelet_in_time() {
   within 20 '' attempt systemctl "$@" kubelet
   [[ $TIMED_OUT == no ]] || within 10 "the kubelet, which does not stop" kill_unit kubelet
 }
 
-# kill_unit UNIT: ignores errors, because the unit may not exist.
+# kill_unit UNIT: kills the unit's processes. Errors are ignored, because the unit may not exist.
 kill_unit() {
   systemctl kill --signal=KILL "$1" 2>>"$LOG" || true
   systemctl stop "$1" 2>>"$LOG" || true
 }
 
-# unmount_volumes: comes before `kubeadm reset`, which fails at a mount that is in use, and hangs at a dead one. umount itself may hang after
-# it has detached a dead mount, so then each of the others gets its own process.
+# unmount_volumes: unmounts the pods' volumes before `kubeadm reset`, which fails at a mount that is in use, and hangs at a dead one. umount
+# itself may hang after it has detached a dead mount, so in a second attempt each mount gets its own process.
 unmount_volumes() {
   within 15 '' in_kubelet_directory unmount_below
   [[ $TIMED_OUT == no ]] || within 5 '' in_kubelet_directory unmount_below --max-args=1 --max-procs=0
 }
 
-# in_kubelet_directory FUNCTION [ARGUMENT...]: calls it with the prefix of the volumes' mount points.
+# in_kubelet_directory FUNCTION [ARGUMENT...]: calls the function with the prefix of the volumes' mount points as its first argument.
 in_kubelet_directory() {
   "$1" "$(realpath -m /var/lib/kubelet)/" "${@:2}"
 }
 
-# list_mounted_volumes: adds them to LEFTOVERS.
+# list_mounted_volumes: adds the volumes that are still mounted to LEFTOVERS.
 list_mounted_volumes() {
   local mount
   while IFS= read -rd '' mount; do LEFTOVERS+=("the mount ${mount//$'\n'/?}"); done < <(in_kubelet_directory mounts_below)
 }
 
-# reset_if_possible: kubeadm empties the kubelet's directory, so it does not run while a volume is mounted there.
+# reset_if_possible: runs `kubeadm reset`, unless a volume is still mounted in the kubelet's directory, which kubeadm would empty.
 reset_if_possible() {
   rm -f /etc/kubernetes/admin.conf /etc/kubernetes/super-admin.conf
   if command -v kubeadm >/dev/null && ! in_kubelet_directory has_mounts_below; then reset_with attempt; fi
@@ -84,7 +87,8 @@ remove_node_settings() {
   rmdir "${KUBELET_MOUNTS%/*}" 2>/dev/null || true
 }
 
-# remove_cni_configuration: what was there before is not ours (for example Podman's), and gets its name back if Cilium has put it aside.
+# remove_cni_configuration: deletes the files that are newer than the host's preparation. An older file, such as Podman's, is not ours, and
+# gets its name back if Cilium has put it aside.
 remove_cni_configuration() {
   local folder=/etc/cni/net.d originals=$STATE/cni-originals file kept=()
   [[ -d $folder ]] || return 0
@@ -95,7 +99,7 @@ remove_cni_configuration() {
     kept+=(! -name "${file%.cilium_bak}")
   done <"$originals"
   attempt find "$folder" -mindepth 1 -cnewer "$MARKER" "${kept[@]}" -delete
-  # On a node that was taken over, the pod network is older than the marker. Its files begin with a low number.
+  # On an adopted node, the pod network is older than the preparation. Its files begin with a low number.
   if was_adopted; then attempt find "$folder" -maxdepth 1 -regex '.*/[01].-.*' -delete; fi
 }
 
@@ -133,7 +137,7 @@ stop_containerd_and_shims() {
   pkill -KILL -f 'containerd-shim[^ ]* -namespace k8s\.io ' || true
 }
 
-# stop_containers: ends those that `kubeadm reset` has left, because kubeadm is not installed, has failed, or took too long.
+# stop_containers: ends the containers that `kubeadm reset` has left, because kubeadm is not installed, has failed, or took too long.
 stop_containers() {
   local is_stuck
   within 30 '' delete_containers
@@ -143,8 +147,8 @@ stop_containers() {
   [[ $is_stuck == no ]] || within 10 "the containers, which containerd does not list" list_running_containers
 }
 
-# delete_containers: each has its own process, so that one that does not end keeps no other. With cgroup v1, the signal of `--force` may
-# reach nothing, so a plain one comes first.
+# delete_containers: deletes each container in its own process, so that a container that does not end holds up no other. With cgroup v1, the
+# signal of `--force` may reach nothing, so a plain signal comes first.
 delete_containers() {
   command -v ctr >/dev/null && systemctl is-active -q containerd || return 0
   # shellcheck disable=SC2016 # The inner shell expands it.
@@ -154,7 +158,7 @@ delete_containers() {
     ctr -n k8s.io containers delete "$1"' -
 }
 
-# list_running_containers: adds them to LEFTOVERS.
+# list_running_containers: adds the containers that still run to LEFTOVERS.
 list_running_containers() {
   local id pod
   for id in $(ctr -n k8s.io tasks ls 2>>"$LOG" | awk 'NR > 1 && $3 != "STOPPED" { print $1 }' || true); do

@@ -1,5 +1,5 @@
-# Brings this node's kubelet and containerd to the version and the settings of the stack file, and proves that the node works with them. If
-# it does not, it gets the former ones back.
+# Brings this node's kubelet and containerd to the version and the settings of the stack file, and runs the node's smoke test. If the test
+# fails, the node gets its previous settings and programs back. The updates of workers and of control plane nodes both call update_node.
 # Uses endpoint/servers.sh (server_in, set_server).
 # Uses host/containerd-package.sh (changes_containerd, end_containerd_change, resume_containerd_change, use_containerd).
 # Uses host/containerd-service.sh (limit_open_files), host/containerd.sh (has_cri, has_loaded_containers, restart_containerd).
@@ -18,14 +18,14 @@
 CHECKPOINTS=(/var/lib/kubelet/{cpu,memory}_manager_state)
 CHECKPOINT_ERROR='state from checkpoint|(cpu|memory) manager error|policy state file'
 
-# start_node: an interrupted run may have left the kubelet stopped, or the node without containerd.
+# start_node: makes sure that containerd is installed and that the kubelet runs. An interrupted run may have left neither.
 start_node() {
   resume_containerd_change
   run_logged systemctl start kubelet
 }
 
-# return_unharmed_node: is called when a step in a node's turn fails, because Pulumi then starts no step that would end the turn. A node that is
-# left halfway stays cordoned.
+# return_unharmed_node: uncordons the node after a step has failed in its turn (turns/turn.sh), because Pulumi then starts no step that
+# would end the turn. A node whose change is only half done stays cordoned.
 return_unharmed_node() {
   # The load balancers' health checks show whether such a node still serves.
   open_served_ports
@@ -56,7 +56,7 @@ update_node() {
   kubelet_to_baseline
 }
 
-# begin_upgrade VERSION: prepares the upgrade from this version, or the rollback.
+# begin_upgrade PRESENT-VERSION: installs the wanted kubelet, which may also be older, and keeps the present one. Nothing restarts yet.
 begin_upgrade() {
   UPGRADE=yes
   if later_minor "$1" "$KUBERNETES_VERSION"; then
@@ -69,7 +69,8 @@ begin_upgrade() {
   install_kubelet
 }
 
-# write_node_settings: also sets INTERRUPTED, which says whether the node may be running with the settings of an interrupted run.
+# write_node_settings: writes the files of the kubelet and containerd. It sets INTERRUPTED, which says whether the node may be running with
+# the settings of an interrupted run.
 write_node_settings() {
   local skipped=preflight,control-plane patches=() server
   if has_kubelet_patch; then patches=(--patches "$PATCHES_FOLDER"); fi
@@ -77,7 +78,7 @@ write_node_settings() {
   if [[ -d $FORMER_NODE_FILES ]]; then INTERRUPTED=yes; else keep_node_files; fi
   write_kubelet_arguments
   if limit_open_files || [[ $INTERRUPTED == yes ]]; then run_logged systemctl daemon-reload; fi
-  # This file is in the preparation's baseline.
+  # This file belongs to the baseline of the preparation (lib/baseline.sh), and not to the update's.
   [[ ! -f $WANTED_CONTAINERD_TOML ]] || DRAFT='' write_if_changed "$CONTAINERD_TOML" 0644 "$(<"$WANTED_CONTAINERD_TOML")"
   announce_cri_socket
   if [[ $UPGRADE == yes ]]; then
@@ -97,6 +98,7 @@ write_node_settings() {
   rm -rf /etc/kubernetes/tmp/kubeadm-kubelet-*
 }
 
+# change_node: restarts the services with the new settings, and takes the change back if the node fails its smoke test.
 change_node() {
   local advice="kubernetes.kubelet, kubernetes.kubeletArguments or containerd.settings" what="the new settings"
   WITH_CONTAINERD=no IS_SET_BACK=no
@@ -109,7 +111,7 @@ change_node() {
   change_kubelet "$what" "correct $advice in the stack file, or this node's own settings or its pool's" restart_node undo_update
 }
 
-# undo_update WHY
+# undo_update WHY: gives the node its previous containerd package and its previous files back.
 undo_update() {
   IS_SET_BACK=yes
   ! changes_containerd || use_containerd former ||
@@ -118,7 +120,8 @@ undo_update() {
   return_former_node
 }
 
-# restart_node: restarts the services, and succeeds if the node works afterwards. One that was set back has nothing left to finish then.
+# restart_node: restarts the services, and succeeds if the node works afterwards. A node that works again with its previous files has no
+# unfinished work left.
 restart_node() {
   restart_and_prove || return 1
   [[ $IS_SET_BACK == no ]] || end_work "$FORMER_NODE_FILES"
@@ -130,7 +133,7 @@ restart_and_prove() {
   if restart_services && prove_node; then return; fi
   [[ $FAULT =~ $CHECKPOINT_ERROR ]] || return 1
   if [[ $IS_SET_BACK == no ]] && ! is_drained; then
-    # The checkpoints can only be deleted on a drained node. Draining needs a kubelet that runs, so it gets its former settings back first.
+    # The checkpoints can only be deleted on a drained node. A drain needs a running kubelet, so the previous settings return first.
     return_former_node
     restart_services || true
     drain_this_node

@@ -1,5 +1,5 @@
-# Makes the host a member of the cluster, where it is not one already; prints the Node's UID. With ONLY_RETURN it only brings a
-# control plane back after a restore.
+# Runs `kubeadm join` on a worker or a control plane node, unless the host is a member of the cluster already, and prints the Node's UID.
+# With ONLY_RETURN, the step only brings a control plane node back after a restore.
 # Uses cluster/cluster.sh (install_pki, login_user_kubeconfig), control-plane/control-plane-baseline.sh (control_plane_to_baseline).
 # Uses control-plane/join-control-plane.sh (clear_learners, is_complete_control_plane, mark_control_plane, require_another_control_plane).
 # Uses control-plane/join-control-plane.sh (return_after_restore, return_to_etcd).
@@ -20,7 +20,7 @@ main() {
     if is_set_up && joined_before; then install_user_pods; fi
     return
   fi
-  # This comes before the first request, because a control plane's kubelet asks its own API server, which needs its etcd member.
+  # This comes before the first request, because a control plane node's kubelet asks its own API server, which needs its etcd member.
   if [[ $ROLE == control-plane ]] && is_set_up && joined_before; then return_to_etcd; fi
   [[ -z $ROLLBACK_FROM ]] || rejoin_with_wanted_kubelet
   if is_member; then
@@ -44,8 +44,9 @@ main() {
   printf %s "$NODE_UID"
 }
 
-# rejoin_with_wanted_kubelet: a restored snapshot lacks the Node of a worker that has joined later. After a rollback, that worker's kubelet
-# is newer than the API servers, so kubeadm would refuse it, and its update needs a Node.
+# rejoin_with_wanted_kubelet: lets a worker join again in place, after a restore with a rollback. The restored snapshot lacks the Node of a
+# worker that has joined later. That worker's kubelet is newer than the API servers, so kubeadm would refuse it, and its update needs a
+# Node.
 rejoin_with_wanted_kubelet() {
   is_set_up && joined_before && [[ -f $JOIN_CONF ]] && has_downloads "$KUBELET_PACKAGES" || return 0
   [[ $(own_node_uid 2>&1 || true) == *NotFound* ]] || return 0
@@ -53,7 +54,7 @@ rejoin_with_wanted_kubelet() {
   write_patches "$PATCHES"
   replace_kubelet_in_place rejoin_worker "$KUBEADM_CONFIG"
   rm -f /etc/kubernetes/bootstrap-kubelet.conf
-  # If the Node does not come, the host is reset.
+  # If the Node does not appear, main resets the host.
   wait_until 90 "the kubelet to register its Node" own_node_uid || true
 }
 
@@ -61,7 +62,8 @@ read_node_uid() {
   NODE_UID=$(own_node_uid)
 }
 
-# save_joined_node: what kubeadm has just written is the baseline until the next update, which is the step that can write it again.
+# save_joined_node: records the files that kubeadm has just written for `kubeadm-ha drift`. They go into the baseline of the update, because
+# the update is the step that can write them again.
 save_joined_node() {
   begin_baseline
   kubelet_to_baseline
@@ -69,15 +71,16 @@ save_joined_node() {
   save_baseline update
 }
 
-# reach_api SECONDS PATH
+# reach_api SECONDS PATH: ends the step unless the API answers this request through the load balancer in time.
 reach_api() {
   wait_until "$1" "the API through the load balancer" api_answers "$ENDPOINT" "$2" ||
     die "the Kubernetes API does not answer this host through the load balancer at $ENDPOINT" \
       "check the load balancer's journal, the route and firewalls${HAIRPIN:+; $HAIRPIN}"
 }
 
-# is_member: succeeds for a former member unless the API says that its Node is gone. An API that does not answer, or rejects the kubelet's
-# credential, is no reason to reset the host. The exception is a worker whose credential has expired; a control plane renews its own.
+# is_member: succeeds for a host that has joined, unless the API says that its Node is gone. An API that does not answer, or rejects the
+# kubelet's credential, is no reason to reset the host. The exception is a worker whose credential has expired. A control plane node renews
+# its own.
 is_member() {
   local answer
   is_set_up || return 1
@@ -95,7 +98,8 @@ own_node_uid() {
   retry_api kubectl --kubeconfig /etc/kubernetes/kubelet.conf --request-timeout=10s get node "$HOST_NAME" -o 'jsonpath={.metadata.uid}'
 }
 
-# Removes what an interrupted join left: on this host, and for a control plane its learner in stacked etcd and its Node.
+# clear_interrupted_join: removes what an interrupted join has left on this host, and for a control plane node its etcd learner and its
+# Node.
 clear_interrupted_join() {
   if [[ $ROLE == control-plane ]]; then
     ! joined_before || require_another_control_plane
@@ -112,8 +116,8 @@ clear_interrupted_join() {
   if [[ $ROLE == control-plane ]]; then delete_node "$HOST_NAME"; fi
 }
 
-# join_cluster BEGIN: tries again for a minute if an API server that is not ready interrupts the join; nothing else refuses kubeadm a
-# connection. It also tries again while the old Node of a worker that was down still counts as Ready.
+# join_cluster BEGIN: runs `kubeadm join`. Until a minute after BEGIN, it tries again if an API server was not ready (nothing else refuses
+# kubeadm a connection), or if the old Node of a worker that was down still counts as Ready.
 join_cluster() {
   local said
   # The fix names both steps in full, because any wildcard beside the name w1 would also select a host such as gpu-w1 or w1-b.
@@ -124,7 +128,7 @@ join_cluster() {
   [[ $ROLE == worker ]] || install_pki
   write_if_changed "$STATE/kubeadm-join.yaml" 0600 "$KUBEADM_CONFIG"
   write_patches "$PATCHES"
-  # After an interrupted `kubeadm init` it is disabled. kubeadm reloads systemd.
+  # After an interrupted `kubeadm init` the kubelet is disabled. kubeadm reloads systemd.
   run_logged systemctl enable --no-reload kubelet
   note "kubeadm join"
   if said=$(kubeadm_join 2>&1); then
@@ -139,8 +143,8 @@ join_cluster() {
   fi
 }
 
-# kubeadm_join: restarts a control plane's kubelet as soon as its own API server serves. The kubelet has asked it in vain before, and would
-# wait for up to half a minute until its next attempt.
+# kubeadm_join: runs kubeadm, and restarts a control plane node's kubelet as soon as the node's own API server serves. The kubelet has asked
+# that server in vain before, and would wait for up to half a minute until its next attempt.
 kubeadm_join() {
   run_logged kubeadm join --config "$STATE/kubeadm-join.yaml" &
   while [[ $ROLE == control-plane ]] && kill -0 $! 2>>"$LOG"; do

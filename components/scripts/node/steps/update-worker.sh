@@ -1,5 +1,5 @@
-# Brings a worker to the Kubernetes version and the settings of the stack file, after all control planes. The kubelet's
-# settings are in the cluster, and prepare-node has brought containerd's.
+# Brings a worker to the Kubernetes version and the settings of the stack file, after all control plane nodes. The kubelet's settings come
+# from kubeadm's ConfigMap, and the step prepare-node has put containerd's settings on the host.
 # Uses host/hardened-files.sh (follow_profile), keys/kubelet-certificates.sh (follow_kubelet_keys), lib/commands.sh (repair_advice).
 # Uses lib/lib.sh (die), node/node-baseline.sh (undo_kubelet_edits), node/node.sh (kube), node/patches.sh (write_patches).
 # Uses node/update-node.sh (return_unharmed_node, start_node, update_node).
@@ -20,7 +20,7 @@ main() {
   update_node
 }
 
-# require_own_node: a kubelet that keeps running does not register a deleted Node again.
+# require_own_node: ends the step if this host's Node was deleted. A kubelet that keeps running does not register its Node again.
 require_own_node() {
   local node
   node=$(kube get node "$HOST_NAME" --ignore-not-found -o name)
