@@ -70,6 +70,17 @@ export function preflightProgram(parameters: object): string {
   return `${formatGuard()}${compact(preflightText(script, { ...parameters }))}run_step preflight\n`;
 }
 
+function joined(names: readonly string[]): string {
+  return names.map(script).join("");
+}
+
+/** Joins scripts, and notes the line before each. With these notes, `unexpected` in lib.sh names the file and the line of a failure. */
+function joinedWithFileStarts(names: readonly string[]): string {
+  const fileStart = (name: string): string =>
+    name.endsWith(".jq") ? "" : `FILE_STARTS+=("$LINENO ${name}.sh")\n`;
+  return names.map((name) => fileStart(name) + script(name)).join("");
+}
+
 /** What every step that only reads can use. */
 const inspectionScripts = [
   "sections",
@@ -88,25 +99,24 @@ const inspectionScripts = [
  */
 export function programOf(step: Step, role: Role = "control-plane"): string {
   const { program, needs = [] } = steps[step];
-  const textWith = (...first: readonly string[]): string =>
-    [...first, ...needs, step].map(script).join("");
+  const namesWith = (...first: readonly string[]): string[] => [...first, ...needs, step];
   const run = `run_step ${step}\n`;
   switch (program) {
     case "role":
-      return formatGuard() + textWith(...scriptsOf([role]).shared) + run;
+      return formatGuard() + joinedWithFileStarts(namesWith(...scriptsOf([role]).shared)) + run;
     case "inspection":
-      return `${textWith(...inspectionScripts)}main; exit\n`;
-    case "conversion":
-      return (
-        textWith(...scriptsOf(["control-plane"]).shared, "services", "conversion", "layout") + run
-      );
+      return `${joined(namesWith(...inspectionScripts))}main; exit\n`;
+    case "conversion": {
+      const { shared } = scriptsOf(["control-plane"]);
+      return joinedWithFileStarts(namesWith(...shared, "services", "conversion", "layout")) + run;
+    }
     case "short":
-      return formatGuard() + compact(textWith()) + run;
+      return formatGuard() + compact(joined(namesWith())) + run;
     case "lock":
-      return `${textWith()}main </dev/null; exit\n`;
+      return `${joined(namesWith())}main </dev/null; exit\n`;
     case "stream":
       // With the `exit` in its last line, bash never takes the data for commands.
-      return `${formatGuard()}${textWith()}run_step ${step}; exit\n`;
+      return `${formatGuard()}${joinedWithFileStarts(namesWith())}run_step ${step}; exit\n`;
     case undefined:
       throw new Error(`the step ${step} brings no program`);
   }

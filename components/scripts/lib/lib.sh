@@ -101,9 +101,18 @@ full_file_systems() {
     $3 > 0 && $4 == 0 { print $1 " (no inodes free)" }' || true
 }
 
-# unexpected LINE COMMAND: reports a failed command and the functions around it. Its variables are not expanded, because they may be secret.
+# unexpected LINE COMMAND: reports a failed command, its place in the repository, such as `node.sh:12`, and the functions around it. The
+# command's variables are not expanded, because they may be secret.
 unexpected() {
-  die "failed at line $1: ${2%%$'\n'*} (${FUNCNAME[*]:1})"
+  local line start place="in ${FUNCNAME[1]}"
+  line=$(as_number "$1")
+  [[ ${BASH_SOURCE[1]:-} != *.sh ]] || place="at ${BASH_SOURCE[1]##*/}:$line"
+  # A program that is joined from several files notes `LINE FILE` before each of them (components/programs/bundle.ts). A compact program
+  # has lost its line numbers, so there the function's name must do.
+  for start in "${FILE_STARTS[@]}"; do
+    ((line <= $(as_number "${start% *}"))) || place="at ${start#* }:$((line - $(as_number "${start% *}")))"
+  done
+  die "failed $place: ${2%%$'\n'*} (${FUNCNAME[*]:1})"
 }
 
 # owner: prints `cluster name role` from the host's marker, or nothing if there is no marker.

@@ -30,7 +30,7 @@ describe("run_step", () => {
     );
     expect({ code, stdout }).toEqual({ code: 1, stdout: "" });
     expect(stderr).toMatch(
-      /^cp1: test: failed at line \d+: ls \/nothing \$1 >[^\n]* \(look main run_step[^)]*\)\n {2}fix: see \/var\/log\/kubeadm-ha\/test\.log and journalctl[^\n]*\n$/,
+      /^cp1: test: failed in look: ls \/nothing \$1 >[^\n]* \(look main run_step[^)]*\)\n {2}fix: see \/var\/log\/kubeadm-ha\/test\.log and journalctl[^\n]*\n$/,
     );
     expect(stderr).not.toContain("secret");
   });
