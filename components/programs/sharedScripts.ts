@@ -71,7 +71,8 @@ const sharedScripts: readonly (readonly [roles: readonly Role[], ...names: strin
   [controlPlanes, "static-pods", "user-pods", "user-pods-smoke-test", "running-pods"],
   [controlPlanes, "control-plane-files", "encryption", "static-pod-rollback"],
   [controlPlanes, "control-plane-baseline", "join-control-plane", "kubeadm-certificates"],
-  [controlPlanes, "certificate-dates", "render-static-pods", "version-rollback"],
+  [controlPlanes, "certificate-dates", "render-static-pods"],
+  [controlPlanes, "control-plane-update", "version-rollback"],
   [controlPlanes, "kubeadm-upgrade", "check-upgrade", "check-network", "check-pod-security"],
   [
     controlPlanes,

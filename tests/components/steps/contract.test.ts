@@ -43,6 +43,7 @@ const partsOf: Readonly<Record<string, readonly string[]>> = {
   "prepare-etcd": ["etcd-release"],
   "join-etcd": ["etcd-release"],
   "update-control-plane": [
+    "control-plane-update",
     "kubeadm-certificates",
     "join-control-plane",
     "update-node",

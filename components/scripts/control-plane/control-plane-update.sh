@@ -1,0 +1,103 @@
+# The parts that a control plane node's update (steps/update-control-plane.sh) and its rollback (version-rollback.sh) share.
+# Uses cluster/cluster.sh (cluster_record, find_stacked_etcd, key_copies, other_control_planes).
+# Uses control-plane/control-plane-baseline.sh (undo_manifest_edits).
+# Uses control-plane/join-control-plane.sh (is_complete_control_plane, return_to_etcd).
+# Uses control-plane/kubeadm-certificates.sh (renew_kubelet_certificate), control-plane/running-pods.sh (refuse_second_manifests).
+# Uses control-plane/static-pod-rollback.sh (failing_static_pod, replace_with_former_manifests, wait_for_static_pods).
+# Uses etcd/etcdctl.sh (can_restart, release_member), etcd/existing-etcd.sh (revive_with_new_etcd_ca), host/adoption.sh (was_adopted).
+# Uses host/hardened-files.sh (follow_profile), lib/commands.sh (run_logged), lib/lib.sh (die, note), lib/wait.sh (wait_until).
+# Uses network/pod-range.sh (follow_pod_range), node/kubelet.sh (kubelet_version), node/node-baseline.sh (undo_kubelet_edits).
+# Uses node/node.sh (is_set_up, joined_before, kube), node/update-node.sh (start_node, update_node).
+
+# ready_control_plane: repairs what would stand in the way of a change, so that the kubelet runs, the API answers and etcd has its member.
+# It sets IS_MEMBER to `no` if the host has yet to join, in which case the caller has nothing to do. The result is no exit code, because
+# bash would ignore all errors inside a function whose exit code is tested.
+ready_control_plane() {
+  local node
+  IS_MEMBER=no
+  undo_kubelet_edits
+  follow_profile
+  if ! has_joined; then
+    leave_to_join "not a member yet"
+    return
+  fi
+  refuse_second_manifests
+  renew_kubelet_certificate
+  start_node
+  revive_with_new_etcd_ca
+  if [[ -d $FORMER_MANIFESTS ]]; then restore_api; else undo_manifest_edits; fi
+  node=$(kube get node "$HOST_NAME" --ignore-not-found -o name)
+  if [[ -z $node ]]; then
+    leave_to_join "its Node was deleted: \`join\` lets it join again"
+    return
+  fi
+  # New files or certificates come with the join credential, and no join follows that would delete it.
+  rm -f "$JOIN_CONF"
+  # The static pods cannot restart without etcd.
+  return_to_etcd
+  # The node may have been in maintenance during a restore.
+  follow_pod_range
+  if was_adopted; then add_missing_keys; fi
+  IS_MEMBER=yes
+}
+
+# has_joined: succeeds if this host is a member, even if its join was interrupted after the last phase.
+has_joined() {
+  is_set_up && { joined_before || is_complete_control_plane; }
+}
+
+# leave_to_join WHY: notes why the host is left to the step `join`, which will also write this step's baseline (lib/baseline.sh).
+leave_to_join() {
+  note "$1"
+  unset BASELINE
+}
+
+# restore_api: brings the API back after an interrupted update, which may have left the only control plane node with an API server that
+# does not work.
+restore_api() {
+  local failed
+  if wait_until 60 "the API" cluster_record clusterId; then return; fi
+  if ! wait_for_static_pods; then
+    failed=$(failing_static_pod)
+    note "$failed does not work after an interrupted run; rolling back to the previous settings"
+    replace_with_former_manifests "$failed"
+  fi
+  wait_until 150 "the API" cluster_record clusterId || die "the Kubernetes API does not answer after an interrupted update" \
+    "see /var/log/pods/kube-system_kube-apiserver-$HOST_NAME*, and the load balancer's journal"
+}
+
+# add_missing_keys: installs the keys that an adopted node lacks, such as a CA's key, with which kubeadm is about to issue certificates.
+add_missing_keys() {
+  local original copy
+  while read -r original copy; do [[ -e $copy ]] || run_logged install -D -m 0600 "$original" "$copy"; done < <(key_copies)
+}
+
+# upload_config kubeadm|kubelet: writes these settings into their ConfigMap.
+upload_config() {
+  run_logged kubeadm init phase upload-config "$1" --config "$SETTINGS_FILE" --kubeconfig "$ADMIN_CONF"
+}
+
+# update_node_and_record: updates the kubelet and containerd. The kubelet gets its settings from the ConfigMap kubelet-config. If it does
+# not work with them, the ConfigMap is set back, so that no other node gets them.
+update_node_and_record() {
+  release_for_new_kubelet
+  FORMER_RECORD=$(kube -n kube-system get configmap kubelet-config -o json | jq '{ data }')
+  # This is a trap because bash would ignore errors inside `if ! (update_node)`.
+  trap 'run_logged kube -n kube-system patch configmap kubelet-config --type merge -p "$FORMER_RECORD"' EXIT
+  upload_config kubelet
+  update_node
+  trap - EXIT
+}
+
+# release_for_new_kubelet: makes sure that etcd can do without this node's member before a change between the kubelets 1.30 and 1.31, which
+# restarts all containers.
+release_for_new_kubelet() {
+  local version others
+  [[ $ETCD_TOPOLOGY == stacked && $KUBERNETES_VERSION == 1.3[01].* ]] || return 0
+  version=$(kubelet_version)
+  [[ ${version%.*} != "${KUBERNETES_VERSION%.*}" && $version == 1.3[01].* ]] || return 0
+  others=$(other_control_planes)
+  [[ -n $others ]] || return 0
+  find_stacked_etcd "$ADDRESS"
+  release_member can_restart
+}
