@@ -1,5 +1,5 @@
-# The part of check-members that refuses another pod network than the cluster has, and changes of Cilium that would break it. Two pod
-# networks at once work on no node, and a former one leaves its interfaces and configuration on each.
+# The part of the step check-members that refuses a pod network other than the cluster's, and changes of Cilium that would break it. No node
+# works with two pod networks at once, and an earlier network leaves its interfaces and configuration on each node.
 # Uses addons/manifests.sh (recorded_objects), cluster/cluster.sh (cluster_record), lib/commands.sh (cannot_check), lib/lib.sh (die).
 # Uses lib/records.sh (pick), lib/versions.sh (minor_of), network/cilium.sh (cilium_daemon).
 # Uses network/pod-networks.sh (is_left_to_user, network_daemons), node/node.sh (kube).
@@ -10,7 +10,8 @@ check_network() {
   [[ $NETWORK_PLUGIN =~ ^(manifest|chart|none)$ ]] || refuse_unknown_network
 }
 
-# In a stack without a pod network, one that lacks our annotation was installed by the user, and may stay.
+# refuse_other_networks: ends the step if a network of OTHER_NETWORKS is installed. If the stack file has no pod network, a network that
+# lacks our annotation was installed by the user, and may stay.
 refuse_other_networks() {
   local name namespace daemon removal found
   while read -r name namespace daemon removal; do
@@ -22,8 +23,8 @@ refuse_other_networks() {
   done < <(pick pod-network 'name namespace daemon removal' <<<"$OTHER_NETWORKS")
 }
 
-# network_came_with_cluster: succeeds if the stack has taken the cluster over, and has never applied a pod network. One that was released
-# before still has our annotation.
+# network_came_with_cluster: succeeds if the stack has adopted the cluster, and has never applied a pod network. The annotation cannot tell
+# that, because a cluster that another stack has released still has it.
 network_came_with_cluster() {
   local adopted applied
   { adopted=$(cluster_record adopted) && applied=$(recorded_objects pod-network); } ||
@@ -31,8 +32,8 @@ network_came_with_cluster() {
   [[ $adopted == yes && -z $applied ]]
 }
 
-# refuse_unknown_network: before flannel or Cilium is first installed, looks on this node for the configuration of any other pod network.
-# Their files begin with a low number, so that they come before those of podman and containerd.
+# refuse_unknown_network: before flannel or Cilium is first installed, ends the step if this node has the configuration of any other pod
+# network. The files of pod networks begin with a low number, so that they come before those of podman and containerd.
 refuse_unknown_network() {
   local files daemons
   files=$(find /etc/cni/net.d -maxdepth 1 -regex '.*/[01].-.*\.\(conf\|conflist\|json\)' 2>>"$LOG" | sort | paste -sd ' ') || true
@@ -43,13 +44,14 @@ refuse_unknown_network() {
       "delete its objects, delete $files on every node, reboot the nodes one at a time"
 }
 
-# refuse_network WHAT NAME REMOVAL
+# refuse_network WHAT NAME REMOVAL: ends the step. REMOVAL tells the user how to remove the network NAME.
 refuse_network() {
   die "$1" "revert network.cni, and move your workloads to a new cluster with the other network; or remove $2 first, which disconnects all\
  pods: $3, then $RUN_AGAIN"
 }
 
-# check_cilium: CILIUM_SETTINGS has the wanted version, routing, replaceKubeProxy and encryption.
+# check_cilium: refuses changes that a running Cilium cannot take. CILIUM_SETTINGS has the wanted version, routing, replaceKubeProxy and
+# encryption.
 check_cilium() {
   local version routing replaces encryption installed proxy
   read -r version routing replaces encryption <<<"$CILIUM_SETTINGS"
@@ -67,7 +69,7 @@ check_cilium() {
   fi
 }
 
-# refuse_cilium_jump INSTALLED WANTED: Cilium supports going up or down by one minor version.
+# refuse_cilium_jump INSTALLED WANTED: ends the step if the versions differ by more than the one minor version that Cilium supports.
 refuse_cilium_jump() {
   local from to
   [[ $1 =~ ^[0-9]+\.[0-9]+\. ]] || die "the version of the cluster's Cilium is unknown" \
@@ -78,7 +80,8 @@ refuse_cilium_jump() {
     "first run \`pulumi up\` with a release of kubeadm-ha that has Cilium 1.$((to > from ? from + 1 : from - 1)): kubeadm-ha/CHANGELOG.md"
 }
 
-# refuse_cilium_change SETTING KEY WANTED: KEY is the setting's name in Cilium's ConfigMap. If somebody has deleted that, the run restores it.
+# refuse_cilium_change SETTING KEY WANTED: ends the step if Cilium's ConfigMap has another value under KEY. If somebody has deleted the
+# ConfigMap, the run restores it.
 refuse_cilium_change() {
   local now
   now=$(cilium_setting "$2")
@@ -87,8 +90,9 @@ refuse_cilium_change() {
       "revert it, or create a new cluster"
 }
 
-# refuse_encryption_change WANTED: an agent with WireGuard sends all packets of the tunnel through it, also to nodes that have no key. So
-# the first node with the new setting would be cut off. Without WireGuard its key is missing, so another one shows that the ConfigMap exists.
+# refuse_encryption_change WANTED: ends the step if the encryption would change. An agent with WireGuard sends all packets of the tunnel
+# through WireGuard, also to nodes that have no key, so the first node with the new setting would be cut off. The ConfigMap lacks
+# enable-wireguard if WireGuard is off, so routing-mode shows whether the ConfigMap exists.
 refuse_encryption_change() {
   local exists enabled now=none wanted=false
   exists=$(cilium_setting routing-mode)
@@ -100,7 +104,7 @@ refuse_encryption_change() {
     "revert it; or accept an outage of the pod network, set enable-wireguard to $wanted yourself, and $RUN_AGAIN (kubeadm-ha/docs/configure/pod-networks.md)"
 }
 
-# cilium_setting KEY: prints its value in Cilium's ConfigMap, or nothing.
+# cilium_setting KEY: prints this key's value in Cilium's ConfigMap, or nothing.
 cilium_setting() {
   kube -n kube-system get configmap cilium-config --ignore-not-found -o "jsonpath={.data.$1}"
 }

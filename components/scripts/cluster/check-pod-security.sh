@@ -1,14 +1,14 @@
-# The check before the hardened profile makes a running cluster enforce Pod Security. Pods that run are not affected, so without it nobody
-# would notice until one of them has to be created again, perhaps when its node is drained. A restore repeats the check, because
-# the snapshot may be older than the namespaces' labels.
+# The part of the step check-members that finds the pods which Pod Security would refuse, before `profile: hardened` makes a running cluster
+# enforce it. Running pods are not affected, so nobody would notice until such a pod has to be created again, perhaps in a drain. A restore
+# repeats the check, because the snapshot may be older than the namespaces' labels.
 # Uses cluster/check-upgrade.sh (ignored, problem, recorded_settings), lib/lib.sh (die, not_checked, warn), node/node.sh (kube).
 
 ENFORCING_LABEL=pod-security.kubernetes.io/enforce
 POD_SECURITY_HELP="make the pods meet the Pod Security Standard restricted, or give their namespace another level with\
  \`kubectl label namespace NAME $ENFORCING_LABEL=baseline\` (or privileged)"
 
-# check_pod_security: ends the step if pods would be refused. It checks only until the first control plane has the profile's defaults
-# (config/presets/files.ts).
+# check_pod_security: ends the step if pods would be refused. It only checks until the first control plane node has the profile's admission
+# configuration.
 check_pod_security() {
   local recorded problems=''
   if [[ -z $EXEMPT_NAMESPACES ]] || ignored PodSecurity; then return; fi
@@ -19,7 +19,7 @@ check_pod_security() {
     "$POD_SECURITY_HELP, then $RUN_AGAIN; to go on anyway, set kubernetes.ignorePreflightErrors: [PodSecurity]; no node was changed"
 }
 
-# warn_of_pods_after_restore: is the check after a restore. The API servers enforce Pod Security already, so a failure would prevent nothing.
+# warn_of_pods_after_restore: only warns of such pods, because after a restore the API servers enforce Pod Security already.
 warn_of_pods_after_restore() {
   local problems='' line
   if ignored PodSecurity; then return; fi
@@ -29,7 +29,7 @@ warn_of_pods_after_restore() {
   done <<<"$problems"
 }
 
-# find_refused_pods: adds a line to the caller's `problems` for each kind of them.
+# find_refused_pods: adds a line to the caller's `problems` for each group of pods that would be refused.
 find_refused_pods() {
   local namespaces namespace
   # A namespace with the label keeps its level.
@@ -39,8 +39,8 @@ find_refused_pods() {
   done
 }
 
-# add_refused_pods NAMESPACE: adds a line to `problems` for each warning with which the API answers a dry run of the label. It names one
-# pod of those that fail for the same reasons.
+# add_refused_pods NAMESPACE: labels the namespace in a dry run, and adds each warning of the API to `problems`. A warning names one pod for
+# all that fail for the same reasons.
 add_refused_pods() {
   local said line labels=("$ENFORCING_LABEL=restricted")
   # The API server looks at the pods only if the labels change what it enforces. It takes a version that does not exist yet for the newest.

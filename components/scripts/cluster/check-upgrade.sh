@@ -1,5 +1,5 @@
-# The checks before an upgrade of Kubernetes. They report everything in the cluster that stands against it, in one list. The preflights have
-# already compared the versions.
+# The part of the step check-members that checks the cluster before an upgrade of Kubernetes or etcd. It reports all obstacles in one list.
+# The hosts' preflights have already compared the versions.
 # Uses backup/snapshots.sh (snapshot_before), cluster/cluster.sh (find_stacked_etcd, node_states).
 # Uses etcd/etcd-upgrade.sh (make_etcd_ready_for, release_before_upgrade).
 # Uses etcd/etcdctl.sh (etcd_members, etcdctl_at, host_of, serves, status_field), lib/commands.sh (cannot_check, run_logged).
@@ -20,14 +20,14 @@ check_upgrade() {
     return
   fi
   kubelets=$(kubelet_versions)
-  # An interrupted upgrade goes on without checks, because what is unhealthy may be waiting for it. This host can tell, because an upgrade
-  # changes it first.
+  # An interrupted upgrade goes on without checks, because an unhealthy node may be waiting for it. This host knows of such an upgrade,
+  # because an upgrade changes this host first.
   if [[ -z $kubelets || $kubelets == "$KUBERNETES_VERSION" ]] || was_interrupted; then return; fi
   require_kubelet_versions
   lowest=$(head -n 1 <<<"$kubelets")
   minor=$(minor_of "$KUBERNETES_VERSION")
   note "an upgrade from Kubernetes $lowest to $KUBERNETES_VERSION"
-  # This ends the step if no member answers, which is not possible in the subshell below.
+  # find_stacked_etcd ends the step if no member answers, which it could not do in the subshell below.
   if [[ $ETCD_TOPOLOGY == stacked ]]; then
     find_stacked_etcd
     warn_of_unknown_etcd_release
@@ -46,8 +46,8 @@ $problems" "solve them, then $RUN_AGAIN; no node was upgraded"
   if [[ $ETCD_TOPOLOGY == stacked ]]; then make_etcd_ready_for "$(etcd_release)"; fi
 }
 
-# begin_rollback VERSION: ends the step unless a rollback from this version is confirmed, and takes its snapshot. No node must be healthy,
-# because the rollback may be its repair.
+# begin_rollback VERSION: ends the step unless the stack file confirms a rollback from this version, and takes a snapshot of etcd. The nodes
+# need not be healthy, because the rollback may be their repair.
 begin_rollback() {
   [[ ${1%.*} == "${ROLLBACK_FROM%.*}" ]] ||
     die "control planes have Kubernetes $1 already, and only a rollback goes to an older minor version" \
@@ -70,7 +70,7 @@ $problems" "correct kubernetes.cluster.etcd.local.imageTag, then $RUN_AGAIN; no 
   make_etcd_ready_for "$(etcd_release)"
 }
 
-# etcd_release_changes: succeeds if the wanted release of etcd is not the one in kubeadm's record.
+# etcd_release_changes: succeeds if the wanted release of etcd differs from the release in kubeadm's ConfigMap.
 etcd_release_changes() {
   local wanted
   wanted=$(etcd_release) || cannot_check "whether etcd's release changes: $(tail -n 1 "$LOG" | cut -c 1-300)" \
@@ -88,7 +88,7 @@ etcd_release() {
   kubeadm_images | etcd_release_in
 }
 
-# etcd_tag_of RELEASE: prints its tag in the repository of the wanted image, as etcdImageOf does (config/facts/kubeadmImages.ts).
+# etcd_tag_of RELEASE: prints this release's tag in the repository of the wanted image, as etcdImageOf does (config/facts/kubeadmImages.ts).
 etcd_tag_of() {
   if [[ $(kubeadm_images) == */etcd:v* ]]; then echo "v$1"; else echo "$1-0"; fi
 }
@@ -104,7 +104,7 @@ was_interrupted() {
   [[ -d $FORMER_MANIFESTS ]] && grep -qs "kube-apiserver:v$KUBERNETES_VERSION$" "$RENDERED/kube-apiserver.yaml"
 }
 
-# recorded_settings: prints kubeadm's record of the cluster's settings, which each updated control plane writes.
+# recorded_settings: prints the ClusterConfiguration in kubeadm's ConfigMap, which each updated control plane node writes.
 recorded_settings() {
   kube -n kube-system get configmap kubeadm-config -o 'jsonpath={.data.ClusterConfiguration}'
 }
@@ -113,7 +113,7 @@ recorded_version() {
   recorded_settings | sed -n 's/^kubernetesVersion: v//p'
 }
 
-# record_settings VERSION: writes that record for API servers that have another version than the stack file.
+# record_settings VERSION: writes kubeadm's ConfigMap with this version, for API servers that do not have the stack file's version yet.
 record_settings() {
   # shellcheck disable=SC2001 # a whole line
   run_logged kubeadm init phase upload-config kubeadm --config /dev/stdin --kubeconfig "$ADMIN_CONF" \
@@ -125,12 +125,12 @@ ignored() {
   [[ " ${IGNORED_CHECKS,,} " == *" ${1,,} "* || " ${IGNORED_CHECKS,,} " == *" all "* ]]
 }
 
-# problem TEXT
+# problem TEXT: prints a line for the list of obstacles.
 problem() {
   printf '    %s\n' "$1"
 }
 
-# require_kubelet_versions: ends the step if a member's Node has no version. That of a worker in maintenance is not compared.
+# require_kubelet_versions: ends the step if a member's Node reports no valid version. Workers in maintenance are not checked.
 require_kubelet_versions() {
   local compared unknown
   compared=$(pick member name role=control-plane <<<"$MEMBERS" && pick member name identity!=- <<<"$MEMBERS")
@@ -140,13 +140,13 @@ require_kubelet_versions() {
  used its credential. To go on without a worker, set \`maintenance: true\` in its entry; or remove the node. Then $RUN_AGAIN; no node was upgraded"
 }
 
-# versions_of_role ROLE: prints those lines for the members with this role that are not in maintenance.
+# versions_of_role ROLE: prints `NAME VERSION` for each member with this role that is not in maintenance.
 versions_of_role() {
   node_versions | among node-version name "$(pick member name role="$1" identity!=- <<<"$MEMBERS")"
 }
 
-# kubelet_versions: prints the versions of the control planes' kubelets, the oldest first. Those of workers do not say how far the cluster
-# is, because a pool can hold them back.
+# kubelet_versions: prints the versions of the control plane nodes' kubelets, the oldest first. The workers' versions do not say how far an
+# upgrade is, because a pool can hold its workers back.
 kubelet_versions() {
   versions_of_role control-plane | pick node-version version | sed 's/^v//' | sort -V -u
 }
@@ -162,7 +162,7 @@ workers_left_behind() {
   done < <(versions_of_role worker)
 }
 
-# unhealthy_nodes: reports them as problems. A node that has not joined yet, or is in maintenance, is no obstacle.
+# unhealthy_nodes: reports nodes and API servers that are not ready. A node that has not joined yet, or is in maintenance, is no obstacle.
 unhealthy_nodes() {
   local name address role states
   local -A ready=()
@@ -175,8 +175,8 @@ unhealthy_nodes() {
   done < <(pick member 'name address role' identity!=- <<<"$MEMBERS")
 }
 
-# control_planes_left_behind: reports control planes in maintenance that the upgrade would harm. They keep their version, and cannot skip a
-# minor version later. Also, no kubelet may be newer than an API server that it reaches.
+# control_planes_left_behind: reports control plane nodes in maintenance that the upgrade would harm. They keep their version, and cannot
+# skip a minor version later. Also, no kubelet may be newer than an API server that it reaches.
 control_planes_left_behind() {
   local name address version versions
   versions=$(node_versions)
@@ -200,6 +200,7 @@ stacked_etcd_problems() {
   etcd_release_problem
 }
 
+# etcd_release_problem: reports it if etcd cannot change from its running release to the wanted one.
 etcd_release_problem() {
   local wanted running client minor lowest
   wanted=$(etcd_release)

@@ -1,5 +1,6 @@
-# The cluster's lock, which admits one disruptive operation at a time (docs/develop/design.md#the-clusters-lock). It is the Lease kube-system/kubeadm-ha.
-# These functions also run on control planes that no stack has prepared, so they use only kubectl and kubeadm's own credential.
+# The cluster's lock, which admits one disruptive operation at a time (docs/develop/design.md#the-clusters-lock). The lock is the Lease
+# kube-system/kubeadm-ha. These functions also run on control plane nodes that no stack has prepared, so they use only kubectl and kubeadm's
+# own credential.
 # Uses lib/lib.sh (as_number), lib/words.sh (last_words).
 
 LEASES=/apis/coordination.k8s.io/v1/namespaces/kube-system/leases
@@ -9,7 +10,8 @@ own_api_server() {
   sed -n 's|.*--advertise-address=\([0-9.]*\).*|https://\1:6443|p' /etc/kubernetes/manifests/kube-apiserver.yaml 2>/dev/null
 }
 
-# ask_own_api ARGUMENTS...: prints kubectl's answer or its error. The endpoint is not asked, because the operation may be changing it.
+# ask_own_api ARGUMENTS...: runs kubectl against this host's API server, and prints the answer or the error. The endpoint is not used,
+# because the operation may be changing it.
 ask_own_api() {
   kubectl --kubeconfig "$LEASE_CREDENTIAL" --request-timeout=5s --server="$(own_api_server)" "$@" 2>&1
 }
@@ -20,7 +22,7 @@ read_cluster_lock() {
   [[ $LEASE == *'(NotFound)'* ]] && LEASE=''
 }
 
-# lease_field NAME: prints a text or a number of LEASE.
+# lease_field NAME: prints the field of LEASE with this name, which must be a text or a number.
 lease_field() {
   local pattern="\"$1\": *(\"([^\"]*)\"|([0-9]+))"
   [[ ! $LEASE =~ $pattern ]] || printf '%s' "${BASH_REMATCH[2]}${BASH_REMATCH[3]}"
@@ -34,7 +36,8 @@ lease_holds() {
   ((${age#-} < ${seconds:-0}))
 }
 
-# write_cluster_lock HOLDER SECONDS [TIME]: replaces LEASE. The API refuses that if another caller has written the Lease since it was read.
+# write_cluster_lock HOLDER SECONDS [RENEWAL-TIME]: writes the Lease. The API refuses that if another caller has written it since LEASE was
+# read.
 write_cluster_lock() {
   local format=+%Y-%m-%dT%H:%M:%S.000000Z request=(create --raw "$LEASES") since
   since=$(date -u "$format")
@@ -71,9 +74,9 @@ describe_lease() {
   printf '%s\t%s\t%s\t%s\n' "$1" "$(lease_field holderIdentity)" "$(lease_field acquireTime)" "$(lease_field renewTime)"
 }
 
-# end_cluster_lock HOLDER [unfinished]: gives the lock up, if this holder has it. The Lease of an unfinished operation stays as an expired
-# one, which makes the next holder look for what the operation has left. The second attempt is for the holder's last renewal, which may
-# write the Lease at the same time.
+# end_cluster_lock HOLDER [unfinished]: gives the lock up, if this holder has it. An unfinished operation leaves an expired Lease, which
+# makes the next holder look for what the operation has left. There are two attempts, because the holder's last renewal may write the Lease
+# at the same time.
 end_cluster_lock() {
   local LEASE _
   for _ in 1 2; do

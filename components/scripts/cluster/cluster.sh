@@ -1,4 +1,5 @@
-# What the steps of a control plane share beside node.sh: the cluster's record, its Nodes, the login user's kubeconfig, and the PKI.
+# The basics of the steps on control plane nodes, in addition to node/node.sh: the cluster's record, its Nodes, the login user's kubeconfig,
+# and the keys. The cluster's record is the ConfigMap kube-system/kubeadm-ha, with the cluster's id, its fixed settings and its members.
 # Uses control-plane/control-plane-files.sh (install_files), etcd/etcdctl.sh (find_healthy_member), host/adoptee.sh (is_former_id).
 # Uses keys/key-digests.sh (shares_key), lib/commands.sh (run_logged), lib/files.sh (write_if_changed), lib/lib.sh (die, note).
 # Uses lib/records.sh (except, pick), lib/wait.sh (wait_until), node/node.sh (api_answers, kube, mode_of_copy).
@@ -7,16 +8,17 @@ ADMIN_CONF=$STATE/admin.conf
 # This file names the login user who has got a kubeconfig.
 KUBECONFIG_USER_FILE=$STATE/kubeconfig-user
 
+# Part of the fix if a control plane node does not reach the endpoint.
 HAIRPIN="a control plane must also reach itself through the load balancer: AWS's Network Load Balancer needs client IP\
  preservation off for that, Azure's internal and Google Cloud's passthrough load balancers cannot do it (kubeadm-ha/docs/start/topologies.md)"
 
-# apply_objects MANIFEST: applies it on the server, which removes the fields that an earlier manifest had and this one lacks.
+# apply_objects MANIFEST: uses a server-side apply, which removes the fields that an earlier manifest had and this one lacks.
 apply_objects() {
   run_logged kube apply --server-side --force-conflicts --field-manager=kubeadm-ha -f - <<<"$1"
 }
 
-# find_stacked_etcd [EXCEPT-ADDRESS]: sets HEALTHY_MEMBER to a control plane whose etcd serves, or ends the step. It tries the recorded
-# control planes, and the wanted ones in MEMBERS.
+# find_stacked_etcd [EXCEPT-ADDRESS]: sets HEALTHY_MEMBER to the address of a control plane node whose etcd serves, or ends the step. It
+# tries the recorded nodes, and the wanted nodes in MEMBERS.
 find_stacked_etcd() {
   ETCD_HOSTS=$(printf '%s\n' "$(cluster_record members)" "${MEMBERS:-}" |
     pick member 'name address' role=control-plane | awk '!seen[$0]++')
@@ -24,7 +26,7 @@ find_stacked_etcd() {
     "start the other control planes, then $RUN_AGAIN"
 }
 
-# cluster_record FIELD: prints a field of the ConfigMap in which kubeadm-ha keeps its record of the cluster.
+# cluster_record FIELD: prints a field of the cluster's record.
 cluster_record() {
   kube -n kube-system get configmap kubeadm-ha -o "go-template={{ index .data \"$1\" }}"
 }
@@ -34,7 +36,7 @@ recorded_id() {
   kube -n kube-system get configmap kubeadm-ha --ignore-not-found -o 'jsonpath={.data.clusterId}'
 }
 
-# create_cluster_record RBAC-VERSION [--from-literal=FIELD=TEXT]: creates it with CLUSTER_ID and SETTINGS, and without members.
+# create_cluster_record RBAC-VERSION [--from-literal=FIELD=TEXT]: creates the record with CLUSTER_ID and SETTINGS, and without members.
 create_cluster_record() {
   kube -n kube-system create configmap kubeadm-ha --dry-run=client -o yaml \
     --from-literal=clusterId="${CLUSTER_ID:?}" --from-literal=settings="${SETTINGS:?}" --from-literal=members= \
@@ -43,8 +45,9 @@ create_cluster_record() {
   rm -f "$STATE/record.yaml"
 }
 
-# record_adopted_cluster: gives a cluster what `init` would have, unless it has a record. One of format 1 has other columns and settings,
-# and is replaced. With the installed version in the record, kubeadm's roles stay as the user has them until the next upgrade.
+# record_adopted_cluster: gives an adopted cluster the record and the roles that `init` would have created, unless it has a record. A record
+# of kubeadm-ha 0.1.0 has other columns and settings, and is replaced. The record gets the installed kubeadm's version, so that kubeadm's
+# roles stay as the user has them until the next upgrade.
 record_adopted_cluster() {
   local id
   id=$(recorded_id)
@@ -67,17 +70,17 @@ node_states() {
     | "\(.metadata.name) \([.status.conditions[]? | select(.type == "Ready").status][0] // "" | as_word)"'
 }
 
-# nodes_down: prints the names of the nodes that are down. Kubernetes does not know whether such a node is Ready.
+# nodes_down: prints the names of the nodes that are down, which are those whose condition Ready is Unknown.
 nodes_down() {
   node_states | pick node-state name ready=Unknown
 }
 
-# kubeadm sets both on control planes. The taint keeps users' pods away, and the label keeps away the load balancers of Services, such as
-# MetalLB or a cloud's.
+# kubeadm sets this taint and this label on control plane nodes. The taint keeps users' pods away, and the label keeps away the load
+# balancers of Services, such as MetalLB or a cloud's.
 CONTROL_PLANE_TAINT="node-role.kubernetes.io/control-plane:NoSchedule"
 EXCLUDING_LABEL="node.kubernetes.io/exclude-from-external-load-balancers"
 
-# set_apart NODE: gives it that taint and that label.
+# set_apart NODE: gives the Node that taint and that label.
 set_apart() {
   run_logged kube taint node "$1" --overwrite "$CONTROL_PLANE_TAINT"
   run_logged kube label node "$1" --overwrite "$EXCLUDING_LABEL="
@@ -91,8 +94,8 @@ unconfirmed_members() {
   printf '%s' "${names#<no value>}"
 }
 
-# other_control_planes: prints the addresses of the other control planes that have joined, a line each. Those that a restore has left
-# behind do not count.
+# other_control_planes: prints the addresses of the other control plane nodes that have joined, a line each. Unconfirmed members do not
+# count.
 other_control_planes() {
   local recorded unconfirmed name address node
   { recorded=$(cluster_record members) && unconfirmed=$(unconfirmed_members); } || return 1
@@ -110,6 +113,7 @@ require_api_server() {
  If they are permanently lost, first remove them with \`gone: true\` in a run that changes no setting"
 }
 
+# one_answers ADDRESSES: succeeds if one of these API servers is ready.
 one_answers() {
   local address
   for address in $1; do
@@ -118,7 +122,7 @@ one_answers() {
   return 1
 }
 
-# The login user's kubectl works on control planes, as after kubeadm's own instructions.
+# login_user_kubeconfig: copies admin.conf to ~/.kube/config of KUBECONFIG_USER, as kubeadm's own instructions do.
 login_user_kubeconfig() {
   local home group file
   write_if_changed "$KUBECONFIG_USER_FILE" 0600 "$KUBECONFIG_USER"
@@ -134,8 +138,8 @@ login_user_kubeconfig() {
   sync "$file" "$home/.kube"
 }
 
-# is_of_this_cluster KUBECONFIG: succeeds if it has this cluster and no other. A file with other clusters belongs to its owner, and is never
-# changed.
+# is_of_this_cluster KUBECONFIG: succeeds if the file has this cluster and no other. A file with other clusters belongs to its owner, and is
+# never changed.
 is_of_this_cluster() {
   local authorities
   authorities=$(kubectl --kubeconfig "$1" config view --raw \
@@ -147,8 +151,8 @@ is_of_this_cluster() {
   return 1
 }
 
-# install_pki: copies the cluster's CAs and keys from our own folder to where kubeadm looks for them, and installs the files that the
-# components' settings name.
+# install_pki: copies the cluster's CAs and keys from our own directory to kubeadm's, and installs the files that the components' settings
+# name.
 install_pki() {
   local original copy
   mkdir -p /etc/kubernetes/pki/etcd
@@ -156,8 +160,8 @@ install_pki() {
   while read -r original copy; do install -m "$(mode_of_copy "$copy")" "$original" "$copy"; done < <(key_copies)
 }
 
-# key_copies: prints a line for each of those keys, with its path in our folder and in kubeadm's. With an external etcd, control planes
-# lack the key of etcd's CA, so kubeadm cannot issue the API server's certificate for etcd, and gets ours.
+# key_copies: prints a line for each of those keys, with its path in our directory and in kubeadm's. With an external etcd, control plane
+# nodes lack the key of etcd's CA. So kubeadm cannot issue the API server's certificate for etcd, and gets ours.
 key_copies() {
   local file
   for file in ca.crt ca.key front-proxy-ca.crt front-proxy-ca.key sa.key sa.pub etcd/ca.crt; do

@@ -1,12 +1,13 @@
-# What a release removes from the cluster and from etcd.
+# Removes kubeadm-ha's own objects, annotations and etcd keys from a cluster, for `kubeadm-ha release`. That command (the step hand-over)
+# leaves a running cluster that no stack manages any more.
 # Uses cluster/cluster.sh (recorded_id), etcd/etcdctl.sh (etcdctl_at), host/adoption.sh (was_adopted).
 # Uses host/steps/hand-over.sh (is_released), lib/commands.sh (cannot_check, run_logged, run_or_die), lib/lib.sh (die), node/node.sh (kube).
 
-# It uses kubeadm's own credential, which is still there when a release runs again.
+# These functions use kubeadm's own credential, which is still there if the command runs a second time.
 ADMIN_CONF=/etc/kubernetes/admin.conf
 
-# check_own_cluster: ends the step unless the API answers for this stack's cluster. Only a release removes the record, and a takeover
-# may have failed before it wrote one.
+# check_own_cluster: ends the step unless the API answers for this stack's cluster. The cluster's record (the ConfigMap kubeadm-ha) may only
+# be missing if the command has already removed it, or if an adoption failed before it wrote the record.
 check_own_cluster() {
   local id
   id=$(recorded_id) || die "the Kubernetes API does not answer with $ADMIN_CONF" "repair the cluster (\`kubeadm-ha status\`), then $RUN_AGAIN"
@@ -14,7 +15,8 @@ check_own_cluster() {
     die "another cluster answers for $ADMIN_CONF (id ${id:-none})" "see that the endpoint leads to this stack's load balancer"
 }
 
-# refuse_open_turns: only a turn's record says that the cordon of its Node is not the user's.
+# refuse_open_turns: ends the step if kubeadm-ha still has a node cordoned. Only our annotation (turns/turn-record.sh) says that the cordon
+# is not the user's, and the annotation is about to be removed.
 refuse_open_turns() {
   local found
   found=$(kube get nodes -o json | jq -r "$TURN_OF_NODE"' [.items[] | select(turn.cordon) | "\(.metadata.name) (\(turn.by))"] | join(", ")') ||
@@ -22,7 +24,7 @@ refuse_open_turns() {
   [[ -z $found ]] || die "these nodes are still out of service: $found" "let that command finish, or uncordon them; then $RUN_AGAIN"
 }
 
-# remove_cluster_records: the record goes last, because it lists the objects that have our annotation.
+# remove_cluster_records: deletes the cluster's record last, because the record lists the objects that have our annotation.
 remove_cluster_records() {
   local record
   check_own_cluster
@@ -35,7 +37,7 @@ remove_cluster_records() {
   run_logged kube -n kube-system delete configmap kubeadm-ha --ignore-not-found
 }
 
-# remove_our_roles: without its bindings, the join credential has no rights.
+# remove_our_roles: deletes our roles and their bindings, after which the join credential has no rights.
 remove_our_roles() {
   local all ours
   all=$(kube -n kube-system get rolebindings,clusterrolebindings,roles,clusterroles -o name)
@@ -43,8 +45,8 @@ remove_our_roles() {
   ((${#ours[@]} == 0)) || run_logged kube -n kube-system delete --ignore-not-found "${ours[@]}"
 }
 
-# disown_objects < LINES: takes lines of the layout `object`. The annotation does no harm, so a webhook that refuses the change does not
-# stop the release.
+# disown_objects < LINES: removes our annotation from each object, given as `KIND GROUP NAMESPACE NAME`. The annotation does no harm, so a
+# webhook that refuses the change does not stop the command.
 disown_objects() {
   local kind group namespace name said
   while read -r kind group namespace name; do
@@ -56,7 +58,8 @@ disown_objects() {
   done
 }
 
-# remove_etcd_records: a host without etcdctl is already cleaned, which comes after this. One without its key has written none.
+# remove_etcd_records: deletes the keys below kubeadm-ha/. A host without etcdctl has already done that, because its files are removed
+# afterwards. A host without etcd's client key has written no keys.
 remove_etcd_records() {
   [[ -x $LIBRARY/etcdctl && -f $PKI/etcd/client.key ]] || return 0
   run_or_die "etcd does not delete the keys of kubeadm-ha" "see that the member on this host runs and that etcd has quorum, then $RUN_AGAIN" \

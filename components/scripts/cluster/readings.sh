@@ -1,10 +1,11 @@
-# What `kubeadm-ha status` and the metrics read from the API server on this host. Each function prints a line of JSON (cli/commands/status/facts.ts):
-# the reading, or that it is slow if there is no answer within READ_SECONDS. After an error it prints nothing. They use curl, which starts
-# much faster than kubectl. Times are ages in seconds, by this host's clock.
+# Reads the cluster's state from the API server on this host, for `kubeadm-ha status` and the metrics. Each function read_* prints a
+# reading: a line of JSON such as {"nodes": […]} (cli/commands/status/facts.ts). Without an answer within READ_SECONDS it prints {"slow":
+# […]}, and after an error nothing. Times are ages in seconds, by this host's clock. The requests use curl, which starts much faster than
+# kubectl.
 # Uses control-plane/serving-approval.sh (approves_kubelets), lib/ports.sh (tcp_open), network/pod-paths.sh (reach_pods, runs_flannel).
 # Uses node/node.sh (embedded).
 
-# read_lists READING FILTER PATH...: gives the items of all these lists to jq's FILTER.
+# read_lists READING FILTER PATH...: fetches these lists of the API, and prints what jq's FILTER makes of all their items.
 read_lists() {
   local input
   [[ -v READINGS ]] || {
@@ -16,7 +17,8 @@ read_lists() {
   READINGS+=", (\$$1 | reading(\"$1\"; $2))"
 }
 
-# read_together COMMAND...: the command's calls of read_lists ask at the same time, and share one jq, whose start takes longer than a request.
+# read_together COMMAND...: runs the command so that its calls of read_lists ask at the same time, and share one jq, whose start takes
+# longer than a request.
 read_together() {
   local READINGS=empty READ_INPUTS=() READ_CERTIFICATE READ_KEY
   [[ -f $ADMIN_CONF ]] || return 0
@@ -40,9 +42,9 @@ fetch_lists() {
   esac
 }
 
-# Unlike the others, this one goes through the load balancer: an answer shows that the API is available to its clients. With flannel,
-# the same list has the addresses for reach_pods: a node's end of the tunnel has the first address of its pod subnet,
-# in each family.
+# read_nodes: is the only reading that goes through the load balancer, so an answer shows that the API is available to its clients. With
+# flannel, the same list has the addresses for reach_pods: a node's end of the tunnel has the first address of its pod subnet, in each
+# family.
 read_nodes() {
   local server found nodes
   server=$(sed -n 's/^ *server: //p' "$ADMIN_CONF" 2>>"$LOG") || true
@@ -61,14 +63,14 @@ read_nodes() {
       | "\(.metadata.name) \(.spec.podCIDR, (select(.metadata.annotations["flannel.alpha.coreos.com/backend-v6-data"]).spec.podCIDRs[1] | values)
         | split("/")[0])")' /api/v1/nodes)
   nodes=${found%%$'\n'*} server=${server#https://}
-  # An endpoint that accepts no connection is not slow, but away.
+  # An endpoint that accepts no connection is not slow, but unavailable.
   if [[ $nodes == '{"slow"'* ]] && ! tcp_open "${server%:*}" "${server##*:}"; then return 0; fi
   printf '%s\n' "$nodes"
   if [[ $nodes == '{"nodes"'* ]] && runs_flannel; then reach_pods "${found#"$nodes"}"; fi
   [[ $nodes != *'"silent":true'* ]] || SERVER=https://$server read_together read_what_waits "$nodes"
 }
 
-# read_what_waits NODES: prints the pods and the claims of the silent nodes in that reading.
+# read_what_waits NODES-READING: prints the pods and the volume claims that wait for a silent node, a node whose condition Ready is Unknown.
 read_what_waits() {
   read_stuck_pods "$1"
   read_lists localClaims '{localClaims: map(select(.status.phase == "Bound").spec | {name: "\(.claimRef.namespace)/\(.claimRef.name)",
@@ -76,12 +78,13 @@ read_what_waits() {
       | select(.key == "kubernetes.io/hostname" and .operator == "In").values | select(length == 1)[0])})}' '/api/v1/persistentvolumes?resourceVersion=0'
 }
 
-# The pods that no other node can replace while their own may still run them: those of StatefulSets, and those with a volume.
+# This jq function selects the pods that no other node can replace while their own node may still run them: pods of StatefulSets, and pods
+# with a volume.
 STUCK_POD='def stuck_pod: select(.status.phase | IN("Succeeded", "Failed") | not)
   | select(any(.metadata.ownerReferences[]?; .kind == "StatefulSet") or any(.spec.volumes[]?; .persistentVolumeClaim))
   | {name: "\(.metadata.namespace)/\(.metadata.name)", node: .spec.nodeName};'
 
-# read_stuck_pods NODES: prints those pods of the first ten silent nodes in that reading.
+# read_stuck_pods NODES-READING: prints such pods of the first ten silent nodes.
 read_stuck_pods() {
   local lists
   mapfile -t lists < <(jq -r '[.nodes[] | select(.silent)][:10][] | "/api/v1/pods?fieldSelector=spec.nodeName%3D\(.name)&resourceVersion=0"' <<<"$1")
@@ -89,8 +92,8 @@ read_stuck_pods() {
 }
 
 # read_system_pods [NAMESPACE/pods?labelSelector=SELECTOR...]: prints the pods of the control plane, CoreDNS, kube-proxy, the known pod
-# networks, and these lists. The restarts are those of the container that has the most. Version 0 is read from the API server's memory, not
-# from etcd.
+# networks, and these lists. A pod's restarts are those of the container that has the most. With resourceVersion=0, the API server answers
+# from its memory, not from etcd.
 read_system_pods() {
   local lists=('kube-system/pods?labelSelector='{'tier%3Dcontrol-plane','k8s-app+in+(kube-dns,kube-proxy)'}
     "${NETWORK_POD_LISTS[@]}" "$@")
@@ -111,9 +114,9 @@ read_system_pods() {
     }) | unique_by(.name)}' "${lists[@]/%/"&resourceVersion=0"}"
 }
 
-# read_waiting_pods: prints the pods that the scheduler has not looked at: it gives a condition even to one that it cannot place. Pods that
-# wait for a gate, a device or their group are left out, because it skips those on purpose. It also prints the ordinary pods that the
-# scheduler cannot place: those that tolerate no other taints than the ones that Kubernetes itself sets on a node in trouble.
+# read_waiting_pods: prints the pods that the scheduler has not looked at, which lack the condition PodScheduled. Pods that wait for a gate,
+# a device or their group are left out, because the scheduler skips them on purpose. The reading also has the ordinary pods that the
+# scheduler cannot place. A pod is ordinary if it only tolerates the taints that Kubernetes itself sets on a node in trouble.
 read_waiting_pods() {
   read_lists waitingPods '{waitingPods: map(select(.metadata.deletionTimestamp == null and all(.status.conditions[]?; .type != "PodScheduled")
     and (.spec | .schedulerName == "default-scheduler" and ((.schedulingGates // .resourceClaims // .schedulingGroup // .workloadRef) | not)))
@@ -138,22 +141,22 @@ read_unavailable_apis() {
     '/apis/apiregistration.k8s.io/v1/apiservices?resourceVersion=0'
 }
 
-# The records of the moves of volumes that have not ended (cli/commands/volumes/claims.ts).
+# These ConfigMaps record the moves of volumes that have not ended (cli/commands/volumes/claims.ts).
 VOLUME_MOVES='/api/v1/namespaces/kube-system/configmaps?labelSelector=kubeadm-ha%2Fvolume-move'
 
 read_volume_moves() {
   read_lists volumeMoves '{volumeMoves: map(.data.move | fromjson | {claim: .volumes[0].claim, from, to})}' "$VOLUME_MOVES&resourceVersion=0"
 }
 
-# Each kubelet writes an event when it starts.
+# read_kubelet_starts: prints the ages of each kubelet's last four starts. A kubelet writes an event when it starts.
 read_kubelet_starts() {
   read_lists kubeletStarts '{kubeletStarts: group_by(.involvedObject.name)
     | map({key: .[0].involvedObject.name, value: map(.metadata.creationTimestamp | age) | sort[:4]}) | from_entries}' \
     '/api/v1/namespaces/default/events?fieldSelector=reason%3DStarting,source%3Dkubelet'
 }
 
-# read_unapproved: prints the nodes whose kubelets have been asking for a serving certificate in vain. A kubelet asks weeks before the old one
-# expires, and again every 15 minutes.
+# read_unapproved: prints the nodes whose kubelets have been asking for a serving certificate in vain. A kubelet asks weeks before its old
+# certificate expires, and again every 15 minutes.
 read_unapproved() {
   approves_kubelets || return 0
   read_lists unapprovedKubelets '{unapprovedKubelets: (map({user: .spec.username, age: (.metadata.creationTimestamp | age), issued: (.status.certificate != null)}
@@ -162,8 +165,8 @@ read_unapproved() {
 }
 
 # read_kubelets NAMES: prints the HTTP status with which each kubelet answers this API server, or 0 without an answer. Parallel connections
-# need a key in a file, so it uses the API server's own for kubelets, which may use the proxy. curl writes to standard error, which is not
-# buffered, so the answers so far survive the time limit.
+# need a key in a file, so curl uses the API server's client certificate for kubelets, which may use the nodes' proxy. curl writes to
+# standard error, which is not buffered, so the answers so far survive the time limit.
 read_kubelets() {
   local client=/etc/kubernetes/pki/apiserver-kubelet-client seconds=${READ_SECONDS:-2}
   { timeout $((seconds + 1)) curl -s --no-progress-meter -m "$seconds" --parallel --parallel-max 32 --cacert "$PKI/ca.crt" --cert "$client.crt" --key "$client.key" \
@@ -171,8 +174,8 @@ read_kubelets() {
     awk -F / 'NF == 10 { all = all comma "\"" $7 "\":" $10 + 0; comma = "," } END { if (all) print "{\"kubelets\":{" all "}}" }'
 }
 
-# read_key_replacement: prints what end-key-change has recorded, and the pods with a container that may depend on an old key: one that
-# started before the recorded time, in a pod with a token. The ConfigMap is the only item that has data.
+# read_key_replacement: prints the phase of a key rotation, as the step end-key-change has recorded it, and the pods that may depend on an
+# old key. Such a pod has a token, and a container that started before the recorded time. Of the items, only the ConfigMap has `data`.
 read_key_replacement() {
   # shellcheck disable=SC2016 # This variable is jq's.
   read_lists keyReplacement "$JQ_SURVEY"'(first(.[].data.keys | values) // "{}" | fromjson) as $record | {keyReplacement: {

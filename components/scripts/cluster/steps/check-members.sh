@@ -1,5 +1,6 @@
-# Runs before any join, on one control plane, which need not be a member yet. It refuses what would break the cluster, and removes what
-# replaced machines have left in it. MEMBERS lists the wanted nodes in the layout `member`. It prints the time.
+# Compares the stack file with the running cluster before any node joins or is updated. The step refuses what would break the cluster, and
+# removes what replaced machines have left in it. It runs on one control plane node, which need not have joined yet, and prints the time.
+# MEMBERS lists the wanted nodes, and an argument RECORD the nodes that the cluster has recorded (lib/members.sh).
 # Uses backup/snapshots.sh (snapshot_before), cluster/check-network.sh (check_network).
 # Uses cluster/check-pod-security.sh (check_pod_security, warn_of_pods_after_restore), cluster/check-upgrade.sh (check_upgrade).
 # Uses cluster/cluster.sh (cluster_record, find_stacked_etcd, unconfirmed_members, write_cluster_record).
@@ -24,7 +25,7 @@ main() {
     "bring back the load balancer and enough control plane nodes for etcd's quorum, then $RUN_AGAIN; if they are lost: kubeadm-ha/docs/repair/disaster-recovery.md"
   [[ $id == "$CLUSTER_ID" ]] || die "another cluster answers at the endpoint (id $id)" \
     "see that the endpoint leads to this stack's load balancer; no node was changed"
-  # A revocation must not wait for anything else to be in order.
+  # Credentials are revoked first, because that must not wait for anything else to be in order.
   grant_access "$CREDENTIALS" "$ACCESS_RBAC"
   refuse_changed_settings
   check_network
@@ -60,20 +61,20 @@ main() {
   MEMBERS=$wanted
   snapshot_before_second_member "$recorded"
   record_members "$recorded"
-  # A worker that a restored snapshot lacks has its smoke test before `verify` would allow that.
+  # A worker that a restored snapshot lacks runs its smoke test before the step `verify` would give it the rights for that.
   [[ -z $ROLLBACK_FROM ]] || allow_node_proofs
   confirm_members "$recorded" "$in_stack_file"
   # The time makes later steps run again after each check, because a run that failed may have removed members that are wanted again.
   printf '%(%s)T' -1
 }
 
-# read_cluster_id: sets the caller's `id`.
+# read_cluster_id: sets the caller's `id` to the id in the cluster's record.
 read_cluster_id() {
   id=$(cluster_record clusterId)
 }
 
-# check_existing_etcd RECORDED NAMES: the user's etcd may have members on the nodes that leave. Their teardown ends those that are pods, and
-# the machines may be deleted afterwards.
+# check_existing_etcd RECORD NAMES: ends the step if the user's etcd would lose its quorum without these leaving nodes. Their teardown ends
+# etcd members that are pods, and the machines may be deleted afterwards.
 check_existing_etcd() {
   local leaving
   leaving=$(among member name "$2" <<<"$1")
@@ -81,7 +82,7 @@ check_existing_etcd() {
   require_existing_majority "$(pick member name <<<"$leaving" | paste -sd ' ')" "$(pick member address <<<"$leaving" | paste -sd ' ')" no
 }
 
-# Each line of the settings is `key=value`; all of them were decided when the cluster was initialized.
+# refuse_changed_settings: compares SETTINGS with the record. Each line is `key=value`, and was fixed when the cluster was initialized.
 refuse_changed_settings() {
   local recorded line key was moving='' changed=()
   recorded=$(cluster_record settings)
@@ -99,7 +100,8 @@ refuse_changed_settings() {
     "revert them, or create a new cluster$moving"
 }
 
-# refuse_changed_ipv6 RECORD: a kubelet gets its addresses when it joins, so a machine that has a Node cannot get another one.
+# refuse_changed_ipv6 RECORD: ends the step if a machine that has a Node would get another IPv6 address. A kubelet gets its addresses when
+# it joins.
 refuse_changed_ipv6() {
   local name address node
   local -A recorded_ipv6=()
@@ -112,12 +114,12 @@ refuse_changed_ipv6() {
   done < <(pick member 'name ipv6' ipv6!= <<<"$MEMBERS")
 }
 
-# addresses_of_leaving RECORD NAMES: prints the recorded addresses of the control planes among these names.
+# addresses_of_leaving RECORD NAMES: prints the recorded addresses of the control plane nodes among these names.
 addresses_of_leaving() {
   among member name "$2" <<<"$1" | pick member address role=control-plane
 }
 
-# check_stacked_etcd ADDRESS...: ends the step if etcd would lose its majority without the members at these addresses.
+# check_stacked_etcd ADDRESS...: ends the step if etcd would lose its quorum without the members at these addresses.
 check_stacked_etcd() {
   local leaving voters
   (($# > 0)) || return 0
@@ -128,13 +130,13 @@ check_stacked_etcd() {
   refuse_majority_loss $voters
 }
 
-# remove_old_machine NAME RECORD: removes the Node and the etcd member of a machine whose name or address another one has got. kubeadm
-# would take that member for the new machine's, which has no data.
+# remove_old_machine NAME RECORD: removes the Node and the etcd member of a machine whose name or address now belongs to another machine.
+# Otherwise kubeadm would take that etcd member for the new machine's, which has no data.
 remove_old_machine() {
   local name=$1 address role unconfirmed
   address=$(recorded_address "$name" "$2")
   role=$(pick member role name="$name" <<<"$2")
-  # If the machine was replaced after a restored snapshot was taken, it is the new one that renews the lease.
+  # If the machine was replaced after a restored snapshot was taken, the lease is renewed by the new machine.
   unconfirmed=$(unconfirmed_members)
   grep -qxF "$name" <<<"$unconfirmed" || refuse_running_machine "$name" "$2"
   note "$name was replaced: removing what the old machine left in the cluster"
@@ -149,7 +151,7 @@ remove_old_machine() {
   delete_node "$name"
 }
 
-# is_same_machine NAME RECORD: does only its address differ? An identity consists of the machine's id, its address and its generation.
+# is_same_machine NAME RECORD: succeeds if only the machine's address has changed. An identity is MACHINE-ID/ADDRESS/GENERATION.
 is_same_machine() {
   local before now
   before=$(pick member identity name="$1" <<<"$2")
@@ -157,8 +159,8 @@ is_same_machine() {
   [[ ${now%%/*} != unknown && ${now%%/*}/${now##*/} == "${before%%/*}/${before##*/}" ]]
 }
 
-# remove_dead_members RECORD-LINES: takes the removed control planes that are down out of etcd before the joins, because etcd accepts no new
-# member while a voter is not connected, or while there is a learner. One that still serves leaves after the joins.
+# remove_dead_members RECORD-LINES: takes the removed control plane nodes that are down out of etcd before the joins. etcd accepts no new
+# member while a voter is not connected, or while there is a learner. A member that still serves leaves after the joins.
 remove_dead_members() {
   local name address
   while read -r name address; do
@@ -184,7 +186,8 @@ refuse_running_machine() {
   fi
 }
 
-# snapshot_before_second_member RECORD: an etcd of two members needs both, so a second one that fails can take the cluster down.
+# snapshot_before_second_member RECORD: takes a snapshot before etcd grows from one member to two. Two members need both for their quorum,
+# so a second member that fails can take the cluster down.
 snapshot_before_second_member() {
   local had wanted
   had=$(pick member name role=control-plane <<<"$1" | wc -l)
@@ -200,7 +203,8 @@ record_members() {
   [[ $members == "$1" ]] || write_cluster_record members "$members"
 }
 
-# confirm_members RECORD STACK-FILE-LINES: takes those whose machines this step has compared off the list of unconfirmed members.
+# confirm_members RECORD STACK-FILE-LINES: takes the members whose machines this step has compared off the list of unconfirmed members,
+# which are only known from a restored snapshot.
 confirm_members() {
   local before left
   before=$(unconfirmed_members)

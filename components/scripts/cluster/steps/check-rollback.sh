@@ -1,5 +1,6 @@
-# Finds what the previous minor version of Kubernetes cannot carry, and changes nothing. It ends the run if something would be lost that the
-# stack file has not accepted. A finding is a `RollbackFinding` of cli/commands/plan/rollback.ts.
+# Checks before a rollback what the previous minor version of Kubernetes cannot carry, and changes nothing. The step ends the run if
+# something would be lost that the stack file has not accepted. With ONLY_LIST it prints the findings instead, each as JSON with a `name`,
+# an `effect` and a `why` (`RollbackFinding` of cli/commands/plan/rollback.ts).
 # Uses lib/commands.sh (cannot_check), lib/lib.sh (die, not_checked, warn), lib/versions.sh (later_minor), lib/wait.sh (wait_until).
 # Uses lib/words.sh (first_lines, in_one_line), node/node.sh (api_answers, kube, node_versions).
 : "${HOST_NAME:?}" "${KUBERNETES_VERSION:?}" "${API_SERVERS:?}" "${SERVED_KINDS:?}" "${OWN_NODES:?}" "${ACCEPTED:=}" "${ONLY_LIST:=}"
@@ -7,7 +8,7 @@
 export WITHOUT_LOCK=yes
 # shellcheck disable=SC2034 # kube reads it.
 ADMIN_CONF=$STATE/admin.conf
-# Kubernetes creates these objects for itself, and the version before does without them.
+# Kubernetes creates these objects for itself, and the previous version does without them.
 BUILT_IN_OBJECTS='^(IPAddress/|ServiceCIDR/kubernetes$|ClusterTrustBundle/kubernetes\.io:kube-apiserver-serving:)'
 
 main() {
@@ -19,7 +20,8 @@ main() {
   if [[ -n $ONLY_LIST ]]; then printf '%s\n' "$findings"; else report "$findings"; fi
 }
 
-# require_control_plane: drains and smoke tests need the API and new pods. kube-proxy goes back first, and is tried on this node.
+# require_control_plane: ends the step unless the control plane works, because drains and smoke tests need the API and new pods. This node's
+# kubelet must work too, because kube-proxy goes back first, and is tried on this node.
 require_control_plane() {
   local name image way="repair it, or follow kubeadm-ha/docs/operate/rollback.md#when-the-control-plane-is-broken"
   wait_until 30 "the API" kube get --raw /version || die "the Kubernetes API does not answer, and this rollback needs it; nothing was changed" "$way"
@@ -32,14 +34,14 @@ require_control_plane() {
       "move the entry of a control plane node that works to the top of controlPlanes; or $way"
 }
 
-# is_renewed NAMESPACE LEASE: a component without leader election has no lease.
+# is_renewed NAMESPACE LEASE: succeeds if the lease was renewed in the last minute, or does not exist, as without leader election.
 is_renewed() {
   local renewed
   renewed=$(kube -n "$1" get lease "$2" --ignore-not-found -o 'jsonpath={.spec.renewTime}') || return 1
   [[ -z $renewed ]] || ((EPOCHSECONDS - $(date -d "$renewed" +%s) < 60))
 }
 
-# report FINDINGS
+# report FINDINGS: ends the step if a finding blocks the rollback, and warns of the others.
 report() {
   local lines names
   lines=$(lines_with blocks <<<"$1")
@@ -54,17 +56,17 @@ report() {
   [[ -z $lines ]] || not_checked "$(in_one_line "$lines")" "see after the run whether your applications miss any"
 }
 
-# lines_with EFFECT < FINDINGS
+# lines_with EFFECT < FINDINGS: prints a line for each finding with this effect.
 lines_with() {
   jq -r --arg effect "$1" '.[] | select(.effect == $effect) | "    \(.name): \(.why)"'
 }
 
-# as_findings EFFECT WHY < NAMES
+# as_findings EFFECT WHY < NAMES: prints a finding for each name.
 as_findings() {
   jq -cR --arg effect "$1" --arg why "$2" 'select(. != "") | {name: ., $effect, $why}'
 }
 
-# unserved_objects: only an API server of the newer version shows them.
+# unserved_objects: prints a finding for each object of a kind that the previous version does not serve. Only a newer API server shows them.
 unserved_objects() {
   local server resources resource
   if ! server=$(newer_api_server); then
@@ -79,7 +81,7 @@ unserved_objects() {
   done
 }
 
-# newer_api_server: prints kubectl's option for it.
+# newer_api_server: prints kubectl's option --server for an API server that still has the newer version, and fails if none is ready.
 newer_api_server() {
   local address version
   for address in $API_SERVERS; do
@@ -118,7 +120,8 @@ newer_kubelets() {
   done
 }
 
-# restarted_workloads: 1.34 leaves an empty field out of a pod's template, so 1.33 does not recognize the revisions that 1.34 has written.
+# restarted_workloads: finds the StatefulSets and DaemonSets that a rollback to 1.33 may restart. 1.34 leaves an empty field out of a pod's
+# template, so 1.33 does not recognize the revisions that 1.34 has written.
 restarted_workloads() {
   [[ $KUBERNETES_VERSION == 1.33.* ]] || return 0
   kube get --raw /apis/apps/v1/controllerrevisions | jq -r '[.items[]

@@ -1,8 +1,9 @@
-# Works with the cluster's lock for HOLDER (cluster-lock.sh). It brings its own program, and writes nothing on the host. ACTION is one of these:
-# - `take` takes or renews the lock for LEASE_SECONDS;
-# - `end` gives it up, and `leave` does so for an operation that has not finished;
+# Takes or gives up the cluster's lock for HOLDER, so that only one disruptive operation runs at a time (cluster-lock.sh). The step needs no
+# installed scripts, and writes nothing on the host. ACTION is one of these:
+# - `take` takes or renews the lock for LEASE_SECONDS.
+# - `end` gives the lock up, and `leave` does so for an operation that has not finished.
 # - `look` prints what such an operation has left: `busy` while this host still works for it, and `out HOST COMMAND` for each host that is
-#   out of service. It also runs on load balancers and etcd's hosts.
+#   out of service. This action also runs on load balancers and etcd hosts.
 # Uses cluster/cluster-lock.sh (ask_own_api, end_cluster_lock, take_cluster_lock).
 : "${HOST_NAME:?}" "${ACTION:?}" "${HOLDER:?}" "${LEASE_SECONDS:?}"
 

@@ -1,6 +1,6 @@
-# Runs after the joins, on one control plane. It makes Nodes and stacked etcd's members equal to the stack file. NODES lists the wanted
-# nodes in the layout `node-metadata`, CONTROL_PLANES has the layout `scheduling`, and POOLS the layout `pool`. NODES_IN_MAINTENANCE and
-# LOST_HOSTS have names. It prints warnings.
+# Gives the Nodes the labels and taints of the stack file, and drains and removes the nodes that have left it, with their stacked etcd
+# members. The step runs after the joins, on one control plane node, and prints warnings. NODES has a line `name uid labels taints` for each
+# wanted node, CONTROL_PLANES has `name scheduling`, and POOLS `name limit workers…`. NODES_IN_MAINTENANCE and LOST_HOSTS have names.
 # Uses cluster/cluster.sh (cluster_record, find_stacked_etcd, node_states, nodes_down, set_apart, unconfirmed_members).
 # Uses cluster/cluster.sh (write_cluster_record), etcd/etcdctl.sh (remove_members_at), lib/commands.sh (repair_advice, run_logged).
 # Uses lib/lib.sh (as_number, die, note), lib/members.sh (removed_members), lib/records.sh (among, except, index_by_name, pick).
@@ -13,7 +13,7 @@
 
 # shellcheck disable=SC2034 # turn.sh reads them.
 CALLER='pulumi up' SHOWS_PROGRESS=yes
-# This annotation has a worker's pool and that pool's limit, as `POOL LIMIT`. When the worker is removed, the stack file no longer says so.
+# This annotation has a worker's pool and that pool's limit, as `POOL LIMIT`. It is needed when the stack file no longer has the worker.
 IN_POOL=kubeadm-ha/pool
 
 # Our annotations of the Nodes, each under `NODE KEY`.
@@ -30,7 +30,7 @@ main() {
     apply_metadata "$name" label "${labels#-}"
     apply_metadata "$name" taint "${taints#-}"
     [[ -z ${scheduling_of[$name]:-} ]] || set_scheduling "$name" "${scheduling_of[$name]}" "$labels"
-    # An earlier run was interrupted in this node's turn, and the stack file has been set back.
+    # An interrupted run may have left this node cordoned (turns/turn.sh), and the stack file has been set back since.
     [[ -n $ONLY_METADATA || ${ANNOTATIONS["$name $TURN"]:-} != *'"by":"pulumi up"'* || " $NODES_IN_MAINTENANCE " == *" $name "* ]] ||
       close_turn "$name"
   done < <(joined_nodes | pick node-metadata 'name labels taints')
@@ -48,8 +48,8 @@ joined_nodes() {
   among node-metadata name "$REGISTERED" <<<"$NODES" | pick node-metadata line uid!=-
 }
 
-# refuse_missing_nodes: ends the step if a wanted node has no Node: somebody has deleted it, or a run that failed has removed a node that is
-# in the stack file again. One in maintenance joins again when that ends.
+# refuse_missing_nodes: ends the step if a wanted node has no Node. Somebody has deleted the Node, or a run that failed has removed a node
+# that is in the stack file again. A node in maintenance joins again when its maintenance ends.
 refuse_missing_nodes() {
   local missing
   mapfile -t missing < <(except node-metadata name "$REGISTERED $NODES_IN_MAINTENANCE" <<<"$NODES" | pick node-metadata name uid!=-)
@@ -82,7 +82,8 @@ remove_unwanted_nodes() {
   removed=$(removed_members "$recorded" "$(pick node-metadata name <<<"$NODES")")
   [[ -n $removed ]] || return 0
   names=$(pick member name <<<"$removed")
-  # No gate blocks a restore, whose snapshot may have nodes that left long ago.
+  # UNGATED names the nodes whose applications and volumes cannot block their removal: lost hosts, and nodes of a restored snapshot, which
+  # may have left long ago.
   UNGATED="$LOST_HOSTS $(unconfirmed_members | xargs)"
   check_volumes "$names" "$(among host name "$UNGATED" <<<"$names")"
   trap let_leaving_stay EXIT
@@ -92,7 +93,8 @@ remove_unwanted_nodes() {
   trap - EXIT
 }
 
-# cordon_leaving NAMES: judges and cordons all at once, so that no pod moves to a node that is drained next.
+# cordon_leaving NAMES: checks that the applications can do without all these nodes, and cordons them at once, so that no pod moves to a
+# node that is drained next.
 cordon_leaving() {
   local name names
   [[ -n $1 ]] || return 0
@@ -104,13 +106,13 @@ cordon_leaving() {
   done
 }
 
-# let_leaving_stay: lets the nodes that are left after a failure accept pods again.
+# let_leaving_stay: uncordons the leaving nodes that are still there after a failure.
 let_leaving_stay() {
   local name
   for name in "${!LEAVING[@]}"; do (return_node "$name") 2>>"$LOG" || note "$name stays cordoned"; done
 }
 
-# remove_in_batches COUNT < RECORD-LINES: a batch has at most COUNT nodes, and no more of a pool than the pool allows.
+# remove_in_batches COUNT < RECORD-LINES: removes the nodes in batches of at most COUNT nodes, with no more of a pool than the pool allows.
 remove_in_batches() {
   local waiting batch
   waiting=$(cat)
@@ -155,7 +157,8 @@ remove_together() {
   [[ $failed == no ]] || exit 1
 }
 
-# empty_node NAME: a node that is lost, or only known from a snapshot, may still run. Its pods are evicted as in an emergency.
+# empty_node NAME: drains the node. A node that is lost, or only known from a snapshot, may still run. Its pods are evicted as in an
+# emergency.
 empty_node() {
   local TURN_BEGUN
   [[ " $UNGATED " != *" $1 "* ]] || RULES='{"emergency":true}'
@@ -163,7 +166,7 @@ empty_node() {
   [[ $TURN_BEGUN == no ]] || end_turn "$1" remove
 }
 
-# remove_member NAME ADDRESS ROLE
+# remove_member NAME ADDRESS ROLE: removes the node from etcd, from Kubernetes and from the cluster's record.
 remove_member() {
   local name=$1 recorded
   note "removing $name"
@@ -177,8 +180,8 @@ remove_member() {
   write_cluster_record members "$(pick member line name!="$name" <<<"$recorded")"
 }
 
-# apply_metadata NODE KIND WANTED: sets its labels or taints as the stack file has them. An annotation records which are ours, so that one
-# that has left the stack file is removed, and one that somebody else has set stays.
+# apply_metadata NODE label|taint WANTED: sets the Node's labels or taints as the stack file has them. An annotation records which are ours.
+# So a label that has left the stack file is removed, and a label that somebody else has set stays.
 apply_metadata() {
   local name=$1 kind=$2 wanted=$3 annotation=kubeadm-ha/$2s before needed arguments
   before=${ANNOTATIONS["$name $annotation"]:-}
@@ -199,8 +202,8 @@ read_annotations() {
   done <<<"$lines"
 }
 
-# still_needed NODE KIND < ARGUMENTS: leaves out the removal of taints that are already gone, for which kubectl would fail. For labels it
-# does not fail.
+# still_needed NODE KIND < ARGUMENTS: prints kubectl's arguments without the removal of taints that are already gone, for which kubectl
+# would fail. For labels kubectl does not fail.
 still_needed() {
   local present
   [[ $2 == taint ]] || exec cat
@@ -208,8 +211,8 @@ still_needed() {
   awk 'NR == FNR { present[$0 "-"] = 1; next } !/-$/ || $0 in present' <(printf '%s\n' "$present") -
 }
 
-# set_scheduling NODE SCHEDULING LABELS: removes or sets the taint and the label of control planes. The label stays if it is among those of
-# the stack file. An annotation records what was set last.
+# set_scheduling NODE schedulable|dedicated LABELS: removes or sets kubeadm's taint and label of control plane nodes. The label stays if the
+# stack file has it in LABELS. An annotation records what was set last.
 set_scheduling() {
   local name=$1 scheduling=$2 before present annotation=kubeadm-ha/control-plane
   before=${ANNOTATIONS["$name $annotation"]:-}
@@ -224,9 +227,9 @@ set_scheduling() {
   run_logged kube annotate node "$name" --overwrite "$annotation=$scheduling"
 }
 
-# metadata_changes OLD NEW KIND: prints kubectl's arguments that lead from one list to the other: all of the new list, and `key-` for what
-# only the old one has. A label is identified by its key, and a taint (`key=value:effect`) by its key and effect. The old list is an
-# annotation, which a kubelet can write, so what is no key is left out: kubectl might take it for an option.
+# metadata_changes OLD NEW KIND: prints kubectl's arguments that lead from the old list to the new one: all of the new list, and `key-` for
+# what only the old list has. A label is identified by its key, and a taint (`key=value:effect`) by its key and effect. The old list is an
+# annotation, which a kubelet can write. So an entry that is no valid key is left out: kubectl might take it for an option.
 metadata_changes() {
   local entry key old
   local -A wanted=()
@@ -246,8 +249,9 @@ key_of() {
   if [[ $2 == taint ]]; then printf '%s:%s' "${1%%[=:]*}" "${1##*:}"; else printf '%s' "${1%%=*}"; fi
 }
 
-# spread_coredns: replaces one of CoreDNS's pods if all are on one node. kubeadm's two replicas are scheduled while there is only one, and
-# without that node the cluster would have no DNS. The new pod avoids the node of the other; two new ones could both go to a second node.
+# spread_coredns: replaces one of CoreDNS's pods if all are on one node. kubeadm's two replicas are scheduled while there is only one node,
+# and without that node the cluster would have no DNS. A single new pod avoids the other pod's node, but two new pods could share a node
+# again.
 spread_coredns() {
   local nodes joined pod list=(kube -n kube-system get pods -l "k8s-app=kube-dns,!$NODE_DNS_LABEL")
   nodes=$("${list[@]}" -o 'jsonpath={range .items[*]}{.spec.nodeName}{"\n"}{end}' | sed '/^$/d')
@@ -261,7 +265,7 @@ spread_coredns() {
   run_logged kube -n kube-system delete pod "$pod" --ignore-not-found --wait=false
 }
 
-# ready_untainted_nodes: prints the Ready nodes that have no taint in the stack file. CoreDNS tolerates the taint of control planes.
+# ready_untainted_nodes: prints the Ready nodes that have no taint in the stack file. CoreDNS tolerates the taint of control plane nodes.
 ready_untainted_nodes() {
   { node_states || true; } | among node-state name "$(pick node-metadata name taints=- <<<"$NODES")" | pick node-state name ready=True
 }

@@ -1,5 +1,5 @@
-# Makes a running cluster this stack's, once, in the place of `kubeadm init`. It runs on the first control plane, before any component is
-# restarted.
+# Adopts a running cluster: runs once in the place of `kubeadm init`, on the first control plane node, before any component is restarted.
+# The step checks that the stack has this cluster's keys, takes a snapshot of etcd, and writes kubeadm-ha's record into the cluster.
 # Uses backup/snapshots.sh (snapshot_before, snapshot_before_takeover).
 # Uses cluster/cluster.sh (key_copies, record_adopted_cluster, recorded_id), etcd/etcdctl.sh (serves).
 # Uses etcd/existing-etcd.sh (save_existing_etcd), host/adoptee.sh (is_former_id), host/adoption.sh (was_adopted).
@@ -30,7 +30,8 @@ main() {
   record_adopted_cluster
 }
 
-# refuse_other_keys: the updates copy the stack's keys over kubeadm's, which would break the cluster if they were others.
+# refuse_other_keys: ends the step unless the stack's keys are the cluster's. The updates copy the stack's keys over kubeadm's, so other
+# keys would break the cluster.
 refuse_other_keys() {
   local ours used key
   while read -r ours used; do
@@ -42,7 +43,8 @@ refuse_other_keys() {
   done < <(key_copies)
 }
 
-# snapshot_first RECORDED-ID: a cluster whose state is rebuilt keeps the snapshot of before its adoption.
+# snapshot_first RECORDED-ID: takes a snapshot of etcd. If the cluster was already ours, and only Pulumi's state is rebuilt, the snapshot
+# from before the first adoption is kept.
 snapshot_first() {
   serves "$ADDRESS" || die "the etcd member on this host does not serve; the cluster was not changed" "repair it, then $RUN_AGAIN"
   # shellcheck disable=SC2034 # snapshot_before uses it
