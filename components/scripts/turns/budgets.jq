@@ -1,19 +1,22 @@
-# Which evictions the PodDisruptionBudgets would refuse for ever. These functions need selectors.jq, placement.jq and health.jq.
+# Predicts which evictions the PodDisruptionBudgets would refuse for ever, so that a node's drain is refused before it begins
+# (judgement.jq). $cluster and the pods are those of survey.jq. These functions need selectors.jq, placement.jq and health.jq.
 
 # These functions take a pod. The API asks no budget for a Pending pod.
 def budgets: . as $pod | $cluster.budgets[.namespace][]? | select(.selector | selects($pod.labels // {}));
 def blocking_budgets: budgets | select(.allowed == 0).name;
 def is_subject_to($budget): .pending or ($budget.evictsUnready and (.ready | not)) | not;
 
-# These functions take an application of judgement.jq, and the pods that the turn evicts. The API evicts no pod that has several budgets.
+# The next two functions take an application (`assess` in judgement.jq), and get the pods that the drain evicts. Each yields obstacles {why,
+# fix}. The API evicts no pod that has several budgets.
 def overlapping_budgets($pods): $pods[] | select(.pending | not) | [budgets] as $budgets
   | select(($budgets | length) > 1 and any($budgets[]; .managed | not))
   | {why: "\(.name) has the PodDisruptionBudgets \($budgets | map(.name) | join(" and ")), and Kubernetes evicts no pod that has several",
     fix: "give each pod only one PodDisruptionBudget"};
 
-# An operator may react to the cordon: it may change a budget of its own, move pods of its own, or give the label that a budget selects to
-# another pod. So only the user's budget for a whole Deployment or StatefulSet is predicted. Its status may lag behind the pods, so the pods
-# are counted. A pinned pod stays away during the drain, so the budget must allow all of those at once.
+# Finds a budget that would never allow the evictions. An operator may react to the cordon: it may change its own budget, move its own pods,
+# or give the label that a budget selects to another pod. So only the user's budget for a whole Deployment or StatefulSet is predicted. A
+# budget's status may lag behind, so the pods are counted. A pinned pod, which no other node takes, stays down during the drain, so the
+# budget must allow all pinned pods to be down at once.
 def exhausted_budgets($pods): .id as $id | .pinned as $pinned | ($cluster.owners[$id].replicas | values) as $replicas
   | ([$pods[] | budgets | select(.managed | not)] | unique_by(.name)[]) as $budget | select(any($pods[]; is_subject_to($budget)))
   | ([1, ($pinned | map(select(.ready and (tolerates_cordon | not))) | length)] | max) as $needed

@@ -1,14 +1,15 @@
-# Evicting pods. `kubectl drain` cannot hold a pod back, gives up at some refusals, and fails with a kubelet's credential when a pod has
-# gone. `kube` has the rights of the administrator, or on a worker those of its kubelet.
+# Drains a node by evicting its pods. `kubectl drain` is not used: it cannot hold a pod back, gives up at some refusals, and fails with a
+# kubelet's credential when a pod has gone. `kube` has the administrator's rights, or on a worker the kubelet's.
 # Uses lib/commands.sh (cannot_check), lib/lib.sh (die, note), lib/wait.sh (awaiting, wait_until).
 # Uses lib/words.sh (first_lines, in_one_line, last_words), node/api-requests.sh (api_get), node/leases.sh (can_end_pods).
 # Uses node/node-smoke-test.sh (fault), node/node.sh (kube), turns/turn-record.sh (cordon_node, read_turn, return_this_node).
 
-# Where the user sets DRAIN_SECONDS.
+# The setting from which DRAIN_SECONDS comes, for messages.
 DRAIN_SETTING=kubernetes.rollout.drainSeconds
 
-# evict_pods NODE CHOOSER: evicts pods until the chooser has none left, and retries each refusal. It fails with a FAULT after DRAIN_SECONDS.
-# The chooser sets CHOSEN to a line for each pod: `evict`, `ending` or `held`, its namespace, name and UID, and why it is still there.
+# evict_pods NODE CHOOSER: evicts pods until none is left, and retries each refusal. After DRAIN_SECONDS it fails, and sets FAULT. CHOOSER
+# is a function that sets CHOSEN to a line for each remaining pod: `evict`, `ending` or `held`, its namespace, name and UID, and why it is
+# still there.
 evict_pods() {
   local begin=$SECONDS state namespace name uid why left='' CHOSEN
   while :; do
@@ -28,7 +29,8 @@ evict_pods() {
   done
 }
 
-# evict NAMESPACE POD UID: prints what has become of the request. The UID protects a StatefulSet's next pod, which has the same name.
+# evict NAMESPACE POD UID: asks for the pod's eviction, and prints the result. The UID protects a StatefulSet's next pod, which has the same
+# name.
 evict() {
   local said request='{"apiVersion":"policy/v1","kind":"Eviction","metadata":{"name":"'$2'"},"deleteOptions":{"preconditions":{"uid":"'$3'"}}}'
   if said=$(FINAL_ERRORS=. kube create --raw "/api/v1/namespaces/$1/pods/$2/eviction" -f - <<<"$request" 2>&1); then
@@ -56,7 +58,8 @@ drain_advice() {
   printf 'if more time helps, raise %s; then %s' "$DRAIN_SETTING" "$RUN_AGAIN"
 }
 
-# await_detached_volumes NODE: if the kubelet ends before it has reported that, Kubernetes attaches them elsewhere only after six minutes.
+# await_detached_volumes NODE: waits until the Node reports no volumes. If the kubelet ends before it has reported that, Kubernetes only
+# attaches the volumes elsewhere after six minutes.
 await_detached_volumes() {
   wait_until 60 "the volumes of $1 to be detached" has_no_volumes "$1" || note "$1 still has volumes"
 }
@@ -70,7 +73,8 @@ is_drained() {
   [[ $(read_turn "$HOST_NAME" 2>>"$LOG") == *'"drained":true'* ]]
 }
 
-# drain_this_node: does nothing if the node's turn has drained it. A node that is set back or restored has no turn, and only the node may know that it needs a drain.
+# drain_this_node: lets a node drain itself, unless its turn (turn.sh) has already drained it. That is needed because a node that is set
+# back or restored has no turn, and because only the node may know that a change needs a drain.
 drain_this_node() {
   local interrupted UIDS=null
   if is_drained; then return; fi
@@ -91,8 +95,8 @@ drain_this_node() {
   await_detached_volumes "$HOST_NAME"
 }
 
-# choose_own_pods: keeps to the pods that it saw first, in the caller's UIDS, because one that tolerates the cordon may return for ever.
-# This drain may undo a failed change, so it does not await a pod that is stuck in Terminating.
+# choose_own_pods: is the CHOOSER for such a drain. It keeps to the pods that it saw first, in the caller's UIDS, because a pod that
+# tolerates the cordon may return for ever. This drain may undo a failed change, so it does not wait for a pod that is stuck in Terminating.
 choose_own_pods() {
   local pods
   pods=$(kube get pods -A --field-selector "spec.nodeName=$HOST_NAME" -o json | jq -ec '[.items[]

@@ -1,19 +1,21 @@
-# Whether a turn may rely on a pod, and whether waiting for the pod helps (docs/develop/design.md#turns). The pods are those of survey.jq.
-# These functions need $cluster and $rules of `ask_survey`.
+# Decides whether a pod is healthy enough to keep its application up while another node is out of service (a "turn"), and whether waiting
+# for the pod helps (docs/develop/design.md#turns). The pods are those of survey.jq. These functions need $cluster and $rules of
+# `ask_survey`.
 
 # The seconds since a time of the API or of a record. A wrong clock may have written a date in the future, which must not stay recent.
 def age: now - (if type == "string" then fromdate else . end) | fabs;
 
-# These functions take a container, and the time since which its pod has today's sandbox. A container that has ended with an earlier sandbox,
-# as in a reboot, has not crashed. After a run of ten minutes, the kubelet forgets a container's crashes too.
+# These functions take a container, and get the time since which its pod has its present sandbox. A container that has ended with an earlier
+# sandbox, as in a reboot, has not crashed. After a run of ten minutes, the kubelet forgets a container's crashes too.
 def seconds_until_crash($sandbox): .lastRun | select(.reason != "Unknown" and .finishedAt > $sandbox)
   | (.finishedAt | fromdate) - (.startedAt // .finishedAt | fromdate) | select(. < 600);
 
-# A container without a probe is Ready as soon as it runs, even if it exits a second later. After a crash it must outlast its last run.
+# A container without a probe is Ready as soon as it runs, even if it exits a second later. So it only counts after a probation: 5 s, or
+# after a crash twice its last run plus 10 s, at most a minute.
 def probation($sandbox): (seconds_until_crash($sandbox) | [2 * . + 10, 60] | min) // 5;
 def is_on_probation($sandbox): .since == null or (.since | age) < probation($sandbox);
 
-# These functions take a pod. A turn protects the pods that are Ready, and relies only on those that serve.
+# These functions take a pod. A turn protects the pods that are Ready, but only relies on pods that serve: Ready, and past their probation.
 def is_ready: .ready and (.ending | not);
 def is_serving: .sandbox as $sandbox | ($cluster.owners[.application].minReady // 0) as $min_ready
   | is_ready and ($min_ready == 0 or (.changed | age) >= $min_ready) and (any(.containers[]; is_on_probation($sandbox)) | not);
@@ -22,10 +24,10 @@ def has_just_crashed($restarts): .sandbox as $sandbox
 def keeps_crashing: has_just_crashed(2);
 def is_on_dead_node: .node != null and ($cluster.nodes[.node].ready | not);
 
-# The time of a pod's deletion is the end of its grace period.
+# `ending` is the pod's deletionTimestamp, the end of its grace period.
 def is_stuck_terminating: .ending and now - (.ending | fromdate) > 300;
 
-# Will the pod or its successor probably serve soon?
+# A pod is starting if it or its successor will probably serve soon.
 def is_recent_change: age < ($rules.readySeconds // 600);
 def is_starting: (is_on_dead_node | not) and if .ending then is_stuck_terminating | not
   else (is_serving or keeps_crashing | not) and (.ready or (.changed | is_recent_change)) end;

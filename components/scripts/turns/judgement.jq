@@ -1,5 +1,7 @@
-# What a turn does to the applications on its nodes (docs/develop/design.md#turns). The run and its preview both use these functions.
-# They need placement.jq, health.jq, budgets.jq, and $cluster and $rules of `ask_survey`. A turn is an object with these fields:
+# Decides whether nodes can be taken out of service now, and which pods to evict first. Such a drain or kubelet restart is a "turn"
+# (docs/develop/design.md#turns). The promise is that an application with several replicas always keeps a Ready pod. Begin reading at
+# `judge`, near the end, which both a run and its preview call. These functions need placement.jq, health.jq, budgets.jq, and $cluster and
+# $rules of `ask_survey` (survey.sh). A turn is an object with these fields:
 #   nodes, kind   see turn-record.sh; the kind `volumes` only evicts the pods of `evicts` (volume-move.jq)
 #   kubelet       for a restart: what the new KubeletConfiguration says about room and sysctls
 #   podsBefore    for the kind `pods`: the time before which a pod has started with an old key
@@ -10,7 +12,8 @@
 #   first         once the drain has begun: the applications whose budgets allowed no eviction then
 #   unguarded     once the drain has begun: the applications that the drain need not keep Ready
 
-# These functions take a turn or its record. A turn without a cordon is over after an hour, because its step is.
+# These functions take a turn or its record, the Node's annotation. A turn without a cordon is over after an hour, the time limit of its
+# step.
 def is_drain: .kind == "drain" or .kind == "remove";
 def is_recent: (.since // 0 | age) < 3600;
 
@@ -18,7 +21,7 @@ def is_recent: (.since // 0 | age) < 3600;
 def is_expired: (.since // now | age) > 86400;
 def recorded_counts: if is_expired then {} else .ready // {} end;
 
-# The other nodes that are disturbed now.
+# The busy nodes are the other nodes that have a turn now.
 def is_in_turn: .turn and (.turn.kind | IN("returned", "leaving") | not) and (if .cordoned then .turn | is_expired | not else .turn | is_recent end);
 def busy_nodes($turn): [$cluster.nodes[] | select(is_in_turn and (.name | IN($turn.nodes[]) | not))];
 
@@ -67,7 +70,8 @@ def is_guarded($turn): .replicated and (.id | (may_interrupt or IN($turn.unguard
 # A drain leaves a DaemonSet's pod running. A pod of the class system-node-critical, such as kube-proxy or the pod network, only serves its node.
 def loses_daemon($turn): ($turn.reboots or $turn.kind == "remove" or .leaving != []) and .affected[0].priority != 2000001000;
 
-# Are the application's last Ready pods among the affected pods? Another pod must serve, and must not be disturbed by another turn.
+# An application is at risk if its last Ready pods are among the affected pods. To be safe, another pod must serve that no other turn
+# disturbs.
 def is_at_risk($turn; $busy): (.affected | map({(.uid): true}) | add) as $is_affected | .ready != [] and (.role != "daemon" or loses_daemon($turn))
   and all($cluster.ofApplication[.id][]; $is_affected[.uid] or (is_serving | not) or is_disrupted_by_other_turn($turn; $busy));
 
@@ -81,7 +85,8 @@ def shared_claims($pods): . as $pod | .claims[] | . as $claim | $cluster.exclusi
   | select((.attachment | . == null or IN($cluster.nodes[$pod.node].attached[])) and ($claim | IN($pods[] | select(.uid != $pod.uid).claims[])))
   | $claim;
 
-# The pod that moves first, while the other Ready pods on these nodes keep serving, or null. The only pod that serves is not that pod.
+# The canary is the pod that moves first, while the other Ready pods on these nodes keep serving, or null. It is never the only pod that
+# serves.
 def canary($turn; $targets): .ready as $ready | if .role == "replica" and .atRisk and .guarded and ($ready | length) > 1 and ($turn.dead | not)
   then ($ready | map(select(is_serving)) | length) as $serving
     | first(($ready | sort_by(is_serving, (.evicted | not))[]
@@ -92,8 +97,8 @@ def has_outage: .atRisk and .canary == null;
 # The pods that the turn evicts. A pod on a dead node is lost already, so it holds up no repair.
 def evictions($turn): if $turn.dead then [] else [.leaving[], .canary | values | select(is_on_dead_node | not)] end;
 
-# An obstacle has these fields:
-#   why       in words
+# The next functions yield obstacles, which are objects with these fields:
+#   why       the reason, in words
 #   fix       what helps, unless that is another Ready pod or the user's consent to an interruption
 #   mayClear  waiting may remove the obstacle, because a pod is starting, or another node has a turn
 #   ends      the evicted pods would not return
@@ -136,7 +141,8 @@ def drain_obstacle($turn; $busy): if $rules.emergency or $turn.dead or $turn.ung
 # The obstacle that stops the turn, or null. An obstacle that waiting does not remove comes first.
 def blocker($turn; $busy): [(select(.excused | not).obstacle), drain_obstacle($turn; $busy) | values] | first((.[] | select(.mayClear | not)), .[0]);
 
-# Makes an application of its pods that a turn affects. Each field may use those above it. $targets are the nodes that may take pods.
+# Makes an application from those of its pods that a turn affects. Each field may use the fields above it. $targets are the nodes that may
+# take pods.
 def assess($turn; $busy; $targets):
   {id: .[0].application, role: .[0].role, affected: ., ready: map(select(is_ready)), leaving: map(select(.evicted and (.ending | not)))}
   | . + {replicated: is_replicated($turn), atRisk: is_at_risk($turn; $busy), pinned: pinned_pods($targets)}
@@ -168,7 +174,8 @@ def effect($turn; $stays_schedulable):
   elif .pinned != [] then {effect: "returns"}
   else {effect: (if $stays_schedulable then "restarts" else "moves" end)} end;
 
-# What becomes of each application that a turn affects. Pods with an old key restart without a cordon, unless a budget holds any of them.
+# Lists what becomes of each application that a turn affects. Pods with an old key restart without a cordon, unless a budget holds any of
+# them.
 def judge($turn): pods_of($turn) as $pods | (busy_nodes($turn) | INDEX(.name)) as $busy
   | ($turn.kind == "pods" and [$pods[] | select(.evicted) | blocking_budgets] == []) as $stays_schedulable
   | [$cluster.nodes[] | select($stays_schedulable or (.name | IN($turn.nodes[]) | not))] as $targets
@@ -182,7 +189,7 @@ def judge($turn): pods_of($turn) as $pods | (busy_nodes($turn) | INDEX(.name)) a
 # on. This function takes the result of `judge`.
 def preempting_priority: [(.[].awaits[] | select(is_replaced | not)), ($cluster.onNode[""][]? | select(.queued)) | .priority] | max;
 
-# The bound volumes that any of these nodes has, and no other node. A volume that only lives as long as its pod is no loss.
+# The bound volumes that lie on these nodes, and on no other node. A volume that only lives as long as its pod is no loss.
 def volumes_only_on($names): [$names[] | $cluster.nodes[.] // {name: ., labels: {"kubernetes.io/hostname": .}}] as $leaving
   | [$cluster.nodes[] | select(.name | IN($names[]) | not)] as $staying
   | [$cluster.onNode[$names[]][]? | "\(.namespace)/\(.name)-\(.scratch[])"] as $scratch

@@ -1,6 +1,8 @@
-# Where a pod may run, and which pods a kubelet rejects when it starts. The pods and nodes are those of survey.jq. These functions need
-# selectors.jq, and know cordons, taints, selectors and volumes. Whether another node has room is only proved by moving a pod.
+# Predicts on which nodes a pod may run, and which pods a kubelet rejects when it restarts. judgement.jq needs both before a node is taken
+# out of service. The pods and nodes are those of survey.jq, and the functions need selectors.jq. They know cordons, taints, selectors and
+# volumes. Whether another node has room only shows when a pod is moved.
 
+# Unless a comment says otherwise, a function takes a pod. A pod is bound to its node if it belongs to a DaemonSet, or is a static pod.
 def is_node_bound: .role == "daemon" or .role == "static";
 def tolerates($taint): any(.wants.tolerations[]; ((.effect // "") == "" or .effect == $taint.effect)
   and if .operator == "Exists" then (.key // "") == "" or .key == $taint.key else .key == $taint.key and (.value // "") == ($taint.value // "") end);
@@ -19,22 +21,22 @@ def suits($node): all(.wants.volumes[]?; .terms | matches($node)) and [missing_l
 # Can this pod start on the node now?
 def can_start_on($node): $node.ready and suits($node) and (($node.cordoned | not) or tolerates_cordon);
 
-# The nodes that are worth a look for this pod. Most volumes with an affinity name their hosts, which saves a look at all others.
+# The nodes that are worth checking for this pod. Most volumes with an affinity name their hosts, which saves checking all other nodes.
 def candidates($nodes): (.wants.volumes[0].terms // []) as $terms | "kubernetes.io/hostname" as $key
   | [$terms[].matchExpressions[0] | select(.key == $key and .operator == "In").values] as $named
   | if $terms == [] or ($named | length) < ($terms | length) then $nodes[]
     else ($named | add | map({(.): true}) | add) as $hosts | $nodes[] | select($hosts[.labels[$key] // ""]) end;
 def can_move_to($nodes): . as $pod | any(candidates($nodes); . as $node | $pod | can_start_on($node));
 
-# The number in a quantity of Kubernetes, such as 500m or 2Gi.
+# Turns a quantity of Kubernetes, such as 500m or 2Gi, into a number.
 def amount: tostring | first((capture("^(?<number>[0-9.]+(?:[eE][-+]?[0-9]+)?)(?<unit>[a-zA-Z]*)$") | (.number | tonumber) * ({"": 1, n: 1e-9, u: 1e-6,
   m: 1e-3, k: 1e3, M: 1e6, G: 1e9, T: 1e12, P: 1e15, Ki: 1024, Mi: 1048576, Gi: 1073741824, Ti: 1099511627776, Pi: 1125899906842624}[.unit] // 0)), 0);
 
-# A request of the whole pod takes the place of its containers' requests.
+# How much of a resource this pod requests. A request of the whole pod takes the place of its containers' requests.
 def requested($resource): if $resource == "pods" then 1 else (.overhead[$resource] // 0 | amount) + ((.podRequests[$resource] | values | amount)
   // ([([.requests[][$resource] | values | amount] | add // 0), (.initRequests[][$resource] | values | amount)] | max)) end;
 
-# What a node with this capacity has for pods under a KubeletConfiguration.
+# Takes a node's capacity, and gives what is left for pods under a KubeletConfiguration.
 def allocatable($kubelet): . as $capacity
   | def unreserved($resource; $signal): ($capacity[$resource] | amount) as $all | $all - ([$kubelet.kubeReserved[$resource], $kubelet.systemReserved[$resource],
       (($kubelet.evictionHard // {"memory.available": "100Mi", "nodefs.available": "10%"})[$signal] | strings
@@ -45,12 +47,13 @@ def allocatable($kubelet): . as $capacity
     memory: (unreserved("memory"; "memory.available") - ([$capacity | to_entries[] | select(.key | startswith("hugepages-")).value | amount] | add // 0)),
     "ephemeral-storage": unreserved("ephemeral-storage"; "nodefs.available")};
 
-# The resources of which this node would have less than today. A kubelet that reserves more than the node has exits, and rejects nothing.
-# The smoke test of a node needs room for one pod.
+# Takes a node, and gives the resources of which it would have less than today. A kubelet that reserves more than the node has exits, and
+# rejects nothing. The node's smoke test needs room for one pod.
 def shrunk_room($kubelet): .allocatable as $today | .capacity | allocatable($kubelet)
   | select(all(.[]; . >= 0)) // {} | with_entries(select(.value < ($today[.key] | amount) * 0.9999)) | if .pods then .pods -= 1 else . end;
 
-# Of these pods of a node, those without room, as the scarce resource by UID. The oldest stay, and before them those that cannot be moved.
+# Takes a node's pods, and gives {UID: scarce resource} for those without room. The pods that cannot be moved stay first, and then the
+# oldest.
 def crowded_out($room): if $room == {} then {} else
   reduce (sort_by((is_node_bound | not), .created)[] | select(.ending | not)) as $pod ({left: $room, out: {}};
     (.left | with_entries(.key as $resource | .value -= ($pod | requested($resource)))) as $left

@@ -1,12 +1,16 @@
-# What the end of a turn waits for (docs/develop/design.md#turns). These functions need judgement.jq.
+# Finds the applications that have not recovered yet after a node was out of service (its "turn", docs/develop/design.md#turns). The turn
+# records how many Ready pods each application had, and its end waits until `behind` finds none with fewer. These functions need
+# judgement.jq.
 
-# For each application with a Ready pod on this node, how many Ready pods it has. A turn that has not ended knows what there was before.
+# For each application with a Ready pod on this node, how many Ready pods it has. The record of a turn that has not ended may have a higher
+# count, from before that turn.
 def ready_counts($name): [$cluster.records[] | select(is_recent).ready | objects] as $earlier
   | ($cluster.nodes[$name].turn | recorded_counts) + ([$cluster.onNode[$name][]? | select(is_serving and is_recreated)
     | .application as $id | {($id): (if .role == "daemon" then 1
       else [([$cluster.ofApplication[$id][] | select(is_serving)] | length), ($earlier[][$id] | select(is_count))] | max end)}] | add);
 
-# After the turn of a node, a stuck pod cannot start, and waiting does not change that. A pod that is ending may have a successor already.
+# A pod is stuck if it cannot start after this node's turn, and waiting does not change that. A pod that is ending may have a successor
+# already.
 def is_stuck($node): . as $pod | (is_ready | not) and (
   (.node != $node.name and is_on_dead_node and (is_replaced | not))
   or ($node.turn.kind == "remove" and .node == $node.name and (.ending | not))

@@ -1,4 +1,4 @@
-# Kubernetes' label selectors and node affinities.
+# Evaluates Kubernetes' label selectors and node affinities. Each function takes the selector or the terms as its input.
 
 # Does an expression of a selector hold for these labels?
 def holds($labels): $labels[.key] as $value | .operator as $operator

@@ -1,22 +1,24 @@
-# Takes this node out of the ports that the load balancers forward to it (docs/develop/design.md#forwarded-ports). The node refuses new
-# connections there, so a load balancer tries the next node at once, and open connections go on. SERVED_PORTS has a line for each port: this
-# node's address, the port, and the addresses of some other nodes that serve it.
+# Takes this node out of the ports that the load balancers forward to it, before the node is disturbed
+# (docs/develop/design.md#forwarded-ports). The node refuses new connections there, so a load balancer tries the next node at once, and open
+# connections go on. SERVED_PORTS has a line for each port: this node's address, the port, and the addresses of some other nodes that serve
+# it.
 # Uses lib/commands.sh (attempt, run_logged), lib/files.sh (write_if_changed), lib/flush.sh (end_work), lib/lib.sh (note).
 # Uses lib/ports.sh (tcp_open), lib/wait.sh (wait_until).
 
-# These rules exist while the node is out. The drop-in loads them again after a reboot, before any pod starts.
+# These rules exist while the ports are closed. The drop-in loads them again after a reboot, before any pod starts.
 CLOSED_PORTS=$STATE/closed-ports.nft
 CLOSED_PORTS_UNIT=/etc/systemd/system/kubelet.service.d/kubeadm-ha-ports.conf
-# How long open connections may last. Browsers keep idle ones for minutes, so a busy node always needs this time.
+# How long the step waits for open connections. Browsers keep idle connections for minutes, so a busy node always needs this time.
 OPEN_CONNECTIONS_SECONDS=30
 
-# close_served_ports: leaves a port open if no other node serves it, because the port may outlast the work on this node.
+# close_served_ports: closes the ports, and waits for the open connections. A port that no other node serves stays open, because it may keep
+# working during the work on this node.
 close_served_ports() {
   local ports
   [[ -n $SERVED_PORTS ]] || return 0
   ports=$(ports_served_elsewhere)
   if [[ -z $ports ]]; then
-    # An interrupted step may have closed them.
+    # An interrupted step may have closed the ports.
     open_served_ports
     return
   fi
@@ -42,8 +44,8 @@ ports_served_elsewhere() {
   done <<<"$SERVED_PORTS" | sort -u
 }
 
-# refuse_connections PORTS: the rules look at a connection's original destination, because a node port or a host port is translated
-# before they run.
+# refuse_connections PORTS: loads the rules that reset new connections. They match a connection's original destination, because a node port
+# or a host port is translated before they run.
 refuse_connections() {
   local hook chains='' DRAFT=''
   for hook in input forward output; do
@@ -64,7 +66,7 @@ ExecStartPre=-/usr/sbin/nft -f $CLOSED_PORTS"
   run_logged nft -f "$CLOSED_PORTS"
 }
 
-# has_no_connections PORTS
+# has_no_connections PORTS: succeeds if none of the ports has an established connection.
 has_no_connections() {
   local port
   for port in $1; do
@@ -72,7 +74,7 @@ has_no_connections() {
   done
 }
 
-# open_served_ports: never fails, because it also runs after a failure and in the teardown.
+# open_served_ports: removes the rules. It never fails, because it also runs after a failure and in the teardown.
 open_served_ports() {
   [[ -f $CLOSED_PORTS ]] || return 0
   note "accepting the load balancers' connections again"

@@ -1,4 +1,5 @@
-# What the judgement of a turn keeps of the API's objects. survey.sh reads the objects, and stores an entry for each.
+# Cuts the API's objects down to the fields that are needed to decide whether a node can be taken out of service (judgement.jq). survey.sh
+# calls a function *_entry for each object. `indexed_cluster`, at the end, joins all entries into $cluster, which the other .jq files read.
 
 def node_entry($turn): {node: {name: .metadata.name, labels: (.metadata.labels // {}), taints: (.spec.taints // []), cordoned: (.spec.unschedulable == true),
   ready: any(.status.conditions[]?; .type == "Ready" and .status == "True"), capacity: .status.capacity, allocatable: .status.allocatable,
@@ -6,8 +7,9 @@ def node_entry($turn): {node: {name: .metadata.name, labels: (.metadata.labels /
 
 def controller: first(.metadata.ownerReferences[]? | select(.controller)) // {kind: "Pod", apiVersion: "v1", name: .metadata.name};
 
-# An application is named NAMESPACE/KIND.GROUP/NAME after the owner of its pods, and a Deployment after itself. The API accepts any text as an
-# owner's kind and name, so both are percent-encoded: an application is one word in lines, messages and options.
+# An application is named NAMESPACE/KIND.GROUP/NAME after the owner of its pods, such as shop/Deployment.apps/web. A Deployment's
+# ReplicaSets count as one. The API accepts any text as an owner's kind and name, so both are percent-encoded: an id is one word in lines,
+# messages and options.
 def application_id($owner): "-\(.metadata.labels["pod-template-hash"])" as $hash | "\(.metadata.namespace)/\(
   if $owner.kind == "ReplicaSet" and ($owner.name | endswith($hash)) then "Deployment.apps/\($owner.name | rtrimstr($hash) | @uri)"
   else "\([$owner.kind] + ($owner.apiVersion | split("/")[:-1]) | join(".") | @uri)/\($owner.name | @uri)" end)";
@@ -29,7 +31,7 @@ def neighbor_rules: {avoids: .affinity.podAntiAffinity.requiredDuringSchedulingI
   spreads: [.topologySpreadConstraints[]? | select(.whenUnsatisfiable == "DoNotSchedule")],
   ports: [.containers[].ports[]? | select(.hostPort) | "\(.hostPort)/\(.protocol)"]} | with_entries(select(.value | length > 0));
 
-# The pods of the smoke test, whose name is $probe, are left out.
+# Makes the entry of a pod. The pods of the smoke test, whose name is $probe, are left out.
 def pod_entry($probe): .metadata as $meta | .spec as $spec | select($meta.labels["app.kubernetes.io/name"] != $probe or $meta.namespace != "kube-system")
   | controller as $owner | (first(.status.conditions[]? | select(.type == "Ready")) // {}) as $ready
   | {pod: {namespace: $meta.namespace, name: $meta.name, uid: $meta.uid, labels: $meta.labels, node: $spec.nodeName,
@@ -48,7 +50,7 @@ def pod_entry($probe): .metadata as $meta | .spec as $spec | select($meta.labels
     wants: {selector: $spec.nodeSelector, terms: $spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms,
       tolerations: ($spec.tolerations // [])}}};
 
-# A volume is `exclusive` if only one node can attach it. Of a CSI driver's volume, only the Node says whether it is attached at all.
+# A volume is `exclusive` if only one node can attach it. For a CSI driver's volume, only the Node says whether it is attached at all.
 def volume_entry: select(.status.phase == "Bound") | .metadata.name as $name | .spec | "\(.claimRef.namespace)/\(.claimRef.name)" as $claim
   | (.nodeAffinity.required | values | {volume: {$name, $claim, terms: .nodeSelectorTerms}}),
     (select(.accessModes == ["ReadWriteOnce"] and (.nfs or .hostPath | not))
@@ -62,7 +64,7 @@ def budget_entry: (.status.desiredHealthy // 0) as $desired | {budget: {namespac
   managed: (.metadata.ownerReferences != null), allowed: .status.disruptionsAllowed, $desired, expected: .status.expectedPods,
   evictsUnready: (.spec.unhealthyPodEvictionPolicy == "AlwaysAllow" or ($desired > 0 and .status.currentHealthy >= $desired))}};
 
-# Makes $cluster of an array of all entries.
+# `indexed_cluster` makes $cluster from an array of all entries.
 def grouped(key): group_by(key) | map({key: (.[0] | key), value: .}) | from_entries;
 def indexed_cluster: ([.[].volume | values] | INDEX(.claim)) as $volumes
   | [.[].pod | values | if .claims == [] then . else .wants.volumes = [$volumes["\(.namespace)/\(.claims[])"] | values] end] as $pods

@@ -1,12 +1,13 @@
-# Reads what the judgement of a turn needs into SURVEY: under each list's name, a line of JSON for each node, pod, volume, owner and budget. Lists come in pages,
-# and each page is cut down at once, because the pods of a large cluster have a hundred megabytes.
+# Takes a survey of the cluster, from which the .jq files of this directory decide whether a node can be taken out of service. SURVEY has,
+# under each list's name, a line of JSON for each node, pod, volume, owner or budget. Lists come in pages, and each page is cut down at
+# once, because the pods of a large cluster take a hundred megabytes.
 # shellcheck disable=SC2016 # These variables are jq's.
 # Uses node/api-requests.sh (api_get).
 
 declare -gA SURVEY=()
 
-# survey LIST...: each is `nodes`, `pods`, `volumes`, `owners` or `budgets`. The others stay as they were read. It fails if the API does
-# not answer. If the caller's NAMESPACES names a few, only their pods are read.
+# survey LIST...: reads these lists, each of which is `nodes`, `pods`, `volumes`, `owners` or `budgets`. The other lists stay as they were.
+# It fails if the API does not answer. If the caller's NAMESPACES has up to three names, only the pods of those namespaces are read.
 survey() {
   local list found
   for list; do

@@ -1,21 +1,21 @@
-# The record of a node's turn (docs/develop/design.md#turns). It is an annotation of the Node, so that it outlives an interruption, and every
-# caller finds it. It is JSON with these fields:
+# Reads and writes the record of a node's turn, the time during which kubeadm-ha drains or restarts the node (docs/develop/design.md#turns).
+# The record is an annotation of the Node, so it outlives an interruption, and every caller finds it. It is JSON with these fields:
 #   kind       restart, drain, remove or pods while the node is disturbed; leaving before a removal; returned afterwards
 #   by, since  the command that has begun the turn, and the time in seconds since 1970
 #   cordon     whether the turn has cordoned the Node, which the user had not
 #   ready      for each application with a Ready pod on the node, how many Ready pods it had
 #   disturbs   the UIDs of the pods that a restart disturbs
 #   drained    the pods have left
-#   emergency  a restart was not judged, so the kubelet may end pods
+#   emergency  a restart was not checked, so the kubelet may end pods
 #   undrainable  the applications that a drain would interrupt or that would block it, if the turn is only for a restart
-# A kubelet can write its Node's annotations, so no field may reach the shell unchecked, and `turn` replaces control characters.
-# Messages tell the user to run `by` again, so it can only be one of our commands that take turns.
+# A kubelet can write its Node's annotations, so no field may reach the shell unchecked, and the jq function `turn` replaces control
+# characters. Messages tell the user to run `by` again, so that field can only be one of our commands that take turns.
 # Uses lib/lib.sh (die), lib/wait.sh (awaiting), lib/words.sh (last_words), node/api-requests.sh (api_get, patch_node).
 # Uses turns/served-ports.sh (open_served_ports).
 TURN=kubeadm-ha/turn
 
-# jq's function `turn` reads the record of a Node. Earlier releases had an annotation for a removal, and another one for a conversion.
-# A user who uncordons the Node has returned it.
+# The jq function `turn` reads the record of a Node. Earlier releases had an annotation for a removal, and another one for a conversion. If
+# the user has uncordoned the Node, the turn counts as `returned`.
 # shellcheck disable=SC2016 # These variables are jq's.
 TURN_OF_NODE='
   def well_typed: with_entries(select((.value | type) == {kind: "string", by: "string", since: "number", cordon: "boolean", ready: "object",
@@ -49,6 +49,7 @@ change_turn() {
   done
 }
 
+# patch_turn NODE FILTER [JQ-OPTION...]: makes one attempt of change_turn.
 patch_turn() {
   local node patch
   node=$(api_get "/api/v1/nodes/$1") || return 1
@@ -65,15 +66,15 @@ cordon_node() {
   change_turn "$1" '{by: $by, since: (now | floor)} + . + {kind: $kind, cordon: (.cordon or ($cordoned | not))}' --arg kind "$2" --arg by "$3"
 }
 
-# The record of a node that has returned stays if the end of the turn has applications to wait for.
+# This filter keeps the record of a node that has returned, if the end of the turn has applications to wait for.
 RETURNED='if .ready then {kind: "returned", by, since, ready} else null end'
 
-# return_node NODE: lets it take pods again, if a turn has cordoned it.
+# return_node NODE: lets the node take pods again, if a turn has cordoned it.
 return_node() {
   change_turn "$1" "$RETURNED"
 }
 
-# close_turn NODE: also deletes the record.
+# close_turn NODE: works like return_node, and also deletes the record.
 close_turn() {
   change_turn "$1" null
 }

@@ -1,6 +1,8 @@
-# The one way to disturb a node that runs pods (docs/develop/design.md#turns): begin_turn, then the work on the node, then end_turn. Both run on a
-# control plane, because a kubelet sees no pods of other nodes. CALLER is the command whose turn it is, and RULES is `TurnRules` of
-# components/render/turns/rules.ts in JSON.
+# A turn is the one way to disturb a node that runs pods (docs/develop/design.md#turns). begin_turn checks that the applications can do
+# without the node, and moves their pods. Then the caller works on the node, and end_turn waits until the applications have recovered. The
+# promise is that an application with several replicas always keeps a Ready pod.
+# Both functions run on a control plane node, because a kubelet sees no pods of other nodes. CALLER is the command that takes the turn, and
+# RULES is `TurnRules` of components/render/turns/rules.ts in JSON.
 # shellcheck disable=SC2016 # These variables are jq's.
 # Uses cluster/cluster.sh (cluster_record), host/maintenance.sh (json_list), lib/commands.sh (attempt, cannot_check).
 # Uses lib/lib.sh (as_number, die, note, warn), lib/wait.sh (awaiting, wait_until, waited), lib/words.sh (first_lines, in_one_line).
@@ -8,15 +10,15 @@
 # Uses turns/survey.sh (ask_survey, survey), turns/turn-record.sh (change_turn, close_turn, patch_turn, read_turn, return_node).
 # Uses turns/user-commands.sh (parse_user_commands, run_user_commands).
 
-# Turns that begin at the same time are judged one after the other.
+# This lock makes sure that turns which begin at the same time are checked one after the other.
 TURNS_LOCK=/run/kubeadm-ha/turns-lock
 
-# For so long, single replicas stay while a pod with a budget that allows nothing is leaving. One of them may be the operator that moves it.
-# They must not stay for ever: Longhorn's budget, for example, waits for the pods that use its volumes. Replicas stay just as long
-# while pods of a higher priority are leaving, which may preempt the other replicas.
+# Some pods get a head start of so many seconds in a drain. Single replicas stay while a pod leaves whose budget allows no eviction, because
+# one of them may be the operator that moves that pod. They must not stay for ever: Longhorn's budget, for example, waits for the pods that
+# use its volumes. Replicas also stay while pods of a higher priority leave, which may preempt the other replicas.
 HEAD_START_SECONDS=30
 
-# rule NAME DEFAULT: prints a field of RULES.
+# rule NAME DEFAULT: prints a field of RULES, or the default.
 rule() {
   if [[ ${RULES:-} == *"\"$1\":"* ]]; then jq -r --arg name "$1" '.[$name]' <<<"$RULES"; else printf '%s' "$2"; fi
 }
@@ -25,7 +27,7 @@ is_emergency() {
   [[ $(rule emergency false) == true ]]
 }
 
-# way_on APPLICATIONS: prints how the user goes on without the promise for these applications, which are separated by spaces.
+# way_on APPLICATIONS: prints how the user can allow an interruption of these applications, which are separated by spaces.
 way_on() {
   if [[ $CALLER == 'pulumi up' ]]; then
     printf 'set kubernetes.rollout.mayInterrupt: [%s]' "${1// /, }"
@@ -37,7 +39,7 @@ way_on() {
   fi
 }
 
-# describe_turn KIND NODE...: prints a turn for judgement.jq. KUBELET is its field `kubelet`, and REBOOTS its field `reboots`.
+# describe_turn KIND NODE...: prints the JSON of a turn for judgement.jq. KUBELET is its field `kubelet`, and REBOOTS its field `reboots`.
 describe_turn() {
   local before=''
   [[ $1 != pods ]] || before=$(pods_before)
@@ -50,8 +52,9 @@ pods_before() {
   cluster_record keys | jq -Rr 'fromjson? | .podsBefore // empty'
 }
 
-# begin_turn NODE KIND [READINESS]: ends the step unless the applications can do without the node, and moves the pods that must leave. It sets TURN_BEGUN to
-# `yes` if end_turn has to follow. A node whose kubelet is down is being repaired, so the user's commands do not hold it up.
+# begin_turn NODE KIND [READINESS]: ends the step unless the applications can do without the node, and moves the pods that must leave. KIND
+# is restart, drain, remove or pods. It sets TURN_BEGUN to `yes` if end_turn has to follow. A node whose kubelet is down is being repaired,
+# so the user's commands (user-commands.sh) do not hold it up.
 begin_turn() {
   local node=$1 kind=$2 turn ready VERDICT
   TURN_BEGUN=no
@@ -91,8 +94,8 @@ is_resumed() {
   read_turn "$1" | jq -e --arg kind "$2" --arg by "$CALLER" '.cordon and .kind == $kind and .by == $by' >/dev/null
 }
 
-# await_clearance TURN [COMMAND...]: sets VERDICT, and ends the step if an application blocks the turn. It waits if another turn or a pod that
-# is starting may change that. The command runs before any other turn is judged.
+# await_clearance TURN [COMMAND...]: sets VERDICT, and ends the step if an application blocks the turn. It waits if the end of another turn
+# or a pod that is starting may change that. The command runs once the turn is clear, before any other turn is checked.
 await_clearance() {
   local begin=$SECONDS limit state blocked waivable fixes others before='' reasons
   limit=$((DRAIN_SECONDS + $(rule readySeconds 600 | as_number)))
@@ -120,8 +123,8 @@ interruption_advice() {
   [[ -z $1 ]] || printf 'give each application a Ready pod on another node, or a node that takes its pods; or accept the interruption: %s; ' "$(way_on "$1")"
 }
 
-# judge_turn TURN: sets VERDICT to lines: clear, wait or stop; the applications that block; those of them that have no fix of their own;
-# the fixes of the others; the other turns; JSON; and the reasons.
+# judge_turn TURN: sets VERDICT to these lines, in this order: the word clear, wait or stop; the applications that block; those of them that
+# have no fix of their own; the fixes of the others; the other turns; a JSON object with the turn's plan; and a line for each reason.
 judge_turn() {
   wait_until 60 "the API" survey nodes pods volumes owners budgets ||
     cannot_check "which applications run on the nodes, so none was touched" "see that the API answers"
@@ -141,13 +144,13 @@ judge_turn() {
       ($blocked[] | "    the \(.kind) \(.application): \(.why)")' --argjson turn "$1")
 }
 
-# open_turn NODE: records the turn of VERDICT.
+# open_turn NODE: writes the turn of VERDICT into the Node's record, which cordons the Node if the turn needs that.
 open_turn() {
   change_turn "$1" '$verdict.record + {by: $by, since: (now | floor), cordon: (.cordon or ($verdict.cordons and ($cordoned | not)))}' \
     --argjson verdict "$VERDICT" --arg by "$CALLER"
 }
 
-# warn_of_pauses NODE: names what the promise does not cover.
+# warn_of_pauses NODE: names the applications that the turn interrupts, such as those with a single replica.
 warn_of_pauses() {
   local pauses
   [[ $VERDICT != *'"pauses":[]'* ]] || return 0
@@ -155,7 +158,7 @@ warn_of_pauses() {
   warn "in the turn of $1, $(in_one_line "$pauses")" "an application keeps running if it has two replicas, and two nodes that take them"
 }
 
-# move_pods NODE TURN: returns the node if its pods do not leave, or if the step is ended meanwhile.
+# move_pods NODE TURN: evicts the pods. It uncordons the node if they do not leave, or if the step is ended meanwhile.
 move_pods() {
   local MOVING_TURN NAMESPACES='' MOVED_NODE=$1 AFTER_FAILURE=return_moved_node HEAD_START_ENDS=$((SECONDS + HEAD_START_SECONDS))
   MOVING_TURN=$(jq -c --argjson verdict "$VERDICT" '. + {unguarded: $verdict.unguarded}' <<<"$2")
@@ -174,8 +177,8 @@ return_moved_node() {
   patch_turn "$MOVED_NODE" "$RETURNED"
 }
 
-# choose_pods: is the chooser of a turn for evict_pods. It keeps to the pods that it sees first, because one that tolerates the cordon may
-# return for ever.
+# choose_pods: is the CHOOSER of a turn for evict_pods (drain.sh). It keeps to the pods that it sees first, because a pod that tolerates the
+# cordon may return for ever.
 choose_pods() {
   local answer
   survey nodes pods || return 1
@@ -194,7 +197,7 @@ choose_pods() {
   { read -r MOVING_TURN && read -r NAMESPACES && CHOSEN=$(cat); } <<<"$answer"$'\n'
 }
 
-# end_turn NODE KIND: returns the node, unless it is being removed, and waits for the applications and for the user's commands.
+# end_turn NODE KIND: uncordons the node, unless it is being removed, and waits for the applications and for the user's commands.
 end_turn() {
   [[ $2 == remove ]] || return_node "$1"
   if ! is_emergency; then
@@ -220,7 +223,7 @@ $(first_lines "    ${LAGGING//$'\n'/$'\n'    }")" "\`kubectl describe pod\` show
   waited "$begin" "the applications of $1"
 }
 
-# find_behind NODE: sets LAGGING to a line for each application that is awaited.
+# find_behind NODE: sets LAGGING to a line for each application that has fewer Ready pods than before the turn.
 find_behind() {
   local found id counts before ready stuck replicas wanted lines=()
   # Only a pod that does not start needs the volumes.
@@ -239,14 +242,16 @@ find_behind() {
   LAGGING=$(printf '%s\n' "${lines[@]}")
 }
 
-# wanted_replicas APPLICATION: prints how many pods its owner wants now; nothing if the owner does not say. One that is gone wants none.
+# wanted_replicas APPLICATION: prints how many pods its owner wants now, or nothing if the owner does not say. An owner that is gone wants
+# none.
 wanted_replicas() {
   local owner
   owner=$(kube -n "${1%%/*}" get "${1#*/}" --ignore-not-found -o json) || return 1
   jq -r 'if . == null or .metadata.deletionTimestamp then 0 else .spec.replicas // .spec.instances // empty end' <<<"${owner:-null}"
 }
 
-# act_for_node NODE: lets a step run beside those for other nodes, and end an earlier one for the same node, which has lost its caller.
+# act_for_node NODE: gives the step a lock for this node only, so that it can run beside the steps for other nodes. The step ends an earlier
+# holder of that lock, which has lost its caller.
 act_for_node() {
   LOCK=/run/kubeadm-ha/turn-$1-lock TAKE_OVER=yes SHOWS_PROGRESS=yes RUN_AGAIN="run \`$CALLER\` again"
 }

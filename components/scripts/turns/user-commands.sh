@@ -1,4 +1,5 @@
-# The user's own conditions for a turn: kubernetes.rollout.beforeNode and afterNode.
+# Runs the user's own commands that must pass before and after a node is disturbed: kubernetes.rollout.beforeNode and afterNode. An argument
+# COMMANDS has a line of JSON for each, and SETTING is beforeNode or afterNode.
 # Uses lib/lib.sh (as_number, die, note), lib/wait.sh (awaiting), lib/words.sh (in_one_line).
 
 # parse_user_commands COMMANDS SETTING NODE: ends the step if bash cannot parse one of the commands. config/checks/rules/hooks.ts does the
@@ -17,8 +18,7 @@ parse_user_commands() {
   done
 }
 
-# run_user_commands COMMANDS SETTING NODE KIND: repeats each command until it passes, and ends the step when its time is over. The commands
-# are objects in JSON, a line each.
+# run_user_commands COMMANDS SETTING NODE KIND: repeats each command until it passes, and ends the step when the command's time is over.
 run_user_commands() {
   local commands command
   [[ -n $1 ]] || return 0
@@ -26,7 +26,8 @@ run_user_commands() {
   for command in "${commands[@]}"; do repeat_user_command "$command" "${@:2}"; done
 }
 
-# repeat_user_command JSON SETTING NODE KIND: keeps the command out of the list of processes, and its output out of the log.
+# repeat_user_command JSON SETTING NODE KIND: does that for one command. Its text stays out of the list of processes, and its output out of
+# the log.
 repeat_user_command() {
   local begin=$SECONDS name limit left status said='' output=/run/kubeadm-ha/turn-$3-output
   name=$(jq -r .name <<<"$1")
@@ -35,7 +36,8 @@ repeat_user_command() {
   while :; do
     # For `timeout`, 0 would be no limit.
     left=$((limit - (SECONDS - begin)))
-    # In the background, so that a signal ends this step at once. `timeout` leads a process group of its own, and passes the signal on.
+    # The command runs in the background, so that a signal ends this step at once. `timeout` leads a process group of its own, and passes
+    # the signal on.
     NODE=$3 DISTURBANCE=$4 KUBECONFIG=$ADMIN_CONF timeout -k 5 $((left > 0 ? left : 1)) \
       bash -e -o pipefail <(jq -r .run <<<"$1") >"$output" 2>&1 9>&- &
     trap 'kill $!' EXIT

@@ -1,5 +1,6 @@
-# Begins the turn of NODE (turn.sh), on a control plane. It prints `begun` if end-turn has something to do, and warnings. Without the API
-# nothing can be judged, and the work on the node may be the API's repair.
+# Begins the turn of NODE: checks that the applications can do without the node, and moves the pods that must leave (turn.sh). The step runs
+# on a control plane node. It prints `begun` if the step end-turn has something to do, and warnings. Without the API it only warns, because
+# nothing can be checked, and the work on the node may be the API's repair.
 # Uses lib/lib.sh (not_checked), lib/wait.sh (wait_until), node/leases.sh (readiness_of), turns/turn.sh (act_for_node, begin_turn).
 : "${HOST_NAME:?}" "${NODE:?}" "${KIND:?}" "${CALLER:?}" "${DRAIN_SECONDS:?}" "${RULES:=}" "${KUBELET:=}" "${REBOOTS:=}" "${BEFORE_NODE:=}" "${AFTER_NODE:=}"
 

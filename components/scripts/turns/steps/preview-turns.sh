@@ -1,5 +1,6 @@
-# Says what turns would do to the applications and volumes of the running cluster, and changes nothing. QUESTION is `TurnQuestion` of
-# cli/shared/turns/preview.ts in JSON, and the answer is `TurnPreview`. It brings its own program.
+# Predicts what it would do to the running cluster's applications and volumes if nodes were drained or restarted (their "turns"). The step
+# changes nothing, and needs no installed scripts. QUESTION is `TurnQuestion` of cli/shared/turns/preview.ts in JSON, and the answer is
+# `TurnPreview`.
 # Uses lib/lib.sh (die), turns/survey.sh (ask_survey, survey), turns/turn.sh (pods_before).
 : "${HOST_NAME:?}" "${QUESTION:?}" "${RULES:=}"
 
@@ -7,7 +8,7 @@ export WITHOUT_LOCK=yes
 
 main() {
   local before lists=(nodes pods volumes owners budgets)
-  # Such a question only asks which turns have not ended.
+  # A question without turns only asks which turns have not ended.
   [[ $QUESTION != '{"turns":[]}' ]] || lists=(nodes)
   { survey "${lists[@]}" && before=$(pods_before); } ||
     die "the Kubernetes API does not list the cluster's pods" "see \`kubeadm-ha status\`, repair the cluster, then try again"
