@@ -1,9 +1,10 @@
-# The proof that a cluster works: a write is accepted, a controller acts on it, and the scheduler places pods that start (test-pods.sh); API
-# servers reach the kubelets (kubelet-smoke-test.sh); and pods reach each other, DNS and a new Service (network-smoke-test.sh), with dual stack
-# also by IPv6 (ipv6-smoke-test.sh); and a NetworkPolicy is enforced, where the pod network does that (policy-smoke-test.sh).
-# This file has their order and what they share.
-# As in node-smoke-test.sh, a proof that fails sets FAULT. FIX says what to do. A check that a policy of the user's prevents is left out
-# (user-policies.sh).
+# The smoke test of the cluster. This file has the order of its checks, and what they share:
+# - A write is accepted, a controller acts on it, and the scheduler places test pods ("probes") that start (test-pods.sh).
+# - API servers reach the kubelets (kubelet-smoke-test.sh).
+# - Pods reach each other, DNS and a new Service (network-smoke-test.sh), with dual stack also by IPv6 (ipv6-smoke-test.sh).
+# - A NetworkPolicy is enforced, where the pod network does that (policy-smoke-test.sh).
+# A check is a function prove_*. If it fails, it sets FAULT to the reason, and FIX to what the user should do. A check that one of the
+# user's policies prevents is left out (user-policies.sh). An argument NAMES has the names of nodes, a line each.
 # Uses cluster/cluster.sh (nodes_down), lib/lib.sh (as_number, die, note), lib/records.sh (except), lib/wait.sh (wait_until).
 # Uses node/node-smoke-test.sh (fault), node/node.sh (api_answers, kube), smoke-test/ipv6-smoke-test.sh (prove_ipv6).
 # Uses smoke-test/kubelet-smoke-test.sh (prove_kubelets).
@@ -11,18 +12,19 @@
 # Uses smoke-test/policy-smoke-test.sh (prove_policy), smoke-test/test-pods.sh (prove_controllers, prove_pods, remove_probes).
 # Uses smoke-test/user-policies.sh (admission_fault, leave_out, let_probes_through, unless_blocked).
 
-# How long each part of a proof may take. A new leader needs up to 20 s, and a component that has crashed waits before it starts again.
+# How many seconds each wait of a check may take. A new leader needs up to 20 s, and a component that has crashed waits before it starts
+# again.
 PATIENCE=120
 # How long a restarted pod must stay up before it counts as working.
 HOLD_SECONDS=10
-# The address of the API server that the proofs ask. If it is empty, they go through the load balancer. See through_api_server.
+# The address of the API server that the checks ask. If it is empty, they go through the load balancer. See through_api_server.
 PROVEN_SERVER=''
 FIX=''
-# What the API has answered to the last write.
+# This file has the API's error for the last write.
 ANSWER=/run/kubeadm-ha/answer
 
-# require_cluster_works NAMES: ends the step if the proof fails for these nodes, which are given a line each. Nodes that are down are left
-# out. The test pods stay after a failure, so that the user can inspect them.
+# require_cluster_works NAMES: runs the smoke test for these nodes, and ends the step if it fails. Nodes that are down are left out. The
+# test pods stay after a failure, so that the user can inspect them.
 require_cluster_works() {
   if [[ $POD_NETWORK == none ]]; then
     note "no pod network is configured: pods are placed, and not started"
@@ -34,7 +36,7 @@ require_cluster_works() {
   remove_probes
 }
 
-# cluster_fails: ends the step with the proof's fault. If the API has failed meanwhile, that is reported instead.
+# cluster_fails: ends the step with FAULT and FIX. If the API has failed meanwhile, that is reported instead.
 cluster_fails() {
   require_endpoint
   die "$FAULT" "$FIX"
@@ -45,13 +47,14 @@ require_endpoint() {
     die "the API does not answer through the load balancer at $ENDPOINT" "check the load balancer's journal, and the API servers"
 }
 
-# through_api_server ADDRESS PROOF...: runs a proof through the API server at this address, and not through the load balancer.
+# through_api_server ADDRESS CHECK...: runs a check through the API server at this address, and not through the load balancer.
 through_api_server() {
   local PROVEN_SERVER=$1
   "${@:2}"
 }
 
-# proof_kube ARGUMENTS...: `kube` for the requests that prove an API server. Reading the nodes' states and cleaning up may use any.
+# proof_kube ARGUMENTS...: runs `kube` against PROVEN_SERVER, if that is set. Reading the nodes' states and cleaning up may use any API
+# server.
 proof_kube() {
   kube ${PROVEN_SERVER:+"--server=https://$PROVEN_SERVER:6443"} "$@"
 }
@@ -61,13 +64,13 @@ hold_since() {
   while ((SECONDS - $(as_number "$1") < HOLD_SECONDS)); do sleep 1; done
 }
 
-# cluster_fault TEXT FIX
+# cluster_fault TEXT FIX: sets FAULT and FIX, and fails.
 cluster_fault() {
   FIX=$2
   fault "$1"
 }
 
-# prove_cluster NAMES [NODE]: runs all proofs. With NODE, only that node gets a test pod.
+# prove_cluster NAMES [NODE]: runs all checks but that of NetworkPolicy. With NODE, only that node gets a test pod.
 prove_cluster() {
   PREVENTED=()
   remove_probes
@@ -88,13 +91,14 @@ prove_cluster() {
   fi
 }
 
-# leave_out_pods: follows a proof of the test pods that has failed, and succeeds if admission is the reason.
+# leave_out_pods: is called when a check of the test pods has failed. If admission is the reason, it notes the checks as left out, and
+# succeeds.
 leave_out_pods() {
   [[ -n $REFUSAL ]] || return 1
   leave_out pods "the scheduler, new pods, the pod network, DNS and Services, because $FAULT" "$REFUSAL_FIX"
 }
 
-# write_fault WHAT: fails, with the API's answer to the write of this as the fault.
+# write_fault WHAT: fails after the API has refused to write WHAT, with the text of ANSWER as the fault.
 write_fault() {
   local advice="see what the API server logs: /var/log/pods/kube-system_kube-apiserver-*"
   ! admission_fault "$1" "$(<"$ANSWER")" || return 1

@@ -1,15 +1,16 @@
-# The proofs that a cluster with dual stack works by IPv6, too. They follow those of network-smoke-test.sh, and use the same pods and Service.
+# The part of the cluster's smoke test (cluster-smoke-test.sh) that checks IPv6 in a cluster with dual stack. It follows the checks of
+# network-smoke-test.sh, and uses the same test pods and Service. An argument NAMES has the names of nodes, a line each.
 # Uses lib/lib.sh (die), lib/records.sh (among, except, pick), lib/wait.sh (wait_until), node/node.sh (kube).
 # Uses smoke-test/cluster-smoke-test.sh (cluster_fault, proof_kube), smoke-test/network-smoke-test.sh (reach_probes, running_probes).
 # Uses smoke-test/user-policies.sh (leave_out, unless_blocked).
 
-# verify_ipv6_nodes NAMES: a kubelet reports its IPv6 address only while its host has it.
+# verify_ipv6_nodes NAMES: ends the step unless each Node has an IPv6 address. A kubelet only reports the address while its host has it.
 verify_ipv6_nodes() {
   wait_until 60 "the Nodes' IPv6 addresses" nodes_have_ipv6 "$1" || die "these Nodes have no IPv6 address: ${BEHIND//$'\n'/ }" \
     "see that each host has its \`ipv6Address\`, and that --node-ip in /var/lib/kubelet/kubeadm-flags.env has both addresses; journalctl -u kubelet"
 }
 
-# nodes_have_ipv6 NAMES: sets BEHIND to those that have none.
+# nodes_have_ipv6 NAMES: succeeds if all these Nodes have an IPv6 address, and otherwise lists the others in BEHIND.
 nodes_have_ipv6() {
   local found
   BEHIND=$1
@@ -19,7 +20,7 @@ nodes_have_ipv6() {
   [[ -z $BEHIND ]]
 }
 
-# prove_ipv6 NAMES
+# prove_ipv6 NAMES: checks that pods reach each other and a Service by IPv6, unless a user's policy blocks that.
 prove_ipv6() {
   unless_blocked ipv6PodNetwork "whether pods reach each other by IPv6" "$BLOCKING" prove_ipv6_pods "$1" || return 1
   if [[ -n $PROBE_SERVICE_IPV6 ]]; then
@@ -30,7 +31,7 @@ prove_ipv6() {
   fi
 }
 
-# prove_ipv6_pods NAMES
+# prove_ipv6_pods NAMES: checks that the test pods of these nodes have an IPv6 address, and pings them there.
 prove_ipv6_pods() {
   local pods without
   pods=$(proof_kube -n kube-system get pods -l "run=$PROBE_RUN" -o json |
@@ -43,7 +44,8 @@ prove_ipv6_pods() {
   reach_probes "$pods"
 }
 
-# One request shows both that the Service's IPv6 address leads to CoreDNS, and that DNS has that address.
+# prove_ipv6_service: sends one DNS request, which shows both that the Service's IPv6 address leads to CoreDNS, and that DNS has that
+# address.
 prove_ipv6_service() {
   wait_until "$PATIENCE" "a new Service by IPv6" resolves_by_ipv6 ||
     cluster_fault "a new Service does not answer a pod on $HOST_NAME at its IPv6 address, $PROBE_SERVICE_IPV6" \

@@ -1,8 +1,9 @@
-# The proof that API servers reach kubelets, as `kubectl logs` and `kubectl exec` need it.
+# The part of the cluster's smoke test (cluster-smoke-test.sh) that checks that API servers reach kubelets, as `kubectl logs` and `kubectl
+# exec` need it.
 # Uses cluster/cluster.sh (apply_objects, cluster_record), lib/records.sh (pick), node/serving-requests.sh (missing_certificate).
 # Uses smoke-test/cluster-smoke-test.sh (all_pass, cluster_fault, proof_kube).
 
-# prove_kubelets NAMES: proves that an API server reaches the kubelets of these nodes. Nodes that are down are left out.
+# prove_kubelets NAMES: checks that an API server reaches the kubelets of these nodes. Nodes that are down are left out.
 prove_kubelets() {
   local node why
   all_pass "an API server to reach the kubelets" kubelet_answers "$1" && return
@@ -16,8 +17,8 @@ kubelet_answers() {
   proof_kube get --raw "/api/v1/nodes/$1/proxy/healthz"
 }
 
-# allow_node_proofs: lets each node read the logs of its test pod, which are empty. That is how a worker proves that an API server reaches
-# its kubelet (node-smoke-test.sh).
+# allow_node_proofs: lets each node read the logs of its test pod, which are empty. By reading them, a worker checks that an API server
+# reaches its kubelet (node/node-smoke-test.sh).
 allow_node_proofs() {
   local rules
   rules=$(cluster_record members | pick member name | jq -Rn --arg pod "$NODE_PROBE" --argjson labels "{$PROBE_LABELS}" '

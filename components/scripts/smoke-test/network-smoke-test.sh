@@ -1,10 +1,11 @@
-# The proofs of the network: the test pods reach each other with full-size packets, DNS follows the API, and a new Service works.
+# The part of the cluster's smoke test (cluster-smoke-test.sh) that checks the network: the test pods ("probes") reach each other with
+# full-size packets, DNS follows the API, and a new Service works. An argument NAMES has the names of nodes, a line each.
 # Uses lib/lib.sh (as_number), lib/records.sh (among, pick), lib/wait.sh (wait_until), node/node-smoke-test.sh (pod_process).
 # Uses node/node.sh (kube), smoke-test/cluster-smoke-test.sh (all_pass, cluster_fault, write_fault).
 # Uses smoke-test/test-objects.sh (probe_labels), smoke-test/test-pods.sh (probes_are), smoke-test/user-policies.sh (leave_out).
 
-# dns_service: prints the Service of the cluster's DNS, if kube-system has one. kubeadm's is at DNS_ADDRESS; other installers choose
-# another address and name. The kubelets' clusterDNS does not tell, because it may be a cache on the node.
+# dns_service: prints the Service of the cluster's DNS, if kube-system has one. kubeadm's Service is at DNS_ADDRESS, but other installers
+# choose another address and name. The kubelets' clusterDNS does not tell, because it may be a cache on the node.
 dns_service() {
   kube -n kube-system get services -o json | jq -c --arg address "$DNS_ADDRESS" '
     [.items[] | select(any(.spec.ports[]?; .port == 53) and (.spec.clusterIP // "None") != "None")]
@@ -12,9 +13,9 @@ dns_service() {
       (.[] | select(.metadata.labels["k8s-app"] | IN("kube-dns", "coredns"))))'
 }
 
-# create_probe_service: sets DNS_ADDRESS to that of the cluster's DNS, creates a second Service for its pods, and sets PROBE_SERVICE and
-# PROBE_SERVICE_ADDRESS. If those pods are unknown, or admission refuses the Service, nothing is created, and the proofs ask the existing
-# one. With dual stack the new Service has both families, and PROBE_SERVICE_IPV6 is its second address.
+# create_probe_service: creates a second Service for the pods of the cluster's DNS, and sets DNS_ADDRESS, PROBE_SERVICE and
+# PROBE_SERVICE_ADDRESS. If those pods are unknown, or admission refuses the Service, nothing is created, and the checks ask the existing
+# Service. With dual stack the new Service has both families, and PROBE_SERVICE_IPV6 is its second address.
 create_probe_service() {
   local dns created families='{}' second=''
   [[ -z ${DUAL_STACK:-} ]] || families='{"ipFamilyPolicy": "RequireDualStack"}' second=' {.spec.clusterIPs[1]}'
@@ -33,7 +34,8 @@ create_probe_service() {
   fi
 }
 
-# find_own_probe: sets IN_POD to the words that run a command in the test pod of this node, or on the host if it has none.
+# find_own_probe: sets IN_POD to the words that run a command in the network of this node's test pod. Without such a pod, commands run on
+# the host.
 find_own_probe() {
   local pid
   pid=$(pod_process "$(pick test-pod pod node="$HOST_NAME" address!=- <<<"$PROBES" | sed -n 1p)") ||
@@ -42,17 +44,17 @@ find_own_probe() {
   [[ -z $pid ]] || IN_POD=(nsenter --target "$pid" --net)
 }
 
-# prove_pod_network NAMES: pings the test pods of these nodes from there.
+# prove_pod_network NAMES: pings the test pods of these nodes from this node's test pod.
 prove_pod_network() {
   reach_probes "$(running_probes "$1" | pick test-pod 'node address')"
 }
 
-# running_probes NAMES: prints the lines of these nodes' test pods that run.
+# running_probes NAMES: prints the lines of PROBES (test-pods.sh) for these nodes' test pods that run.
 running_probes() {
   among test-pod node "$1" <<<"$PROBES" | among test-pod state 'running ready'
 }
 
-# reach_probes LINES: a line is `NODE ADDRESS`.
+# reach_probes LINES: checks that each `NODE ADDRESS` answers a full-size ping, and tells a wrong MTU from a missing route.
 reach_probes() {
   local node address
   all_pass "the pod network" answers_full_size "$1" && return
@@ -66,7 +68,7 @@ reach_probes() {
   fi
 }
 
-# restart_command NODE: prints a colon and the command that deletes the pod of the pod network there, if kubeadm-ha knows that network.
+# restart_command NODE: prints a colon and the command that deletes the pod network's pod on that node, if kubeadm-ha knows the network.
 restart_command() {
   local i daemon selector
   for i in "${!NETWORK_DAEMONS[@]}"; do
@@ -88,12 +90,12 @@ answers_full_size() {
   pings "$2" $(($(as_number "$mtu") - headers))
 }
 
-# pings ADDRESS BYTES: sends them in one packet, which must not be fragmented.
+# pings ADDRESS BYTES: succeeds if the address answers a ping of this size, which must not be fragmented.
 pings() {
   "${IN_POD[@]}" ping -n -q -c 1 -W 2 -M "do" -s "$2" "$1"
 }
 
-# If the name of the new Service resolves, the DNS still follows the API. If its address answers, kube-proxy does, too.
+# prove_dns: if the name of the new Service resolves, the DNS still follows the API. If the Service's address answers, kube-proxy does, too.
 prove_dns() {
   local pods="kubectl -n kube-system get pods -l k8s-app=kube-dns -o wide"
   wait_until "$PATIENCE" "the cluster's DNS" resolves kubernetes.default "$DNS_ADDRESS" ||
@@ -108,11 +110,12 @@ resolves() {
   [[ $("${IN_POD[@]}" host -t A -W 2 "$1.svc.$DNS_DOMAIN." "$2") == *" has address "* ]]
 }
 
+# prove_services NAMES: waits until the test pods are Ready, which means that their kubelets have reached the new Service.
 prove_services() {
   wait_until "$PATIENCE" "a new Service on every node" probes_are 'ready full' "$1" || services_fault "${BEHIND//$'\n'/ }"
 }
 
-# services_fault NAMES
+# services_fault NAMES: fails with the fault that these nodes do not reach the new Service.
 services_fault() {
   cluster_fault "a new Service cannot be reached from $1" \
     "see what kube-proxy logs there (kubectl -n kube-system get pods -l k8s-app=kube-proxy -o wide), and that the node reaches the nodes with CoreDNS"

@@ -1,10 +1,12 @@
-# The proof that the pod network enforces NetworkPolicy: one policy cuts the test pods off, and then lets everything through again. It
-# follows the proofs of network-smoke-test.sh, so all that it blocks has just worked.
+# The part of the cluster's smoke test (cluster-smoke-test.sh) that checks that the pod network enforces NetworkPolicy. One policy cuts the
+# test pods off, and then lets everything through again. This follows the checks of network-smoke-test.sh, so all that the policy blocks has
+# just worked.
 # Uses lib/commands.sh (attempt), lib/records.sh (among, except, pick), node/node.sh (kube).
 # Uses smoke-test/cluster-smoke-test.sh (all_pass, cluster_fault, write_fault), smoke-test/network-smoke-test.sh (pings, resolves).
 # Uses smoke-test/test-objects.sh (probe_labels), smoke-test/user-policies.sh (leave_out, policies_with).
 
-# prove_policy NAMES: the pod on this node tests the other nodes' rules for what comes in, and its own node's rules for what goes out.
+# prove_policy NAMES: runs the check for these nodes. This node's test pod tests the other nodes' ingress rules, and its own node's egress
+# rules.
 # shellcheck disable=SC2016 # The variable in the rules is jq's.
 prove_policy() {
   local pods allowing
@@ -16,13 +18,13 @@ prove_policy() {
   pods=$(among test-pod node "$1" <<<"$PROBES" | among test-pod state 'running ready' | pick test-pod 'node address')
   # A host always reaches its own pods.
   ((${#IN_POD[@]} > 0)) || pods=$(except host name "$HOST_NAME" <<<"$pods")
-  # The pods may still send to each other, or the rules of this node would hide those of the others.
+  # The pods may still send to each other. Otherwise this node's egress rules would hide whether the other nodes' ingress rules work.
   if ! apply_probe_policy '{egress: [{to: [{podSelector: $pods}]}]}'; then
     [[ -n $REFUSAL ]] || return 1
     leave_out networkPolicy "whether a NetworkPolicy is enforced, because $FAULT" "$REFUSAL_FIX"
     return
   fi
-  # What one policy allows, no other can block.
+  # What one of the user's policies allows, ours cannot block.
   allowing=$(policies_with allows)
   [[ -z $allowing ]] || local PATIENCE=40
   if ! all_pass "a NetworkPolicy to block" is_cut_off "$pods"; then
@@ -43,7 +45,7 @@ prove_policy() {
   attempt kube -n kube-system delete networkpolicy "$PROBE" --wait=false
 }
 
-# apply_probe_policy RULES: allows the test pods only this. RULES is an object for jq, in which $pods selects them.
+# apply_probe_policy RULES: allows the test pods only this traffic. RULES is an object for jq, in which $pods selects the test pods.
 apply_probe_policy() {
   jq -n --arg app "$PROBE" --arg run "$PROBE_RUN" --argjson labels "$(probe_labels)" '{matchLabels: {app: $app, run: $run}} as $pods
     | {apiVersion: "networking.k8s.io/v1", kind: "NetworkPolicy", metadata: {name: $app, labels: $labels},
@@ -51,12 +53,13 @@ apply_probe_policy() {
     kube -n kube-system apply -f - >>"$LOG" 2>"$ANSWER" || write_fault "the test NetworkPolicy"
 }
 
-# is_let_through NODE ADDRESS: succeeds if the test pod of this node reaches the DNS, or that of another node is reached.
+# is_let_through NODE ADDRESS: for this node, succeeds if its test pod reaches the DNS. For another node, succeeds if that node's pod
+# answers a ping.
 is_let_through() {
   if [[ $1 == "$HOST_NAME" ]]; then resolves kubernetes.default "$DNS_ADDRESS"; else pings "$2" 56; fi
 }
 
-# is_cut_off NODE ADDRESS: tries twice, because a single packet may just have been lost.
+# is_cut_off NODE ADDRESS: succeeds if two attempts fail, because a single packet may just have been lost.
 is_cut_off() {
   ! is_let_through "$@" && ! is_let_through "$@"
 }

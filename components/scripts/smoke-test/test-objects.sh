@@ -1,9 +1,9 @@
-# What the test pods look like, and how admission words a refusal of them. `kubeadm-ha adopt` brings this file to hosts that have no other
-# script, so it needs neither jq nor the library.
+# Prints the objects of the smoke test's pods ("probes"), and recognizes the errors with which admission refuses them. `kubeadm-ha adopt`
+# brings this file to hosts that have no other script, so it needs neither jq nor lib.sh.
 
-# The name of the DaemonSet, and the label `app` of everything that the proofs of a cluster create.
+# The name of the DaemonSet, and the label `app` of everything that the cluster's smoke test creates.
 PROBE=kubeadm-ha-verify
-# The labels that Kubernetes recommends, which policies often demand. They are members of an object in JSON.
+# The labels that Kubernetes recommends, which policies often demand, written as the members of an object in JSON.
 PROBE_LABELS='"app.kubernetes.io/name": "'$PROBE'", "app.kubernetes.io/instance": "'$PROBE'", "app.kubernetes.io/version": "1",
   "app.kubernetes.io/component": "test", "app.kubernetes.io/part-of": "kubeadm-ha", "app.kubernetes.io/managed-by": "kubeadm-ha"'
 
@@ -18,9 +18,9 @@ LIMIT_RANGE_REFUSES='(minimum|maximum) [^ ]+ usage per|[^ ]+ max limit to reques
 ADMISSION_REFUSES="admission webhook \"[^\"]*\" denied the request|ValidatingAdmissionPolicy '[^']*' .*denied request"
 ADMISSION_REFUSES+="|(exceeded|failed|insufficient) quota|violates PodSecurity|$LIMIT_RANGE_REFUSES"
 
-# probe_pod IMAGE SIZE [ADDRESS]: prints the specification of a test pod, which meets the Pod Security Standard `restricted`. With ADDRESS
-# it is Ready when its kubelet reaches the DNS there, which that standard forbids since Kubernetes 1.34. Otherwise its probes never begin:
-# it serves nothing, and has them for the policies that demand probes.
+# probe_pod IMAGE SIZE [ADDRESS]: prints the spec of a test pod, which meets the Pod Security Standard `restricted`. With ADDRESS, the pod
+# is Ready when its kubelet reaches the DNS there, which that standard forbids since Kubernetes 1.34. Otherwise its liveness and readiness
+# probes never begin: the pod serves nothing, and only has them for policies that demand them.
 probe_pod() {
   local limits='{"cpu": "200m", "memory": "64Mi", "ephemeral-storage": "16Mi"}' resources='{}'
   local never='"tcpSocket": {"port": 9}, "initialDelaySeconds": 31536000' readiness
@@ -39,20 +39,20 @@ probe_pod() {
         "capabilities": {"drop": ["ALL"]}}}]}\n' "$1" "$resources" "$never" "$readiness"
 }
 
-# probe_labels [RUN]: prints the labels of a cluster's test objects. The label `run` tells the pods from those of an earlier proof, which
-# may still be ending.
+# probe_labels [RUN]: prints the labels of the test objects. The label `run` tells the pods from those of an earlier test, which may still
+# be ending.
 probe_labels() {
   printf '{"app": "%s", %s%s}' "$PROBE" "${1:+\"run\": \"$1\", }" "$PROBE_LABELS"
 }
 
-# probe_daemon RUN SPECIFICATION: prints the DaemonSet of such pods.
+# probe_daemon RUN POD-SPEC: prints the DaemonSet of the test pods.
 probe_daemon() {
   printf '{"apiVersion": "apps/v1", "kind": "DaemonSet", "metadata": {"name": "%s", "labels": %s},
     "spec": {"selector": {"matchLabels": {"app": "%s", "run": "%s"}}, "template": {"metadata": {"labels": %s}, "spec": %s}}}\n' \
     "$PROBE" "$(probe_labels)" "$PROBE" "$1" "$(probe_labels "$1")" "$2"
 }
 
-# refusal_in ANSWER [PATTERN]: prints in one line what admission has said, which names the policy. Fails for any other error.
+# refusal_in ERROR [PATTERN]: prints in one line what admission has said, which names the policy. It fails for any other error.
 refusal_in() {
   local said
   said=$(sed '/^Warning: /d' <<<"$1" | tr -s '\t\n ' ' ')

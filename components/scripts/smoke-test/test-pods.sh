@@ -1,4 +1,5 @@
-# The proof that the control plane does its work: a DaemonSet of test pods is accepted, its pods are created and placed, and they start.
+# The part of the cluster's smoke test (cluster-smoke-test.sh) that checks that the control plane does its work: a DaemonSet of test pods
+# ("probes") is accepted, its pods are created and placed, and they start. A check that fails sets FAULT.
 # Uses lib/commands.sh (attempt), lib/lib.sh (warn), lib/records.sh (among, except, pick), lib/wait.sh (wait_until).
 # Uses node/node-smoke-test.sh (sandbox_image), node/node.sh (kube).
 # Uses smoke-test/cluster-smoke-test.sh (cluster_fault, drop_down_nodes, proof_kube, write_fault).
@@ -8,9 +9,9 @@
 # The nodes that have no room for a test pod.
 FULL=''
 
-# prove_controllers ADDRESS [NODE]: creates the test pods in the first form that admission accepts. If ADDRESS is not empty, they try to
-# reach the DNS there. PROBES_TRY is that address, or empty if admission forbids it. If the proof fails, FAILED is the component that does not
-# do its part, and REFUSAL is set if the reason is a policy.
+# prove_controllers ADDRESS [NODE]: creates the test pods in the first form that admission accepts, and waits until they are placed. If
+# ADDRESS is not empty, the pods try to reach the DNS there. PROBES_TRY is set to that address, or is empty if admission forbids it. After a
+# failure, FAILED is the component that does not do its part, and REFUSAL is set if the reason is a policy.
 prove_controllers() {
   local size
   FORMER_REFUSAL=''
@@ -27,8 +28,8 @@ prove_controllers() {
     cluster_fault "the scheduler places no new pod" "kubectl -n kube-system logs -l component=$FAILED"
 }
 
-# create_probes SIZE NODE: succeeds when the DaemonSet has a pod. Admission judges the DaemonSet at once, and a pod when the controller
-# creates it. An empty NODE means all nodes.
+# create_probes SIZE NODE: creates the DaemonSet, and succeeds when it has a pod. Admission checks the DaemonSet at once, and a pod when the
+# controller creates it. An empty NODE means all nodes.
 create_probes() {
   # shellcheck disable=SC2034 # retry_api reads it, and would otherwise repeat each refused form for 20 s.
   local pod FINAL_ERRORS=$ADMISSION_REFUSES
@@ -56,8 +57,8 @@ remove_probes() {
   attempt kube -n kube-system delete daemonsets,services,networkpolicies -l "app=$PROBE" --wait=false
 }
 
-# read_probes: sets PROBES to a line of the layout `test-pod` for each test pod. The address is - until it has one. The state is `waiting`
-# for the scheduler, `full` if its node has no room, `stuck`, `running` or `ready`.
+# read_probes: sets PROBES to a line `node state address pod obstacle` for each test pod. The address is `-` until the pod has one. The
+# state is `waiting` for the scheduler, `full` if the node has no room, `stuck`, `running` or `ready`.
 read_probes() {
   PROBES=$(proof_kube -n kube-system get pods -l "run=$PROBE_RUN" -o json | jq -r "$JQ_COLUMNS"'.items[]
     | (.status.conditions // [] | map({key: .type, value: .}) | from_entries) as $is
@@ -78,7 +79,7 @@ probes_are_placed() {
   probes_exist && [[ -z $(pick test-pod pod state=waiting <<<"$PROBES") ]]
 }
 
-# probes_are STATES NAMES: succeeds if the test pod of each node has one of these states. Sets BEHIND to the other nodes.
+# probes_are STATES NAMES: succeeds if the test pod of each named node has one of these states, and lists the other nodes in BEHIND.
 probes_are() {
   read_probes || return 1
   BEHIND=$(except host name "$(among test-pod state "$1" <<<"$PROBES" | pick test-pod node)" <<<"$2")
@@ -86,6 +87,7 @@ probes_are() {
   [[ -z $BEHIND ]]
 }
 
+# prove_pods NAMES: waits until a test pod runs on each of these nodes that has room, and lists the full nodes in FULL.
 prove_pods() {
   BEHIND=$1
   if ! wait_until "$PATIENCE" "a pod on every node" probes_are 'running ready full' "$1"; then

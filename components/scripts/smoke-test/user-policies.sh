@@ -1,5 +1,6 @@
-# What the proofs of a cluster do when a policy of the user's prevents a check. The check is left out and reported as not checked. It must
-# not end the run, because the add-ons are applied afterwards, and that may be what corrects the policy.
+# Lets the cluster's smoke test (cluster-smoke-test.sh) cope with the user's admission policies and NetworkPolicies. A check that such a
+# policy prevents is left out, and reported as not checked. It must not end the run, because the add-ons are applied afterwards, and they
+# may be what corrects the policy.
 # Uses lib/lib.sh (not_checked, note), network/pod-networks.sh (network_daemons), node/node.sh (kube).
 # Uses smoke-test/policy-smoke-test.sh (apply_probe_policy), smoke-test/test-objects.sh (probe_labels, refusal_in).
 
@@ -13,13 +14,13 @@ EXEMPT_PROBES="let that policy leave out what has the label app.kubernetes.io/na
  leave room for a pod on each node (kubeadm-ha/docs/operate/operations.md#the-smoke-test)"
 REFUSAL_FIX=$EXEMPT_PROBES
 
-# leave_out CHECK WHAT FIX
+# leave_out CHECK WHAT FIX: notes that this check was left out, with the texts for its warning.
 leave_out() {
   note "not checked: $2"
   PREVENTED[$1]=$2 PREVENTED_FIX[$1]=$3
 }
 
-# prevented_checks: prints their names, a line each.
+# prevented_checks: prints the names of the checks that were left out, a line each.
 prevented_checks() {
   ((${#PREVENTED[@]} == 0)) || printf '%s\n' "${!PREVENTED[@]}" | sort
 }
@@ -44,14 +45,14 @@ admission_fault() {
   if [[ $ADDONS_FOLLOW == yes && $owner == addons ]]; then REFUSAL=$said REFUSAL_FIX="$FIX, or correct or remove its add-on"; fi
 }
 
-# webhook_configuration WEBHOOK: prints KIND/NAME of the object that has it, and that object's owner (manifests.sh).
+# webhook_configuration WEBHOOK: prints KIND/NAME of the object that defines this webhook, and that object's owner (addons/manifests.sh).
 webhook_configuration() {
   kube get validatingwebhookconfigurations,mutatingwebhookconfigurations -o json 2>>"$LOG" | jq -r --arg name "$1" "$OBJECT_FUNCTIONS"'
     .items[] | select(any(.webhooks[]?; .name == $name)) | "\(.kind | ascii_downcase)/\(.metadata.name) \(owner // "-")"' || true
 }
 
-# failed_creation NAMESPACE/DAEMONSET: prints the last error with which its controller could not create a pod. An earlier DaemonSet of the
-# same name has left events, too.
+# failed_creation NAMESPACE/DAEMONSET: prints the last error with which the controller could not create a pod. The events are selected by
+# UID, because an earlier DaemonSet of the same name has left events, too.
 failed_creation() {
   local uid
   uid=$(kube -n "${1%/*}" get daemonset "${1#*/}" -o 'jsonpath={.metadata.uid}' 2>>"$LOG") || return 0
@@ -59,9 +60,9 @@ failed_creation() {
     jq -r '.items | max_by(.lastTimestamp).message // empty' 2>>"$LOG" || true
 }
 
-# read_network_policies: sets NETWORK_POLICIES to the user's policies that select the test pods or CoreDNS. A line has KIND/NAME and
-# words: `dns` if it selects CoreDNS, and `test` if it selects the test pods, then also `allows` or `denies` if it has such rules.
-# Cilium's kinds exist only with Cilium.
+# read_network_policies: sets NETWORK_POLICIES to the user's policies that select the test pods or CoreDNS, such as `NetworkPolicy/web
+# allows test`. The word `dns` says that a policy selects CoreDNS, and `test` that it selects the test pods. With `test` come `allows` or
+# `denies` if the policy has such rules. Cilium's kinds exist only with Cilium.
 read_network_policies() {
   local kind
   NETWORK_POLICIES=$(for kind in networkpolicies.networking.k8s.io cilium{,clusterwide}networkpolicies.cilium.io; do
@@ -81,13 +82,13 @@ read_network_policies() {
     | select($words != []) | "\($kind)/\(.metadata.name) \($words | unique | join(" "))"')
 }
 
-# policies_with PATTERN: prints KIND/NAME of those of them that have such a word, separated by commas.
+# policies_with PATTERN: prints KIND/NAME of the policies that have such a word, separated by commas.
 policies_with() {
   sed -nE "s/^([^ ]+) (.* )?($1)( .*)?$/\1/p" <<<"$NETWORK_POLICIES" | paste -sd , | sed 's/,/, /g'
 }
 
-# let_probes_through: if policies of the user's select the test pods, as a default deny does, one more policy allows them everything. Sets
-# BLOCKING to the word of the policies that can still block them.
+# let_probes_through: if the user's policies select the test pods, as a default deny does, adds a policy that allows these pods everything.
+# It sets BLOCKING to the word that marks the policies which can still block them.
 let_probes_through() {
   BLOCKING=denies
   read_network_policies
@@ -97,8 +98,8 @@ let_probes_through() {
   [[ -n $REFUSAL ]]
 }
 
-# unless_blocked CHECK WHAT PATTERN PROOF...: runs the proof. If it fails while there are policies with such a word, the check is left out.
-# flannel enforces no policy, so there no policy explains a failure.
+# unless_blocked CHECK WHAT PATTERN COMMAND...: runs the command. If it fails while there are policies with a word that matches the pattern,
+# the check is left out. flannel enforces no policy, so with flannel no policy explains a failure.
 unless_blocked() {
   local policies PATIENCE=$PATIENCE
   policies=$(policies_with "$3")

@@ -1,5 +1,5 @@
-# Proves that the cluster works, for `kubeadm-ha status --probe`, drills and maintenance. NODE_NAMES has a line for each node that is not in
-# maintenance. Prints warnings about what it has left out.
+# Runs the cluster's smoke test (cluster-smoke-test.sh) for `kubeadm-ha status --probe`, drills and maintenance. NODE_NAMES has a line for
+# each node that is not in maintenance. The step prints warnings about the checks that it has left out.
 # Uses lib/lib.sh (warn), smoke-test/cluster-smoke-test.sh (require_cluster_works, require_endpoint).
 # Uses smoke-test/test-pods.sh (warn_of_full_nodes), smoke-test/user-policies.sh (warn_of_prevented).
 : "${HOST_NAME:?}" "${ENDPOINT:?}" "${DNS_ADDRESS:?}" "${DNS_DOMAIN:?}" "${POD_NETWORK:?}" "${POD_NETWORK_HELP:?}" "${NODE_NAMES:?}"

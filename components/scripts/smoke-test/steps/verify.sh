@@ -1,6 +1,7 @@
-# Verifies that Nodes, API servers and etcd members are those of the stack file, and that the cluster works (cluster-smoke-test.sh). NODES lists
-# the wanted nodes in the layout `joined-node`, and ETCD_MEMBERS those of an external etcd in the layout `etcd-report`. Nodes that are down
-# or in maintenance are left out: if this run had to change one, it has already failed. It prints a small summary in JSON, and warnings.
+# Verifies at the end of a run that the Nodes, API servers and etcd members are those of the stack file, and runs the cluster's smoke test
+# (cluster-smoke-test.sh). Nodes that are down or in maintenance are left out: if this run had to change such a node, it has already failed.
+# The step prints a small summary in JSON, and warnings.
+# NODES has a line `name address role uid mode` for each wanted node, and ETCD_MEMBERS `id name mode` for each member of an external etcd.
 # Uses cluster/cluster.sh (find_stacked_etcd, node_states, nodes_down).
 # Uses control-plane/serving-approval.sh (approve_waiting_requests, warn_of_objections).
 # Uses etcd/etcdctl.sh (etcd_members, etcdctl_at, peer_urls), lib/commands.sh (cannot_check, repair_advice, run_logged).
@@ -35,8 +36,8 @@ main() {
   require_cluster_works "$(pick joined-node name mode!=maintenance <<<"$NODES")"
   verify_kubelet_clients "$control_planes"
   allow_node_proofs
-  # An external etcd was verified on its own hosts (reconcile-etcd-members), and by each API server that is ready. For an existing
-  # one, the latter is all that counts.
+  # An external etcd was verified on its own hosts (reconcile-etcd-members), and by each API server that is ready. For an etcd that the user
+  # runs, only the API servers' readiness counts.
   local etcd_members=$ETCD_MEMBERS
   if [[ -z $etcd_members && -z $EXISTING_ETCD ]]; then
     verify_etcd "$control_planes" "$away"
@@ -45,7 +46,7 @@ main() {
   summarize "$(wc -l <<<"$names")" "$(wc -l <<<"$control_planes")" "$(grep -c . <<<"$etcd_members" || true)"
 }
 
-# summarize NODES CONTROL-PLANES ETCD-MEMBERS
+# summarize NODES CONTROL-PLANES ETCD-MEMBERS: prints the summary with these three counts, and the warnings.
 summarize() {
   local unavailable down cordoned network=true prevented=''
   [[ $POD_NETWORK != none && -z ${PREVENTED[pods]:-}${PREVENTED[podNetwork]:-} ]] || network=false
@@ -79,17 +80,18 @@ left_out() {
   nodes_down
 }
 
-# left_out_nodes: prints those of them that have a Node. Only these count for a DaemonSet.
+# left_out_nodes: prints the nodes of left_out that have a Node. Only these count for a DaemonSet.
 left_out_nodes() {
   node_states | among node-state name "$(left_out)" | pick node-state name
 }
 
-# without_left_out LINES: prints those that do not begin with such a node. It is for waits, in which a request that fails is no error yet.
+# without_left_out LINES: prints the lines that do not begin with such a node. It is meant for waits, so a request that fails is no error.
 without_left_out() {
   except host name "$(left_out || true)" <<<"$1"
 }
 
-# verify_versions: HELD_KUBELETS lists the workers that must have another version than the cluster, in the layout `node-version`.
+# verify_versions: ends the step unless each kubelet has the cluster's version, or the version that HELD_KUBELETS gives it as `NAME
+# VERSION`.
 verify_versions() {
   local versions name wrong='' behind=()
   local -A version=() held=()
@@ -125,10 +127,12 @@ verify_api_servers() {
   require_endpoint
 }
 
-# Each API server has its own certificate for kubelets, and the load balancer may have chosen the same one for the whole proof.
+# verify_kubelet_clients CONTROL-PLANES: checks that each API server reaches a kubelet. Each has its own certificate for that, and the load
+# balancer may have chosen the same API server for the whole smoke test.
 verify_kubelet_clients() {
   local name address
-  # All are asked at once. Only those that do not answer get the proof that waits and explains. Both leave out a node that is down.
+  # All API servers are asked at once. Only those that do not answer get the check that waits and explains. Both leave out a node that is
+  # down.
   BEHIND=$(except host name "$(in_maintenance)" <<<"$1" | pick host 'name address')
   ! none_is_behind own_kubelet_answers 2>>"$LOG" || return 0
   while read -r name address; do
@@ -136,13 +140,13 @@ verify_kubelet_clients() {
   done <<<"$BEHIND"
 }
 
-# own_kubelet_answers NAME ADDRESS
+# own_kubelet_answers NAME ADDRESS: succeeds if the API server at this address reaches the kubelet on its own node.
 own_kubelet_answers() {
   through_api_server "$2" kubelet_answers "$1"
 }
 
-# wait_in_api SECONDS WHAT COMMAND...: wait_until for a command that asks the API. If the API has failed meanwhile, or admission
-# refuses the pods that the nodes need, that is the error.
+# wait_in_api SECONDS WHAT COMMAND...: works like wait_until, for a command that asks the API. If the API has failed meanwhile, or admission
+# refuses the pods that the nodes need, the step ends with that error.
 wait_in_api() {
   wait_until "$@" && return
   require_endpoint
@@ -178,7 +182,7 @@ nodes_ready() {
   kube wait --for=condition=Ready --timeout=10s "${nodes[@]/#/node/}"
 }
 
-# A Ready node may still have a kube-proxy or a pod of the network that crashes.
+# verify_daemons: checks kube-proxy and the pod network on every node, because a Ready node may still have such a pod that crashes.
 verify_daemons() {
   local daemons daemon
   daemons=$(network_daemons)
@@ -189,8 +193,8 @@ $(pod_states "$daemon")" \
   done
 }
 
-# pod_states NAMESPACE/DAEMONSET: prints the node of each of its pods, with the pod's phase and what keeps it from running, such as a full
-# disk.
+# pod_states NAMESPACE/DAEMONSET: prints the node of each of the DaemonSet's pods, with the pod's phase and what keeps it from running, such
+# as a full disk.
 pod_states() {
   local columns=':.metadata.name'
   columns+=',:.spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchFields[0].values[0]'
@@ -200,7 +204,7 @@ pod_states() {
     awk -v name="${1#*/}-" 'index($1, name) == 1 { gsub(/ <none>/, ""); $1 = "   "; print }' | sort -u
 }
 
-# The agents work without the operator, but a new node gets no pods.
+# verify_cilium: checks the agents and the operator. The agents work without the operator, but a new node would get no pods.
 verify_cilium() {
   wait_for_cilium left_out_nodes || {
     require_endpoint
@@ -212,6 +216,7 @@ $(pod_states kube-system/cilium)" "kubectl -n kube-system logs POD --all-contain
 $(pod_states kube-system/cilium-operator)" "kubectl -n kube-system describe pods -l name=cilium-operator"
 }
 
+# daemon_complete NAMESPACE/DAEMONSET: succeeds if the DaemonSet has a Ready pod on each of its nodes that is not left out.
 daemon_complete() {
   local wanted served
   wanted=$(kube -n "${1%/*}" get daemonset "${1#*/}" -o 'jsonpath={.status.desiredNumberScheduled}' | as_number)
@@ -219,21 +224,21 @@ daemon_complete() {
   (($(count_names "$served") >= wanted)) || (($(count_names "$served" "$(left_out_nodes)") >= wanted))
 }
 
-# count_names LINES...: prints how many different names they have.
+# count_names LINES...: prints how many different names these lines begin with.
 count_names() {
   printf '%s\n' "$@" | pick host name | sort -u | wc -l
 }
 
-# ready_pods NAMESPACE/DAEMONSET: prints the names of the nodes on which its pod is Ready. The name of a pod of cilium-operator also
-# begins with that of the DaemonSet cilium.
+# ready_pods NAMESPACE/DAEMONSET: prints the nodes on which the DaemonSet's pod is Ready. A prefix would not identify its pods, because the
+# pods of cilium-operator also begin with `cilium`.
 ready_pods() {
   # shellcheck disable=SC2016 # This variable is jq's.
   kube -n "${1%/*}" get pods -o json | jq -r --arg daemon "${1#*/}" '.items[]
     | select((.metadata.name | sub("-[^-]+$"; "")) == $daemon and any(.status.conditions[]?; .type == "Ready" and .status == "True")).spec.nodeName'
 }
 
-# etcd's voting members are exactly the control planes, and each that is not left out is healthy. Those in maintenance are not compared: etcd
-# may have been restored without one, and what an interrupted join left is no member yet.
+# verify_etcd CONTROL-PLANES AWAY: checks that stacked etcd's voting members are exactly the control plane nodes, and healthy. Nodes in
+# maintenance are not compared: etcd may have been restored without such a node, and what an interrupted join left is no member yet.
 verify_etcd() {
   local address wanted
   find_stacked_etcd
