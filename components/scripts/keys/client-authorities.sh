@@ -1,10 +1,11 @@
-# The ConfigMap from which aggregated API servers, such as metrics-server, get the CAs of their clients. The API servers add their CAs to it,
-# and remove only those that have expired. It is never deleted, because admission could keep it from being created again.
+# Updates the ConfigMap from which aggregated API servers, such as metrics-server, get the CAs of their clients. The API servers add their
+# CAs to it, but only remove expired ones, so after a rotation the old CA would stay. The ConfigMap is never deleted, because admission
+# could keep it from being created again.
 # Uses lib/lib.sh (die), lib/wait.sh (wait_until), node/node.sh (kube), smoke-test/test-objects.sh (refusal_in).
 
 CLIENT_AUTHORITIES=extension-apiserver-authentication
 
-# publish_client_authorities: leaves only the CAs in it that the API servers have now.
+# publish_client_authorities: leaves only those CAs in the ConfigMap that the API servers have now.
 publish_client_authorities() {
   local said='' action=read refusal what FINAL_ERRORS=$ADMISSION_REFUSES
   # A webhook may not answer for a while after the API servers have restarted.
@@ -17,8 +18,8 @@ publish_client_authorities() {
   die "$what: $refusal" "let that policy or webhook leave this ConfigMap out, because the API servers must write it too, then $RUN_AGAIN"
 }
 
-# client_authorities_answered: succeeds if the ConfigMap is right, or admission has refused it. Sets the caller's `action`, and `said` to
-# the error.
+# client_authorities_answered: makes one attempt, and succeeds if the ConfigMap is right or admission has refused the change. It sets the
+# caller's `action` to read, create or update, and `said` to the error.
 client_authorities_answered() {
   local found patch clients
   clients=$(authority_file client-ca-file ca.crt)
@@ -38,8 +39,9 @@ client_authorities_answered() {
   [[ -z $said ]] || refusal_in "$said"
 }
 
-# client_authorities_patch CLIENTS-FILE PROXY-FILE < CONFIGMAP: prints nothing if it has exactly the certificates of these files. A front
-# proxy's CA is only replaced, never added, because it must not be there without the names that it may certify.
+# client_authorities_patch CLIENTS-FILE PROXY-FILE < CONFIGMAP: prints the patch that gives the ConfigMap exactly the certificates of these
+# files, or nothing if it has them. A front proxy's CA is only replaced, never added, because it must not be there without the names that it
+# may certify.
 client_authorities_patch() {
   jq -c --rawfile clients "$1" --rawfile proxy "$2" '
     def certificates: [scan("-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----") + "\n"];

@@ -1,16 +1,18 @@
-# The objects in the cluster that say which credentials and CAs are valid. A restore brings back former ones.
+# Writes the objects in the cluster that say which credentials and CAs are valid. That is needed after a change of keys, and after a
+# restore, which brings earlier objects back.
 # Uses keys/client-authorities.sh (publish_client_authorities), keys/key-files.sh (trusting), lib/commands.sh (run_logged).
 # Uses lib/lib.sh (as_number, die), node/node.sh (kube).
 
-# grant_access NUMBER BINDINGS: binds the groups of the stack's kubeconfig and of the join credential with this number, which takes the
-# rights of the former groups away. A stack whose kubeconfig cannot be revoked has no bindings.
+# grant_access NUMBER BINDINGS: applies the role bindings for the stack's kubeconfig and the join credential. The names of their groups end
+# with the number `keys.credentials`, so a higher number revokes the earlier credentials. A stack whose kubeconfig cannot be revoked has no
+# bindings.
 grant_access() {
   [[ -n $2 ]] || return 0
   refuse_revoked_credentials "$1"
   run_logged kube apply -f - <<<"$2"
 }
 
-# refuse_revoked_credentials NUMBER: ends the step if the cluster has a higher one, as it may after an adoption.
+# refuse_revoked_credentials NUMBER: ends the step if the cluster has a higher number, as it may after an adoption.
 refuse_revoked_credentials() {
   local group
   group=$(kube get clusterrolebinding kubeadm-ha:admins --ignore-not-found -o 'jsonpath={.subjects[0].name}')

@@ -1,4 +1,5 @@
-# Brings the files of a running control plane to the keys that the step certificates-control-plane has put into our own folder.
+# Gives a running control plane node new keys during its update. The step certificates-control-plane has put them into our own directory,
+# from which these functions copy them into kubeadm's.
 # Uses cluster/cluster.sh (key_copies), keys/key-files.sh (is_signed_by, trust_in_kubeconfigs), lib/baseline.sh (digest_of).
 # Uses lib/files.sh (write_file), lib/lib.sh (note), node/node.sh (embedded, mode_of_copy).
 
@@ -18,8 +19,8 @@ etcd-server pki/etcd/server.crt etcd/ca
 etcd-peer pki/etcd/peer.crt etcd/ca
 etcd-healthcheck-client pki/etcd/healthcheck-client.crt etcd/ca'
 
-# follow_keys: installs the keys, and leaves the certificates that another CA has signed to renew_certificates. Servers read new
-# certificates at once, and all their clients trust the signing CA since the phase before.
+# follow_keys: installs the keys of a rotation's phase, and lists the certificates that another CA has signed for renew_certificates.
+# Servers read new certificates at once, and all their clients have trusted the signing CA since the previous phase.
 follow_keys() {
   local names
   install_keys
@@ -40,18 +41,19 @@ install_keys() {
   done < <(key_copies)
 }
 
-# is_as_installed FILE: a key that somebody has changed in our own folder must not replace the one in use.
+# is_as_installed FILE: succeeds if the file in our own directory is still as the step `certificates` wrote it. A key that somebody has
+# changed there must not replace the key in use.
 is_as_installed() {
   [[ -f $1 ]] && grep -qsF "$(digest_of "$1")" "$BASELINES/certificates/list"
 }
 
-# readers_of FILE: prints the static pods that must restart for it.
+# readers_of FILE: prints the static pods that must restart if this file changes.
 readers_of() {
   printf '%s\n' kube-apiserver kube-controller-manager kube-scheduler
   [[ $1 != */etcd/ca.crt ]] || echo etcd
 }
 
-# certificates_of_other_cas: prints kubeadm's names for those that the signing CA has not issued.
+# certificates_of_other_cas: prints kubeadm's names for the certificates that the signing CA has not issued.
 certificates_of_other_cas() {
   local name file ca
   while read -r name file ca; do
@@ -61,7 +63,7 @@ certificates_of_other_cas() {
   done <<<"$KUBEADM_CERTIFICATES"
 }
 
-# certificate_in FILE: prints that of a kubeconfig, or the file itself.
+# certificate_in FILE: prints the client certificate of a kubeconfig, or else the file itself.
 certificate_in() {
   if [[ $1 == *.conf ]]; then embedded certificate "$1"; else cat "$1"; fi
 }

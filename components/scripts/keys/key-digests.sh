@@ -1,10 +1,11 @@
-# Recognizes keys by their digests, which are those of components/plan/keys/keyDigests.ts.
+# Recognizes keys by the SHA-256 of their public key, as components/plan/keys/keyDigests.ts does. So a host can refuse a key that a rotation
+# has dropped.
 # Uses lib/files.sh (write_if_changed), lib/lib.sh (die).
 
-# This file has the digests of the keys that replacements have dropped, a line each.
+# This file has the digests of the keys that rotations have dropped, a line each.
 DROPPED_KEYS_FILE=$STATE/dropped-keys
 
-# key_digests < PEM: prints a line for each certificate and each public key.
+# key_digests < PEM: prints the digest of each certificate's key and of each public key, a line each.
 key_digests() {
   awk -v digest='openssl pkey -pubin -outform DER | sha256sum | cut -c 1-64' '
     /^-----BEGIN/ { command = (/CERTIFICATE/ ? "openssl x509 -noout -pubkey | " : "") digest }
@@ -19,8 +20,8 @@ shares_key() {
   [[ -n $digests ]] && grep -qxF "$digests" <(key_digests <"$1")
 }
 
-# refuse_dropped_keys DIGESTS PEM...: remembers these dropped keys beside earlier ones. It ends the step of a run with a state from before
-# a replacement, whose certificates and public keys would make such a key valid again.
+# refuse_dropped_keys DIGESTS PEM...: adds the digests to the dropped keys, and ends the step if a PEM has such a key. The run then uses a
+# Pulumi state from before a rotation, and would make that key valid again.
 refuse_dropped_keys() {
   local known
   known=$({ echo "$1" && cat "$DROPPED_KEYS_FILE" 2>/dev/null; } | sort -u | grep .) || true

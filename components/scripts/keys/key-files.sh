@@ -1,5 +1,5 @@
-# Reads and edits the files that have the cluster's CAs. During a replacement such a file has two certificates, and the first one is that
-# of the CA that signs (docs/develop/design.md#replacing-keys).
+# Reads and edits the files on a node that contain the cluster's CAs. While a CA is rotated, such a file has two certificates, and the first
+# belongs to the CA that signs (docs/develop/design.md#replacing-keys).
 # Uses lib/files.sh (contains, write_if_changed).
 
 KUBEADM_PKI=/etc/kubernetes/pki
@@ -8,10 +8,10 @@ KUBELET_CONF=/etc/kubernetes/kubelet.conf
 KUBELET_RESTART=$STATE/kubelet-restart
 # While there are two Kubernetes CAs, the controller manager signs with this file, which has only the first.
 SIGNER_CERTIFICATE=$KUBEADM_PKI/signer.crt
-# In the phase `trust`, this folder has the new CA, which issues the kubeconfigs of people.
+# In a rotation's first phase, `trust`, this directory has the new CA, which already issues the kubeconfigs of people.
 NEXT_CA=$PKI/next
 
-# is_signed_by CA-FILE < CERTIFICATE: succeeds if the first CA of the file has issued it. That CA may be an intermediate one.
+# is_signed_by CA-FILE < CERTIFICATE: succeeds if the first CA of the file has issued the certificate. That CA may be an intermediate one.
 is_signed_by() {
   openssl verify -no_check_time -partial_chain -trusted <(openssl x509 -in "$1") >/dev/null 2>&1
 }

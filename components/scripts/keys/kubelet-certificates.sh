@@ -1,5 +1,5 @@
-# Brings a node's kubelet to the cluster's keys, when all control planes have them. A kubelet renews its certificates only by their dates,
-# whoever has signed them.
+# Gives a node's kubelet the cluster's new CA and new certificates during a rotation, once all control plane nodes have the new keys. A
+# kubelet would not do that by itself: it only renews its certificates by their dates, whoever has signed them.
 # Uses keys/key-files.sh (is_signed_by, trust_in_kubeconfigs), lib/files.sh (contains, write_file, write_if_changed).
 # Uses lib/flush.sh (end_work, mark_done), lib/lib.sh (die, note), lib/wait.sh (wait_until), node/node.sh (kube).
 # Uses node/restart-kubelet.sh (remember_access, restart_with_new_access), node/serving-requests.sh (missing_certificate).
@@ -7,10 +7,11 @@
 KUBELET_SERVING_CERTIFICATE=/var/lib/kubelet/pki/kubelet-server-current.pem
 # This file says that the kubelet has to get a new serving certificate.
 AWAITS_SERVING_CERTIFICATE=$STATE/awaits-serving-certificate
-# This file has the change of keys for which the pods have last got new tokens.
+# This file has the stage, the number of the change of keys, for which the pods last got new tokens.
 TOKENS_STAGE=$STATE/tokens-stage
 
-# follow_kubelet_keys STAGE: restarts the kubelet if anything has changed. With a stage, its pods need new tokens once.
+# follow_kubelet_keys STAGE: updates the kubelet's files, and restarts it if anything has changed. If STAGE is not empty, the kubelet also
+# restarts once for that stage, because its pods need new tokens.
 follow_kubelet_keys() {
   remember_access
   [[ -z $1 ]] || contains "$TOKENS_STAGE" "$1" || : >"$KUBELET_RESTART"
@@ -28,8 +29,8 @@ follow_kubelet_keys() {
   await_serving_certificate
 }
 
-# request_client_certificate: does what the kubelet does before its certificate expires, with the kubelet's own credential. The controller
-# manager approves such a request.
+# request_client_certificate: requests a new certificate with the kubelet's own credential, as the kubelet does before its certificate
+# expires. The controller manager approves such a request.
 request_client_certificate() {
   local key request name certificate file
   note "a new client certificate for the kubelet"
@@ -49,12 +50,13 @@ request_client_certificate() {
   mv -Tf "$KUBELET_CERTIFICATE.new" "$KUBELET_CERTIFICATE"
 }
 
-# read_issued_certificate REQUEST: sets the caller's `certificate`.
+# read_issued_certificate REQUEST: sets the caller's `certificate`, and fails while the request has none.
 read_issued_certificate() {
   certificate=$(kube get --raw "$SIGNING_REQUESTS/$1" | jq -er '.status.certificate // empty | @base64d')
 }
 
-# use_rotated_certificate: the first node of an old cluster may have its certificate in its kubeconfig, where nothing renews it.
+# use_rotated_certificate: points the kubelet's kubeconfig at the certificate file that the kubelet rotates. The first node of an old
+# cluster may have its certificate embedded in the kubeconfig, where nothing renews it.
 use_rotated_certificate() {
   local text
   text=$(sed -E "s,^( *client-(certificate|key))-data: .*,\1: $KUBELET_CERTIFICATE," "$KUBELET_CONF")
@@ -63,7 +65,8 @@ use_rotated_certificate() {
   DRAFT='' write_if_changed "$KUBELET_CONF" 0600 "$text"
 }
 
-# forget_serving_certificate: deletes one that another CA has signed, so that the kubelet requests a new one when it starts.
+# forget_serving_certificate: deletes a serving certificate that another CA has signed, so that the kubelet requests a new one when it
+# starts.
 forget_serving_certificate() {
   [[ -f $KUBELET_SERVING_CERTIFICATE ]] && grep -qs '^serverTLSBootstrap: true' "$KUBELET_CONFIG_FILE" || return 0
   if is_signed_by "$PKI/ca.crt" <"$KUBELET_SERVING_CERTIFICATE"; then return; fi

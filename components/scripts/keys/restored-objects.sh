@@ -1,14 +1,14 @@
-# Deletes the objects from restored data that would make a revoked credential or a former CA valid again. That must happen before any API
-# server reads the data: kubelets start the snapshot's pods at once, and those read their CAs only then. All these objects are created again,
-# by Kubernetes or by the restore.
+# Part of a restore: deletes the objects from etcd's restored data that would make a revoked credential or an earlier CA valid again. That
+# must happen before any API server reads the data, because kubelets start the snapshot's pods at once, and pods only read their CAs when
+# they start. Kubernetes or the restore creates all these objects again.
 # Uses backup/restore.sh (disarm_former_alarm), lib/commands.sh (run_logged), lib/lib.sh (die, note), lib/wait.sh (wait_until).
 
-# A private etcd has its sockets in this folder, which only root can enter.
+# The data is changed through a private etcd. It has its sockets in this directory, which only root can enter.
 PRIVATE_ETCD=/run/kubeadm-ha/private-etcd
 
-# delete_outdated_objects PROGRAM CAS HAS-REVOKED PROXY-CAS: works on the data of a stopped member. The program is the etcd that will run with them,
-# because a newer one would make them unreadable for it. CAS and PROXY-CAS are the certificates of the cluster's and the front proxy's CAs,
-# if the keys have ever changed.
+# delete_outdated_objects ETCD-PROGRAM CAS HAS-REVOKED PROXY-CAS: works on the data of a stopped member. The program must be the etcd that
+# will run with the data, because a newer etcd would make the data unreadable for it. CAS and PROXY-CAS are the certificates of the
+# cluster's and the front proxy's CAs, if the keys have ever changed. HAS-REVOKED is not empty if credentials were revoked.
 delete_outdated_objects() (
   local keys key pattern='^$'
   [[ -n $2$3 ]] || return 0
@@ -31,15 +31,15 @@ delete_outdated_objects() (
   for key in $(grep -E "$pattern" <<<"$keys" || true); do run_logged private_etcdctl del "$key"; done
 )
 
-# has_these_cas KEYS NAME CAS: succeeds if this ConfigMap of kube-system has exactly these CAs in the snapshot. It then stays, because
-# admission could keep it from being created again. A ConfigMap's text is stored as it is, unless the user encrypts it.
+# has_these_cas ETCD-KEYS NAME CAS: succeeds if this ConfigMap of kube-system has exactly these CAs in the snapshot. It then stays, because
+# admission could keep it from being created again. etcd stores a ConfigMap's text as it is, unless the user encrypts ConfigMaps.
 has_these_cas() {
   local key
   key=$(grep -m 1 "/configmaps/kube-system/$2\$" <<<"$1") || return 1
   [[ $(private_etcdctl get "$key" --print-value-only | pem_lines) == "$(pem_lines <<<"$3")" ]]
 }
 
-# pem_lines < TEXT: prints the lines inside its certificates, sorted.
+# pem_lines < TEXT: prints the lines inside the text's certificates, sorted.
 pem_lines() {
   sed -n '/-----BEGIN CERTIFICATE-----/,/-----END CERTIFICATE-----/ { /-----/!p }' | sort
 }

@@ -1,6 +1,7 @@
-# Ends a change of keys when all hosts have followed: it restarts the pod network and the pods that kubeadm-ha has installed, if they depend
-# on an old key, and records the phase for `kubeadm-ha status`. A pod network copies a token and the CA into its plugin's kubeconfig on each
-# host, and may keep them for hours or for good. No pod would start after the next phase, so this one does not end before its pods are new.
+# Ends a phase of a key rotation, once all hosts have the phase's keys. The step restarts the pod network and the pods that kubeadm-ha has
+# installed, if they depend on an old key, and records the phase for `kubeadm-ha status`.
+# A pod network copies a token and the CA into its plugin's kubeconfig on each host, and may keep them for hours or for good. No pod would
+# start after the next phase, so this step waits until the network's pods are new.
 # Uses cluster/cluster.sh (cluster_record, write_cluster_record), lib/commands.sh (run_logged), lib/lib.sh (die, not_checked, note, warn).
 # Uses lib/wait.sh (wait_until), lib/words.sh (in_one_line), network/pod-networks.sh (network_daemons), node/node.sh (kube).
 # Uses turns/survey.sh (ask_survey, survey), turns/turn.sh (pods_before).
@@ -22,7 +23,7 @@ cni_daemons() {
     | select(.spec.template.spec | installs_cni) | "\(.metadata.namespace)/\(.metadata.name)"'
 }
 
-# require_new_pods NAMESPACE/DAEMONSET TIME: waits as long as one pod after the other is replaced.
+# require_new_pods NAMESPACE/DAEMONSET TIME: waits until none of its pods is older than TIME. The time limit starts again with each new pod.
 require_new_pods() {
   local left=1000000 old=''
   while ((left > 0)); do
@@ -32,8 +33,8 @@ require_new_pods() {
   done
 }
 
-# has_fewer_old_keys NAMESPACE/DAEMONSET TIME: sets the caller's `old` to the nodes with an older pod, and lowers its `left`. Nodes that
-# are down do not count.
+# has_fewer_old_keys NAMESPACE/DAEMONSET TIME: sets the caller's `old` to the nodes with an older pod. It succeeds if these are fewer than
+# the caller's `left`, and lowers that number. Nodes that are down do not count.
 has_fewer_old_keys() {
   local now
   # shellcheck disable=SC2016 # These variables are jq's.
@@ -46,7 +47,7 @@ has_fewer_old_keys() {
   return 1
 }
 
-# restart_and_record DAEMONSETS
+# restart_and_record DAEMONSETS: restarts the pods that depend on an old key, and writes the phase and the time into the cluster's record.
 restart_and_record() {
   local before=''
   if [[ $PHASE == switch && " $REPLACED " == *" ca "* ]]; then
@@ -65,7 +66,7 @@ is_recorded() {
   [[ $(cluster_record keys) == "{\"stage\":\"$KEYS_STAGE\",\"phase\":\"$PHASE\","* ]]
 }
 
-# warn_of_cut_off_pods TIME: names the pods that have not restarted since all hosts trust the new CA.
+# warn_of_cut_off_pods TIME: names the pods that have not restarted since TIME, when all hosts began to trust the new CA.
 warn_of_cut_off_pods() {
   local pods
   [[ -n $1 ]] || return 0
@@ -76,8 +77,8 @@ warn_of_cut_off_pods() {
     "run \`kubeadm-ha restart-pods\`, which restarts them in turn"
 }
 
-# restart_workloads DAEMONSETS: restarts these, and what kubeadm-ha has installed. A rollout that does not end is left to require_new_pods
-# and to the verification, which knows the nodes in maintenance.
+# restart_workloads DAEMONSETS: restarts these DaemonSets, and what kubeadm-ha has installed. A rollout that does not end is left to
+# require_new_pods and to the step `verify`, which knows the nodes in maintenance.
 restart_workloads() {
   local workloads workload
   workloads=$({ network_daemons && echo "$1"; } | sort -u | sed 's|/| daemonset/|')$'\n'$(own_workloads | sed 's/^/kube-system /')
@@ -100,7 +101,8 @@ own_workloads() {
   [[ ! -f $CHOSEN_SERVER ]] || kube -n kube-system get daemonset "$NODE_DNS_NAME" --ignore-not-found -o name
 }
 
-# warn_of_token_secrets: Kubernetes never gives such a Secret a new token. The table has only names and sizes.
+# warn_of_token_secrets: names the Secrets with a service account's token, which Kubernetes never renews. The table has only names and
+# sizes.
 warn_of_token_secrets() {
   local found
   found=$(kube get secrets -A --field-selector type=kubernetes.io/service-account-token --no-headers 2>>"$LOG" |

@@ -1,4 +1,5 @@
-# Tells the cluster's objects which CAs are trusted, when all control planes have them, and before a node joins.
+# After a change of keys, writes the trusted CAs into the cluster's ConfigMaps, and waits until all namespaces have them. The step runs when
+# all control plane nodes have these CAs, and before any node joins.
 # Uses keys/cluster-keys.sh (publish_authorities), lib/lib.sh (die), lib/wait.sh (wait_until), node/node.sh (kube).
 # Uses smoke-test/test-objects.sh (refusal_in).
 : "${HOST_NAME:?}"
@@ -15,8 +16,8 @@ main() {
     "if you have given the controller manager a root-ca-file of your own, put the certificates of $PKI/ca.crt into that file, then $RUN_AGAIN"
 }
 
-# root_ca_refusal NAMESPACE: prints what admission says against the ConfigMap there, and changes nothing. Fails if it says nothing. The
-# controller manager reports such a refusal only in its log.
+# root_ca_refusal NAMESPACE: writes the ConfigMap kube-root-ca.crt there in a dry run, and prints why admission refuses it. It fails if
+# there is no refusal. The controller manager only reports such a refusal in its log.
 root_ca_refusal() {
   # shellcheck disable=SC2034 # retry_api reads it
   local said FINAL_ERRORS=$ADMISSION_REFUSES
@@ -27,8 +28,9 @@ root_ca_refusal() {
   refusal_in "$said" "$ADMISSION_REFUSES|failed calling webhook"
 }
 
-# has_reached_namespaces: sets the caller's `behind` to some namespaces whose pods would lack a CA. The user's own file may have more
-# certificates. The controller manager leaves a namespace alone that is being deleted.
+# has_reached_namespaces: succeeds if kube-root-ca.crt has all CAs in every namespace, and otherwise lists some namespaces in the caller's
+# `behind`. More certificates are fine, because the user's own file may have them. The controller manager skips a namespace that is being
+# deleted.
 has_reached_namespaces() {
   behind=$({ kube get namespaces -o json && kube get configmaps -A --field-selector metadata.name=kube-root-ca.crt -o json; } |
     jq -ers --rawfile cas "$PKI/ca.crt" '
