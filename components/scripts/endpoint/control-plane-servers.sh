@@ -1,4 +1,5 @@
-# The kubeconfigs that only a control plane can point at ENDPOINT: those of its components, and those in the cluster's ConfigMaps.
+# The part of a move to a new endpoint that only a control plane node can do. It changes the `server` in the kubeconfigs of its components,
+# and in the kubeconfigs that the cluster's ConfigMaps contain.
 # Uses control-plane/static-pods.sh (end_containers), endpoint/servers.sh (move_component, server_in, set_server).
 # Uses failover/failover-server.sh (record_server, uses_server), lib/commands.sh (run_logged), lib/files.sh (contains), lib/lib.sh (note).
 # Uses node/node.sh (kube).
@@ -6,6 +7,8 @@
 # The ConfigMap kube-proxy has this annotation from the change of its server until its pods are being replaced.
 RESTART_DUE=kubeadm-ha/restart
 
+# move_control_plane: points the administrator's kubeconfigs at ENDPOINT, and the components at their own API server. It restarts the
+# controller manager and the scheduler if their server has changed.
 move_control_plane() {
   local name own=(kubelet controller-manager scheduler)
   : >>"$MOVING"
@@ -24,8 +27,8 @@ move_control_plane() {
   done
 }
 
-# set_server_in_map NAMESPACE NAME KEY ANNOTATIONS: changes the kubeconfig in a ConfigMap, if there is one. The patch has the ConfigMap's
-# version, so it cannot undo an edit that somebody makes meanwhile.
+# set_server_in_map NAMESPACE NAME KEY ANNOTATIONS: points the kubeconfig in this ConfigMap at ENDPOINT, if it exists. The patch has the
+# ConfigMap's resourceVersion, so it cannot undo an edit that somebody makes meanwhile.
 set_server_in_map() {
   local object patch
   object=$(kube -n "$1" get configmap "$2" --ignore-not-found -o json)
@@ -35,7 +38,8 @@ set_server_in_map() {
   [[ -z $patch ]] || run_logged kube -n "$1" patch configmap "$2" --type merge -p "$patch"
 }
 
-# move_kube_proxy: kube-proxy reads its kubeconfig only when it starts. Its rules stay in the kernel while it restarts.
+# move_kube_proxy: points kube-proxy at ENDPOINT and restarts it, because it only reads its kubeconfig when it starts. Its rules stay in the
+# kernel during the restart.
 move_kube_proxy() {
   local installed annotations
   installed=$(kube -n kube-system get daemonset kube-proxy --ignore-not-found -o name)

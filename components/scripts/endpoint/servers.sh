@@ -1,4 +1,5 @@
-# The `server` of a node's kubeconfigs. Nothing here changes their CAs or their credentials.
+# Reads and changes the `server` in a node's kubeconfigs, when the cluster moves to a new endpoint or changes its `failover`. Nothing here
+# changes their CAs or their credentials.
 # Uses lib/files.sh (write_if_changed), lib/flush.sh (end_work).
 # Uses node/node.sh (api_answers, is_set_up, joined_before, kubelet_certificate_expired).
 # Uses node/restart-kubelet.sh (remember_access, restart_with_new_access, start_kubelet).
@@ -6,12 +7,12 @@
 # This file names the components whose kubeconfig has got another server, until they have been restarted.
 MOVING=$STATE/moving-to-endpoint
 
-# server_in FILE: prints `host:port`.
+# server_in KUBECONFIG: prints its server as `host:port`.
 server_in() {
   sed -nE 's|^ *server: *["'\'']?https://([^"'\''/ ]+).*|\1|p' "$1"
 }
 
-# set_server FILE HOST:PORT: does nothing if the file does not exist.
+# set_server KUBECONFIG HOST:PORT: replaces the server, if the file exists.
 set_server() {
   local text
   [[ -f $1 ]] || return 0
@@ -19,7 +20,7 @@ set_server() {
   write_if_changed "$1" 0600 "$text"
 }
 
-# uses_endpoint: succeeds if this node has nothing to move. A host that is no member gets the endpoint with its join.
+# uses_endpoint: succeeds if this node has nothing to move. A host that has not joined yet gets the endpoint with its join.
 uses_endpoint() {
   local file=/etc/kubernetes/kubelet.conf
   is_set_up && joined_before || return 0
@@ -27,19 +28,21 @@ uses_endpoint() {
   [[ ! -f $MOVING && -f $file && $(server_in "$file") == "$ENDPOINT" ]]
 }
 
-# trusted_api_answers HOST:PORT: api_answers with kubeadm's copy of the CA, which a node has before the stack's.
+# trusted_api_answers HOST:PORT: succeeds if an API server is ready there. It uses kubeadm's copy of the CA, which a node has before it gets
+# the stack's copy.
 trusted_api_answers() {
   PKI=/etc/kubernetes/pki api_answers "$1" /readyz
 }
 
-# move_component NAME HOST:PORT: the note comes first, so that the next run restarts the component if this one is interrupted.
+# move_component NAME HOST:PORT: gives a component another server. MOVING is written first, so that the next run restarts the component if
+# this run is interrupted.
 move_component() {
   echo "$1" >>"$MOVING"
   set_server "/etc/kubernetes/$1.conf" "$2"
 }
 
-# move_node MOVE-CONTROL-PLANE: points the kubeconfigs at the endpoint, and restarts the components whose kubeconfig has changed. Only a
-# control plane has the function that it names.
+# move_node FUNCTION: points the kubeconfigs at the endpoint, and restarts the components whose kubeconfig has changed. On a control plane
+# node, FUNCTION changes the kubeconfigs. It is an argument because workers do not have its script.
 move_node() {
   remember_access
   if [[ $ROLE != worker ]]; then

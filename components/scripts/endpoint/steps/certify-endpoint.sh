@@ -1,4 +1,5 @@
-# Gives this API server a certificate for the new endpoint, beside the former one. It needs neither endpoint, and restarts nothing.
+# The first step of a move to a new endpoint: gives this node's API server a certificate that is valid for both the new and the previous
+# endpoint. The step needs neither endpoint to work, and restarts nothing.
 # Uses control-plane/kubeadm-certificates.sh (add_certificate_names, certificate_has, issue_component_certificate).
 # Uses endpoint/servers.sh (trusted_api_answers), lib/files.sh (write_if_changed), node/node.sh (is_set_up, joined_before).
 : "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${ADDRESS:?}" "${KUBEADM_CONFIG:?}" "${CERTIFICATE_NAMES:?}"
@@ -10,7 +11,7 @@ main() {
   if trusted_api_answers "$ADDRESS:6443"; then
     add_certificate_names "$settings"
   else
-    # A restore may follow. The API server reads the certificate when it starts.
+    # The API server does not run, perhaps because a restore follows. It reads the certificate when it starts.
     read -ra names <<<"$CERTIFICATE_NAMES"
     for name in "${names[@]}"; do certificate_has "$name" || issue_component_certificate apiserver "$settings"; done
   fi

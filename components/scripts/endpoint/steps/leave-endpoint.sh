@@ -1,5 +1,6 @@
-# Ends a move: waits until kube-proxy and the pod network have new pods, and warns of what else still points to the former endpoint. The
-# next plan repeats these warnings, and refuses to give the former endpoint up while pods depend on it (components/plan/endpoint.ts).
+# The last step of a move to a new endpoint. It waits until kube-proxy and the pod network have new pods, and warns of what else still
+# points to the previous endpoint. The next plan repeats these warnings, and refuses to give the previous endpoint up while pods depend on
+# it (components/plan/endpoint.ts). FORMER_PATTERN is a regular expression for a mention of that endpoint.
 # Uses cluster/cluster.sh (nodes_down), lib/lib.sh (as_number, die, not_checked, warn), lib/wait.sh (wait_until).
 # Uses lib/words.sh (in_one_line), network/pod-networks.sh (network_daemons), node/node.sh (kube), turns/survey.sh (pages_of).
 : "${HOST_NAME:?}" "${ENDPOINT:?}" "${FORMER_ENDPOINT:?}" "${FORMER_PATTERN?}" "${FORMER_ADDRESSES?}"
@@ -20,9 +21,9 @@ main() {
     "give them $ENDPOINT where they are installed from, and restart them (kubeadm-ha/docs/operate/endpoint.md)"
 }
 
-# bound_workloads: prints the owners of the pods that call the API at the former endpoint, as a pod network does that cannot use the Service
-# `kubernetes`. Such a pod has its own KUBERNETES_SERVICE_HOST, or is of a pod network and has the endpoint in its arguments or ConfigMaps. A
-# pod reads its variables only when it starts, so it also counts if it is older than the ConfigMap that has the new endpoint.
+# bound_workloads: prints the owners of the pods that call the API at the previous endpoint, as does a pod network that cannot use the
+# Service `kubernetes`. Such a pod has its own KUBERNETES_SERVICE_HOST, or belongs to a pod network and has the endpoint in its arguments or
+# ConfigMaps. A pod only reads its variables when it starts, so it also counts if it is older than the ConfigMap that has the new endpoint.
 # shellcheck disable=SC2016 # These variables are jq's.
 bound_workloads() {
   local down mentions='def mentions: any(.. | strings | gsub("[\\[\\]]"; ""); test($pattern));' pattern="(?<![\\w.-])${FORMER_ENDPOINT//./\\.}(?!\\d)"
@@ -47,7 +48,7 @@ bound_workloads() {
     | ($meta.ownerReferences[0] // {kind: "Pod", name: $meta.name}) | "\(.kind | as_word) \($meta.namespace)/\(.name | as_word)"' | sort -u
 }
 
-# wait_for_new_pods NAMESPACE/DAEMONSET: goes on as long as one pod after the other is replaced.
+# wait_for_new_pods NAMESPACE/DAEMONSET: waits until all its pods are replaced. The time limit starts again with each new pod.
 wait_for_new_pods() {
   local left=1000000
   while ((left > 0)); do
@@ -57,7 +58,8 @@ wait_for_new_pods() {
   done
 }
 
-# has_fewer_old_pods NAMESPACE/DAEMONSET: lowers the caller's `left`. Nodes that are down do not count.
+# has_fewer_old_pods NAMESPACE/DAEMONSET: succeeds if fewer pods are outdated than the caller's `left`, and lowers that number. Nodes that
+# are down do not count.
 has_fewer_old_pods() {
   local now down
   down=$(nodes_down) || return 1
@@ -68,6 +70,7 @@ has_fewer_old_pods() {
   ((now < left)) && left=$now
 }
 
+# former_dns_record: prints a line if the new endpoint's name still resolves to one of FORMER_ADDRESSES.
 former_dns_record() {
   local address addresses
   addresses=$(getent ahostsv4 "${ENDPOINT%:*}" | cut -d ' ' -f 1) || true
@@ -76,7 +79,8 @@ former_dns_record() {
   done
 }
 
-# mentioning_objects: prints only their names. The two records have the hosts' addresses, and the former name for certificates.
+# mentioning_objects: prints the names of the objects that match FORMER_PATTERN. The ConfigMaps of kubeadm and kubeadm-ha are left out,
+# because they rightly have the hosts' addresses, and the previous name for certificates.
 mentioning_objects() {
   local kind
   [[ -n $FORMER_PATTERN ]] || return 0

@@ -1,5 +1,6 @@
-# Writes the endpoint into the ConfigMaps from which joining nodes and kube-proxy take it, and into the cluster's record. The updates of the
-# control planes bring it into kubeadm-config, and the step `addons` into the pod network.
+# Writes a new endpoint into the ConfigMaps from which joining nodes and kube-proxy take it, and into kubeadm-ha's own ConfigMap, the
+# cluster's record. Later, the control plane nodes' updates write the endpoint into kubeadm-config, and the step `addons` into the pod
+# network.
 # Uses cluster/cluster.sh (cluster_record, write_cluster_record), endpoint/control-plane-servers.sh (move_kube_proxy, set_server_in_map).
 # Uses lib/lib.sh (die), lib/wait.sh (wait_until).
 : "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${ENDPOINT:?}"

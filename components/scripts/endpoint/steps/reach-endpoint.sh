@@ -1,4 +1,5 @@
-# Proves that this node reaches its cluster at the new endpoint. It changes nothing, and no node moves before all have passed.
+# Checks before a move to a new endpoint that this node reaches its cluster there. The step changes nothing, and no node moves before all
+# have passed.
 # Uses endpoint/servers.sh (trusted_api_answers, uses_endpoint), lib/commands.sh (cannot_check), lib/lib.sh (die, note).
 # Uses lib/wait.sh (wait_until), node/node.sh (retry_api).
 : "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${ROLE:?}" "${ADDRESS:?}" "${ENDPOINT:?}"
@@ -6,7 +7,7 @@
 main() {
   if uses_endpoint; then return; fi
   if [[ $ROLE == control-plane ]] && ! wait_until 10 "this host's API server" trusted_api_answers "$ADDRESS:6443"; then
-    # A restore may follow. Otherwise the other nodes prove the endpoint before this one moves.
+    # A restore may follow. Otherwise the other nodes check the endpoint before this node moves.
     note "the API server on this host is not ready: the later steps prove the endpoint"
     return
   fi
@@ -17,7 +18,7 @@ main() {
   [[ $ROLE == worker ]] || refuse_other_cluster
 }
 
-# answers_steadily: a load balancer may lead each connection to another API server.
+# answers_steadily: succeeds if seven requests in a row are answered. A load balancer may lead each connection to another API server.
 answers_steadily() {
   local i
   for ((i = 0; i < 7; i++)); do trusted_api_answers "$ENDPOINT" || return 1; done
@@ -29,7 +30,7 @@ endpoint_error() {
   printf %s "${said%%$'\n'*}"
 }
 
-# refuse_other_cluster: several clusters may have the same CA.
+# refuse_other_cluster: ends the step if the endpoint leads to another cluster. The CA does not tell, because clusters may share a CA.
 refuse_other_cluster() {
   local own other
   { own=$(cluster_at "$ADDRESS:6443") && other=$(cluster_at "$ENDPOINT"); } ||
@@ -38,7 +39,7 @@ refuse_other_cluster() {
     "see that it leads to the control planes of this stack, then $RUN_AGAIN; or revert the stack file"
 }
 
-# cluster_at HOST:PORT: prints what tells a cluster from all others.
+# cluster_at HOST:PORT: prints the UID of the namespace kube-system, which tells a cluster from all others.
 cluster_at() {
   retry_api kubectl --kubeconfig /etc/kubernetes/admin.conf --server "https://$1" --request-timeout=20s \
     get namespace kube-system -o 'jsonpath={.metadata.uid}' 2>>"$LOG"

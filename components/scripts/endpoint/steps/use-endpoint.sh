@@ -1,6 +1,6 @@
-# Points this node's kubeconfigs at the new endpoint, and restarts the components whose kubeconfig has changed. Containers of pods keep
-# running. The components of a control plane get its own API server instead, as newer releases of kubeadm arrange it, unless
-# `failover: fast` has pointed them at the load balancer.
+# Points this node's kubeconfigs at the cluster's new endpoint, and restarts the components whose kubeconfig has changed. The pods'
+# containers keep running. On a control plane node, the components get the node's own API server instead, as newer releases of kubeadm
+# arrange it, unless `failover: fast` has pointed them at the load balancer.
 # Uses endpoint/control-plane-servers.sh (move_control_plane), endpoint/servers.sh (move_node, uses_endpoint), lib/lib.sh (note).
 # Uses node/update-node.sh (return_unharmed_node).
 : "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${ROLE:?}" "${ADDRESS:?}" "${ENDPOINT:?}"
