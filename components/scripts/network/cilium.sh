@@ -1,7 +1,7 @@
-# What steps ask about the Cilium of `network.cni.plugin: cilium`.
+# Reads the state of the Cilium that `network.cni.plugin: cilium` installs, and waits for its agents.
 # Uses lib/lib.sh (as_number), lib/wait.sh (wait_until), node/node.sh (kube).
 
-# cilium_daemon: prints the DaemonSet of its agents in JSON, or nothing if there is none.
+# cilium_daemon: prints the DaemonSet of Cilium's agents in JSON, or nothing if there is none.
 cilium_daemon() {
   kube -n kube-system get daemonset cilium --ignore-not-found -o json
 }
@@ -11,8 +11,8 @@ has_own_cilium() {
   [[ $(kube -n kube-system get daemonset cilium --ignore-not-found -o 'jsonpath={.spec.template.metadata.annotations}') == *kubeadm-ha/configuration* ]]
 }
 
-# wait_for_cilium COMMAND: waits until the agents are ready and have the current settings, except on as many nodes as the command names.
-# Agents are replaced a few at a time, so the limit is for the next one, and not for all.
+# wait_for_cilium COMMAND: waits until the agents are ready and have the current settings. The command prints the nodes that are excused,
+# such as nodes that are down. Agents are replaced a few at a time, so the time limit starts again with each.
 wait_for_cilium() {
   AGENTS_BEHIND=''
   until [[ $AGENTS_BEHIND == 0 ]]; do
@@ -20,7 +20,7 @@ wait_for_cilium() {
   done
 }
 
-# fewer_agents_behind COMMAND: succeeds if fewer than AGENTS_BEHIND are outdated or not ready, and lowers that number.
+# fewer_agents_behind COMMAND: succeeds if fewer than AGENTS_BEHIND agents are outdated or not ready, and lowers that number.
 fewer_agents_behind() {
   local spared behind
   spared=$("$1") || return 1

@@ -1,18 +1,20 @@
-# Tries new settings of kube-proxy or the pod network on this node before the others get them. Kubernetes alone would take a DaemonSet from
-# node to node as soon as a pod has started, even if that pod breaks the network.
+# Tries new settings of kube-proxy or the pod network on this node as a canary, before the other nodes get them. Kubernetes alone would roll
+# a DaemonSet out from node to node as soon as a pod has started, even if that pod breaks the network.
+# An argument OBJECTS has Kubernetes objects in JSON, a line each.
 # Uses addons/fields.sh (apply_fields), addons/manifests.sh (manifest_fails, parse_manifest, without_fields).
 # Uses lib/commands.sh (attempt, run_logged), lib/files.sh (write_if_changed), lib/lib.sh (die, not_checked, note), lib/records.sh (pick).
 # Uses lib/wait.sh (wait_until), node/node-smoke-test.sh (fault), node/node.sh (kube).
 # Uses smoke-test/cluster-smoke-test.sh (hold_since, prove_cluster), smoke-test/test-pods.sh (remove_probes).
 # Uses smoke-test/user-policies.sh (prevented_checks, warn_of_prevented).
 
-# try_on_this_node NAME SETTING MANIFEST: does so if the manifest changes existing DaemonSets or their ConfigMaps. The other nodes keep
-# their pods until the caller applies the manifest. If this node does not work, the former settings are put back, and the step ends.
+# try_on_this_node NAME SETTING MANIFEST: runs the trial if the manifest changes existing DaemonSets or their ConfigMaps. The other nodes
+# keep their pods until the caller applies the manifest. If this node does not work, the previous settings are put back, and the step ends
+# with a message that names the stack file's SETTING.
 try_on_this_node() {
   local file=$STATE/former-$1.json objects former now worked=yes left_out
   objects=$(parse_manifest "$3" 2>"$ANSWER" | jq -c '.items[]? // .') ||
     die "the manifest of $1 cannot be read: $(tail -n 1 "$ANSWER")" "correct $2 in the stack file, then $RUN_AGAIN"
-  # After an interrupted run the cluster has the new settings, and the file has the former ones.
+  # After an interrupted run the cluster has the new settings, and the file has the previous ones.
   if [[ -f $file ]]; then former=$(<"$file"); else former=$(installed_settings "$objects"); fi
   [[ $former == *'"kind":"DaemonSet"'* ]] || return 0
   write_if_changed "$file" 0600 "$former"
@@ -34,7 +36,7 @@ try_on_this_node() {
   rm -f "$file"
 }
 
-# apply_settings OBJECTS: the errors of apply_fields may quote a chart's secret values.
+# apply_settings OBJECTS: applies them. If a chart has secret values, the errors are filtered, because they may quote those values.
 apply_settings() {
   local said
   if [[ $HAS_SECRETS == no ]]; then
@@ -44,8 +46,8 @@ apply_settings() {
   fi
 }
 
-# proves_as_much CHECKS: proves the cluster from this node, and leaves out only these checks. No policy explains the failure of a check
-# that passed before the change.
+# proves_as_much CHECKS: runs the cluster's smoke test from this node, and fails if it has to leave out other checks than these. A user's
+# policy does not explain the failure of a check that passed before the change.
 proves_as_much() {
   local check
   prove_cluster "$HOST_NAME" "$HOST_NAME" || return 1
@@ -54,7 +56,7 @@ proves_as_much() {
   done
 }
 
-# installed_settings OBJECTS: prints the DaemonSets and ConfigMaps among them as the cluster has them, a line each.
+# installed_settings OBJECTS: prints the DaemonSets and ConfigMaps among the objects as the cluster has them, a line each.
 installed_settings() {
   local wanted
   wanted=$(jq -c 'select(.kind == "DaemonSet" or .kind == "ConfigMap")' <<<"$1")
@@ -62,12 +64,12 @@ installed_settings() {
     jq -c '(.items[]? // .) | select(.kind != "List") | del(.status) | .metadata |= {name, namespace, labels, annotations}'
 }
 
-# effective < OBJECTS: prints those parts of them that reach a pod.
+# effective < OBJECTS: prints the parts of the objects that affect a pod.
 effective() {
   jq -cS '[.kind, .metadata.name, .data, .spec.template]'
 }
 
-# restart_daemons OBJECTS: replaces the pods of their DaemonSets on this node. Succeeds if the new ones stay up.
+# restart_daemons OBJECTS: replaces the DaemonSets' pods on this node, and succeeds if the new pods stay up.
 restart_daemons() {
   end_daemons "$1" || fault "its pods were not checked, because the API does not list them" || return 1
   wait_until "$PATIENCE" "the new pods" daemons_have_started "$1" && daemons_run "$1" || fault "$(daemon_error "$1")" || return 1
@@ -75,7 +77,7 @@ restart_daemons() {
   daemons_run "$1" || fault "$(daemon_error "$1")"
 }
 
-# end_daemons OBJECTS: deletes the pods of their DaemonSets on this node, and sets ENDED_DAEMONS to their number.
+# end_daemons OBJECTS: deletes the DaemonSets' pods on this node, and sets ENDED_DAEMONS to their number.
 end_daemons() {
   local pods namespace pod
   ENDED_DAEMONS=0
@@ -87,8 +89,8 @@ end_daemons() {
   done <<<"$(pick daemon-pod 'namespace pod' <<<"$pods")"
 }
 
-# own_daemons OBJECTS: prints a line of the layout `daemon-pod` for each pod of their DaemonSets on this node. The condition is `ready`, or
-# says why it is not. A pod that had to be started again does not count as ready.
+# own_daemons OBJECTS: prints `NAMESPACE POD CONDITION` for each of the DaemonSets' pods on this node. The condition is `ready`, or says why
+# the pod is not. A pod that had to be started again does not count as ready.
 own_daemons() {
   kube get pods -A --field-selector "spec.nodeName=$HOST_NAME" -o json |
     jq -r --arg daemons "$(jq -r 'select(.kind == "DaemonSet") | "\(.metadata.namespace)/\(.metadata.name)"' <<<"$1")" "$JQ_COLUMNS"'.items[]
@@ -105,8 +107,8 @@ daemons_have_started() {
   daemons_run "$1" || [[ $(own_daemons "$1") == *"does not stay up"* ]]
 }
 
-# daemons_run OBJECTS: succeeds if all their pods here are ready, and there are as many as were ended. That may be none, because a DaemonSet
-# may be for other nodes only.
+# daemons_run OBJECTS: succeeds if the DaemonSets' pods on this node are all ready, and are as many as were ended. That may be none, because
+# a DaemonSet may be for other nodes only.
 daemons_run() {
   local pods
   pods=$(own_daemons "$1") && [[ -z $(pick daemon-pod pod condition!=ready <<<"$pods") ]] &&
@@ -131,7 +133,7 @@ daemon_error() {
   printf '%.600s' "the pod $pod ${condition/#ready/runs}${said:+: $said}"
 }
 
-# give_up_daemons NAME SETTING FORMER FILE
+# give_up_daemons NAME SETTING PREVIOUS-OBJECTS FILE: puts the previous objects back, deletes the file that kept them, and ends the step.
 give_up_daemons() {
   local why=$FAULT
   [[ $why == "the pod "* || $why == "its "* ]] || why+=$'\n    '$(daemon_error "$3")

@@ -1,8 +1,10 @@
-# Removes the firewall rules of Kubernetes and of pod networks, by name. Rules of other programs are never written back: iptables may not
-# understand those of another version, and would restore them with another meaning.
+# Removes the firewall rules of Kubernetes and of pod networks from a node, for its teardown. Chains, IP sets and tables are deleted by
+# name. The rules of other programs are never saved and restored, because iptables may not understand the rules of another version, and
+# would restore them with another meaning.
 # Uses lib/commands.sh (attempt), network/pod-networks.sh (any_of).
 
-# remove_chains: pods bring their own iptables, which may have chosen another back end than the host's.
+# remove_chains: cleans every table of both back ends of iptables. Pods bring their own iptables, which may have chosen another back end
+# than the host's.
 remove_chains() {
   local program table prefixes=(KUBE- "${NETWORK_CHAIN_PREFIXES[@]}")
   # The CNI plugins share their chains among all networks of a host, such as Podman's.
@@ -14,7 +16,8 @@ remove_chains() {
   done
 }
 
-# clean_table PROGRAM TABLE PREFIXES
+# clean_table PROGRAM TABLE PREFIXES: deletes the chains whose names begin with this regular expression, and the rules that lead to them or
+# have a pod network's comment.
 clean_table() {
   local saved chains rules rule
   saved=$("$1-save" -t "$2" 2>>"$LOG") || return 0
@@ -26,19 +29,20 @@ clean_table() {
     [[ -z $rule ]] || change_table "$1" "$2" "-D${rule#-A}"
   done <<<"$rules"
   if [[ -n $chains ]]; then
-    # A node may have thousands, so there is one call for all. They are emptied even if one cannot be deleted.
+    # A node may have thousands of chains, so there is one call for all. They are emptied even if one cannot be deleted.
     change_table "$1" "$2" "-F ${chains//$'\n'/$'\n'-F }"
     change_table "$1" "$2" "-X ${chains//$'\n'/$'\n'-X }"
   fi
   [[ $1 == *-legacy ]] || remove_unused_hooks "$1" "$2"
 }
 
-# change_table PROGRAM TABLE COMMANDS
+# change_table PROGRAM TABLE COMMANDS: runs these lines of iptables commands in one transaction.
 change_table() {
   printf '*%s\n%s\nCOMMIT\n' "$2" "$3" | attempt "$1-restore" --wait --noflush
 }
 
-# remove_unused_hooks PROGRAM TABLE: nftables gets a table and a built-in chain with their first rule, and keeps them after their last.
+# remove_unused_hooks PROGRAM TABLE: deletes the built-in chains that are empty, or the whole table. nftables creates them with their first
+# rule, and keeps them after their last.
 remove_unused_hooks() {
   local saved chain
   saved=$("$1-save" -t "$2" 2>>"$LOG") || return 0
@@ -52,8 +56,8 @@ remove_unused_hooks() {
   done < <(sed -nE 's/^:(\S+) ACCEPT .*/\1/p' <<<"$saved")
 }
 
-# remove_sets: the kernel keeps an IP set that a rule still uses. Nodes do not have the program ipset, which the pods brought along, so
-# Perl sends its two requests: see linux/netfilter/ipset/ip_set.h.
+# remove_sets: destroys the IP sets, except those that a rule still uses, which the kernel keeps. Nodes do not have the program ipset, which
+# the pods brought along, so Perl sends ipset's two netlink requests: see linux/netfilter/ipset/ip_set.h.
 remove_sets() {
   # shellcheck disable=SC2016 # These variables are Perl's.
   attempt perl -e '
@@ -77,7 +81,7 @@ remove_sets() {
   ' "$(any_of KUBE- "${NETWORK_SET_PREFIXES[@]}")"
 }
 
-# remove_tables: ignores errors, because a table may not exist, and nft may not be installed.
+# remove_tables: deletes the tables of nftables. Errors are ignored, because a table may not exist, and nft may not be installed.
 remove_tables() {
   local table
   for table in 'ip kube-proxy' 'ip6 kube-proxy' "${NETWORK_TABLES[@]}"; do

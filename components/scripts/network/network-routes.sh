@@ -1,5 +1,6 @@
-# Removes the routes and routing rules of pod networks that do not go with their interfaces. Each network is recognized by its folder in
-# /run, which lasts as long as its routes do: without it, whatever looks the same belongs to the host.
+# Removes those routes and routing rules of pod networks that do not disappear with their interfaces, when a node is reset or torn down.
+# Each network is recognized by its directory in /run, which lasts as long as its routes do. Without that directory, routes that look the
+# same belong to the host. An argument FAMILY is -4 or -6.
 # Uses lib/commands.sh (attempt).
 
 remove_routes() {
@@ -22,14 +23,14 @@ remove_flannel_routes() {
 # remove_cilium_routes FAMILY
 remove_cilium_routes() {
   restore_local_rule "$1"
-  # Its proxy has these two tables.
+  # Cilium's proxy has these two tables.
   remove_routing_rules "$1" '^(9|10):.* fwmark .* lookup 200[45]\>'
-  # With native routing its routes to other nodes' pods claim to be the kernel's, which itself makes none with a gateway.
+  # With native routing, Cilium's routes to other nodes' pods have the protocol `kernel`. The kernel itself makes no route with a gateway.
   delete_routes "$1" kernel ' via '
 }
 
-# restore_local_rule FAMILY: Cilium moves the rule by which a host finds its own addresses from priority 0 to 100. A host without that rule
-# is cut off, so Cilium's only goes when there is another one. A host with VRFs has its own at a later priority.
+# restore_local_rule FAMILY: moves the rule by which a host finds its own addresses back from priority 100, where Cilium has put it, to 0. A
+# host without that rule is cut off, so Cilium's rule is only deleted when another exists. A host with VRFs has its own at a later priority.
 restore_local_rule() {
   ip "$1" -details rule show 2>>"$LOG" | grep -E '^100:\sfrom all lookup local proto kernel' >/dev/null || return 0
   # systemd-networkd deletes the rules of other protocols.
@@ -44,7 +45,7 @@ has_own_local_rule() {
 # remove_calico_routes FAMILY
 remove_calico_routes() {
   local protocol protocols=(80) block
-  # Calico's BIRD has ended with its pod. One that still runs is the host's, which may depend on its routes.
+  # Calico's BIRD has ended with its pod. A BIRD that still runs is the host's, and the host may depend on its routes.
   pgrep -x 'bird6?' >/dev/null || protocols+=(bird)
   for protocol in "${protocols[@]}"; do
     # The kernel's tunl0 cannot be deleted. Calico gives it an address of one of the node's blocks, each of which has such a route.
@@ -53,7 +54,7 @@ remove_calico_routes() {
     done
     delete_routes "$1" "$protocol" .
   done
-  # This one leads to its WireGuard.
+  # This rule leads to Calico's WireGuard.
   remove_routing_rules "$1" '^99:\snot from all fwmark .* lookup [0-9]+'
 }
 

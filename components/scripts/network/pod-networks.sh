@@ -1,11 +1,12 @@
-# What pod networks and kube-proxy have in the cluster and on a node. The arrays NETWORK_* describe all pod networks that kubeadm-ha knows.
-# They are appended to this file when it is installed (components/programs/networkVariables.ts).
+# Finds the DaemonSets of kube-proxy and the pod network in the cluster, and removes what they leave on a node that is reset or torn down.
+# The arrays NETWORK_* describe all pod networks that kubeadm-ha knows. They are appended to this file when it is installed
+# (components/programs/networkVariables.ts).
 # Uses host/teardown-folders.sh (unmount_below), lib/commands.sh (attempt), lib/lib.sh (die, note).
 # Uses network/network-firewall.sh (remove_chains, remove_sets, remove_tables), network/network-routes.sh (remove_routes).
 # Uses node/node.sh (kube).
 
-# Whether the spec of a pod belongs to a pod network, whoever has installed it. Calico, Cilium, Multus and their like all put their plugin or
-# its configuration on the host.
+# This jq function says whether a pod's spec belongs to a pod network, whoever has installed it. Calico, Cilium, Multus and their like all
+# put their plugin or its configuration on the host.
 # shellcheck disable=SC2034 # steps use it
 INSTALLS_CNI='def installs_cni: any(.volumes[]?.hostPath.path | values; test("^/(etc|opt)/cni(/|$)"));'
 
@@ -18,7 +19,8 @@ network_daemons() {
   done
 }
 
-# is_left_to_user NAMESPACE/NAME: succeeds for a DaemonSet that the user has installed, of a network that kubeadm-ha then leaves alone.
+# is_left_to_user NAMESPACE/NAME: succeeds if the user has installed this DaemonSet, and its network is one that kubeadm-ha then leaves
+# alone.
 is_left_to_user() {
   local annotations
   [[ " ${NETWORK_DAEMONS_LEFT_TO_USER[*]} " == *" $1 "* ]] || return 1
@@ -27,21 +29,21 @@ is_left_to_user() {
   [[ $annotations != *kubeadm-ha/configuration* ]]
 }
 
-# reset_network: removes what holds or leads to the addresses of pods. No pod may run any more.
+# reset_network: removes the BPF programs, routes, interfaces and directories that hold or lead to pod addresses. All pods must have ended.
 reset_network() {
   local folder
   remove_programs
   remove_routes
   remove_links
-  # These go last, because they tell remove_routes which network has run here.
+  # The directories go last, because they tell remove_routes which network has run here.
   for folder in "${NETWORK_ADDRESS_FOLDERS[@]}"; do
-    # Cilium and Calico mount the host's tree of cgroups in theirs.
+    # Cilium and Calico mount the host's tree of cgroups in their directories.
     unmount_below "$folder/"
     attempt rm -rf --one-file-system "$folder"
   done
 }
 
-# remove_network: also removes the firewall rules.
+# remove_network: works like reset_network, and also removes the firewall rules.
 remove_network() {
   reset_network
   remove_chains
@@ -62,13 +64,13 @@ link_names() {
 remove_links() {
   local link
   for link in $(link_names | grep -xE "$(any_of "${NETWORK_LINKS[@]}" kube-ipvs0)" || true); do
-    # One end of a pair goes with the other.
+    # Deleting one end of a veth pair also deletes the other, so a link may be gone already.
     ip link delete "$link" 2>>"$LOG" || true
   done
 }
 
-# remove_programs: detaches BPF programs from interfaces and cgroups, which for most of them means deleting a pin. A program without its
-# maps drops all packets, so the pins stay if a filter does.
+# remove_programs: detaches BPF programs from interfaces and cgroups, which for most of them means deleting a pin, a file in /sys/fs/bpf. A
+# program without its maps drops all packets, so the pins stay if a filter cannot be removed.
 remove_programs() {
   local link pattern
   for link in $(link_names | grep -vxE "$(any_of "${NETWORK_LINKS[@]}")" || true); do
@@ -83,7 +85,7 @@ remove_programs() {
   rmdir /sys/fs/bpf/tc{/globals,} 2>/dev/null || true
 }
 
-# remove_filters INTERFACE: the filters of other programs stay.
+# remove_filters INTERFACE: deletes the pod network's tc filters. The filters of other programs stay.
 remove_filters() {
   local side filter removed=no
   for side in ingress egress; do

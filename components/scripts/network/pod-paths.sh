@@ -1,14 +1,16 @@
-# Whether this control plane reaches the pods of the other nodes, without test pods. It asks addresses that the pod network gives each node
-# for itself, because a node may have no pod, and a NetworkPolicy may forbid packets to those that it has. flannel with VXLAN and Cilium
-# have such addresses. The network is recognized by what it has on this host: a Node keeps the annotations of a former network.
+# Checks for `kubeadm-ha status` whether this control plane node reaches the pods of the other nodes, without creating test pods. It pings
+# addresses that the pod network gives each node for itself, because a node may have no pod, and a NetworkPolicy may forbid packets to its
+# pods. flannel with VXLAN and Cilium have such addresses. The network is recognized by its files on this host, because a Node keeps the
+# annotations of an earlier network.
 # Uses cluster/readings.sh (read_lists).
 
 runs_flannel() {
   [[ -f /run/flannel/subnet.env || -e /sys/class/net/flannel.1 ]]
 }
 
-# read_pod_paths: for all networks but flannel, whose addresses come with read_nodes. A policy for the whole cluster can apply to Cilium's
-# health endpoint, but not to its router. Cilium has no health endpoint where it runs on top of another network.
+# read_pod_paths: runs the check for all networks but flannel, for which read_nodes runs it. With Cilium, the second address is the node's
+# router, because a cluster-wide policy can apply to the health endpoint, but not to the router. Cilium has no health endpoint where it runs
+# on top of another network.
 read_pod_paths() {
   local found=''
   ! runs_flannel || return 0
@@ -25,8 +27,8 @@ read_pod_paths() {
   reach_pods "${found#targets}"
 }
 
-# reach_pods LINES: asks all nodes at once. A line is `NODE ADDRESS [SECOND-ADDRESS]`. With dual stack a node has a line for each family,
-# and counts as reached if both answer.
+# reach_pods LINES: asks all nodes at once, and prints the result as JSON. A line is `NODE ADDRESS [SECOND-ADDRESS]`. With dual stack a node
+# has a line for each family, and counts as reached if both answer.
 reach_pods() {
   local node first second address='([0-9.]+|[0-9a-f]+:[0-9a-f:]+)'
   {
@@ -47,8 +49,9 @@ reach_pods() {
     }'
 }
 
-# reaches ADDRESS SECOND-ADDRESS: pings the first. A firewall may drop pings, so then it tries the kubelet's port at the second, where a
-# refusal is an answer, too. Without a route of the pod network it sends nothing: the packets would leave the cluster.
+# reaches ADDRESS SECOND-ADDRESS: succeeds if the first address answers a ping. A firewall may drop pings, so it then tries the kubelet's
+# port at the second address, where a refusal is an answer, too. Without a route of the pod network it sends nothing, because the packets
+# would leave the cluster.
 reaches() {
   local seconds=$(((${READ_SECONDS:-2} + 2) / 3)) said family=-4 route=$'\n''([1-9]|[0-9a-f]+:)'
   [[ $1 != *:* ]] || family=-6

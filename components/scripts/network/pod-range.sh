@@ -1,22 +1,24 @@
-# Moves a node's pods to the pod range of its Node. The two differ after the restore of a snapshot from before the node last joined.
-# flannel's bridge would keep the former range, and no pod would start. Cilium's agent replaces its address by itself.
+# Moves a node's pods to the pod range (podCIDR) of its Node. The host has another range than its Node after the restore of a snapshot from
+# before the node last joined. flannel's bridge would keep the old range, and no pod would start. Cilium's agent replaces its address by
+# itself.
 # Uses host/ipv6.sh (ipv6_digits), lib/commands.sh (attempt, run_logged), lib/lib.sh (as_number, note), lib/wait.sh (wait_until).
 # Uses node/node.sh (kube).
 
 FLANNEL_CNI_FILE=/etc/cni/net.d/10-flannel.conflist
 # flannel writes this file when it starts, and each new pod gets its range from there.
 FLANNEL_SUBNET_FILE=/run/flannel/subnet.env
-# This folder has a file for each address of a pod, which begins with the id of the pod's sandbox.
+# This directory has a file for each address of a pod. The file begins with the id of the pod's sandbox.
 POD_ADDRESSES=/var/lib/cni/networks/cbr0
 
-# follow_pod_range: changes nothing if the ranges agree. The bridge is deleted last, so an interrupted run continues.
+# follow_pod_range: restarts flannel and the pods if the ranges differ. The bridge is deleted last, so the next run continues an interrupted
+# one.
 follow_pod_range() {
   local range gateway bridge range6=''
   [[ -f $FLANNEL_CNI_FILE && -f $FLANNEL_SUBNET_FILE ]] || return 0
   # flannel only writes its annotations when it starts, so a Node that has registered again under a running flannel lacks them.
   if ! wait_until 15 "flannel's annotations" read_gateway; then
     if pgrep -f '^[^ ]*flanneld .*-kube-subnet-mgr' >/dev/null; then kill_flannel; fi
-    # The verification reports a node on which flannel does not run.
+    # The step `verify` reports a node on which flannel does not run.
     if ! wait_until 90 "the Node's pod range" read_gateway; then
       note "flannel has not taken a pod range from the Node"
       return
@@ -28,22 +30,23 @@ follow_pod_range() {
   # A flannel that is starting writes its file shortly after its annotations.
   if ! wait_until 5 "flannel's file" flannel_has "$gateway"; then
     kill_flannel
-    # If the start takes long, no pod may get the former range meanwhile.
+    # If flannel's start takes long, no pod may get the old range meanwhile.
     wait_until 120 "flannel" flannel_has "$gateway" || rm -f "$FLANNEL_SUBNET_FILE"
   fi
   end_sandboxes
-  # The former flannel has taken the range for another node's, and its route would come before the new bridge's.
+  # The old flannel has taken the range for another node's, and its route would come before the new bridge's.
   attempt ip -4 route flush exact "$range"
   [[ -z $range6 ]] || attempt ip -6 route flush exact "$range6"
   [[ -z $(bridge_address) ]] || run_logged ip link delete cni0
 }
 
-# kill_flannel: the kubelet starts it again. A flannel that gets SIGTERM while it starts can hang forever, without any routes.
+# kill_flannel: kills flannel, which the kubelet starts again. A flannel that gets SIGTERM while it starts can hang forever, without any
+# routes.
 kill_flannel() {
   attempt pkill -KILL -x flanneld
 }
 
-# bridge_address: prints nothing if there is no bridge.
+# bridge_address: prints the IPv4 address of flannel's bridge, or nothing if there is no bridge.
 bridge_address() {
   ip -4 -oneline address show dev cni0 2>>"$LOG" | awk '{ print $4 }' || true
 }
@@ -52,9 +55,9 @@ bridge_has_ipv6() {
   [[ -z $range6 || -n $(ip -6 -oneline address show dev cni0 to "$range6" 2>>"$LOG") ]]
 }
 
-# read_gateway: sets the caller's `range` to the Node's, and `gateway` to its first address, as flannel writes it. The annotation shows
-# that flannel takes its range from the Node: in a cluster that was taken over, it may have another source. With dual stack it also
-# sets `range6`.
+# read_gateway: sets the caller's `range` to the Node's pod range, `gateway` to its first address as flannel writes it, and with dual stack
+# `range6`. It fails without the annotation that shows that flannel takes its range from the Node. In an adopted cluster, flannel may have
+# another source.
 read_gateway() {
   local found
   found=$(kube get node "$HOST_NAME" \
@@ -65,7 +68,8 @@ read_gateway() {
   range6=$(kube get node "$HOST_NAME" -o 'jsonpath={.spec.podCIDRs[1]}')
 }
 
-# flannel_has GATEWAY: with dual stack it must also have the gateway of `range6`, which differs from that range only in its last digit.
+# flannel_has GATEWAY: succeeds if flannel's file has this gateway. With dual stack the file must also have the gateway of `range6`, which
+# differs from that range only in its last digit.
 flannel_has() {
   local own wanted
   grep -qsxF "FLANNEL_SUBNET=$1" "$FLANNEL_SUBNET_FILE" || return 1
@@ -74,7 +78,7 @@ flannel_has() {
   [[ ${own%?} == "${wanted%?}" ]]
 }
 
-# end_sandboxes: ends those of the pods at the bridge. The kubelet then starts these pods again, with new addresses.
+# end_sandboxes: kills the sandboxes of the pods at the bridge. The kubelet then starts these pods again, with new addresses.
 end_sandboxes() {
   local file
   for file in "$POD_ADDRESSES"/[0-9]*; do

@@ -1,5 +1,5 @@
-# Gives the pod network, kube-proxy and CoreDNS the version and the settings of the stack file, and lets kubelets drain and prove their own
-# nodes. It runs after the control planes are updated.
+# Gives the pod network, kube-proxy and CoreDNS the version and the settings of the stack file. The step also gives kubelets the rights to
+# drain their own nodes and run their smoke tests. It runs on one control plane node, after all control plane nodes are updated.
 # Uses addons/charts.sh (install_with, placed_objects, release_objects).
 # Uses addons/manifests.sh (apply_manifest, objects_in, record_objects, recorded_objects, with_owner), addons/prune.sh (prune_objects).
 # Uses cluster/cluster.sh (cluster_record, nodes_down, write_cluster_record), failover/node-dns.sh (apply_failover, take_failover_back).
@@ -10,7 +10,7 @@
 : "${DNS_ADDRESS:?}" "${DNS_DOMAIN:?}" "${POD_NETWORK_HELP:?}" "${DUAL_STACK:=}" "${CNI_CHART:=}"
 : "${CLIENT_ENVIRONMENT:=}" "${NODE_DNS:=}"
 
-# While kube-proxy is updated, this file has its former configuration.
+# While kube-proxy is updated, this file has its previous configuration.
 FORMER_KUBE_PROXY_CONFIG=$STATE/former-kube-proxy-config
 
 main() {
@@ -25,8 +25,8 @@ main() {
   ignore_nodes_that_are_down
 }
 
-# A DaemonSet replaces one pod at a time, and the pod of a node that is down counts as that one. Without a higher limit no other pod would
-# be replaced.
+# ignore_nodes_that_are_down: raises maxUnavailable of the network's DaemonSets. A DaemonSet replaces one pod at a time, and the pod of a
+# node that is down counts as that pod, so no other pod would be replaced.
 ignore_nodes_that_are_down() {
   local down daemons daemon
   down=$(nodes_down)
@@ -44,7 +44,7 @@ install_pod_network() {
   objects=$(placed_objects "$chart" <<<"$objects")
   release=$(release_objects "the pod network" "$chart") || exit
   recorded=$(recorded_objects pod-network)
-  # Earlier releases have neither recorded nor marked what they applied.
+  # Earlier releases of kubeadm-ha have neither recorded nor marked what they applied.
   [[ -n $recorded ]] || adopts=yes
   objects=$(ADOPTS=$adopts with_owner pod-network "$objects")
   record_objects pod-network "$objects"$'\n'"$release"
@@ -57,16 +57,16 @@ apply_pod_network() {
   apply_manifest pod-network "the pod network" "$1"
 }
 
-# update_kube_proxy: does nothing in a cluster without kube-proxy, whose pod network replaces it. It only acts if the settings differ from
-# those in the cluster's record: kubeadm replaces the whole DaemonSet, and the loss of the annotation of its last restart would restart it
-# again.
+# update_kube_proxy: does nothing in a cluster whose pod network replaces kube-proxy. It only acts if the digest of the settings differs
+# from the one in the cluster's record. kubeadm replaces the whole DaemonSet, and without the annotation of its last restart, kube-proxy
+# would restart again.
 update_kube_proxy() {
   local installed wanted manifest
   installed=$(kube -n kube-system get daemonset kube-proxy --ignore-not-found -o name)
   [[ -n $installed ]] || return 0
   wanted=$(sha256sum <<<"$(image kube-proxy)$KUBE_PROXY_CONFIG")
   [[ $(cluster_record kubeProxy) != "${wanted%% *}" ]] || return 0
-  # An interrupted run has already kept the former configuration.
+  # An interrupted run has already kept the previous configuration.
   [[ -f $FORMER_KUBE_PROXY_CONFIG ]] || write_if_changed "$FORMER_KUBE_PROXY_CONFIG" 0600 "$(kube_proxy_config)"
   manifest=$(kube_proxy_manifest 2>"$ANSWER") ||
     die "kubeadm rejects the settings of kube-proxy: $(tail -n 2 "$ANSWER")" "correct kubernetes.kubeProxy in the stack file, then $RUN_AGAIN"
@@ -78,7 +78,8 @@ update_kube_proxy() {
   rm -f "$FORMER_KUBE_PROXY_CONFIG"
 }
 
-# Before 1.32 kubeadm prints no manifest for a configuration file, but its dry run shows the same objects, indented by a tab.
+# kube_proxy_manifest: prints kubeadm's objects for kube-proxy. Before 1.32 kubeadm prints no manifest for a configuration file, but its dry
+# run shows the same objects, indented by a tab.
 kube_proxy_manifest() {
   local phase=(kubeadm init phase addon kube-proxy)
   if older "$(kubeadm version -o short)" v1.32.0; then
@@ -93,7 +94,7 @@ kube_proxy_config() {
   kube -n kube-system get configmap kube-proxy -o 'jsonpath={.data.config\.conf}'
 }
 
-# update_coredns: only acts for another version, because the user may have changed the rest of the Deployment.
+# update_coredns: only acts if the image changes, because the user may have changed the rest of the Deployment.
 update_coredns() {
   local installed wanted
   installed=$(kube -n kube-system get deployment coredns --ignore-not-found -o 'jsonpath={.spec.template.spec.containers[0].image}')
@@ -109,12 +110,13 @@ update_coredns() {
   unprotect_corefile
 }
 
-# kubeadm replaces a Corefile that looks like the default of a release up to 1.30, and its comparison skips the target of `forward` and the
-# zones of `kubernetes` (Default in github.com/coredns/corefile-migration). With this text before its `.:53`, the file means the same to
-# CoreDNS, and kubeadm takes it for an edited one. Unlike putting a copy back afterwards, that lets no pod start with the wrong file.
+# kubeadm replaces a Corefile that looks like the default of a release up to 1.30. Its comparison skips the target of `forward` and the
+# zones of `kubernetes` (Default in github.com/coredns/corefile-migration), so such edits would be lost. With this text before `.:53`, the
+# file means the same to CoreDNS, but kubeadm takes it for edited. Putting a copy back afterwards would instead let pods start with the
+# wrong file.
 COREFILE_PROTECTION=$'# kubeadm-ha removes this line and the following dns:// when it has upgraded CoreDNS.\ndns://'
 
-# protect_corefile: leaves a file alone that has a directive which no such default has, and one that really is the default of 1.30.
+# protect_corefile: inserts that text, unless the Corefile has a directive that no such default has, or really is the default of 1.30.
 protect_corefile() {
   # shellcheck disable=SC2016 # these are variables of jq
   edit_corefile '
@@ -126,13 +128,14 @@ protect_corefile() {
       then sub("(?<before>(^|\n)[ \t]*)\\.:53"; "\(.before)\($protection).:53") else . end'
 }
 
-# unprotect_corefile: also finishes the work of an interrupted run.
+# unprotect_corefile: removes that text again, also after an interrupted run.
 unprotect_corefile() {
   # shellcheck disable=SC2016 # this is a variable of jq
   edit_corefile 'split($protection) | join("")'
 }
 
-# edit_corefile JQ-FILTER: the patch has the ConfigMap's version, so it cannot undo an edit that somebody makes meanwhile.
+# edit_corefile JQ-FILTER: changes the Corefile with this filter. The patch has the ConfigMap's resourceVersion, so it cannot undo an edit
+# that somebody makes meanwhile.
 edit_corefile() {
   local object patch
   object=$(kube -n kube-system get configmap coredns --ignore-not-found -o json)
@@ -142,7 +145,7 @@ edit_corefile() {
   [[ -z $patch ]] || run_logged kube -n kube-system patch configmap coredns --type merge -p "$patch"
 }
 
-# image NAME: prints its image in the wanted version, or nothing for an addon that the stack file disables.
+# image NAME: prints the add-on's image in the wanted version, or nothing if the stack file disables the add-on.
 image() {
   kubeadm_images | grep "/$1:" || true
 }
