@@ -1,5 +1,6 @@
-# Which server the kubelet and the controller manager of a control plane node use with `failover: fast`. Through the load balancer they
-# outlast their own API server, but neither may reach an API server that is older than itself (docs/develop/design.md#failover).
+# Chooses the server for the kubelet and the controller manager of a control plane node with `failover: fast`. Through the load balancer,
+# they keep working when their own API server fails. But neither may reach an API server that is older than itself, so during an upgrade or
+# a rollback they use their own (docs/develop/design.md#failover).
 # Uses control-plane/static-pods.sh (end_containers, replace_static_pods, running_containers).
 # Uses endpoint/servers.sh (server_in, set_server, trusted_api_answers), lib/files.sh (contains, write_if_changed).
 # Uses lib/versions.sh (minor_of), lib/wait.sh (wait_until), node/leases.sh (renew_own_lease), node/node.sh (kube).
@@ -7,9 +8,9 @@
 # This file exists while the node has `failover: fast`. It has the `host:port` that was last chosen.
 CHOSEN_SERVER=$STATE/failover-server
 
-# allowed_server SERVER [NAMES]: prints that server, or this node's own API server if another control plane node is older than
-# KUBERNETES_VERSION. A node's kubelet is never newer than its API server, so the Nodes tell, even for a node that is down. With names, only
-# those nodes count.
+# allowed_server SERVER [NAMES]: prints SERVER, or this node's own API server if another control plane node is older than
+# KUBERNETES_VERSION. A node's kubelet is never newer than its API server, so the Nodes' versions tell that, even for a node that is down.
+# With NAMES, only those nodes count.
 allowed_server() {
   local older
   older=$(kube get nodes -l node-role.kubernetes.io/control-plane -o json |
@@ -26,7 +27,7 @@ server_for_update() {
   [[ -z $server ]] || allowed_server "$server"
 }
 
-# uses_server NAME SERVER
+# uses_server COMPONENT SERVER: succeeds if the component's kubeconfig has this server.
 uses_server() {
   [[ $(server_in "/etc/kubernetes/$1.conf") == "$2" ]]
 }
@@ -35,8 +36,8 @@ record_server() {
   DRAFT='' write_if_changed "$CHOSEN_SERVER" 0600 "$1"
 }
 
-# replace_and_redirect SERVER NAME...: replaces these static pods while the kubelet is stopped, which is a chance to give it and the
-# controller manager another server. The kubelet only moves to its own API server later, when that serves again.
+# replace_and_redirect SERVER NAME...: replaces these static pods. The kubelet is stopped for that, which is a chance to give the kubelet
+# and the controller manager another server. The kubelet only moves to its own API server later, when that server works again.
 replace_and_redirect() {
   if [[ -n $1 ]]; then
     record_server "$1"
@@ -46,7 +47,8 @@ replace_and_redirect() {
   replace_static_pods "$RENDERED" "${@:2}"
 }
 
-# keep_controller_manager_home: lets it use only this node's API server, before other API servers go back to an older version.
+# keep_controller_manager_home: points the controller manager at this node's API server, before other API servers go back to an older
+# version.
 keep_controller_manager_home() {
   [[ -f $CHOSEN_SERVER ]] && ! contains "$CHOSEN_SERVER" "$ADDRESS:6443" || return 0
   DRAFT='' set_server /etc/kubernetes/controller-manager.conf "$ADDRESS:6443"
@@ -54,14 +56,14 @@ keep_controller_manager_home() {
   record_server "$ADDRESS:6443"
 }
 
-# return_to_chosen_server NAME: corrects a kubeconfig that has got this node's own API server, as kubeadm's have.
+# return_to_chosen_server COMPONENT: puts the chosen server back into a kubeconfig that kubeadm has pointed at this node's own API server.
 return_to_chosen_server() {
   [[ -f $CHOSEN_SERVER && $1 == @(kubelet|controller-manager) ]] || return 0
   DRAFT='' set_server "/etc/kubernetes/$1.conf" "$(<"$CHOSEN_SERVER")"
 }
 
-# end_blind_controller_manager: ends it if the only API server that it reaches has ended. It would stay the leader through a quick restart, take half a
-# minute to watch the Leases again, and meanwhile take all nodes for dead.
+# end_blind_controller_manager: ends the controller manager if the only API server that it reaches has ended. Otherwise it would stay the
+# leader through a quick restart, take half a minute to watch the Leases again, and meanwhile take all nodes for dead.
 end_blind_controller_manager() {
   [[ -f $CHOSEN_SERVER && -z $(running_containers kube-apiserver || true) ]] || return 0
   wait_until 2 "another API server" trusted_api_answers "$(<"$CHOSEN_SERVER")" || end_containers kube-controller-manager

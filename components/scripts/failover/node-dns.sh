@@ -1,6 +1,6 @@
-# The parts of `failover: fast` in kube-system: a CoreDNS on each node, the preference of the DNS Service for it, and the environment of
-# kube-proxy. kubeadm replaces its objects whole, so each run sets our fields again. They have a field manager of their own, which lets an
-# empty object take them back.
+# Applies the parts of `failover: fast` that lie in kube-system: a CoreDNS pod on each node, the DNS Service's preference for that pod, and
+# the environment of kube-proxy. The step `addons` calls this file. kubeadm replaces its objects whole, so each run sets our fields again.
+# These fields have their own field manager, so applying an empty object removes them.
 # shellcheck disable=SC2016 # These variables are jq's.
 # Uses lib/commands.sh (run_logged), lib/lib.sh (die, warn), node/node.sh (kube), smoke-test/network-smoke-test.sh (dns_service).
 
@@ -8,18 +8,18 @@ NODE_DNS_NAME=coredns-on-node
 NODE_DNS_LABEL=kubeadm-ha/dns
 FAILOVER_MANAGER=kubeadm-ha-failover
 
-# read_failover_objects: sets FAILOVER_OBJECTS to a list in JSON.
+# read_failover_objects: reads the workloads, Services and budgets of kube-system into FAILOVER_OBJECTS, a list in JSON.
 read_failover_objects() {
   FAILOVER_OBJECTS=$(kube -n kube-system get daemonsets,deployments,services,poddisruptionbudgets --show-managed-fields -o json)
 }
 
-# failover_object KIND NAME: prints it, or nothing.
+# failover_object KIND NAME: prints this object of the list, or nothing.
 failover_object() {
   jq -c --arg kind "$1" --arg name "$2" '.items[]? | select(.kind == $kind and .metadata.name == $name)' <<<"$FAILOVER_OBJECTS"
 }
 
-# take_failover_back: removes what the stack file no longer asks for. That comes before a rollback to 1.33, which refuses every change of
-# a Service that has the preference.
+# take_failover_back: removes what the stack file no longer asks for. This must precede a rollback to 1.33, which refuses every change of a
+# Service that has the preference.
 take_failover_back() {
   local unwanted
   [[ -z $NODE_DNS ]] || return 0
@@ -31,7 +31,7 @@ take_failover_back() {
   [[ $FAILOVER_OBJECTS != *"\"$NODE_DNS_NAME\""* ]] || run_logged kube -n kube-system delete daemonset "$NODE_DNS_NAME" --ignore-not-found
 }
 
-# apply_failover: follows kubeadm's changes of kube-proxy and CoreDNS.
+# apply_failover: sets our fields. Call it after kubeadm has changed kube-proxy and CoreDNS.
 apply_failover() {
   local environment
   [[ -n $CLIENT_ENVIRONMENT ]] || return 0
@@ -42,8 +42,9 @@ apply_failover() {
   [[ -z $NODE_DNS ]] || apply_node_dns "$environment"
 }
 
-# apply_node_dns ENVIRONMENT: the pods are copies of the Deployment's, so they have its image, its Corefile and the user's other edits. Each
-# node keeps its old pod until the new one is Ready. All may do that at once, so a node that is down holds no other node up.
+# apply_node_dns ENVIRONMENT: applies the DaemonSet of CoreDNS. Its pods are copies of the Deployment's, so they have the same image,
+# Corefile and edits of the user's. Each node keeps its old pod until the new pod is Ready. All nodes may do that at once, so a node that is
+# down holds up no other.
 apply_node_dns() {
   local deployment service obstacle
   deployment=$(failover_object Deployment coredns)
@@ -67,7 +68,7 @@ apply_node_dns() {
     spec: {trafficDistribution: "PreferSameNode"}}')"
 }
 
-# node_dns_obstacle DEPLOYMENT: prints the first edit of the user's that further pods with the same labels would break.
+# node_dns_obstacle DEPLOYMENT: prints the first of the user's edits that would break if more pods had CoreDNS's labels.
 node_dns_obstacle() {
   jq -r --argjson pod "$(jq -c .spec.template <<<"$1")" "$JQ_SELECTORS"'first(
     (select($pod.spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution)

@@ -1,11 +1,12 @@
-# Declares the node NODE to be off, or ends that, for `kubeadm-ha out-of-service`. It runs on a control plane node. With the taint, Kubernetes
-# deletes the node's pods without waiting for its kubelet, and detaches their volumes. ACTION is one of these:
+# Declares that the machine of NODE is off, or ends that, for `kubeadm-ha out-of-service`. The step runs on a control plane node. With the
+# taint out-of-service, Kubernetes deletes the node's pods without waiting for its kubelet, and detaches their volumes. ACTION is one of
+# these:
 # - `check` prints the pods that the taint would free, as NAMESPACE/NAME.
 # - `begin` sets the taint, and `end` removes it.
 # Uses lib/lib.sh (die), lib/ports.sh (is_silent), node/leases.sh (readiness_of), node/node.sh (kube).
 : "${HOST_NAME:?}" "${ACTION:?}" "${NODE:?}" "${NODE_ADDRESS:?}"
 
-# A run that waits for one of these pods may have this host's lock.
+# A run that waits for one of these pods may be holding this host's lock.
 export WITHOUT_LOCK=yes
 
 OUT_OF_SERVICE=node.kubernetes.io/out-of-service

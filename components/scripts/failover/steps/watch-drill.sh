@@ -1,5 +1,7 @@
 # shellcheck disable=SC2016 # These variables are jq's, or those of an inner shell.
-# Measures what applications notice of `kubeadm-ha drill node`. It runs on a control plane node that stays. ACTION is one of these:
+# Measures what applications notice when `kubeadm-ha drill node` makes NODE fail on purpose. The step runs on a control plane node that
+# stays up. It probes DNS, a Service with a pod on both nodes (`pair`), and a Service whose only pod is on NODE (`single`). ACTION is one of
+# these:
 # - `list` prints `NODE APPLICATION REPLICAS` for each application whose Ready pods are all on one node.
 # - `begin` creates test pods on NODE and on this node, and starts clients that use them for at most LIMIT_SECONDS.
 # - `report` waits until the single replica is back, and prints each attempt of the clients: `KIND BEGIN END ok|failed`, in milliseconds.
@@ -58,8 +60,9 @@ begin_watch() {
   sleep 3
 }
 
-# create_drill_objects: the pods run CoreDNS as a small server, because every node has its image. The single replica begins on NODE, and
-# its ReplicaSet adopts it. Nothing tolerates a dead node, so the pods get the same tolerations as those of the user.
+# create_drill_objects: creates the test pods and their Services. The pods run CoreDNS as a small server, because every node has its image.
+# The single replica begins on NODE, and its ReplicaSet adopts it. No pod tolerates a dead node, so the pods get the same default
+# tolerations as the user's.
 create_drill_objects() {
   local image taints objects said
   image=$(kube -n kube-system get deployment coredns --ignore-not-found -o 'jsonpath={.spec.template.spec.containers[0].image}')
@@ -83,7 +86,7 @@ create_drill_objects() {
       "if a policy refuses them, let it leave out what has the label app.kubernetes.io/name=$PROBE in kube-system"
 }
 
-# start_client COMMAND...: the client outlives this step, and keeps none of its outputs open.
+# start_client COMMAND...: runs the command in the background. The client outlives this step, and keeps none of the step's outputs open.
 start_client() {
   (
     trap - ERR TERM INT
@@ -97,13 +100,13 @@ client_goes_on() {
   [[ -f $ATTEMPTS ]] && ((SECONDS - WATCH_BEGIN < $(as_number "$LIMIT_SECONDS")))
 }
 
-# record_attempt KIND BEGIN RESULT: BEGIN is a value of EPOCHREALTIME.
+# record_attempt KIND BEGIN RESULT: adds a line to ATTEMPTS. BEGIN is a value of EPOCHREALTIME.
 record_attempt() {
   local begin=${2/./} end=${EPOCHREALTIME/./}
   [[ ! -f $ATTEMPTS ]] || echo "$1 ${begin%???} ${end%???} $3" >>"$ATTEMPTS"
 }
 
-# repeat_attempt KIND COMMAND...
+# repeat_attempt KIND COMMAND...: runs the command again and again, and records each result.
 repeat_attempt() {
   local begin
   while client_goes_on; do
