@@ -1,7 +1,8 @@
-# What both kinds of guards do with the open connections of the user CLIENT_UID.
+# Closes the open connections that the user CLIENT_UID has to a server. Both guard.sh and node-guard.sh end with this file. They need it
+# because a client that only waits, as a watch does for minutes, would not notice that its server has failed.
 
-# close_connections ADDRESS:PORT: a client that only waits, as a watch does for minutes, would not notice that its server is out.
-# ss cannot select by user, and shows no user for root. Each connection takes seven words of a filter, whose first term matches nothing.
+# close_connections ADDRESS:PORT: lists that user's connections, and kills them with a filter that names each, because ss cannot select by
+# user. ss shows no user for root. Each connection takes seven words of the filter, whose first term matches nothing.
 close_connections() {
   ss -Hnte dst "$1" | awk -v wanted="$CLIENT_UID" '
     (match($0, / uid:[0-9]+/) ? substr($0, RSTART + 5, RLENGTH - 5) : 0) == wanted { print "or ( src", $4, "dst", $5, ")" }' |

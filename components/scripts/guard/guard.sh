@@ -1,12 +1,14 @@
-# A guard asks the servers of one client program for their health, and has that client's connections to a sick server reset. The client
-# then uses the other servers by itself (docs/develop/design.md#the-guards). This is a program of its own, without the shared scripts:
-# `guardProgram` in bundle.ts puts its settings in front of it. It has no `set -e`, because it must outlive every failed command.
+# A guard is a small service that keeps one client program away from sick servers, for example an API server from a hanging etcd member.
+# Each second it checks the servers' health. A server that fails FALL times in a row is "out": nftables resets the client's connections to
+# it, and the client uses the other servers by itself (docs/develop/design.md#the-guards).
+# This is a program of its own, without the shared scripts. `guardProgram` in bundle.ts puts the settings in front of it. It has no `set
+# -e`, because it must outlive every failed command.
 # Uses guard/close-connections.sh (close_connections).
 : "${GUARD:?}" "${CLIENT_USER:?}" "${SERVERS:?}" "${PORT:?}" "${HEALTH_PATH:?}" "${TLS_OPTIONS:?}" "${TIMEOUT:?}" "${FALL:?}"
 : "${HOLD_FILE:=}" "${OWN_NAME:=}" "${OWN_ADDRESS:=}" "${ENDPOINT:=}" "${API_CA:=}"
 
 TABLE="ip kubeadm-ha-guard-$GUARD"
-# By a server's name: its address, its last answer, how often it has failed in a row, and why it is out.
+# These maps have, for each server's name: its address, its last answer, an `x` for each failure in a row, and why it is out.
 declare -A ADDRESSES=() ANSWERS=() FAILURES=() OUT=()
 # The servers that are out, and have given one good answer.
 declare -A RECOVERING=()
@@ -26,6 +28,7 @@ main() {
   done
 }
 
+# play_round: asks all servers once, updates the rules, and logs which servers were taken out or are back.
 play_round() {
   local before=" ${!OUT[*]} " name
   ask_servers
@@ -59,19 +62,20 @@ ask_servers() {
       "0 "*) ANSWERS[$name]=unhealthy ;;
       "7 "* | "28 000 0") ANSWERS[$name]=unreachable ;;
       "28 "*) ANSWERS[$name]=silent ;;
-      # While keys are replaced, the client may trust other certificates than the files have. So an error of TLS proves nothing.
+      # While keys are rotated, the client may trust other certificates than the files have. So an error of TLS says nothing of the server.
       *) ANSWERS[$name]=unknown ;;
     esac
   done < <(curl --disable --no-progress-meter --parallel --parallel-immediate "${requests[@]:1}" 2>/dev/null)
 }
 
-# add_request NAME URL OPTION...: extends the caller's `requests`.
+# add_request NAME URL OPTION...: adds curl's arguments for one request to the caller's `requests`.
 add_request() {
   requests+=(--next --http1.1 --noproxy '*' --max-time "$TIMEOUT" --output /dev/null "${@:3}")
   requests+=(--write-out "$1 %{exitcode} %{http_code} %{num_connects}\n" "$2")
 }
 
-# apply_hold: a command can hold a server out, until the host's uptime has reached the seconds that follow the server's name.
+# apply_hold: keeps a server out that a command has named in HOLD_FILE, as `NAME SECONDS`, until the host's uptime has reached those
+# seconds.
 apply_hold() {
   local name deadline uptime
   [[ -n $HOLD_FILE ]] && read -r name deadline 2>/dev/null <"$HOLD_FILE" || return 0
@@ -86,7 +90,8 @@ any_healthy() {
   return 1
 }
 
-# judge_servers: a failure only counts while another server is healthy. So an election or a loss of quorum takes nothing out.
+# judge_servers: updates OUT from the answers. A failure only counts while another server is healthy, so an election or a loss of quorum
+# takes nothing out.
 judge_servers() {
   local name has_server=no
   if ! any_healthy; then
@@ -107,7 +112,8 @@ judge_servers() {
   done
 }
 
-# judge_own_api_server: the load balancers' check leaves an external etcd out, so only this host can see that its API server has no etcd.
+# judge_own_api_server: takes this host's API server out if it has lost etcd while other API servers work. The load balancers' health check
+# leaves an external etcd out, so only this host can see that.
 judge_own_api_server() {
   local others=" ${ANSWERS[_1]:-} ${ANSWERS[_2]:-} ${ANSWERS[_3]:-} "
   if ! any_healthy && [[ $others == *" healthy "* && ${ANSWERS[$OWN_NAME]:-} == @(unhealthy|silent|unreachable) ]]; then
@@ -117,7 +123,7 @@ judge_own_api_server() {
   fi
 }
 
-# count_failure NAME REASON
+# count_failure NAME REASON: counts a failure of this server, and takes it out at the FALL-th in a row.
 count_failure() {
   unset 'RECOVERING[$1]'
   [[ -n ${OUT[$1]:-} ]] || FAILURES[$1]+=x

@@ -1,5 +1,6 @@
-# Installs and removes the guards of this host (guard.sh), and reads what they do. The guard `etcd` runs beside an API server that has an
-# external etcd, the guard `api` runs beside nginx and some HAProxy, and the guard `nodes` (node-guard.sh) runs beside forwarded ports.
+# Installs and removes this host's guards, and reads their state. A guard is a small service that keeps a client's connections away from
+# sick servers (guard.sh). The guard `etcd` runs beside an API server that has an external etcd. The guard `api` runs beside nginx and some
+# HAProxy, and the guard `nodes` (node-guard.sh) on a load balancer that forwards ports.
 # Uses lib/baseline.sh (service_to_baseline), lib/commands.sh (attempt, run_logged, unmask), lib/files.sh (write_file).
 # Uses lib/reload.sh (need_reload, reload_if_needed, write_unit).
 
@@ -7,7 +8,7 @@ GUARDS=(etcd api nodes)
 # While this file has the line `NAME SECONDS`, and the host's uptime is below those seconds, the guard `etcd` keeps that member out.
 GUARD_HOLD=/run/kubeadm-ha/held-etcd-member
 
-# install_guard GUARD PROGRAM: a running guard is only restarted if its program or its unit has changed.
+# install_guard GUARD PROGRAM: installs and starts the service. A running guard is only restarted if its program or its unit has changed.
 install_guard() {
   local service=kubeadm-ha-guard-$1
   unmask "$service.service"
@@ -19,7 +20,8 @@ install_guard() {
   service_to_baseline "$service"
 }
 
-# guard_unit GUARD: the guard has a user of its own, so that its questions pass the rule that resets the client's connections.
+# guard_unit GUARD: prints the unit. The guard has its own user, so that its health checks pass the rule that resets the client's
+# connections.
 guard_unit() {
   cat <<UNIT
 # Written by kubeadm-ha.
@@ -42,7 +44,7 @@ WantedBy=multi-user.target
 UNIT
 }
 
-# remove_guard GUARD
+# remove_guard GUARD: stops and deletes the service, if it exists.
 remove_guard() {
   local service=kubeadm-ha-guard-$1
   [[ -e $UNITS/$service.service || -e $LIBRARY/guard-$1 ]] || return 0
@@ -51,7 +53,7 @@ remove_guard() {
   attempt systemctl daemon-reload
 }
 
-# taken_out: prints `GUARD SERVER REASON` for each server that is out now. The kernel's rules say that, and no file that could be out of date.
+# taken_out: prints `GUARD SERVER REASON` for each server that a guard blocks now. It reads the kernel's rules, which cannot be out of date.
 taken_out() {
   local guard
   for guard in "${GUARDS[@]}"; do

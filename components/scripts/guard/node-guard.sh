@@ -1,11 +1,12 @@
-# Closes the load balancer's connections to a node that has died, so that their clients connect again, and get another node
-# (docs/develop/design.md#the-guards). Like guard.sh this is a program of its own, which must outlive every failed command.
+# A small service on a load balancer that forwards ports to the nodes. It closes the connections to a node that has died, so that their
+# clients connect again and get another node (docs/develop/design.md#the-guards). Like guard.sh, this is a program of its own without `set
+# -e`, because it must outlive every failed command.
 # Uses guard/close-connections.sh (close_connections).
 : "${CLIENT_USER:?}" "${SERVERS:?}" "${PORTS:?}" "${SILENT_SECONDS:?}"
 
-# Nothing listens on the port of the discard protocol, so a living node refuses it at once, and no application sees the question.
+# Nothing listens on the port of the discard protocol, so a living node refuses a connection at once, and no application sees the check.
 CLOSED_PORT=9
-# By a node's address: its name, and when it last answered.
+# These maps have, for each node's address: its name, and when it last answered.
 declare -A NAMES=() HEARD=()
 
 while read -r name address; do NAMES[$address]=$name HEARD[$address]=$SECONDS; done <<<"${SERVERS%$'\n'}"
@@ -21,7 +22,7 @@ main() {
   done
 }
 
-# ask_nodes: this host asks itself too. If not even that answers, the host is too busy to judge.
+# ask_nodes: checks all nodes once. This host checks itself too: if not even that is answered, the host is too busy to tell who is dead.
 ask_nodes() {
   local addresses=(127.0.0.1 "${!NAMES[@]}") answered address heard
   answered=$'\n'$(answering 1 "${addresses[@]/%/:$CLOSED_PORT}")
@@ -36,8 +37,8 @@ ask_nodes() {
   done
 }
 
-# close_if_dead ADDRESS: a firewall may drop the question, so the ports in use have the last word. Each is asked several times, because a
-# node port may lead to a pod on another node that has died.
+# close_if_dead ADDRESS: closes the node's connections unless one of the ports in use still answers, because a firewall may drop the check
+# of CLOSED_PORT. Each port is asked several times, because a node port may lead to a pod on another node that has died.
 close_if_dead() {
   local port target targets=() again=() _
   for port in $PORTS; do [[ -z $(ss -Hnt state established dst "$1:$port") ]] || targets+=("$1:$port"); done
@@ -48,8 +49,8 @@ close_if_dead() {
   for target in "${targets[@]}"; do close_connections "$target"; done
 }
 
-# answering SECONDS ADDRESS:PORT...: prints those that accept or refuse a connection in that time. curl cannot tell a refusal from a
-# missing route.
+# answering SECONDS ADDRESS:PORT...: prints the targets that accept or refuse a connection in that time. curl is not used, because it cannot
+# tell a refusal from a missing route.
 answering() {
   # shellcheck disable=SC2016 # The inner shell expands these.
   LC_ALL=C timeout "$1" bash -c 'for target; do

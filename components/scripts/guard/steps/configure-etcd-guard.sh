@@ -1,4 +1,5 @@
-# Runs the guard that keeps this host's API server away from the sick members of an external etcd.
+# Installs the guard `etcd` on a control plane node: a small service that keeps the API server away from the sick members of an external
+# etcd. GUARD_PROGRAM is the text of guard.sh with its settings.
 # Uses guard/guards.sh (install_guard).
 : "${HOST_NAME:?}" "${GUARD_PROGRAM:?}"
 
