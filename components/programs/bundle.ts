@@ -17,13 +17,13 @@ import { scriptsOf } from "./sharedScripts";
 export const scriptsPath = "/usr/local/lib/kubeadm-ha/scripts";
 
 /** Everything that runs on hosts. */
-const folder = join(__dirname, "..", "scripts");
+const scriptsDirectory = join(__dirname, "..", "scripts");
 
 /** Each script's file by its name. Hosts have no folders by subject, so no two scripts may have the same name. */
-const files = new Map(
-  readdirSync(folder, { recursive: true, encoding: "utf8" })
+const pathByName = new Map(
+  readdirSync(scriptsDirectory, { recursive: true, encoding: "utf8" })
     .filter((path) => path.endsWith(".sh") || path.endsWith(".jq"))
-    .map((path) => [basename(path, ".sh"), join(folder, path)]),
+    .map((path) => [basename(path, ".sh"), join(scriptsDirectory, path)]),
 );
 
 /**
@@ -31,8 +31,8 @@ const files = new Map(
  * `NAME.jq` becomes a script that sets `JQ_NAME` to the file's text, because a program on standard input has no files on the host.
  */
 function script(name: string): string {
-  const file = files.get(basename(name));
-  if (file === undefined) throw new Error(`${folder} has no script ${basename(name)}`);
+  const file = pathByName.get(basename(name));
+  if (file === undefined) throw new Error(`${scriptsDirectory} has no script ${basename(name)}`);
   const text = readFileSync(file, "utf8");
   if (!name.endsWith(".jq")) return withoutUsesLines(text) + networkVariables(name);
   const variable = `JQ_${basename(name, ".jq").toUpperCase().replaceAll("-", "_")}`;
@@ -54,14 +54,14 @@ export function formatGuard(): string {
  * @param roles a control plane may be a load balancer, too.
  */
 export function installedScripts(...roles: readonly Role[]): ReadonlyMap<string, string> {
-  const { shared, steps: own } = scriptsOf(roles);
+  const { shared, steps: stepScripts } = scriptsOf(roles);
   return new Map([
     ["run", script("run")],
     ["check-format", `FORMAT=${storedFormat}\n${script("check-format")}`],
     ["load.sh", script("load")],
     ["load-order", shared.map((name) => `shared/${name}.sh\n`).join("")],
     ...shared.map((name) => [`shared/${name}.sh`, script(name)] as const),
-    ...own.map((name) => [`steps/${name}.sh`, script(name)] as const),
+    ...stepScripts.map((name) => [`steps/${name}.sh`, script(name)] as const),
   ]);
 }
 
@@ -185,9 +185,9 @@ export function guardProgram(
 ): string {
   // Another order in the stack file must not restart the guard.
   const SERVERS = hostLines(servers.toSorted((a, b) => a.name.localeCompare(b.name, "en")));
-  const first = "#!/bin/bash\n# Written by kubeadm-ha.\n";
+  const header = "#!/bin/bash\n# Written by kubeadm-ha.\n";
   const text = compact(script(program) + script("close-connections"));
-  return `${first}${assignments({ ...settings, SERVERS })}${text}main\n`;
+  return `${header}${assignments({ ...settings, SERVERS })}${text}main\n`;
 }
 
 /** The program that claims a host for its stack, or releases it. */

@@ -2,36 +2,38 @@ import { networkDaemons, type NetworkDaemon } from "../network/daemons";
 import { footprints, type Footprint } from "../network/footprints";
 import { shellQuote } from "../text/assignments";
 
-const all = (...fields: readonly (keyof Footprint)[]): string[] =>
+const ofAllNetworks = (...fields: readonly (keyof Footprint)[]): string[] =>
   fields.flatMap((field) => footprints.flatMap((footprint) => footprint[field] ?? []));
 
 const daemonName = ({ daemonSet }: NetworkDaemon): string =>
   `${daemonSet.namespace}/${daemonSet.name}`;
 
 /** Arrays of bash, by the script that gets them. */
-const arrays: Readonly<Record<string, Readonly<Record<string, readonly string[]>>>> = {
+const arraysByScript: Readonly<Record<string, Readonly<Record<string, readonly string[]>>>> = {
   "pod-networks": {
     NETWORK_DAEMONS: networkDaemons.map(daemonName),
-    NETWORK_DAEMONS_LEFT_TO_USER: networkDaemons.filter((one) => one.leftToUser).map(daemonName),
+    NETWORK_DAEMONS_LEFT_TO_USER: networkDaemons
+      .filter((daemon) => daemon.leftToUser)
+      .map(daemonName),
     NETWORK_POD_LISTS: networkDaemons.map(
       ({ daemonSet: { namespace, selector } }) =>
         `${namespace}/pods?labelSelector=${encodeURIComponent(selector)}`,
     ),
-    NETWORK_LINKS: all("links"),
-    NETWORK_FILTER_PREFIXES: all("filterPrefixes"),
-    NETWORK_PINS: all("pins"),
-    NETWORK_ADDRESS_FOLDERS: all("addressFolders", "runFolder"),
-    NETWORK_FOLDERS: all("folders"),
-    NETWORK_FILES: all("files"),
-    NETWORK_CHAIN_PREFIXES: all("chainPrefixes"),
-    NETWORK_COMMENT_PREFIXES: all("commentPrefixes"),
-    NETWORK_SET_PREFIXES: all("setPrefixes"),
-    NETWORK_TABLES: all("tables"),
+    NETWORK_LINKS: ofAllNetworks("links"),
+    NETWORK_FILTER_PREFIXES: ofAllNetworks("filterPrefixes"),
+    NETWORK_PINS: ofAllNetworks("pins"),
+    NETWORK_ADDRESS_FOLDERS: ofAllNetworks("addressFolders", "runFolder"),
+    NETWORK_FOLDERS: ofAllNetworks("folders"),
+    NETWORK_FILES: ofAllNetworks("files"),
+    NETWORK_CHAIN_PREFIXES: ofAllNetworks("chainPrefixes"),
+    NETWORK_COMMENT_PREFIXES: ofAllNetworks("commentPrefixes"),
+    NETWORK_SET_PREFIXES: ofAllNetworks("setPrefixes"),
+    NETWORK_TABLES: ofAllNetworks("tables"),
   },
   "former-network": {
-    FORMER_LINKS: [all("links").join("|")],
-    FORMER_CHAINS: [all("chainPrefixes").join("|")],
-    FORMER_PATHS: all("runFolder", "pins", "lastingPins"),
+    FORMER_LINKS: [ofAllNetworks("links").join("|")],
+    FORMER_CHAINS: [ofAllNetworks("chainPrefixes").join("|")],
+    FORMER_PATHS: ofAllNetworks("runFolder", "pins", "lastingPins"),
   },
 };
 
@@ -40,7 +42,7 @@ const arrays: Readonly<Record<string, Readonly<Record<string, readonly string[]>
  * teardown gets its parameters from a state that may be older than the host's scripts, and systemd runs some steps without Pulumi.
  */
 export function networkVariables(script: string): string {
-  return Object.entries(arrays[script] ?? {})
+  return Object.entries(arraysByScript[script] ?? {})
     .map(([name, values]) => `${name}=(${values.map(shellQuote).join(" ")})\n`)
     .join("");
 }

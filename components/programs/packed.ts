@@ -1,15 +1,15 @@
 import { gzipSync } from "fflate";
 
 /** Hosts with the same role have the same program. */
-const known = new Map<string, string>();
+const packedPrograms = new Map<string, string>();
 
 /**
  * A shell program that unpacks and runs this one, in memory. It makes Pulumi's state smaller where a program cannot be uploaded. The
  * compressor is pinned and written in JavaScript: `node:zlib` gives other bytes on other machines, which would run the step again.
  */
 export function packed(program: string): string {
-  const text = known.get(program) ?? pack(program);
-  known.set(program, text);
+  const text = packedPrograms.get(program) ?? pack(program);
+  packedPrograms.set(program, text);
   return text;
 }
 

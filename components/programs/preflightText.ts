@@ -1,7 +1,7 @@
 import { withoutComments } from "./compact";
 
 /** The files of every preflight, in the order in which they are read. */
-const ownFiles = [
+const preflightFiles = [
   "lib",
   "peers",
   "sftp",
@@ -40,7 +40,7 @@ export function preflightText(
   const whole = [
     ...libraries.flatMap((name) => read(name).match(definition) ?? []),
     parameters["ADOPT"] === undefined ? withoutAdoption : adoptionFiles.map(read).join(""),
-    ...ownFiles.map(read),
+    ...preflightFiles.map(read),
   ].join("");
   // Any other variable may be set by the script.
   const valueOf = (name: string): unknown =>

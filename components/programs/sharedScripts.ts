@@ -134,10 +134,10 @@ export interface RoleScripts {
  * @param roles a control plane may be a load balancer, too.
  */
 export function scriptsOf(roles: readonly Role[]): RoleScripts {
-  const getsIt = (receivers: readonly Role[] = []): boolean =>
+  const isForHost = (receivers: readonly Role[] = []): boolean =>
     receivers.some((role) => roles.includes(role));
   return {
-    shared: sharedScripts.flatMap(([receivers, ...names]) => (getsIt(receivers) ? names : [])),
-    steps: stepNames.filter((step) => getsIt(steps[step].roles)),
+    shared: sharedScripts.flatMap(([receivers, ...names]) => (isForHost(receivers) ? names : [])),
+    steps: stepNames.filter((step) => isForHost(steps[step].roles)),
   };
 }
