@@ -1,3 +1,5 @@
+// Joins the files of components/scripts into the programs that hosts get. A program is one text of bash, which Pulumi or a command sends
+// over SSH. The step `prepare` installs most scripts on a host, so only that step and those that must work without it need a program.
 import { createHash } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
@@ -16,10 +18,10 @@ import { scriptsOf } from "./sharedScripts";
 /** Where the preparation installs the scripts on a host; `run` in it takes a step's name. */
 export const scriptsPath = "/usr/local/lib/kubeadm-ha/scripts";
 
-/** Everything that runs on hosts. */
+/** The directory with everything that runs on hosts. */
 const scriptsDirectory = join(__dirname, "..", "scripts");
 
-/** Each script's file by its name. Hosts have no folders by subject, so no two scripts may have the same name. */
+/** Each script's path by its name. Hosts have no directories by subject, so no two scripts may have the same name. */
 const pathByName = new Map(
   readdirSync(scriptsDirectory, { recursive: true, encoding: "utf8" })
     .filter((path) => path.endsWith(".sh") || path.endsWith(".jq"))
@@ -27,7 +29,7 @@ const pathByName = new Map(
 );
 
 /**
- * A script of `components/scripts`, by its name without `.sh`. Those about pod networks end with what is known of these.
+ * Returns the text of a script by its name without `.sh`. The scripts about pod networks get further variables at their end.
  * `NAME.jq` becomes a script that sets `JQ_NAME` to the file's text, because a program on standard input has no files on the host.
  */
 function script(name: string): string {
@@ -40,8 +42,9 @@ function script(name: string): string {
 }
 
 /**
- * A line that ends a program on a host that a later release has prepared. It follows the parameters. The host has the check itself, because
- * Pulumi's state has this line several times for each host. A missing or damaged check refuses nothing, so that a preparation can repair it.
+ * Returns a line of bash that ends a program if a later release of kubeadm-ha has prepared the host. The line follows the parameters. It
+ * only calls a check that is installed on the host, because Pulumi's state has this line several times for each host. A missing or damaged
+ * check refuses nothing, so that a preparation can repair it.
  */
 export function formatGuard(): string {
   const check = `bash ${scriptsPath}/check-format ${storedFormat} \${CLUSTER_ID-}`;
@@ -49,9 +52,9 @@ export function formatGuard(): string {
 }
 
 /**
- * The scripts of a host as text by their path below {@link scriptsPath}.
+ * Returns the text of each script that a host gets, by its path below {@link scriptsPath}.
  *
- * @param roles a control plane may be a load balancer, too.
+ * @param roles the host's roles. A control plane node may be a load balancer, too.
  */
 export function installedScripts(...roles: readonly Role[]): ReadonlyMap<string, string> {
   const { shared, steps: stepScripts } = scriptsOf(roles);
@@ -65,7 +68,7 @@ export function installedScripts(...roles: readonly Role[]): ReadonlyMap<string,
   ]);
 }
 
-/** The program of a preflight with exactly these parameters. It runs before anything is installed on a host. */
+/** Returns the program that checks a host before anything is installed there. It only works with exactly these parameters. */
 export function preflightProgram(parameters: object): string {
   return `${formatGuard()}${compact(preflightText(script, { ...parameters }))}run_step preflight\n`;
 }
@@ -81,7 +84,7 @@ function joinedWithFileStarts(names: readonly string[]): string {
   return names.map((name) => fileStart(name) + script(name)).join("");
 }
 
-/** What every step that only reads can use. */
+/** The shared scripts of the inspections, the steps that only read a host. */
 const inspectionScripts = [
   "sections",
   "services",
@@ -93,9 +96,10 @@ const inspectionScripts = [
 ];
 
 /**
- * The program that a step brings: see `StepDefinition.program`. bash has read all of it when the step begins.
+ * Returns the program of a step that does not rely on installed scripts. `StepDefinition.program` explains the kinds. bash has read the
+ * whole program when the step begins.
  *
- * @param role whose shared scripts a program of the kind `role` has.
+ * @param role the role whose shared scripts a program of the kind `role` contains.
  */
 export function programOf(step: Step, role: Role = "control-plane"): string {
   const { program, needs = [] } = steps[step];
@@ -122,7 +126,7 @@ export function programOf(step: Step, role: Role = "control-plane"): string {
   }
 }
 
-/** The program of a preparation: it brings the scripts of the host's roles, and runs the step from them. */
+/** Returns the program that prepares a host: it unpacks the scripts of the host's roles, and runs the step from them. */
 export function preparationProgram(step: PrepareStep, ...roles: readonly Role[]): string {
   const end = "END_OF_SCRIPT";
   const texts = [...installedScripts(...roles)].map(
@@ -137,7 +141,7 @@ export function preparationProgram(step: PrepareStep, ...roles: readonly Role[])
   ].join("");
 }
 
-/** A program that is uploaded. */
+/** A program that Pulumi uploads as a file. */
 export interface Program {
   readonly text: string;
   /** SHA-256 of the text, in hexadecimal. */
@@ -146,7 +150,7 @@ export interface Program {
 
 const preparations = new Map<string, Program>();
 
-/** The program of {@link preparationProgram} with its digest. All hosts with the same roles share one. */
+/** Returns {@link preparationProgram} with its digest. The result is cached, because all hosts with the same roles share it. */
 export function preparationOf(step: PrepareStep, roles: readonly Role[]): Program {
   const key = [step, ...roles].join(" ");
   const known = preparations.get(key);
@@ -157,26 +161,26 @@ export function preparationOf(step: PrepareStep, roles: readonly Role[]): Progra
   return program;
 }
 
-/** The program that checks an uploaded preparation, and runs it. */
+/** Returns the short program that checks the digest of an uploaded program, and runs it. */
 export function uploadRunner(): string {
   return compact(script("run-upload"));
 }
 
-/** The program of a teardown, which runs the one that is installed on the host. */
+/** Returns the program that starts the teardown which is installed on a host. */
 export function teardownProgram(hasRegistries = false): string {
   const registries = `${script("files")}${script("registry-files")}undo_early_registries\n`;
   return formatGuard() + compact((hasRegistries ? registries : "") + script("begin-teardown"));
 }
 
-/** The program with which `kubeadm-ha bundle create` gets Kubernetes' keyring as a host does. Its arguments are a repository and a file. */
+/** Returns the program with which `kubeadm-ha bundle create` gets Kubernetes' keyring as a host does. It takes a repository and a file. */
 export function keyringProgram(): string {
   const download = 'download() { /usr/lib/apt/apt-helper download-file "$@" >/dev/null; }';
   return `${script("debian-repositories")}${download}\napt_kubernetes_keyring download "$@"\n`;
 }
 
 /**
- * A guard (docs/develop/design.md#the-guards) with its servers and settings, as the text of an executable file. Pulumi's state keeps that
- * text, so it has no comments.
+ * Returns the executable file of a guard, a service that keeps a client away from sick servers (docs/develop/design.md#the-guards).
+ * Pulumi's state keeps this text, so the comments are removed.
  */
 export function guardProgram(
   program: "guard" | "node-guard",
@@ -190,7 +194,7 @@ export function guardProgram(
   return `${header}${assignments({ ...settings, SERVERS })}${text}main\n`;
 }
 
-/** The program that claims a host for its stack, or releases it. */
+/** Returns the program that sets or removes a host's claim, the file that keeps a teardown from erasing a host that the stack still has. */
 export function claimProgram(): string {
   return formatGuard() + compact(script("claim"));
 }

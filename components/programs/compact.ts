@@ -1,14 +1,14 @@
-// Pulumi's state has two copies of each program that goes on standard input, for each host.
+// Makes shell programs smaller. For each host, Pulumi's state has two copies of every program that goes on standard input.
 
 /**
- * A program whose comment lines are left empty, so that line numbers in messages stay true. The mark of our files is no comment, but
- * part of a text that a script writes.
+ * Returns a program whose comment lines are left empty, so that line numbers in messages stay true. A line `# Written by kubeadm-ha` stays,
+ * because it is part of a file that the script writes.
  */
 export function withoutComments(program: string): string {
   return program.replace(/^ *# (?!Written by kubeadm-ha).*$/gm, "");
 }
 
-/** A program without comment lines, empty lines and indentation. It must not have texts of several lines in which these matter. */
+/** Returns a program without comments, empty lines and indentation. The program must have no string or heredoc in which these matter. */
 export function compact(program: string): string {
   return withoutComments(program).replace(/^\s+/gm, "");
 }

@@ -1,3 +1,4 @@
+// Gives two shell scripts the names of what the known pod networks leave on a host (interfaces, chains, files), as arrays of bash.
 import { networkDaemons, type NetworkDaemon } from "../network/daemons";
 import { footprints, type Footprint } from "../network/footprints";
 import { shellQuote } from "../text/assignments";
@@ -8,7 +9,6 @@ const ofAllNetworks = (...fields: readonly (keyof Footprint)[]): string[] =>
 const daemonName = ({ daemonSet }: NetworkDaemon): string =>
   `${daemonSet.namespace}/${daemonSet.name}`;
 
-/** Arrays of bash, by the script that gets them. */
 const arraysByScript: Readonly<Record<string, Readonly<Record<string, readonly string[]>>>> = {
   "pod-networks": {
     NETWORK_DAEMONS: networkDaemons.map(daemonName),
@@ -38,8 +38,8 @@ const arraysByScript: Readonly<Record<string, Readonly<Record<string, readonly s
 };
 
 /**
- * What a script must know of all pod networks, as lines of bash for its end; empty for most scripts. These cannot be parameters: a
- * teardown gets its parameters from a state that may be older than the host's scripts, and systemd runs some steps without Pulumi.
+ * Returns the lines of bash to append to a script, which are empty for most scripts. The arrays cannot be parameters: a teardown gets
+ * its parameters from a state that may be older than the host's scripts, and systemd runs some steps without Pulumi.
  */
 export function networkVariables(script: string): string {
   return Object.entries(arraysByScript[script] ?? {})

@@ -1,15 +1,15 @@
-/**
- * The first line that `components/scripts/launch/run.sh` prints. It is blank, because Pulumi shows all output of a step that fails.
- * States and hosts of earlier releases have the words instead. Pulumi removes the line break if nothing follows.
- */
+// Separates a step's output from what the login shell has printed before it, for example from a .bashrc. A step begins its output with a
+// line of blanks and tabs (components/scripts/launch/run.sh). The line is invisible, because Pulumi shows all output of a step that fails.
+
+/** Matches that line, or the words that earlier releases print instead. Pulumi removes the line break if nothing follows. */
 const beginning = /(?: \t \t\t \t|kubeadm-ha:begin)(?:\n|$)/;
 
 const beginningLine = " \t \t\t \t\n";
 
-/** A line of bash that prints the same beginning, for a step that brings its program. */
+/** A line of bash that prints the same line, for a step that is not started by run.sh. */
 export const markBeginning = "printf ' \\t \\t\\t \\t\\n'\n";
 
-/** The output of a step that prints bytes instead of text, without what the login shell has printed before. */
+/** Yields the output of a step that prints bytes instead of text, without what the login shell has printed before. */
 export async function* ownBytes(printed: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   let head: Buffer | undefined = Buffer.alloc(0);
   for await (const chunk of printed) {
@@ -25,15 +25,15 @@ export async function* ownBytes(printed: AsyncIterable<Buffer>): AsyncGenerator<
   }
 }
 
-/** Whether a step has begun, by its standard output. If not, the login or sudo has failed. */
+/** Returns whether a step's standard output shows that the step has begun. If not, the login or sudo has failed. */
 export function isBegun(printed: string): boolean {
   return beginning.test(printed);
 }
 
 /**
- * What a step has printed, without the lines that the login user's .bashrc may have printed before.
+ * Returns what a step has printed, without what the login shell has printed before.
  *
- * @param printed standard output; `undefined` of a Command that has never run.
+ * @param printed the standard output, which is `undefined` for a Command that has never run.
  */
 export function ownOutput(printed = ""): string {
   return printed.split(beginning).at(-1) ?? "";

@@ -1,11 +1,11 @@
 import { gzipSync } from "fflate";
 
-/** Hosts with the same role have the same program. */
+/** A cache, because hosts with the same role have the same program. */
 const packedPrograms = new Map<string, string>();
 
 /**
- * A shell program that unpacks and runs this one, in memory. It makes Pulumi's state smaller where a program cannot be uploaded. The
- * compressor is pinned and written in JavaScript: `node:zlib` gives other bytes on other machines, which would run the step again.
+ * Returns a short shell program that unpacks this program in memory and runs it. That keeps Pulumi's state small where a program cannot be
+ * uploaded. The compressor is pinned and written in JavaScript: `node:zlib` gives other bytes on other machines, which would run the step again.
  */
 export function packed(program: string): string {
   const text = packedPrograms.get(program) ?? pack(program);
@@ -15,6 +15,6 @@ export function packed(program: string): string {
 
 function pack(program: string): string {
   const bytes = gzipSync(Buffer.from(program), { level: 9, mtime: 0 });
-  // The status 1 would mean that sudo has refused.
+  // A failure has the exit code 3, because 1 would mean that sudo has refused.
   return `program=$(base64 -d <<<${Buffer.from(bytes).toString("base64")} | gzip -d) || exit 3\neval "$program"\n`;
 }

@@ -1,3 +1,5 @@
+// Builds the shell text of the preflight, the step that checks a host before anything is installed there. Pulumi's state has this text
+// twice for each host, so whatever cannot run on that host is cut out.
 import { withoutComments } from "./compact";
 
 /** The files of every preflight, in the order in which they are read. */
@@ -15,22 +17,22 @@ const preflightFiles = [
 ];
 /** Files that only run on a host with the parameter `ADOPT`. */
 const adoptionFiles = ["etcd-service", "settings-digest", "adoptee"];
-/** What these files answer on every other host. */
+/** On every other host, these two functions take the place of those files. */
 const withoutAdoption = "is_adoptee() { false; }\nhas_changed_since_adopt() { false; }\n";
-/** Files of which a preflight needs only functions. */
+/** Of these files, a preflight only gets the functions, and none of the other lines. */
 const libraries = ["versions", "debian", "local-volumes"];
 
-/** A function of several lines, as shfmt writes it. */
+/** Matches a function of several lines, as shfmt writes it. */
 const definition = /^(\w+)\(\) \{\n[^]*?^\}\n/gm;
-/** A line `[[ -z $NAME ]] || function` or `[[ $NAME == word ]] || function`, perhaps with one argument. */
+/** Matches a line `[[ -z $NAME ]] || function` or `[[ $NAME == word ]] || function`, perhaps with one argument. */
 const guardedCall = /^ +\[\[ (?:-z \$(\w+)|\$(\w+) == (\w+)) \]\] \|\| \w+(?: (?:<<<)?"\$\w+")?$/gm;
 
 /**
- * The shell text that a preflight needs. Pulumi's state has it twice for each host, so it lacks the calls that the script itself would
- * skip with these parameters, and the functions that nothing calls.
+ * Returns the shell text of a preflight, without the calls that it would skip with these parameters, and without the functions that
+ * nothing calls. For example, `[[ $ROLE == worker ]] || check_ports` becomes `:` on a worker.
  *
  * @param script reads a script by its name.
- * @param parameters all that the preflight gets. A value that is not known yet leaves nothing out.
+ * @param parameters all parameters that the preflight gets. A value that is not known yet leaves nothing out.
  */
 export function preflightText(
   script: (name: string) => string,
@@ -42,7 +44,7 @@ export function preflightText(
     parameters["ADOPT"] === undefined ? withoutAdoption : adoptionFiles.map(read).join(""),
     ...preflightFiles.map(read),
   ].join("");
-  // Any other variable may be set by the script.
+  // A missing optional parameter is empty. The value of any other variable is unknown, because the script may set it.
   const valueOf = (name: string): unknown =>
     parameters[name] ?? (whole.includes(`"\${${name}:=}"`) ? "" : undefined);
   return withoutUnused(
@@ -52,7 +54,7 @@ export function preflightText(
   );
 }
 
-/** A text without the functions that neither `run_step` nor the lines outside of functions name, directly or not. */
+/** Removes the functions that neither `run_step` nor the lines outside of functions name, directly or through other functions. */
 function withoutUnused(text: string): string {
   const functions = new Map([...text.matchAll(definition)].map(([all, name]) => [name, all]));
   const used = new Set(["run_step", ...text.replace(definition, "").split(/\W+/)]);

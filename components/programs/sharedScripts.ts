@@ -1,3 +1,5 @@
+// Says which files of components/scripts a host of each role gets. A shared script has functions for several steps, and a host loads all
+// its shared scripts before each step.
 import type { Role } from "../../config/facts/topology";
 import {
   allButWorkers,
@@ -13,8 +15,8 @@ import { stepNames, steps } from "../steps/steps";
 const nodesAndEtcd: readonly Role[] = [...nodes, "etcd"];
 
 /**
- * The files that steps share, in the order in which a host loads them, after the roles that get them. A file comes after those whose
- * variables it reads while it is loaded.
+ * Each row has some roles, and the shared scripts that hosts with these roles get. A host loads them in this order, so a file must come
+ * after the files whose variables it reads while it is loaded.
  */
 const sharedScripts: readonly (readonly [roles: readonly Role[], ...names: string[]])[] = [
   // lib/
@@ -49,7 +51,7 @@ const sharedScripts: readonly (readonly [roles: readonly Role[], ...names: strin
   // load-balancer/
   [loadBalancers, "backends", "virtual-ip"],
   [[...loadBalancers, ...controlPlanes], "forwarded-ports"],
-  // A control plane may have been a load balancer in a first run that failed.
+  // A control plane node may have been a load balancer in a first run that failed.
   [[...loadBalancers, ...controlPlanes], "teardown-load-balancer"],
 
   // etcd/
@@ -121,17 +123,17 @@ const sharedScripts: readonly (readonly [roles: readonly Role[], ...names: strin
   [etcdMembers, "snapshots", "upgrade-snapshots", "repository", "restore", "etcd-data"],
 ];
 
-/** Scripts of `components/scripts`, by their names without folder and `.sh`. A file of jq keeps its `.jq`. */
+/** Scripts of `components/scripts`, by their names without the directory and `.sh`. A jq file keeps its `.jq`. */
 export interface RoleScripts {
-  /** In the order in which they are loaded. */
+  /** The shared scripts, in the order in which they are loaded. */
   readonly shared: readonly string[];
   readonly steps: readonly string[];
 }
 
 /**
- * The scripts that a host gets.
+ * Returns the scripts that a host gets.
  *
- * @param roles a control plane may be a load balancer, too.
+ * @param roles the host's roles. A control plane node may be a load balancer, too.
  */
 export function scriptsOf(roles: readonly Role[]): RoleScripts {
   const isForHost = (receivers: readonly Role[] = []): boolean =>

@@ -1,3 +1,5 @@
+// Builds the SSH command and the standard input that run a step on a host, such as `sudo -n timeout -k 30 900 …/scripts/run join` with the
+// parameters as shell assignments. Pulumi's Commands and the kubeadm-ha commands both use these functions.
 import type { Role } from "../../config/facts/topology";
 import { steps, writtenValues, type Step, type Values } from "../steps/steps";
 import { assignments, shellQuote } from "../text/assignments";
@@ -11,32 +13,33 @@ export function timeLimit(step: Step): number {
 }
 
 /**
- * What a command for a step begins with. `timeout` ends a step that takes too long: the engine's own timeouts do not reach a command
- * that runs.
+ * Returns the words with which a step's command begins. `timeout` ends a step that takes too long, because Pulumi's own timeouts do not
+ * reach a command that is running.
  */
 export function asRoot(step: Step, user: string): string {
   const sudo = user === "root" ? "" : "sudo -n ";
   return `${sudo}timeout -k 30 ${timeLimit(step)}`;
 }
 
-/** The beginning of a step's standard input: its values as shell assignments. */
+/** Returns the beginning of a step's standard input: its parameters as shell assignments. */
 export function stepInput(step: Step, values: object): string {
   return assignments(writtenValues(step, values));
 }
 
-/** The command that runs an installed step on a host. */
+/** Returns the command that runs a step from the scripts that are installed on the host. */
 export function installedStep(step: Step, user: string): string {
   return `${asRoot(step, user)} ${scriptsPath}/run ${step}`;
 }
 
-/** The command that runs a step whose program follows its parameters on standard input. */
+/** Returns the command that runs a step whose program follows its parameters on standard input. */
 export function standardInputStep(step: Step, user: string): string {
   return `${asRoot(step, user)} bash -s`;
 }
 
 /**
- * The command and the standard input that run a step outside Pulumi. A step that has a program brings it, and so works with the scripts
- * of any release. `ownOutput` finds what the step has printed, unless `isMarked` is false, as for output that the user reads.
+ * Returns the command and the standard input that run a step outside Pulumi. A step that has a program sends it along, and so works
+ * whichever release has prepared the host. The output begins with the line that `ownOutput` looks for, unless `isMarked` is false, as
+ * for output that the user reads.
  */
 export function stepCall<S extends Step>(
   host: { readonly name: string; readonly user: string },
@@ -46,7 +49,7 @@ export function stepCall<S extends Step>(
 ): { readonly command: string; readonly input: string } {
   const { program } = steps[step];
   const parameters = stepInput(step, { ...values, HOST_NAME: host.name });
-  // `run` evaluates its input, so the guard works with the scripts of any release.
+  // `run` evaluates its input, so the check of the host's format works with the scripts of any release.
   if (program === undefined)
     return { command: installedStep(step, host.user), input: parameters + formatGuard() };
   // In other locales, bash is slow with long texts.
@@ -59,8 +62,8 @@ export function stepCall<S extends Step>(
 }
 
 /**
- * A line in front of a preflight's program: bash reads a line at a time, and sudo's bash the rest. It is on standard input because a failure
- * shows the command's text.
+ * Returns a line to put in front of a preflight's program, which starts sudo and explains its refusal. The login user's bash reads only this
+ * line, and sudo's bash reads the rest. The line is not part of the command, because a failure would show the command's whole text.
  */
 export function withSudo(host: string, user: string): string {
   const hint = [
@@ -68,7 +71,7 @@ export function withSudo(host: string, user: string): string {
     `  fix: on ${host}, as root: apt-get install sudo; echo '${user} ALL=(ALL) NOPASSWD: ALL' > /etc/sudoers.d/kubeadm-ha`,
     "  (kubeadm-ha/SECURITY.md has a narrower rule)",
   ].join("\n");
-  // 127: there is no sudo.
+  // The exit code 1 means that sudo has refused, and 127 that there is no sudo.
   const explain = `case $code in 1 | 127) printf '%s\\n' ${shellQuote(hint)} >&2 ;; esac`;
   return `{ ${standardInputStep("preflight", user)}; code=$?; ${explain}; exit $code; }\n`;
 }

@@ -1,6 +1,7 @@
+// Reads the warnings in a step's output. `warn` of components/scripts/lib/lib.sh prints each as a line `warning WHAT<tab>FIX`.
 import { failureText } from "../../config/common/failure";
 
-/** The warnings in what a step has printed, as `warn` of `components/scripts/lib/lib.sh` writes them. */
+/** Returns the warnings in what a step has printed, each with its fix. */
 export function warningsIn(printed: string): string[] {
   return [...printed.matchAll(/^warning (.+)\t(.+)$/gm)].map(([, what = "", fix]) =>
     failureText(what, fix),
