@@ -8,7 +8,7 @@ const address = "192.168.1.21";
 let machine: Sandbox;
 let etcd: FakeEtcd;
 
-/** What the certificates' step has installed. */
+/** Installs the backup settings, as the step `certificates` does. */
 function settings(more: object = {}, credentials: Record<string, string> = {}): void {
   machine.write("/var/lib/kubeadm-ha/backup.env", backupSettings(schema.parse(more), credentials));
 }

@@ -10,7 +10,7 @@ const snapshots = "/var/lib/kubeadm-ha/snapshots";
 const aside = "/var/lib/kubeadm-ha/replaced-etcd-data";
 const database = "/var/lib/etcd/member/snap/db";
 
-/** What the stub of etcdutl takes for a member's database: one page. */
+/** The stub of etcdutl takes this one page for a member's database. */
 const databaseAt = (revision: number | "damaged"): string => `revision ${revision}\n`.padEnd(4096);
 
 describe("an external etcd", () => {
@@ -188,10 +188,10 @@ describe("an external etcd", () => {
     machine.run(["mv", second, "/root/other.db"], "");
     loseMajority();
     expect(fetch().code).toBe(0);
-    // The same one again.
+    // The same snapshot is restored again.
     expect(fetch()).toEqual(succeeded);
     const before = machine.read(first);
-    // A damaged one does not replace the first one, which the stack file may name again.
+    // A damaged snapshot does not replace the first one, which the stack file may name again.
     machine.write("/root/damaged.db", "no snapshot, but as long as its checksum");
     expect(fetch({ FROM: "/root/damaged.db" }).code).toBe(1);
     expect(machine.read("/var/lib/kubeadm-ha/restore.db")).toBe(before);
@@ -448,7 +448,7 @@ describe("a control plane that is no member of stacked etcd any more", () => {
       "/etc/kubernetes/manifests/etcd.yaml",
       "    - etcd\n    - --initial-cluster=cp2=https://192.168.1.22:2380\n    - --initial-cluster-state=existing\n    - --name=cp2\n",
     );
-    // Started by the kubelet, if the manifest names all members.
+    // The kubelet starts etcd if the manifest names all members.
     host.stub(
       "systemctl",
       `manifest=/etc/kubernetes/manifests/etcd.yaml
@@ -634,7 +634,7 @@ describe("a control plane that is no member of stacked etcd any more", () => {
   });
 
   it("is left alone while it is a member", () => {
-    // As after an interrupted join.
+    // The host is now as an interrupted join leaves it.
     host.delete("/var/lib/etcd/member/complete");
     host.forget();
     expect(host.join(controlPlane).code).toBe(0);

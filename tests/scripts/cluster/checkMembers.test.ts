@@ -145,7 +145,7 @@ describe("a removed control plane", () => {
     etcd.stop(address(3));
     expect(check(without3)).toEqual(checked);
     expect(etcd.voters()).toEqual(["cp1", "cp2"]);
-    // reconcile-members deletes its Node, for which it stays in the record.
+    // The node stays in the record, so that reconcile-members deletes its Node.
     expect(cluster.nodes()).toEqual(["cp1", "cp2", "cp3", "w1"]);
     expect(cluster.record("members")).toContain(cp(3).trim());
     machine.forget();

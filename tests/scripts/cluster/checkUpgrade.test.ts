@@ -12,7 +12,7 @@ let etcd: FakeEtcd;
 const controlPlanes = ["cp1", "cp2", "cp3"];
 const members = `${controlPlanes.map((name) => `${name} ${addressOf(name)} key/1 control-plane\n`).join("")}w1 192.168.1.101 key/1 worker`;
 
-/** A cluster with this version, which etcd's comes with. */
+/** Creates a cluster with this version of Kubernetes, and the etcd that comes with it. */
 function running(version: string, etcdVersion = "3.6.12"): void {
   for (const name of controlPlanes) {
     cluster.addNode(name, { version });
@@ -174,7 +174,7 @@ describe("of these checks", () => {
   it("that one does not apply to a patch, which removes no API", () => {
     running("1.37.1");
     expect(check()).toEqual(checked);
-    // Nor if an upgrade has left out a node in maintenance.
+    // The same holds if an upgrade has left out a node in maintenance.
     cluster.addNode("w1", { version: "1.36.3" });
     expect(check({ MEMBERS: members.replace(/(w1 \S+) key\/1/, "$1 -") })).toEqual(checked);
   });

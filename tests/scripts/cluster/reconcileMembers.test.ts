@@ -368,7 +368,7 @@ it.each([1, 2, 3, 4, 5, 6, 7, 8])(
 );
 
 it("removes a member although the list of nodes is longer than an environment variable", () => {
-  // They have never joined, so nothing is done for each of them.
+  // These nodes have never joined, so the step does no work for each of them.
   const many = Array.from({ length: 2500 }, (_, i) => ({
     name: `${"w".repeat(50)}${i}`,
     uid: "-",

@@ -14,7 +14,7 @@ let cluster: FakeCluster;
 beforeEach(() => {
   machine = new Sandbox();
   cluster = new FakeCluster(machine);
-  // The load balancer, before there is an API server.
+  // The load balancer accepts connections before there is an API server.
   machine.listen("127.0.0.1", 6443);
   machine.stub("systemctl");
   machine.stub("systemd-run", "mkdir -p /var/lib/etcd/member");
@@ -199,7 +199,7 @@ describe("an interrupted initialization", () => {
     machine.forget();
     expect(init()).toEqual(succeeded);
     expect(kubeadmCalls()).toEqual(["config", "reset", "init", "version"]);
-    // The folder may be a mount point: only its contents were deleted.
+    // The directory may be a mount point, so only its contents were deleted.
     expect(machine.list("/var/lib/etcd/member")).toEqual(["complete"]);
     expect(cluster.record("clusterId")).toBe("c1");
   });

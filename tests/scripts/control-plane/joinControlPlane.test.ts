@@ -148,7 +148,7 @@ describe("stacked etcd", () => {
     expect(host.calls("kubeadm")).toEqual([]);
   });
 
-  // It would keep the request that it refuses (docs/develop/design.md#one-learner-at-a-time).
+  // etcd would keep the request that it refuses (docs/develop/design.md#one-learner-at-a-time).
   describe("gets no new member beside a learner", () => {
     beforeEach(() => {
       const members = ["cp1 192.168.1.21", "cp3 192.168.1.23"];

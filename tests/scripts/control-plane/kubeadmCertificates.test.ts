@@ -67,7 +67,7 @@ describe("certificates that kubeadm has issued", () => {
     host.setCertificates({ apiserver: "2027-04-17", "etcd-server": "2027-04-18" });
     expect(host.update({}, until)).toEqual(succeeded);
     expect(renewed()).toEqual(["apiserver"]);
-    // These read their certificates again while they run.
+    // These components reload their certificates while they run.
     expect(host.started()).toEqual([]);
     host.forget();
     expect(host.update({}, until)).toEqual(succeeded);

@@ -190,7 +190,7 @@ it("with an external etcd, the API server gets the members that the stack file h
   expect(host.update({ etcdEndpoints: members }, external)).toEqual(succeeded);
   expect(host.manifest("kube-apiserver")).toContain(`--etcd-servers=${members.join(",")}\n`);
   expect(host.started()).toEqual(["kube-apiserver"]);
-  // Where kubeadm reads them when another control plane joins.
+  // kubeadm reads the settings there when another control plane node joins.
   expect(host.read("/cluster/kubeadm-config")).toContain(`- ${members[1]}\n`);
   expect(host.etcd.changes()).toEqual([]);
 });

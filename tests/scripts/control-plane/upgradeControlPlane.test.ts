@@ -10,7 +10,7 @@ const snapshots = (): string[] => {
   const folder = "/var/lib/kubeadm-ha/snapshots";
   return host.has(folder) ? host.list(folder) : [];
 };
-/** A control plane whose new packages are there, in a cluster with backups. */
+/** Creates a control plane node whose new packages are downloaded, in a cluster with backups. */
 function begin(name: string): void {
   host = new RunningControlPlane(name);
   host.download("1.37.3");

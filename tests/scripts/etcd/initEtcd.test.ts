@@ -61,7 +61,7 @@ describe("the initialization", () => {
     const { code, stderr } = init();
     expect(code).toBe(1);
     expect(stderr).toContain("etcd1: init-etcd: etcd does not start:");
-    // Shows the next run that the data are its own.
+    // This shows the next run that the data are its own.
     expect(machine.read(initializing)).toBe("c1\n");
     machine.delete("/etcd/broken");
     expect(init()).toEqual(succeeded);

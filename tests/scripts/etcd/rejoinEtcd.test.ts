@@ -29,7 +29,7 @@ describe("a host that was a member before", () => {
   it("keeps its old member if the others are no majority without it", () => {
     host.running("etcd1", "etcd2", "etcd3");
     host.etcd.stop(addressOf("etcd3"));
-    // Its own member still answers, and so there is a majority.
+    // The host's own member still answers, and so there is a quorum.
     host.expectRefused(
       host.join("etcd2"),
       "etcd has 3 voting members and needs 2; without etcd2 only 1 would be healthy\n",

@@ -98,7 +98,7 @@ describe.each([usual, unusual])("join-etcd with $unit and data in $data", (insta
     host.delete("/etcd/broken");
     expect(host.join("etcd2")).toEqual(joined("id-etcd2"));
     expectOurs();
-    // Only its folder had protected it.
+    // Only the mode of its directory had protected the file.
     expect(host.mode("/etc/etcd/pki/ca.key")).toBe("600");
   });
 });

@@ -51,7 +51,7 @@ describe("use-load-balancer", () => {
     ["cp3", "1.36.8", own],
     ["cp3", "1.37.0", balancer],
     ["w1", "1.35.3", balancer],
-    // This one is leaving the cluster.
+    // This node is leaving the cluster.
     ["cp4", "1.36.8", balancer],
     ["cp3", "1.a[$(touch /tmp/ran)].2", own],
   ])("with %s down and at %s, both use %s", (name, version, server) => {

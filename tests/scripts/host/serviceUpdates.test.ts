@@ -18,7 +18,7 @@ describe("automatic updates", () => {
     ...["containerd", "containerd.io", "runc", "nftables", "haproxy", "keepalived", "etcd-server"],
     ...["nginx", "nginx-common", "libnginx-mod-stream", "libc6", "openssl", "systemd", "runcit"],
   ];
-  /** Those that unattended-upgrades skips. apt itself reads the file, after an entry of the host. */
+  /** Returns the packages that unattended-upgrades skips. apt itself reads the file, after an entry of the host. */
   const skipped = (): string[] => {
     host.write("/etc/apt/apt.conf.d/50own", 'Unattended-Upgrade::Package-Blacklist {"own$";};\n');
     const list = [

@@ -7,7 +7,7 @@ afterEach(() => host.remove());
 
 const scripts = "/.usr-local/lib/kubeadm-ha/scripts";
 const ourFolders = ["/var/lib/kubeadm-ha", "/.usr-local/lib/kubeadm-ha", "/var/log/kubeadm-ha"];
-/** Our folders that exist. */
+/** Returns those of our directories that exist. */
 const left = (): string[] => ourFolders.filter((path) => host.has(path));
 
 describe("without installed scripts", () => {

@@ -25,7 +25,7 @@ describe("a control plane", () => {
   });
   afterEach(() => host.remove());
 
-  /** As the step for certificates does. */
+  /** Installs keys as the step `certificates` does. */
   function give(files: Record<string, string>): void {
     for (const [name, text] of Object.entries(files)) host.write(`${ours}/${name}`, text);
     const digests = Object.values(files).map((text) =>

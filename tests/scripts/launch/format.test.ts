@@ -50,7 +50,7 @@ describe("a host of a newer format", () => {
     const newer = host.read(file);
     const { code, stderr } = host.run(command, parameters + program);
     expect(stderr).toMatch(/^cp1: a newer kubeadm-ha has prepared this host .*\n {2}fix: .*\n$/);
-    // With 1 sudo refuses.
+    // The exit code 1 would mean that sudo has refused.
     expect(code).toBe(3);
     expect(host.calls()).toEqual([]);
     expect([host.read(file), host.read(data)]).toEqual([newer, "data"]);

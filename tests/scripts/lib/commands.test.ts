@@ -4,7 +4,7 @@ let machine: Sandbox;
 beforeEach(() => (machine = new Sandbox()));
 afterEach(() => machine.remove());
 
-/** In front of what runs outside a step. */
+/** The assignments that bash text needs outside a step. */
 const begin = "HOST_NAME=w1 STEP=test LOG=/tmp/log; : >$LOG\n";
 
 describe("run_logged", () => {

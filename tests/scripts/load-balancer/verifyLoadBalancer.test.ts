@@ -79,7 +79,7 @@ describe("verify-load-balancer", () => {
     (KIND) => {
       statistics({ cp1: "UP", cp10: "DOWN" });
       ready("127.0.0.21:6443", "127.0.0.1:8443");
-      // There is no route to it.
+      // There is no route to this address.
       const SERVERS = "cp1 127.0.0.21\ncp10 192.0.2.22\n";
       const { code, stdout, stderr } = verify({ KIND, SERVERS });
       expect([code, stderr]).toEqual([0, ""]);

@@ -279,7 +279,7 @@ describe("failover: fast", () => {
       ...usual("kubeadm-ha-failover"),
       object("DaemonSet", "coredns-on-node", {}, "kubeadm-ha-failover"),
     );
-  /** In their order: what has got our fields or lost them, what was deleted, and what kubeadm has installed. */
+  /** Lists, in their order, what has got our fields or lost them, what was deleted, and what kubeadm has installed. */
   const changes = (): string[] => (host.read("/tmp/changes") ?? "").split("\n").filter(Boolean);
   beforeEach(() => {
     host.extendStub(

@@ -39,7 +39,7 @@ describe("settings that a component does not work with", () => {
     expect(runs("kube-scheduler")).toBe(true);
     expect(host.started()).toEqual(["kube-scheduler", "kube-scheduler"]);
     expectNothingLeft();
-    // What nodes that join later would get.
+    // Nodes that join later would get these settings.
     expect(host.read("/cluster/kubeadm-config")).not.toContain("broken");
   });
 

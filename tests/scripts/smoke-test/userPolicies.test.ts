@@ -1,4 +1,4 @@
-// Checks that a policy of the user's prevents. tests/validation/testPods.test.ts has the answers of a real API server.
+// The smoke test beside a user's policy that prevents a check. tests/validation/testPods.test.ts has the answers of a real API server.
 import { warningsIn } from "../../../components/programs/warnings";
 import { parseHealth } from "../../../components/resources/run/endRun";
 import { VerifiedCluster } from "../../support/verifiedCluster";

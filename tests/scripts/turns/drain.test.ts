@@ -130,7 +130,7 @@ describe("a node that cannot be drained in time", () => {
         "  fix: let these pods run elsewhere (more replicas, other nodes), or delete their PodDisruptionBudget for now; " +
         "if more time helps, raise kubernetes.rollout.drainSeconds; then run `pulumi up` again\n",
     );
-    // The next one was not drained, and accepts pods again, too.
+    // The next worker was not drained, and accepts pods again, too.
     expect([evicted(), cluster.cordoned()]).toEqual([[], []]);
     expect(machine.list("/cluster/nodes/w2")).toEqual(["ready", "uid", "version"]);
   });

@@ -1,4 +1,4 @@
-// The times of health.jq, under a clock that stands still.
+// Tests the time limits of health.jq, under a clock that stands still.
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";

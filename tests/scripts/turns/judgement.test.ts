@@ -190,7 +190,7 @@ describe("a kubelet's restart", () => {
     applications.add("memory", ["w1", "w2"], asking({ memory: "4Gi" }));
     const turns = [
       [{ maxPods: 120, kubeReserved: { cpu: "1", memory: "1Gi" } }, {}],
-      // The proof of the node needs room for one more pod.
+      // The node's smoke test needs room for one more pod.
       [{ maxPods: 4 }, {}],
       [{ maxPods: 3 }, { memory: "moves" }],
       [{ kubeReserved: { cpu: "1" }, systemReserved: { cpu: "600m" } }, { cpu: "moves" }],

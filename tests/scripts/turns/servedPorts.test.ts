@@ -1,4 +1,4 @@
-// With the real nft, in the sandbox's own network. Each call of the sandbox begins without rules, as after a reboot.
+// Tests served-ports.sh with the real nft, in the sandbox's own network. Each call of the sandbox begins without rules, as after a reboot.
 import { Sandbox } from "../../support/sandbox";
 
 let machine: Sandbox;
