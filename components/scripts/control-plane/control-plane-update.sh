@@ -9,10 +9,10 @@
 # Uses network/pod-range.sh (follow_pod_range), node/kubelet.sh (kubelet_version), node/node-baseline.sh (undo_kubelet_edits).
 # Uses node/node.sh (is_set_up, joined_before, kube), node/update-node.sh (start_node, update_node).
 
-# ready_control_plane: repairs what would stand in the way of a change, so that the kubelet runs, the API answers and etcd has its member.
+# make_member_ready: repairs what would stand in the way of a change, so that the kubelet runs, the API answers and etcd has its member.
 # It sets IS_MEMBER to `no` if the host has yet to join, in which case the caller has nothing to do. The result is no exit code, because
 # bash would ignore all errors inside a function whose exit code is tested.
-ready_control_plane() {
+make_member_ready() {
   local node
   IS_MEMBER=no
   undo_kubelet_edits

@@ -39,24 +39,24 @@ answer_request() {
 vouch_for() {
   local node address ipv6 pem
   node=$(jq -r '.spec | select(any(.groups[]?; . == "system:nodes")).username | capture("\\Asystem:node:(?<name>[a-z0-9.-]+)\\z").name' <<<"$1")
-  [[ -n $node ]] || object "it does not come from a kubelet" || return 1
+  [[ -n $node ]] || print_objection "it does not come from a kubelet" || return 1
   address=$(recorded_address "$node" "$2")
-  [[ -n $address ]] || object "$node is not a node of the stack" || return 1
+  [[ -n $address ]] || print_objection "$node is not a node of the stack" || return 1
   jq -e '.spec | .signerName == "kubernetes.io/kubelet-serving" and .usages - ["digital signature", "key encipherment"] == ["server auth"]' \
-    <<<"$1" >/dev/null || object "it is not only for a kubelet's server" || return 1
+    <<<"$1" >/dev/null || print_objection "it is not only for a kubelet's server" || return 1
   # If the text had several PEM blocks, openssl and the signer might read different ones.
   pem=$(jq -er '.spec.request | @base64d
     | select(test("\\A-----BEGIN CERTIFICATE REQUEST-----\n[A-Za-z0-9+/=\n]+-----END CERTIFICATE REQUEST-----\n?\\z"))' <<<"$1") ||
-    object "it is not a single request in PEM" || return 1
+    print_objection "it is not a single request in PEM" || return 1
   [[ $(openssl req -noout -subject -nameopt RFC2253 <<<"$pem" 2>>"$LOG") == "subject=CN=system:node:$node,O=system:nodes" ]] ||
-    object "its subject is not O=system:nodes, CN=system:node:$node" || return 1
+    print_objection "its subject is not O=system:nodes, CN=system:node:$node" || return 1
   ipv6=$(pick member ipv6 name="$node" <<<"$2")
   names_only "$node" "$address" "$ipv6" "$pem" ||
-    object "it asks for $(requested_names "$pem"), and the stack has only $node and $address${ipv6:+ and $ipv6} for this node"
+    print_objection "it asks for $(requested_names "$pem"), and the stack has only $node and $address${ipv6:+ and $ipv6} for this node"
 }
 
-# object WHY: prints the objection, and fails.
-object() {
+# print_objection WHY: prints why a request is not approved, and fails.
+print_objection() {
   printf '%s' "$1"
   return 1
 }

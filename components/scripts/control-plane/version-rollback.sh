@@ -3,7 +3,7 @@
 # - `in-turns` is roll_back_kubelet, in a running cluster. When all kubelets are back, the ordinary update takes the static pods back.
 # - `in-place` is roll_back_in_place, together with the restore of a snapshot, while there is no API.
 # Uses cluster/check-upgrade.sh (record_settings, recorded_version), cluster/cluster.sh (find_stacked_etcd).
-# Uses control-plane/control-plane-update.sh (ready_control_plane, update_node_and_record, upload_config).
+# Uses control-plane/control-plane-update.sh (make_member_ready, update_node_and_record, upload_config).
 # Uses control-plane/kubeadm-certificates.sh (issue_component_certificate).
 # Uses control-plane/render-static-pods.sh (delete_rendered_files, render_manifests).
 # Uses control-plane/running-pods.sh (refuse_second_manifests).
@@ -21,7 +21,7 @@ roll_back_kubelet() {
   local recorded version
   # The update that follows writes the baseline (lib/baseline.sh).
   unset BASELINE
-  ready_control_plane
+  make_member_ready
   [[ $IS_MEMBER == yes ]] || return 0
   render_manifests
   # etcd restarts much later, but a lost voter is best repaired before any node has gone back.

@@ -20,12 +20,12 @@ try_on_this_node() {
   write_if_changed "$file" 0600 "$former"
   apply_settings "$(jq -c 'if .kind == "DaemonSet" then .spec.updateStrategy = {type: "OnDelete"} else . end' <<<"$objects")"
   now=$(installed_settings "$objects")
-  if [[ $(effective <<<"$now") != "$(effective <<<"$former")" ]]; then
+  if [[ $(parts_for_pods <<<"$now") != "$(parts_for_pods <<<"$former")" ]]; then
     note "trying the new settings of $1 on this node"
     # If the network does not work now, it need not work after the trial: the change may be its repair, and one repaired node is not enough.
     PATIENCE=30 prove_cluster "$HOST_NAME" "$HOST_NAME" || worked=no
     left_out=$(prevented_checks)
-    if ! { restart_daemons "$now" && { [[ $worked == no ]] || proves_as_much "$left_out"; }; }; then
+    if ! { restart_daemons "$now" && { [[ $worked == no ]] || passes_same_checks "$left_out"; }; }; then
       give_up_daemons "$1" "$2" "$former" "$file"
     fi
     [[ $worked == yes ]] || not_checked "whether pods reach each other with the new settings of $1, because they did not before the change" \
@@ -46,9 +46,9 @@ apply_settings() {
   fi
 }
 
-# proves_as_much CHECKS: runs the cluster's smoke test from this node, and fails if it has to leave out other checks than these. A user's
+# passes_same_checks CHECKS: runs the cluster's smoke test from this node, and fails if it has to leave out other checks than these. A user's
 # policy does not explain the failure of a check that passed before the change.
-proves_as_much() {
+passes_same_checks() {
   local check
   prove_cluster "$HOST_NAME" "$HOST_NAME" || return 1
   for check in $(prevented_checks); do
@@ -64,8 +64,8 @@ installed_settings() {
     jq -c '(.items[]? // .) | select(.kind != "List") | del(.status) | .metadata |= {name, namespace, labels, annotations}'
 }
 
-# effective < OBJECTS: prints the parts of the objects that affect a pod.
-effective() {
+# parts_for_pods < OBJECTS: prints the parts of the objects that affect a pod.
+parts_for_pods() {
   jq -cS '[.kind, .metadata.name, .data, .spec.template]'
 }
 

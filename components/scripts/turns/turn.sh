@@ -27,8 +27,8 @@ is_emergency() {
   [[ $(rule emergency false) == true ]]
 }
 
-# way_on APPLICATIONS: prints how the user can allow an interruption of these applications, which are separated by spaces.
-way_on() {
+# may_interrupt_advice APPLICATIONS: prints how the user can allow an interruption of these applications, which are separated by spaces.
+may_interrupt_advice() {
   if [[ $CALLER == 'pulumi up' ]]; then
     printf 'set kubernetes.rollout.mayInterrupt: [%s]' "${1// /, }"
   else
@@ -120,7 +120,7 @@ await_clearance() {
 
 # interruption_advice APPLICATIONS: prints what helps these applications, if there are any.
 interruption_advice() {
-  [[ -z $1 ]] || printf 'give each application a Ready pod on another node, or a node that takes its pods; or accept the interruption: %s; ' "$(way_on "$1")"
+  [[ -z $1 ]] || printf 'give each application a Ready pod on another node, or a node that takes its pods; or accept the interruption: %s; ' "$(may_interrupt_advice "$1")"
 }
 
 # judge_turn TURN: sets VERDICT to these lines, in this order: the word clear, wait or stop; the applications that block; those of them that
@@ -216,7 +216,7 @@ await_applications() {
     ((SECONDS - begin < limit)) || die "$limit s after the turn of $1, these applications are not as Ready as before:
 $(first_lines "    ${LAGGING//$'\n'/$'\n'    }")" "\`kubectl describe pod\` shows why, and a pod that keeps crashing does not count; repair them, or raise\
  kubernetes.rollout.readySeconds, or accept that the next nodes may take their last Ready pods:\
- $(way_on "$(cut -d : -f 1 <<<"$LAGGING" | paste -sd ' ')"); then $RUN_AGAIN, which goes on here; the next nodes were not changed"
+ $(may_interrupt_advice "$(cut -d : -f 1 <<<"$LAGGING" | paste -sd ' ')"); then $RUN_AGAIN, which goes on here; the next nodes were not changed"
     awaiting "applications after the turn of $1: $(in_one_line "${LAGGING:-the API does not list the pods}")"
     sleep 2
   done

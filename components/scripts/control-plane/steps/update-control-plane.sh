@@ -6,7 +6,7 @@
 # Uses control-plane/control-plane-baseline.sh (control_plane_to_baseline, keep_proved_manifests).
 # Uses control-plane/control-plane-files.sh (install_files, reads_changed_files).
 # Uses control-plane/control-plane-smoke-test.sh (prove_control_plane, remember_control_plane).
-# Uses control-plane/control-plane-update.sh (ready_control_plane, update_node_and_record, upload_config).
+# Uses control-plane/control-plane-update.sh (make_member_ready, update_node_and_record, upload_config).
 # Uses control-plane/kubeadm-certificates.sh (add_certificate_names, api_server_must_restart, renew_certificates).
 # Uses control-plane/kubeadm-certificates.sh (restart_with_renewed_certificates).
 # Uses control-plane/kubeadm-upgrade.sh (update_kubeadm_rbac, use_own_api_server).
@@ -43,7 +43,7 @@ update_control_plane() {
     unset BASELINE
     return
   fi
-  ready_control_plane
+  make_member_ready
   [[ $IS_MEMBER == yes ]] || return 0
   render_manifests
   update_kubeadm_rbac
