@@ -5,7 +5,8 @@ const packedPrograms = new Map<string, string>();
 
 /**
  * Returns a short shell program that unpacks this program in memory and runs it. That keeps Pulumi's state small where a program cannot be
- * uploaded. The compressor is pinned and written in JavaScript: `node:zlib` gives other bytes on other machines, which would run the step again.
+ * uploaded. The compressor is pinned and written in JavaScript: `node:zlib` gives other bytes on other machines, which would run the step
+ * again.
  */
 export function packed(program: string): string {
   const text = packedPrograms.get(program) ?? pack(program);

@@ -1,5 +1,5 @@
-// Builds the SSH command and the standard input that run a step on a host, such as `sudo -n timeout -k 30 900 …/scripts/run join` with the
-// parameters as shell assignments. Pulumi's Commands and the kubeadm-ha commands both use these functions.
+// Builds the SSH command and the standard input that run a step on a host, such as `sudo -n timeout -k 30 900 …/scripts/run join`
+// with the parameters as shell assignments. Pulumi's Commands and the kubeadm-ha commands both use these functions.
 import type { Role } from "../../config/facts/topology";
 import { steps, writtenValues, type Step, type Values } from "../steps/steps";
 import { assignments, shellQuote } from "../text/assignments";
@@ -62,8 +62,8 @@ export function stepCall<S extends Step>(
 }
 
 /**
- * Returns a line to put in front of a preflight's program, which starts sudo and explains its refusal. The login user's bash reads only this
- * line, and sudo's bash reads the rest. The line is not part of the command, because a failure would show the command's whole text.
+ * Returns a line to put in front of a preflight's program, which starts sudo and explains its refusal. The login user's bash reads only
+ * this line, and sudo's bash reads the rest. The line is not part of the command, because a failure would show the command's whole text.
  */
 export function withSudo(host: string, user: string): string {
   const hint = [

@@ -29,8 +29,8 @@ read_together() {
     '"$READINGS" 2>>"$LOG" || true
 }
 
-# fetch_lists PATH...: prints all these lists, or "slow", or nothing. The key comes through a pipe and can only be read once, so all requests
-# share one connection. The API server would indent its answers for the user agent `curl`.
+# fetch_lists PATH...: prints all these lists, or "slow", or nothing. The key comes through a pipe and can only be read once, so all
+# requests share one connection. The API server would indent its answers for the user agent `curl`.
 fetch_lists() {
   local found status=0
   found=$(timeout "${READ_SECONDS:-2}" curl -q -gsf -A kubeadm-ha --fail-early --compressed --cacert "$PKI/ca.crt" --cert <(echo "$READ_CERTIFICATE") \

@@ -103,8 +103,8 @@ await_former_kube_proxy() {
       "see \`kubectl -n kube-system rollout status daemonset kube-proxy\`, then $RUN_AGAIN; no API server was changed"
 }
 
-# has_no_kube_proxy VERSION: succeeds if no pod of kube-proxy has this minor version, and otherwise lists their nodes in the caller's `nodes`.
-# A pod that is being deleted does not count, because its node may be down.
+# has_no_kube_proxy VERSION: succeeds if no pod of kube-proxy has this minor version, and otherwise lists their nodes in the caller's
+# `nodes`. A pod that is being deleted does not count, because its node may be down.
 has_no_kube_proxy() {
   nodes=$(kube -n kube-system get pods -l k8s-app=kube-proxy -o json | jq -r --arg tag ":v${1%.*}." '.items[]
     | select(.metadata.deletionTimestamp == null and .metadata.ownerReferences[0].name == "kube-proxy").spec

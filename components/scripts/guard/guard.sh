@@ -45,7 +45,8 @@ play_round() {
   for name in $before; do [[ -n ${OUT[$name]:-} ]] || echo "$name is back"; done
 }
 
-# ask_servers: sets ANSWERS, with one call of curl. After a round without a healthy server, it also asks this host's API server, and the endpoint.
+# ask_servers: sets ANSWERS, with one call of curl. After a round without a healthy server, it also asks this host's API server, and the
+# endpoint.
 ask_servers() {
   local requests=() name status code connected
   # shellcheck disable=SC2086 # TLS_OPTIONS has several words

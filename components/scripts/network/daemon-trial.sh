@@ -46,8 +46,8 @@ apply_settings() {
   fi
 }
 
-# passes_same_checks CHECKS: runs the cluster's smoke test from this node, and fails if it has to leave out other checks than these. A user's
-# policy does not explain the failure of a check that passed before the change.
+# passes_same_checks CHECKS: runs the cluster's smoke test from this node, and fails if it has to leave out other checks than these. A
+# user's policy does not explain the failure of a check that passed before the change.
 passes_same_checks() {
   local check
   prove_cluster "$HOST_NAME" "$HOST_NAME" || return 1

@@ -22,7 +22,8 @@ quick_request() {
   answer=$(curl_api "$@" --compressed --connect-timeout 1 -m 5) && [[ $answer == '{'* ]] && printf '%s\n' "$answer"
 }
 
-# api_get PATH: prints an object or a list. If curl fails, kubectl repeats the request, waits for a starting API server, and explains the error.
+# api_get PATH: prints an object or a list. If curl fails, kubectl repeats the request, waits for a starting API server, and explains the
+# error.
 api_get() {
   quick_request "$1" || kube get --raw "$1"
 }

@@ -67,7 +67,8 @@ def is_replicated($turn): if .role != "daemon" then .role == "replica" and repli
 # The promise that a pod stays Ready holds for an application with several replicas, unless the user has waived the promise.
 def is_guarded($turn): .replicated and (.id | (may_interrupt or IN($turn.unguarded[]?)) | not);
 
-# A drain leaves a DaemonSet's pod running. A pod of the class system-node-critical, such as kube-proxy or the pod network, only serves its node.
+# A drain leaves a DaemonSet's pod running. A pod of the class system-node-critical, such as kube-proxy or the pod network, only serves its
+# node.
 def loses_daemon($turn): ($turn.reboots or $turn.kind == "remove" or .leaving != []) and .affected[0].priority != 2000001000;
 
 # An application is at risk if its last Ready pods are among the affected pods. To be safe, another pod must serve that no other turn
@@ -185,8 +186,8 @@ def judge($turn): pods_of($turn) as $pods | (busy_nodes($turn) | INDEX(.name)) a
     budgets: ([.leaving[] | blocking_budgets] | unique), cordons: ($stays_schedulable | not),
     holds: holds_pods, evict: (to_evict | map(.uid)), awaits: (.affected | map(select(.evicted)))});
 
-# The highest priority of the pods that this drain still sends to the scheduler. Such a pod may preempt the replicas that other evictions rely
-# on. This function takes the result of `judge`.
+# The highest priority of the pods that this drain still sends to the scheduler. Such a pod may preempt the replicas that other evictions
+# rely on. This function takes the result of `judge`.
 def preempting_priority: [(.[].awaits[] | select(is_replaced | not)), ($cluster.onNode[""][]? | select(.queued)) | .priority] | max;
 
 # The bound volumes that lie on these nodes, and on no other node. A volume that only lives as long as its pod is no loss.

@@ -89,7 +89,8 @@ begin_turn() {
   [[ $kind != drain ]] || change_turn "$node" '. + {drained: true}'
 }
 
-# is_resumed NODE KIND: succeeds if an interrupted turn has cordoned the node. The user's commands passed before that, and might not pass now.
+# is_resumed NODE KIND: succeeds if an interrupted turn has cordoned the node. The user's commands passed before that, and might not pass
+# now.
 is_resumed() {
   read_turn "$1" | jq -e --arg kind "$2" --arg by "$CALLER" '.cordon and .kind == $kind and .by == $by' >/dev/null
 }

@@ -94,7 +94,8 @@ restart_workloads() {
   done <<<"$workloads"
 }
 
-# own_workloads: prints CoreDNS with its pods on each node, and the Deployments in kube-system that belong to metrics-server or the pod network.
+# own_workloads: prints CoreDNS with its pods on each node, and the Deployments in kube-system that belong to metrics-server or the pod
+# network.
 own_workloads() {
   kube -n kube-system get deployments -o json | jq -r --arg owner "$OWNER_ANNOTATION" '.items[].metadata
     | select(.name == "coredns" or (.annotations[$owner] | IN("metrics-server", "pod-network"))) | "deployment/\(.name)"'
