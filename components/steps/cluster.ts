@@ -20,7 +20,7 @@ import {
   type WithEffects,
 } from "./definition";
 
-/** What the smoke test needs to know of a cluster: `components/scripts/smoke-test/cluster-proof.sh`. */
+/** What the smoke test needs to know of a cluster: `components/scripts/smoke-test/cluster-smoke-test.sh`. */
 const smokeTest = {
   /** `host:port`. */
   ENDPOINT: required(),

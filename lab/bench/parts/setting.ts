@@ -8,7 +8,7 @@ import type { Suite } from "../../../tests/e2e/support/suite/suite";
 import { kubernetesVersion } from "../../../tests/e2e/support/upgrade";
 import type { Shared } from "./shared";
 
-/** How long a node must stay up after the restart of its kubelet: STAYS_UP_SECONDS of node-proof.sh. */
+/** How long a node must stay up after the restart of its kubelet: STAYS_UP_SECONDS of node-smoke-test.sh. */
 const staysUp = 25;
 
 /** A step on a host, with its times in seconds since the run began. */
