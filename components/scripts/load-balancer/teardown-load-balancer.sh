@@ -1,7 +1,7 @@
 # Removes HAProxy or nginx, keepalived and their files from a host. The teardown does that, and so does the preparation of a control plane
 # node that is no longer a load balancer.
 # Uses guard/guards.sh (remove_guard), lib/commands.sh (attempt), lib/files.sh (return_original), lib/lib.sh (note).
-# Uses os/packages.sh (brought).
+# Uses os/packages.sh (installed_by_us).
 
 # On a control plane node, this file says that this stack has set the load balancer up. After a release and a takeover, it is the user's.
 OWN_LOAD_BALANCER=$STATE/load-balancer
@@ -34,8 +34,8 @@ clean_load_balancer() {
   attempt systemctl daemon-reload
   rm -f /run/haproxy{.pid,.sock,-master.sock}
   # Removing the packages leaves these files behind.
-  if brought haproxy; then rm -rf /run/haproxy /var/lib/haproxy/dev; fi
-  if brought nginx; then
+  if installed_by_us haproxy; then rm -rf /run/haproxy /var/lib/haproxy/dev; fi
+  if installed_by_us nginx; then
     rm -f /var/www/html/index.nginx-debian.html
     FOLDERS+=(/var/www/html /var/www)
   fi

@@ -5,7 +5,7 @@
 # Uses host/registry-files.sh (remove_registry_files), host/shutdown-delay.sh (remove_shutdown_delay).
 # Uses host/teardown-folders.sh (empty_in_time, has_mounts_below, mounts_below, unmount_below), host/teardown-limits.sh (within).
 # Uses lib/commands.sh (attempt), lib/files.sh (return_original), network/pod-networks.sh (remove_network), node/node.sh (reset_with).
-# Uses os/packages.sh (brought), turns/served-ports.sh (open_served_ports).
+# Uses os/packages.sh (installed_by_us), turns/served-ports.sh (open_served_ports).
 
 clean_node() {
   local ours=(/etc/kubernetes /var/lib/{kubelet,cni/results} /var/log/{pods,containers})
@@ -108,7 +108,7 @@ remove_containerd() {
   within 60 "the settings of containerd" remove_containerd_settings
   command -v containerd >/dev/null || return 0
   within 60 "containerd, which does not stop" stop_containerd_and_shims
-  if brought containerd containerd.io; then
+  if installed_by_us containerd containerd.io; then
     within 30 "the mounts below $run" unmount_below "$run/"
     empty_in_time /var/lib/containerd "$run"
     FOLDERS+=(/var/lib/containerd "$run")

@@ -4,8 +4,8 @@
 # This file lists the packages that our steps have installed, one a line. The teardown removes them.
 OUR_PACKAGES=$STATE/packages
 
-# brought PACKAGE...: succeeds if our steps have installed at least one of these packages.
-brought() {
+# installed_by_us PACKAGE...: succeeds if our steps have installed at least one of these packages.
+installed_by_us() {
   grep -qsxFf <(printf '%s\n' "$@") "$OUR_PACKAGES"
 }
 

@@ -2,7 +2,7 @@
 # nftables rules come first, because later steps open such ports.
 # Uses host/nftables.sh (keep_loaded), lib/baseline.sh (service_to_baseline, to_baseline), lib/commands.sh (run_logged, run_or_die).
 # Uses lib/files.sh (write_if_changed), lib/lib.sh (die), lib/reload.sh (reload_if_needed, write_unit), lib/schedule.sh (schedule).
-# Uses lib/wait.sh (wait_until), os/packages.sh (brought).
+# Uses lib/wait.sh (wait_until), os/packages.sh (installed_by_us).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${EXPORTER_PORT:?}" "${METRICS_RULES:?}" "${EXPORTER_UNIT:?}"
 
 main() {
@@ -27,7 +27,7 @@ ADDRESS=$ADDRESS"
 # stop_packaged_exporter: disables the package's own service, which Debian starts at each boot, at another port and with all collectors.
 # The service stays if the user has installed the package.
 stop_packaged_exporter() {
-  if brought prometheus-node-exporter; then run_logged systemctl disable --now prometheus-node-exporter; fi
+  if installed_by_us prometheus-node-exporter; then run_logged systemctl disable --now prometheus-node-exporter; fi
 }
 
 exporter_answers() {

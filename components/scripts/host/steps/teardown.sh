@@ -6,7 +6,7 @@
 # Uses host/teardown-limits.sh (report_leftovers, unreported_leftovers, within), lib/commands.sh (attempt), lib/flush.sh (flush_to_disk).
 # Uses lib/lib.sh (note, owner), lib/schedule.sh (unschedule), load-balancer/teardown-load-balancer.sh (clean_load_balancer).
 # Uses node/teardown-node.sh (clean_node), os/debian-repositories.sh (remove_repository_keys).
-# Uses os/debian-updates.sh (allow_automatic_updates), os/debian.sh (is_installed, remove_packages), os/packages.sh (brought).
+# Uses os/debian-updates.sh (allow_automatic_updates), os/debian.sh (is_installed, remove_packages), os/packages.sh (installed_by_us).
 : "${HOST_NAME:?}" "${ROLE:?}" "${CLUSTER_ID:?}" "${LOGIN_USER:?}"
 
 # A step that still runs here would undo the teardown, so take_lock ends it.
@@ -90,7 +90,7 @@ remove_our_folders() {
 
 # clean_prometheus: removes the user and the directories that Debian's packages of Prometheus leave behind, if we installed the exporter.
 clean_prometheus() {
-  brought prometheus-node-exporter || return 0
+  installed_by_us prometheus-node-exporter || return 0
   # An interrupted installation leaves the service masked.
   attempt systemctl unmask --runtime prometheus-node-exporter
   if is_installed 'prometheus*'; then return; fi
