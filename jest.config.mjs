@@ -45,7 +45,8 @@ function unitTests(ending) {
 export default {
   // By default Jest leaves one core free: on two cores, half of the machine.
   maxWorkers: "100%",
-  // These two settings are for `npm run test:coverage`, which writes its report to coverage/index.html.
+  // These settings are for `npm run test:coverage`. The report is below .lab/, which Git, ESLint and Prettier ignore.
+  coverageDirectory: "<rootDir>/.lab/coverage",
   collectCoverageFrom: sourceDirectories.map((directory) => `${directory}/**/*.ts`),
   coverageReporters: ["text-summary", "html"],
   projects: [
