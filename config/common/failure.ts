@@ -22,7 +22,9 @@ export type FailureCode =
   /** Pulumi's backend does not have the stack. */
   | "no-stack"
   /** A program on this machine has ended with an error. The problem is its standard error. */
-  | "program-failed";
+  | "program-failed"
+  /** One host after the other was tried for a step, and the step has failed on each. */
+  | "no-host-left";
 
 /** What a failure can have besides its problem. */
 export interface FailureDetails {
@@ -87,10 +89,10 @@ export function splitFix(text: string): { readonly problem: string; readonly fix
 }
 
 /** One failure with the messages of several. Its fix is that of the last failure. */
-export function joinFailures(failures: readonly Failure[]): Failure {
+export function joinFailures(failures: readonly Failure[], code?: FailureCode): Failure {
   const { problem = "", host, fix } = failures.at(-1) ?? {};
   const earlier = failures.slice(0, -1).map(({ message }) => message);
-  return new Failure([...earlier, failureText(problem, undefined, host)].join("\n"), { fix });
+  return new Failure([...earlier, failureText(problem, undefined, host)].join("\n"), { fix, code });
 }
 
 /** Returns a caught error if it is a Failure. @throws every other error again. */

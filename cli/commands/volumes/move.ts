@@ -93,8 +93,9 @@ async function awaitPods({ claims, rules }: VolumeSite, { move, pods }: MovePlan
   try {
     await claims.awaitPods(move, Math.min(move.running, pods), Math.min(ready.length, pods));
   } catch (error) {
-    const { problem, host, fix, isUnreachable } = asFailure(error);
-    if (isUnreachable) throw error;
+    const { problem, host, fix, code } = asFailure(error);
+    // If no control plane node answers, the pods are not at fault, and nobody should be advised to give up the source.
+    if (code === "no-host-left") throw error;
     const waiver = `with --emergency, the move deletes the data on ${move.from} without waiting for the pods, and you can move the data again`;
     throw new Failure(problem, { host, fix: `${fix}; ${waiver}` });
   }

@@ -19,5 +19,5 @@ export async function onFirstWorkingHost(
     if (!triesNext(printed)) throw printed;
     failures.push(printed);
   }
-  throw joinFailures(failures);
+  throw joinFailures(failures, "no-host-left");
 }

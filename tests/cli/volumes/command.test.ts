@@ -93,6 +93,7 @@ describe("a move", () => {
     for (const node of ["cp2", "cp3"]) world.unreachable.add(node);
     expect(await world.command(move)).toBe(1);
     expect(world.advice()).toEqual([move]);
+    expect(world.printed).not.toContain("--emergency");
     expect(world.places()).toEqual(["w1 a sent-to-w2", "w2 a live"]);
   });
 
