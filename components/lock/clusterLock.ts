@@ -1,5 +1,8 @@
 // Lets one disruptive operation at a time work on a cluster (docs/develop/design.md#the-clusters-lock). The lock is a Kubernetes Lease,
 // which this class takes and renews over SSH on a control plane node. The CLI uses it too, so it must not load Pulumi's library.
+//
+// A command calls `take` once, `confirm` before each disruptive step, and `close` at its end. A holder that fails or is killed leaves its
+// name in the Lease, so the next holder knows that it must wait for steps that may still run on the hosts.
 import { setTimeout as pause } from "node:timers/promises";
 
 import { failureText } from "../../config/common/failure";
@@ -56,8 +59,11 @@ export class ClusterLock {
   private readonly times: LockTimes;
   /** The control plane node that answered last. It is asked first. */
   private answering: string | undefined;
+  /** When the last request for the Lease was sent, as `Date.now()`. */
   private askedAt = 0;
+  /** The renewal that is in flight. The timer and `confirm` share it. */
   private asking: Promise<LockAnswer> | undefined;
+  /** The timer of the renewals; `undefined` before `take` and after `close`. */
   private renewals: NodeJS.Timeout | undefined;
   /** Whether hosts may be in the middle of something, so that the next holder must check them. */
   private hasBegun = false;
@@ -85,7 +91,9 @@ export class ClusterLock {
       this.options.warn(withoutLock(answer));
       return false;
     }
-    if (![this.holder, ""].includes(answer.holder)) await this.awaitPreviousHolder(answer);
+    // The answer names who had the Lease before. That name is empty if the previous holder has finished.
+    const followsUnfinishedHolder = answer.holder !== "" && answer.holder !== this.holder;
+    if (followsUnfinishedHolder) await this.awaitPreviousHolder(answer);
     return true;
   }
 
@@ -119,11 +127,12 @@ export class ClusterLock {
 
   private release(): void {
     if (this.answering === undefined || this.options.inherited !== undefined) return;
+    // `leave` keeps this holder's name in the Lease, and `end` removes it.
     const request = this.request(this.hasBegun ? "leave" : "end");
     // If neither node answers, the Lease expires by itself.
-    this.controlPlanes()
-      .slice(0, 2)
-      .some((host) => host.askSync(request));
+    for (const host of this.controlPlanes().slice(0, 2)) {
+      if (host.askSync(request)) return;
+    }
   }
 
   private readonly atExit = (code: number): void => this.close(code === 0);
@@ -168,23 +177,25 @@ export class ClusterLock {
 
   private async renew(): Promise<void> {
     if (this.renewals === undefined || this.successor !== undefined) return;
-    const answer = await (this.asking ??= this.ask().finally(() => (this.asking = undefined)));
+    this.asking ??= this.ask().finally(() => (this.asking = undefined));
+    const answer = await this.asking;
     if (answer.state === "held") this.successor = holderText(answer);
     // A renewal that was in flight during `close` may have taken the lock again.
     if (answer.state === "taken" && this.renewals === undefined) this.release();
   }
 
+  /** Takes or renews the Lease through the first control plane node that reaches the API. */
   private async ask(): Promise<LockAnswer> {
     const reasons: string[] = [];
     let hasAskedApi = false;
     for (const host of this.controlPlanes()) {
       this.askedAt = Date.now();
-      const [state, text = "", since = "", renewed = ""] = await host
-        .ask(this.request("take"))
-        .then(
-          (lines) => lines.findLast(([word]) => word !== "") ?? [],
-          (error: Error) => ["failed", error.message],
-        );
+      // The last line that is not empty has the answer. Its second field is a holder, or the reason for a failure.
+      const fields = await host.ask(this.request("take")).then(
+        (lines) => lines.findLast(([word]) => word !== "") ?? [],
+        (error: Error) => ["failed", error.message],
+      );
+      const [state, text = "", since = "", renewed = ""] = fields;
       if (state === "taken" || state === "held") {
         this.answering = host.name;
         return { state, holder: text, since, renewed };
@@ -195,8 +206,9 @@ export class ClusterLock {
     return { state: "unavailable", reasons, hasAskedApi };
   }
 
+  /** The control plane nodes, beginning with the node that answered last. */
   private controlPlanes(): readonly LockHost[] {
-    const rank = ({ name }: LockHost): number => Number(name !== this.answering);
+    const rank = ({ name }: LockHost): number => (name === this.answering ? 0 : 1);
     return this.options
       .hosts()
       .filter(({ isControlPlane }) => isControlPlane)

@@ -1,6 +1,9 @@
 // Writes the lines, refusals and warnings of a plan about a move of the API's endpoint (`host:port`), or of the load balancers to other
 // hosts. A move takes two runs. In the first, the stack file keeps the old load balancer as `formerLoadBalancer`, and both endpoints work.
 // In the second, that section is removed, and the old endpoint is given up.
+//
+// For a move from A to B, A is the "abandoned" endpoint in the first run, and the "dropped" endpoint in the second. The step
+// `leave-endpoint` records how far the move has come.
 import type { Objection } from "../../config/common/failure";
 import { ingressAddon } from "../../config/constants/builtInAddons";
 import { formerEndpointText } from "../../config/facts/formerLoadBalancer";
@@ -39,9 +42,10 @@ function droppedEndpoint({ state, wanted }: Situation): string | undefined {
 function isApiServer({ state }: Situation, endpoint: string): boolean {
   const { HOST_NAME, ADDRESS } = state.applied("init") ?? {};
   const nodes = state.applied("verify")?.NODES ?? `${HOST_NAME} ${ADDRESS} control-plane`;
-  return [...nodes.matchAll(/^(\S+) (\S+) control-plane\b/gm)].some(([, ...hosts]) =>
-    hosts.some((host) => endpoint === `${host}:${apiServerPort}`),
-  );
+  // Each line of NODES begins with a node's name, address and role, such as "cp1 10.0.0.11 control-plane".
+  const lines = [...nodes.matchAll(/^(\S+) (\S+) control-plane\b/gm)];
+  const namesAndAddresses = lines.flatMap((match) => match.slice(1));
+  return namesAndAddresses.some((host) => endpoint === `${host}:${apiServerPort}`);
 }
 
 /** Lists the move itself, the end of the former endpoint, and control plane nodes that get or lose a load balancer. */
@@ -49,26 +53,32 @@ export function endpointActions(situation: Situation): Action[] {
   const { state, wanted, kept } = situation;
   const controlPlanes = namesOf(kept, "control-plane");
   const wantsBalancers = loadBalancerOfRole("control-plane", wanted.spec) !== undefined;
-  const changed = controlPlanes.filter(
-    (name) => (state.applied(`${name}-configure`) !== undefined) !== wantsBalancers,
-  );
-  const balancerAction = wantsBalancers
-    ? action("change", `install the load balancer on ${formatList(changed)}`, changed)
-    : action("delete", `remove the load balancer from ${formatList(changed)}`, changed, {
-        interrupts: true,
-      });
-  const dropped = droppedEndpoint(situation);
-  const text = `give up the former load balancer at ${dropped}; clients that still use it lose the API`;
+  const hasBalancer = (name: string): boolean => state.applied(`${name}-configure`) !== undefined;
+  const changed = controlPlanes.filter((name) => hasBalancer(name) !== wantsBalancers);
   const actions = moveActions(situation);
-  if (changed.length > 0) actions.push(balancerAction);
-  if (dropped !== undefined) actions.push(action("delete", text, [], { interrupts: true }));
+  if (changed.length > 0) {
+    const names = formatList(changed);
+    actions.push(
+      wantsBalancers
+        ? action("change", `install the load balancer on ${names}`, changed)
+        : action("delete", `remove the load balancer from ${names}`, changed, { interrupts: true }),
+    );
+  }
+  const dropped = droppedEndpoint(situation);
+  if (dropped !== undefined) {
+    const text = `give up the former load balancer at ${dropped}; clients that still use it lose the API`;
+    actions.push(action("delete", text, [], { interrupts: true }));
+  }
   return actions;
 }
 
 function moveActions(situation: Situation): Action[] {
   const { state, wanted, kept, nodes } = situation;
   const move = endpointMoveOf(state, wanted.spec, wanted.isUnknown);
-  if (!move?.count || state.applied("leave-endpoint")?.MOVE === String(move.count)) return [];
+  if (!move?.count) return [];
+  // Moves are numbered, and `leave-endpoint` has the number of the last move that a run has completed.
+  const isDone = state.applied("leave-endpoint")?.MOVE === String(move.count);
+  if (isDone) return [];
   const stays =
     formerEndpointText(wanted.spec) === move.from
       ? "; the former endpoint stays until you remove `formerLoadBalancer`"
@@ -86,10 +96,11 @@ export function endpointRefusals(situation: Situation): Objection[] {
   const { wanted } = situation;
   const present = abandonedEndpoint(situation);
   const former = formerEndpointText(wanted.spec);
-  if (present === undefined)
-    return former === undefined
-      ? [...movedLoadBalancers(situation), ...dependentPodRefusals(situation)]
-      : [];
+  if (present === undefined) {
+    // The endpoint stays, but the load balancers may change their hosts, or this may be the second run of a move.
+    if (former !== undefined) return [];
+    return [...movedLoadBalancers(situation), ...dependentPodRefusals(situation)];
+  }
   const [host, port] = splitEndpoint(present);
   const unannounced = {
     problem: `endpoint is ${present} in the cluster, ${wanted.kubeadm.endpoint} in the stack file, which ${former ? `has ${former} as` : "has no"} formerLoadBalancer`,
@@ -128,11 +139,12 @@ function movedLoadBalancers(situation: Situation): Objection[] {
   const isOnControlPlanes = loadBalancerOnControlPlanes(wanted.spec);
   const controlPlanesRan = (step: "configure" | "verify"): boolean =>
     namesOf(kept, "control-plane").some((name) => state.applied(`${name}-${step}`) !== undefined);
-  const hasMoved = isOnControlPlanes
-    ? !controlPlanesRan("configure") &&
-      erased.some((host) => host.role === "load-balancer" && host.isMember)
-    : controlPlanesRan("verify") && droppedEndpoint(situation) === undefined;
-  if (!hasMoved) return [];
+  const erasesBalancerHost = erased.some((host) => host.role === "load-balancer" && host.isMember);
+  const movesOntoControlPlanes =
+    isOnControlPlanes && !controlPlanesRan("configure") && erasesBalancerHost;
+  const movesOffControlPlanes =
+    !isOnControlPlanes && controlPlanesRan("verify") && droppedEndpoint(situation) === undefined;
+  if (!movesOntoControlPlanes && !movesOffControlPlanes) return [];
   return [
     {
       problem: `loadBalancer.onControlPlanes is ${!isOnControlPlanes} in the cluster, ${isOnControlPlanes} in the stack file, which has no formerLoadBalancer`,
@@ -201,10 +213,13 @@ export function endpointWarnings(situation: Situation): Objection[] {
   const warnings: Objection[] = [];
   if (files.length > 0) warnings.push(inFiles);
   if (abandoned === undefined) warnings.push(...inCluster);
-  if ((abandoned ?? dropped ?? endpoint) !== endpoint) warnings.push(outside);
+  // If only the load balancers' hosts change, the former endpoint equals the new one, and clients notice nothing.
+  const leftInThisRun = abandoned ?? dropped;
+  if (leftInThisRun !== undefined && leftInThisRun !== endpoint) warnings.push(outside);
   return warnings;
 }
 
+/** Names the add-ons, the pod network's manifest and the control plane's files whose text matches the pattern. */
 function mentioningFiles({ wanted }: Situation, pattern: string): string[] {
   if (pattern === "") return [];
   const files = { ...wanted.spec.kubernetes.files, ...wanted.secretFiles };

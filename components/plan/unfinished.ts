@@ -4,6 +4,10 @@
 // change, and the half-made B would stay. So each run records a digest of what it asks of each part (a host, the cluster or the add-ons),
 // once when it begins and once when it ends. Where the two records differ, a later run that asks for something else repeats the part's
 // steps.
+//
+//   run 1 asks for A, and succeeds:   begun = A, ended = A
+//   run 2 asks for B, and fails:      begun = B, ended = A   (the part is unfinished)
+//   run 3 asks for A again:           the part gets a new number in `repeats`, which its steps have as an input, so they run again
 import { sha256Of } from "../../config/common/sha256";
 import { forwardedPortsOf } from "../../config/facts/forwardedPorts";
 import {
@@ -41,20 +45,22 @@ export function unfinishedOf(
   asked: RunRecord["asked"],
   postponed: readonly string[] = [],
 ): Unfinished {
-  const before = begun ?? { asked: {}, repeats: {}, count: 0 };
+  const lastBegun = begun ?? { asked: {}, repeats: {}, count: 0 };
   // A repetition is pending if a run has begun it, and no run has ended since.
-  const isPending = (part: string): boolean => before.repeats[part] !== ended?.repeats[part];
-  const parts = Object.keys(asked).filter(
-    (part) => begun !== undefined && (before.asked[part] !== ended?.asked[part] || isPending(part)),
-  );
+  const isPending = (part: string): boolean => lastBegun.repeats[part] !== ended?.repeats[part];
+  const isUnfinished = (part: string): boolean =>
+    lastBegun.asked[part] !== ended?.asked[part] || isPending(part);
+  const parts = begun === undefined ? [] : Object.keys(asked).filter(isUnfinished);
+
+  // If this run asks for the same as the unfinished run, Pulumi retries the failed steps by itself.
   const newlyRepeated = parts.filter(
-    (part) => before.asked[part] !== asked[part] && !postponed.includes(part),
+    (part) => lastBegun.asked[part] !== asked[part] && !postponed.includes(part),
   );
-  const count = before.count + (newlyRepeated.length > 0 ? 1 : 0);
-  const repeats = Object.fromEntries([
-    ...Object.entries(before.repeats).filter(([part]) => part in asked),
-    ...newlyRepeated.map((part) => [part, count] as const),
-  ]);
+  const count = lastBegun.count + (newlyRepeated.length > 0 ? 1 : 0);
+  const keptRepeats = Object.entries(lastBegun.repeats).filter(([part]) => part in asked);
+  const newRepeats = newlyRepeated.map((part) => [part, count] as const);
+  const repeats = Object.fromEntries([...keptRepeats, ...newRepeats]);
+
   // A postponed part gets different marks in the two records, so that the next run still finds it unfinished.
   const recordWith = (mark: string): RunRecord => ({
     asked: { ...asked, ...Object.fromEntries(postponed.map((part) => [part, mark])) },
@@ -70,23 +76,26 @@ export function unfinishedOf(
   };
 }
 
-/** Returns a digest of what a stack file asks of each part. A setting counts for every part, unless it is blanked out here with `none`. */
+/** Blanks a setting out of a digest: JSON leaves out a key with this value. */
+const none = undefined;
+
+/** Returns the stack file without the settings of `kubernetes` that leave nothing on a host. */
+function withoutRunConditions(spec: Wanted["spec"]) {
+  // Editing the conditions for disturbing a node is how a user continues after a stop. The digests of earlier releases include
+  // `drainSeconds`, so its default stays in them.
+  const rollout = { workersAtOnce: spec.kubernetes.rollout.workersAtOnce, drainSeconds: 300 };
+  // `accept` only lists what a rollback may lose.
+  const rollback = spec.kubernetes.rollback && { ...spec.kubernetes.rollback, accept: [] };
+  return { ...spec, kubernetes: { ...spec.kubernetes, rollout, rollback } };
+}
+
+/**
+ * Returns a digest of what a stack file asks of each part. A setting counts for every part, unless it is blanked out here with `none`. For
+ * example, a worker's digest has no `backup`, so reverting a failed change of `backup` repeats no step on a worker.
+ */
 export function askedOf(wanted: Wanted): RunRecord["asked"] {
   const { cniManifest, secretFiles } = wanted;
-  const none = undefined;
-  // The conditions for disturbing a node leave nothing on a host, and editing them is how a user continues after a stop. The digests of
-  // earlier releases include `drainSeconds`, so its default stays in them.
-  const rollout = {
-    workersAtOnce: wanted.spec.kubernetes.rollout.workersAtOnce,
-    drainSeconds: 300,
-  };
-  // Nor does the list of what a rollback may lose leave anything on a host.
-  const rollback = wanted.spec.kubernetes.rollback && {
-    ...wanted.spec.kubernetes.rollback,
-    accept: [],
-  };
-  const kubernetes = { ...wanted.spec.kubernetes, rollout, rollback };
-  const spec = { ...wanted.spec, kubernetes };
+  const spec = withoutRunConditions(wanted.spec);
   const clusterSettings = {
     ...spec,
     addons: none,
@@ -101,6 +110,8 @@ export function askedOf(wanted: Wanted): RunRecord["asked"] {
   };
   const addresses = (hosts: readonly HostEntry["host"][]): string[] =>
     hosts.map(({ name, address }) => `${name} ${address}`);
+
+  // The hosts' digests begin with these settings, and each role blanks out or adds some more.
   const hostSettings = {
     ...clusterSettings,
     restore: none,
@@ -145,18 +156,21 @@ export function askedOf(wanted: Wanted): RunRecord["asked"] {
     etcd: controlPlaneDigest,
     "control-plane": controlPlaneDigest,
   };
+  const hostDigests = hostEntriesOf(spec).map(({ host, role }) => {
+    const entry = {
+      ...host,
+      labels: none,
+      taints: none,
+      zone: none,
+      schedulable: none,
+      pool: none,
+    };
+    return [host.name, digest([digestByRole[role], entry])] as const;
+  });
   return {
     [clusterPart]: digest([clusterSettings, cniManifest]),
     [addonsPart]: digest([summariesOf(wanted), spec.addonsMayDelete, spec.metricsServer]),
-    ...Object.fromEntries(
-      hostEntriesOf(spec).map(({ host, role }) => [
-        host.name,
-        digest([
-          digestByRole[role],
-          { ...host, labels: none, taints: none, zone: none, schedulable: none, pool: none },
-        ]),
-      ]),
-    ),
+    ...Object.fromEntries(hostDigests),
   };
 }
 

@@ -1,5 +1,6 @@
 // Writes the lines of a plan about upgrades of nodes, and about restarts for new settings. It compares the parameters with which each
 // node's step `update` last succeeded with the parameters that the step will get.
+// For example, another `KUBERNETES_VERSION` gives the line "take Kubernetes from 1.35.4 to 1.36.3 on …".
 import { minor } from "semver";
 
 import { limitingPoolsOf } from "../../../config/facts/pools";
@@ -55,8 +56,8 @@ export function nodeActions(situation: Situation): Action[] {
 function hostsByText<U extends Update>(
   updates: readonly U[],
   textOf: (update: U) => string | undefined,
-): [string, string[]][] {
-  return groupBy(updates, textOf).map(([text, all]) => [text, all.map(({ host }) => host)]);
+): [text: string, hosts: string[]][] {
+  return groupBy(updates, textOf).map(([text, group]) => [text, group.map(({ host }) => host)]);
 }
 
 /** Says in which order these nodes are updated. Control plane nodes always go one at a time. */
@@ -96,6 +97,7 @@ function versionText(situation: Situation, from: string, hosts: readonly string[
     : `ROLL BACK ${span} ${orderText(situation, hosts)}: first kube-proxy and all kubelets, then the control plane${drainNote}`;
 }
 
+/** Returns one line for each version of Kubernetes that these nodes come from. */
 function upgrades(situation: Situation, updates: readonly Update[]): Action[] {
   const { kept, wanted, isAlone } = situation;
   const { version } = wanted.spec.kubernetes;
@@ -123,45 +125,63 @@ function isHeld({ before, after }: Update): boolean {
   return "CLUSTER_VERSION" in before || "CLUSTER_VERSION" in after;
 }
 
-/** A held worker can have two upgrades: its kubelet follows the pool's version, and everything else follows the cluster's. */
-function heldUpgrades(situation: Situation, updates: readonly Update[]): Action[] {
-  const versionChanges = (versionIn: (parameters: NodeUpdate) => string | undefined) =>
-    hostsByText(updates, ({ before, after }) => {
-      const from = versionIn(before);
-      const to = versionIn(after);
-      return from === undefined || from === to ? undefined : `${from} ${to}`;
-    }).map(([versions, hosts]) => {
-      const [from = "", to = ""] = versions.split(" ");
-      return { span: `from ${from} to ${to}`, hosts, isMinor: minor(from) !== minor(to) };
-    });
-  const kubeletUpgrades = versionChanges((parameters) => parameters.KUBERNETES_VERSION);
-  const upgraded = new Set(kubeletUpgrades.flatMap(({ hosts }) => hosts));
-  const toolUpgrades = versionChanges(
-    (parameters) => parameters.CLUSTER_VERSION ?? parameters.KUBERNETES_VERSION,
-  );
-  return [
-    ...toolUpgrades.map(({ span, hosts, isMinor }) => {
-      // kubeadm converts the kubelet's files, as 1.34 does for containerd's socket. Later releases rely on that, so it cannot wait.
-      const converted = isMinor ? hosts.filter((host) => !upgraded.has(host)) : [];
-      const note = "; that drains no node, but restarts a kubelet if kubeadm changes its files";
-      const text = `take kubeadm, kubectl and kube-proxy ${span} on ${formatList(hosts)}${converted.length > 0 ? note : ""}`;
-      return action("upgrade", text, hosts, {
-        restarts: onHosts(hosts, ["kube-proxy"]),
-        mayRestart: onHosts(converted, ["kubelet"]),
-      });
-    }),
-    ...kubeletUpgrades.map(({ span, hosts, isMinor }) => {
-      const text = `take the kubelet ${span} on ${orderText(situation, hosts)}${isMinor ? drainNote : ""}`;
-      return action("upgrade", text, hosts, {
-        restarts: onHosts(hosts, ["kubelet"]),
-        // The kubelet's minor version decides which sandbox image a node has.
-        mayRestart: onHosts(isMinor ? hosts : [], ["containerd"]),
-      });
-    }),
-  ];
+/** The hosts that go from the same version to the same other version. */
+interface VersionChange {
+  /** Such as "from 1.35.4 to 1.36.3". */
+  readonly span: string;
+  readonly hosts: string[];
+  readonly isMinor: boolean;
 }
 
-/** Updates of earlier releases had neither `CONTAINERD_PACKAGE` nor `OPEN_FILES`. Only such a node itself can tell whether they differ. */
+function versionChanges(
+  updates: readonly Update[],
+  versionIn: (parameters: NodeUpdate) => string | undefined,
+): VersionChange[] {
+  const hostsByVersions = hostsByText(updates, ({ before, after }) => {
+    const from = versionIn(before);
+    const to = versionIn(after);
+    return from === undefined || from === to ? undefined : `${from} ${to}`;
+  });
+  return hostsByVersions.map(([versions, hosts]) => {
+    const [from = "", to = ""] = versions.split(" ");
+    return { span: `from ${from} to ${to}`, hosts, isMinor: minor(from) !== minor(to) };
+  });
+}
+
+/** A held worker can have two upgrades: its kubelet follows the pool's version, and everything else follows the cluster's. */
+function heldUpgrades(situation: Situation, updates: readonly Update[]): Action[] {
+  const kubeletChanges = versionChanges(updates, (parameters) => parameters.KUBERNETES_VERSION);
+  const toolChanges = versionChanges(
+    updates,
+    (parameters) => parameters.CLUSTER_VERSION ?? parameters.KUBERNETES_VERSION,
+  );
+  const withNewKubelet = new Set(kubeletChanges.flatMap(({ hosts }) => hosts));
+
+  const toolActions = toolChanges.map(({ span, hosts, isMinor }) => {
+    // kubeadm converts the kubelet's files, as 1.34 does for containerd's socket. Later releases rely on that, so it cannot wait.
+    const converted = isMinor ? hosts.filter((host) => !withNewKubelet.has(host)) : [];
+    const note = "; that drains no node, but restarts a kubelet if kubeadm changes its files";
+    const text = `take kubeadm, kubectl and kube-proxy ${span} on ${formatList(hosts)}${converted.length > 0 ? note : ""}`;
+    return action("upgrade", text, hosts, {
+      restarts: onHosts(hosts, ["kube-proxy"]),
+      mayRestart: onHosts(converted, ["kubelet"]),
+    });
+  });
+  const kubeletActions = kubeletChanges.map(({ span, hosts, isMinor }) => {
+    const text = `take the kubelet ${span} on ${orderText(situation, hosts)}${isMinor ? drainNote : ""}`;
+    return action("upgrade", text, hosts, {
+      restarts: onHosts(hosts, ["kubelet"]),
+      // The kubelet's minor version decides which sandbox image a node has.
+      mayRestart: onHosts(isMinor ? hosts : [], ["containerd"]),
+    });
+  });
+  return [...toolActions, ...kubeletActions];
+}
+
+/**
+ * Lists the nodes that get another package of containerd. Earlier releases of kubeadm-ha recorded neither `CONTAINERD_PACKAGE` nor
+ * `OPEN_FILES`, so for a node that they have last updated, the plan only says that containerd may restart.
+ */
 function containerdChanges(situation: Situation, updates: readonly Update[]): Action[] {
   const bothServices = (hosts: readonly string[]) => onHosts(hosts, ["containerd", "kubelet"]);
   const packages = hostsByText(updates, ({ before, after }) => {
@@ -180,43 +200,54 @@ function containerdChanges(situation: Situation, updates: readonly Update[]): Ac
   return actions;
 }
 
-/** Each service, its name in a line of the plan, and another service that restarts with it. */
-const services: readonly (readonly [NodeService, string, NodeService?])[] = [
-  ["etcd", "etcd member", "kube-apiserver"],
-  ["kube-apiserver", "API server"],
-  ["kube-controller-manager", "controller manager"],
-  ["kube-scheduler", "scheduler"],
-  ["containerd", "containerd and the kubelet", "kubelet"],
-  ["kubelet", "the kubelet"],
+interface RestartableService {
+  readonly service: NodeService;
+  /** The service's name in a line of the plan. */
+  readonly noun: string;
+  /** Another service that restarts with it. */
+  readonly companion?: NodeService;
+}
+
+const services: readonly RestartableService[] = [
+  { service: "etcd", noun: "etcd member", companion: "kube-apiserver" },
+  { service: "kube-apiserver", noun: "API server" },
+  { service: "kube-controller-manager", noun: "controller manager" },
+  { service: "kube-scheduler", noun: "scheduler" },
+  { service: "containerd", noun: "containerd and the kubelet", companion: "kubelet" },
+  { service: "kubelet", noun: "the kubelet" },
 ];
 
+/** Lists the restarts for changed settings. The hosts on which a service restarts for the same changes share a line. */
 function restartActions(situation: Situation, updates: readonly Update[]): Action[] {
-  const compared = updates.map((update) => ({ ...update, changes: changesOf(update) }));
-  return services.flatMap(([service, noun, companion]) =>
-    hostsByText(compared, ({ changes }) => summarizeChanges(changes(service))).map(
-      ([why, hosts]) => {
-        const isStaticPod = service !== "kubelet" && service !== "containerd";
-        const what = isStaticPod
-          ? ofHosts(noun, hosts)
-          : `${noun} on ${orderText(situation, hosts)}`;
-        const also = service === "etcd" ? "; its API server restarts with each member" : "";
-        const drains =
-          service === "kubelet" &&
-          updates.some(
-            (update) =>
-              hosts.includes(update.host) && kubeletNeedsDrain(update.before, update.after),
-          );
-        const text = `restart ${what}: ${why}${also}${drains ? "; each node is drained" : ""}`;
-        return action("restart", text, hosts, {
-          restarts: onHosts(hosts, companion ? [service, companion] : [service]),
-          // The kubelet is stopped while static pods are replaced.
-          mayRestart: onHosts(isStaticPod ? hosts : [], ["kubelet"]),
-          apiAway:
-            (service === "etcd" || service === "kube-apiserver") && situation.isAlone.apiServer,
-        });
-      },
-    ),
-  );
+  const compared = updates.map((update) => ({ ...update, changesTo: changesOf(update) }));
+
+  const restart = (
+    { service, noun, companion }: RestartableService,
+    why: string,
+    hosts: string[],
+  ): Action => {
+    const isStaticPod = service !== "kubelet" && service !== "containerd";
+    const servesApi = service === "etcd" || service === "kube-apiserver";
+    const needsDrain = ({ host, before, after }: Update): boolean =>
+      hosts.includes(host) && kubeletNeedsDrain(before, after);
+    const drains = service === "kubelet" && updates.some(needsDrain);
+    const what = isStaticPod ? ofHosts(noun, hosts) : `${noun} on ${orderText(situation, hosts)}`;
+    const etcdNote = service === "etcd" ? "; its API server restarts with each member" : "";
+    const text = `restart ${what}: ${why}${etcdNote}${drains ? drainNote : ""}`;
+    return action("restart", text, hosts, {
+      restarts: onHosts(hosts, companion ? [service, companion] : [service]),
+      // The kubelet is stopped while static pods are replaced.
+      mayRestart: onHosts(isStaticPod ? hosts : [], ["kubelet"]),
+      apiAway: servesApi && situation.isAlone.apiServer,
+    });
+  };
+
+  return services.flatMap((entry) => {
+    const hostsByReason = hostsByText(compared, ({ changesTo }) =>
+      summarizeChanges(changesTo(entry.service)),
+    );
+    return hostsByReason.map(([why, hosts]) => restart(entry, why, hosts));
+  });
 }
 
 /** Returns a function that lists the changed settings of one service. If the profile changes, it only counts them. */
@@ -226,39 +257,38 @@ function changesOf({ before, after }: Update): (service: NodeService) => string[
   const previousProfile = before.PROFILE ?? "default";
   const nextProfile = after.PROFILE ?? "default";
   const step = "KUBEADM_CONFIG" in after ? "update-control-plane" : "update-worker";
+  // An earlier release has not recorded the limit, and `containerdChanges` covers that case.
   const limit = (openFiles: string | undefined): FlatSettings =>
     before.OPEN_FILES === undefined || openFiles === undefined ? {} : { openFiles };
   return (service) => {
     const changes = [
       ...differences(was[service], is[service]),
       ...reasonsFor(service, step, before, after),
-      ...(service === "containerd"
-        ? differences(limit(before.OPEN_FILES), limit(after.OPEN_FILES))
-        : []),
     ];
+    if (service === "containerd")
+      changes.push(...differences(limit(before.OPEN_FILES), limit(after.OPEN_FILES)));
     // The node compares the kubelet's arguments as a text, so another order restarts it too.
     const isReordered = (before.KUBELET_ARGUMENTS ?? "") !== after.KUBELET_ARGUMENTS;
     if (service === "kubelet" && changes.length === 0 && isReordered)
       return ["the order of its arguments"];
-    return previousProfile === nextProfile || changes.length === 0
-      ? changes
-      : [
-          `profile ${previousProfile} → ${nextProfile} (${changes.length} setting${changes.length > 1 ? "s" : ""})`,
-        ];
+    if (previousProfile === nextProfile || changes.length === 0) return changes;
+    const count = `${changes.length} setting${changes.length > 1 ? "s" : ""}`;
+    return [`profile ${previousProfile} → ${nextProfile} (${count})`];
   };
 }
 
 /** Lists changes of a control plane node for which only the run can find out which components restart. */
 function possibleRestarts({ wanted, isAlone }: Situation, updates: readonly Update[]): Action[] {
   const isStacked = wanted.spec.etcd.topology === "stacked";
-  const reasonsOf = ({ before, after }: Update): string =>
-    summarizeChanges([
-      ...differences(otherSettings(kubeadmSettings(before)), otherSettings(kubeadmSettings(after))),
-      ...(wanted.secretFiles === undefined ? ["secretFiles (not known yet)"] : []),
-      ...("ETCD_CAS" in after && wanted.etcdCas === undefined
-        ? ["etcd's CAs (not known yet)"]
-        : []),
-    ]);
+  const reasonsOf = ({ before, after }: Update): string => {
+    const was = otherSettings(kubeadmSettings(before));
+    const is = otherSettings(kubeadmSettings(after));
+    const reasons = [...differences(was, is)];
+    if (wanted.secretFiles === undefined) reasons.push("secretFiles (not known yet)");
+    if ("ETCD_CAS" in after && wanted.etcdCas === undefined)
+      reasons.push("etcd's CAs (not known yet)");
+    return summarizeChanges(reasons);
+  };
   const controlPlaneUpdates = updates.filter(({ after }) => "KUBEADM_CONFIG" in after);
   return hostsByText(controlPlaneUpdates, reasonsOf).map(([why, hosts]) =>
     action("restart", `restart the components that change on ${inTurn(hosts)}: ${why}`, hosts, {

@@ -1,5 +1,9 @@
 // Takes a rotation of keys from one phase to the next, or back. Each phase is one run: in `trust` hosts accept the old and the new keys,
 // in `switch` they sign with the new keys, and `drop` removes the old keys.
+//
+//   none ⇄ trust ⇄ switch → drop
+//
+// The user names the phase in `keys.replace.phase`. The functions here return the next state of the keys, or the reasons for a refusal.
 import type { GivenKey } from "../../../config/clusterConfig";
 import type { Objection } from "../../../config/common/failure";
 import {
@@ -36,13 +40,13 @@ export function withPhase(state: KeyState, former: FormerKeys, asked: AskedKeys)
   }
 
   if (!isUnderWay(replacement)) {
-    const isSame = keys.join() === replacement?.keys.join();
     if (wanted === undefined) return state;
-    if (wanted.phase === "drop" && replacement?.phase === "drop" && isSame) return state;
+    // The stack file may keep the phase `drop` of a finished rotation.
+    const hasSameKeys = keys.join() === replacement?.keys.join();
+    if (wanted.phase === "drop" && replacement?.phase === "drop" && hasSameKeys) return state;
     if (wanted.phase !== "trust") return [notBegunRefusal(wanted.phase, replacement)];
-    return former.hasEnded
-      ? beginRotation(state, keys, former, asked)
-      : [unfinishedRefusal(replacement)];
+    if (!former.hasEnded) return [unfinishedRefusal(replacement)];
+    return beginRotation(state, keys, former, asked);
   }
 
   // Without a list, a key that has become managed since the phase `trust` is left out.
@@ -99,6 +103,7 @@ function beginRotation(
   };
 }
 
+/** Moves a rotation that is under way to a neighboring phase. The phase `drop` completes the rotation, and `none` calls it off. */
 function enterPhase(
   state: KeyState,
   replacement: Replacement,
@@ -107,25 +112,31 @@ function enterPhase(
 ): KeyState {
   const { keys, next } = replacement;
   const { added } = state.secretKeys;
-  // Every API server can decrypt with a key that was added earlier, even if that rotation was called off.
+  // The keys that encrypt Secrets are numbered: `added` is the newest, and `writer` encrypts. Before `switch`, the previous key writes.
+  // Every API server can decrypt with that key, even if the rotation that added it was called off.
   const writer = phase === "switch" || phase === "drop" ? added : added - 1;
-  const moved = {
+  const inPhase = {
     ...state,
     stage: state.stage + 1,
     replacement: { keys, phase, from: replacement.phase, next },
     ...(keys.includes("encryption") && { secretKeys: { added, writer } }),
   };
-  if (isUnderWay(moved.replacement)) return moved;
-  const ended = { ...moved, replacement: { keys, phase, from: replacement.phase, next: {} } };
+  if (isUnderWay(inPhase.replacement)) return inPhase;
+
+  const ended = { ...inPhase, replacement: { keys, phase, from: replacement.phase, next: {} } };
   if (phase === "none") return ended;
-  const old = ownKeyNames.filter((name) => name in next);
+
+  // In `drop`, the new keys become the cluster's keys. The digests of the old keys are kept, so that no rotation brings them back.
+  const replacedNames = ownKeyNames.filter((name) => name in next);
+  const oldDigests = replacedNames.flatMap((name) => digestOf(name, state, former) ?? []);
   return {
     ...ended,
     versions: { ...state.versions, ...next },
-    dropped: [...state.dropped, ...old.flatMap((name) => digestOf(name, state, former) ?? [])],
+    dropped: [...state.dropped, ...oldDigests],
   };
 }
 
+/** The digest of the public key that the cluster has under this name; `undefined` if that key is not known. */
 function digestOf(name: OwnKeyName, state: KeyState, former: FormerKeys): string | undefined {
   const publicPart = publicPartOf(name, state.versions[name], former);
   return publicPart === undefined ? undefined : publicKeyDigest(publicPart);

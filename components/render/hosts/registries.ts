@@ -1,5 +1,10 @@
 // Builds the files with which nodes pull images for the setting `registries`: a `hosts.toml` for containerd with each registry's mirrors,
 // CA and login, and a file with logins for the kubelet. An "API" here is the URL of a registry's `/v2` root.
+//
+// For example, an entry for registry.example.org:5000 with a CA and a login gives these files:
+//   /etc/containerd/certs.d/registry.example.org_5000_/kubeadm-ha-ca.crt
+//   /etc/containerd/certs.d/registry.example.org_5000_/hosts.toml
+//   /.docker/config.json   (only if the registry has no mirror)
 import { stringify } from "smol-toml";
 
 import {
@@ -48,25 +53,35 @@ export function coversDefaultMirror({ registries, mirror }: ImageSources): boole
 /** Builds the files with which containerd and the kubelet use the registries. A CA comes before the files that name it. */
 export function registryFiles(settings: Registries): RegistryFile[] {
   const { registries, mirror, cas } = settings;
-  const secret = (path: string, text: string): RegistryFile => ({ path, mode: "0600", text });
-  const hostsFile = (directory: string, content: object): RegistryFile =>
-    secret(`${directory}/hosts.toml`, `# ${mark}\n${stringify(content)}`);
-  const auths = registries
+  const files: RegistryFile[] = [];
+  for (const [host, pem] of cas) {
+    files.push({ path: caPath(host), mode: "0644", text: `# ${mark}\n${pem}` });
+  }
+  for (const { host } of registries) files.push(hostsFile(host, hostsToml(host, settings)));
+  if (coversDefaultMirror(settings)) {
+    const tables = hostTables(defaultMirrorApis(mirror.images), settings);
+    files.push(hostsFile("_default", { host: tables }));
+  }
+  return [...files, ...kubeletLoginFiles(settings)];
+}
+
+/** Only root can read a `hosts.toml`, because it may have a login. */
+function hostsFile(host: string, content: object): RegistryFile {
+  const text = `# ${mark}\n${stringify(content)}`;
+  return { path: `${directoryOf(host)}/hosts.toml`, mode: "0600", text };
+}
+
+/**
+ * Builds the kubelet's file with logins, if it gets any. The kubelet needs them too, because containerd before 2.1 does not send the header
+ * of a `hosts.toml` to a registry's token service.
+ */
+function kubeletLoginFiles(settings: Registries): RegistryFile[] {
+  const auths = settings.registries
     .filter((entry) => entry.username !== undefined && isAskedAlone(entry, settings))
     .map((entry) => [entry.host, { auth: encodedLogin(entry, settings) }] as const);
-  const logins = JSON.stringify({ comment: mark, auths: Object.fromEntries(auths) });
-  const defaultMirror = { host: hostTables(defaultMirrorApis(mirror.images), settings) };
-  const files = [...cas].map(([host, pem]): RegistryFile => ({
-    path: caPath(host),
-    mode: "0644",
-    text: `# ${mark}\n${pem}`,
-  }));
-  files.push(
-    ...registries.map(({ host }) => hostsFile(directoryOf(host), hostsToml(host, settings))),
-  );
-  if (coversDefaultMirror(settings)) files.push(hostsFile(directoryOf("_default"), defaultMirror));
-  if (auths.length > 0) files.push(secret(kubeletLogins, `${logins}\n`));
-  return files;
+  if (auths.length === 0) return [];
+  const json = JSON.stringify({ comment: mark, auths: Object.fromEntries(auths) });
+  return [{ path: kubeletLogins, mode: "0600", text: `${json}\n` }];
 }
 
 /** Builds the parameter `FILES` of `configure-registries`. */
@@ -87,16 +102,16 @@ export function serverLines(settings: Registries): string {
   const origins = registries
     .filter((entry) => (entry.caFile ?? entry.username) !== undefined && !isMirror(entry))
     .map(({ host }) => `${originOf(host)}/v2`);
+  // A line is "HOST API_ROOT alone|mirrors LOGIN CA". The login and the CA are in base64, or "-".
   const lines = [...mirrors, ...origins].map((api) => {
     const entry = registryEntryFor(api, registries);
-    const ca = entry && cas.get(entry.host);
-    return [
-      entry?.host ?? comparableHostOf(api),
-      api.replace(/^(https:\/\/.+?\/v2)\/.*$/, "$1"),
-      entry && !mirrors.includes(api) && isAskedAlone(entry, settings) ? "alone" : "mirrors",
-      entry?.username === undefined ? "-" : encodedLogin(entry, settings),
-      ca === undefined ? "-" : base64(ca),
-    ].join(" ");
+    const host = entry?.host ?? comparableHostOf(api);
+    const rootWithoutProject = api.replace(/^(https:\/\/.+?\/v2)\/.*$/, "$1");
+    const isAlone = entry && !mirrors.includes(api) && isAskedAlone(entry, settings);
+    const login = entry?.username === undefined ? "-" : encodedLogin(entry, settings);
+    const pem = entry && cas.get(entry.host);
+    const ca = pem === undefined ? "-" : base64(pem);
+    return [host, rootWithoutProject, isAlone ? "alone" : "mirrors", login, ca].join(" ");
   });
   return [...new Set(lines)].join("\n");
 }
@@ -127,7 +142,10 @@ function hostTables(apis: readonly string[], settings: Registries): object {
   return Object.fromEntries(apis.map((api) => [api, { ...common, ...accessTo(api, settings) }]));
 }
 
-/** Returns a host's CA and login. The login is a header: containerd sends it only to this host, and needs no restart when it changes. */
+/**
+ * Returns a host's CA and login. The login is an HTTP header, which containerd sends only to this host. containerd's own settings for
+ * logins would need a restart for each change, and `ctr` ignores them.
+ */
 function accessTo(url: string, settings: Registries): object {
   const entry = registryEntryFor(url, settings.registries);
   return {

@@ -36,25 +36,40 @@ export function containerdConfig(settings: Tree): string {
 
 /** Builds the file for containerd 2 (format version 3). Each setting goes where containerd's own conversion would put it. */
 export function containerd2Config(settings: Tree): string {
-  const { sandbox_image: sandbox, cni, containerd, ...rest } = criSettings(settings);
-  const [server, others] = split(rest, serverKeys);
-  const [images, runtime] = split(others, [...imageKeys, ...newImageKeys]);
-  const [snapshots, { runtimes, ...runtimeDefaults }] = split(containerd, snapshotKeys);
-  const { bin_dir: binaries, ...network } = asTree(cni);
-  const pinned = sandbox === undefined ? {} : { pinned_images: { sandbox } };
-  const converted = Object.entries(asTree(runtimes)).map(([name, runtimeSettings]) => {
-    const { sandbox_mode: sandboxer, ...kept } = asTree(runtimeSettings);
-    return [name, { sandboxer, ...kept }] as const;
-  });
+  // containerd 2 has divided the CRI plugin's section among three plugins: the server, the images and the runtime.
+  const { sandbox_image: sandboxImage, cni, containerd, ...topLevel } = criSettings(settings);
+  const [serverSettings, notForServer] = split(topLevel, serverKeys);
+  const [imageSettings, runtimeSettings] = split(notForServer, [...imageKeys, ...newImageKeys]);
+  const [snapshotSettings, { runtimes, ...runtimeDefaults }] = split(containerd, snapshotKeys);
+
+  // `sandbox_image` becomes `pinned_images.sandbox`, and the snapshotter's settings move to the images.
+  const pinned = sandboxImage === undefined ? {} : { pinned_images: { sandbox: sandboxImage } };
+  const imagesPlugin = merge({ ...pinned, ...snapshotSettings }, imageSettings);
+  const runtimePlugin = {
+    ...runtimeSettings,
+    cni: convertedCni(cni),
+    containerd: { ...runtimeDefaults, runtimes: convertedRuntimes(runtimes) },
+  };
   return configFile(3, {
-    [criPlugins.images]: merge({ ...pinned, ...snapshots }, images),
-    [criPlugins.runtime]: {
-      ...runtime,
-      cni: { bin_dirs: binaries === undefined ? undefined : [binaries], ...network },
-      containerd: { ...runtimeDefaults, runtimes: Object.fromEntries(converted) },
-    },
-    ...(Object.keys(server).length > 0 && { [criPlugins.server]: server }),
+    [criPlugins.images]: imagesPlugin,
+    [criPlugins.runtime]: runtimePlugin,
+    ...(Object.keys(serverSettings).length > 0 && { [criPlugins.server]: serverSettings }),
   });
+}
+
+/** In containerd 2, `bin_dir` becomes the list `bin_dirs`. */
+function convertedCni(cni: unknown): Tree {
+  const { bin_dir: directory, ...others } = asTree(cni);
+  return { bin_dirs: directory === undefined ? undefined : [directory], ...others };
+}
+
+/** In containerd 2, each runtime's `sandbox_mode` becomes `sandboxer`. */
+function convertedRuntimes(runtimes: unknown): Tree {
+  const entries = Object.entries(asTree(runtimes)).map(([name, runtime]) => {
+    const { sandbox_mode: sandboxer, ...others } = asTree(runtime);
+    return [name, { sandboxer, ...others }] as const;
+  });
+  return Object.fromEntries(entries);
 }
 
 /** Builds the parameters with both files. */

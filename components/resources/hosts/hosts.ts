@@ -1,5 +1,6 @@
 // Takes all hosts from their entries in the stack file to prepared machines, in two phases. First every host is checked by its preflight,
 // and the results are compared. Only then is each host claimed, and gets its packages.
+// To claim a host is to register the Commands that erase it when its entry leaves the stack file (removable.ts).
 import * as pulumi from "@pulumi/pulumi";
 import * as random from "@pulumi/random";
 
@@ -77,15 +78,8 @@ export class Hosts {
    * @param name the prefix of the logical names of all resources.
    */
   static async create(name: string, args: HostsArgs): Promise<Hosts> {
-    const { config, state, clusterId, isAdopted, workersWait, parent } = args;
-    const { spec, lostHosts } = config;
-    const argsOf = (entry: HostEntry): HostArgs => ({
-      ...entry,
-      config: configOfHost(config, entry),
-      state,
-      clusterId,
-    });
-    const allHosts = hostEntriesOf(spec).map(argsOf);
+    const { config, workersWait, parent } = args;
+    const allHosts = hostEntriesOf(config.spec).map((entry) => hostArgsOf(entry, args));
     const waiting = new Map(
       allHosts
         .filter(({ role }) => workersWait && role === "worker")
@@ -93,57 +87,10 @@ export class Hosts {
     );
     const notWaiting = allHosts.filter(({ host }) => !waiting.has(host.name));
     const checked = await checkMachines(name, notWaiting, parent);
-    const { machines, ready } = checked;
-
-    // The protection of a cluster that is taken over needs all claims first. Other claims are registered with their hosts, in batches.
-    const claims = new Map(
-      isAdopted ? machines.map((machine) => [machine, claimMachine(machine, ready)]) : [],
-    );
-    const claimed = [...claims.values()].map(({ claim }) => claim);
-    const protection = isAdopted ? [protectAdopted(name, spec, claimed, parent)] : [];
-    const hostOn = (machine: Machine, dependsOn: readonly pulumi.Resource[] = []): Host =>
-      new Host(machine, claims.get(machine) ?? claimMachine(machine, ready), protection, dependsOn);
-
-    // In a running cluster, the first control plane node is prepared before the other nodes, as a canary. It shows whether the new packages
-    // and images are available, and whether containerd works with a new proxy.
-    const { name: firstName } = firstControlPlaneOf(spec);
-    const awaiting = awaitingAdmission(machines, state);
-    const admitted = machines.filter((machine) => !awaiting.has(machine));
-    const canaryMachines = admitted.filter(
-      (machine) => machine.name === firstName && machine.wasPrepared,
-    );
-    const canaries = canaryMachines.map((machine) => hostOn(machine));
-    const canariesPrepared = canaries.map((host) => host.prepared);
-    const others = await inBatches(
-      admitted.filter((machine) => !canaryMachines.includes(machine)),
-      (machine) => hostOn(machine, isKubernetesNode(machine.role) ? canariesPrepared : []),
-      (host) => host.prepared,
-    );
-
-    // New hosts come last, when the firewalls of the other hosts admit them.
-    const admissions = [...canaries, ...others].map((host) => host.prepared);
-    if (awaiting.size > 0)
-      admissions.push(...admitOnRemovedHosts(state, config, { parent, dependsOn: [ready] }));
-    const newcomers = await inBatches(
-      [...awaiting],
-      (machine) => hostOn(machine, admissions),
-      (host) => host.prepared,
-    );
-
-    // A host is lost if it has `gone: true`, or if its entry was deleted and another entry has its address. Lost hosts are not contacted.
-    for (const args of lostHosts.map(argsOf)) {
-      new LostHost(`${name}-${args.host.name}`, args, ready, { parent });
-    }
-    for (const superseded of supersededHosts(state, [...hostEntriesOf(spec), ...lostHosts])) {
-      // A lost host keeps the settings that the state has, so those of any entry will do.
-      const args = argsOf({
-        ...superseded.successor,
-        host: { ...superseded.successor.host, gone: true },
-      });
-      new LostHost(`${name}-${superseded.name}`, args, ready, { parent });
-    }
+    const hosts = await prepareMachines(name, args, checked);
+    registerLostHosts(name, args, checked.ready);
     warnOfMaintenance(allHosts);
-    return new Hosts(name, parent, checked, [...canaries, ...others, ...newcomers], waiting);
+    return new Hosts(name, parent, checked, hosts, waiting);
   }
 
   /** Whether {@link withWorkers} has anything to register. */
@@ -264,13 +211,72 @@ function checkTogether(machines: readonly Machine[], earlier?: CheckedMachines):
     const results = hosts.map((host, i): [string, pulumi.Input<string>] => {
       // A recheck stays in the state after its conflict is fixed, because it has the host's newer output.
       const suspected = conflicts.get(host.name) ?? (host.wasRechecked ? "" : undefined);
-      return [
-        host.name,
-        suspected === undefined ? (printed[i] ?? "") : host.recheck(suspected).stdout,
-      ];
+      if (suspected === undefined) return [host.name, printed[i] ?? ""];
+      return [host.name, host.recheck(suspected).stdout];
     });
     return pulumi.output({ ...before, ...Object.fromEntries(results) });
   });
+}
+
+/** Registers the claim and the preparation of each checked machine: first a canary, then the others, and last those behind a firewall. */
+async function prepareMachines(
+  name: string,
+  { config, state, isAdopted, parent }: HostsArgs,
+  { machines, ready }: CheckedMachines,
+): Promise<Host[]> {
+  // The protection of a cluster that is taken over needs all claims first. Other claims are registered with their hosts, in batches.
+  const earlyClaims = new Map(
+    isAdopted ? machines.map((machine) => [machine, claimMachine(machine, ready)]) : [],
+  );
+  const claimed = [...earlyClaims.values()].map(({ claim }) => claim);
+  const protection = isAdopted ? [protectAdopted(name, config.spec, claimed, parent)] : [];
+  const prepare = (machine: Machine, dependsOn: readonly pulumi.Resource[] = []): Host => {
+    const claim = earlyClaims.get(machine) ?? claimMachine(machine, ready);
+    return new Host(machine, claim, protection, dependsOn);
+  };
+
+  // In a running cluster, the first control plane node is prepared before the other nodes, as a canary. It shows whether the new packages
+  // and images are available, and whether containerd works with a new proxy.
+  const { name: firstName } = firstControlPlaneOf(config.spec);
+  const isCanary = (machine: Machine): boolean => machine.name === firstName && machine.wasPrepared;
+  const awaiting = awaitingAdmission(machines, state);
+  const admitted = machines.filter((machine) => !awaiting.has(machine));
+  const canaries = admitted.filter(isCanary).map((machine) => prepare(machine));
+  const canariesPrepared = canaries.map((host) => host.prepared);
+  const others = await inBatches(
+    admitted.filter((machine) => !isCanary(machine)),
+    (machine) => prepare(machine, isKubernetesNode(machine.role) ? canariesPrepared : []),
+    (host) => host.prepared,
+  );
+
+  // New hosts come last, when the firewalls of the other hosts admit them.
+  const admissions = [...canaries, ...others].map((host) => host.prepared);
+  if (awaiting.size > 0)
+    admissions.push(...admitOnRemovedHosts(state, config, { parent, dependsOn: [ready] }));
+  const newcomers = await inBatches(
+    [...awaiting],
+    (machine) => prepare(machine, admissions),
+    (host) => host.prepared,
+  );
+  return [...canaries, ...others, ...newcomers];
+}
+
+/** A host is lost if it has `gone: true`, or if its entry was deleted and another entry has its address. Lost hosts are not contacted. */
+function registerLostHosts(name: string, args: HostsArgs, ready: pulumi.Resource): void {
+  const { config, state, parent } = args;
+  for (const entry of config.lostHosts) {
+    new LostHost(`${name}-${entry.host.name}`, hostArgsOf(entry, args), ready, { parent });
+  }
+  const entries = [...hostEntriesOf(config.spec), ...config.lostHosts];
+  for (const { name: hostName, successor } of supersededHosts(state, entries)) {
+    // A lost host keeps the settings that the state has, so those of any entry will do.
+    const entry = { ...successor, host: { ...successor.host, gone: true } };
+    new LostHost(`${name}-${hostName}`, hostArgsOf(entry, args), ready, { parent });
+  }
+}
+
+function hostArgsOf(entry: HostEntry, { config, state, clusterId }: HostsArgs): HostArgs {
+  return { ...entry, config: configOfHost(config, entry), state, clusterId };
 }
 
 /** Warns of the user's own firewall. Only a new host gets the warning, because the state keeps a preflight's output for later runs. */

@@ -17,8 +17,10 @@ import type { ClusterContext } from "./clusterContext";
 
 /** The turns of one run. A turn's two Commands only exist once a run has needed them, and only run when the plan has that turn. */
 export class Turns {
+  /** The turns of the plan, by their step and node, such as `update-w1`. */
   private readonly planned: ReadonlyMap<string, PlannedTurn>;
   private readonly repaired: ReadonlySet<string>;
+  /** The parent of all Commands. The first turn creates it. */
   private part?: pulumi.Resource;
 
   /** @param firstControlPlane the node that runs both Commands of each turn, once it has the administrator's credential. */
@@ -49,17 +51,22 @@ export class Turns {
     const key = `${step}-${node.name}`;
     const turn = this.planned.get(key);
     const isPlanned = turn !== undefined;
-    if (!isPlanned && !state.has(`begin-${key}`)) return register(dependencies);
+    const hasHadTurn = state.has(`begin-${key}`);
+    // The Commands of an earlier turn stay registered, because Pulumi would otherwise delete them.
+    if (!isPlanned && !hasHadTurn) return register(dependencies);
 
     // Each planned turn gets a new number, so that `begin-turn` also runs again before the retry of a step that has failed.
     const lastBeginning = state.registered(`begin-${key}`);
-    const number = String(Number(lastBeginning?.TURN_NUMBER ?? 0) + (isPlanned ? 1 : 0));
+    const lastNumber = Number(lastBeginning?.TURN_NUMBER ?? 0);
+    const number = String(isPlanned ? lastNumber + 1 : lastNumber);
     const hasEnded = state.registered(`end-${key}`)?.TURN_NUMBER === number;
     const { BEFORE_NODE, AFTER_NODE } = userCommandsOf(spec.kubernetes.rollout);
     const shared = { NODE: node.name, CALLER: "pulumi up", ...rulesParameter(turnRulesOf(spec)) };
     // Without a turn, `pulumi up --replace` still runs these steps, and they must then do nothing.
     const kind = turn?.kind ?? "none";
-    const begin = runStep(this.firstControlPlane.host.forCluster, "begin-turn", {
+    const site = this.firstControlPlane.host.forCluster;
+    const beforeBegin = [...dependencies, this.firstControlPlane.secretsInstalled];
+    const begin = runStep(site, "begin-turn", {
       resource: `begin-${key}`,
       parameters: {
         ...shared,
@@ -69,16 +76,15 @@ export class Turns {
         BEFORE_NODE,
         AFTER_NODE,
       },
-      ...this.optionsOf(number, isPlanned, [
-        ...dependencies,
-        this.firstControlPlane.secretsInstalled,
-      ]),
+      ...this.optionsOf(number, isPlanned, beforeBegin),
     });
+
+    const disturbingStep = register([...dependencies, begin]);
 
     // A turn is left over if an earlier run has begun it and not ended it. It is called off if its node is repaired or in maintenance.
     const isLeftOver = !isPlanned && !hasEnded;
     const isCalledOff = !isPlanned && (this.repaired.has(node.name) || node.mode === "maintenance");
-    return runStep(this.firstControlPlane.host.forCluster, "end-turn", {
+    return runStep(site, "end-turn", {
       resource: `end-${key}`,
       parameters: {
         ...shared,
@@ -86,7 +92,7 @@ export class Turns {
         TURN_BEGUN: isCalledOff ? "no" : begin.stdout.apply(hasBegun),
         AFTER_NODE,
       },
-      ...this.optionsOf(number, !hasEnded, [register([...dependencies, begin])]),
+      ...this.optionsOf(number, !hasEnded, [disturbingStep]),
     });
   }
 
