@@ -1,5 +1,8 @@
 // Builds the ValidatingAdmissionPolicies of the setting `ingress`. They refuse objects that would be unsafe with Traefik, where no option
 // of Traefik switches the behavior off: for example, an Ingress that asks for a login with an annotation that Traefik ignores.
+//
+// The policies are written in CEL. There, `object` is the new object, `oldObject` is the stored one or null, and `a.?b.orValue(c)` is
+// `a?.b ?? c`. A validation's expression must be true, or else the API refuses the object.
 import { nginxAnnotationPrefix, traefikClass } from "../constants/builtInAddons";
 import type { IngressSpec } from "../schema/spec";
 import { admissionPolicy } from "./admission";
@@ -55,6 +58,7 @@ function annotationPolicy(
         },
       ],
       variables: [
+        // `all` has the Ingress's annotations, `kept` those that it may keep, and `changed` the keys of the others.
         { name: "all", expression: annotationsOf("object") },
         { name: "kept", expression: `${hasSameRoutes} ? ${annotationsOf("oldObject")} : {}` },
         {
@@ -76,14 +80,20 @@ const onlyWithConditions = {
   passthrough: `variables.all[?"${nginxAnnotationPrefix}ssl-passthrough"].orValue("false") != "false"`,
 } as const;
 
+/** Turns a rule into a validation, which passes in an exempt namespace, if `onlyWith` does not hold, or if no annotation is refused. */
 function validationOf({ key, value, unless, onlyWith, exempt, problem, fix }: AnnotationRule) {
-  const matches = (pattern: string): string => `variables.all[key].matches(${celLiteral(pattern)})`;
-  const refused = `variables.changed.filter(key, key.matches(${celLiteral(key)}) && ${matches(value)} && !${matches(unless)})`;
-  const exemption = exempt.length > 0 ? `request.namespace in ${celLiteral(exempt)} || ` : "";
-  const otherShape = onlyWith === undefined ? "" : `!(${onlyWithConditions[onlyWith]}) || `;
+  const keyMatches = `key.matches(${celLiteral(key)})`;
+  const valueMatches = (pattern: string): string =>
+    `variables.all[key].matches(${celLiteral(pattern)})`;
+  const refusedKeys = `variables.changed.filter(key, ${keyMatches} && ${valueMatches(value)} && !${valueMatches(unless)})`;
+  const waysToPass: string[] = [];
+  if (exempt.length > 0) waysToPass.push(`request.namespace in ${celLiteral(exempt)}`);
+  if (onlyWith !== undefined) waysToPass.push(`!(${onlyWithConditions[onlyWith]})`);
+  waysToPass.push(`size(${refusedKeys}) == 0`);
+  const advice = celLiteral(` ${problem}; ${fix}`);
   return {
-    expression: `${exemption}${otherShape}size(${refused}) == 0`,
-    messageExpression: `"the annotation " + ${refused}[0] + ${celLiteral(` ${problem}; ${fix}`)}`,
+    expression: waysToPass.join(" || "),
+    messageExpression: `"the annotation " + ${refusedKeys}[0] + ${advice}`,
   };
 }
 
@@ -125,7 +135,10 @@ function pathPolicy(
   const isNew = "oldObject == null || oldObject.?data[?key] != object.?data[?key]";
   // No path is longer than this, even in base64. Searching a large bundle of CAs could exceed the API server's cost limit for CEL.
   const isShort = "size(object.data[key]) < 6000";
-  const paths = `${celLiteral(keys)}.filter(key, key in object.data && ${isShort} && (${isNew}) && ${isPath("object.data[key]")})`;
+  const isRefused = ["key in object.data", isShort, `(${isNew})`, isPath("object.data[key]")].join(
+    " && ",
+  );
+  const paths = `${celLiteral(keys)}.filter(key, ${isRefused})`;
   return admissionPolicy(
     `tls-${resource}`,
     { apiGroups: [""], resources: [resource] },
@@ -146,8 +159,11 @@ function pathPolicy(
  * so the patterns match the encoded text, once for each of a byte's three positions. PEM may have a comment with a slash before its dashes.
  */
 function secretPolicy(): object[] {
+  // For example, "/etc/key" is "L2V0Yy9rZXk=", in which "L2" shows the slash at the beginning.
   const beginsLikePath = "L[g-z0-9+/]|[YZa-e]";
+  // Four characters encode three bytes. After any number of such groups, the slash is the first, the second or the third byte.
   const hasSlash = "(....)*(L[w-z0-9+/]|.[CSiy][89+/]|..[AEIMQUYcgkosw048]v)";
+  // These are the three encodings of the "-----B" with which PEM begins.
   const hasDashes = "LS0tLS1C|0tLS0tQk|tLS0tLUJ";
   return pathPolicy(
     "secrets",

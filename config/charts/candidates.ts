@@ -46,53 +46,66 @@ export function candidatesOf(
   const usersValues = [subject.call.values, yamlIn(valuesFileOf(subject.entry))];
   const comparisons = [...actions.values()].flat().map((tokens) => tokens.join(""));
 
-  const settingsOf = (source: string): (readonly [ValueGuess, number])[] => {
+  const guessesOfTemplate = (source: string): RankedGuess[] => {
+    // `charts` leads from the top chart down to the subchart that has the template, and `keys` is that subchart's place in the values.
     const { file, charts } = templateOriginOf(source, files);
     const { keys } = charts.at(-1) as ChartDirectory;
     const defaults = charts.map((chart) => yamlIn(files.get(`${chart.folder}values.yaml`)));
     const knownPaths = leafPathsIn(defaults.at(-1));
-    return mentionsIn(actions.get(file) ?? [], helpers, knownPaths).flatMap(
-      ([ownPath, distance]) => {
-        const isGlobal = ownPath.startsWith("global.");
-        const pathFrom = (depth: number): string =>
-          [...(isGlobal ? [] : keys.slice(depth)), ownPath].join(".");
-        const present = [
-          ...usersValues.map((values) => valueAt(values, pathFrom(0))),
-          ...defaults.map((values, depth) => valueAt(values, pathFrom(depth))),
-        ].find((value) => value !== undefined);
-        return guessesFor(ownPath, present, distance, comparisons).map(
-          (guess) => [{ ...guess, path: pathFrom(0) }, distance + Number(isGlobal) / 2] as const,
-        );
-      },
-    );
+    const mentions = mentionsIn(actions.get(file) ?? [], helpers, knownPaths);
+    return mentions.flatMap(([ownPath, distance]) => {
+      // What the subchart `db` calls `auth.password` is `db.auth.password` in the top chart (depth 0). A global value has only one path.
+      const isGlobal = ownPath.startsWith("global.");
+      const pathFrom = (depth: number): string =>
+        [...(isGlobal ? [] : keys.slice(depth)), ownPath].join(".");
+      const valuesByPrecedence = [
+        ...usersValues.map((values) => valueAt(values, pathFrom(0))),
+        ...defaults.map((values, depth) => valueAt(values, pathFrom(depth))),
+      ];
+      const present = valuesByPrecedence.find((value) => value !== undefined);
+      const rank = isGlobal ? distance + 0.5 : distance;
+      return guessesFor(ownPath, present, distance, comparisons).map((guess) => ({
+        guess: { ...guess, path: pathFrom(0) },
+        rank,
+      }));
+    });
   };
 
-  return (sources) => {
-    const ranked = [...new Set(sources)].flatMap(settingsOf).sort(([, a], [, b]) => a - b);
-    const uniqueOfKind = (candidates: typeof ranked, kind: ValueGuess["kind"]): ValueGuess[] => {
-      const unique = new Map(candidates.map(([guess]) => [JSON.stringify(guess), guess]));
-      return [...unique.values()].filter((guess) => guess.kind === kind);
-    };
-    const secrets = uniqueOfKind(ranked, "secret");
-    const choices = uniqueOfKind(ranked, "choice");
-    // Some values only help together: a certificate needs its key, and one field may contain several passwords.
-    const parentOf = ({ path }: ValueGuess): string => path.replace(/[^.]*$/, "");
-    const siblingSets = secrets.map((secret) =>
-      secrets.filter((other) => parentOf(other) === parentOf(secret)),
-    );
-    const inGeneratingActions = ranked.filter(([, distance]) => distance === 0);
-    const sets = [...siblingSets, uniqueOfKind(inGeneratingActions, "secret")];
-    const eachAlone = (guesses: readonly ValueGuess[]): ValueGuess[][] =>
-      guesses.map((guess) => [guess]);
-    return [
-      ...eachAlone(secrets.slice(0, 8)),
-      ...sets.filter((set) => set.length > 1),
-      ...eachAlone(uniqueOfKind(ranked, "name")),
-      ...eachAlone(choices.filter(({ value }) => value !== false)),
-      ...eachAlone(choices.filter(({ value }) => value === false)),
-      ...eachAlone(secrets.slice(8)),
-    ];
-  };
+  return (sources) => setsToTry([...new Set(sources)].flatMap(guessesOfTemplate));
+}
+
+/** A guess, and its value's distance from a generating action. At the same distance, a global value ranks after a chart's own value. */
+interface RankedGuess {
+  readonly guess: ValueGuess;
+  readonly rank: number;
+}
+
+/** Orders the guesses, and combines them into the sets that are each tried in one rendering. */
+function setsToTry(guesses: readonly RankedGuess[]): ValueGuess[][] {
+  const ranked = guesses.toSorted((a, b) => a.rank - b.rank);
+  const secrets = uniqueOfKind(ranked, "secret");
+  const choices = uniqueOfKind(ranked, "choice");
+  // Some values only help together: a certificate needs its key, and one field may contain several passwords.
+  const parentOf = ({ path }: ValueGuess): string => path.replace(/[^.]*$/, "");
+  const siblingSets = secrets.map((secret) =>
+    secrets.filter((other) => parentOf(other) === parentOf(secret)),
+  );
+  const inGeneratingActions = ranked.filter(({ rank }) => rank === 0);
+  const sets = [...siblingSets, uniqueOfKind(inGeneratingActions, "secret")];
+  const eachAlone = (some: readonly ValueGuess[]): ValueGuess[][] => some.map((guess) => [guess]);
+  return [
+    ...eachAlone(secrets.slice(0, 8)),
+    ...sets.filter((set) => set.length > 1),
+    ...eachAlone(uniqueOfKind(ranked, "name")),
+    ...eachAlone(choices.filter(({ value }) => value !== false)),
+    ...eachAlone(choices.filter(({ value }) => value === false)),
+    ...eachAlone(secrets.slice(8)),
+  ];
+}
+
+function uniqueOfKind(ranked: readonly RankedGuess[], kind: ValueGuess["kind"]): ValueGuess[] {
+  const unique = new Map(ranked.map(({ guess }) => [JSON.stringify(guess), guess]));
+  return [...unique.values()].filter((guess) => guess.kind === kind);
 }
 
 /** What to try for a value, given its present setting: turn a switch off, fill an empty value, or pick another choice. */
@@ -109,6 +122,7 @@ function guessesFor(
     return distance === 0 || usualNames.secret.test(path) ? [{ kind: "secret" }] : [];
   }
   if (typeof present !== "string" || !usualNames.choice.test(path)) return [];
+  // The other choices are the texts with which the templates compare the value, as in `eq .Values.tls.method "cronJob"`.
   const compared = new RegExp(`\\.Values\\.${path.replace(/\W/g, "\\$&")} +"([\\w-]+)"`, "g");
   return actions
     .flatMap((action) => [...action.matchAll(compared)].map(([, value = ""]) => value))
@@ -125,8 +139,12 @@ function helpersIn(templates: readonly Actions[]): Map<string, Actions> {
   for (const actions of templates) {
     let helperActions: (readonly string[])[] = [];
     for (const tokens of actions) {
-      if (tokens[0] === "define") helpers.set(tokens.at(-1) ?? "", (helperActions = []));
-      else helperActions.push(tokens);
+      if (tokens[0] === "define") {
+        helperActions = [];
+        helpers.set(tokens.at(-1) ?? "", helperActions);
+      } else {
+        helperActions.push(tokens);
+      }
     }
   }
   return helpers;
@@ -138,10 +156,15 @@ function mentionsIn(
   helpers: ReadonlyMap<string, Actions>,
   knownPaths: readonly string[],
 ): Mention[] {
+  // Returns these actions, and those of every helper that they reach. The loop over a Set also visits what is added meanwhile.
   const withHelpers = (actions: Actions): Actions[] => {
     const bodies = new Set([actions]);
-    for (const body of bodies)
-      for (const word of body.flat()) bodies.add(helpers.get(word) ?? actions);
+    for (const body of bodies) {
+      for (const word of body.flat()) {
+        const helper = helpers.get(word);
+        if (helper !== undefined) bodies.add(helper);
+      }
+    }
     return [...bodies];
   };
   const generates = (actions: Actions): boolean =>

@@ -1,6 +1,8 @@
 // Finds out which calls of Helm's `lookup` really run in a chart, so that cautions.ts can warn of them: `lookup` reads the cluster, and
 // finds nothing under `helm template`. In a copy of the chart, each call is redirected to a template of ours, the "probe". The probe
 // answers a call for one of the chart's own Secrets or ConfigMaps. For any other object it fails, with the call's arguments in its error.
+//
+// A search for the word would not do: it would warn of nearly every chart that includes Bitnami's library.
 import { isTree, valueAt } from "../common/tree";
 import { namesNamespace } from "../sources/addons";
 import { tokensOf, withActions } from "./actions";
@@ -37,6 +39,8 @@ const maxTemplates = 12;
  * Searches a chart for calls of `lookup`. A helper may have no access to the chart's context, so the probe can only report by failing.
  * Helm's error names the template, in which the probe is then silenced, and the next rendering finds the next template.
  *
+ * A result that one template hands to another is only reported for the first.
+ *
  * @param modes the values of `.Release.IsUpgrade` to try, because an upgrade can take other branches.
  */
 export function lookupsOf(
@@ -53,8 +57,9 @@ export function lookupsOf(
   const foreign: Lookup[] = [];
   const kept: Change[] = [];
   for (const isUpgrade of modes) {
+    // First the probe finds nothing, as on a new cluster. A rendering that fails is a string: Helm's error.
     let withNothingFound = render(isUpgrade, false);
-    for (; typeof withNothingFound === "string"; withNothingFound = render(isUpgrade, false)) {
+    while (typeof withNothingFound === "string") {
       const lookup = lookupIn(withNothingFound);
       if (lookup === undefined) return { foreign, kept, gap: withNothingFound };
       if (foreign.length === maxTemplates) {
@@ -62,9 +67,11 @@ export function lookupsOf(
       }
       foreign.push(lookup);
       silenceProbeIn(lookup.source, copy, subject);
+      withNothingFound = render(isUpgrade, false);
     }
-    const withOwnFound =
-      Object.keys(ownByArguments).length === 0 ? withNothingFound : render(isUpgrade, true);
+    // Then the probe finds the chart's own objects with other contents. What changes is what the chart would keep from the cluster.
+    const hasOwnObjects = Object.keys(ownByArguments).length > 0;
+    const withOwnFound = hasOwnObjects ? render(isUpgrade, true) : withNothingFound;
     if (typeof withOwnFound !== "string") {
       kept.push(...changesBetween(withNothingFound, withOwnFound));
       continue;
@@ -84,17 +91,21 @@ function redirectToProbe(action: string): string {
   const [, name, context] = /^\s*template\s+("[^"]*")(.*)$/s.exec(action) ?? [];
   const text = name === undefined ? action : `include ${name} (${context?.trim() || '""'})`;
   const ending = ` | include \`${probe}\` | fromJson `;
+  // A call ends at the next `)` or `|` with the call's own depth of parentheses, or else at the end of the action.
   const openCallDepths: number[] = [];
   let depth = 0;
-  const tokens = tokensOf(text).map((token) => {
-    const endsCall = (token === ")" || token === "|") && openCallDepths.at(-1) === depth;
-    if (endsCall) openCallDepths.pop();
-    depth += Number(token === "(") - Number(token === ")");
-    if (token !== "lookup") return endsCall ? ending + token : token;
-    openCallDepths.push(depth);
-    return "list";
-  });
-  return tokens.join("") + ending.repeat(openCallDepths.length);
+  let result = "";
+  for (const token of tokensOf(text)) {
+    if ((token === ")" || token === "|") && openCallDepths.at(-1) === depth) {
+      openCallDepths.pop();
+      result += ending;
+    }
+    if (token === "(") depth++;
+    if (token === ")") depth--;
+    if (token === "lookup") openCallDepths.push(depth);
+    result += token === "lookup" ? "list" : token;
+  }
+  return result + ending.repeat(openCallDepths.length);
 }
 
 /** The probe's template. @param findsOwn whether it returns the chart's own objects, or an empty result as on a new cluster. */
@@ -107,7 +118,7 @@ function probeText(ownByArguments: Readonly<Record<string, unknown>>, findsOwn: 
   {{- end }}`;
 }
 
-/** The chart's Secrets and ConfigMaps with made-up values, by the arguments with which `lookup` finds them. */
+/** The chart's Secrets and ConfigMaps with made-up values, by the arguments with which `lookup` finds them: "v1/Secret/shop/login". */
 function ownObjects({ objects }: Rendering, namespace: string): Record<string, unknown> {
   const otherValue = Buffer.from("other").toString("base64");
   const entries = objects
@@ -116,14 +127,11 @@ function ownObjects({ objects }: Rendering, namespace: string): Record<string, u
     .map((object): [string, unknown] => {
       const { data, stringData, ...rest } = object.value;
       const keys = [data, stringData].filter(isTree).flatMap((values) => Object.keys(values));
+      const madeUpData = Object.fromEntries(keys.map((key) => [key, otherValue]));
+      const itsNamespace = namesNamespace(object) ? object.namespace : namespace;
       return [
-        [
-          "v1",
-          object.kind,
-          namesNamespace(object) ? object.namespace : namespace,
-          object.name,
-        ].join("/"),
-        { ...rest, data: Object.fromEntries(keys.map((key) => [key, otherValue])) },
+        ["v1", object.kind, itsNamespace, object.name].join("/"),
+        { ...rest, data: madeUpData },
       ];
     });
   return Object.fromEntries(entries);
@@ -134,13 +142,11 @@ function lookupIn(error: string): Lookup | undefined {
   const source = failedTemplateIn(error);
   const [, encoded] = new RegExp(`${probe} ([\\w+/=]+)`).exec(error) ?? [];
   if (source === undefined || encoded === undefined) return undefined;
-  const [, kind, namespace, name] = JSON.parse(
-    Buffer.from(encoded, "base64").toString(),
-  ) as string[];
-  const wanted = name
-    ? `the ${kind} ${namespace ? `${namespace}/` : ""}${name}`
-    : `each ${kind}${namespace ? ` in ${namespace}` : ""}`;
-  return { source, wanted };
+  const argumentsJson = Buffer.from(encoded, "base64").toString();
+  const [, kind, namespace, name] = JSON.parse(argumentsJson) as string[];
+  // Without a name, `lookup` lists all objects of the kind.
+  if (!name) return { source, wanted: namespace ? `each ${kind} in ${namespace}` : `each ${kind}` };
+  return { source, wanted: namespace ? `the ${kind} ${namespace}/${name}` : `the ${kind} ${name}` };
 }
 
 /**
@@ -154,6 +160,7 @@ function silenceProbeIn(
 ): void {
   const { file } = templateOriginOf(source, files);
   const text = withActions(files.get(file) ?? "", redirectToProbe);
+  // Helm renders no file whose name begins with an underscore: templates/a.yaml becomes templates/_kubeadm-ha.lookup.a.yaml.
   const helperPathOf = (path: string): string => path.replace(/[^/]*$/, `_${probe}.$&`);
   const name = `${String(valueAt(yamlIn(files.get("Chart.yaml")), "name"))}/${helperPathOf(source)}`;
   copy.write(helperPathOf(file), text);

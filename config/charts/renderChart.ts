@@ -47,73 +47,116 @@ export function renderChart(
   cluster: Capabilities,
   secrets: ChartSecrets | undefined,
 ): RenderedChart {
-  const { values } = entry.chart;
-  const names = secretNamesIn(values);
-  const placeholders = names.map((name) => `{{secret.${name}}}`).join(", ");
-  const standInValues = valuesWith(
-    values,
-    Object.fromEntries(names.map((name) => [name, standIn])),
-  );
-  const realValues = secrets && names.length > 0 ? valuesWith(values, secrets) : undefined;
-  let call: TemplateCall = { ...cluster, values: standInValues, skipsSchema: names.length > 0 };
-  const render = (overrides: Partial<TemplateCall> = {}): Rendering | string =>
-    renderWithHelm(helm, entry, archive, { ...call, zone: firstZone, ...overrides });
-  const renderShown = (zone = firstZone): Rendering => {
-    const rendering = render({ zone });
-    if (typeof rendering !== "string") return requireApplicable(rendering);
-    if (realValues === undefined || typeof render({ values: realValues }) === "string") {
-      throw new ChartFault(`cannot be rendered: ${rendering}`);
-    }
-    const message = `the chart refuses a stand-in for ${placeholders}, so a preview could not hide the secret: ${rendering}; ${ownSecretAdvice}`;
-    throw new ChartFault(message, "values");
-  };
+  const renderer = new ChartRenderer(helm, entry, archive, cluster, secrets);
+  const firstShown = renderer.shownWithOwnApis();
 
-  let shown = renderShown();
-  // Helm installs `crds/` before it renders the templates, so the templates must see the APIs of those CRDs.
-  const ownApis = apisDefinedBy(
-    shown.objects.filter(isFromCrds).flatMap((document) => document.objects),
-  );
-  if (ownApis.some((api) => !call.apis.includes(api))) {
-    call = { ...call, apis: [...call.apis, ...ownApis] };
-    shown = renderShown();
-  }
   // A second rendering, at a later time and in another time zone, shows random values and timestamps.
-  const subject = { helm, entry, archive, call: { ...call, zone: firstZone } };
+  const subject = { helm, entry, archive, call: { ...renderer.call, zone: firstZone } };
   awaitNextSecond(subject);
-  const shownAgain = renderShown(secondZone);
-  const skippedHooks = entry.chart.uninstallHooks === true ? {} : skippedHooksOf(shown, shownAgain);
-  shown = { ...shown, ...skippedHooks };
-  const refusal = nondeterminismMessage(shown, { ...shownAgain, ...skippedHooks }, subject);
+  const secondShown = renderer.shown(secondZone);
+  const skippedHooks =
+    entry.chart.uninstallHooks === true ? {} : skippedHooksOf(firstShown, secondShown);
+  const shown = { ...firstShown, ...skippedHooks };
+  const refusal = nondeterminismMessage(shown, { ...secondShown, ...skippedHooks }, subject);
   if (refusal !== undefined) throw new ChartFault(refusal, "values");
   const visible = { shown: addonOf(entry, shown), cautions: cautionsOf(subject, shown) };
-  if (realValues === undefined) return { applied: visible.shown, ...visible };
+  if (renderer.realValues === undefined) return { applied: visible.shown, ...visible };
 
-  const renderReal = (zone: string): Rendering => {
-    const rendering = render({ values: realValues, skipsSchema: false, zone });
-    if (typeof rendering !== "string" && faultsOf(rendering).length === 0)
-      return { ...rendering, ...skippedHooks };
-    const ofStandIns = render({ skipsSchema: false });
-    const hint =
-      typeof ofStandIns === "string" ? `; with ${standIn} as each secret, ${ofStandIns}` : "";
-    const message = `cannot be rendered with ${placeholders}. The error may quote a secret, so it is not shown; check that the chart accepts these values, and that it quotes them${hint}`;
-    throw new ChartFault(message, "values");
-  };
-  const applied = renderReal(firstZone);
-  const [renamed] = differingDocuments(shown, applied, identityOf);
-  if (renamed !== undefined) {
-    // Names are in the plan, in logs and in the cluster's record. An object that only the secrets bring about has no name to show.
-    const isShown = Object.values(shown).flat().includes(renamed[0]);
-    const what = isShown ? `${titleOf(renamed[0])} (${renamed[0].source})` : "an object";
-    const message = `the name or the existence of ${what} depends on ${placeholders}, and names cannot be hidden; ${ownSecretAdvice}`;
-    throw new ChartFault(message, "values");
-  }
-  const [changing] = differingDocuments(applied, renderReal(secondZone), ({ text }) => text);
-  if (changing !== undefined) {
-    const message = `renders differently each time with ${placeholders}, in ${changing[0].source}; ${ownSecretAdvice}`;
-    throw new ChartFault(message, "values");
-  }
-  const usedSecrets = names.flatMap((name) => secrets?.[name] ?? []);
+  // The real secrets may neither change a name, nor make the chart render differently each time.
+  const { secretNames, placeholders } = renderer;
+  const applied = { ...renderer.applied(firstZone), ...skippedHooks };
+  requireSameNames(shown, applied, placeholders);
+  const secondApplied = { ...renderer.applied(secondZone), ...skippedHooks };
+  requireSameTexts(applied, secondApplied, placeholders);
+  const usedSecrets = secretNames.flatMap((name) => secrets?.[name] ?? []);
   return { applied: addonOf(entry, applied, usedSecrets), ...visible };
+}
+
+/** Runs `helm template` for one chart, and turns Helm's errors into faults that quote no secret. */
+class ChartRenderer {
+  /** The entries of `chartSecrets` that the chart's values use. */
+  readonly secretNames: readonly string[];
+  /** Those entries as the values write them, for messages: "{{secret.a}}, {{secret.b}}". */
+  readonly placeholders: string;
+  /** The values with the real secrets; `undefined` if the chart uses none, or if they are not known. */
+  readonly realValues: TemplateCall["values"] | undefined;
+  /** The arguments of a rendering with stand-ins. */
+  call: TemplateCall;
+
+  constructor(
+    private readonly helm: Helm,
+    private readonly entry: ChartEntry,
+    private readonly archive: Archive,
+    cluster: Capabilities,
+    secrets: ChartSecrets | undefined,
+  ) {
+    const { values } = entry.chart;
+    const names = secretNamesIn(values);
+    const standIns = Object.fromEntries(names.map((name) => [name, standIn]));
+    this.secretNames = names;
+    this.placeholders = names.map((name) => `{{secret.${name}}}`).join(", ");
+    this.call = { ...cluster, values: valuesWith(values, standIns), skipsSchema: names.length > 0 };
+    this.realValues = secrets && names.length > 0 ? valuesWith(values, secrets) : undefined;
+  }
+
+  /** The first rendering. Helm installs `crds/` before it renders the templates, so from now on the templates see the APIs of those CRDs. */
+  shownWithOwnApis(): Rendering {
+    const rendering = this.shown(firstZone);
+    const crds = rendering.objects.filter(isFromCrds).flatMap((document) => document.objects);
+    const ownApis = apisDefinedBy(crds);
+    if (ownApis.every((api) => this.call.apis.includes(api))) return rendering;
+    this.call = { ...this.call, apis: [...this.call.apis, ...ownApis] };
+    return this.shown(firstZone);
+  }
+
+  /** Renders the chart with stand-ins, in a time zone. */
+  shown(zone: string): Rendering {
+    const result = this.render({ zone });
+    if (typeof result !== "string") return requireApplicable(result);
+    const onlyStandInsFail =
+      this.realValues !== undefined && typeof this.render({ values: this.realValues }) !== "string";
+    if (!onlyStandInsFail) throw new ChartFault(`cannot be rendered: ${result}`);
+    const message = `the chart refuses a stand-in for ${this.placeholders}, so a preview could not hide the secret: ${result}; ${ownSecretAdvice}`;
+    throw new ChartFault(message, "values");
+  }
+
+  /** Renders the chart with the real secrets, in a time zone. */
+  applied(zone: string): Rendering {
+    const values = this.realValues ?? this.call.values;
+    const result = this.render({ values, skipsSchema: false, zone });
+    if (typeof result !== "string" && faultsOf(result).length === 0) return result;
+    const withStandIns = this.render({ skipsSchema: false });
+    const hint =
+      typeof withStandIns === "string" ? `; with ${standIn} as each secret, ${withStandIns}` : "";
+    const message = `cannot be rendered with ${this.placeholders}. The error may quote a secret, so it is not shown; check that the chart accepts these values, and that it quotes them${hint}`;
+    throw new ChartFault(message, "values");
+  }
+
+  /** Returns the rendering, or Helm's error as a string. */
+  private render(overrides: Partial<TemplateCall>): Rendering | string {
+    const call = { ...this.call, zone: firstZone, ...overrides };
+    return renderWithHelm(this.helm, this.entry, this.archive, call);
+  }
+}
+
+/** Refuses a chart in which a secret decides an object's name or existence. Names are in the plan, in logs and in the cluster's record. */
+function requireSameNames(shown: Rendering, applied: Rendering, placeholders: string): void {
+  const [difference] = differingDocuments(shown, applied, identityOf);
+  if (difference === undefined) return;
+  const [document] = difference;
+  // An object that only the secrets bring about has no name to show.
+  const isShown = Object.values(shown).flat().includes(document);
+  const what = isShown ? `${titleOf(document)} (${document.source})` : "an object";
+  const message = `the name or the existence of ${what} depends on ${placeholders}, and names cannot be hidden; ${ownSecretAdvice}`;
+  throw new ChartFault(message, "values");
+}
+
+function requireSameTexts(first: Rendering, second: Rendering, placeholders: string): void {
+  const [difference] = differingDocuments(first, second, ({ text }) => text);
+  if (difference === undefined) return;
+  const [{ source }] = difference;
+  const message = `renders differently each time with ${placeholders}, in ${source}; ${ownSecretAdvice}`;
+  throw new ChartFault(message, "values");
 }
 
 function requireApplicable(rendering: Rendering): Rendering {

@@ -1,5 +1,7 @@
 // Lets `kubeadm-ha convert --dry-run` predict what `kubeadm-ha adopt` will find afterwards. It runs adopt's checks against a "view": the
 // real hosts, whose answers are rewritten as the conversion's scripts (components/scripts/conversion/) would change them.
+// For example, if a cluster has its keys in /etc/kubernetes/ssl, the view shows them in /etc/kubernetes/pki. So a change of what those
+// scripts write must be repeated here.
 import { basename } from "node:path/posix";
 
 import { stringify } from "yaml";
@@ -42,18 +44,16 @@ export async function examineAfterwards(
 export function viewAfter(plan: ConversionPlan): View {
   return (host) => {
     const parts = plan.turns.find(({ name }) => name === host.name)?.parts ?? [];
-    let node: Promise<string> | undefined;
-    const readNode = (): Promise<string> => (node ??= host.inspect("read-node", {}));
+    // The host runs `read-node` at most once.
+    let nodeOutput: Promise<string> | undefined;
+    const readNode = (): Promise<string> => (nodeOutput ??= host.inspect("read-node", {}));
     return {
       ...host,
       readFiles: async (patterns) => {
         const files = new Map(await readWithKeys(host, patterns, plan));
         files.delete(kubesprayVariables);
         if (parts.includes("kubernetes") && patterns.includes(kubeletFile)) {
-          const configPath = /^--config[=\n](.+)/m.exec(
-            partOf(await readNode(), "kubelet-command"),
-          )?.[1];
-          files.set(kubeletFile, [...(await host.readFiles([configPath ?? ""])).values()].join(""));
+          files.set(kubeletFile, await presentKubeletConfig(host, await readNode()));
           // The conversion fills this file with the arguments of the running kubelet, which the checks read anyway.
           files.delete(flagsFile);
         }
@@ -67,6 +67,14 @@ export function viewAfter(plan: ConversionPlan): View {
       },
     };
   };
+}
+
+/** Reads the file that the running kubelet names with `--config`. The conversion puts that text at kubeadm's usual path. */
+async function presentKubeletConfig(host: FoundHost, nodeOutput: string): Promise<string> {
+  const command = partOf(nodeOutput, "kubelet-command");
+  const path = /^--config[=\n](.+)/m.exec(command)?.[1] ?? "";
+  const files = await host.readFiles([path]);
+  return [...files.values()].join("");
 }
 
 /** Reads files as if the keys had been copied to /etc/kubernetes/pki. That directory keeps its other files. */
@@ -89,6 +97,7 @@ async function readWithKeys(
   ];
 }
 
+/** A file's text after the conversion. */
 function textAfter(path: string, text: string, plan: ConversionPlan): string {
   if (path === kubeletConf) return withServer(text, plan);
   const isCorrected = path === kubeletFile || path.startsWith(`${manifestsDirectory}/`);
@@ -126,16 +135,21 @@ function partOf(printed: string, name: string): string {
   return sectionsIn(printed).get(name) ?? "";
 }
 
-/** What the script read-node.sh will print once packages have replaced the programs and their systemd units. */
+/**
+ * What the script read-node.sh will print once packages have replaced the programs and their systemd units.
+ *
+ * @param parts what the conversion replaces on this node, such as `containerd` or `kubernetes`.
+ */
 function nodeAfter(printed: string, parts: readonly string[], plan: ConversionPlan): string {
-  const packages = [
-    ...(parts.includes("containerd") ? [plan.containerdPackage] : []),
-    ...(parts.includes("kubernetes") ? ["kubeadm", "kubelet", "kubectl"] : []),
-  ];
+  const packages: string[] = [];
+  if (parts.includes("containerd")) packages.push(plan.containerdPackage);
+  if (parts.includes("kubernetes")) packages.push("kubeadm", "kubelet", "kubectl");
+  // A package has the name of its program, except for containerd.io. So /usr/local/bin/kubelet becomes /usr/bin/kubelet.
+  const programs = packages.map((name) => name.replace(/\.io$/, ""));
   const packaged = (path: string): string =>
-    packages.some((name) => name.replace(/\.io$/, "") === basename(path))
-      ? `/usr/bin/${basename(path)}`
-      : path;
+    programs.includes(basename(path)) ? `/usr/bin/${basename(path)}` : path;
+
+  // Each function rewrites one section of the output. A command has its program in the first line, and then an argument in each line.
   const edits: Readonly<Record<string, (text: string) => string>> = {
     facts: (text) => {
       const kept = parts.includes("kubernetes") ? text.replace(/^timer .*\n?/m, "") : text;
@@ -150,6 +164,7 @@ function nodeAfter(printed: string, parts: readonly string[], plan: ConversionPl
       return `${others.trimEnd()}\n--config=${kubeletFile}`;
     },
   };
+  // The character U+001E begins a section.
   return [...sectionsIn(printed)]
     .map(([name, text]) => `\u001e${name}\n${edits[name]?.(text) ?? text}\n`)
     .join("");

@@ -85,77 +85,104 @@ export function isApiDown({ apiAnswers, apiUnread }: Cluster): boolean {
 
 /** Combines the stack file with what the hosts have answered. */
 export function clusterOf(spec: Spec, answers: Answers): Cluster {
-  const needsKeepalived = managedLoadBalancerOf(spec)?.virtualIp !== undefined;
+  // A host that has reached the API reports the Nodes. So the API answers if any host has this list.
   const nodes = [...answers.keys()].map((name) => factsOf(answers, name).nodes).find(Boolean);
-  const isSlow = (name: string, reading: keyof HostFacts): boolean =>
-    factsOf(answers, name).slow?.includes(reading) === true;
-  const partOf = (
-    { name, maintenance }: { readonly name: string; readonly maintenance: boolean },
-    works: boolean | undefined,
-    isUnread: boolean,
-  ): Part => {
-    const answer = answers.get(name);
-    if (maintenance) return { name, state: "maintenance" };
-    if (isUnread || isSlowHost(answer)) return { name, state: "unknown", unread: true };
-    if (answer instanceof Failure) return { name, state: "unknown" };
-    return { name, state: works ? "up" : "down" };
-  };
-  const members = etcdMembersOf(spec);
-  const hasLeader = ({ name }: { readonly name: string }): boolean =>
-    ["leader", "follower"].includes(factsOf(answers, name).etcd?.role ?? "");
-  // A member that starts without quorum accepts connections and never answers, and so do the API servers. They count as down, not as slow.
-  const unreadMembers = members.filter(
-    (host) => partOf(host, false, isSlow(host.name, "etcd")).unread,
-  );
-  const isEtcdLost =
-    members.length > 0 &&
-    nodes === undefined &&
-    !members.some(hasLeader) &&
-    unreadMembers.length < quorumOf(members.length);
-  const etcd = members.map((host) => {
-    const { etcd: member } = factsOf(answers, host.name);
-    return {
-      ...partOf(host, hasLeader(host), !isEtcdLost && isSlow(host.name, "etcd")),
-      leader: member?.role === "leader",
-      version: member?.version,
-      bytes: member?.bytes,
-      quotaBytes: member?.quotaBytes ?? undefined,
-    };
-  });
+  const apiAnswers = nodes !== undefined;
+  const isEtcdLost = !apiAnswers && hasEtcdNoQuorum(spec, answers);
+  const etcd = etcdMembersOf(spec).map((host) => etcdPartOf(answers, host, isEtcdLost));
   const apiServers = spec.controlPlanes.map((host) => {
     const lacksEtcd =
       isEtcdLost || etcd.some(({ name, state }) => name === host.name && state === "down");
-    const isUnread = !lacksEtcd && isSlow(host.name, "apiServerReady");
-    return partOf(host, factsOf(answers, host.name).apiServerReady, isUnread);
+    const works = factsOf(answers, host.name).apiServerReady;
+    const isUnread = !lacksEtcd && isSlowReading(answers, host.name, "apiServerReady");
+    return partOf(answers, host, { works, isUnread });
   });
-  const onAnsweringHosts = apiServers.filter(
-    ({ name }) => Object.keys(factsOf(answers, name)).length > 0,
-  );
-  const apiUnread =
-    nodes === undefined &&
-    !isEtcdLost &&
-    apiServers.some((server) => isUp(server) || server.unread) &&
-    (onAnsweringHosts.length === 0 || onAnsweringHosts.some(({ name }) => isSlow(name, "nodes")));
+  const apiUnread = !apiAnswers && !isEtcdLost && isApiOnlySlow(answers, apiServers);
   return {
-    loadBalancers: loadBalancerHostsOf(spec).map((host) => {
-      const { loadBalancer: balancer } = factsOf(answers, host.name);
-      const works =
-        balancer?.answers && ((balancer.keepalived && !balancer.fault) || !needsKeepalived);
-      const hasVirtualIp = balancer?.virtualIp === true;
-      return { ...partOf(host, works, isSlow(host.name, "loadBalancer")), hasVirtualIp };
-    }),
-    apiAnswers: nodes !== undefined,
+    loadBalancers: loadBalancerHostsOf(spec).map((host) => loadBalancerPartOf(spec, answers, host)),
+    apiAnswers,
     ...(apiUnread && { apiUnread }),
     apiServers,
     etcd,
-    nodes: nodesOf(spec).map(({ name, maintenance }) => {
-      const node = nodes?.find((reported) => reported.name === name);
-      const readiness = node?.ready === true ? "up" : "down";
-      return {
-        name,
-        state: maintenance ? "maintenance" : nodes === undefined ? "unknown" : readiness,
-        version: node?.version.replace(/^v/, ""),
-      };
-    }),
+    nodes: nodesOf(spec).map((host) => nodePartOf(host, nodes)),
   };
+}
+
+/** A host's entry in the stack file. */
+interface Entry {
+  readonly name: string;
+  readonly maintenance: boolean;
+}
+
+/** Whether a host has answered, but one of its readings has timed out. */
+function isSlowReading(answers: Answers, name: string, reading: keyof HostFacts): boolean {
+  return factsOf(answers, name).slow?.includes(reading) === true;
+}
+
+/** Returns the state of a part on a host. The part is only up or down if both the host and the part have answered in time. */
+function partOf(
+  answers: Answers,
+  { name, maintenance }: Entry,
+  { works, isUnread }: { readonly works: boolean | undefined; readonly isUnread: boolean },
+): Part {
+  const answer = answers.get(name);
+  if (maintenance) return { name, state: "maintenance" };
+  if (isUnread || isSlowHost(answer)) return { name, state: "unknown", unread: true };
+  if (answer instanceof Failure) return { name, state: "unknown" };
+  return { name, state: works ? "up" : "down" };
+}
+
+function knowsLeader(answers: Answers, { name }: Entry): boolean {
+  return ["leader", "follower"].includes(factsOf(answers, name).etcd?.role ?? "");
+}
+
+/** Whether no etcd member knows a leader, and the members that were too slow to say could not form a quorum. */
+function hasEtcdNoQuorum(spec: Spec, answers: Answers): boolean {
+  const members = etcdMembersOf(spec);
+  if (members.length === 0 || members.some((host) => knowsLeader(answers, host))) return false;
+  const unreadMembers = members.filter((host) => etcdPartOf(answers, host, false).unread);
+  return unreadMembers.length < quorumOf(members.length);
+}
+
+/** A member that starts without quorum accepts connections and never answers. So if etcd is lost, a slow member counts as down. */
+function etcdPartOf(answers: Answers, host: Entry, isEtcdLost: boolean): EtcdPart {
+  const { etcd: member } = factsOf(answers, host.name);
+  const isUnread = !isEtcdLost && isSlowReading(answers, host.name, "etcd");
+  return {
+    ...partOf(answers, host, { works: knowsLeader(answers, host), isUnread }),
+    leader: member?.role === "leader",
+    version: member?.version,
+    bytes: member?.bytes,
+    quotaBytes: member?.quotaBytes ?? undefined,
+  };
+}
+
+/** Whether an API server may work, and no request for the Nodes has been made, or such a request has timed out. */
+function isApiOnlySlow(answers: Answers, apiServers: readonly Part[]): boolean {
+  if (!apiServers.some((server) => isUp(server) || server.unread)) return false;
+  const answering = apiServers.filter(({ name }) => Object.keys(factsOf(answers, name)).length > 0);
+  return (
+    answering.length === 0 || answering.some(({ name }) => isSlowReading(answers, name, "nodes"))
+  );
+}
+
+function loadBalancerPartOf(spec: Spec, answers: Answers, host: Entry): LoadBalancerPart {
+  const { loadBalancer: balancer } = factsOf(answers, host.name);
+  const needsKeepalived = managedLoadBalancerOf(spec)?.virtualIp !== undefined;
+  const keepalivedWorks = balancer?.keepalived && !balancer.fault;
+  const works = balancer?.answers && (keepalivedWorks || !needsKeepalived);
+  const isUnread = isSlowReading(answers, host.name, "loadBalancer");
+  return {
+    ...partOf(answers, host, { works, isUnread }),
+    hasVirtualIp: balancer?.virtualIp === true,
+  };
+}
+
+/** @param nodes the Nodes that the API has listed; `undefined` if it has not answered. */
+function nodePartOf({ name, maintenance }: Entry, nodes: HostFacts["nodes"]): NodePart {
+  const node = nodes?.find((reported) => reported.name === name);
+  const version = node?.version.replace(/^v/, "");
+  if (maintenance) return { name, state: "maintenance", version };
+  if (nodes === undefined) return { name, state: "unknown", version };
+  return { name, state: node?.ready === true ? "up" : "down", version };
 }

@@ -1,5 +1,8 @@
 // The checks of `kubeadm-ha status` on Kubernetes' own components: the leaders of the control plane, the kubelets, the pod network's
 // DaemonSets and CoreDNS. `Observations` has what the hosts have reported.
+//
+// Each check only looks at the nodes that the checks before it have found in order, so that one fault gives one message:
+// `readyNodes` includes `workingNodes` (the kubelet answers), which includes `networkedNodes` (the pod network runs).
 import { podNetworkOf } from "../../../components/network/podNetwork";
 import { Failure } from "../../../config/common/failure";
 import { duration } from "../../shared/terminal/duration";
@@ -33,35 +36,8 @@ export const kubernetesRules = {
     const names = [...restartingKubelets(seen)].map((name) => ({ name }));
     return names.length === 0 ? [] : [`the kubelet starts again and again on ${namesOf(names)}`];
   },
-  KubeletUnreachable(seen) {
-    const nodes = readyNodes(seen);
-    const failures = [...seen.readings.kubelets].flatMap(([server, codes]) =>
-      [...groupsBy(nodes, ({ name }) => kubeletFailureOf(codes[name]))].map(([reason, missed]) => ({
-        name: server,
-        text: `the kubelet of ${namesOf(missed)} (${reason})`,
-      })),
-    );
-    return [...groupsBy(failures, ({ text }) => text)].map(
-      ([text, servers]) => `the API server on ${namesOf(servers)} does not reach ${text}`,
-    );
-  },
-  NodeNetworkDown(seen) {
-    const missing = missingDaemons(seen);
-    const unavailable = workingNodes(seen).filter(
-      ({ name }) =>
-        seen.readings.nodes?.find((node) => node.name === name)?.networkUnavailable === true &&
-        !missing.some((daemon) => daemon.name === name),
-    );
-    const byMessage = groupsBy(
-      missing,
-      ({ app, pod }) =>
-        `${app} ${pod === undefined ? "has no pod" : `is not ready${waitingReasonsOf([pod])}`}`,
-    );
-    const texts = [...byMessage].map(([text, nodes]) => `${text} on ${namesOf(nodes)}`);
-    if (unavailable.length > 0)
-      texts.push(`the pod network reports that it is unavailable on ${namesOf(unavailable)}`);
-    return texts;
-  },
+  KubeletUnreachable: unreachableKubeletTexts,
+  NodeNetworkDown: nodeNetworkTexts,
   DnsDown(seen) {
     const pods = failedDns(seen);
     if (pods === undefined) return [];
@@ -71,28 +47,7 @@ export const kubernetesRules = {
         : `no CoreDNS pod is ready${waitingReasonsOf(pods)}`,
     ];
   },
-  PodRestarting(seen) {
-    const { spec, cluster, readings } = seen;
-    const reported = new Set([
-      ...missingDaemons(seen).map(({ pod }) => pod),
-      ...(failedDns(seen) ?? []),
-    ]);
-    const working = new Set(workingNodes(seen).map(({ name }) => name));
-    // The other pods of a control plane node fail together with its etcd member.
-    if (spec.etcd.topology === "stacked")
-      cluster.etcd.filter((member) => !isUp(member)).forEach(({ name }) => working.delete(name));
-    const pods = refusesWrites(seen)
-      ? []
-      : (readings.pods ?? []).filter(
-          (pod) => podLoops(pod) && working.has(pod.node ?? "") && !reported.has(pod),
-        );
-    return [...groupsBy(pods, ({ app, name }) => app ?? name)].map(([app, podsOfApp]) => {
-      const places = podsOfApp.map(({ node, restarts }) => ({
-        name: `${node ?? ""} (${restarts} restarts)`,
-      }));
-      return `${app} starts again and again on ${namesOf(places)}`;
-    });
-  },
+  PodRestarting: restartingPodTexts,
   PodsNotScheduled(seen) {
     if (refusesWrites(seen) || missingLeaderTexts(seen, "kube-scheduler").length > 0) return [];
     const pods = (seen.readings.waitingPods ?? []).filter(
@@ -106,6 +61,64 @@ export const kubernetesRules = {
   },
 } satisfies Partial<Record<ClusterProblem, (seen: Observations) => readonly string[]>>;
 
+/** API servers that miss the same kubelets for the same reason share a message. */
+function unreachableKubeletTexts(seen: Observations): readonly string[] {
+  const nodes = readyNodes(seen);
+  // Each API server has asked each kubelet, and has reported the HTTP statuses by node.
+  const failures = [...seen.readings.kubelets].flatMap(([server, statuses]) => {
+    const nodesByReason = groupsBy(nodes, ({ name }) => kubeletFailureOf(statuses[name]));
+    return [...nodesByReason].map(([reason, missed]) => ({
+      name: server,
+      text: `the kubelet of ${namesOf(missed)} (${reason})`,
+    }));
+  });
+  const serversByText = groupsBy(failures, ({ text }) => text);
+  return [...serversByText].map(
+    ([text, servers]) => `the API server on ${namesOf(servers)} does not reach ${text}`,
+  );
+}
+
+/** Reports the nodes without a ready pod of the pod network or of kube-proxy, and then the others whose network is unavailable. */
+function nodeNetworkTexts(seen: Observations): readonly string[] {
+  const missing = missingDaemons(seen);
+  const faultOf = ({ app, pod }: MissingDaemon): string =>
+    pod === undefined ? `${app} has no pod` : `${app} is not ready${waitingReasonsOf([pod])}`;
+  const texts = [...groupsBy(missing, faultOf)].map(
+    ([fault, nodes]) => `${fault} on ${namesOf(nodes)}`,
+  );
+
+  const saysUnavailable = ({ name }: Part): boolean =>
+    seen.readings.nodes?.find((node) => node.name === name)?.networkUnavailable === true;
+  const unavailable = networkedNodes(seen).filter(saysUnavailable);
+  if (unavailable.length > 0)
+    texts.push(`the pod network reports that it is unavailable on ${namesOf(unavailable)}`);
+  return texts;
+}
+
+/** Reports the pods in a restart loop, unless another problem names or explains them. */
+function restartingPodTexts(seen: Observations): readonly string[] {
+  const { spec, cluster, readings } = seen;
+  if (refusesWrites(seen)) return [];
+  const reported = new Set([
+    ...missingDaemons(seen).map(({ pod }) => pod),
+    ...(failedDns(seen) ?? []),
+  ]);
+  const working = new Set(workingNodes(seen).map(({ name }) => name));
+  // The other pods of a control plane node fail together with its etcd member.
+  if (spec.etcd.topology === "stacked") {
+    for (const member of cluster.etcd) if (!isUp(member)) working.delete(member.name);
+  }
+  const looping = (readings.pods ?? []).filter(
+    (pod) => podLoops(pod) && working.has(pod.node ?? "") && !reported.has(pod),
+  );
+  return [...groupsBy(looping, ({ app, name }) => app ?? name)].map(([app, pods]) => {
+    const places = pods.map(({ node, restarts }) => ({
+      name: `${node ?? ""} (${restarts} restarts)`,
+    }));
+    return `${app} starts again and again on ${namesOf(places)}`;
+  });
+}
+
 /** The names of the nodes whose kubelets are in a restart loop, Ready or not. */
 export function restartingKubelets({
   answers,
@@ -115,14 +128,13 @@ export function restartingKubelets({
 }: Pick<Observations, "answers" | "cluster" | "readings" | "kubeletCrashes">): ReadonlySet<string> {
   const statusesByServer = [...readings.kubelets.values()];
   const starts = new Map(Object.entries(readings.kubeletStarts ?? {}));
-  const loops = ({ name, state }: Part): boolean =>
-    state !== "maintenance" &&
-    !(answers.get(name) instanceof Failure) &&
-    kubeletLoops(
-      starts.get(name) ?? [],
-      statusesByServer.every((statuses) => kubeletFailureOf(statuses[name]) === undefined),
-      kubeletCrashes.get(name),
+  const loops = ({ name, state }: Part): boolean => {
+    if (state === "maintenance" || answers.get(name) instanceof Failure) return false;
+    const answersNow = statusesByServer.every(
+      (statuses) => kubeletFailureOf(statuses[name]) === undefined,
     );
+    return kubeletLoops(starts.get(name) ?? [], answersNow, kubeletCrashes.get(name));
+  };
   return new Set(cluster.nodes.filter(loops).map(({ name }) => name));
 }
 
@@ -263,11 +275,15 @@ function failedDns(seen: Observations): readonly PodFacts[] | undefined {
   )
     return undefined;
   const working = new Set(networkedNodes(seen).map(({ name }) => name));
-  const isExplained = ({ node }: PodFacts): boolean =>
-    node === null
-      ? working.size === 0 || missingLeaderTexts(seen, "kube-scheduler").length > 0
-      : !working.has(node) &&
-        seen.cluster.nodes.some(({ name, state }) => name === node && state !== "maintenance");
+  const isExplained = ({ node }: PodFacts): boolean => {
+    // A pod without a node has not been scheduled.
+    if (node === null)
+      return working.size === 0 || missingLeaderTexts(seen, "kube-scheduler").length > 0;
+    const isInService = seen.cluster.nodes.some(
+      ({ name, state }) => name === node && state !== "maintenance",
+    );
+    return isInService && !working.has(node);
+  };
   return pods.length > 0 && pods.every(isExplained) ? undefined : pods;
 }
 
@@ -310,10 +326,11 @@ const maxContainerLifetime = 60;
  * @param crashes how many of the last starts followed a crash. If the host does not say, all of them may have.
  */
 function kubeletLoops(starts: readonly number[], answers: boolean, crashes = Infinity): boolean {
-  const [age = Infinity, ...before] = starts.slice(0, 4);
-  const lifetimes = before.map((start, i) => start - (starts[i] ?? 0));
-  if (Math.min(lifetimes.length, crashes) < 3 || Math.max(...lifetimes) > maxKubeletLifetime)
-    return false;
+  // For example, starts 5, 20, 35 and 50 seconds ago give the age 5, and three lifetimes of 15.
+  const [age = Infinity, ...earlierStarts] = starts.slice(0, 4);
+  const lifetimes = earlierStarts.map((start, i) => start - (starts[i] ?? 0));
+  if (lifetimes.length < 3 || crashes < 3) return false;
+  if (Math.max(...lifetimes) > maxKubeletLifetime) return false;
   // Each lifetime includes the ten seconds for which systemd waits before a restart.
   return age < (answers ? Math.min(...lifetimes) : 2 * Math.max(...lifetimes));
 }

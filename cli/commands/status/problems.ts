@@ -1,5 +1,8 @@
-// The rules with which `kubeadm-ha status` finds problems in what the hosts have reported (`Observations`). clusterProblems.ts has the meaning of
-// each problem. A part is `unread` if it was too slow to answer, so it may work or not.
+// The rules with which `kubeadm-ha status` finds problems in what the hosts have reported (`Observations`). clusterProblems.ts has the
+// meaning of each problem. A part is `unread` if it was too slow to answer, so it may work or not.
+//
+// A rule is silent about what another problem explains. For example, if a stacked etcd member is down, the API server beside it is not
+// reported, and neither is its Node.
 import { Failure, failureText } from "../../../config/common/failure";
 import {
   endpointText,
@@ -99,29 +102,10 @@ const rules: Readonly<Record<ClusterProblem, (seen: Observations) => readonly st
         : [`${name} does not reach the API server of ${namesOf(missed)}, which is ready`];
     }),
   ForwardedPortDown: portProblems,
-  ApiServerDown(seen) {
-    const { spec, cluster } = seen;
-    if (spec.etcd.topology === "existing") {
-      const cutOff = withoutExistingEtcd(seen);
-      // If no API server is ready, EtcdNoMajority names the servers that only lack etcd.
-      const isOwnFault = (server: Part): boolean =>
-        cluster.apiServers.some(mayWork) || !cutOff.includes(server);
-      return cluster.apiServers
-        .filter((server) => isDown(server) && isOwnFault(server))
-        .map(
-          (server) =>
-            `the API server on ${server.name} ${cutOff.includes(server) ? "does not reach your etcd" : "is not ready"}${takenOutNote(seen, server)}`,
-        );
-    }
-    const etcdWorks = ({ name }: Part): boolean =>
-      cluster.etcd.some(
-        (member) => isUp(member) && (spec.etcd.topology === "external" || member.name === name),
-      );
-    const down = cluster.apiServers.filter((server) => isDown(server) && etcdWorks(server));
-    return down.map(
-      (server) => `the API server on ${server.name} is not ready${takenOutNote(seen, server)}`,
-    );
-  },
+  ApiServerDown: (seen) =>
+    seen.spec.etcd.topology === "existing"
+      ? serversDownWithExistingEtcd(seen)
+      : serversDownDespiteEtcd(seen),
   EtcdNoMajority(seen) {
     const { answers, cluster } = seen;
     const { etcd, apiServers } = cluster;
@@ -146,9 +130,8 @@ const rules: Readonly<Record<ClusterProblem, (seen: Observations) => readonly st
   EtcdSpaceLow({ answers, cluster: { etcd } }) {
     if (etcdAlarmsOf(answers).some(({ alarm }) => alarm === "NOSPACE"))
       return ["etcd refuses all writes, because it has reached its quota (alarm NOSPACE)"];
-    const used = Math.max(
-      ...etcd.map(({ bytes = 0, quotaBytes = Infinity }) => bytes / quotaBytes),
-    );
+    const shares = etcd.map(({ bytes = 0, quotaBytes = Infinity }) => bytes / quotaBytes);
+    const used = Math.max(...shares);
     return used > maxEtcdQuotaShare
       ? [`etcd uses ${Math.round(used * 100)} % of its quota, at which it refuses all writes`]
       : [];
@@ -206,31 +189,7 @@ const rules: Readonly<Record<ClusterProblem, (seen: Observations) => readonly st
     return [`\`pulumi ${lastRun.command}\` failed ${ago} ago`];
   },
   ProbeFailed: ({ probe }) => (probe?.failure == null ? [] : [probe.failure]),
-  StatusIncomplete({ spec, answers, cluster, unchecked }) {
-    const slowHosts = [...answers.keys()].filter((name) => isSlowHost(answers.get(name)));
-    const unreadTexts = (what: string, parts: readonly Part[]): readonly string[] => {
-      const unreadParts = parts.filter(({ name, unread }) => unread && !slowHosts.includes(name));
-      return unreadParts.length === 0 ? [] : [`${what} on ${namesOf(unreadParts)}`];
-    };
-    const slow = [
-      ...slowHosts.map((name) => `the host ${name}`),
-      ...unreadTexts(spec.loadBalancer.kind, cluster.loadBalancers),
-      ...(cluster.apiUnread ? [`the Kubernetes API at https://${endpointText(spec)}`] : []),
-      ...unreadTexts("the API server", cluster.apiServers),
-      ...unreadTexts("the etcd member", cluster.etcd),
-    ];
-    // The current scripts print both fields or neither.
-    const isOutdated = [...answers.keys()]
-      .map((name) => factsOf(answers, name))
-      .some(({ waitingPods, unplacedPods }) => waitingPods && !unplacedPods);
-    const fix = isOutdated
-      ? "\n  fix: the hosts have the scripts of an older kubeadm-ha; run `pulumi up`"
-      : "";
-    return [
-      ...slow.map((what) => `${what} has not answered in time`),
-      ...(unchecked.length === 0 ? [] : [`could not be read: ${unchecked.join(", ")}${fix}`]),
-    ];
-  },
+  StatusIncomplete: (seen) => [...slowAnswerTexts(seen), ...uncheckedTexts(seen)],
 };
 
 /** Everything that is wrong, in the order of {@link clusterProblems}. */
@@ -239,6 +198,60 @@ export function problemsIn(seen: Observations): readonly Problem[] {
   return names.flatMap((name) =>
     rules[name](seen).map((text) => ({ name, text, runbook: runbookOf(name) })),
   );
+}
+
+/** Reports the API servers that are down although their etcd works: any member of an external etcd, or the member on the same node. */
+function serversDownDespiteEtcd(seen: Observations): readonly string[] {
+  const { spec, cluster } = seen;
+  const isExternal = spec.etcd.topology === "external";
+  const etcdWorks = ({ name }: Part): boolean =>
+    cluster.etcd.some((member) => isUp(member) && (isExternal || member.name === name));
+  return cluster.apiServers
+    .filter((server) => isDown(server) && etcdWorks(server))
+    .map((server) => `the API server on ${server.name} is not ready${takenOutNote(seen, server)}`);
+}
+
+/** Reports the API servers that are down in a cluster whose etcd the user manages. */
+function serversDownWithExistingEtcd(seen: Observations): readonly string[] {
+  const { apiServers } = seen.cluster;
+  const cutOff = withoutExistingEtcd(seen);
+  const anyMayWork = apiServers.some(mayWork);
+  // If no API server is ready, EtcdNoMajority names the servers that only lack etcd.
+  const down = apiServers.filter(
+    (server) => isDown(server) && (anyMayWork || !cutOff.includes(server)),
+  );
+  return down.map((server) => {
+    const fault = cutOff.includes(server) ? "does not reach your etcd" : "is not ready";
+    return `the API server on ${server.name} ${fault}${takenOutNote(seen, server)}`;
+  });
+}
+
+/** Names what has not answered in time. The parts on a slow host are not named again. */
+function slowAnswerTexts({ spec, answers, cluster }: Observations): readonly string[] {
+  const slowHosts = [...answers.keys()].filter((name) => isSlowHost(answers.get(name)));
+  const slow = slowHosts.map((name) => `the host ${name}`);
+  const addUnread = (what: string, parts: readonly Part[]): void => {
+    const unreadParts = parts.filter(({ name, unread }) => unread && !slowHosts.includes(name));
+    if (unreadParts.length > 0) slow.push(`${what} on ${namesOf(unreadParts)}`);
+  };
+  addUnread(spec.loadBalancer.kind, cluster.loadBalancers);
+  if (cluster.apiUnread) slow.push(`the Kubernetes API at https://${endpointText(spec)}`);
+  addUnread("the API server", cluster.apiServers);
+  addUnread("the etcd member", cluster.etcd);
+  return slow.map((what) => `${what} has not answered in time`);
+}
+
+/** Names what could not be read, with a fix if the hosts' scripts are too old for it. */
+function uncheckedTexts({ answers, unchecked }: Observations): readonly string[] {
+  if (unchecked.length === 0) return [];
+  // The current scripts print both fields or neither.
+  const isOutdated = [...answers.keys()]
+    .map((name) => factsOf(answers, name))
+    .some(({ waitingPods, unplacedPods }) => waitingPods && !unplacedPods);
+  const fix = isOutdated
+    ? "\n  fix: the hosts have the scripts of an older kubeadm-ha; run `pulumi up`"
+    : "";
+  return [`could not be read: ${unchecked.join(", ")}${fix}`];
 }
 
 /** Returns the API servers that would be ready if the etcd that the user manages served them. */

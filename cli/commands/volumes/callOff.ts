@@ -36,38 +36,41 @@ export async function planCallOff(
   const claims = claimsOf(volumes);
   const paths = volumes.map(({ path }) => path);
   const source = await copiesOn(site, from, paths);
-  const sourceHasAllAs = (...names: string[]): boolean =>
-    paths.every((_, i) => source[i]?.some((copy) => names.includes(copy)));
-  const isBoundToTarget = claims.some((claim) => isBound(inventory, to, claim));
+  const sourceHasAllAs = (...states: string[]): boolean =>
+    paths.every((_, i) => source[i]?.some((state) => states.includes(state)));
+
+  // In the usual case the source has handed nothing over, so no pod can have written on the target.
   if (sourceHasAllAs("live", "outgoing")) {
     const rebinds = !claims.every((claim) => isBound(inventory, from, claim));
     return { move, rebinds, hasSource: true, losesWrites: false };
   }
 
+  // Otherwise the source has handed a volume over, or has lost it. The target's directories then decide.
   const hasSource = sourceHasAllAs("live", "outgoing", `sent-to-${to}`);
   const targetPaths = volumes.map(({ targetPath }) => targetPath);
   const target = await copiesOn(site, to, targetPaths);
   const isVerified = targetPaths.every((_, i) => target[i]?.includes("verified"));
-  if (target.flat().includes("live") || (isBoundToTarget && isVerified && deleted.length === 0))
-    throw new Failure(
-      `the move cannot be called off, because ${to} has taken the data over`,
+  const canFinish = isVerified && deleted.length === 0;
+  const isBoundToTarget = claims.some((claim) => isBound(inventory, to, claim));
+  const refusal = (reason: string): Failure =>
+    new Failure(
+      `the move cannot be called off, because ${reason}`,
       `finish it with ${site.command("move", claims[0] ?? "", "--to", to)}`,
     );
-  // A verified copy may be the only copy. But it is stale if a third node has the data, as after a restore of etcd.
-  const isLastCopy = !hasSource && isVerified && deleted.length === 0;
-  if (isLastCopy && (await holdersOf(site, volumes)).flat().length === 0)
-    throw new Failure(
-      `the move cannot be called off, because ${from} no longer has the data`,
-      `finish it with ${site.command("move", claims[0] ?? "", "--to", to)}`,
-    );
-  return {
-    move,
-    rebinds: true,
-    hasSource,
-    losesWrites: isBoundToTarget && hasSource && !isVerified,
-  };
+
+  const isLiveOnTarget = target.flat().includes("live");
+  if (isLiveOnTarget || (isBoundToTarget && canFinish))
+    throw refusal(`${to} has taken the data over`);
+  if (!hasSource && canFinish) {
+    // A verified copy may be the only copy. But it is stale if a third node has the data, as after a restore of etcd.
+    const otherHolders = (await holdersOf(site, volumes)).flat();
+    if (otherHolders.length === 0) throw refusal(`${from} no longer has the data`);
+  }
+  const losesWrites = isBoundToTarget && hasSource && !isVerified;
+  return { move, rebinds: true, hasSource, losesWrites };
 }
 
+/** Gives a volume the reclaim policy `Retain`, so that its directory outlives its claim. */
 function retained(volume: MovingVolume): MovingVolume {
   const spec = { ...volume.object.spec, persistentVolumeReclaimPolicy: "Retain" };
   return { ...volume, object: { ...volume.object, spec } };

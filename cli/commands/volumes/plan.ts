@@ -2,6 +2,7 @@
 // record of an unfinished move, but a restore of etcd sets both that record and the PersistentVolume back. So only the nodes' directories
 // say where the data are: pods can mount a `live` directory. During a move, the source's is `outgoing` and then `sent-to-NODE`, and the
 // target's copy is `incoming` and then `verified`.
+// For example, with `sent-to-w2` on the source and `verified` on w2, nothing is left to copy, even if the cluster has no record of the move.
 import { formatList } from "../../../components/plan/words";
 import { asFailure, Failure } from "../../../config/common/failure";
 import type { AffectedApplication } from "../../shared/turns/preview";
@@ -50,6 +51,8 @@ export async function planMove(
   const from = volumes[0]?.node ?? "";
   const to = request.to ?? recorded?.to;
   if (recorded !== undefined && to !== recorded.to) throw unfinishedMoveFailure(site, recorded);
+
+  // The source's directories say which volumes are still to copy. The target must have all others.
   const source = await copiesOnSource(site, inventory, volumes, recorded);
   const toCopy = volumes.filter((_, i) => source[i]?.some(isUnsent));
   const sent = volumes.filter((volume) => !toCopy.includes(volume));
@@ -58,11 +61,10 @@ export async function planMove(
 
   const allPods = podsOf(inventory, volumes);
   const pods = allPods.filter(({ isEnding }) => !isEnding);
-  const copyPlan =
+  const { node, ...copy } =
     to !== undefined && toCopy.length === 0
       ? { node: to, room: 0, bytes: 0, files: 0, applications: [] }
       : await planCopy(site, toCopy, volumes, { ...request, to });
-  const { node, ...copy } = copyPlan;
   const move = recorded ?? {
     from,
     to: node,
@@ -83,8 +85,10 @@ export function unfinishedMoveFailure(site: VolumeSite, { from, to, volumes }: M
   );
 }
 
+/** Whether a directory of the source in this state has data that the target does not have yet. */
 const isUnsent = (copy: string): boolean => copy === "live" || copy === "outgoing";
 
+/** Returns the volume of a claim, and those that a pod uses together with it. @throws Failure if one of them cannot move now. */
 function movingVolumesOf(site: VolumeSite, inventory: Inventory, claim: string): MovingVolume[] {
   return groupOf(inventory, claim).map((volume) => {
     const earlier = recordedMoveOf(inventory, volume.claim);
@@ -111,7 +115,9 @@ async function copiesOnSource(
   const paths = volumes.map(({ path }) => path);
   const places = await site.directories.look(from, paths).catch(asFailure);
   if (places instanceof Failure) {
-    if (recorded && volumes.some(({ claim }) => isBound(inventory, recorded.to, claim))) return [];
+    const isBoundToTarget =
+      recorded && volumes.some(({ claim }) => isBound(inventory, recorded.to, claim));
+    if (isBoundToTarget) return [];
     throw places;
   }
   for (const [i, { copies, disk }] of places.entries()) {
@@ -154,15 +160,18 @@ async function checkSent(
     const copies = places[i]?.copies ?? [];
     if (copies.includes("live")) continue;
     if (copies.includes("verified")) {
-      if (source[volumes.indexOf(volume)]?.includes(`sent-to-${to}`)) continue;
-      if (recorded && (await holdersOf(site, [volume])).flat().length === 0) continue;
+      const isHandedOver = source[volumes.indexOf(volume)]?.includes(`sent-to-${to}`);
+      if (isHandedOver) continue;
+      const isLastCopy = recorded && (await holdersOf(site, [volume])).flat().length === 0;
+      if (isLastCopy) continue;
     }
     const onSource = site.hasNode(from) ? `not on ${from}` : `on ${from}, which has left the stack`;
+    const onTarget = to === undefined ? "" : `, and ${to} does not have them`;
     const callOff = recorded
       ? `call the move off with ${site.command("cancel", volume.claim)}; then `
       : "";
     throw new Failure(
-      `the data of ${volume.claim} are ${onSource}${to === undefined ? "" : `, and ${to} does not have them`}`,
+      `the data of ${volume.claim} are ${onSource}${onTarget}`,
       `${callOff}${site.command("list")} looks for them on all nodes`,
     );
   }
@@ -178,6 +187,7 @@ function refuseDeletedClaims(site: VolumeSite, inventory: Inventory, move: Move)
   );
 }
 
+/** Measures the volumes that are still to copy, and chooses or checks the target. @throws Failure if no move can carry their contents. */
 async function planCopy(
   site: VolumeSite,
   toCopy: readonly MovingVolume[],
@@ -185,11 +195,9 @@ async function planCopy(
   { to, promised = new Map() }: MoveRequest,
 ): Promise<Pick<MovePlan, "bytes" | "files" | "room" | "applications"> & { node: string }> {
   const from = volumes[0]?.node ?? "";
+  const sourcePaths = toCopy.map(({ path }) => path);
   const [sizes, podCheck] = await Promise.all([
-    site.directories.measure(
-      from,
-      toCopy.map(({ path }) => path),
-    ),
+    site.directories.measure(from, sourcePaths),
     site.claims.judge(from, volumes),
   ]);
   for (const [i, { devices, mounts }] of sizes.entries()) {

@@ -14,7 +14,7 @@ import type { StackHosts } from "../hosts/stackHosts";
 import { archiveFinding, packageFileFinding } from "./files";
 import { unchecked, type DownloadFinding } from "./finding";
 import { HostProbe, linesAfter } from "./hostProbe";
-import { ImageCheck, isAbsent } from "./images";
+import { ImageCheck, isAbsent, type ImageFinding } from "./images";
 import { hostDownloadsOf, type HostDownloads } from "./needs";
 
 /** A finding, and the hosts that it concerns. `hosts` is empty if it concerns the whole run. */
@@ -51,103 +51,147 @@ interface AskedHost extends Pick<HostDownloads, "images" | "archives"> {
 }
 
 /** Asks each host which packages it would install. Then one host of each architecture checks the files and images for all of them. */
-export async function findGaps(site: Site): Promise<Gap[]> {
-  const { spec, prepared, withNewPods } = site;
-  const gaps: Gap[] = [];
-  const add = (finding: DownloadFinding | undefined, hosts: readonly string[]): void => {
-    if (finding) gaps.push({ kind: finding.kind, problem: finding.problem, hosts });
-  };
-  const orUnchecked = async (hosts: readonly string[], work: Promise<unknown>): Promise<void> => {
-    const result = await work.catch(asFailure);
-    if (result instanceof Failure) add(unchecked(result.problem.split("\n")[0] ?? ""), hosts);
-  };
+export function findGaps(site: Site): Promise<Gap[]> {
+  return new GapSearch(site).run();
+}
 
-  const answers = new Map<HostEntry, AskedHost>();
-  const entries = hostEntriesOf(spec).filter(({ host }) =>
-    [...prepared, ...withNewPods].includes(host.name),
-  );
-  await inPool(entries, (entry) => orUnchecked([entry.host.name], askHost(entry)));
-  const asked = entries.flatMap((entry) => answers.get(entry) ?? []);
-  const groups = groupBy(asked, ({ architecture }) => architecture).map(([, group]) => group);
-  // These findings say that an add-on's image is only built for other processors. They are collected by image, and judged below.
-  const forOtherProcessors = new Map<string, Gap[]>();
-  for (const group of groups) {
-    const nodes = group.filter(({ isNode }) => isNode);
-    await orUnchecked(namesOf(group), askFiles(group, "files", packageFileFinding));
-    await orUnchecked(namesOf(group), askFiles(group, "archives", archiveFinding));
-    await orUnchecked(namesOf(nodes), askImages(nodes));
+/** One search, which collects its gaps in the order in which it finds them. */
+class GapSearch {
+  private readonly gaps: Gap[] = [];
+  /** The findings that an add-on's image is only built for other processors, by image. They only count if they concern all nodes. */
+  private readonly forOtherProcessors = new Map<string, Gap[]>();
+
+  constructor(private readonly site: Site) {}
+
+  async run(): Promise<Gap[]> {
+    const { spec } = this.site;
+    const asked = await this.askHosts();
+    for (const [, group] of groupBy(asked, ({ architecture }) => architecture)) {
+      const nodes = group.filter(({ isNode }) => isNode);
+      await this.orUnchecked(namesOf(group), this.checkFiles(group, "files", packageFileFinding));
+      await this.orUnchecked(namesOf(group), this.checkFiles(group, "archives", archiveFinding));
+      await this.orUnchecked(namesOf(nodes), this.checkImages(nodes));
+    }
+    // An add-on may choose its nodes by their processor, so one node that can run it is enough.
+    const nodeCount = hostEntriesOf(spec).filter(({ role }) => isKubernetesNode(role)).length;
+    for (const gapsOfImage of this.forOtherProcessors.values()) {
+      const unfitNodes = gapsOfImage.flatMap(({ hosts }) => hosts);
+      if (unfitNodes.length === nodeCount) this.gaps.push(...gapsOfImage);
+    }
+    const { version } = spec.kubernetes;
+    if (!areImagesKnown(version) && asked.some(({ images }) => images.length > 0))
+      this.add(
+        unchecked(`whether Kubernetes ${version} needs other tags of etcd, CoreDNS and pause`),
+        [],
+      );
+    return this.gaps;
   }
-  // An add-on may choose its nodes by their processor, so one node that can run it is enough.
-  const nodeCount = hostEntriesOf(spec).filter(({ role }) => isKubernetesNode(role)).length;
-  for (const found of forOtherProcessors.values())
-    if (found.flatMap(({ hosts }) => hosts).length === nodeCount) gaps.push(...found);
-  const { version } = spec.kubernetes;
-  if (!areImagesKnown(version) && asked.some(({ images }) => images.length > 0))
-    add(unchecked(`whether Kubernetes ${version} needs other tags of etcd, CoreDNS and pause`), []);
-  return gaps;
 
-  async function askHost(entry: HostEntry): Promise<void> {
+  private add(finding: DownloadFinding | undefined, hosts: readonly string[]): void {
+    if (finding) this.gaps.push({ kind: finding.kind, problem: finding.problem, hosts });
+  }
+
+  /** Waits for a check. If the check itself fails, these hosts count as not checked, and the search goes on. */
+  private async orUnchecked(hosts: readonly string[], check: Promise<unknown>): Promise<void> {
+    const result = await check.catch(asFailure);
+    if (result instanceof Failure) this.add(unchecked(result.problem.split("\n")[0] ?? ""), hosts);
+  }
+
+  /** Asks the hosts that the run prepares, or that get new pods. @returns the hosts that have answered, in the stack file's order. */
+  private async askHosts(): Promise<AskedHost[]> {
+    const { spec, prepared, withNewPods } = this.site;
+    const downloaders = [...prepared, ...withNewPods];
+    const entries = hostEntriesOf(spec).filter(({ host }) => downloaders.includes(host.name));
+    const answers = new Map<HostEntry, AskedHost>();
+    await inPool(entries, (entry) => {
+      const asking = this.askHost(entry).then((answer) => answers.set(entry, answer));
+      return this.orUnchecked([entry.host.name], asking);
+    });
+    return entries.flatMap((entry) => answers.get(entry) ?? []);
+  }
+
+  /** Adds the gaps in a host's packages, and returns what else the host would download. */
+  private async askHost(entry: HostEntry): Promise<AskedHost> {
+    const { site } = this;
     const { name } = entry.host;
-    const probe = new HostProbe(name, spec, site.hosts);
-    const needs = hostDownloadsOf(entry, spec, site.intermediate);
-    const isPrepared = prepared.includes(name);
+    const probe = new HostProbe(name, site.spec, site.hosts);
+    const needs = hostDownloadsOf(entry, site.spec, site.intermediate);
+    const isPrepared = site.prepared.includes(name);
     const lines = await probe.ask("host", isPrepared ? needs.packages : [], needs.sources);
-    for (const finding of packageFindings(lines, spec)) add(finding, [name]);
+    for (const finding of packageFindings(lines, site.spec)) this.add(finding, [name]);
+
     const architecture = linesAfter("architecture", lines)[0] ?? "";
     const present = linesAfter("has", lines);
-    const lacks = (image: string): boolean => isAbsent(image, present);
-    answers.set(entry, {
+    const lacksImage = (image: string): boolean => isAbsent(image, present);
+    // An archive's URL has its release as the last directory, and ends with its architecture.
+    const lacksArchive = (url: string): boolean =>
+      url.endsWith(`-${architecture}.tar.gz`) && !present.includes(url.split("/").at(-2) ?? "");
+    return {
       probe,
       architecture,
       isNode: isKubernetesNode(entry.role),
       containerd: linesAfter("containerd", lines)[0] ?? "",
       files: linesAfter("file", lines),
-      images: isPrepared ? needs.images.filter(lacks) : [],
-      podImages: withNewPods.includes(name) ? site.podImages.filter(lacks) : [],
-      archives: needs.archives.filter(
-        (url) =>
-          url.endsWith(`-${architecture}.tar.gz`) && !present.includes(url.split("/").at(-2) ?? ""),
-      ),
-    });
+      images: isPrepared ? needs.images.filter(lacksImage) : [],
+      podImages: site.withNewPods.includes(name) ? site.podImages.filter(lacksImage) : [],
+      archives: needs.archives.filter(lacksArchive),
+    };
   }
 
-  async function askFiles(
+  /** Lets one host check the packages' files, or the archives, of all hosts with its architecture. */
+  private async checkFiles(
     group: readonly AskedHost[],
     list: "files" | "archives",
     findingOf: typeof packageFileFinding,
   ): Promise<void> {
-    const first = group.find((host) => host[list].length > 0);
-    if (first === undefined) return;
-    const all = [...new Set(group.flatMap((host) => host[list]))];
-    const findings = await Promise.all(all.map((file) => findingOf(first.probe, file, spec)));
-    for (const [i, file] of all.entries())
-      add(findings[i], namesOf(group.filter((host) => host[list].includes(file))));
+    const checker = group.find((host) => host[list].length > 0);
+    if (checker === undefined) return;
+    const files = [...new Set(group.flatMap((host) => host[list]))];
+    const findings = await Promise.all(
+      files.map((file) => findingOf(checker.probe, file, this.site.spec)),
+    );
+    for (const [i, file] of files.entries()) {
+      const downloaders = group.filter((host) => host[list].includes(file));
+      this.add(findings[i], namesOf(downloaders));
+    }
   }
 
-  async function askImages(nodes: readonly AskedHost[]): Promise<void> {
-    const passwordsOf = ({ probe }: AskedHost): RegistryPasswords => site.passwordsFor(probe.name);
+  /** Lets one node check the registries and the images of all nodes with its architecture. */
+  private async checkImages(nodes: readonly AskedHost[]): Promise<void> {
+    const passwordsOf = ({ probe }: AskedHost): RegistryPasswords =>
+      this.site.passwordsFor(probe.name);
     // The best node to ask is one that may get the registries' passwords, and then one that has containerd.
     const ranked = [...nodes.filter(({ containerd }) => containerd !== ""), ...nodes];
-    const first = ranked.find((node) => Object.keys(passwordsOf(node)).length > 0) ?? ranked[0];
-    if (first === undefined) return;
-    const check = new ImageCheck(first.probe, first.architecture, spec, passwordsOf(first));
+    const checker = ranked.find((node) => Object.keys(passwordsOf(node)).length > 0) ?? ranked[0];
+    if (checker === undefined) return;
+    const check = new ImageCheck(
+      checker.probe,
+      checker.architecture,
+      this.site.spec,
+      passwordsOf(checker),
+    );
     const getsTokens = nodes.every(({ containerd }) => satisfies(containerd, ">=2.1"));
-    for (const finding of await check.ofServers(getsTokens)) add(finding, namesOf(nodes));
+    for (const finding of await check.ofServers(getsTokens)) this.add(finding, namesOf(nodes));
+
     const nodeImages = new Set(nodes.flatMap(({ images }) => images));
-    const all = new Set([...nodeImages, ...nodes.flatMap(({ podImages }) => podImages)]);
-    for (const [image, finding] of await check.ofImages([...all])) {
+    const allImages = new Set([...nodeImages, ...nodes.flatMap(({ podImages }) => podImages)]);
+    for (const [image, finding] of await check.ofImages([...allImages])) {
+      const pullers = nodes.filter((node) => [...node.images, ...node.podImages].includes(image));
+      if (nodeImages.has(image)) this.add(finding, namesOf(pullers));
+      else this.addForPodImage(image, finding, namesOf(pullers));
+    }
+  }
+
+  /** A pod's image gets the benefit of the doubt: the pod may avoid these nodes, or bring its own login. */
+  private addForPodImage(image: string, finding: ImageFinding, hosts: readonly string[]): void {
+    if (finding.isForOthers) {
+      const earlier = this.forOtherProcessors.get(image) ?? [];
       const { kind, problem } = finding;
-      const hosts = namesOf(
-        nodes.filter((node) => [...node.images, ...node.podImages].includes(image)),
-      );
-      if (nodeImages.has(image)) add(finding, hosts);
-      else if (finding.isForOthers)
-        forOtherProcessors.set(image, [
-          ...(forOtherProcessors.get(image) ?? []),
-          { kind, problem, hosts },
-        ]);
-      else if (finding.needsLogin) add(unchecked(`${image}, which needs a pod's own login`), hosts);
-      else add(finding, hosts);
+      this.forOtherProcessors.set(image, [...earlier, { kind, problem, hosts }]);
+    } else if (finding.needsLogin) {
+      this.add(unchecked(`${image}, which needs a pod's own login`), hosts);
+    } else {
+      this.add(finding, hosts);
     }
   }
 }
@@ -174,15 +218,12 @@ function packageFindings(lines: readonly string[], { mirror: { apt } }: Spec): D
   const source = apt ? `${apt.url} ${apt.suite}` : "the package sources";
   const [complaint] = linesAfter("source", lines);
   const reasons = linesAfter("refused", lines).join("; ");
-  const findings: DownloadFinding[] = [
-    ...linesAfter("lacks", lines).map((name) => ({
-      kind: "package" as const,
-      problem: `the package ${name.replace("=", " ")} is missing in ${source}`,
-    })),
-    ...(reasons
-      ? [{ kind: "conflict" as const, problem: `apt refuses the installation: ${reasons}` }]
-      : []),
-  ];
+  const findings = linesAfter("lacks", lines).map((name): DownloadFinding => ({
+    kind: "package",
+    problem: `the package ${name.replace("=", " ")} is missing in ${source}`,
+  }));
+  if (reasons)
+    findings.push({ kind: "conflict", problem: `apt refuses the installation: ${reasons}` });
   const doubts = linesAfter("unchecked", lines).map((why) => `packages, because ${why}`);
   if (complaint !== undefined) {
     const key = apt && /GPG|PGP|signed/.test(complaint) ? ` with the key ${apt.keyFile}` : "";

@@ -1,6 +1,7 @@
 // Checks, before a run, whether a node could pull an image with the mirrors, CAs and logins that the stack file has now. It speaks the
 // registry protocol from that node, for `kubeadm-ha plan --live` and `upgrade`. Asking containerd would not be enough: a new host has
 // none, and an existing node's containerd still has the settings of the last run.
+// This file reads the manifests, and the node only carries the requests, with openssl or bash. An "API" is the URL of a registry's `/v2`.
 import { jsonIn } from "../../../config/common/json";
 import {
   registryApiOf,
@@ -51,6 +52,7 @@ export function isAbsent(image: string, listed: readonly string[]): boolean {
 
 /** Asks registries from one node. It fetches manifests, and no layers. */
 export class ImageCheck {
+  /** The result of each server's check, by its API. */
   private readonly servers = new Map<string, Promise<ImageFinding | undefined>>();
   /** The servers that have exchanged a login for a token. */
   private readonly withTokens = new Set<string>();
@@ -103,10 +105,11 @@ export class ImageCheck {
     // The node gets the last word on each failure: the user may have given containerd a mirror or a login that the stack file lacks.
     const items = failed.flatMap(([image, { isForOthers }]) => {
       const { registry, full } = partsOf(image);
-      const isOurs =
+      if (isForOthers || !isValid(image)) return [];
+      const isInStackFile =
         mirrorApisOf(registry, this.sources).length > 0 ||
         this.sources.registries.some(({ host }) => host === registry);
-      return isForOthers || !isValid(image) ? [] : `${full} ${isOurs ? "own" : "any"}`;
+      return `${full} ${isInStackFile ? "own" : "any"}`;
     });
     const found = items.length === 0 ? [] : await this.host.ask("images", items);
     return new Map(failed.filter(([image]) => !found.includes(partsOf(image).full)));
@@ -128,33 +131,55 @@ export class ImageCheck {
   /** Checks that one server has the image for the node's architecture. @param api the server's URL up to /v2, and perhaps a project. */
   private async ofImageAt(api: string, image: string): Promise<ImageFinding | undefined> {
     const { path, reference } = partsOf(image);
-    const { architecture } = this;
     const [server] = splitUrl(api);
-    const scope = `repository:${`${api}/${path}`.replace(/^.+?\/v2\//, "")}:pull`;
-    const get = (what: string): Promise<HttpAnswer> => this.get(`${api}/${path}/${what}`, scope);
-    const top = await get(`manifests/${reference}`);
-    if (top.status === 0 || top.isDoubtful) return unusable(server, top);
-    const { manifests, config } = documentIn(top);
-    if (top.status !== 200) {
-      const problem = `the image ${image} is missing at ${server} (${top.reason})`;
-      const needsLogin = isRefusal(top) && !this.userAt(top.url);
-      const missing = { kind: "image", problem, needsLogin, isAbsent: top.status === 404 } as const;
-      return this.withheld(api) ?? this.withheld(top.url) ?? missing;
-    }
+    // A mirror's project is a part of the repository's name: https://mirror/v2/k8s and "pause" give "k8s/pause".
+    const repository = `${api}/${path}`.replace(/^.+?\/v2\//, "");
+    const get = (what: string): Promise<HttpAnswer> =>
+      this.get(`${api}/${path}/${what}`, `repository:${repository}:pull`);
+    const answer = await get(`manifests/${reference}`);
+    if (answer.status === 0 || answer.isDoubtful) return unusable(server, answer);
+    if (answer.status === 200) return this.ofArchitecture(image, server, answer, get);
+    const problem = `the image ${image} is missing at ${server} (${answer.reason})`;
+    const needsLogin = isRefusal(answer) && !this.userAt(answer.url);
+    const missing = {
+      kind: "image",
+      problem,
+      needsLogin,
+      isAbsent: answer.status === 404,
+    } as const;
+    return this.withheld(api) ?? this.withheld(answer.url) ?? missing;
+  }
+
+  /**
+   * Checks that an image is built for the node. An index lists one image for each architecture, and a single image has its architecture in
+   * its configuration.
+   *
+   * @param top the server's answer for the image's tag or digest: an index, or the manifest of a single image.
+   * @param get fetches another document of the same repository.
+   */
+  private async ofArchitecture(
+    image: string,
+    server: string,
+    top: HttpAnswer,
+    get: (what: string) => Promise<HttpAnswer>,
+  ): Promise<ImageFinding | undefined> {
+    const { architecture } = this;
     const problem = `the image ${image} at ${server} lacks the architecture ${architecture}`;
-    const matching = manifests?.find(({ platform }) => platform?.architecture === architecture);
-    if (manifests && !matching) return { kind: "image", problem, isForOthers: true };
-    const part = matching ? `manifests/${matching.digest}` : config && `blobs/${config.digest}`;
-    const answer = part === undefined ? top : await get(part);
-    // A copy of an index may have left out the images that it lists.
-    if (matching && answer.status === 404) return { kind: "image", problem };
-    if (matching && answer.status === 200) return undefined;
-    const actualArchitecture = documentIn(answer).architecture;
-    if (actualArchitecture === undefined)
-      return unchecked(`the architecture of ${image} (${answer.reason})`);
-    return actualArchitecture === architecture
-      ? undefined
-      : { kind: "image", problem, isForOthers: true };
+    const { manifests, config } = documentIn(top);
+    let answer = top;
+    if (manifests) {
+      const matching = manifests.find(({ platform }) => platform?.architecture === architecture);
+      if (!matching) return { kind: "image", problem, isForOthers: true };
+      answer = await get(`manifests/${matching.digest}`);
+      if (answer.status === 200) return undefined;
+      // A copy of an index may have left out the images that it lists.
+      if (answer.status === 404) return { kind: "image", problem };
+    } else if (config) {
+      answer = await get(`blobs/${config.digest}`);
+    }
+    const actual = documentIn(answer).architecture;
+    if (actual === undefined) return unchecked(`the architecture of ${image} (${answer.reason})`);
+    return actual === architecture ? undefined : { kind: "image", problem, isForOthers: true };
   }
 
   /** Checks that a server answers and accepts the login. Each server is asked only once. */
@@ -193,13 +218,9 @@ export class ImageCheck {
     if (answer.status === 401 && answer.url !== url)
       answer = await this.host.get(answer.url, accessAt(answer.url));
     const access = accessAt(answer.url);
-    const challenge = (answer.status === 401 && answer.header("www-authenticate")) || "";
-    const realm = /^bearer .*realm="(https?:[^"@]+)"/i.exec(challenge)?.[1] ?? "";
-    if (!URL.canParse(realm)) return answer;
-    const service = new URL(realm);
-    service.searchParams.set("service", /service="([^"]*)"/.exec(challenge)?.[1] ?? "");
-    const scope = defaultScope && (/scope="([^"]+)"/.exec(challenge)?.[1] ?? defaultScope);
-    if (scope !== undefined) service.searchParams.set("scope", scope);
+    const service = tokenServiceIn(answer, defaultScope);
+    if (service === undefined) return answer;
+    // The login never goes to a token service over plain HTTP.
     const granted = await this.host.get(service.href, service.protocol === "https:" ? access : {});
     const { access_token: accessToken, token = accessToken } = documentIn(granted);
     if (token === undefined) return granted.status === 0 || granted.isDoubtful ? granted : answer;
@@ -225,6 +246,22 @@ export class ImageCheck {
     if (username === undefined || password === undefined) return undefined;
     return `Basic ${Buffer.from(`${username}:${password}`).toString("base64")}`;
   }
+}
+
+/**
+ * Returns the URL at which a server that has refused a request hands out tokens; `undefined` if it names none. The answer has a header such
+ * as `WWW-Authenticate: Bearer realm="https://auth.example.org/token",service="registry",scope="repository:pause:pull"`.
+ */
+function tokenServiceIn(answer: HttpAnswer, defaultScope: string | undefined): URL | undefined {
+  if (answer.status !== 401) return undefined;
+  const challenge = answer.header("www-authenticate") ?? "";
+  const realm = /^bearer .*realm="(https?:[^"@]+)"/i.exec(challenge)?.[1] ?? "";
+  if (!URL.canParse(realm)) return undefined;
+  const service = new URL(realm);
+  service.searchParams.set("service", /service="([^"]*)"/.exec(challenge)?.[1] ?? "");
+  const scope = defaultScope && (/scope="([^"]+)"/.exec(challenge)?.[1] ?? defaultScope);
+  if (scope !== undefined) service.searchParams.set("scope", scope);
+  return service;
 }
 
 function isValid(image: string): boolean {

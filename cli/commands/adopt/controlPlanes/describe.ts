@@ -1,6 +1,9 @@
 // Turns the control plane nodes of a running cluster into the section `kubernetes` of a stack file, for `kubeadm-ha adopt`. The goal is
 // that kubeadm, given these settings, renders the manifests that run now. Settings that all nodes share go into that section, and the
 // rest into each node's entry.
+//
+// A `plane` is one running control plane node. Its `plain` pods are those that kubeadm renders without settings, and an `intent` is a pod as
+// it should be after the takeover. The `frame` has the facts of the cluster that every rendering needs, such as etcd's endpoints.
 import type { KubeadmCluster } from "../../../../components/render/kubernetes/kubeadmCluster";
 import { merge } from "../../../../components/text/merge";
 import { valueAt, type Tree } from "../../../../config/common/tree";
@@ -31,6 +34,7 @@ import {
   patchesOf,
   podEditsOf,
   unknownKeysOf,
+  type Extra,
 } from "./settings";
 import { withFilesVolume, withPortableVolumes } from "./volumes";
 
@@ -59,14 +63,8 @@ async function describeManifests(
   const { version } = cluster;
   const files = new StackFiles();
   // The nodes are read one after the other, so that the files get the same names every time.
-  const intended = [];
-  for (const plane of planes) {
-    const changes = await intendedChanges(plane, frame, files);
-    const extras = changes.flatMap(({ intent }) =>
-      extrasOf(intent, plane.plain.of(intent.component), frame.api),
-    );
-    intended.push({ ...plane, changes, extras });
-  }
+  const intended: NodeWithExtras[] = [];
+  for (const plane of planes) intended.push(await withExtras(plane, frame, files));
   const running = planes.flatMap((plane) => plane.running);
   reportUnusedRecord(cluster, running, report);
   files.reportUnequal(report);
@@ -76,6 +74,7 @@ async function describeManifests(
     report,
   );
 
+  // These are the shared settings that need no patch.
   const nodeWithSameVersion = planes.find(({ plain }) => plain.kubeadmVersion === version);
   const certificateNames = certificateNameSettings(planes, frame, cluster.configuration, report);
   const images = imageSettings(
@@ -96,18 +95,7 @@ async function describeManifests(
   });
 
   const edited = await Promise.all(
-    intended.map(async (plane) => {
-      const ownSettings = withoutEmpty({
-        cluster: clusterOf(withoutCommon(commonExtras, plane.extras)),
-      });
-      const rendering = await plane.renderer.render(unpatched, ownSettings);
-      const changes = plane.changes.map((change) => withDerivedFields(change, plane, rendering));
-      const edits = changes.flatMap(({ intent }) =>
-        podEditsOf(intent, rendering.of(intent.component)),
-      );
-      reportSecrets(plane.extras, edits, plane.report);
-      return { ...plane, own: ownSettings, changes, edits };
-    }),
+    intended.map((plane) => withEdits(plane, unpatched, commonExtras)),
   );
   const commonEdits = commonEditsOf(edited.map(({ edits }) => edits));
   const shared = {
@@ -115,6 +103,7 @@ async function describeManifests(
     ...withoutEmpty({ patches: patchesOf(commonEdits), files: files.of("plain") }),
   };
 
+  // The third rendering has all settings, and shows what the takeover changes on each node.
   const certSANs = (valueAt(certificateNames, "apiServer.certSANs") ?? []) as readonly string[];
   const entries = await Promise.all(
     edited.map(async (plane) => {
@@ -145,6 +134,37 @@ async function describeManifests(
     entries: withoutEmpty(Object.fromEntries(entries)),
     secrets: withoutEmpty({ secretFiles: files.of("secret"), pki }),
   };
+}
+
+/** A node with its intended pods, and with the extras that these pods have beyond kubeadm's defaults. */
+type NodeWithExtras = Awaited<ReturnType<typeof withExtras>>;
+
+/** Compares a node's intended pods with the first rendering, which has no settings. The differences are the node's extras. */
+async function withExtras(
+  plane: RunningControlPlaneNode,
+  frame: KubeadmCluster,
+  files: StackFiles,
+) {
+  const changes = await intendedChanges(plane, frame, files);
+  const extras = changes.flatMap(({ intent }) =>
+    extrasOf(intent, plane.plain.of(intent.component), frame.api),
+  );
+  return { ...plane, changes, extras };
+}
+
+/**
+ * Renders a node's pods a second time, with the extras. What still differs from the intended pods are the edits, which need a patch.
+ *
+ * @param unpatched the settings that all nodes share.
+ */
+async function withEdits(plane: NodeWithExtras, unpatched: Tree, commonExtras: readonly Extra[]) {
+  const ownExtras = withoutCommon(commonExtras, plane.extras);
+  const ownSettings = withoutEmpty({ cluster: clusterOf(ownExtras) });
+  const rendering = await plane.renderer.render(unpatched, ownSettings);
+  const changes = plane.changes.map((change) => withDerivedFields(change, plane, rendering));
+  const edits = changes.flatMap(({ intent }) => podEditsOf(intent, rendering.of(intent.component)));
+  reportSecrets(plane.extras, edits, plane.report);
+  return { ...plane, own: ownSettings, changes, edits };
 }
 
 /** Pairs each running static pod of a node with its intended form, as far as that form does not depend on other settings. */

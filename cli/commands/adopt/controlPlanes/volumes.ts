@@ -1,5 +1,7 @@
 // Adjusts the host volumes of a static pod after `kubeadm-ha adopt` has moved the component's files into the stack, so that the pod also
 // starts on a new control plane node.
+// For example, a volume that only provided an audit policy is dropped, because the stack now delivers that file. The volume of the audit
+// log stays, and its type `Directory` becomes `DirectoryOrCreate`.
 import { posix } from "node:path";
 
 import { valueAt } from "../../../../config/common/tree";
@@ -36,45 +38,57 @@ export function withPortableVolumes(
   plain: StaticPod,
   report: Report,
 ): Intent {
-  const mountsOf = (paths: readonly string[]): ReadonlySet<string | undefined> =>
+  // These sets have the names of the volumes in which some paths of the container lie.
+  const volumesOf = (paths: readonly string[]): ReadonlySet<string | undefined> =>
     new Set(paths.map((path) => onHost(intent, path)?.mount.name));
-  const variables = pathsIn(JSON.stringify(containerOf(intent)["env"] ?? {}));
-  const stillNeeded = mountsOf(
-    [...inUse, ...variables].filter((path) => !path.startsWith(`${controlPlaneFilesPath}/`)),
-  );
-  const namedByFlags = mountsOf([...running.flags.values()].flat().flatMap(pathsIn));
-  const logVolumes = mountsOf(
-    ["audit-log-path", "log-file"].flatMap((name) => flagOf(intent, name) ?? []),
-  );
-  const providedFiles = ({ name, hostPath }: HostMount): boolean =>
-    namedByFlags.has(name) ||
-    sources.some((path) => !posix.relative(hostPath, path).startsWith(".."));
+  const pathsInVariables = pathsIn(JSON.stringify(containerOf(intent)["env"] ?? {}));
+  const pathsInFlags = [...running.flags.values()].flat().flatMap(pathsIn);
+  const logPaths = ["audit-log-path", "log-file"].flatMap((name) => flagOf(intent, name) ?? []);
+  const isOutsideStack = (path: string): boolean => !path.startsWith(`${controlPlaneFilesPath}/`);
+  const stillNeeded = volumesOf([...inUse, ...pathsInVariables].filter(isOutsideStack));
+  const namedByFlags = volumesOf(pathsInFlags);
+  const logVolumes = volumesOf(logPaths);
 
-  return hostMountsOf(intent)
-    .filter(({ name }) => !(name in treeAt(plain.pod, "spec.volumes")))
-    .reduce((result, mount) => {
-      const { name, hostPath, mountPath, pathType } = mount;
-      // kubeadm-ha mounts the directory of the stack's files itself.
-      const isReplaced =
-        posix.resolve(mountPath) === controlPlaneFilesPath ||
-        (providedFiles(mount) && !stillNeeded.has(name));
-      if (isReplaced) {
-        const rest = withPodChanges(result, { volumeMounts: { [mountPath]: null } });
-        return isMounted(rest, name) ? rest : withPodChanges(rest, {}, { [name]: null });
-      }
-      if (!logVolumes.has(name) && name !== "flexvolume-dir") {
-        report(
-          "note",
-          `${intent.component} keeps its volume ${hostPath}, whose contents you still manage: provide them on each new control plane before that joins`,
-        );
-      }
-      // An empty file would hide that the right one is missing.
-      const type =
-        pathType === "File" && !logVolumes.has(name) ? undefined : creatingTypes[pathType];
-      if (type === undefined) return result;
-      const reasons = [...result.reasons, `its volume ${name} becomes ${type}`];
-      return { ...withPodChanges(result, {}, { [name]: { hostPath: { type } } }), reasons };
-    }, intent);
+  const isReplaced = ({ name, hostPath, mountPath }: HostMount): boolean => {
+    // kubeadm-ha mounts the directory of the stack's files itself.
+    if (posix.resolve(mountPath) === controlPlaneFilesPath) return true;
+    const hadMovedFile = sources.some((path) => !posix.relative(hostPath, path).startsWith(".."));
+    return (namedByFlags.has(name) || hadMovedFile) && !stillNeeded.has(name);
+  };
+
+  const kubeadmVolumes = treeAt(plain.pod, "spec.volumes");
+  const usersMounts = hostMountsOf(intent).filter(({ name }) => !(name in kubeadmVolumes));
+  let result = intent;
+  for (const mount of usersMounts) {
+    if (isReplaced(mount)) {
+      result = withoutMount(result, mount);
+      continue;
+    }
+    const isForLogs = logVolumes.has(mount.name);
+    if (!isForLogs && mount.name !== "flexvolume-dir") {
+      report(
+        "note",
+        `${intent.component} keeps its volume ${mount.hostPath}, whose contents you still manage: provide them on each new control plane before that joins`,
+      );
+    }
+    // Only a log file may be created. Any other empty file would hide that the right file is missing.
+    if (isForLogs || mount.pathType !== "File") result = withCreatingType(result, mount);
+  }
+  return result;
+}
+
+/** Removes a mount, and also its volume unless another mount uses that volume. */
+function withoutMount(intent: Intent, { name, mountPath }: HostMount): Intent {
+  const unmounted = withPodChanges(intent, { volumeMounts: { [mountPath]: null } });
+  return isMounted(unmounted, name) ? unmounted : withPodChanges(unmounted, {}, { [name]: null });
+}
+
+/** Lets the kubelet create a volume's path, and records that as a reason for the pod's restart. */
+function withCreatingType(intent: Intent, { name, pathType }: HostMount): Intent {
+  const type = creatingTypes[pathType];
+  if (type === undefined) return intent;
+  const reasons = [...intent.reasons, `its volume ${name} becomes ${type}`];
+  return { ...withPodChanges(intent, {}, { [name]: { hostPath: { type } } }), reasons };
 }
 
 /** Whether any container of the pod mounts a volume. */

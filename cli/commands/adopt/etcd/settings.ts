@@ -1,5 +1,7 @@
 // Translates the options and systemd directives of a user's etcd service into the section `etcd` of a stack file, for `kubeadm-ha adopt`.
 // Whatever that section cannot express is reported as a loss.
+// For example, `--quota-backend-bytes` becomes `quotaMib`, `--max-request-bytes` becomes a variable in `service.Environment`, and the
+// directive `Nice` becomes `service.Nice`.
 import { isIPv4 } from "node:net";
 
 import { etcdEnvironment, etcdUnit } from "../../../../components/render/etcd/member";
@@ -13,12 +15,19 @@ import { listIn } from "./service";
 
 const mib = 1024 * 1024;
 
-/** The numeric settings, each as [etcd's option, etcd's default, the factor from our unit to etcd's]. */
+/** An option of etcd for which the section `etcd` has a number. */
+interface NumericOption {
+  readonly option: string;
+  readonly etcdDefault: number;
+  /** How many of etcd's units are one unit of the setting. */
+  readonly unit: number;
+}
+
 const numericSettings = {
-  quotaMib: ["quota-backend-bytes", 2048 * mib, mib],
-  heartbeatIntervalMs: ["heartbeat-interval", 100, 1],
-  electionTimeoutMs: ["election-timeout", 1000, 1],
-} as const;
+  quotaMib: { option: "quota-backend-bytes", etcdDefault: 2048 * mib, unit: mib },
+  heartbeatIntervalMs: { option: "heartbeat-interval", etcdDefault: 100, unit: 1 },
+  electionTimeoutMs: { option: "election-timeout", etcdDefault: 1000, unit: 1 },
+} satisfies Record<string, NumericOption>;
 
 /** Options that are described elsewhere, that only count at a member's first start, or that do nothing alone. */
 const ignoredOptions =
@@ -43,26 +52,14 @@ const replacedDirectives =
 export function describeSettings(etcd: RunningEtcd): { settings: Tree; findings: Finding[] } {
   const { version, members } = etcd;
   const common = sharedBy(members, keepableLines);
-  const { Environment: variables, ...directives } = directivesOf(common);
-  const ours = ourDirectives(version);
-  const service = {
-    ...Object.fromEntries(
-      Object.entries(directives).filter(([name, value]) => ours.get(name) !== value),
-    ),
-    ...(variables !== undefined && { Environment: variables }),
-  };
+  const service = serviceSetting(common, version);
   const names = [...new Set(members.flatMap((member) => extraServerNames(member, members)))].sort();
   const serverNames = names.filter((name) => serverName.safeParse(name).success);
-  const highest = Object.entries(numericSettings).flatMap(([key, number]) => {
-    const value = Math.max(...members.map((member) => numberOf(member, number)));
-    const usual = externalEtcd.shape[key as keyof typeof numericSettings].parse(undefined);
-    return value === usual ? [] : [[key, value] as const];
-  });
   return {
     settings: {
       topology: "external",
       version,
-      ...Object.fromEntries(highest),
+      ...highestNumbers(members),
       ...(members.length === 1 && { allowSingle: true }),
       ...(Object.keys(service).length > 0 && { service }),
       ...(serverNames.length > 0 && { certificates: { serverNames } }),
@@ -71,12 +68,31 @@ export function describeSettings(etcd: RunningEtcd): { settings: Tree; findings:
   };
 }
 
-function numberOf(
-  { service }: Member,
-  [option, usual, unit]: readonly [string, number, number],
-): number {
+/** Builds `etcd.service` from the lines that all members share. Directives that our unit has with the same value are left out. */
+function serviceSetting(common: ReadonlyMap<string, string>, version: string): Tree {
+  const { Environment: variables, ...directives } = directivesOf(common);
+  const ours = ourDirectives(version);
+  const differing = Object.entries(directives).filter(([name, value]) => ours.get(name) !== value);
+  return {
+    ...Object.fromEntries(differing),
+    ...(variables !== undefined && { Environment: variables }),
+  };
+}
+
+/** Returns the highest value that a member has for each numeric setting, unless that value is the setting's default. */
+function highestNumbers(members: readonly Member[]): Tree {
+  const entries = Object.entries(numericSettings).flatMap(([key, numeric]) => {
+    const highest = Math.max(...members.map((member) => numberOf(member, numeric)));
+    const ourDefault = externalEtcd.shape[key as keyof typeof numericSettings].parse(undefined);
+    return highest === ourDefault ? [] : [[key, highest] as const];
+  });
+  return Object.fromEntries(entries);
+}
+
+/** A member's value of an option, in the unit of our setting. */
+function numberOf({ service }: Member, { option, etcdDefault, unit }: NumericOption): number {
   const given = Number(service.options.get(option));
-  return Math.ceil((given > 0 ? given : usual) / unit);
+  return Math.ceil((given > 0 ? given : etcdDefault) / unit);
 }
 
 /** The lines `NAME=VALUE` of a member that the setting `etcd.service` could keep, by the name of the option, variable or directive. */
@@ -100,6 +116,7 @@ function variableOf(option: string): string {
   return `ETCD_${option.toUpperCase().replaceAll("-", "_")}`;
 }
 
+/** The entries that all members have, with the same value. */
 function sharedBy(
   members: readonly Member[],
   entriesOf: (member: Member) => ReadonlyMap<string, string>,
@@ -110,14 +127,17 @@ function sharedBy(
   );
 }
 
+/** Turns the shared lines into directives of a systemd unit. All variables go into the one directive `Environment`. */
 function directivesOf(common: ReadonlyMap<string, string>): Record<string, string> {
-  const lines = (areDirectives: boolean): string[] =>
-    [...common].flatMap(([name, line]) =>
-      resourceDirectives.test(name) === areDirectives ? [line] : [],
-    );
-  const variables = lines(false).sort().join(" ");
+  const directiveLines: string[] = [];
+  const variableLines: string[] = [];
+  for (const [name, line] of common) {
+    if (resourceDirectives.test(name)) directiveLines.push(line);
+    else variableLines.push(line);
+  }
+  const variables = variableLines.sort().join(" ");
   return {
-    ...Object.fromEntries(assignmentsIn(lines(true).join("\n"))),
+    ...Object.fromEntries(assignmentsIn(directiveLines.join("\n"))),
     ...(variables !== "" && { Environment: variables }),
   };
 }
@@ -150,36 +170,20 @@ function lossesOf(
   { version, members }: RunningEtcd,
   common: ReadonlyMap<string, string>,
 ): Finding[] {
-  const { host, service } = member;
+  const { host } = member;
   const loss = (names: readonly string[], what: string, fix: string): Finding[] =>
     names.length === 0
       ? []
       : [{ kind: "loss", hosts: [host.name], what: `${what}: ${names.join(", ")}`, fix }];
-  const anyNumbers = { quotaMib: 0, heartbeatIntervalMs: 0, electionTimeoutMs: 0 };
-  const ourVariables = assignmentsIn(
-    etcdEnvironment({ ...host, ...anyNumbers, version, isMonitored: false }),
-  );
   const keepable = keepableLines(member);
-  const options = [...service.options]
-    .filter(([option]) => !ignoredOptions.test(option) && !keepable.has(option))
-    .filter(
-      ([option, value]) =>
-        !neutralValues.test(value) && ourVariables.get(variableOf(option)) !== value,
-    )
-    .map(([option]) => option);
-  const ourUnit = ourDirectives(version);
-  const directives = [...service.directives.keys()].filter(
-    (name) =>
-      !replacedDirectives.test(name) &&
-      !keepable.has(name) &&
-      !ourUnit.has(name.replace("Service.", "")),
-  );
   const belowHighest = Object.values(numericSettings)
-    .filter((number) => members.some((other) => numberOf(other, number) > numberOf(member, number)))
-    .map(([option]) => option);
+    .filter((numeric) =>
+      members.some((other) => numberOf(other, numeric) > numberOf(member, numeric)),
+    )
+    .map(({ option }) => option);
   return [
     ...loss(
-      [...options, ...directives],
+      [...lostOptions(member, version, keepable), ...lostDirectives(member, version, keepable)],
       "our etcd service does not keep these settings",
       "do without them; or add directives, or variables as Environment, to etcd.service, where ours have precedence",
     ),
@@ -199,6 +203,39 @@ function lossesOf(
       "give the clients that use them other ones",
     ),
   ];
+}
+
+/** The member's options that have an effect, and that our service neither keeps nor sets to the same value. */
+function lostOptions(
+  { host, service }: Member,
+  version: string,
+  keepable: ReadonlyMap<string, string>,
+): string[] {
+  // The numeric options are ignored below, so their values do not matter.
+  const anyNumbers = { quotaMib: 0, heartbeatIntervalMs: 0, electionTimeoutMs: 0 };
+  const ourVariables = assignmentsIn(
+    etcdEnvironment({ ...host, ...anyNumbers, version, isMonitored: false }),
+  );
+  return [...service.options]
+    .filter(([option]) => !ignoredOptions.test(option) && !keepable.has(option))
+    .filter(([, value]) => !neutralValues.test(value))
+    .filter(([option, value]) => ourVariables.get(variableOf(option)) !== value)
+    .map(([option]) => option);
+}
+
+/** The directives of the member's unit that our unit neither keeps nor replaces. */
+function lostDirectives(
+  { service }: Member,
+  version: string,
+  keepable: ReadonlyMap<string, string>,
+): string[] {
+  const ourUnit = ourDirectives(version);
+  return [...service.directives.keys()].filter(
+    (name) =>
+      !replacedDirectives.test(name) &&
+      !keepable.has(name) &&
+      !ourUnit.has(name.replace("Service.", "")),
+  );
 }
 
 /** The URLs at which a member listens now, and at which our service will not. */

@@ -1,6 +1,7 @@
 // Translates a node's containerd configuration into `containerd.settings`, for `kubeadm-ha adopt`. The first `pulumi up` replaces
 // config.toml with ours, so whatever differs from ours must become a setting, or be reported. The node's drop-ins in conf.d stay.
-// A "leaf" is one setting: its keys and its value.
+// A "leaf" is one setting, such as the keys ["containerd", "snapshotter"] with the value "overlayfs". A "dump" is the output of
+// `containerd config dump`, divided into the leaves of the CRI plugin (`cri`) and all `others`.
 import { isDeepStrictEqual } from "node:util";
 
 import {
@@ -57,31 +58,35 @@ export function readContainerd(inventory: Inventory, cluster: FoundCluster): Con
     );
     return { leaves: [], remarks: [unread], ofRegistries: [], readsOurFolder: false };
   }
+
+  // A setting is custom if it comes neither from containerd's defaults, nor from our own file, nor from a drop-in.
   const fromDropIns = withDropIns
     ? [...nonDefault(withDropIns.cri, defaults.cri), ...nonDefaultOutsideCri(withDropIns, defaults)]
     : [];
   const ours = readDump(containerdConfig({}))?.cri ?? [];
   const usual = [...defaults.cri.filter((leaf) => !hasKeys(ours, leaf)), ...ours];
   const custom = now.cri.filter((leaf) => !isAmong(leaf, usual) && !isAmong(leaf, fromDropIns));
+
+  // Most custom settings are copied as they are. Registries, secrets and the `special` keys have their own handling.
   const isOfRegistries = (leaf: Leaf): boolean =>
     registrySections.some((section) => isAt(leaf, section));
   const sandbox = sandboxOf(now, defaults, cluster);
   const registryDirectory = registryDirectoryOf(inventory, now, now.cri.some(isOfRegistries));
   const special = ["sandbox_image", "registry.config_path", systemdCgroupKey];
-  const plain = custom.filter(
+  const copied = custom.filter(
     (leaf) => !isOfRegistries(leaf) && !isSecret(leaf) && !special.includes(leafPathOf(leaf)),
   );
+  const customOutsideCri = nonDefaultOutsideCri(now, defaults).filter(
+    (leaf) => !isAmong(leaf, fromDropIns),
+  );
   return {
-    leaves: [...plain, ...sandbox.leaves, ...registryDirectory.leaves],
+    leaves: [...copied, ...sandbox.leaves, ...registryDirectory.leaves],
     ofRegistries: custom.filter(isOfRegistries),
     readsOurFolder: registryDirectory.isOurs,
     remarks: [
       ...serviceRemarks(inventory, now),
       ...dropInRemarks(inventory, now, fromDropIns),
-      ...otherRemarks(
-        inventory,
-        nonDefaultOutsideCri(now, defaults).filter((leaf) => !isAmong(leaf, fromDropIns)),
-      ),
+      ...otherRemarks(inventory, customOutsideCri),
       ...findingIfAny(custom.filter(isSecret).map(leafPathOf), (list) =>
         loss(
           `containerd's ${list} ends: it may be secret, and the stack file is not`,
@@ -126,6 +131,7 @@ function valueIn(leaves: readonly Leaf[], path: string): unknown {
   return leaves.find((leaf) => leafPathOf(leaf) === path)?.value;
 }
 
+/** The leaves that differ from the defaults. A key that the defaults lack only counts if its value is not a zero value, such as "". */
 function nonDefault(leaves: readonly Leaf[], defaults: readonly Leaf[]): Leaf[] {
   return leaves.filter(
     (leaf) => !isAmong(leaf, defaults) && (hasKeys(defaults, leaf) || !isZero(leaf.value)),
@@ -170,7 +176,9 @@ function registryDirectoryOf(
   const docker = "/etc/docker/certs.d";
   const both = `${registryConfigPath}:${docker}`;
   const given = valueIn(now.cri, "registry.config_path");
-  const path = typeof given === "string" ? given : now.isSplit && !hasSections ? both : "";
+  // Without the setting, containerd 2 reads both directories, unless the older sections configure the registries.
+  const defaultPath = now.isSplit && !hasSections ? both : "";
+  const path = typeof given === "string" ? given : defaultPath;
   const isOurs =
     path.replace(/\/$/, "") === registryConfigPath ||
     (path === both && filesIn(inventory, docker).length === 0);
@@ -194,6 +202,7 @@ function registryDirectoryOf(
   };
 }
 
+/** Checks how containerd runs: its cgroup driver, the file that it reads, and whether its containers survive its restart. */
 function serviceRemarks(inventory: Inventory, now: Dump): Finding[] {
   const [, ...args] = linesOf(inventory.part("containerd-command"));
   const drivers = inventory.facts("driver");
@@ -201,38 +210,31 @@ function serviceRemarks(inventory: Inventory, now: Dump): Finding[] {
     valueIn(now.cri, systemdCgroupKey) === true &&
     (drivers.length === 0 || drivers.includes("systemd"));
   const [, usedFile = configFile] = /(?:^| )--?(?:c|config)[ =](\S+)/.exec(args.join(" ")) ?? [];
-  const checks: readonly (readonly [boolean, Finding])[] = [
-    [
-      !isSystemd,
-      obstacle(
-        "containerd runs its containers without SystemdCgroup, which must not change under running pods",
-        whileDrained(
-          `set \`SystemdCgroup = true\` in the options of the runtime runc in ${configFile} (\`containerd config dump\` shows the place)`,
-        ),
-      ),
-    ],
-    [
-      usedFile !== configFile,
-      obstacle(
-        `containerd reads ${usedFile}`,
-        `on the node, run \`cp ${shellLine([usedFile])} ${configFile}\`, remove --config from the files that \`systemctl cat containerd\` shows, and run \`systemctl daemon-reload && systemctl restart containerd\``,
-      ),
-    ],
-    [
-      !inventory.facts("kill-mode").some((mode) => ["process", "none"].includes(mode)),
-      obstacle(
-        "a restart of containerd would end its containers",
-        "on the node, run `mkdir -p /etc/systemd/system/containerd.service.d && printf '[Service]\\nKillMode=process\\n' >/etc/systemd/system/containerd.service.d/zz-kill-mode.conf && systemctl daemon-reload`",
-      ),
-    ],
-    [
-      inventory.facts("edited").includes("containerd"),
-      note(
-        `${configFile} is newer than the running containerd; the stack file has the file's settings`,
-      ),
-    ],
-  ];
-  return checks.flatMap(([holds, remark]) => (holds ? [remark] : []));
+  const keepsContainers = inventory
+    .facts("kill-mode")
+    .some((mode) => ["process", "none"].includes(mode));
+
+  const remarks: Finding[] = [];
+  if (!isSystemd) {
+    const problem =
+      "containerd runs its containers without SystemdCgroup, which must not change under running pods";
+    const fix = `set \`SystemdCgroup = true\` in the options of the runtime runc in ${configFile} (\`containerd config dump\` shows the place)`;
+    remarks.push(obstacle(problem, whileDrained(fix)));
+  }
+  if (usedFile !== configFile) {
+    const fix = `on the node, run \`cp ${shellLine([usedFile])} ${configFile}\`, remove --config from the files that \`systemctl cat containerd\` shows, and run \`systemctl daemon-reload && systemctl restart containerd\``;
+    remarks.push(obstacle(`containerd reads ${usedFile}`, fix));
+  }
+  if (!keepsContainers) {
+    const fix =
+      "on the node, run `mkdir -p /etc/systemd/system/containerd.service.d && printf '[Service]\\nKillMode=process\\n' >/etc/systemd/system/containerd.service.d/zz-kill-mode.conf && systemctl daemon-reload`";
+    remarks.push(obstacle("a restart of containerd would end its containers", fix));
+  }
+  if (inventory.facts("edited").includes("containerd")) {
+    const text = `${configFile} is newer than the running containerd; the stack file has the file's settings`;
+    remarks.push(note(text));
+  }
+  return remarks;
 }
 
 function dropInRemarks(inventory: Inventory, now: Dump, fromDropIns: readonly Leaf[]): Finding[] {
@@ -257,6 +259,7 @@ function otherRemarks(inventory: Inventory, leaves: readonly Leaf[]): Finding[] 
   // Debian's file has this setting. Only `ctr install` puts anything into that directory.
   const isDebians = (leaf: Leaf): boolean =>
     isAt(leaf, "plugins.io.containerd.internal.v1.opt") && leaf.value === "/var/lib/containerd/opt";
+  // With these settings, containerd finds its running containers again.
   const isVital = (leaf: Leaf): boolean =>
     ["root", "state", "grpc.address", "proxy_plugins"].some((path) => isAt(leaf, path)) ||
     /^plugins\.io\.containerd\.snapshotter\..*\.(root_path|pool_name)$/.test(leafPathOf(leaf));

@@ -1,5 +1,6 @@
 // Translates the mirrors, CAs and logins of containerd into the settings `registries` and `mirror.images`, for `kubeadm-ha adopt`. A node
 // may have them in files below certs.d, or in the older sections `registry.mirrors`, `configs` and `auths` of config.toml.
+// For example, a mirror of docker.io that every node has becomes an entry of `registries`. If one node lacks it, it is only reported.
 import { X509Certificate } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 
@@ -8,7 +9,7 @@ import { registryConfigPath } from "../../../../components/render/kubernetes/con
 import { asTree, isTree, listAt, valueAt, type Tree } from "../../../../config/common/tree";
 import { comparableHostOf, splitUrl } from "../../../../config/facts/registries";
 import { registries as schema } from "../../../../config/schema/registries";
-import type { Description } from "../description";
+import type { Description, Finding } from "../description";
 import { about, loss, findingIfAny, note, obstacle } from "../findings";
 import { textAt } from "../record";
 import type { Containerd } from "./containerd";
@@ -47,36 +48,8 @@ export async function describeRegistries(
   const common = commonAccess(sources);
   const hasLogin = [...common.values()].some(({ username }) => username !== undefined);
   const findings = nodes.flatMap(([inventory], i) => {
-    const replaced = inventory.facts("logins").filter((file) => hasLogin && file === kubeletLogins);
     const unshared = (sources[i] ?? []).filter(({ registry }) => !common.has(registry));
-    const places = (kind: RegistrySource["kind"]): string[] =>
-      unshared.filter((source) => source.kind === kind).map(({ place }) => place);
-    return about(
-      [inventory.host.name],
-      [
-        ...findingIfAny(replaced, (file) =>
-          obstacle(
-            `containerd's login moves to the setting registries, whose logins take the place of your ${file}`,
-            "move that file's logins to /var/lib/kubelet/config.json, and remove it",
-          ),
-        ),
-        ...findingIfAny(places("file"), (list) =>
-          note(`you still manage these files of registries, and a new machine lacks them: ${list}`),
-        ),
-        ...findingIfAny(places("former"), (list) =>
-          loss(
-            `an earlier stack has written ${list}, which this one may remove`,
-            "add its registries and mirror.images to the stack file before `pulumi up`",
-          ),
-        ),
-        ...findingIfAny(places("section"), (list) =>
-          loss(
-            `containerd's ${list} ends: it differs between the nodes, or the setting registries cannot say it`,
-            `move it to a hosts.toml in ${registryConfigPath}, set registry.config_path, and restart containerd`,
-          ),
-        ),
-      ],
-    );
+    return about([inventory.host.name], nodeFindings(inventory, unshared, hasLogin));
   });
   const moved = [...common.keys()].map((registry) =>
     registry === anyRegistry ? "all registries" : registry,
@@ -97,6 +70,45 @@ export async function describeRegistries(
   };
 }
 
+/**
+ * Reports what the settings do not take over from one node.
+ *
+ * @param unshared the node's sources for the registries that get no entry.
+ * @param hasLogin whether the settings have a login, so that `pulumi up` writes the kubelet's file of logins.
+ */
+function nodeFindings(
+  inventory: Inventory,
+  unshared: readonly RegistrySource[],
+  hasLogin: boolean,
+): Finding[] {
+  const replaced = inventory.facts("logins").filter((file) => hasLogin && file === kubeletLogins);
+  const places = (kind: RegistrySource["kind"]): string[] =>
+    unshared.filter((source) => source.kind === kind).map(({ place }) => place);
+  return [
+    ...findingIfAny(replaced, (file) =>
+      obstacle(
+        `containerd's login moves to the setting registries, whose logins take the place of your ${file}`,
+        "move that file's logins to /var/lib/kubelet/config.json, and remove it",
+      ),
+    ),
+    ...findingIfAny(places("file"), (list) =>
+      note(`you still manage these files of registries, and a new machine lacks them: ${list}`),
+    ),
+    ...findingIfAny(places("former"), (list) =>
+      loss(
+        `an earlier stack has written ${list}, which this one may remove`,
+        "add its registries and mirror.images to the stack file before `pulumi up`",
+      ),
+    ),
+    ...findingIfAny(places("section"), (list) =>
+      loss(
+        `containerd's ${list} ends: it differs between the nodes, or the setting registries cannot say it`,
+        `move it to a hosts.toml in ${registryConfigPath}, set registry.config_path, and restart containerd`,
+      ),
+    ),
+  ];
+}
+
 /** The registries whose logins the kubelet does not get, or that collide with the user's file of logins. */
 function limitedLogins(
   common: ReadonlyMap<string, RegistryAccess>,
@@ -112,18 +124,18 @@ function limitedLogins(
   );
 }
 
+/** Returns the registries that every node reaches in the same way, and that the stack file can express. @param sources by node. */
 function commonAccess(
   sources: readonly (readonly RegistrySource[])[],
 ): Map<string, RegistryAccess> {
   const names = new Set(sources.flat().map(({ registry }) => registry));
-  const common = new Map(
-    [...names].flatMap((name) => {
-      const [first, ...others] = sources.map((ofNode) => accessTo(name, ofNode));
-      const isCommon =
-        first !== undefined && others.every((access) => isDeepStrictEqual(access, first));
-      return isCommon && fitsStackFile(name, first) ? [[name, first] as const] : [];
-    }),
-  );
+  const common = new Map<string, RegistryAccess>();
+  for (const name of names) {
+    const [first, ...others] = sources.map((ofNode) => accessTo(name, ofNode));
+    if (first === undefined) continue;
+    const isSameEverywhere = others.every((access) => isDeepStrictEqual(access, first));
+    if (isSameEverywhere && fitsStackFile(name, first)) common.set(name, first);
+  }
   const httpMirrors = [...common.values()]
     .flatMap(({ mirrors = [] }) => mirrors)
     .filter((url) => url.startsWith("http:"));
@@ -137,6 +149,7 @@ function commonAccess(
   return common;
 }
 
+/** Merges what one node's sources say about a registry; `undefined` if there is no source, or one that the settings cannot express. */
 function accessTo(
   registry: string,
   sources: readonly RegistrySource[],
@@ -150,8 +163,11 @@ function accessTo(
 
 function fitsStackFile(host: string, { mirrors, username, ca }: RegistryAccess): boolean {
   if (host !== anyRegistry) return schema.safeParse([{ host, mirrors, username }]).success;
-  const [url = "", ...more] = mirrors ?? [];
-  return (username ?? ca) === undefined && more.length === 0 && /^$|\/v2$/.test(splitUrl(url)[1]);
+  // The entry for all registries becomes `mirror.images`, which is a single URL without a login or a CA.
+  const [url = "", ...furtherMirrors] = mirrors ?? [];
+  const [, path] = splitUrl(url);
+  const hasUsualPath = path === "" || path.endsWith("/v2");
+  return username === undefined && ca === undefined && furtherMirrors.length === 0 && hasUsualPath;
 }
 
 function settingsOf(common: ReadonlyMap<string, RegistryAccess>): Omit<Description, "findings"> {
@@ -227,16 +243,20 @@ function endpointApi(url: string): string {
   return splitUrl(root)[1] === "" ? `${root}/v2` : root;
 }
 
+/** Reads the login and the CA in a table of `registry.configs`; `undefined` if the table has anything that the settings cannot express. */
 function configAccess(table: Tree, files: ReadonlyMap<string, string>): RegistryAccess | undefined {
   const known = ["auth.username", "auth.password", "auth.auth", "tls.ca_file"];
   if (!leavesOf(table).every((leaf) => known.includes(leafPathOf(leaf)))) return undefined;
-  const encoded = Buffer.from(textAt(table, "auth.auth"), "base64").toString();
-  const [, username = textAt(table, "auth.username"), password = textAt(table, "auth.password")] =
-    /^([^:]*):(.*)$/s.exec(encoded) ?? [];
+  // `auth.auth` is USER:PASSWORD in base64, and wins over the two separate keys.
+  const decoded = Buffer.from(textAt(table, "auth.auth"), "base64").toString();
+  const login = /^([^:]*):(.*)$/s.exec(decoded);
+  const username = login?.[1] ?? textAt(table, "auth.username");
+  const password = login?.[2] ?? textAt(table, "auth.password");
   const caFile = textAt(table, "tls.ca_file");
   const ca = certificatesIn(files.get(caFile) ?? "");
-  if ((caFile !== "" && ca === "") || ("auth" in table && !(username && password)))
-    return undefined;
+  const isCaUnreadable = caFile !== "" && ca === "";
+  const isLoginIncomplete = "auth" in table && !(username && password);
+  if (isCaUnreadable || isLoginIncomplete) return undefined;
   return { ...(ca && { ca }), ...(username && { username, password }) };
 }
 

@@ -47,42 +47,50 @@ export function templateOf(
   hosts: readonly HostAddress[],
   valueFor: (word: string, texts: readonly string[]) => string,
 ): string {
-  const listed = hosts.map((host, i) => withLists((texts[i] ?? "").split("\n"), host, hosts));
+  const withListLines = hosts.map((host, i) =>
+    withLists((texts[i] ?? "").split("\n"), host, hosts),
+  );
+  // A line that all hosts have stays as it is, even if it names one of them.
   const isShared = (line: string): boolean =>
-    hosts.length > 1 && listed.every((lines) => lines.includes(line));
+    hosts.length > 1 && withListLines.every((lines) => lines.includes(line));
   const linesPerHost = hosts.map((host, i) =>
-    (listed[i] ?? []).map((line) =>
+    (withListLines[i] ?? []).map((line) =>
       isShared(line) ? line : withHostPlaceholders(line, host, "host"),
     ),
   );
-  const [first = []] = linesPerHost;
+  const [firstHostLines = []] = linesPerHost;
+
   // If the numbers of lines differ, everything between the common beginning and the common end becomes one value.
-  if (linesPerHost.some(({ length }) => length !== first.length)) {
+  if (linesPerHost.some(({ length }) => length !== firstHostLines.length)) {
     const { before, middles, after } = splitCommonEnds(linesPerHost);
-    const texts = middles.map((lines) => lines.map((line) => `${line}\n`).join(""));
-    return before.map((line) => `${line}\n`).join("") + valueFor("lines", texts) + after.join("\n");
+    const asText = (lines: readonly string[]): string => lines.map((line) => `${line}\n`).join("");
+    return asText(before) + valueFor("lines", middles.map(asText)) + after.join("\n");
   }
-  return first
-    .map((line, n) => {
-      const variants = linesPerHost.map((lines) => lines[n] ?? "");
-      if (variants.every((variant) => variant === line)) return line;
-      const { before, middles, after } = splitCommonEnds(
-        variants.map((variant) => variant.split(/(\s+|["'=,;])/)),
-      );
-      // The value is named after the last word before it. For a container's variable, that word is in the previous line.
-      const words = `${first[n - 1] ?? ""} ${before.join("").replace(/\bvalue:/, "")}`;
-      const word =
-        words
-          .replace(/\{\{.*?\}\}/g, "")
-          .match(/[A-Za-z][\w-]{0,40}/g)
-          ?.at(-1) ?? "value";
-      const values = middles.map((parts) => parts.join(""));
-      return before.join("") + valueFor(word, values) + after.join("");
-    })
-    .join("\n");
+
+  // Otherwise the lines are compared one by one, and the words that differ in a line become one value.
+  const templateLines = firstHostLines.map((line, n) => {
+    const variants = linesPerHost.map((lines) => lines[n] ?? "");
+    if (variants.every((variant) => variant === line)) return line;
+    const { before, middles, after } = splitCommonEnds(variants.map(wordsAndSeparatorsOf));
+    const name = valueNameOf(firstHostLines[n - 1] ?? "", before.join(""));
+    const values = middles.map((parts) => parts.join(""));
+    return before.join("") + valueFor(name, values) + after.join("");
+  });
+  return templateLines.join("\n");
 }
 
-/** Separates what all lists have at their beginning and at their end. */
+function wordsAndSeparatorsOf(line: string): string[] {
+  return line.split(/(\s+|["'=,;])/);
+}
+
+/** Names a value after the last word before it. For a container's variable, that word is in the previous line: `name: X`, `value: 1`. */
+function valueNameOf(previousLine: string, startOfLine: string): string {
+  const textBefore = `${previousLine} ${startOfLine.replace(/\bvalue:/, "")}`;
+  const withoutPlaceholders = textBefore.replace(/\{\{.*?\}\}/g, "");
+  return withoutPlaceholders.match(/[A-Za-z][\w-]{0,40}/g)?.at(-1) ?? "value";
+}
+
+/** Separates what all lists have at their beginning and at their end: [a, x, z] and [a, y, z] give [a], the middles [x] and [y], and [z]. */
 function splitCommonEnds(lists: readonly (readonly string[])[]): {
   readonly before: readonly string[];
   readonly middles: readonly (readonly string[])[];
@@ -91,14 +99,14 @@ function splitCommonEnds(lists: readonly (readonly string[])[]): {
   const [first = []] = lists;
   const shortest = Math.min(...lists.map(({ length }) => length));
   const areEqual = (at: number): boolean => lists.every((list) => list.at(at) === first.at(at));
-  let start = 0;
-  let rest = 0;
-  while (rest < shortest && areEqual(-1 - rest)) rest++;
-  while (start + rest < shortest && areEqual(start)) start++;
+  let startLength = 0;
+  let endLength = 0;
+  while (endLength < shortest && areEqual(-1 - endLength)) endLength++;
+  while (startLength + endLength < shortest && areEqual(startLength)) startLength++;
   return {
-    before: first.slice(0, start),
-    middles: lists.map((list) => list.slice(start, list.length - rest)),
-    after: first.slice(first.length - rest),
+    before: first.slice(0, startLength),
+    middles: lists.map((list) => list.slice(startLength, list.length - endLength)),
+    after: first.slice(first.length - endLength),
   };
 }
 
@@ -107,6 +115,7 @@ export function wordPattern(word: string): RegExp {
   return new RegExp(String.raw`(?<![\w.-])${word.replaceAll(".", "\\.")}(?![\w-]|\.\w)`, "g");
 }
 
+/** Replaces a host's name and address with {{KIND.name}} and {{KIND.address}}. The kind is `host`, `each` or `peer`. */
 function withHostPlaceholders(line: string, { name, address }: HostAddress, kind: string): string {
   // The odd parts are placeholders, in which a host's name might occur.
   return line
@@ -124,7 +133,10 @@ function withHostPlaceholders(line: string, { name, address }: HostAddress, kind
 /** HAProxy's servers need different labels, which often are not the names of the Nodes. */
 const serverLine = /^(\s*server\s+)\S+(?=\s+\{\{)/;
 
-/** Replaces lines that list all control planes, or all others, with one line. */
+/**
+ * Replaces lines that list all control plane nodes, or all others, with one line. For example, "server a 10.0.0.1:6443" and
+ * "server b 10.0.0.2:6443" become "server {{each.name}} {{each.address}}:6443".
+ */
 function withLists(
   lines: readonly string[],
   thisHost: HostAddress,
@@ -145,11 +157,14 @@ function withLists(
   };
   const peers = hosts.filter((host) => host !== thisHost);
   const result: string[] = [];
-  for (let n = 0; n < lines.length; n++) {
-    const each = listAt(n, "each", hosts);
-    const peer = each === undefined ? listAt(n, "peer", peers) : undefined;
-    result.push(each ?? peer ?? lines[n] ?? "");
-    n += each !== undefined ? hosts.length - 1 : peer !== undefined ? peers.length - 1 : 0;
+  let n = 0;
+  while (n < lines.length) {
+    const listOfAll = listAt(n, "each", hosts);
+    const listOfPeers = listOfAll === undefined ? listAt(n, "peer", peers) : undefined;
+    result.push(listOfAll ?? listOfPeers ?? lines[n] ?? "");
+    if (listOfAll !== undefined) n += hosts.length;
+    else if (listOfPeers !== undefined) n += peers.length;
+    else n += 1;
   }
   return result;
 }
