@@ -1,5 +1,8 @@
 // A plan says in words what `pulumi up` will do to a cluster, and what will restart. This file has its types, and builds its lines.
 // `kubeadm-ha plan --json` prints these types, so their fields must keep their meaning.
+//
+// A pipeline's approval names a digest of the commit and the plan. A CI system's own approval would confirm whatever a job finds to do
+// hours later, and GitHub offers it for private repositories only with Enterprise.
 import type { Objection } from "../../config/common/failure";
 import type { HeldPool } from "../../config/facts/pools";
 import type { Service } from "../steps/definition";

@@ -33,7 +33,8 @@ const deadPodTimeouts = { dialTimeout: "500ms", idleConnTimeout: "2s" } as const
 
 /**
  * Traefik has one time limit for a request's headers and its body, which also ends the client's half of a gRPC stream. A long limit is
- * safe, because the load balancers limit the connections of each client.
+ * safe, because the load balancers limit the connections of each client. Traefik could not do that: behind the PROXY protocol, it has no
+ * limit of connections for a source.
  */
 const requestTime = "1h";
 

@@ -1,5 +1,9 @@
 // With `ingress.nginxClass`, Traefik also serves the Ingresses that were written for ingress-nginx. This file has the options of Traefik's
 // provider for them, and says for each annotation how Traefik's behavior differs (docs/start/ingress-nginx.md).
+//
+// The class `nginx` has that provider beside the provider of our own class, whose annotations are released. Snippets stay off: Traefik
+// implements a part of nginx's directives, and nobody could tell from an Ingress which part. The plan checks annotations against the list
+// in this file, so it still names an annotation that a newer Traefik has learned.
 import { idleSecondsOf } from "../facts/forwardedPorts";
 import type { IngressSpec } from "../schema/spec";
 

@@ -99,7 +99,7 @@ class ChartRenderer {
     this.realValues = secrets && names.length > 0 ? valuesWith(values, secrets) : undefined;
   }
 
-  /** The first rendering. Helm installs `crds/` before it renders the templates, so from now on the templates see the APIs of those CRDs. */
+  /** The first rendering. Helm installs `crds/` before it renders the templates, so the templates must see the APIs of those CRDs. */
   shownWithOwnApis(): Rendering {
     const rendering = this.shown(firstZone);
     const crds = rendering.objects.filter(isFromCrds).flatMap((document) => document.objects);

@@ -46,7 +46,10 @@ export function hasFastFailover({ failover }: Pick<Spec, "failover">): boolean {
   return failover === "fast";
 }
 
-/** Whether each node gets a DNS server of its own. */
+/**
+ * Whether each node gets a DNS server of its own: a copy of kubeadm's pod, behind kubeadm's Service. NodeLocal DNS would need another
+ * image, another Corefile, and rules of its own for Cilium. `internalTrafficPolicy: Local` has no fallback to another node.
+ */
 export function hasNodeDns(spec: Spec): boolean {
   const { version, cluster } = spec.kubernetes;
   const hasCoreDns = valueAt(cluster, "dns.disabled") !== true;
@@ -62,6 +65,8 @@ export function clientEnvironmentOf(
 ): readonly { readonly name: string; readonly value: string }[] {
   if (!hasFastFailover(spec)) return [];
   return [
+    // A client pings the API after this idle time. When the virtual IP moves, an idle watch would otherwise notice nothing for 30 seconds,
+    // and neither would any client on the host that had the address.
     { name: "HTTP2_READ_IDLE_TIMEOUT_SECONDS", value: "3" },
     { name: "HTTP2_PING_TIMEOUT_SECONDS", value: "4" },
   ];

@@ -69,6 +69,7 @@ export function withEtcdKept(spec: Spec): Spec {
     valueAt(cluster, etcdTagSetting)
   )
     return spec;
+  // The tag follows from `rollback.from`, not from the state, so `kubeadm-ha images`, bundles and a rebuilt state agree with the run.
   const [, tag] = tagsOf(rollback.from);
   const pinnedCluster = withValue(cluster, etcdTagSetting.split("."), tag);
   return { ...spec, kubernetes: { ...spec.kubernetes, cluster: pinnedCluster } };

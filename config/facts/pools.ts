@@ -1,4 +1,5 @@
 // A pool's settings are merged into its workers' entries when the stack file is read, so the components see ordinary workers.
+// No step on a worker gets the pool's name, so a move into a pool with the same settings runs nothing there.
 import { isTree, type Tree } from "../common/tree";
 import type { NodeNeeds } from "../schema/nodeNeeds";
 import type { HostAddress, PoolSpec, Spec, WorkerSpec } from "../schema/spec";
@@ -106,6 +107,7 @@ function merged<T extends Tree>(ofPool: T | undefined, own: T | undefined): T {
 export function limitingPoolsOf(
   spec: Spec,
 ): { readonly name: string; readonly limit: number; readonly workers: readonly string[] }[] {
+  // A pool's limit only lowers this limit. If it replaced it, each new pool would raise the number of workers that are drained together.
   const sharedLimit = spec.kubernetes.rollout.workersAtOnce;
   return (spec.pools ?? []).flatMap(({ name, workersAtOnce: limit = sharedLimit }) =>
     limit < sharedLimit ? [{ name, limit, workers: workersIn(spec, name) }] : [],

@@ -1,5 +1,7 @@
 // The controls of the CIS Kubernetes Benchmark that `profile: hardened` meets through settings. withProfile.ts applies their values, and
 // weakenedControls.ts warns where the user's settings miss their demands.
+// Both read the same tables, so the settings and the warnings cannot disagree. The profile's file permissions are set by the update steps,
+// because `prepare` runs before `check-members`, which may still refuse the profile.
 import { controlPlaneFilesPath } from "../sources/controlPlaneFiles";
 import * as must from "./demands";
 import { auditDirectory, profileFiles } from "./files";

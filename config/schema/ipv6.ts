@@ -1,4 +1,7 @@
 // IPv6 has many spellings for one address. These schemas give the canonical one (RFC 5952), so that equal addresses are equal texts.
+//
+// With dual stack, IPv4 comes first, because an API server's address must be of the family of the first Service network. So the endpoint,
+// etcd and the load balancers need no IPv6, and a host's identity stays its IPv4 address.
 import { isIPv6 } from "node:net";
 
 import { Netmask } from "netmask";

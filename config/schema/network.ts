@@ -170,6 +170,7 @@ export const network = z
           { podSubnet: "fd12:3456:789a::/56", serviceSubnet: "fd12:3456:789a:ffff::/112" },
         ],
       }),
+    // This is a setting, because the section `adopt` is removed after the takeover, and `kubeadm-ha validate` has no state to ask.
     allowConflicts: z
       .boolean()
       .optional()

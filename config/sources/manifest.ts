@@ -73,7 +73,10 @@ export function readManifest(text: string): Manifest {
   return { objects, faults };
 }
 
-/** A manifest's objects in YAML 1.2, for which `0400` is 400 and `yes` is a text. The revisions of installed charts depend on this. */
+/**
+ * A manifest's objects in YAML 1.2, for which `0400` is 400 and `yes` is a text. kubectl reads YAML 1.1, but a chart's revision stays a
+ * digest of these values: clusters have recorded it, and another digest would run the upgrade hooks.
+ */
 export function valuesInYaml12(text: string): Tree[] {
   return documentsOf(text).flatMap((document) => {
     const parsed = parseCached(document);

@@ -90,6 +90,8 @@ export function planRepair(
   const isHeldBack = (step: string): boolean =>
     // Only a run checks that the control plane does not go back to an older minor version.
     differences.some(({ difference }) => isManualUpgrade(difference)) ||
+    // An unfinished run may have brought another version, other keys or other settings of containerd. The previous update would not fit
+    // the packages and files that the host has by then.
     (patient.unfinished === "change" && versionedSteps.includes(step)) ||
     (patient.unfinished === "restore" && step !== "prepare");
   const leftToPulumi = possible.flatMap((action) => stepOf(action) ?? []).filter(isHeldBack);

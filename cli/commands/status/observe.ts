@@ -1,5 +1,8 @@
 // Collects the facts for `kubeadm-ha status`, by running the step `observe` on the hosts. The first look has short time limits. If its
 // result is in doubt (secondLook.ts), some hosts get a second look with longer limits.
+//
+// A check that has timed out counts neither as failed nor as passed. The pod network is tested with the nodes' own addresses in that
+// network, and not with the user's pods: a NetworkPolicy that drops the packets would look like a broken network.
 import { gt, minor } from "semver";
 
 import { haproxyBackend } from "../../../components/render/loadBalancer/haproxy";

@@ -1,5 +1,6 @@
 // Asks the hosts what waits for `kubeadm-ha maintenance`: updates of packages, restarts of services, and reboots. `kubeadm-ha status`
-// shows the answers.
+// shows the answers. A control plane node answers in the login of the first look (observe.ts), because a login takes longer than a request.
+// It only gets a second login if apt must be asked.
 import { volumesDirectoryOf } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";
 import { maintainedHostsOf } from "../../shared/hosts/maintainedHosts";

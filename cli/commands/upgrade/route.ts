@@ -16,7 +16,12 @@ export interface Position {
   readonly begun: string | undefined;
 }
 
-/** Reads the cluster's position from the state. @throws Failure if no run has verified the cluster. */
+/**
+ * Reads the cluster's position from the state. A route begins at the version of the last `verify`, and a newer version in a node's
+ * `prepare` must be finished first. So the command also continues an upgrade that `pulumi up` or another machine has begun.
+ *
+ * @throws Failure if no run has verified the cluster.
+ */
 export function positionOf(state: StackState, spec: Spec): Position {
   const verified = state.applied("verify")?.KUBERNETES_VERSION;
   if (verified === undefined) {

@@ -2,7 +2,7 @@
 // record of an unfinished move, but a restore of etcd sets both that record and the PersistentVolume back. So only the nodes' directories
 // say where the data are: pods can mount a `live` directory. During a move, the source's is `outgoing` and then `sent-to-NODE`, and the
 // target's copy is `incoming` and then `verified`.
-// For example, with `sent-to-w2` on the source and `verified` on w2, nothing is left to copy, even if the cluster has no record of the move.
+// For example, with `sent-to-w2` on the source and `verified` on w2, nothing is left to copy, even if the move has lost its record.
 import { formatList } from "../../../components/plan/words";
 import { asFailure, Failure } from "../../../config/common/failure";
 import type { AffectedApplication } from "../../shared/turns/preview";

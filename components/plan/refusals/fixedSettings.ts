@@ -17,6 +17,8 @@ export function fixedSettingRefusals(situation: Situation): Objection[] {
   is.delete("endpoint");
 
   const [before, after] = ciliumSettings(situation);
+  // A run tries each change of the pod network on one node first. Another `routing` would cut that node off from the others, and another
+  // `replaceKubeProxy` would leave it with two implementations of Services.
   for (const key of ["routing", "replaceKubeProxy"] as const) {
     if (before === undefined || after === undefined) continue;
     was.set(`network.cni.${key}`, before[key]);

@@ -14,6 +14,7 @@ export function etcdGuard(spec: Spec, etcd: ExternalEtcdSpec, node: HostAddress)
     CLIENT_USER: "root",
     PORT: String(etcdPorts.clients),
     // This path needs a leader and a linearizable read. An alarm concerns all members, so it is no reason to prefer one.
+    // `/livez` would pass without a leader, `/readyz` would fail for the alarm CORRUPT, and early releases of etcd 3.5 have neither.
     HEALTH_PATH: "/health?exclude=NOSPACE&exclude=CORRUPT",
     TLS_OPTIONS: `--cacert ${caFile} --cert ${certFile} --key ${keyFile}`,
     // A longer election timeout shows that the user expects slower answers.

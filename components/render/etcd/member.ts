@@ -128,7 +128,7 @@ function serviceDirectives(version: string): Record<string, string> {
     StateDirectory: "etcd",
     StateDirectoryMode: "0700",
     UMask: "0077",
-    // etcd is ready when it has a leader. Without a quorum, that can take any time.
+    // etcd is ready when it has a leader. That can take any time, because after a power failure the members wait for each other.
     TimeoutStartSec: "infinity",
     // systemd counts an end by SIGTERM as clean, and also one by SIGPIPE, which etcd gets after journald has been stopped.
     Restart: "always",

@@ -12,6 +12,9 @@ const table = "inet kubeadm-ha-firewall";
  * Builds a host's nftables table for the setting `firewall`. Its policy accepts, and its rules only drop packets for the cluster's own
  * ports. The step adds the hosts' addresses to the sets `hosts_ip` and `hosts_ip6`.
  *
+ * The chain runs before DNAT, because afterwards a packet for a node port or a host port has a pod's address. Cilium does not track its
+ * tunnel's packets, so the rules drop every packet that is not accepted, and not only those of new connections.
+ *
  * The sets have `typeof`, because the nft of older kube-proxy images crashes at a set with `type` that a newer nft has written
  * (kubernetes/kubernetes#136786).
  *

@@ -12,6 +12,7 @@ export const ownMetricsDirectory = "/run/kubeadm-ha-metrics";
 
 /**
  * Builds nftables rules that let only the readers reach metrics that have no password. `firewallRules` says why the set has `typeof`.
+ * etcd serves its metrics over plain HTTP, because over HTTPS, Prometheus would need a client certificate with full access to etcd.
  *
  * @param ports the ports at which the host serves such metrics.
  * @param readers addresses and networks, which may overlap.

@@ -14,6 +14,7 @@ export function rollbackCheckParameters(state: StackState, spec: Spec): Values<"
   return {
     KUBERNETES_VERSION: version,
     API_SERVERS: spec.controlPlanes.map(({ address }) => address).join(" "),
+    // The check takes every other built-in kind for lost. So an API that kubeadm-ha does not know stops the run instead of passing.
     SERVED_KINDS: servedKinds(version).join(" "),
     OWN_NODES: reachable.sort().join(" "),
     ACCEPTED: rollback?.accept.join(" "),

@@ -37,6 +37,10 @@ export interface HaproxySettings {
  *
  * The timeouts are chosen for a control plane node that fails without closing its connections, and the health check for an etcd that
  * loses its leader (docs/develop/design.md#haproxy).
+ *
+ * - `timeout connect` is 500 ms, because the second attempt must succeed before a client with a timeout of one second gives up.
+ * - Each server is listed a second time, as a backup without checks, so the backend always counts as `UP`.
+ * - The connections to a server that is marked as down are closed, because they would otherwise hang.
  */
 export function haproxyConfig(
   settings: HaproxySettings,

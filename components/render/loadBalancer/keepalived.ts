@@ -76,7 +76,10 @@ ${formerAddress(settings)}  track_script {
 `;
 }
 
-/** The former virtual IP is left out of the advertisements, so the peers still agree while one after the other drops it. */
+/**
+ * The former virtual IP is left out of the advertisements. keepalived drops advertisements with another list of addresses, so peers
+ * disagree while they get a new list one after the other. This way that only happens in the first run of a move.
+ */
 function formerAddress({ virtualIp, formerVirtualIp = virtualIp }: KeepalivedSettings): string {
   if (formerVirtualIp === virtualIp) return "";
   return `  virtual_ipaddress_excluded {

@@ -58,6 +58,10 @@ exit 1
 
 /**
  * Builds the function `check_network`, which fails if the host is cut off while its peers are not (docs/develop/design.md#the-virtual-ip).
+ *
+ * A standby that loses its own address no longer hears the master, and keepalived's `track_src_ip` does not notice that (keepalived#1847).
+ * So each run of the check looks for the address four times in its second, and fails before the standby has missed three advertisements.
+ * With an `advertIntervalMs` below 150, the standby can still have the virtual IP for a moment.
  */
 function networkCheck({ virtualIp, port, own, peers, apiServers }: BalancerNetwork): string {
   const hosts = (addresses: readonly string[]): string => `{${addresses.toSorted().join()}}`;

@@ -12,6 +12,9 @@ import { header } from "../../text/header";
  *
  * The open source version has no active health checks, and only notices a connection that fails. So a separate program, the guard, makes
  * the connections to an unhealthy server fail (docs/develop/design.md#the-guards).
+ *
+ * nginx avoids a server for 3 s after one failed connection. Waiting for more failures would affect more clients, and a longer pause would
+ * prolong the outage each time that the only API server restarts.
  */
 export function nginxConfig(
   { port, formerPort = port }: { readonly port: number; readonly formerPort?: number | undefined },

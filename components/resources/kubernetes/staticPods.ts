@@ -52,7 +52,10 @@ export function installStaticPods(cluster: Cluster): readonly remote.Command[] {
   return steps;
 }
 
-/** Lets the removed control plane nodes give their virtual IPs up, one after the other. */
+/**
+ * Lets the removed control plane nodes give their virtual IPs up in the step `leave`, one after the other. A host's teardown would be too
+ * late, because its etcd member is gone by then.
+ */
 function releaseVirtualIps(
   cluster: Cluster,
   dependsOn: readonly pulumi.Resource[],

@@ -2,8 +2,8 @@
 // that kubeadm, given these settings, renders the manifests that run now. Settings that all nodes share go into that section, and the
 // rest into each node's entry.
 //
-// A `plane` is one running control plane node. Its `plain` pods are those that kubeadm renders without settings, and an `intent` is a pod as
-// it should be after the takeover. The `frame` has the facts of the cluster that every rendering needs, such as etcd's endpoints.
+// A `plane` is one running control plane node. Its `plain` pods are those that kubeadm renders without settings, and an `intent` is a pod
+// as it should be after the takeover. The `frame` has the facts of the cluster that every rendering needs, such as etcd's endpoints.
 import type { KubeadmCluster } from "../../../../components/render/kubernetes/kubeadmCluster";
 import { merge } from "../../../../components/text/merge";
 import { valueAt, type Tree } from "../../../../config/common/tree";

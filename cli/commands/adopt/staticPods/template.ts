@@ -90,7 +90,7 @@ function valueNameOf(previousLine: string, startOfLine: string): string {
   return withoutPlaceholders.match(/[A-Za-z][\w-]{0,40}/g)?.at(-1) ?? "value";
 }
 
-/** Separates what all lists have at their beginning and at their end: [a, x, z] and [a, y, z] give [a], the middles [x] and [y], and [z]. */
+/** Separates the common beginning and the common end of some lists: [a, x, z] and [a, y, z] give [a], the middles [x] and [y], and [z]. */
 function splitCommonEnds(lists: readonly (readonly string[])[]): {
   readonly before: readonly string[];
   readonly middles: readonly (readonly string[])[];

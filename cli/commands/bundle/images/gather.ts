@@ -1,5 +1,5 @@
 // Downloads container images from their registries ("origins") for `kubeadm-ha bundle create`. Each image's directory is named after its
-// digest, so the directory alone tells whether an image is there already.
+// digest, so a run resumes without a record of the last run, and one request shows whether a tag has moved.
 import { mkdir, rename, rm } from "node:fs/promises";
 import path from "node:path";
 
@@ -113,6 +113,7 @@ async function digestToCopy(
     });
   }
   const { registry, path: repository, tag = "latest", digest } = parseReference(source);
+  // Taking one platform out of an index would change the digest, so a reference with a digest is copied with all platforms.
   if (digest !== undefined) return digest;
   const text = await skopeo.inspect({ host: registry, name: `${repository}:${tag}` });
   const found = parseManifest(text);

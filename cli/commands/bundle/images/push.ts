@@ -90,6 +90,7 @@ async function pushImage(
       "manifests" in found
         ? found.manifests.map((entry) => entry.platform)
         : [JSON.parse(await skopeo.inspect(target, "--config"))];
+    // A push never drops a tag's platform, because other clusters may use the mirror.
     const lost = platformsOf(described).filter((platform) => !copy.platforms.includes(platform));
     if (lost.length > 0) {
       throw new Failure(

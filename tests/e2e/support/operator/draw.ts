@@ -1,5 +1,13 @@
-// Draws the rounds of a story. It does not know which combinations work. Its only limit is that a round erases the machine of at most one
-// control plane, because no file brings etcd's majority back.
+// Draws the rounds of a story: random changes that a simulated operator makes to a cluster. It does not know which combinations work. Its
+// only limit is that a round erases the machine of at most one control plane node, because no stack file brings etcd's quorum back.
+//
+// 1. A round may begin with damage to a worker and to a control plane node, while its settings wait in the stack file. `status` must name
+//    each cause, and the commands that it prints must repair the cluster.
+// 2. The round makes one or two edits: members, maintenance, settings, a bad value, the profile, add-ons or a restore. It may also switch a
+//    node off, delete a Node, interrupt the run, or revert the edits afterwards.
+// 3. Some rounds end with a reboot of a node by `kubeadm-ha maintenance`.
+//
+// The operator never touches the load balancer's machine, on which the client runs.
 import { damages, type Damage, type DamageName } from "../faults/damage";
 import { Dice } from "./dice";
 import { settings } from "./settings";
@@ -31,7 +39,7 @@ export interface Round {
   readonly down?: Member;
   readonly deletedNode?: Member;
   readonly interruption?: Interruption;
-  /** What it tries first after a run that is not green. `maintenance` follows the fix too, but leaves a host down if the fix allows that. */
+  /** The first try after a run that is not green. `maintenance` follows the fix too, but leaves a host down if the fix allows that. */
   readonly way: "fix" | "maintenance" | "former";
   /** Whether it sets the file back when the edits are applied. */
   readonly reverts: boolean;

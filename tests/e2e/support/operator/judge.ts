@@ -1,4 +1,12 @@
 // The promises that hold after each run. Each function returns the findings: a sentence for each promise that is broken.
+//
+// - After a green run, `status` says healthy once the faults are over, the running components have the file's settings, each turn has
+//   ended, and no node is cordoned.
+// - After a refused run, no step has run.
+// - After a failed run, the printed fix or the previous file leads to a green run, and a fix that is followed does not appear again.
+// - After an interrupted run, the same or the previous file leads to a green run.
+// - In every run, only what the plan has named restarts, and the API is never unavailable for ten seconds unless the plan or a fault says
+//   so. No acknowledged write is lost, except those that a restore undoes.
 import type { Action, Plan } from "../../../../components/plan/plan";
 import type { Service } from "../../../../components/steps/definition";
 import type { Outage } from "../applications/podHistory";
@@ -148,6 +156,9 @@ export function judgeGap(writes: readonly Write[], from: number, to: number): re
 
 /**
  * Whether each application has kept a Ready pod in a period without a fault and without a restore. A run that stops first causes no outage.
+ *
+ * The cluster has three applications with two replicas each (../applications/inhabitants.ts): a slow StatefulSet, a Deployment without a
+ * budget, and a webhook that fails closed. An outage that a run has announced is only a note if the stack file has a single node for pods.
  *
  * @param outages with the applications as `namespace/name`.
  * @param files the stack files of the period.

@@ -78,6 +78,7 @@ export function understand(advice: Advice, last: Move, situation: Situation): Mo
   if (restore !== undefined && wish.restore === undefined && /\bput the section\b/.test(fix)) {
     return follow("put the restore back", { wish: { ...wish, restore } });
   }
+  // If a fix offers `mayInterrupt`, the operator sets it until the end of the round.
   const applications = /\bset kubernetes\.rollout\.mayInterrupt: \[(.+?)\]/.exec(fix)?.[1];
   if (applications !== undefined) {
     const all = [...interruptible(wish), ...applications.split(", ")];
