@@ -79,7 +79,7 @@ class ChartRenderer {
   /** Those entries as the values write them, for messages: "{{secret.a}}, {{secret.b}}". */
   readonly placeholders: string;
   /** The values with the real secrets; `undefined` if the chart uses none, or if they are not known. */
-  readonly realValues: TemplateCall["values"] | undefined;
+  readonly realValues: unknown;
   /** The arguments of a rendering with stand-ins. */
   call: TemplateCall;
 
@@ -122,8 +122,7 @@ class ChartRenderer {
 
   /** Renders the chart with the real secrets, in a time zone. */
   applied(zone: string): Rendering {
-    const values = this.realValues ?? this.call.values;
-    const result = this.render({ values, skipsSchema: false, zone });
+    const result = this.render({ values: this.realValues, skipsSchema: false, zone });
     if (typeof result !== "string" && faultsOf(result).length === 0) return result;
     const withStandIns = this.render({ skipsSchema: false });
     const hint =
