@@ -3,7 +3,7 @@ import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { remembered } from "../../../config/charts/cache";
+import { cachedRendering } from "../../../config/charts/cache";
 
 let cache: string;
 beforeEach(() => {
@@ -18,7 +18,7 @@ afterEach(() => {
 /** Asks for a chart's rendering, and returns whether the cache had it. */
 function isCached(chart: string): boolean {
   const render = jest.fn(() => chart);
-  expect(remembered(chart, [], render)).toBe(chart);
+  expect(cachedRendering(chart, [], render)).toBe(chart);
   return render.mock.calls.length === 0;
 }
 
