@@ -1,4 +1,5 @@
-// Defines the steps that back etcd up and restore it. A step is a script that runs on a host; definition.ts explains the fields.
+// Defines the steps that back etcd up and restore it. A step is a script that runs on a host, and `parameters` are the script's variables.
+// No script reads a value in `runsAgainFor`: its change only makes Pulumi run the step again. definition.ts explains the other fields.
 import type { EtcdTopology } from "../../config/schema/spec";
 import {
   credentialAccess,
@@ -11,7 +12,7 @@ import {
 } from "./common";
 import { defineSteps, ifGiven, optional, required } from "./definition";
 
-/** The hosts with an etcd member, as `hostLines` writes them. */
+/** The hosts with an etcd member, a line `NAME ADDRESS` each. */
 const members = { MEMBERS: required() };
 
 /** `FROM` is a snapshot, as in `restore.from`. `RESTORE` identifies the restore. */
@@ -23,11 +24,13 @@ const restoredKeys = {
   CURRENT_CAS: optional(),
   /** The front proxy's CAs that the hosts trust. Only given once the cluster's keys have changed. */
   CURRENT_PROXY_CAS: optional(),
+  /** Given if the stack has revoked credentials, with the setting `keys.credentials`. */
   HAS_REVOKED: optional<"yes">(),
 };
 
 /** The steps for backups and restores of etcd. */
 export const backupSteps = defineSteps({
+  /** Lets systemd create backups. `REPOSITORY` is the setting `backup.repository`. */
   "schedule-backups": {
     roles: etcdMembers,
     hasBaseline: true,
@@ -36,6 +39,7 @@ export const backupSteps = defineSteps({
     runsAgainFor: { REPOSITORY: required(), ...afterRestore },
   },
   backup: { roles: etcdMembers, isLong: true, parameters: { ADDRESS: required() } },
+  /** Warns if the newest backup is too old. `VERIFIED` is the smoke test's output, so the step follows each smoke test. */
   "check-backups": {
     roles: etcdMembers,
     resources: ["backups-check"],
@@ -43,16 +47,20 @@ export const backupSteps = defineSteps({
     runsAgainFor: { VERIFIED: required() },
   },
   "list-backups": { roles: etcdMembers, parameters: {} },
+  /** Sends Pulumi's state and the stack file to the backup repository. */
   "keep-stack": {
     roles: etcdMembers,
     /** `STACK` is the stack's name. `STATE_EXPORT` is what `pulumi stack export` prints: its secrets are encrypted. */
     parameters: { STACK: required(), STATE_EXPORT: required(), STACK_FILE: required() },
   },
+  /** Restores a backup into a second etcd beside the running one, counts its objects, and deletes it again. */
   "rehearse-restore": { roles: etcdMembers, isLong: true, parameters: { FROM: source.FROM } },
+  /** Lists the objects that a restore would lose or revert. With `program`, a step is sent along and needs no installed script. */
   "preview-restore": {
     program: "role",
     parameters: { ROLE: required<"etcd" | "control-plane">(), ...members, FROM: source.FROM },
   },
+  /** Prints which data another member has, before a restore. `ATTEMPT` grows with each run until `fetch-snapshot` has succeeded. */
   "inspect-etcd-data": {
     roles: etcdMembers,
     program: "role",
@@ -60,6 +68,7 @@ export const backupSteps = defineSteps({
     parameters: { ADDRESS: required() },
     runsAgainFor: { ATTEMPT: required() },
   },
+  /** Gets the snapshot, and refuses the restore if etcd works or another host has newer data. */
   "fetch-snapshot": {
     roles: etcdMembers,
     isLong: true,
@@ -71,18 +80,21 @@ export const backupSteps = defineSteps({
       INSPECTED: ifGiven(),
     },
   },
+  /** Stops etcd, and puts its data aside, on each member except the member that is restored. */
   "stop-etcd": {
     roles: etcdMembers,
     isLong: true,
     parameters: { RESTORE: required(), ...members },
   },
+  /** Restores one member of an external etcd, which the other members then join. */
   "restore-etcd": {
     roles: etcdHosts,
     isLong: true,
     resources: ["etcd-restore"],
-    /** Here `etcdMemberLines` writes `MEMBERS`. `ADOPTED` is only given for a cluster that was taken over. */
+    /** Here `MEMBERS` has lines `NAME ADDRESS IDENTITY`. `ADOPTED` is only given for a cluster that was taken over. */
     parameters: { ...etcdMember, ...source, ...restoredKeys, ADOPTED: optional<"yes">() },
   },
+  /** Brings the first control plane node back. With stacked etcd, it restores that node's member. */
   "restore-control-plane": {
     roles: controlPlanes,
     isLong: true,

@@ -1,4 +1,6 @@
-// Defines the steps that concern the whole cluster. A step is a script that runs on a host; definition.ts explains the fields.
+// Defines the steps that concern the whole cluster. A step is a script that runs on a host, and `parameters` are the script's variables.
+// No script reads a value in `runsAgainFor`: its change only makes Pulumi run the step again. `harmless`, `readByPlan` and `restarts` tell
+// the plan what a changed parameter does. definition.ts explains them and the other fields, and text/records.ts has the `…Lines` functions.
 import type { CniSpec, EtcdTopology } from "../../config/schema/spec";
 import {
   credentialAccess,
@@ -37,6 +39,7 @@ const smokeTest = {
 
 /** The steps for the cluster's members, lock, network, add-ons and smoke test. Each runs on one control plane node. */
 export const clusterSteps = defineSteps({
+  /** Runs in place of `kubeadm init` for an adopted cluster: checks its keys, takes a snapshot, and writes the cluster's record. */
   "take-over": {
     roles: controlPlanes,
     isLong: true,
@@ -45,13 +48,14 @@ export const clusterSteps = defineSteps({
       CLUSTER_ID: required(),
       /** The settings that cannot change later, one `key=value` per line. */
       SETTINGS: required(),
+      /** The manifest with the rights of the join credential. */
       JOIN_RBAC: required(),
       /** The setting `keys.credentials`. */
       CREDENTIALS: optional(),
       ETCD_TOPOLOGY: required<EtcdTopology>(),
       // The step only gets the parameters of an existing etcd if backups are enabled.
       ...existingEtcd,
-      /** Only given for a host that belonged to this stack before its state was lost. */
+      /** Given if a restore follows, and only for a host that belonged to this stack before its state was lost. */
       RESTORE_FOLLOWS: optional<"yes">(),
     },
   },
@@ -89,7 +93,7 @@ export const clusterSteps = defineSteps({
     /** `ROLLED_BACK_TO` is the target version of the last rollback. */
     runsAgainFor: { ...afterRestore, ROLLED_BACK_TO: optional() },
   },
-  /** This step runs before the preparation has installed any script, so it brings its own program. */
+  /** Checks what a rollback would lose. No script is installed yet when this step runs, so it is sent with the scripts in `needs`. */
   "check-rollback": {
     program: "short",
     needs: ["lib", "commands", "wait", "words", "versions", "node"],
@@ -109,8 +113,10 @@ export const clusterSteps = defineSteps({
       /** Given by `kubeadm-ha plan --live`: the step prints its findings in JSON, and succeeds. */
       ONLY_LIST: optional<"yes">(),
     },
+    /** `ATTEMPT` is a counter that makes each run with a rollback repeat the check. */
     runsAgainFor: { ATTEMPT: required() },
   },
+  /** Gives the Nodes their labels and taints, and drains and removes the nodes that have left the stack file. */
   "reconcile-members": {
     roles: controlPlanes,
     program: "role",
@@ -136,12 +142,15 @@ export const clusterSteps = defineSteps({
       /** Given by `kubeadm-ha repair`, with a single node: the step removes no node. */
       ONLY_METADATA: optional<"yes">(),
     },
+    /** `CHECKED` is the output of `check-members`, so this step runs again whenever that step has run. */
     runsAgainFor: { CHECKED: required(), ...afterRestore },
   },
+  /** Takes or gives up the lock that allows only one disruptive operation at a time. */
   "lock-cluster": {
     program: "lock",
     needs: ["lib", "words", "lock", "maintenance", "turn-record", "cluster-lock"],
     parameters: {
+      /** `take` also renews the lock. `leave` gives it up for an unfinished operation, and `look` prints what such an operation left. */
       ACTION: required<"take" | "end" | "leave" | "look">(),
       /** Who holds the lock for which command: see `newHolder`. */
       HOLDER: required(),
@@ -161,6 +170,7 @@ export const clusterSteps = defineSteps({
       KUBEADM_CONFIG: readByPlan(required()),
       /** The part of kubeadm's configuration that is for kube-proxy. */
       KUBE_PROXY_CONFIG: readByPlan(required()),
+      /** The manifest with the rights that let kubelets drain their own nodes and run their smoke tests. */
       DRAIN_RBAC: harmless(required()),
       DNS_ADDRESS: harmless(required()),
       DNS_DOMAIN: harmless(required()),
@@ -198,6 +208,7 @@ export const clusterSteps = defineSteps({
       APPLIED_MANIFESTS: required(),
     },
   },
+  /** Ends a run: checks that the Nodes, API servers and etcd members are those of the stack file, and runs the smoke test. */
   verify: {
     roles: controlPlanes,
     parameters: {
@@ -211,6 +222,7 @@ export const clusterSteps = defineSteps({
       ETCD_MEMBERS: required(),
       EXISTING_ETCD: optional<"yes">(),
     },
+    /** `CHECKED` is the output of `check-members`. `CONFIGURATION` is a digest of the settings that could break the cluster. */
     runsAgainFor: { CHECKED: required(), ...afterRestore, ...keysStage, CONFIGURATION: required() },
   },
   /** Runs the smoke test alone. `NODE_NAMES` has a line for each node that is not in maintenance. */

@@ -1,5 +1,6 @@
-// The groups of host roles and of parameters that the definitions of several steps share. definition.ts explains `harmless`, `readByPlan`
-// and `restarts`, which say what the change of a parameter does.
+// The groups of host roles and of parameters (variables of a step's script) that the definitions of several steps share. Three wrappers
+// tell the plan what a changed parameter does: with `harmless` it needs no line in the plan, with `readByPlan` the plan's own code looks at
+// the value, and with `restarts` it restarts the named service. definition.ts has the details.
 import type { Role } from "../../config/facts/topology";
 import { harmless, optional, readByPlan, required, restarts } from "./definition";
 
@@ -13,7 +14,7 @@ export const etcdHosts: readonly Role[] = ["etcd"];
 /** Hosts that may have an etcd member, stacked or external. */
 export const etcdMembers: readonly Role[] = ["etcd", "control-plane"];
 
-/** The id of the last restore; empty for none. */
+/** The id of the last restore; empty for none. A step that has it in `runsAgainFor` runs again after each restore. */
 export const afterRestore = { RESTORED: required() };
 
 /**
@@ -48,7 +49,7 @@ export const etcdMember = {
   /** The member's settings: /etc/etcd/etcd.env. */
   ETCD_ENVIRONMENT: readByPlan(required()),
   ETCD_UNIT: restarts("etcd", "etcd.service", required()),
-  /** The wanted members, as `hostLines` writes them. */
+  /** The wanted members, a line each that begins with `NAME ADDRESS`. */
   MEMBERS: harmless(required()),
 };
 
@@ -72,7 +73,7 @@ export const credentialAccess = {
 /** kubeadm's patches, as an object in JSON with the patch of each file. */
 export const patches = { PATCHES: readByPlan(optional()) };
 
-/** `TurnRules` in JSON. Only given if a rule does not have its default. */
+/** What a node's turn must respect: `TurnRules` in JSON, from `kubernetes.rollout`. Only given if a rule does not have its default. */
 export const turnRules = { RULES: optional() };
 
 /** The ports that the load balancers forward to this node: see `servedPortsParameter`. */
@@ -86,6 +87,6 @@ export const nodeServices = {
   CONTAINERD_PACKAGE: readByPlan(required()),
   /** How many files a process in a pod may open. */
   OPEN_FILES: readByPlan(required()),
-  /** See `clientEnvironmentLines`. Only given with `failover: fast`. */
+  /** Lines `NAME=VALUE` for the kubelet's environment, which shorten its wait for a dead connection. Only given with `failover: fast`. */
   CLIENT_ENVIRONMENT: restarts("kubelet", "its time limit for dead connections", optional()),
 };

@@ -1,4 +1,6 @@
-// Defines the steps that only control plane nodes run. A step is a script that runs on a host; definition.ts explains the fields.
+// Defines the steps that only control plane nodes run. A step is a script that runs on a host, and `parameters` are the script's variables.
+// No script reads a value in `runsAgainFor`: its change only makes Pulumi run the step again. For example, `JOINED_AS` is the Node's UID,
+// which changes when the node joins anew. definition.ts explains the other fields.
 import type { ReplacementPhase } from "../../config/constants/keys";
 import type { EtcdTopology } from "../../config/schema/spec";
 import { afterRestore, controlPlanes, existingEtcd, keysStage, newTokens, patches } from "./common";
@@ -13,6 +15,7 @@ import {
 
 /** The steps of control plane nodes, besides those in node.ts. */
 export const controlPlaneSteps = defineSteps({
+  /** Runs `kubeadm init` on the first control plane node, unless the cluster answers already. */
   init: {
     roles: controlPlanes,
     parameters: {
@@ -23,6 +26,7 @@ export const controlPlaneSteps = defineSteps({
       SETTINGS: required(),
       KUBEADM_CONFIG: required(),
       ...patches,
+      /** The manifest with the rights of the join credential. */
       JOIN_RBAC: required(),
       /** Whether this stack sets up the load balancer. */
       BALANCER: required<"built" | "existing">(),
@@ -32,6 +36,7 @@ export const controlPlaneSteps = defineSteps({
       ...existingEtcd,
     },
   },
+  /** Upgrades a stacked etcd member to a late patch release, without which etcd cannot reach its next minor version. */
   "intermediate-etcd": {
     roles: controlPlanes,
     isLong: true,
@@ -48,6 +53,7 @@ export const controlPlaneSteps = defineSteps({
       PROXY_EXCEPTIONS: required(),
     },
   },
+  /** Installs the pods of the setting `staticPods`. */
   "update-static-pods": {
     roles: controlPlanes,
     resources: ["static-pods"],
@@ -60,16 +66,22 @@ export const controlPlaneSteps = defineSteps({
       PODS: readByPlan(required()),
     } satisfies WithEffects,
   },
+  /**
+   * Stops the user's static pods that hold a virtual IP, on a node that has left the stack file. `ATTEMPT` changes after an unfinished
+   * run, which may have started these pods again.
+   */
   leave: {
     roles: controlPlanes,
     parameters: { ENDPOINT: required() },
     runsAgainFor: { ATTEMPT: required() },
   },
+  /** Lets the node's API server encrypt Secrets with the generated key, once all API servers can read with that key. */
   encrypt: {
     roles: controlPlanes,
     turns: ["encrypt"],
     parameters: { ADDRESS: required(), ETCD_TOPOLOGY: required<EtcdTopology>() },
   },
+  /** Points the node's kubelet and controller manager at the load balancer, or back at the node's own API server. */
   "use-load-balancer": {
     roles: controlPlanes,
     turns: ["use-load-balancer"],
@@ -77,22 +89,26 @@ export const controlPlaneSteps = defineSteps({
     parameters: {
       ADDRESS: required(),
       KUBERNETES_VERSION: required(),
-      /** The wanted nodes' names, separated by spaces. A leaving node still has its Node, but the load balancer no longer leads there. */
+      /** The wanted nodes' names, separated by spaces. A removed node still has its Node, but the load balancer no longer leads there. */
       CONTROL_PLANES: required(),
-      /** See `failoverServerOf`. */
+      /** The `host:port` that the two components use. Only given with `failover: fast`. */
       FAILOVER_SERVER: optional(),
     },
     /** `IN_MAINTENANCE` has the names of the control plane nodes in maintenance. */
     runsAgainFor: { JOINED_AS: required(), ...afterRestore, IN_MAINTENANCE: optional() },
   },
+  /** Stores the Secrets again that are not encrypted yet. */
   "encrypt-secrets": {
     roles: controlPlanes,
     isLong: true,
     parameters: {},
+    /** `WAITING` names the nodes in maintenance that have not run `encrypt`. `KEY` is the number of the key in use, after a rotation. */
     runsAgainFor: { ...afterRestore, WAITING: required(), KEY: optional() },
   },
+  // systemd starts the next two steps. The second approves the kubelets' requests for serving certificates.
   "renew-certificates": { roles: controlPlanes, isStartedOnHost: true, parameters: {} },
   "approve-kubelets": { roles: controlPlanes, isStartedOnHost: true, parameters: {} },
+  /** Prints a kubeconfig with a new key and certificate for a person. */
   "issue-kubeconfig": {
     roles: controlPlanes,
     parameters: {
@@ -105,17 +121,20 @@ export const controlPlaneSteps = defineSteps({
       KUBEADM_CONFIG: required(),
     },
   },
+  /** After a change of keys, writes the trusted CAs into the cluster's ConfigMaps. */
   "publish-keys": {
     roles: controlPlanes,
     parameters: {},
     runsAgainFor: { ...keysStage, ...afterRestore },
   },
+  /** Gives the node's kubelet the cluster's new keys during a rotation. A worker gets them in its update. */
   "kubelet-keys": {
     roles: controlPlanes,
     turns: ["kubelet-keys"],
     parameters: { ...newTokens, ...keysStage },
     runsAgainFor: { JOINED_AS: required() },
   },
+  /** Ends a phase of a key rotation: records the phase, and restarts the cluster's own pods that depend on an old key. */
   "end-key-change": {
     roles: controlPlanes,
     resources: ["keys-changed"],

@@ -1,5 +1,6 @@
 // A step is a script that Pulumi or the CLI runs on a host over SSH. This file says what the definition of a step consists of. The other
-// files of this directory have the definitions, by subject.
+// files of this directory have the definitions, by subject. In a run, each use of a step on a host is a Command: a resource of Pulumi's
+// Command plugin, which gets the parameters on its standard input, and runs again when that input changes.
 import type { Role } from "../../config/facts/topology";
 
 /** What can restart on a host. */
@@ -16,10 +17,10 @@ export type Service =
   | "pod-network";
 
 /**
- * What the change of a parameter does to a member of the cluster. tests/components/plan/changedSteps.test.ts holds the plan to it.
+ * What the change of a parameter does to a member of the cluster. tests/components/plan/changedSteps.test.ts checks that the plan agrees.
  *
- * - `harmless`: nothing restarts, or the value only changes with a machine, an edit or a parameter that has a line in the plan.
- * - `read`: the plan's actions read the value, and say what its change does.
+ * - `harmless`: nothing restarts, or the value only changes together with something else that the plan reports, such as a new machine.
+ * - `read`: the code in components/plan/ reads the value, and reports what its change does.
  * - a service: any change restarts or reloads that service, and the plan names `why`.
  */
 export type Effect<S extends Service = Service> =
@@ -28,7 +29,7 @@ export type Effect<S extends Service = Service> =
 /** A variable of a step's script. */
 export interface Parameter<Value extends string = string, IsOptional extends boolean = boolean> {
   readonly isOptional: IsOptional;
-  /** An empty value is left out, as a missing one always is. */
+  /** Whether an empty value is left out of the step's input. An `undefined` value is always left out. */
   readonly omitsEmpty?: true;
   readonly effect?: Effect;
   /** Never set: it only carries the type. */
@@ -87,11 +88,11 @@ export type WithEffects<S extends Service = never> = Readonly<
 
 /** All that kubeadm-ha knows of a step. Its script is `components/scripts/<subject>/steps/<step>.sh`, which also chooses its lock. */
 export interface StepDefinition {
-  /** The hosts on which the preparation installs the script. Default: none, because the step brings its {@link program}. */
+  /** The roles of the hosts on which `prepare` installs the script. Default: none, for a step that is sent with its {@link program}. */
   readonly roles?: readonly Role[];
   /**
-   * What the step brings on standard input, so that it works with any installed scripts, or without them. A run prefers the installed
-   * script.
+   * Which shared scripts are sent on standard input together with the step's own. That bundle, the step's "program", works whichever
+   * scripts the host has installed, or without any. A run prefers the installed script.
    *
    * - `role`: the shared scripts of the host's role.
    * - `inspection`: a few helpers for reading.
@@ -107,21 +108,21 @@ export interface StepDefinition {
   readonly isStartedOnHost?: true;
   /** The step may take an hour instead of 15 minutes: it downloads, drains, handles a database, or waits for the user's objects. */
   readonly isLong?: true;
-  /** With this step a command begins to disturb a host, so the command first confirms that it holds the cluster's lock. */
+  /** With this step a CLI command begins to disturb a host, so that command first confirms that it holds the cluster's lock. */
   readonly disturbs?: true;
   /**
    * What the names of the step's Commands end with, such as `update` in `cluster-cp1-update`. The first is the usual one. Default: the
    * step's name.
    */
   readonly resources?: readonly string[];
-  /** The step's Commands that can restart a member's kubelet. They run in the node's turn, between `begin-turn` and `end-turn`. */
+  /** The endings of those Commands of the step that can restart a member's kubelet. They run between `begin-turn` and `end-turn`. */
   readonly turns?: readonly string[];
   /**
    * The step puts something on its host, and can put it there again. It records that in a baseline (`scripts/lib/baseline.sh`) with the
-   * name of its first resource, which `kubeadm-ha drift` prints as the repair. Such a step is also repeated with its host.
+   * name of its first resource, which `kubeadm-ha drift` prints as the repair. This flag implies `isRepeatedWith: "its host"`.
    */
   readonly hasBaseline?: true;
-  /** After a run that did not finish, the step runs once more if that run has concerned this part. */
+  /** After a run that did not finish, the step runs once more if that run was to change this part: the host, the cluster or the add-ons. */
   readonly isRepeatedWith?: "its host" | "the cluster" | "the add-ons";
   /** What the script reads. `HOST_NAME` comes first, unless the table gives it another place. */
   readonly parameters: ParameterTable;

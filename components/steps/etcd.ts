@@ -1,4 +1,6 @@
-// Defines the steps for etcd. A step is a script that runs on a host; definition.ts explains the fields.
+// Defines the steps for etcd. A step is a script that runs on a host, and `parameters` are the script's variables. No script reads a value
+// in `runsAgainFor`: its change only makes Pulumi run the step again. `harmless` and `readByPlan` tell the plan what a changed parameter
+// does. definition.ts explains them and the other fields, and text/records.ts has the `…Lines` functions.
 import {
   afterRestore,
   controlPlanes,
@@ -20,11 +22,12 @@ import {
 
 type EtcdUser = "etcd" | "control-plane";
 
-/** The hosts with an etcd member, as `hostLines` writes them. */
+/** The hosts with an etcd member, a line `NAME ADDRESS` each. */
 const members = { MEMBERS: required() };
 
 /** The steps for the certificates and the members of an external etcd, and the steps with which the CLI works on any etcd. */
 export const etcdSteps = defineSteps({
+  /** Puts a member's certificates and the backups' settings on its host. `join-etcd` later passes the certificates on to etcd. */
   "certificates-etcd": {
     roles: etcdHosts,
     resources: ["certificates"],
@@ -42,7 +45,9 @@ export const etcdSteps = defineSteps({
     },
     runsAgainFor: { RESTORED: optional() },
   },
+  /** Starts the first member alone, unless another member answers. */
   "init-etcd": { roles: etcdHosts, resources: ["etcd-init"], parameters: etcdMember },
+  /** The first and the last of three rounds that replace etcd's CA: hosts trust the new CA beside the old ones, and in the end alone. */
   "trust-etcd-ca": {
     roles: etcdMembers,
     resources: ["trust-etcd-ca", "drop-etcd-ca"],
@@ -52,10 +57,11 @@ export const etcdSteps = defineSteps({
       ADDRESS: required(),
       /** What becomes of the CAs that the host has trusted so far. */
       FORMER: required<"keep" | "drop">(),
-      /** The addresses of the lost hosts, separated by spaces; may be empty. */
+      /** The addresses of the hosts with `gone: true`, separated by spaces; may be empty. */
       GONE: required(),
     },
   },
+  /** The second of those rounds: a host gets certificates from the new CA. */
   "certificates-reissued": {
     roles: etcdMembers,
     resources: ["reissued-certificates"],
@@ -71,12 +77,14 @@ export const etcdSteps = defineSteps({
       ROLE: required<EtcdUser>(),
     },
   },
+  /** Runs in place of `init-etcd` for an adopted etcd: takes a snapshot, and records in etcd that it belongs to this stack. */
   "take-over-etcd": {
     roles: etcdHosts,
     isLong: true,
     resources: ["etcd-init"],
     parameters: { ADDRESS: required(), CLUSTER_ID: required(), ...members },
   },
+  /** Runs before any member joins: refuses what would cost etcd its quorum, and removes the members of replaced machines. */
   "check-etcd-members": {
     roles: etcdHosts,
     resources: ["etcd-check-members"],
@@ -93,6 +101,7 @@ export const etcdSteps = defineSteps({
     },
     runsAgainFor: afterRestore,
   },
+  /** Makes a host a member, or updates its member to the stack file's release, settings and certificates. */
   "join-etcd": {
     roles: etcdHosts,
     resources: ["join", "intermediate-etcd"],
@@ -106,8 +115,10 @@ export const etcdSteps = defineSteps({
       SHA256_ARM64: harmless(ifGiven()),
       PROXY_EXCEPTIONS: harmless(optional()),
     } satisfies WithEffects<"etcd">,
+    /** `CERTIFICATES` changes with a renewal, so the members get their new certificates one after the other. */
     runsAgainFor: { CERTIFICATES: harmless(required()), ...afterRestore, ...keysStage },
   },
+  /** Removes the members that have left the stack file, and verifies the rest. `CHECKED` is the output of `check-etcd-members`. */
   "reconcile-etcd-members": {
     roles: etcdHosts,
     resources: ["etcd-reconcile-members"],
@@ -119,11 +130,11 @@ export const etcdSteps = defineSteps({
     roles: controlPlanes,
     resources: ["etcd-guard"],
     hasBaseline: true,
-    /** The program keeps the node's API server away from unhealthy members: see `etcdGuard`. */
+    /** `GUARD_PROGRAM` is the script that keeps the node's API server away from unhealthy members: see `etcdGuard`. */
     parameters: { GUARD_PROGRAM: required() },
   },
   "list-etcd-members": { roles: etcdMembers, parameters: members },
-  /** This step brings its own program, because the installed script of version 1.1.0 would defragment all members at each call. */
+  /** `program` sends the current script along, because the installed script of version 1.1.0 would defragment all members at each call. */
   "defragment-etcd": {
     program: "role",
     isLong: true,
@@ -136,7 +147,7 @@ export const etcdSteps = defineSteps({
       STACKED: optional<"yes">(),
     },
   },
-  /** This step runs on the control plane nodes of a cluster with an external etcd. */
+  /** Keeps a control plane node's API server away from one member of an external etcd while that member is defragmented. */
   "hold-etcd-member": {
     program: "role",
     parameters: {
@@ -148,9 +159,11 @@ export const etcdSteps = defineSteps({
       CONNECTIONS: optional(),
     },
   },
+  /** Protects an etcd that the user runs while a command takes a host out of service. */
   "guard-existing-etcd": {
     roles: controlPlanes,
     parameters: {
+      /** `restart` and `fault` fail if etcd cannot stand that host's restart or failure. `return` waits until its member serves again. */
       ACTION: required<"restart" | "fault" | "return">(),
       /** The host that leaves service or returns. */
       GUARDED_NAME: required(),

@@ -1,4 +1,6 @@
-// Defines the steps that hosts of any role run. A step is a script that runs on a host; definition.ts explains the fields.
+// Defines the steps that hosts of any role run. A step is a script that runs on a host, and `parameters` are the script's variables. No
+// script reads a value in `runsAgainFor`: its change only makes Pulumi run the step again. `harmless` and `restarts` tell the plan what a
+// changed parameter does. definition.ts explains them and the other fields.
 import type { Role } from "../../config/facts/topology";
 import {
   adoptee,
@@ -19,6 +21,7 @@ import {
   type WithEffects,
 } from "./definition";
 
+/** The parameters that the three `prepare-…` steps share. */
 const preparation = {
   ...adoptee,
   HOST_NAME: harmless(required()),
@@ -34,7 +37,7 @@ const preparation = {
   SERVICES: harmless(required()),
   /** Only given if the system may update and restart the cluster's services. */
   SERVICE_UPDATES: harmless(optional<"system">()),
-  /** What is reached without the host's HTTP proxy, beside its own exceptions; separated by commas. It only matters with such a proxy. */
+  /** The addresses that bypass the host's HTTP proxy, beside its own exceptions; separated by commas. They only matter with a proxy. */
   PROXY_EXCEPTIONS: restarts("containerd", "the addresses that bypass it change", required()),
   /** Lines for /etc/hosts; may be empty. */
   HOSTS_ENTRIES: harmless(required()),
@@ -42,6 +45,7 @@ const preparation = {
   HAS_FIREWALL: harmless(optional<"yes">()),
 };
 
+/** The fields that the three `prepare-…` steps share. */
 const prepare = {
   isStartedOnHost: true,
   isLong: true,
@@ -51,7 +55,7 @@ const prepare = {
 
 /** What any host goes through, whatever its role: it is checked, prepared and, when it leaves the cluster, cleaned. */
 export const hostSteps = defineSteps({
-  /** Checks a host before anything changes there. `preflightProgram` builds this step's program. */
+  /** Checks a host before anything changes there. No script is installed yet, so `preflightProgram` builds the script that is sent. */
   preflight: {
     resources: ["preflight", "recheck"],
     parameters: {
@@ -108,21 +112,24 @@ export const hostSteps = defineSteps({
       /** Only given to nodes, with the setting `localStorage`. */
       VOLUMES_DIRECTORY: optional(),
     },
+    /** `PROGRAM_DIGEST` changes with the scripts for the host. They must then be uploaded again, and SFTP may have been turned off. */
     runsAgainFor: { PROGRAM_DIGEST: required() },
   },
+  /** Tries the CAs and logins of `registries` from a node. With `program`, a step is sent together with the scripts in `needs`. */
   "check-registries": {
     program: "short",
     needs: ["lib", "proxy", "registry-client"],
     resources: ["registry-check"],
     parameters: {
       /**
-       * A line for each server: its name, the root of its API, `alone` unless it is a mirror or has one, and its login and its CA in
-       * Base64, or `-` for none.
+       * A line for each server: its name, the root of its API, `mirrors` if it is a mirror or has one and otherwise `alone`, and its login
+       * and its CA in Base64, or `-` for none.
        */
       SERVERS: required(),
       PROXY_EXCEPTIONS: required(),
     },
   },
+  /** Writes the files of the setting `registries` on a node, before its preparation. */
   "configure-registries": {
     program: "short",
     needs:
@@ -168,7 +175,7 @@ export const hostSteps = defineSteps({
       LOWEST_CONTAINERD: harmless(optional()),
       /** `hosts.toml` for all registries; empty without a mirror, and if `configure-registries` writes it. */
       REGISTRY_MIRROR: harmless(required()),
-      /** Which of kubeadm's images this role runs, as alternatives of an extended regular expression. */
+      /** Which of kubeadm's images this role runs: their names, joined by `|` for a regular expression. */
       KUBEADM_IMAGES: harmless(required()),
       /** kubeadm's ClusterConfiguration, as far as it names images. */
       KUBEADM_CONFIG: harmless(required()),
@@ -201,12 +208,13 @@ export const hostSteps = defineSteps({
       VOLUMES_DIRECTORY: harmless(optional()),
     } satisfies WithEffects<"containerd">,
   },
+  /** Erases a host that leaves the stack, unless the host still has its claim. */
   teardown: {
     roles: everyHost,
     isStartedOnHost: true,
     parameters: { ROLE: required<Role>(), CLUSTER_ID: required(), LOGIN_USER: required() },
   },
-  /** Marks a host as this cluster's. `claimProgram` builds the program. This is the only step that gets no `HOST_NAME`. */
+  /** Writes the file that keeps the teardown from erasing a host. `claimProgram` builds its script. Only this step gets no `HOST_NAME`. */
   claim: { parameters: { CLUSTER_ID: required() } },
   "configure-firewall": {
     roles: everyHost,
@@ -220,6 +228,7 @@ export const hostSteps = defineSteps({
       /** Given at the end of a run, when the hosts that were admitted before have left the cluster. */
       DISMISS: optional<"yes">(),
     },
+    /** `CLUSTER_REPEATED` changes after a failed run, which may have admitted a host that has since left the stack file. */
     runsAgainFor: { ADDRESS: optional(), CLUSTER_REPEATED: optional() },
   },
   "configure-monitoring": {
@@ -236,5 +245,6 @@ export const hostSteps = defineSteps({
     },
   },
   "remove-monitoring": { roles: everyHost, parameters: {} },
+  /** Writes the Prometheus metrics that no exporter has. systemd starts this step. */
   "write-metrics": { roles: everyHost, isStartedOnHost: true, parameters: { ADDRESS: required() } },
 });

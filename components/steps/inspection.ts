@@ -1,16 +1,20 @@
-// Defines the steps with which the CLI inspects a host. A step is a script that runs on a host; definition.ts explains the fields.
+// Defines the steps with which the CLI inspects a host. A step is a script that runs on a host, and `parameters` are the script's
+// variables. definition.ts explains the other fields.
 import { defineSteps, required } from "./definition";
 
 const program = "inspection";
 
-/** Steps that only read. They bring their own program, so they also work on a host that no run has prepared. */
+/** Steps that only read. Each is sent with a few shared scripts and those in `needs`, so it also works on a host that no run prepared. */
 export const inspectionSteps = defineSteps({
   /** `PATTERNS` has a line for each absolute path, in which `*` stands for any part of a name. */
   "read-files": { program, parameters: { PATTERNS: required() } },
   "list-files": { program, parameters: { FILE_PATH: required() } },
+  /** Prints what the Kubernetes API has at a path. */
   "read-object": { program, parameters: { API_PATH: required() } },
+  /** Asks the API, in a dry run, whether it would create the smoke test's pods with this image. */
   "try-test-pods": { program, needs: ["test-objects"], parameters: { IMAGE: required() } },
   "list-stacked-members": { program, parameters: { ADDRESS: required() } },
+  /** Prints the digest of the host's settings, which `kubeadm-ha adopt` writes into the stack file. */
   "digest-settings": { program, parameters: {} },
   "show-logs": {
     program,
@@ -28,8 +32,9 @@ export const inspectionSteps = defineSteps({
       FOLLOW: required<"yes" | "no">(),
     },
   },
-  /** `FILES` has names of files in /etc/kubernetes/pki, separated by spaces; it may be empty. */
+  /** Prints what rebuilds a stack whose state was lost. `FILES` has names in /etc/kubernetes/pki, separated by spaces; it may be empty. */
   "read-identity": { program, parameters: { ADDRESS: required(), FILES: required() } },
+  /** Prints the static pod manifests that the host's kubeadm would render. */
   "render-manifests": {
     program,
     parameters: {
@@ -41,6 +46,7 @@ export const inspectionSteps = defineSteps({
   },
   "read-certificates": { program, parameters: {} },
   "read-etcd-service": { program, needs: ["debian"], parameters: {} },
+  /** Asks the user's etcd for its members. */
   "ask-etcd": {
     program,
     parameters: {
@@ -53,6 +59,7 @@ export const inspectionSteps = defineSteps({
   },
   /** `NAMES` has DNS names, separated by spaces. */
   "resolve-names": { program, parameters: { NAMES: required() } },
+  /** This step and the next one print what `kubeadm-ha support` collects. */
   "describe-host": {
     program,
     parameters: {
@@ -65,7 +72,9 @@ export const inspectionSteps = defineSteps({
     },
   },
   "describe-cluster": { program, parameters: { ADDRESS: required() } },
+  /** Prints how the kubelet and containerd run, and how they were installed. */
   "read-node": { program, needs: ["dates", "debian"], parameters: {} },
+  /** Tries the files in /etc/containerd/conf.d with the configuration that a run would write for containerd 1 or 2. */
   "try-drop-ins": {
     program,
     parameters: { CONTAINERD_CONFIG: required(), CONTAINERD_2_CONFIG: required() },

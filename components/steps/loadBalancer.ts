@@ -1,5 +1,6 @@
-// Defines the steps for the load balancers in front of the API servers. A step is a script that runs on a host; definition.ts explains
-// the fields.
+// Defines the steps for the load balancers in front of the API servers. A step is a script that runs on a host, and `parameters` are the
+// script's variables. Three wrappers tell the plan what a changed parameter does: with `harmless` it needs no line in the plan, with
+// `readByPlan` the plan's own code looks at the value, and with `restarts` it reloads a service. definition.ts explains the other fields.
 import type { ManagedLoadBalancerSpec } from "../../config/schema/spec";
 import { droppedKeys, loadBalancers } from "./common";
 import {
@@ -63,6 +64,7 @@ export const loadBalancerSteps = defineSteps({
       SERVERS: required(),
       ...virtualIp,
     },
+    /** No script reads `JOINED`, the UIDs of the control plane Nodes. It makes the step run again when such a node has joined. */
     runsAgainFor: { JOINED: required() },
   },
 });

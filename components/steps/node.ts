@@ -1,4 +1,7 @@
-// Defines the steps that Kubernetes nodes run. A step is a script that runs on a host; definition.ts explains the fields.
+// Defines the steps that Kubernetes nodes run. A step is a script that runs on a host, and `parameters` are the script's variables. No
+// script reads a value in `runsAgainFor`: its change only makes Pulumi run the step again. Three wrappers tell the plan what a changed
+// parameter does: with `harmless` it needs no line in the plan, with `readByPlan` the plan's own code looks at the value, and with
+// `restarts` it restarts a service. definition.ts explains the other fields.
 import type { Role } from "../../config/facts/topology";
 import type { EtcdTopology } from "../../config/schema/spec";
 import {
@@ -76,6 +79,7 @@ export const nodeSteps = defineSteps({
       /** The user's files for control plane nodes, including secret files: an object in JSON with the text of each. */
       FILES: required(),
     },
+    /** `AFTER_MAINTENANCE`, here and below, changes when the node returns from `maintenance: true`. */
     runsAgainFor: { ...afterRestore, AFTER_MAINTENANCE: optional() },
   },
   "certificates-worker": {
@@ -85,6 +89,7 @@ export const nodeSteps = defineSteps({
     parameters: { CA_CERTIFICATE: required(), JOIN_KUBECONFIG: required() },
     runsAgainFor: { ...afterRestore, AFTER_MAINTENANCE: optional() },
   },
+  /** Runs `kubeadm join`, unless the host is a member already. */
   join: {
     roles: nodes,
     resources: ["join", "return"],
@@ -108,11 +113,17 @@ export const nodeSteps = defineSteps({
     },
     runsAgainFor: {
       ...afterRestore,
+      /** Changes whenever the join credential is written to the host, so that the join runs again and deletes it. */
       CREDENTIAL: required(),
+      /** The setting `keys.credentials`, once it has been raised. */
       CREDENTIALS: optional(),
       AFTER_MAINTENANCE: optional(),
     },
   },
+  /**
+   * Gives a control plane node the stack file's version and settings. The same script backs five resources: the usual update, the own
+   * settings after a join, the start of verifying kubelets (`VERIFY_KUBELETS`), and the two forms of a rollback (`ROLLBACK`).
+   */
   "update-control-plane": {
     roles: controlPlanes,
     isLong: true,
@@ -143,7 +154,7 @@ export const nodeSteps = defineSteps({
       /** The configuration for the static pods' manifests. Only given if own settings or patches make it differ from the shared one. */
       OWN_CONFIG: readByPlan(optional()),
       ...patches,
-      /** See `failoverServerOf`. The plan gets its line about a change from `serverMoveActions`. */
+      /** The API's `host:port` for the kubelet and the controller manager, with `failover: fast`. `serverMoveActions` reports a change. */
       FAILOVER_SERVER: harmless(optional()),
       /** When the API server begins to verify kubelets. Only given if `KUBEADM_CONFIG` makes them request serving certificates. */
       VERIFY_KUBELETS: harmless(optional<"later" | "now">()),
@@ -151,12 +162,17 @@ export const nodeSteps = defineSteps({
       ROLLBACK: harmless(optional<"in-turns" | "in-place">()),
     } satisfies WithEffects<NodeService>,
     runsAgainFor: {
+      /** The user's files on the node, with fingerprints in place of secret files. */
       FILES: readByPlan(required()),
       CONTAINERD_CONFIG: readByPlan(required()),
+      /** Changes when members of an external etcd are removed. */
       REMOVED: harmless(required()),
       RESTORED: harmless(optional()),
+      /** The digest of an existing etcd's CAs. */
       ETCD_CAS: restarts("kube-apiserver", "etcd's CAs", optional()),
+      /** Only for `own-settings`: the Node's UID, which changes when the node joins anew. */
       JOINED_AS: harmless(required()),
+      /** Only for `verify-kubelets`: the output of the node's update, which may have postponed the verification. */
       POSTPONED: harmless(required()),
     } satisfies WithEffects<NodeService>,
   },
@@ -176,6 +192,7 @@ export const nodeSteps = defineSteps({
     runsAgainFor: {
       KUBELET_CONFIG: readByPlan(required()),
       CONTAINERD_CONFIG: readByPlan(required()),
+      /** kubeadm's configuration, as far as it names images. */
       IMAGES: readByPlan(required()),
     } satisfies WithEffects<NodeService>,
   },

@@ -1,5 +1,6 @@
-// Defines the steps with which the CLI operates a running cluster. A step is a script that runs on a host; definition.ts explains the
-// fields.
+// Defines the steps with which the CLI operates a running cluster. A step is a script that runs on a host, and `parameters` are the
+// script's variables. A step with `roles` is installed on such hosts, and a step with `program` is sent along with each call.
+// definition.ts explains the other fields.
 import type { Role } from "../../config/facts/topology";
 import { adoptee, controlPlanes, everyHost, existingEtcd, servedPorts } from "./common";
 import { defineSteps, optional, required } from "./definition";
@@ -8,17 +9,18 @@ import { defineSteps, optional, required } from "./definition";
 const duties = {
   ADDRESS: required(),
   ROLE: required<Role>(),
-  /** The hosts with an etcd member, as `hostLines` writes them; empty if this host has no member. */
+  /** The hosts with an etcd member, a line `NAME ADDRESS` each; empty if this host has no member. */
   MEMBERS: required(),
   /** Empty if the host is not a load balancer, or if no other load balancer can take the address over. */
   VIRTUAL_IP: required(),
 };
 
-/** Whether the operating system's updates count. With `held`, only the packages count that automatic updates leave to the maintenance. */
+/** Which updates of the operating system the maintenance covers: all, none, or with `held` those that automatic updates hold back. */
 const packages = { PACKAGES: required<"yes" | "held" | "no">() };
 
-/** The steps for the status, drift, drills, maintenance, and the release of a cluster from its stack. */
+/** The steps for the status, drift, drills (faults that are caused on purpose), maintenance, and the release of a cluster. */
 export const operationSteps = defineSteps({
+  /** Prints what a host sees of the cluster, for `kubeadm-ha status`. */
   observe: {
     roles: everyHost,
     parameters: {
@@ -48,7 +50,9 @@ export const operationSteps = defineSteps({
       VOLUMES_DIRECTORY: optional(),
     },
   },
+  /** Compares a host with its baselines. */
   drift: { roles: everyHost, parameters: { CLUSTER_ID: required() } },
+  /** Causes a fault on a host, for `kubeadm-ha drill`. The fault ends by itself. */
   "begin-drill": {
     roles: everyHost,
     disturbs: true,
@@ -62,6 +66,7 @@ export const operationSteps = defineSteps({
       PEERS: required(),
     },
   },
+  /** Measures, on a control plane node that stays up, what applications notice of a drill. */
   "watch-drill": {
     roles: controlPlanes,
     isLong: true,
@@ -78,6 +83,7 @@ export const operationSteps = defineSteps({
       INGRESS_CONNECTIONS: optional(),
     },
   },
+  /** Sets or removes the taint out-of-service of a node whose machine is off. `check` prints the pods that the taint would free. */
   "out-of-service": {
     roles: controlPlanes,
     parameters: {
@@ -86,13 +92,14 @@ export const operationSteps = defineSteps({
       NODE_ADDRESS: required(),
     },
   },
+  /** Reports what `kubeadm-ha maintenance` has to do on a host. The next three steps then do that, in their order. */
   "plan-maintenance": {
     roles: everyHost,
     parameters: {
       ...packages,
       /** When to reboot the host. After `ask`, the host remembers until its next boot that a reboot was requested. */
       REBOOT: required<"needed" | "always" | "ask">(),
-      /** A digest of the wanted hosts' names. A host that was asked in a call for other hosts does not count as asked. */
+      /** A digest of the names of the hosts that the command covers. A remembered `ask` only counts in a call with the same digest. */
       ROUND: optional(),
     },
   },
@@ -131,6 +138,7 @@ export const operationSteps = defineSteps({
       SOURCES: optional(),
     },
   },
+  /** Hands a host over to plain kubeadm, for `kubeadm-ha release`. The script's header explains each action. */
   "hand-over": {
     program: "role",
     needs: ["hand-over-files", "hand-over-records"],

@@ -1,4 +1,5 @@
-// Defines the steps of `kubeadm-ha repair`. A step is a script that runs on a host; definition.ts explains the fields.
+// Defines the steps of `kubeadm-ha repair`. A step is a script that runs on a host, and `parameters` are the script's variables.
+// definition.ts explains the other fields.
 import type { Role } from "../../config/facts/topology";
 import { patches } from "./common";
 import { defineSteps, optional, required } from "./definition";
@@ -7,7 +8,7 @@ import { defineSteps, optional, required } from "./definition";
 const host = {
   ROLE: required<Role>(),
   ADDRESS: required(),
-  /** The hosts with an etcd member, as `hostLines` writes them; empty if this host has no member. */
+  /** The hosts with an etcd member, a line `NAME ADDRESS` each; empty if this host has no member. */
   MEMBERS: required(),
 };
 
@@ -21,10 +22,11 @@ const diagnosisScripts = [
 ];
 
 /**
- * The steps for a damaged host. They bring their programs, because the host's own scripts may be damaged too, or be those of an earlier
- * release.
+ * The steps for a damaged host. Each is sent together with the shared scripts of the host's role (`program`) and those in `needs`, because
+ * the installed scripts may be damaged too, or be those of an earlier release.
  */
 export const repairSteps = defineSteps({
+  /** Finds out why a part of the host does not work, and changes nothing. */
   diagnose: {
     program: "role",
     needs: diagnosisScripts,

@@ -8,13 +8,13 @@ export const clusterPart = "the cluster";
 export const addonsPart = "the add-ons";
 
 /**
- * Returns the parameters that precede a Command's own.
+ * Returns these two parameters, which precede the step's own parameters in its input.
  *
  * - `BASELINE` makes the step record what it has put on the host, for `kubeadm-ha drift`. As a new input, it also repeats steps that ran
- *   before there were baselines. Recording their files as they are would make earlier manual changes the baseline.
+ *   before there were baselines. That is wanted: recording their files without a repeat would make earlier manual changes the baseline.
  * - `REPEATED` makes the step run again after a run that did not finish. It is left out if that has never been necessary.
  *
- * @param repeats the number of each part's last repetition: see `RunRecord.repeats`.
+ * @param repeats for each part that had to be repeated, a number that changes with each repetition, such as `{ cp1: 2 }`.
  */
 export function runParameters(
   step: Step,
@@ -24,6 +24,7 @@ export function runParameters(
   const { hasBaseline, isRepeatedWith, resources = [] } = steps[step];
   const parameters: Record<string, string> = {};
   if (hasBaseline) parameters["BASELINE"] = resources[0] ?? step;
+  // A step with a baseline is always repeated with its host. Otherwise `isRepeatedWith` is one of the two names above, or `undefined`.
   const part = hasBaseline || isRepeatedWith === "its host" ? host : isRepeatedWith;
   if (part !== undefined && Object.hasOwn(repeats, part)) {
     parameters["REPEATED"] = String(repeats[part]);

@@ -1,5 +1,5 @@
 // Collects the definitions of all steps (scripts that run on hosts), and derives types from them. With these types, the compiler checks
-// that a caller passes a step exactly its parameters.
+// that a caller passes a step exactly its parameters. A Command is the Pulumi resource that runs one step on one host.
 import { backupSteps } from "./backup";
 import { clusterSteps } from "./cluster";
 import { controlPlaneSteps } from "./controlPlane";
@@ -83,8 +83,8 @@ export type Values<S extends Step> = Omit<ValuesOf<Definitions[S]["parameters"]>
 export type StepParameters = { [S in Step]: Values<S> & { HOST_NAME: string } };
 
 /**
- * The values of a step, built by the same function for the run and for the plan. Those named in `Late` have the type `T`, such as an
- * Output.
+ * The values of a step, for a function that builds them both for the run and for the plan. The values named in `Late` have the type `T`:
+ * the run only has them as Pulumi Outputs, while the plan has strings.
  */
 export type BuiltParameters<S extends Step, T = string, Late extends string = never> = {
   readonly [K in keyof Values<S>]: K extends Late ? T : Values<S>[K];
@@ -95,16 +95,20 @@ export type TriggerName<S extends Step> = Definitions[S] extends { runsAgainFor:
   ? keyof Table
   : never;
 
-/** The names of all values that a step's Command can have. */
+/**
+ * The names of all values that a step's Command can have. The last four are added outside of the definitions: `GENERATION` and `MACHINE`
+ * identify the host's machine, and repeats.ts explains the other two. `S extends Step` makes the type apply to each step of a union.
+ */
 export type ParameterName<S extends Step> = S extends Step
   ? keyof StepParameters[S] | TriggerName<S> | "GENERATION" | "MACHINE" | "BASELINE" | "REPEATED"
   : never;
 
+/** The endings of a step's resource names: its `resources`, or else the step's name. */
 type SuffixOf<S extends Step> = Definitions[S] extends { resources: readonly string[] }
   ? Definitions[S]["resources"][number]
   : S;
 
-/** The names that a step's Commands can have, such as `cp1-update`, or `begin-update-cp1` for a turn. */
+/** The names that a step's Commands can have: `check-members` or `cp1-update`, and for the two steps of a turn `begin-update-cp1`. */
 export type CommandName<S extends Step = Step> =
   S extends `${infer Point extends "begin" | "end"}-turn`
     ? `${Point}-${string}`
@@ -116,6 +120,7 @@ export type StepNamed<Name> = { [S in Step]: Name extends CommandName<S> ? S : n
 /** Returns a step's parameters and the values that make it run again, in the order of its standard input. */
 export function parameterTableOf(step: Step): ParameterTable {
   const { parameters, runsAgainFor } = steps[step];
+  // `HOST_NAME` comes first, unless the step's own table gives it another place.
   const hostName: ParameterTable =
     "HOST_NAME" in parameters ? {} : { HOST_NAME: harmless(required()) };
   return { ...hostName, ...parameters, ...runsAgainFor };

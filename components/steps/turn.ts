@@ -3,7 +3,7 @@
 import { controlPlanes, turnRules, userCommands } from "./common";
 import { defineSteps, optional, required } from "./definition";
 
-/** What a turn does to its node: restart the kubelet, drain it, drain it for good, or restart the pods that have an old key. */
+/** What a turn does to its node: restart the kubelet, drain the node, drain it for its removal, or restart the pods with an old key. */
 export type TurnKind = "restart" | "drain" | "remove" | "pods";
 
 const turn = {
@@ -20,6 +20,7 @@ const turnStep = {
   roles: controlPlanes,
   program: "role",
   isLong: true,
+  /** No script reads this number. Each planned turn gets a new one, so that Pulumi runs both steps again. */
   runsAgainFor: { TURN_NUMBER: required() },
 } as const;
 
@@ -44,6 +45,6 @@ export const turnSteps = defineSteps({
     /** `TURN_BEGUN` says whether `begin-turn` has done anything that this step must end. */
     parameters: { ...turn, TURN_BEGUN: required<"yes" | "no">(), AFTER_NODE: optional() },
   },
-  /** `QUESTION` is a `TurnQuestion` in JSON. */
+  /** Predicts what turns would do to the applications, and changes nothing. `QUESTION` is a `TurnQuestion` in JSON. */
   "preview-turns": { program: "role", parameters: { ...turnRules, QUESTION: required() } },
 });

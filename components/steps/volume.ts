@@ -1,5 +1,5 @@
-// Defines the steps that list local volumes and move them between nodes. A step is a script that runs on a host; definition.ts explains
-// the fields.
+// Defines the steps that list local volumes and move them between nodes. A step is a script that runs on a host, and `parameters` are the
+// script's variables. definition.ts explains the other fields.
 import { controlPlanes, turnRules } from "./common";
 import { defineSteps, optional, required } from "./definition";
 
@@ -21,6 +21,7 @@ export type DirectoryAction =
 
 /** The steps of `kubeadm-ha volumes`. */
 export const volumeSteps = defineSteps({
+  /** The part that talks to the Kubernetes API. Each action is a function `claims_ACTION` in the step's script. */
   "volume-claims": {
     roles: controlPlanes,
     isLong: true,
@@ -35,6 +36,7 @@ export const volumeSteps = defineSteps({
       ...turnRules,
     },
   },
+  /** The part that works on a node's directories. With `stream`, a volume's data can follow the script on standard input. */
   "volume-directories": {
     program: "stream",
     needs: ["lib", "wait", "words", "lock", "flush", "local-volumes", "volume-archive"],
