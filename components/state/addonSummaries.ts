@@ -43,6 +43,7 @@ export function summariesOf({ addons, charts }: WantedAddons): AddonSummary[] {
       name,
       ...(namespace !== undefined && { namespace }),
       ...(bootstrap && { bootstrap }),
+      // The first five fields of an object are its apiVersion, kind, namespace, name and digest. The sixth only follows from its content.
       digest: digestOf([content, objects.map((object) => object.slice(0, 5))]),
       objects,
       ...(release && { release: { ...release, hooks } }),
@@ -53,13 +54,13 @@ export function summariesOf({ addons, charts }: WantedAddons): AddonSummary[] {
 /** The add-ons of the last run in which the step `apply-manifests` succeeded. */
 export interface AppliedAddons {
   readonly summaries: readonly AddonSummary[];
-  /** The complete add-ons of a state up to format 12, which kept their text in Pulumi instead of the cluster. Empty for a later state. */
+  /** The complete add-ons, if an older release (`storedFormat` up to 12) has kept their texts in Pulumi's state. Otherwise empty. */
   readonly inState: readonly Addon[];
 }
 
 const cache = new WeakMap<StackState, AppliedAddons>();
 
-/** Reads the add-ons of a state of any format. */
+/** Reads the add-ons from the parameter `ADDONS` with which `apply-manifests` last succeeded, whichever release has written it. */
 export function appliedAddons(state: StackState): AppliedAddons {
   const addons = cache.get(state) ?? addonsIn(state.applied("apply-manifests")?.ADDONS);
   cache.set(state, addons);
@@ -68,6 +69,7 @@ export function appliedAddons(state: StackState): AppliedAddons {
 
 function addonsIn(parameter = "[]"): AppliedAddons {
   const stored = JSON.parse(parameter) as readonly (Addon | AddonSummary)[];
+  // Older releases have stored whole add-ons, which are summarized here. Later releases store summaries.
   const inState = stored.filter((addon) => "manifest" in addon);
   const summaries = stored.filter((addon) => "digest" in addon);
   return { summaries: [...summaries, ...summariesOf({ addons: inState })], inState };

@@ -1,9 +1,9 @@
 // Keeps an older kubeadm-ha from working on a state that a newer release has written. The CLI checks that too, so this file must not load
 // Pulumi's library.
 //
-// Releases up to 0.9.0 have no such check. If one of them runs, Pulumi drops unknown outputs at once, but keeps unknown resources until a
-// run succeeds. So the program rebuilds its records from those resources. It does not rebuild a change of keys, because the state may then
-// have several generations of a key, and no copy of a key that the user has given.
+// Releases up to 0.9.0 have no such check. If one of them runs on a newer state, Pulumi drops the outputs that it does not know at once,
+// but keeps the unknown resources until a run succeeds. Other files therefore rebuild missing records from those resources. They do not
+// rebuild a key rotation, because the state may then have several generations of a key, and no copy of a key that the user has given.
 import { failureText } from "../../config/common/failure";
 
 /**
@@ -28,6 +28,7 @@ export function newerStateRefusal(resources: readonly StoredResource[]): string 
   const formats = resources.flatMap(({ type, outputs }) =>
     type === formatType && typeof outputs?.["format"] === "number" ? outputs["format"] : [],
   );
+  // Without such a resource, the maximum is -Infinity, and the state passes.
   const newest = Math.max(...formats);
   if (newest <= storedFormat) return undefined;
   return failureText(

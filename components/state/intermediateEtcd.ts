@@ -1,5 +1,6 @@
 // Some minor versions of etcd can only be reached from a late patch release of the version before. This file finds the members that must
-// run such an intermediate release first (docs/develop/design.md#etcd-between-minor-versions).
+// run such an intermediate release first (docs/develop/design.md#etcd-between-minor-versions). For example, a member with 3.5.21 must run
+// 3.5.32 before it gets 3.6. `state.applied(name)` gives the parameters with which a step has last succeeded.
 import { isTree } from "../../config/common/tree";
 import { loadYamlDocuments } from "../../config/common/yaml";
 import { intermediateBefore, intermediateBetween } from "../../config/facts/etcdReleases";
@@ -55,6 +56,7 @@ export function appliedRelease(
   { etcd }: Spec,
   host: string,
 ): string | undefined {
+  // An external member is updated by its step `join`. A stacked member's release follows from kubeadm's version and configuration.
   if (etcd.topology === "external") return state.applied(`${host}-join`)?.ETCD_VERSION;
   const { KUBERNETES_VERSION: version, KUBEADM_CONFIG = "" } =
     state.applied(`${host}-update`) ?? {};

@@ -37,7 +37,7 @@ export interface KeyState {
    * data, where 0 is the stack's first key. No key is ever removed, because backups need them.
    */
   readonly secretKeys: { readonly added: number; readonly writer: number };
-  /** The settings `keys.credentials` and `keys.extensions`. */
+  /** The settings `keys.credentials` and `keys.extensions`: counters that the user raises to revoke credentials, or to extend the CAs. */
   readonly credentials: number;
   readonly extensions: number;
   /** Whether the stack's kubeconfig has the same certificate as the hosts' steps, as before version 0.8.0. It cannot be revoked then. */
@@ -73,7 +73,7 @@ export function keysInUse({ versions, replacement }: KeyState, name: OwnKeyName)
     : { signer: next, newest: next, trusted: [next, old] };
 }
 
-/** Whether the hosts trust a Kubernetes CA that the user has provided. Such a CA may be an intermediate CA. */
+/** Whether the hosts trust a Kubernetes CA that the user has provided. Unlike a generated CA, it may be an intermediate CA. */
 export function hasOwnCa(state: KeyState): boolean {
   return keysInUse(state, "ca").trusted.some(({ given }) => given !== undefined);
 }

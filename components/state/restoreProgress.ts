@@ -1,4 +1,5 @@
-// Reads from Pulumi's state how far a restore of etcd has come, and which restore was the last.
+// Reads from Pulumi's state how far a restore of etcd has come, and which restore was the last. `state.applied(step)` gives the parameters
+// of a step's last success. `state.registered(step)` also gives those of a step that was skipped, because its host is in maintenance.
 import { sha256Of } from "../../config/common/sha256";
 import type { Spec } from "../../config/schema/spec";
 import type { Applied, StackState } from "./state";
@@ -19,16 +20,22 @@ export function lastRestoreId(
 
 /** Returns the parameters with which `fetch-snapshot` last accepted a restore's snapshot. A restore stops nothing before that step. */
 export function acceptedSource(state: StackState): Applied<"fetch-snapshot"> {
+  // The step has the second name with an external etcd.
   return state.applied("fetch-snapshot") ?? state.applied("etcd-fetch-snapshot") ?? {};
 }
 
-/** Whether workers are left alone until all control plane nodes are restored (docs/develop/design.md#a-restore-goes-first). */
+/**
+ * Whether workers are left alone until all control plane nodes are restored. Pulumi starts no step after a failure, so a failing worker
+ * could otherwise leave etcd stopped (docs/develop/design.md#a-restore-goes-first).
+ */
 export function workersWait(state: StackState, spec: Spec, isAdopted: boolean): boolean {
   if (spec.restore === undefined) return false;
-  // A takeover protects the claims on all hosts before it changes any.
+  // An adopted cluster that has never been verified is still in its takeover, which must reach all hosts before it changes any.
   if (isAdopted && !state.has("verify")) return false;
+  // `verify` ends a run, and records the restore's id. Until then the restore is unfinished.
   if (state.registered("verify")?.RESTORED !== restoreId(spec.restore)) return true;
-  // The restore has ended. Its order of steps stays, or an unchanged stack file would run steps. Only an upgrade must check workers first.
+  // The restore has ended, but its section is still in the stack file. The workers keep waiting, because another order would run steps
+  // although nothing has changed. The exception is a new version of Kubernetes: an upgrade must check the workers first.
   const version = state.registered("check-workers")?.KUBERNETES_VERSION;
   return version === spec.kubernetes.version;
 }

@@ -1,4 +1,6 @@
 // Reads from Pulumi's state whether a run rolls Kubernetes back to the previous minor version (docs/develop/design.md#rollbacks).
+// `state.applied(step)` gives the parameters of a step's last success. `state.registered(step)` and `state.has(step)` also count a step
+// that was skipped, because its host is in maintenance.
 import { minor } from "semver";
 
 import { nodesOf } from "../../config/facts/topology";
@@ -14,11 +16,13 @@ import type { StackState } from "./state";
  */
 export type RollbackMode = "in-turns" | "in-place";
 
-/** Returns how this run rolls back; `undefined` if it has the usual order of steps. The rest of a restore has the usual order too. */
+/** Returns how this run rolls back; `undefined` if it does not, or if nothing is left to roll back. */
 export function rollbackMode(state: StackState, spec: Spec): RollbackMode | undefined {
   if (spec.kubernetes.rollback === undefined || !mayBeNewer(state, spec)) return undefined;
   const restore = restoreId(spec.restore);
+  // The API works if the stack file has no restore (the id is empty), or if that restore has ended with the step `verify`.
   if (restore === "" || state.applied("verify")?.RESTORED === restore) return "in-turns";
+  // The restore is unfinished. Its step `restore` follows the rollback in place, so once that step has succeeded, the rollback is done.
   return state.applied("restore")?.RESTORE === restore ? undefined : "in-place";
 }
 
@@ -27,7 +31,8 @@ function mayBeNewer(state: StackState, spec: Spec): boolean {
   const { version } = spec.kubernetes;
   const isNewer = (step: "check-members" | `${string}-update`): boolean =>
     minor(state.applied(step)?.KUBERNETES_VERSION ?? version) > minor(version);
-  // If an upgrade has failed halfway through the first node, no update shows it: only `check-members`, and later `rollback-check`, do.
+  // If an upgrade has failed halfway through the first node, no `update` has recorded the newer version, only `check-members`. Once that
+  // step has run with the older version, the only trace is a `rollback-check` that neither form of the rollback has followed.
   const hasBegun = (node: string): boolean =>
     state.has(`${node}-rollback-check`) &&
     !state.has(`${node}-kubelet-rollback`) &&

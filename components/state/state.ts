@@ -30,7 +30,10 @@ export type Outputs = Readonly<Record<string, unknown>>;
 /** The outputs of a stack's resources, by their logical names. */
 export type Resources = ReadonlyMap<string, Outputs>;
 
-/** What a run has asked of each part. A part is a host (by its name), the cluster as a whole, or the add-ons. */
+/**
+ * What a run has asked of each part. A part is a host (by its name), the cluster as a whole, or the add-ons. If a run has begun and not
+ * ended, the next run repeats the steps of the parts that may be half changed.
+ */
 export interface RunRecord {
   /** For each part, a digest of the settings that concern it. */
   readonly asked: Readonly<Record<string, string>>;
@@ -64,7 +67,10 @@ export interface KnownMachine {
   readonly hostKey: string | undefined;
 }
 
-/** The `keepers` of the cluster's random id: `clusterId`, `etcd`, and the digest of each key that the user has provided, by file name. */
+/**
+ * What cannot change in a cluster: `clusterId`, `etcd`, and the digest of each key that the user has provided, by file name. The state has
+ * these values as the `keepers` of the cluster's RandomId resource.
+ */
 export type Identity = Readonly<Record<string, string>>;
 
 /**
@@ -79,7 +85,7 @@ export interface StackState {
   readonly identity: Identity | undefined;
   /** The machines and settings of the last run. If the state lacks that record, the machines are read from the steps' parameters. */
   readonly settings: SettingsRecord | undefined;
-  /** The record that pins the host keys. */
+  /** The record with the SSH host keys that later runs must find again (`ssh.trustOnFirstUse`). */
   readonly pins: SettingsRecord | undefined;
   /** The `KeyState` in JSON, with the private keys of the secret `pki`. */
   readonly keyRecord: string | undefined;
@@ -89,7 +95,9 @@ export interface StackState {
    * Whether a step has the SSH key in OpenSSH's long format. Such a cluster keeps that format, because another would run all steps again.
    */
   readonly hasOpenSshKey: boolean;
+  /** The records from which a run learns that the run before it did not finish. */
   readonly runs: Runs;
+  /** The stack's resources outside of the cluster. {@link stackState} leaves this empty, because it only gets the cluster's resources. */
   readonly surroundings: Surroundings;
   /** Whether the state has this resource, of a type that {@link isRemembered}. */
   has(resource: string): boolean;
@@ -107,15 +115,18 @@ export interface StackState {
   otherClusters(): StackState[];
 }
 
+/** Remote Commands and uploads, four types of our own, and the generated ids, passwords and CA certificates. */
 const rememberedTypes =
   /^(command:remote:\w+|kubeadm-ha:index:(Settings|Manifests|Run|ClusterPki))$|:(RandomId|RandomPassword|SelfSignedCert)$/;
 
 /**
- * Whether later runs read this resource. Only these may be passed on, because others, such as a CA's key, can have the same logical name.
+ * Whether later runs read this resource. Only such resources may be passed to {@link stackState}, which finds resources by their logical
+ * names: a resource of another type, such as a CA's private key, can have the same name.
  */
 export function isRemembered({ type, name }: { type: string; name: string }): boolean {
   return (
     rememberedTypes.test(type) ||
+    // Of the private keys, only those of the service accounts and of the stack's kubeconfigs are read.
     (type.endsWith(":PrivateKey") && /-(service-account(-\d+)?|kubeconfig-\d+)$/.test(name))
   );
 }
@@ -134,6 +145,7 @@ export function stackState(cluster: string, resources: Resources): StackState {
     return typeof value === "string" ? value : undefined;
   };
   const parsedSteps = new Map<string, Applied<Step>>();
+  // A step's parameters are the lines `NAME='value'` of its Command's standard input.
   const registered = (step: string): Applied<Step> | undefined => {
     const stdin = text(step, "stdin");
     if (stdin !== undefined && !parsedSteps.has(step)) parsedSteps.set(step, parametersIn(stdin));
@@ -157,11 +169,14 @@ export function stackState(cluster: string, resources: Resources): StackState {
   const ownNames = names.flatMap((name) =>
     name.startsWith(`${cluster}-`) ? name.slice(`${cluster}-`.length) : [],
   );
+  // Every host has a resource `NAME-teardown`, so these resources give the hosts' names.
   const hosts = firstGroups(ownNames, /^(.+)-teardown$/).flatMap(
     (name) => hostIn(steps, name) ?? [],
   );
   const credentials = firstGroups(ownNames, /^kubeconfig-(\d+)$/).map(Number);
+  // All hosts use the same jump host, so the connection of any host shows it.
   const bastion = hosts[0] && loginIn(connection(`${hosts[0].name}-preflight`)?.proxy);
+  // If the state lacks the record of the settings, it is rebuilt from the hosts' steps.
   const settings =
     recordIn(outputs) ??
     (hosts[0] && { name: cluster, machines: machinesIn(steps, hosts), bastion });
@@ -182,6 +197,7 @@ export function stackState(cluster: string, resources: Resources): StackState {
     printed: (step) => text(step, "stdout") ?? "",
     publicPart: (resource) => text(resource, "certPem") ?? text(resource, "publicKeyPem"),
     otherClusters: () =>
+      // Every cluster has a resource `NAME-pki`.
       firstGroups(names, /^(.+)-pki$/)
         .filter((name) => name !== cluster)
         .map((name) => stackState(name, resources)),
@@ -209,12 +225,14 @@ function parametersIn(stdin: string): Applied<Step> {
   return readAssignments(stdin.slice(Math.max(0, stdin.search(/^[A-Z0-9_]+='/m))));
 }
 
+/** Describes the host behind a resource `NAME-teardown`; `undefined` if that is not a present host of this cluster. */
 function hostIn(steps: StepReader, name: string): StackHost | undefined {
   const { HOST_NAME, ROLE } = steps.registered(`${name}-teardown`) ?? {};
-  // The name of another cluster in the same stack may begin with this one's.
+  // The name of another cluster may begin with this one's: for the cluster `a`, the host `w1` of the cluster `a-b` looks like `b-w1`.
   if (HOST_NAME !== name) return undefined;
-  // A host that was given up as lost has kept only its teardown, which never runs.
+  // A host with `gone: true` has kept only its teardown, which never runs.
   if (!steps.has(`${name}-preflight`)) return undefined;
+  // A load balancer joins nothing, so its step `configure` makes it a member.
   const join = `${name}-${ROLE === "load-balancer" ? "configure" : "join"}` as const;
   const joined = steps.applied(join);
   const machine = joined && {

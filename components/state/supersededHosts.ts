@@ -9,8 +9,9 @@ export interface SupersededHost {
 }
 
 /**
- * Finds the hosts that count as `gone` although they have no entry: their teardown would reach the successor's machine, or fail at its host
- * key. Their addresses come from their preflights, which stay in the state until a run has succeeded.
+ * Finds the hosts whose entries were deleted while another entry has got their address. They count as lost, as with `gone: true`, because
+ * their teardown would reach the successor's machine, or fail at its host key. Their addresses come from the parameters of their
+ * preflights, which stay in the state until a run has succeeded.
  *
  * @param entries the hosts of the stack file, including those with `gone: true`.
  */

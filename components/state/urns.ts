@@ -24,7 +24,7 @@ function typesIn(urn: string): string[] {
   return (urn.split("::")[2] ?? "").split("$");
 }
 
-/** Whether a resource belongs to a state of format 1 (version 0.1.0), where keys and hosts had no cluster's component as their parent. */
+/** Whether version 0.1.0 has written this URN: its components for keys and hosts were at the top, and not below a cluster's component. */
 export function isOfFirstFormat(urn: string): boolean {
   return /^kubeadm-ha:index:(ClusterPki|Host)(\$|$)/.test(urn.split("::")[2] ?? "");
 }
