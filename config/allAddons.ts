@@ -11,7 +11,7 @@ import { addonsOf, type Addon } from "./sources/addons";
 /**
  * All add-ons in the order in which they are applied. The user's add-ons may need volumes, and Traefik may need their CRDs and Secrets.
  *
- * @param rendering which rendering of the charts to take: `applied` has the charts' secrets, and `shown` has stand-ins for them.
+ * @param rendering which rendering of the Helm charts to take: `applied` has the real secrets, and `shown` has dummy values, for previews.
  */
 export function allAddonsOf(
   spec: Spec,
@@ -23,10 +23,12 @@ export function allAddonsOf(
   const builtInAddon = (name: string, objects: readonly object[]): Addon => ({
     name,
     manifest: objects.map((object) => `---\n${JSON.stringify(object)}\n`).join(""),
-    // Without a pod network no pod starts.
+    // A run waits for the add-on's pods, except without a pod network, where no pod starts.
     ...(network.cni.plugin !== "none" && { wait: true }),
   });
   if (ingress?.enabled) {
+    // Traefik depends on two things that the user's add-ons may bring: the Gateway API's CRDs, and ingress-nginx's IngressClass.
+    // A chart has its parsed contents from its rendering, and `knownContents` parses any other manifest.
     const contentsOf = (addon: Addon): AddonContents =>
       charts?.addons.get(addon.name)?.contents ?? knownContents(addon);
     const hasGateways = (addon: Addon): boolean =>
@@ -39,6 +41,7 @@ export function allAddonsOf(
     const hasClass = ingress.nginxClass !== undefined && addons.some(hasNginxClass);
     addons.push(builtInAddon(ingressAddon, ingressObjects(spec, settings, hasClass)));
   }
+  // The storage comes first and Traefik last, for the reasons above.
   if (localStorage?.enabled)
     addons.unshift(builtInAddon(storageAddon, localStorageObjects(spec, localStorage.directory)));
   return addons;

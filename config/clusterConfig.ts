@@ -34,17 +34,20 @@ export type GivenKeys = ReadonlyMap<OwnKeyName, GivenKey>;
 
 /** The key for Secrets in the secret `pki`. */
 export interface GivenEncryptionKey {
-  /** The key, as a secret: see `encryptionKeyIn`. */
+  /** The key in base64, as a secret. After rotations it is a list of keys, separated by spaces. */
   readonly key: pulumi.Output<string>;
   /** The key's SHA-256; `undefined` if the key is not known. */
   readonly digest?: string;
 }
 
-/** The settings, secrets, and the contents of the local files that the settings name. */
+/**
+ * The settings, secrets, and the contents of the local files that the settings name. {@link resolveConfig} leaves `shortensKey` and the
+ * last four fields unset: they come from Pulumi's state, or from a program that passes its settings as arguments.
+ */
 export interface ClusterConfig extends StackSettings {
   /** The SSH private key as a secret; `undefined` if an SSH agent is used. */
   readonly sshPrivateKey: pulumi.Output<string> | undefined;
-  /** Whether the steps get the SSH key in its shortest format: see `StackState.hasOpenSshKey`. Default: false. */
+  /** Whether the steps get the SSH key in its shortest format. A cluster whose steps have the long format keeps it. Default: false. */
   readonly shortensKey?: boolean;
   /** The public key of the mirror's apt repository, ASCII-armored. */
   readonly aptKey: string | undefined;
@@ -72,7 +75,7 @@ export interface ClusterConfig extends StackSettings {
   readonly etcdAccess?: pulumi.Output<EtcdAccess>;
   /** Whether the stack file has the key `workers`, even with an empty list. */
   readonly listsWorkers: boolean;
-  /** Makes steps run once more after a run that did not finish: see `RunRecord.repeats`. */
+  /** For each host or other part that an unfinished run has touched, a number whose change makes that part's steps run once more. */
   readonly repeats?: Readonly<Record<string, number>>;
   /** Whether the stack has the steps that move its endpoint: see `endpointMoveOf`. */
   readonly movesEndpoint?: boolean;
@@ -97,6 +100,7 @@ export function resolveConfig(file: StackFile): ClusterConfig {
   const { cni } = spec.network;
   const etcdAccess = parseEtcdAccess(file.pki);
   const passwords = parseRegistryPasswords(file.registryPasswords);
+  // `unreadSecrets` are secrets whose values are not known. The renderer then gets `undefined`, which differs from having no secrets.
   const lacksChartSecrets = file.unreadSecrets?.includes("chartSecrets") === true;
   const secrets = lacksChartSecrets ? undefined : parseChartSecrets(file.chartSecrets);
   const charts = orRunError(() =>
@@ -165,6 +169,7 @@ function warnOfEmptyPassphrase(): void {
   );
 }
 
+/** Returns the key from the secret `sshPrivateKey`, or else from `ssh.privateKeyFile`; `undefined` with an SSH agent. */
 function sshPrivateKey(
   { ssh: { agent, privateKeyFile } }: Spec,
   secretKey: string | undefined,

@@ -46,10 +46,12 @@ function textAndTagsOf(file: StackFile): Pick<StackFile, "text" | "tags"> {
   const text = parseStackText(written, pulumi.getProject());
   const tags = stackTagsIn(written, pulumi.getProject());
   // The file has the secrets encrypted, so only their presence can be compared.
+  // `passed` is what Pulumi has given the program, with `null` in place of each secret.
   const secrets = secretKeys.filter((key) => file[key] !== undefined).map((key) => [key, null]);
   const passed = { ...file.values, ...(Object.fromEntries(secrets) as object) };
   if (written !== "" && text && isSourceOf(text, passed)) return { text, tags };
-  // A tag still counts if Pulumi has passed its setting with the value that remains when the tag is dropped.
+  // The text is not used. But Pulumi silently drops an unknown tag (`run: ! kubectl` arrives as `kubectl`), and the user must hear of it.
+  // So a tag still counts if the passed settings have, at the tag's path (`setting`), the value that remains without the tag.
   const hasArrived = ({ setting, value }: StackTag): boolean =>
     value !== undefined &&
     value ===
@@ -57,7 +59,7 @@ function textAndTagsOf(file: StackFile): Pick<StackFile, "text" | "tags"> {
   return { tags: tags.filter(hasArrived) };
 }
 
-/** A stack's file has the extension of the project's file, which can name another directory for it. */
+/** Returns the stack file's path. It has the same extension as `Pulumi.yaml` or `Pulumi.yml`, whose `stackConfigDir` can move it. */
 function stackFilePath(): string {
   const root = pulumi.getRootDirectory();
   const extension =

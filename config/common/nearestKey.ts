@@ -1,5 +1,6 @@
 /** Returns the known key that is closest to a misspelled key, for "did you mean"; `undefined` if none is close enough. */
 export function nearestKey(key: string, known: readonly string[]): string | undefined {
+  // Two edits are always allowed, and in a long key one for every three characters.
   const limit = Math.max(2, key.length / 3);
   const nearest = known
     .filter((candidate) => Math.abs(candidate.length - key.length) <= limit)
@@ -12,6 +13,7 @@ export function nearestKey(key: string, known: readonly string[]): string | unde
 function editDistance(a: string, b: string): number {
   const left = a.toLowerCase();
   const right = b.toLowerCase();
+  // After round i, `row[j]` is the distance between the first i characters of `left` and the first j characters of `right`.
   let row = Array.from({ length: right.length + 1 }, (_, i) => i);
   for (let i = 1; i <= left.length; i++) {
     const next = [i];

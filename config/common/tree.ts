@@ -38,6 +38,7 @@ export function withValue(
 export function without(tree: Tree, path: string): Tree {
   if (valueAt(tree, path) === undefined) return tree;
   const [first = "", ...rest] = path.split(".");
+  // At the last key, `inner` is empty, so the key is removed like a parent that has become empty.
   const inner = rest.length === 0 ? {} : without(tree[first] as Tree, rest.join("."));
   if (Object.keys(inner).length > 0) return { ...tree, [first]: inner };
   return Object.fromEntries(Object.entries(tree).filter(([key]) => key !== first));

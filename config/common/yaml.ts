@@ -16,6 +16,7 @@ export function loadYamlDocuments(text: string, options: LoadOptions = {}): unkn
   // By default the library stops at 10,000 merged keys, which a stack file with many workers can have.
   const bounded = { ...options, maxTotalMergeKeys: limits.aliasBytes / bytesPerValue };
   const documents = loadAll(text, null, bounded);
+  // An alias is written `*name`, so a text without a star has none.
   if (text.includes("*") && exceedsAliasLimit(expandedSize(documents), text.length)) {
     throw new ExcessiveAliases();
   }
@@ -31,6 +32,7 @@ export function loadYaml(text: string, options?: LoadOptions): unknown {
 
 /** An error's reason without the name of an alias or a tag, which may be a password that lacks its quotes. */
 export function publicReason(error: YAMLException): string {
+  // js-yaml puts such a name after a double quote, after `!<` or after a colon, so the reason is cut there.
   return error.reason.replace(/\s*("|!<|: ).*/s, "");
 }
 
@@ -49,6 +51,8 @@ export function exceedsAliasLimit(size: number, textLength: number): boolean {
 export function expandedSize(root: unknown): number {
   const endless = { size: Infinity, levels: Infinity };
   const known = new Map<object, typeof endless>();
+  // `level` is the depth of this visit, and `levels` the depth below a value. Both are needed: a shared value is only visited once, but an
+  // alias can put it at a deeper place.
   const measure = (value: unknown, level: number): typeof endless => {
     if (typeof value !== "object" || value === null) {
       return { size: bytesPerValue + (typeof value === "string" ? value.length : 0), levels: 0 };

@@ -6,7 +6,7 @@ import type { Tree } from "../common/tree";
 /** The last minor version whose sources were read. A later one may accept more. */
 export const apiServerFilesKnownUpTo = 38;
 
-/** Names, each with the first minor version of Kubernetes that has it. */
+/** Names, each with the first minor version of Kubernetes that has it: 34 means 1.34, and 0 means all versions. */
 export type FirstMinors = Readonly<Record<string, number>>;
 
 /** What the API server demands of the file that one of its arguments names. Without a `kind`, the file only has to be YAML. */
@@ -39,6 +39,7 @@ const inAllVersions = (names: string): FirstMinors =>
 
 const configGroup = "apiserver.config.k8s.io";
 
+/** The apiVersions of a kind whose `v1` exists from this minor version on. */
 const stableFrom = (minor: number): FirstMinors => ({
   [`${configGroup}/v1`]: minor,
   ...inAllVersions(`${configGroup}/v1beta1 ${configGroup}/v1alpha1`),

@@ -22,6 +22,7 @@ export function lowestEtcdVersion(kubernetesVersion: string): string {
   const minor = minorOf(kubernetesVersion);
   if (minor <= 30) return "3.5.0";
   const raisedIn = { 31: "1.31.14", 32: "1.32.10", 33: "1.33.6", 34: "1.34.2" }[minor];
+  // A minor version that is not in the table (1.35 and later) has had the raised limit from its first release.
   if (raisedIn === undefined || !lt(kubernetesVersion, raisedIn)) return "3.5.24";
   return minor === 34 ? "3.5.21" : "3.5.11";
 }
@@ -31,6 +32,7 @@ export function lowestEtcdVersion(kubernetesVersion: string): string {
  * `lowest_etcd_before` in the hosts' scripts has the same releases.
  */
 export function intermediateBefore(release: string): string | undefined {
+  // The keys are etcd's minor versions: 3.6 needs 3.5.32 first, and 3.7 needs 3.6.11.
   return { 6: "3.5.32", 7: "3.6.11" }[minorOf(release)];
 }
 
@@ -80,6 +82,7 @@ export function parseChecksums(
 ): Partial<Record<Architecture, string>> {
   const checksums: Partial<Record<Architecture, string>> = {};
   for (const line of sha256sums.split("\n")) {
+    // A line is `SUM  FILE`, where the file's name may begin with `*` (binary mode) or `./`.
     const [, sum, file] = /^([0-9a-fA-F]{64})\s+\*?(?:\.\/)?(\S+)\s*$/.exec(line) ?? [];
     for (const architecture of ["amd64", "arm64"] as const) {
       if (sum !== undefined && file === `etcd-v${version}-linux-${architecture}.tar.gz`) {

@@ -38,7 +38,7 @@ export const fastTimers: Timers = {
   leaderLease: 12,
 };
 
-/** The first minor version of Kubernetes whose Services can prefer a pod on the client's own node. */
+/** The first minor version of Kubernetes (1.34) whose Services can prefer a pod on the client's own node. */
 export const nodeDnsFrom = 34;
 
 /** Whether the stack file has `failover: fast`. */
@@ -47,8 +47,8 @@ export function hasFastFailover({ failover }: Pick<Spec, "failover">): boolean {
 }
 
 /**
- * Whether each node gets a DNS server of its own: a copy of kubeadm's pod, behind kubeadm's Service. NodeLocal DNS would need another
- * image, another Corefile, and rules of its own for Cilium. `internalTrafficPolicy: Local` has no fallback to another node.
+ * Whether each node gets a DNS server of its own: a copy of kubeadm's CoreDNS pod, behind kubeadm's Service. Two alternatives were ruled
+ * out: NodeLocal DNS would need another image, another Corefile and rules for Cilium, and `internalTrafficPolicy: Local` has no fallback.
  */
 export function hasNodeDns(spec: Spec): boolean {
   const { version, cluster } = spec.kubernetes;
@@ -72,7 +72,10 @@ export function clientEnvironmentOf(
   ];
 }
 
-/** The API's `host:port` for a control plane node's kubelet and controller manager; `undefined` without `failover: fast`. */
+/**
+ * The API's `host:port` for a control plane node's kubelet and controller manager; `undefined` without `failover: fast`. It is the
+ * cluster's endpoint, or the node's own API server if there is no load balancer.
+ */
 export function failoverServerOf(spec: Spec, { address }: HostAddress): string | undefined {
   if (!hasFastFailover(spec)) return undefined;
   return spec.loadBalancer.kind === "none" ? `${address}:${apiServerPort}` : endpointText(spec);

@@ -21,6 +21,8 @@ export function managedFormerOf({
 /** The former load balancer, if it shares the hosts of the present one. Those hosts then also serve its port and its virtual IP. */
 export function sharedFormerOf(spec: LoadBalancers): ManagedLoadBalancerSpec | undefined {
   const former = managedFormerOf(spec);
+  // A former load balancer that lists hosts is separate. Without such a list, it is shared if the present load balancer is ours too (only
+  // then does it have the key `hosts`), and if both run on the same kind of host.
   if (former === undefined || former.hosts.length > 0) return undefined;
   const { loadBalancer } = spec;
   const isInSamePlace =

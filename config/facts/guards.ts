@@ -6,8 +6,8 @@ import { portEntriesOf } from "./forwardedPorts";
 import { managedLoadBalancerOf } from "./topology";
 
 /**
- * Whether a guard watches the API servers. nginx has no health checks. With stacked etcd, HAProxy's checks take longer than the kubelets
- * can wait with `failover: fast`.
+ * Whether a guard watches the API servers. nginx always needs one, because it has no health checks. HAProxy only needs one with stacked
+ * etcd and `failover: fast`: its checks then take longer than the kubelets can wait.
  *
  * @param balancer a host's load balancer, which may be the former one; `undefined` if it has none.
  */

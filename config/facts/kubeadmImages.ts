@@ -57,6 +57,7 @@ function tagsOf(version: string): Tags {
 
 /** The release of a stacked etcd; `undefined` if the user's tag is no version. */
 export function stackedEtcdRelease(version: string, cluster: Tree): string | undefined {
+  // The last image is etcd's, and a name such as `registry.k8s.io/etcd:3.6.8-0` gives 3.6.8.
   return /\/etcd:v?(\d+\.\d+\.\d+)/.exec(kubeadmImages(version, cluster, true).at(-1) ?? "")?.[1];
 }
 
@@ -69,7 +70,8 @@ export function withEtcdKept(spec: Spec): Spec {
     valueAt(cluster, etcdTagSetting)
   )
     return spec;
-  // The tag follows from `rollback.from`, not from the state, so `kubeadm-ha images`, bundles and a rebuilt state agree with the run.
+  // The pinned tag is the newer version's. It follows from `rollback.from`, and not from Pulumi's state, so that code without that state
+  // (`kubeadm-ha images`, offline bundles, a rebuilt state) agrees with the run.
   const [, tag] = tagsOf(rollback.from);
   const pinnedCluster = withValue(cluster, etcdTagSetting.split("."), tag);
   return { ...spec, kubernetes: { ...spec.kubernetes, cluster: pinnedCluster } };
@@ -81,12 +83,13 @@ export function withVersion(spec: Spec, version: string): Spec {
   const { rollback, cluster } = kubernetes;
   if (rollback === undefined || minor(version) < minor(rollback.from))
     return { ...spec, kubernetes };
+  // The upgrade ends the rollback. A tag that equals the pinned tag is taken to be ours, and removed. Any other tag is the user's.
   const isKept = valueAt(cluster, etcdTagSetting) === tagsOf(rollback.from)[1];
   const usersCluster = isKept ? without(cluster, etcdTagSetting) : cluster;
   return { ...spec, kubernetes: { ...kubernetes, rollback: undefined, cluster: usersCluster } };
 }
 
-/** The image of the pods' sandboxes that belongs to a version. */
+/** The pause image of a version, which is the last of kubeadm's images if etcd's is left out. */
 export function sandboxImageOf(version: string, cluster: Tree): string {
   return kubeadmImages(version, cluster, false).at(-1) ?? "";
 }
@@ -120,6 +123,7 @@ export function kubeadmImages(
   const isUsed = (addon: string): boolean => valueAt(cluster, `${addon}.disabled`) !== true;
   const registry = settingOr("imageRepository", upstream);
   const dnsRegistry = settingOr("dns.imageRepository", registry);
+  // Only the upstream registry has CoreDNS one level deeper, as `coredns/coredns`.
   const dnsImage = `${dnsRegistry === upstream ? `${upstream}/coredns` : dnsRegistry}/coredns`;
   const etcdImage = `${settingOr("etcd.local.imageRepository", registry)}/etcd`;
   const components = ["apiserver", "controller-manager", "scheduler"];

@@ -12,7 +12,8 @@ export function needsOfNode(
 ): { packages: string[]; kernelModules: string[]; sysctls: [name: string, value: string][] } {
   const values = { ...nodes.sysctls, ...entry.sysctls };
   const names = Object.keys(values).sort();
-  // Every running node has loaded nf_conntrack, so a missing entry for it would only show at a boot or on a new node.
+  // A conntrack sysctl needs the module nf_conntrack, which is added for the user. A running node has it loaded anyway, so leaving it out
+  // of `kernelModules` would only fail at a boot or on a new node.
   const needsConntrack = names.some((name) => name.includes(".nf_conntrack_"));
   const implied = needsConntrack ? ["nf_conntrack"] : [];
   return {

@@ -36,6 +36,7 @@ const sharedPaths = {
  * Returns `undefined` if no entry can override the setting.
  */
 export function pathInEntry(entryPath: string, path: string): string | undefined {
+  // The added dots keep `kubernetes.kubeletArguments` from counting as a path below `kubernetes.kubelet`.
   const [key, shared] =
     Object.entries(sharedPaths).find(([, sharedPath]) => `${path}.`.startsWith(`${sharedPath}.`)) ??
     [];
@@ -77,7 +78,7 @@ export function specOfHost<S extends Pick<Spec, "kubernetes" | "containerd">>(
   };
 }
 
-/** Maps are merged key by key, and everything else is replaced. An empty value stays, because it also removes a generated key. */
+/** Merges maps key by key, and replaces everything else. A `null` stays, because it later removes the key from the generated settings. */
 function overlay(shared: Tree, own: Tree): Tree {
   const merged = Object.entries(own).map(([key, value]) => {
     const sharedValue = shared[key];
@@ -89,6 +90,7 @@ function overlay(shared: Tree, own: Tree): Tree {
   return { ...shared, ...Object.fromEntries(merged) };
 }
 
+/** Merges an entry's `cluster` over `kubernetes.cluster`: each list in {@link ownClusterPaths} by the names of its items. */
 function mergedCluster(shared: Tree, own: Tree): Tree {
   return ownClusterPaths.reduce((merged, path) => {
     const list = valueAt(own, path);
@@ -102,7 +104,7 @@ function mergedByName(path: string, shared: unknown, own: unknown): unknown {
   // Kubernetes reads an underscore in an argument's name as a dash.
   const normalized = (name: unknown): string =>
     path.endsWith(".extraArgs") ? String(name).replaceAll("_", "-") : String(name);
-  // v1beta3 has the arguments in a map.
+  // kubeadm's v1beta3 has `extraArgs` as a map from names to values. Everything else is a list of items with a `name`.
   if (isTree(own)) {
     const overridden = Object.keys(own).map(normalized);
     const kept = argumentsOf({ extraArgs: shared }).filter(
@@ -110,6 +112,8 @@ function mergedByName(path: string, shared: unknown, own: unknown): unknown {
     );
     return { ...Object.fromEntries(kept.map(([name, value]) => [String(name), value])), ...own };
   }
+  // A name can occur several times in a list, such as a repeated argument. The own items of a name replace all its shared items, and take
+  // their place, because a Map keeps a key's first position.
   const byName = new Map<string, readonly unknown[]>();
   const nameOf = (item: unknown): string => normalized(valueAt(item, "name"));
   for (const list of [shared, own]) {

@@ -1,5 +1,5 @@
-// A pool's settings are merged into its workers' entries when the stack file is read, so the components see ordinary workers.
-// No step on a worker gets the pool's name, so a move into a pool with the same settings runs nothing there.
+// A pool is a group of workers with shared settings. These are merged into the workers' entries when the stack file is read, so other code
+// sees ordinary workers. No step on a worker gets the pool's name, so a move into a pool with the same settings runs nothing there.
 import { isTree, type Tree } from "../common/tree";
 import type { NodeNeeds } from "../schema/nodeNeeds";
 import type { HostAddress, PoolSpec, Spec, WorkerSpec } from "../schema/spec";
@@ -62,7 +62,7 @@ export function withPoolsApplied(spec: Spec): Spec {
 function withPool(worker: WorkerSpec, pool: PoolSpec | undefined): WorkerSpec & NodeNeeds {
   if (pool === undefined) return worker;
   const { labels, taints, kubelet, kubeletArguments, containerdSettings, ...host } = worker;
-  // A label wins over `zone`, but the pool's label must not win over the worker's own zone.
+  // A zone label in `labels` wins over the setting `zone`. So the pool's zone label is left out if the worker has a `zone` of its own.
   const inheritedLabels = Object.entries(pool.labels).filter(
     ([key]) => key !== zoneLabel || host.zone === undefined,
   );
@@ -107,7 +107,7 @@ function merged<T extends Tree>(ofPool: T | undefined, own: T | undefined): T {
 export function limitingPoolsOf(
   spec: Spec,
 ): { readonly name: string; readonly limit: number; readonly workers: readonly string[] }[] {
-  // A pool's limit only lowers this limit. If it replaced it, each new pool would raise the number of workers that are drained together.
+  // A pool's limit can only be stricter than the shared limit. Otherwise each new pool would raise the number of workers drained together.
   const sharedLimit = spec.kubernetes.rollout.workersAtOnce;
   return (spec.pools ?? []).flatMap(({ name, workersAtOnce: limit = sharedLimit }) =>
     limit < sharedLimit ? [{ name, limit, workers: workersIn(spec, name) }] : [],

@@ -19,6 +19,7 @@ export function splitUrl(url: string): readonly [server: string, path: string] {
 /** A URL's host in a form that can be compared: in lowercase, and without the scheme's default port. */
 export function comparableHostOf(url: string): string {
   const [server] = splitUrl(url.toLowerCase());
+  // The last replacement removes the scheme with its two slashes.
   return server.replace(server.startsWith("https:") ? /:443$/ : /:80$/, "").replace(/^\w+:../, "");
 }
 
@@ -38,8 +39,8 @@ export function registryApiOf(url: string): string {
 }
 
 /**
- * The possible API roots of `mirror.images`. Its path may be a prefix of the images' paths (`/v2/PATH`), or the place where a server
- * has a whole registry (`/repository/docker/v2`), which is how containerd reads it.
+ * The possible API roots of `mirror.images`, whose path can be meant in two ways. For `https://host/a` they are `https://host/a/v2` (a
+ * whole registry below that path, as containerd reads it) and `https://host/v2/a` (a prefix of the images' paths).
  */
 export function defaultMirrorApis(url: string | undefined): readonly string[] {
   if (url === undefined) return [];
@@ -59,6 +60,7 @@ export function mirrorApisOf(
 
 /** Whether a host is another name of Docker Hub. containerd only looks for the settings of Docker Hub's images under `docker.io`. */
 export function isDockerHubAlias(host: string): boolean {
+  // The names are registry.docker.io, registry-1.docker.io, index.docker.io, hub.docker.com, registry.hub.docker.com and docker.io:443.
   return /^((registry(-1)?|index)\.docker\.io|(registry\.)?hub\.docker\.com|docker\.io(?=:))(:443)?$/.test(
     host,
   );
@@ -67,6 +69,8 @@ export function isDockerHubAlias(host: string): boolean {
 /** Says when a login's password expires, if the password is a short-lived token of a cloud; `undefined` for any other login. */
 export function shortLivedLogin({ host, username }: RegistrySpec): string | undefined {
   if (username === undefined) return undefined;
+  // Amazon's registries are known by their hosts, such as `123.dkr.ecr.eu-west-1.amazonaws.com` or `public.ecr.aws`. The tokens of Google
+  // and Azure are known by their fixed user names.
   if (
     /(^|\.)(dkr[.-])?ecr(-fips|-public)?\.(.+\.(amazonaws\.com(\.cn)?|on\.aws)|aws(\.com)?)(:443)?$/.test(
       host,

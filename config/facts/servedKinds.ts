@@ -17,6 +17,7 @@ const laterKinds: readonly (readonly [since: number, group: string, kinds: strin
 /** The kinds with stored objects that a version serves outside of the core group, each as `KIND.GROUP`. */
 export function servedKinds(version: string): string[] {
   const served = new Set<string>();
+  // Only entries of the form `GROUP/VERSION/KIND` have a third part. `apps/v1`, and the core group's `v1/Pod`, are skipped.
   for (const [group, , kind] of stableApis.map((api) => api.split("/"))) {
     if (kind !== undefined) served.add(`${kind}.${group}`);
   }

@@ -48,6 +48,7 @@ export function isPodFilePath(path: string): boolean {
   return usualPlaces.test(path) && !reservedPlaces.test(path);
 }
 
+/** Fills the placeholders of one kind, such as `host`. Other kinds stay, and so does a name for which `valueOf` has no text. */
 function fillPlaceholders(text: string, kind: string, valueOf: (name: string) => unknown): string {
   return text.replace(placeholders, (whole, foundKind: string, name: string) => {
     const value = foundKind === kind ? valueOf(name) : undefined;
@@ -80,6 +81,7 @@ export function podTextFor(
     a.name.localeCompare(b.name, "en", { numeric: true }),
   );
   const lists = { each, peer: each.filter(({ name }) => name !== host.name) };
+  // `values` are filled first, so a value may itself contain the other placeholders. Then lines are repeated, and `host` comes last.
   const lines = fillPlaceholders(text, "values", (name) => hostValues.get(name))
     .split("\n")
     .flatMap((line) => {
@@ -164,6 +166,8 @@ export function staticPodImagesOf(pods: readonly HostPod[]): string[] {
     .flatMap((pod) => [...podListIn(pod, "initContainers"), ...podListIn(pod, "containers")])
     .filter(({ imagePullPolicy }) => imagePullPolicy !== "Never")
     .map(({ image }) => {
+      // An image is `[REGISTRY/]PATH[:TAG][@DIGEST]`. Its first part is a registry only if it has a dot or a port, or is `localhost`.
+      // For example, `nginx` becomes `docker.io/library/nginx:latest`.
       const [, registry = "docker.io", path = "", tag = ":latest", digest] =
         /^(?:(localhost|[^/]*[.:][^/]*)\/)?([^:@]*)(:[^@]*)?(@.*)?$/.exec(String(image)) ?? [];
       const library = registry === "docker.io" && !path.includes("/") ? "library/" : "";

@@ -6,7 +6,7 @@ import { usesIpvs } from "./ipvs";
 type Cluster = Pick<Spec, "kubernetes" | "network">;
 type Values = Readonly<Record<string, number>>;
 
-/** The limits that `scripts/host/inotify.sh` raises whenever the kubelet starts. */
+/** The lowest values of two limits. `scripts/host/inotify.sh` raises the limits to these values whenever the kubelet starts. */
 export const lowestSysctls: Values = {
   "fs.inotify.max_user_instances": 8192,
   "fs.inotify.max_user_watches": 524_288,

@@ -59,8 +59,8 @@ export function loadBalancerOnControlPlanes(spec: Pick<Spec, "loadBalancer">): b
 }
 
 /**
- * The load balancer that kubeadm-ha runs on hosts of a role; `undefined` if there is none. During a move to another endpoint, this can be
- * the former load balancer. Hosts that serve both keep the former virtual IP if the present load balancer has none.
+ * The load balancer that kubeadm-ha runs on hosts of a role; `undefined` if there is none. While the cluster moves to another endpoint,
+ * the stack file also has the load balancer that it is leaving (`formerLoadBalancer`), which may run on another role.
  */
 export function loadBalancerOfRole(
   role: Role,
@@ -71,6 +71,7 @@ export function loadBalancerOfRole(
   const present = managedLoadBalancerOf(spec);
   const former = managedFormerOf(spec);
   if (present === undefined || !runsOnRole(present)) return runsOnRole(former) ? former : undefined;
+  // Hosts that serve both load balancers keep the former virtual IP if the present load balancer has none.
   const virtualIp = present.virtualIp ?? sharedFormerOf(spec)?.virtualIp;
   return virtualIp === present.virtualIp ? present : { ...present, virtualIp };
 }
@@ -164,7 +165,7 @@ export const etcdAccessFiles = {
   key: "apiserver-etcd-client.key",
 } as const;
 
-/** The version of an external etcd: the stack file's, or the default for its Kubernetes version. A rollback does not set it back. */
+/** The version of an external etcd: the stack file's, or the default for its Kubernetes version. In a rollback, the newer default stays. */
 export function etcdVersionOf(
   { kubernetes }: Pick<Spec, "kubernetes">,
   { version }: Pick<ExternalEtcdSpec, "version">,

@@ -1,7 +1,9 @@
 // The controls of the CIS Kubernetes Benchmark that `profile: hardened` meets through settings. withProfile.ts applies their values, and
-// weakenedControls.ts warns where the user's settings miss their demands.
-// Both read the same tables, so the settings and the warnings cannot disagree. The profile's file permissions are set by the update steps,
-// because `prepare` runs before `check-members`, which may still refuse the profile.
+// weakenedControls.ts warns where the user's settings miss their demands. Both read these tables, so they cannot disagree.
+// For example, `control("1.2.15", "profiling", must.off, false)` demands that `profiling` is off, and makes the profile set it to false.
+//
+// The controls for file permissions are not here: a node's step `update` sets those. The earlier step `prepare` must not, because the
+// step `check-members` between them may still refuse the profile.
 import { controlPlaneFilesPath } from "../sources/controlPlaneFiles";
 import * as must from "./demands";
 import { auditDirectory, profileFiles } from "./files";
@@ -127,7 +129,7 @@ export const otherControls: readonly Control[] = [
   control("1.1.11", "etcd.service.StateDirectoryMode", must.exactly("0700")),
   control("1.1.12", "etcd.service.User", must.exactly("etcd")),
   control("1.1.12", "etcd.service.Group", must.exactly("etcd")),
-  // In the KubeletConfiguration, 0 means the default.
+  // Only the argument is checked: there 0 turns the timeout off, while in the KubeletConfiguration it means the default.
   control("4.2.5", "kubernetes.kubeletArguments.streaming-connection-idle-timeout", must.notZero),
   control("4.3.1", "kubernetes.kubeProxy.metricsBindAddress", must.loopback),
 ];

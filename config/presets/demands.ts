@@ -31,7 +31,7 @@ export const given = valueDemand("not be empty", (value) => value !== "");
 export const absent = valueDemand("not be set", (value) => value === "");
 /** A duration that is not zero. */
 export const notZero = valueDemand("not be 0", (value) => /[1-9]/.test(value));
-/** The loopback address, with or without a port. */
+/** The loopback address, with or without a port, or an empty text. */
 export const loopback = valueDemand("be 127.0.0.1", (value) =>
   /^(127\.0\.0\.1(:\d+)?)?$/.test(value),
 );
@@ -78,6 +78,7 @@ function fileDemand(text: string, isMetBy: (content: unknown) => boolean): Deman
       const [, fileText] =
         Object.entries(files).find(([name]) => path === `${controlPlaneFilesPath}/${name}`) ?? [];
       const content = fileText === undefined ? undefined : tryParseYaml(fileText);
+      // An empty argument names no file at all, and so fails.
       return path !== "" && (content === undefined || isMetBy(content));
     },
   };
@@ -130,6 +131,7 @@ export const encryptedSecrets = fileDemand(
   "has a first provider for secrets other than identity",
   (content) => {
     const entry = listAt(content, "resources").find((candidate) =>
+      // `*.` stands for all resources of the core group, and `*.*` for all resources.
       listAt(candidate, "resources").some((name) =>
         ["secrets", "*.", "*.*"].includes(String(name)),
       ),
@@ -139,23 +141,27 @@ export const encryptedSecrets = fileDemand(
   },
 );
 
-/** An audit Policy that logs requests for Secrets without their contents. Rules after one that matches all such requests do not count. */
+/** An audit Policy that logs requests for Secrets without their contents. */
 export const auditedSecrets = fileDemand(
   "logs requests for Secrets at the level Metadata",
   (content) => {
     const rules = listAt(content, "rules").filter(matchesSecrets);
+    // The first matching rule decides. So the rules after a rule for all users, verbs and namespaces never apply, and are not checked.
     const catchAll = rules.findIndex((rule) =>
       ["users", "userGroups", "verbs", "namespaces"].every((key) => listAt(rule, key).length === 0),
     );
     const levels = rules
       .slice(0, catchAll < 0 ? undefined : catchAll + 1)
       .map((rule) => valueAt(rule, "level"));
+    // The levels Request and RequestResponse would write the Secrets' contents to the log.
     return levels.includes("Metadata") && !levels.some((level) => /^Request/.test(String(level)));
   },
 );
 
+/** Whether an audit rule can match a request for Secrets. */
 function matchesSecrets(rule: unknown): boolean {
   const groups = listAt(rule, "resources");
+  // A rule without resources matches all of them, unless it is a rule for other URLs.
   if (groups.length === 0) return listAt(rule, "nonResourceURLs").length === 0;
   return groups.some((group) => {
     const names = listAt(group, "resources");

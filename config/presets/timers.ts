@@ -14,6 +14,7 @@ export function timersOf(spec: Pick<Spec, "failover" | "kubernetes">): Timers {
       ownArguments(spec, component).findLast(([argumentName]) => argumentName === name) ?? [];
     return value === undefined ? undefined : secondsIn(value);
   };
+  // If the user has set any time of the leader election, the preset sets none, so the lease falls back to Kubernetes' default.
   const { leaderLease } = hasOwnElection(spec) ? defaultTimers : preset;
   const lease = spec.kubernetes.kubelet["nodeLeaseDurationSeconds"];
   return {

@@ -43,13 +43,15 @@ interface Weakening {
 export function weakenedControls(spec: Spec, secretFiles: ControlPlaneFiles): string[] {
   if (spec.profile !== "hardened") return [];
   const shared = weakeningsOf(spec, secretFiles);
+  // Returns all weakenings on a node that has these overrides, including those of the shared settings.
   const weakeningsWith = (settings: OwnSettings = {}): Weakening[] => {
     if (!hasEntries(settings)) return [];
-    // Only the API server's controls depend on the version, so a pool's older kubelet must not change it.
+    // `specOfHost` would put a pool's `kubeletVersion` in place of the cluster's version, but the API server's controls need the latter.
     const nodeSpec = specOfHost(spec, { ...settings, kubeletVersion: undefined });
     return [...weakeningsOf(nodeSpec, secretFiles), ...removedRotation(settings)];
   };
-  // A pool or a host only gets the warnings that the settings which it inherits have not caused already.
+  // A pool or a host is only warned of what its own settings add. `pathInEntry` turns a cause such as `kubernetes.kubelet.readOnlyPort`
+  // into `workers[0].kubelet.readOnlyPort`.
   const addedAt = (path: string, settings: OwnSettings, inherited?: OwnSettings): Weakening[] => {
     const reported = [...shared, ...weakeningsWith(inherited)];
     return weakeningsWith(settings)
@@ -96,6 +98,7 @@ function warning(cause: string, id: string, fix: string): Weakening {
   return { cause, id, fix };
 }
 
+/** Splits a setting's value, or list of values, at commas: `Node,RBAC` gives two items, and `null` gives none. */
 function itemsOf(value: unknown): readonly string[] {
   const values: readonly unknown[] = Array.isArray(value) ? value : [value ?? ""];
   return values
@@ -104,6 +107,7 @@ function itemsOf(value: unknown): readonly string[] {
     .filter((item) => item !== "");
 }
 
+/** Pairs each control of a control plane argument with the user's values, or else with the profile's value. */
 function valuesInArguments(spec: Spec): ControlledValue[] {
   // An older API server would not start with the file that this control demands. `anonymousAccessWarnings` says what helps.
   const canBeMet = ({ name }: Control): boolean =>
@@ -116,26 +120,31 @@ function valuesInArguments(spec: Spec): ControlledValue[] {
         .map(([, value]) => value);
       if (values.length > 0)
         return [control, `kubernetes.cluster.${component}.extraArgs.${control.name}`, values];
-      // The user may have a file with the name of the profile's.
+      // The profile's own value meets its control, unless it names a file that the user has replaced with a file of the same name. So only
+      // that case ever prints this text.
       const file = String(control.value).replace(`${controlPlaneFilesPath}/`, "");
       return [control, `${control.name} with your file ${file}`, control.value];
     });
   });
 }
 
-/** A key without a value removes the profile's value. If the profile sets none, such a key means the kubelet's default. */
+/** Pairs each control of the kubelet with the user's argument, which wins, or else with the key in the kubelet's configuration. */
 function valuesInKubelet({ kubernetes }: Spec): ControlledValue[] {
   return kubeletControls.map(([control, argument = ""]): ControlledValue => {
     const overriding = kubernetes.kubeletArguments[argument];
     if (overriding !== undefined)
       return [control, `kubernetes.kubeletArguments.${argument}`, overriding];
     const value = valueAt(kubernetes.kubelet, control.name);
+    // A key without a value (`null`) removes the profile's value, and so is checked. If the profile sets none, the safe default applies.
     const isDefault = value === null && control.value === undefined;
     return [control, `kubernetes.kubelet.${control.name}`, isDefault ? undefined : value];
   });
 }
 
-/** In a node's entry, a key without a value also removes kubeadm's value. The kubelet's default then only misses this one control. */
+/**
+ * Covers the exception to `isDefault` above. In a node's entry, a key without a value also removes the value that kubeadm sets, and
+ * `rotateCertificates` is the only control that the kubelet's own default then misses.
+ */
 function removedRotation({ kubelet }: OwnSettings): Weakening[] {
   if (kubelet?.["rotateCertificates"] !== null) return [];
   return [warning("kubernetes.kubelet.rotateCertificates", "4.2.10", "it must be true")];
@@ -156,7 +165,7 @@ function anonymousAccessWarnings(spec: Spec): Weakening[] {
   return [warning(`kubernetes.cluster.apiServer.extraArgs.${name}`, "1.2.1", fix)];
 }
 
-/** Users who give the kubelets certificates of their own can name their CA. */
+/** Warns if the API servers cannot verify the kubelets. Users who issue the kubelets' certificates can name their CA instead. */
 function servingCertificateWarnings(spec: Spec): Weakening[] {
   const hasOwnCa = ownArguments(spec, "apiServer").some(
     ([name]) => name === "kubelet-certificate-authority",

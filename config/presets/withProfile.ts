@@ -38,7 +38,7 @@ export function withProfile<S extends Spec>(spec: S): S {
   };
 }
 
-/** The user's argument beside which an API server does not start with the profile's AuthenticationConfiguration. */
+/** Returns the name of a user's argument that would keep the API server from starting with the profile's authentication file, if any. */
 export function authenticationConflict(spec: Spec): string | undefined {
   return ownArguments(spec, "apiServer")
     .map(([name]) => name)
@@ -49,9 +49,11 @@ export function authenticationConflict(spec: Spec): string | undefined {
 export function podSecurityExemptions(spec: Spec): readonly string[] | undefined {
   const { admission } = profileFiles;
   const isOurs = spec.profile === "hardened" && admission in addedFiles(spec);
+  // A file with the same name in `kubernetes.files` replaces the profile's file.
   return isOurs && !(admission in spec.kubernetes.files) ? exemptNamespaces(spec) : undefined;
 }
 
+/** Returns the profile's arguments for a component, without those that the user has set, and those that would stop the API server. */
 function addedArguments(spec: Spec, component: Component): Arguments {
   const leftOut = ownArguments(spec, component).map(([name]) => name);
   const isTooOld = minorOf(spec.kubernetes.version) < limitsAnonymousFrom;

@@ -77,6 +77,7 @@ export const addonsMayDelete = z
   .array(
     z
       .string()
+      // The alternatives are those that the message lists. A custom resource's GROUP has at least one dot.
       .regex(
         /^(Namespace|CustomResourceDefinition|PersistentVolume|PersistentVolumeClaim\/[a-z0-9-]+|[A-Za-z][A-Za-z0-9-]*(\.[a-z0-9-]+){2,}(\/[a-z0-9-]+)?)\/[a-z0-9.-]+$/,
         "must be Namespace/NAME, CustomResourceDefinition/NAME, PersistentVolume/NAME, PersistentVolumeClaim/NAMESPACE/NAME, or for a custom resource KIND.GROUP/NAMESPACE/NAME or KIND.GROUP/NAME",

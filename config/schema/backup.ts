@@ -35,12 +35,14 @@ export const backup = z
       ),
     repository: z
       .string()
+      // The pattern wants an absolute path or one of restic's prefixes. Its lookahead refuses a URL with `user:password@`.
       .regex(
         /^(\/|(s3|sftp|rest|azure|b2|gs|swift):)(?!.*:\/\/[^/@]*:[^/@]*@)[A-Za-z0-9._~:/@+=-]+$/,
         "must be a restic repository without a password in it, such as s3:https://s3.example.com/bucket, sftp:user@host:/folder or /folder",
       )
       .superRefine((repository, context) => {
         const message = repositoryMistake(repository);
+        // If the pattern above has failed, its message is enough.
         if (message !== undefined && context.issues.length === 0) context.addIssue(message);
       })
       .optional()

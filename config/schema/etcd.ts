@@ -15,6 +15,7 @@ function topology<T extends string>(name: T): z.ZodLiteral<T> {
 
 const stackedEtcd = z.strictObject({ topology: topology("stacked") });
 
+/** A number of hours, up to 100 years. */
 const hours = z.int().min(1).max(876_000);
 
 const wildcardName = z

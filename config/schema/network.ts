@@ -52,6 +52,7 @@ const ciliumMinor = ciliumVersion.replace(/\.\d+$/, "");
 function ciliumImage(name: string): z.ZodDefault<z.ZodString> {
   return imageReference
     .refine(
+      // The pattern takes `1.20` from an image that ends in `:v1.20.5`.
       (image) => (/:v?(\d+\.\d+)\.\d[^/]*$/.exec(image)?.[1] ?? ciliumMinor) === ciliumMinor,
       {
         error: `must be an image of Cilium ${ciliumMinor}, whose manifest this kubeadm-ha installs; change its tag, or remove this setting`,

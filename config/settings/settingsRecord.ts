@@ -1,5 +1,6 @@
 // Each run saves a record of the cluster's settings in Pulumi's state. A later run reads it to recognize replaced machines and to pin
-// their SSH host keys. The CLI reads it for a cluster whose settings are a program's arguments, and so are in no stack file.
+// their SSH host keys. The CLI reads it for a cluster that a user's own Pulumi program creates as a component: the settings are then that
+// component's arguments, and are in no stack file.
 import { expandShortForms } from "../checks/shortForms";
 import { validate } from "../checks/validate";
 import { separateLostHosts } from "../facts/lostHosts";
@@ -72,7 +73,7 @@ export function pinsIn(outputs: RecordOutputs): SettingsRecord | undefined {
   return recordIn(outputs, "trusted-keys") ?? recordIn(outputs);
 }
 
-/** The settings in the record of a program's cluster; `undefined` if this release refuses them. */
+/** Rebuilds the settings from the record of a cluster that a program has created; `undefined` if this release refuses its arguments. */
 export function settingsIn(record: SettingsRecord): StackSettings | undefined {
   const { name, args, machines, bastion } = record;
   const validation = validate(expandShortForms({ name, ...args }));
@@ -101,10 +102,12 @@ export function withPinnedKeys<S extends StackSettings>(
 /** Whether a host's name stands for another machine than before. Getting or losing a `machineId` does not make it another one. */
 export function isReplaced(before: RecordedMachine, now: RecordedMachine): boolean {
   if (before.generation !== now.generation) return true;
+  // If both records have a `machineId`, it decides, and the address may change. Otherwise the address decides.
   const haveIds = before.machineId !== undefined && now.machineId !== undefined;
   return haveIds ? before.machineId !== now.machineId : before.address !== now.address;
 }
 
+/** A key in the stack file wins. The recorded key only counts while the SSH server has the same host and port. */
 function withPinnedKey(login: SshLogin, before: SshLogin | undefined): SshLogin {
   const isSameServer = before?.host === login.host && before.port === login.port;
   return { ...login, hostKey: login.hostKey ?? (isSameServer ? before.hostKey : undefined) };

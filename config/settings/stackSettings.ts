@@ -60,19 +60,23 @@ export class InvalidStackFile extends Failure {
  */
 export function resolveSettings(file: StackFile, localFiles = true): StackSettings {
   const { fileName, defaultName, sshPrivateKey, unreadSecrets = [] } = file;
+  // A secret whose value is not known, for example because it was not decrypted, is not checked.
   const isRead = (key: SecretKey): boolean => !unreadSecrets.includes(key);
   const tooLarge = sizeProblems(file);
   if (tooLarge.length > 0) throw invalidStackFile(fileName, tooLarge);
+  // These mistakes only show in the file's text: settings that Pulumi does not pass on, and YAML tags that it drops.
   const misplaced = [
     ...(file.text === undefined ? [] : layoutProblems(file.text)),
     ...tagProblems(file.tags),
   ];
+  // Short forms are a bare `workers:`, and taints in kubectl's notation.
   const values = expandShortForms(file.values);
-  // The sections that are valid by themselves are checked further, so that the user sees all problems at once.
+  // `settings` has only the sections that are valid by themselves. They are checked further, so that the user sees all problems at once.
   const settings = validPartOf(values);
   const validation = validate(values, { ...settings, name: settings.name ?? defaultName });
   const invalidSettings = validation.ok ? [] : validation.problems;
   const { backup, etcd, kubernetes, registries } = settings;
+  // `null` says that the stack has an SSH key whose value is not known, and `undefined` that it has none.
   const fileProblems = localFiles
     ? localFileProblems(settings, isRead("sshPrivateKey") ? sshPrivateKey : null)
     : [];
@@ -84,6 +88,7 @@ export function resolveSettings(file: StackFile, localFiles = true): StackSettin
     ...fileProblems.filter(({ path }) => !dependsOn(path, invalidSettings)),
     ...secrecyProblems(file),
   ];
+  // The secrets follow. A section such as `backup` is `undefined` here if it is invalid, and its secret is then not checked.
   if (backup && etcd?.topology !== "existing" && isRead("backupCredentials")) {
     problems.push(...backupCredentialsProblems(backup, file.backupCredentials));
   }
@@ -107,7 +112,8 @@ export function resolveSettings(file: StackFile, localFiles = true): StackSettin
   if (etcd?.topology === "existing") problems.push(...etcdAccessProblems(file));
   if (!validation.ok || problems.length > 0) {
     const lineOf = file.text && lineFinder(file.text);
-    // The messages about misplaced settings name their lines themselves.
+    // A problem that comes from an invisible character is reworded to name it. Then each problem gets its line, except those of misplaced
+    // settings, whose messages name their lines themselves.
     const located = withInvisibleNamed(problems, file.values).map((problem) =>
       lineOf === undefined || misplaced.some(({ path }) => path === problem.path)
         ? problem

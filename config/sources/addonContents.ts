@@ -56,9 +56,10 @@ const longestSchema = 2000;
 /**
  * Reads an add-on's manifest and hooks.
  *
- * @param shown the add-on for the preview. For a chart with secret values, that is its rendering with stand-ins.
+ * @param shown the add-on for the preview. For a chart with secret values, that is a second rendering with dummy values in their place.
  */
 export function readContents(addon: Addon, shown = addon): AddonContents {
+  // The parts of an add-on are its manifest, which comes first, and the Helm hooks of each event, such as `pre-install`.
   const partsOf = (source: Addon): [string, ManifestObject[]][] => [
     ["manifest", objectsOf(source)],
     ...hookEvents
@@ -129,6 +130,7 @@ export function digestOf(value: unknown, ignoredKeys: readonly string[] = []): s
   return sha256Of(text).slice(0, 20);
 }
 
+/** Returns an object as a preview shows it: without the values of Secrets, and for a CRD with a digest in place of each long schema. */
 function previewOf(object: ManifestObject): unknown {
   const { value } = object;
   const versions = kindDefinedBy(object) && valueAt(value, "spec.versions");

@@ -46,7 +46,7 @@ export interface Release {
   readonly hooks: Readonly<Partial<Record<HookEvent, string>>>;
   /** Whether the hooks of {@link uninstallEvents} run when the release is removed. Default: false. */
   readonly uninstallHooks?: true;
-  /** The values of `chartSecrets` that the chart was rendered with. If there are any, only the names of its objects may be shown. */
+  /** The values of `chartSecrets` that the chart was rendered with. If there are any, messages may only show the names of its objects. */
   readonly secrets: readonly string[];
 }
 
@@ -71,6 +71,7 @@ export function addonsOf(
       manifest,
       ...(namespace !== undefined && { namespace }),
       ...(skippedHooks.length > 0 && { skippedHooks }),
+      // For a chart, the rendering replaces the empty manifest above.
       ...rendered(name),
       ...(bootstrap === true && { bootstrap }),
       ...(wait === true && { wait }),
@@ -84,7 +85,7 @@ export function hooksOf(addon: Addon, event: HookEvent): ManifestObject[] {
   return objectsOf({ ...addon, manifest: addon.release?.hooks[event] ?? "" });
 }
 
-/** The objects of an add-on that are applied, each with the namespace that it goes to. */
+/** The objects of an add-on that are applied, each with its namespace. A caller that has parsed the manifest can pass the result. */
 export function objectsOf(
   addon: Addon,
   { objects } = readManifest(addon.manifest),
@@ -147,7 +148,10 @@ export function apisDefinedBy(objects: readonly ManifestObject[]): string[] {
   });
 }
 
-/** Whether the object makes another program serve the API of `metricsServer`. A mere patch, such as a label, does not. */
+/**
+ * Whether the object takes the metrics API away from the metrics-server that the setting `metricsServer` installs. A mere patch of the
+ * APIService, such as a label, does not: a field that the object leaves out counts as having our value.
+ */
 export function takesMetricsApi({ kind, name, value }: ManifestObject): boolean {
   if (kind !== "APIService" || name !== "v1beta1.metrics.k8s.io") return false;
   const ours = {
@@ -160,8 +164,9 @@ export function takesMetricsApi({ kind, name, value }: ManifestObject): boolean 
   );
 }
 
+/** Returns the values of `helm.sh/hook` in a manifest that name only tests, deletions or rollbacks. Such objects are not applied. */
 function skippedHooksIn(manifest: string): string[] {
-  // Large files take a second to parse.
+  // Large files take a second to parse, so a text that cannot have the annotation is not parsed.
   if (!manifest.includes("helm.sh")) return [];
   const hooks = new Set(readManifest(manifest).objects.map(hookOf));
   return [...hooks].filter((hook) =>

@@ -6,18 +6,23 @@ import type { Spec } from "../schema/spec";
 /** Environment variables for restic, by name. All values are secret. */
 export type BackupCredentials = Readonly<Record<string, string>>;
 
-/** Matches `NAME=`, then a quoted value if there is one, then the rest of the line. Any other line matches as a rest without a name. */
+/**
+ * Matches `NAME=` (group 1, perhaps after `export`), then a quote (2) with the value inside it (3), which may span lines, and then the rest
+ * of the line (4). Without quotes, the rest is the value. Any other line matches as a rest without a name.
+ */
 const entryPattern =
   /^(?:[ \t]*(?:export[ \t]+)?([A-Za-z_]\w*)[ \t]*=(?:[ \t]*(["'`])([^]*?)\2)?)?(.*)$/gm;
 
 /** Node's `parseEnv` is no option: it silently ends a value at a `#` or at an inner quote, and skips what it cannot read. */
 function parseEnvFile(secret = ""): { credentials: BackupCredentials; mistakes: string[] } {
+  // Windows' editors add a byte order mark and carriage returns.
   const text = secret.replace(/^\uFEFF|\r/g, "");
   const values = new Map<string, string>();
   const mistakes: string[] = [];
   for (const { 1: name, 3: quoted, 2: quote, 4: rest = "", index } of text.matchAll(entryPattern)) {
     const isComment = /^\s*(#|$)/.test(rest);
     if (name === undefined) {
+      // A stray line is only reported as the first mistake: an unquoted value of several lines would otherwise give one for each line.
       if (isComment || mistakes.length > 0) continue;
       const line = text.slice(0, index).split("\n").length;
       mistakes.push(`line ${line} is not NAME=value; put a value of several lines in quotes`);
@@ -27,6 +32,7 @@ function parseEnvFile(secret = ""): { credentials: BackupCredentials; mistakes: 
       // A key is often written on one line, with \n. The password must stay exactly as the user has saved it.
       const hasEscapes = quote === '"' && name !== "RESTIC_PASSWORD";
       values.set(name, hasEscapes ? quoted.replaceAll("\\n", "\n") : quoted);
+      // Only a comment may follow the closing quote.
       if (isComment) continue;
       mistakes.push(
         `${name} goes on after its closing quote; put it in another kind of quotes (", ' or \`), but if backups have worked with this line, keep only the part before that quote: the rest was never used`,

@@ -68,6 +68,7 @@ export function controlPlaneFilesProblems(
   ];
 }
 
+/** Returns the names after `/etc/kubernetes/files/` anywhere in these settings, each once. */
 function filesNamedIn(settings: object = {}): readonly string[] {
   const pattern = new RegExp(`${controlPlaneFilesPath}/([\\w.-]+)`, "g");
   return [...new Set([...JSON.stringify(settings).matchAll(pattern)].map(([, name = ""]) => name))];

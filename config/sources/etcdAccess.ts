@@ -28,6 +28,7 @@ export function parseEtcdAccess(text: string | undefined): EtcdAccess | undefine
 export function etcdAccessProblems(file: StackFile): Problem[] {
   const isUnread = file.unreadSecrets?.includes("pki") === true;
   const files = pkiFilesIn(file.pki);
+  // `ownKeysProblems` reports a secret that cannot be parsed. Of an unread secret without a text, not even the names are known.
   if (files === undefined || (isUnread && file.pki === undefined)) return [];
   const missing = Object.values(etcdAccessFiles)
     .filter((name) => files[name] === undefined)
@@ -72,7 +73,7 @@ export function etcdAccessWarnings(file: StackFile): string[] {
   ];
 }
 
-/** A file that is missing or has a mistake is left out of the result. */
+/** Parses the three files. `chain` is the client's certificate with its issuers. A file that is missing or has a mistake is left out. */
 function parseAccessFiles(files: PkiFiles): {
   readonly authorities: readonly X509Certificate[];
   readonly chain: readonly X509Certificate[];

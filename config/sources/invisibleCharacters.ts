@@ -12,6 +12,7 @@ function codeOf(character: string): string {
 export function invisibleIn(text: string): string | undefined {
   const [found] = text.match(invisible) ?? [];
   if (found === undefined) return undefined;
+  // Unicode's category Zs has the spaces, and these three of them do not break a line.
   const space = /[\u00A0\u2007\u202F]/.test(found) ? "a no-break space" : "an unusual space";
   return `${/\p{Zs}/u.test(found) ? space : "an invisible character"} (${codeOf(found)})`;
 }

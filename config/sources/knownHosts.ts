@@ -24,6 +24,7 @@ export function findHostKeys(
   knownHosts: string,
   servers: readonly { readonly host: string; readonly port: number }[],
 ): ReadonlyMap<string, string> {
+  // A line is `[@MARKER] PATTERNS TYPE KEY`.
   const entries = knownHosts.split("\n").flatMap((line) => {
     const words = line.trim().split(/\s+/);
     const marker = words[0]?.startsWith("@") ? words.shift() : undefined;
@@ -31,10 +32,12 @@ export function findHostKeys(
     const isUsable = type === "ssh-ed25519" && key !== undefined && !patterns.startsWith("#");
     return isUsable ? [{ marker, patterns, key }] : [];
   });
+  // For each revoked key, the patterns of the hosts for which it is revoked.
   const revoked = new Map<string, string[]>();
   for (const { marker, patterns, key } of entries) {
     if (marker === "@revoked") revoked.set(key, [...(revoked.get(key) ?? []), patterns]);
   }
+  // The servers are reversed like the lines, so that a hashed line is first tried against the server that it most likely has.
   const wanted = new Set(servers.map(({ host, port }) => knownHostsName(host, port)).reverse());
   const keysByName = new Map<string, string>();
   for (const { marker, patterns, key } of entries.reverse()) {
@@ -61,6 +64,7 @@ export function findHostKey(knownHosts: string, host: string, port: number): str
 /** The names that a line's patterns match. The names must be in lowercase, as the stack file has them. */
 function namesMatching(patterns: string, names: ReadonlySet<string>): string[] {
   if (patterns.startsWith("|1|")) {
+    // A hashed line stands for a single name: the name whose HMAC with the line's salt is the line's hash.
     const [, , salt = "", hash = ""] = patterns.split("|");
     const key = Buffer.from(salt, "base64");
     for (const name of names) {
@@ -70,6 +74,7 @@ function namesMatching(patterns: string, names: ReadonlySet<string>): string[] {
   }
   const patternList = patterns.toLowerCase().split(",");
   if (!/[*?!]/.test(patterns)) return patternList.filter((name) => names.has(name));
+  // A name must match a pattern, and no negated pattern. `included` also has the negated ones, but no name begins with their `!`.
   const included = patternList.map(wildcard);
   const excluded = patternList
     .filter((pattern) => pattern.startsWith("!"))
@@ -81,6 +86,7 @@ function namesMatching(patterns: string, names: ReadonlySet<string>): string[] {
   );
 }
 
+/** Converts a pattern in which `*` stands for any text and `?` for one character. */
 function wildcard(pattern: string): RegExp {
   const expression = pattern
     .replace(/[.+^${}()|[\]\\]/g, "\\$&")

@@ -16,6 +16,7 @@ export function kubectlScalars(onAmbiguous: () => void): Type[] {
       kind: "scalar",
       resolve: (text: string | null) => text !== null && read(text) !== undefined,
       construct: (text: string) => {
+        // A value that prints as it was written, such as `true` or `12`, means the same in both versions of YAML.
         if (String(read(text)) !== text) onAmbiguous();
         return read(text);
       },
@@ -27,12 +28,15 @@ function booleanOf(text: string): boolean | undefined {
   return yes.test(text) || (no.test(text) ? false : undefined);
 }
 
+/** Reads a decimal, hexadecimal, octal or binary number, which may have a sign and underscores; `undefined` for any other text. */
 function numberOf(text: string): number | undefined {
   if (!/^[-+.\d]/.test(text)) return undefined;
   const digits = text.replaceAll("_", "").replace(/^[-+]/, "");
   if (!/^(0x[\da-f]+|0o[0-7]+|0b[01]+|(\.\d+|\d+(\.\d*)?)(e[-+]?\d+)?)$/i.test(digits))
     return undefined;
+  // In YAML 1.1, a leading zero makes a number octal.
   const magnitude = Number(digits.replace(/^0(?=[0-7]+$)/, "0o"));
   if (!Number.isFinite(magnitude)) return undefined;
+  // `0 - magnitude` gives 0 for `-0`, where `-magnitude` would give JavaScript's negative zero.
   return text.startsWith("-") ? 0 - magnitude : magnitude;
 }

@@ -11,7 +11,7 @@ export interface SshLogin {
   readonly host: string;
   readonly port: number;
   readonly user: string;
-  /** The expected host key, such as `ssh-ed25519 AAAA…`; `undefined` if host keys are not checked. */
+  /** The expected host key, such as `ssh-ed25519 AAAA…`; `undefined` if it is not checked, or not known yet (`trustOnFirstUse`). */
   readonly hostKey: string | undefined;
 }
 
@@ -40,7 +40,7 @@ export function hostKeyProblems({
   hosts,
 }: Pick<Spec, "ssh"> & { readonly hosts: readonly HostEntry[] }): Problem[] {
   if (!usesKnownHosts(ssh)) return [];
-  // A file that is missing is like an empty one: the commands below create it.
+  // Only a file that is too large is reported. A missing file counts as empty, because the advised command creates it.
   const unreadable = whyUnreadable(ssh.knownHosts);
   if (unreadable === tooLarge(ssh.knownHosts))
     return [{ path: "ssh.knownHosts", message: unreadable }];
@@ -52,6 +52,7 @@ export function hostKeyProblems({
   const contacted = hosts.filter(
     ({ host }) => host.ssh?.hostKey === undefined && !host.gone && !host.maintenance,
   );
+  // Each item has the path for the message, the SSH server, and the jump host from which its key must be scanned.
   const servers = [
     ...(ssh.bastion === undefined || ssh.bastion.hostKey !== undefined
       ? []

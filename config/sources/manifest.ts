@@ -68,14 +68,15 @@ export function readManifest(text: string): Manifest {
     for (const object of parsed.objects)
       objects.push({ ...object, line: linesBefore + object.line });
     for (const fault of parsed.faults) faults.push({ ...fault, line: linesBefore + fault.line });
+    // This loop counts the document's line breaks.
     for (let at = -1; (at = document.indexOf("\n", at + 1)) >= 0;) linesBefore += 1;
   }
   return { objects, faults };
 }
 
 /**
- * A manifest's objects in YAML 1.2, for which `0400` is 400 and `yes` is a text. kubectl reads YAML 1.1, but a chart's revision stays a
- * digest of these values: clusters have recorded it, and another digest would run the upgrade hooks.
+ * A manifest's objects in YAML 1.2, for which `0400` is 400 and `yes` is a text. The digest that identifies a chart's revision is taken
+ * from these values, although kubectl reads YAML 1.1: clusters have recorded it, and another digest would run the chart's upgrade hooks.
  */
 export function valuesInYaml12(text: string): Tree[] {
   return documentsOf(text).flatMap((document) => {
@@ -86,7 +87,7 @@ export function valuesInYaml12(text: string): Tree[] {
   });
 }
 
-/** kubectl also splits the text before it parses it. */
+/** Splits a manifest before each line that begins with `---`. kubectl also splits the text before it parses it. */
 function documentsOf(text: string): string[] {
   return text.split(/(?<=\n)(?=---)/);
 }
@@ -98,12 +99,14 @@ function parseCached(document: string): KnownDocument {
     const schema = yaml12.extend({ implicit: kubectlScalars(() => (isAmbiguous = true)) });
     const manifest = readDocument(document, schema);
     const values = manifest.objects.map(({ value }) => value);
+    // An alias is written `*name`, so a document without a star cannot expand.
     parsed = { ...manifest, isAmbiguous, size: document.includes("*") ? expandedSize(values) : 0 };
     knownDocuments.set(document, parsed);
   }
   return parsed;
 }
 
+/** Parses one document into its objects and faults. A `List` gives its items, and an empty document gives nothing. */
 function readDocument(document: string, schema: Schema): Manifest {
   const objects: ManifestObject[] = [];
   const faults: ManifestFault[] = [];
@@ -119,10 +122,12 @@ function readDocument(document: string, schema: Schema): Manifest {
     else objects.push(objectOrFault);
   };
   const lines = document.split("\n");
+  // The object begins on the first line that has more than `---` and a comment.
   const line = 1 + lines.findIndex((text) => !/^(---)?\s*(#|$)/.test(text));
   if (/^---[ \t]*[^\s#]/.test(document)) {
     faults.push({ line: 1, message: "only a comment may follow --- in its line" });
   } else if (document.includes("\ufffd")) {
+    // Decoding has put this replacement character in the place of bytes that are not UTF-8.
     const at = 1 + lines.findIndex((text) => text.includes("\ufffd"));
     faults.push({ line: at, message: "has an unknown character; save the file as UTF-8" });
   } else {
@@ -151,7 +156,8 @@ export function hasSecretData(objects: readonly ManifestObject[]): boolean {
 export function withoutSecretData(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withoutSecretData);
   if (!isTree(value)) return value;
-  // A reference to a Secret has no metadata. A kind or a key that is misspelled must not give the values away.
+  // An object without metadata only refers to a Secret. A misspelled kind or key must not give the values away, so the kind is matched
+  // loosely, and all keys except the public ones are hidden.
   const isSecret = matches(value["kind"], /^secrets?$/i) && "metadata" in value;
   return mapValues(value, (inner, key) => {
     if (isSecret && !publicKeys.includes(key) && inner !== null) {
@@ -203,6 +209,7 @@ function secretFault({ data, stringData, sops }: Tree): string | undefined {
   if (sops !== undefined) return "is encrypted with SOPS; decrypt the file before the run";
   if (!allMatch(data, /^[A-Za-z0-9+/=\r\n]*$/))
     return "needs base64 in `data`; text goes in `stringData`";
+  // The empty pattern matches any text, so only the type is checked.
   return allMatch(stringData, /^/)
     ? undefined
     : "needs texts in `stringData`; put numbers in quotes";

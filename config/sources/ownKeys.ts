@@ -69,18 +69,21 @@ export function ownKeysProblems(file: StackFile, topology?: EtcdTopology): Probl
   const isUnread = file.unreadSecrets?.includes("pki") === true;
   const files = pkiFilesIn(file.pki);
   if (files === undefined) {
-    // A secret that is encrypted as a whole does not show its names.
+    // A secret that is encrypted as a whole is no JSON object, and does not show its names. That is no mistake.
     if (isUnread && file.pki?.startsWith("{") !== true) return [];
     const message = `must have a text for each file name; remove it, and add each file with ${setPkiFileCommand("ca.crt")}`;
     return [{ path: "pki", message }];
   }
+  // If the setting `etcd` is invalid, the presence of a client key for etcd suggests that it means an existing etcd.
   const isExisting = topology ? topology === "existing" : etcdAccessFiles.key in files;
+  // The entries' names are checked first: those for an existing etcd, and then all others. Their contents follow, if they are known.
   const ofEtcd = etcdNameProblems(Object.keys(files), isExisting);
   const others = Object.keys(files).filter((name) => !etcdNames(isExisting).includes(name));
   const ofEntries = [...ofEtcd, ...nameProblems(others), ...plainKeyProblems(file)];
   if (isUnread) return ofEntries;
   const { pairs, problems } = parsePairs(files);
   const authorities = pairs.filter(isAuthority);
+  // Each CA is only compared with the CAs before it, so that an overlap is reported once.
   const unfit = authorities.flatMap((authority, i) => {
     const message = authorityMistakeOf(authority) ?? overlapOf(authority, authorities.slice(0, i));
     return message === undefined ? [] : [{ path: pkiPathOf(`${authority.name}.crt`), message }];
@@ -164,7 +167,10 @@ function nameProblems(fileNames: readonly string[]): Problem[] {
   return [...unknown, ...missing];
 }
 
-/** Pulumi calls the whole secret encrypted if one entry is, so only the file's text shows a plain key among them. */
+/**
+ * Reports private keys that are in the stack file as plain text. Pulumi calls the whole secret encrypted if one entry is, so only the
+ * file's text shows them.
+ */
 function plainKeyProblems({ text, encryptedKeys }: StackFile): Problem[] {
   if (text === undefined || !encryptedKeys.includes("pki")) return [];
   const written = Object.entries(text.config).find(
@@ -174,6 +180,7 @@ function plainKeyProblems({ text, encryptedKeys }: StackFile): Problem[] {
   return [...ownKeyNames.flatMap(pkiFileNamesOf), encryptionKeyFile, etcdAccessFiles.key].flatMap(
     (file) => {
       const value = entries[file];
+      // An encrypted entry is an object, `{ secure: … }`. A plain certificate does no harm.
       if (typeof value !== "string") return [];
       if (file !== encryptionKeyFile && !value.includes("PRIVATE KEY")) return [];
       return [
@@ -183,12 +190,14 @@ function plainKeyProblems({ text, encryptedKeys }: StackFile): Problem[] {
   );
 }
 
+/** Parses each key, with its certificate if it is a CA's. A key with a mistake gives a problem instead of a pair. */
 function parsePairs(files: PkiFiles): { readonly pairs: KeyPair[]; readonly problems: Problem[] } {
   const pairs: KeyPair[] = [];
   const problems: Problem[] = [];
   for (const name of ownKeyNames) {
     const keyFile = `${name}.key`;
     const certificateFile = `${name}.crt`;
+    // `nameProblems` reports a CA that has only one of its two files.
     if (pkiFileNamesOf(name).some((file) => files[file] === undefined)) continue;
     const key = privateKeyIn(files[keyFile] ?? "");
     if ("mistake" in key) problems.push({ path: pkiPathOf(keyFile), message: key.mistake });
@@ -215,7 +224,8 @@ function certificateOf(
 ): Parsed<X509Certificate> {
   const value = chain.find((certificate) => certificate.checkPrivateKey(key));
   if (value === undefined) return { mistake: `is not the certificate of ${keyFile}; set a pair` };
-  // The root's key in place of the intermediate CA's key would be copied to every control plane node.
+  // If the key has signed another certificate of the chain, the user has given the root's key in place of the intermediate CA's. That key
+  // must not be copied to every control plane node.
   const isHigherUp = chain.some(
     (certificate) => !certificate.checkPrivateKey(key) && certificate.verify(value.publicKey),
   );
@@ -225,10 +235,11 @@ function certificateOf(
 
 function authorityMistakeOf({ name, certificate }: Required<KeyPair>): string | undefined {
   const { ca, validFrom, validTo } = certificate;
-  // OpenSSL takes both extensions into account for this flag.
+  // OpenSSL only sets `ca` if both the basic constraints and the key usages allow signing certificates.
   if (!ca) {
     return "may not sign certificates; use one with the basic constraint CA:TRUE, and with keyCertSign among its key usages";
   }
+  // The front proxy's CA only issues a client certificate.
   if (!allowsUsages(certificate, name === "front-proxy-ca" ? ["client"] : ["server", "client"])) {
     return "has an extended key usage that excludes the cluster's certificates; use one without that extension, or with serverAuth and clientAuth";
   }

@@ -30,7 +30,8 @@ export function privateKeyIn(text: string): Parsed<KeyObject> {
     const kind = namedCurve || key.asymmetricKeyType;
     return { mistake: `is of the kind ${kind}; use RSA, or ECDSA with P-256, P-384 or P-521` };
   }
-  // A file may spell its curve out, or compress its point. Go reads neither, and the key would seem to be another one.
+  // A file may spell its curve out, or compress its point. Go reads neither form, and the key would not compare equal to its usual form.
+  // The round trip through JWK gives the usual form.
   return { value: createPrivateKey({ key: key.export({ format: "jwk" }), format: "jwk" }) };
 }
 

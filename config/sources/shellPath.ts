@@ -2,6 +2,7 @@
 export function shellPath(path: string): string {
   const home = path.startsWith("~/") ? "~/" : "";
   const rest = path.slice(home.length);
+  // A path such as `~name` needs quotes, or the shell would take it for another user's home directory.
   if (/^[A-Za-z0-9_./~-]*$/.test(rest) && (home !== "" || !rest.startsWith("~"))) return path;
   return `${home}'${rest.replaceAll("'", `'\\''`)}'`;
 }

@@ -15,6 +15,7 @@ export type PrivateKeyFault = "no private key" | "encrypted" | "damaged";
  */
 export function privateKeyFault(text: string): PrivateKeyFault | undefined {
   const key = keyForOpenSsh(text);
+  // `kind` is the word before PRIVATE KEY with its space, such as "RSA " or "OPENSSH ". It is empty for PKCS #8.
   const [, kind, body = ""] = /^-----BEGIN ([A-Z0-9 ]*)PRIVATE KEY-----([^]*)/.exec(key) ?? [];
   if (kind === undefined) return "no private key";
   if (kind === "ENCRYPTED " || /^Proc-Type: *4, *ENCRYPTED/m.test(body)) return "encrypted";
@@ -50,7 +51,8 @@ export function shortestKey(text: string): string {
   const [, base64 = ""] =
     /^-----BEGIN OPENSSH PRIVATE KEY-----([^-]*)/.exec(keyForOpenSsh(text)) ?? [];
   if (openSshFault(base64) !== undefined) return text;
-  // Two numbers with which OpenSSH checks a passphrase come first. The pair is the private half and the public half.
+  // Field 4 is the private key. It begins with 8 bytes with which OpenSSH checks a passphrase. Then come the type, the public key, and the
+  // pair: 32 private bytes (`d` in a JWK) and 32 public bytes (`x`).
   const [type, , pair] = fieldsIn(openSshFields(base64)[4] ?? Buffer.alloc(0), 8);
   if (type?.toString() !== "ssh-ed25519" || pair?.length !== 64) return text;
   const d = pair.toString("base64url", 0, 32);
@@ -73,10 +75,12 @@ export function inOpenSshFormat(text: string): string {
   const numberOfKeys = Buffer.of(0, 0, 0, 1);
   const blob = Buffer.concat([
     Buffer.from(magic),
+    // The key has no cipher, no key derivation, and no options for that.
     asFields("none", "none", ""),
     numberOfKeys,
     asFields(publicKey, Buffer.concat(privateKey)),
   ]);
+  // ssh-keygen also writes lines of 70 characters.
   const lines = blob.toString("base64").replaceAll(/.{1,70}/g, "$&\n");
   return `-----BEGIN OPENSSH PRIVATE KEY-----\n${lines}-----END OPENSSH PRIVATE KEY-----\n`;
 }
@@ -103,7 +107,7 @@ function openSshFields(base64: string): Buffer[] {
   const blob = Buffer.from(base64, "base64");
   if (blob.toString("latin1", 0, magic.length) !== magic) return [];
   const head = fieldsIn(blob, magic.length).slice(0, 3);
-  // The number of keys stands between the options and the public key.
+  // Each field takes 4 bytes for its length, and its content. The number of keys, 4 more bytes, stands before the public key.
   const keysOffset = head.reduce((end, { length }) => end + 4 + length, magic.length + 4);
   return head.length < 3 ? head : [...head, ...fieldsIn(blob, keysOffset)];
 }

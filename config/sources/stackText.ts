@@ -54,6 +54,7 @@ export function isSourceOf(
   { project, top, config }: StackText,
   passed: Readonly<Record<string, unknown>>,
 ): boolean {
+  // A setting can be written several times, with and without the project's prefix. Pulumi passes one of those values.
   const written = new Map<string, unknown[]>();
   for (const [key, value] of Object.entries(config)) {
     const name = settingOf(key, project);
@@ -70,7 +71,10 @@ export function isSourceOf(
   );
 }
 
-/** Among single values, only texts are compared: Pulumi's YAML library reads some numbers, booleans and dates differently. */
+/**
+ * Whether a written value can have become the passed value. Among single values, only texts are compared: Pulumi's YAML library reads some
+ * numbers, booleans and dates differently.
+ */
 function matchesPassed(written: unknown, passed: unknown): boolean {
   if (Array.isArray(written)) {
     return (
@@ -80,6 +84,7 @@ function matchesPassed(written: unknown, passed: unknown): boolean {
     );
   }
   if (typeof written === "string") return typeof passed !== "string" || written === passed;
+  // Any other single value has no entries, and so passes. The key `secure` holds an encrypted value, which cannot be compared.
   const entries = Object.entries(asTree(written));
   return entries.every(
     ([key, value]) => key === "secure" || matchesPassed(value, asTree(passed)[key]),

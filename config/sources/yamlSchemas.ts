@@ -1,7 +1,7 @@
-// Makes js-yaml read as Go's programs do. The package's exported types must not lead here, because users lack the types of js-yaml.
+// Makes js-yaml read as Go's programs do. No type that the npm package exports may import this file, because users lack js-yaml's types.
 import { CORE_SCHEMA, Type, type Schema } from "js-yaml";
 
-/** As in kubectl, a date is a text, and `<<` merges. */
+/** The schema of YAML 1.2, with three details as in kubectl: a date is a text, `<<` merges, and the tag `!!binary` is accepted. */
 export const yaml12: Schema = CORE_SCHEMA.extend({
   implicit: [
     new Type("tag:yaml.org,2002:merge", { kind: "scalar", resolve: (text) => text === "<<" }),

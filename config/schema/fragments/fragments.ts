@@ -15,7 +15,10 @@ interface SettingsAndProblems<T> {
   readonly problems: readonly Problem[];
 }
 
-/** The settings that kubeadm-ha decides. A fragment may repeat their values (config/checks/rules/decidedSettings.ts), to no effect. */
+/**
+ * The settings that kubeadm-ha sets itself. A fragment may repeat their values, and config/checks/rules/decidedSettings.ts refuses any
+ * other value, so they are dropped here.
+ */
 const decidedPaths = [
   ...["cluster", "kubelet", "kubeProxy"].flatMap((fragment) => [
     `${fragment}.apiVersion`,
@@ -36,8 +39,8 @@ const decidedPaths = [
 ];
 
 /**
- * Whether a setting has the value that `kubeadm config print init-defaults` prints in place of the cluster's own. Such a value stays in
- * the settings, so that the user gets a warning, and is not rendered.
+ * Whether a setting has the sample value that `kubeadm config print init-defaults` prints: the name `kubernetes`, or the version with the
+ * patch number 0. Such a value is not dropped here, so that the user can get a warning. It never reaches kubeadm.
  */
 export function isPlaceholder(kubernetes: Spec["kubernetes"], path: string): boolean {
   const placeholders: Tree = {
@@ -54,7 +57,7 @@ export function readKubernetes(
   const { version, allowUnknownKeys } = kubernetes;
   const timeout = "cluster.apiServer.timeoutForControlPlane";
   const dropped = decidedPaths.filter((path) => !isPlaceholder(kubernetes, path));
-  // Files from v1beta3 have this timeout. v1beta4 has no such key, and waits just as long.
+  // Files for kubeadm's v1beta3 have this timeout. v1beta4 has no such key, and waits 240 seconds too, so that value is just dropped.
   if (kubeadmApi(version) === "v1beta4" && secondsOf(valueAt(kubernetes, timeout)) === 240) {
     dropped.push(timeout);
   }
@@ -76,7 +79,7 @@ export function readKubernetes(
 export function readContainerd(
   containerd: Spec["containerd"],
 ): SettingsAndProblems<Spec["containerd"]> {
-  // No key of containerd depends on the version of Kubernetes.
+  // No key of containerd depends on the version of Kubernetes, so any version will do.
   const { read, problems } = fragmentReader("1.0.0", containerd.allowUnknownKeys);
   const settings = { ...containerd, settings: read("containerd", containerd.settings) };
   return { settings, problems };
@@ -100,6 +103,7 @@ export function withReadFragments(spec: Spec): Spec {
 /** A node's entry or a pool, with its own fragments as their programs read them. */
 function withReadSettings<N extends OwnSettings>({ kubernetes, containerd }: Spec, node: N): N {
   const { cluster, kubelet, containerdSettings: settings } = node;
+  // Each own fragment is put in the place of the shared one, so that the same functions can read it.
   const version = node.kubeletVersion ?? kubernetes.version;
   return {
     ...node,
@@ -113,6 +117,7 @@ function withReadSettings<N extends OwnSettings>({ kubernetes, containerd }: Spe
   };
 }
 
+/** Returns a function that reads fragments, and the list to which each of its calls adds problems. `allowed` is `allowUnknownKeys`. */
 function fragmentReader(
   version: string,
   allowed: readonly string[] = [],

@@ -18,7 +18,10 @@ export function minorsOf(words: readonly string[]): Minors {
   return [first, last];
 }
 
-/** Why a version lacks a key or a name; `undefined` if it has it. An unsupported version counts as the nearest supported version. */
+/**
+ * Says which versions have a key or a name, as the end of a sentence that begins with "Kubernetes has this"; `undefined` if this version
+ * has it. An unsupported version counts as the nearest supported version.
+ */
 export function versionProblem([first, last]: Minors, version: string): string | undefined {
   const { lowest, highest } = supportedMinors;
   const minor = Math.min(Math.max(minorOf(version), lowest), highest);

@@ -41,8 +41,10 @@ export function readArguments(
   return Object.fromEntries(map);
 }
 
+/** Reads an item of the list form. The result has one argument, or none if a problem was reported. */
 function readItem(item: unknown, path: string, report: Report): Argument[] {
   if (!isTree(item)) {
+    // If the item is a text such as `--event-ttl=2h`, the message shows the same argument in the right form.
     const [, name, value = "true"] =
       typeof item === "string" ? (/^-*([\w.-]+)(?:=(.*))?$/.exec(item) ?? []) : [];
     const form = name ? `{ name: ${name}, value: ${JSON.stringify(value)} }` : example;
@@ -59,6 +61,7 @@ function readItem(item: unknown, path: string, report: Report): Argument[] {
   }
   if (name === undefined || value === undefined) {
     const missing = name === undefined ? "name" : "value";
+    // If there are other keys, the missing key is probably misspelled, and has been reported above.
     if (Object.keys(others).length === 0) report(`${path}.${missing}`, "is missing");
     return [];
   }
@@ -67,7 +70,7 @@ function readItem(item: unknown, path: string, report: Report): Argument[] {
     return [];
   }
   const [argument] = readArgument(name, value, `${path}.name`, `${path}.value`, report);
-  // Spreading the item first keeps the order of its keys.
+  // Spreading the item first keeps the user's order of the keys, because another text would restart the component.
   return argument === undefined ? [] : [{ ...item, ...argument }];
 }
 

@@ -13,7 +13,7 @@ import { commaAdvice, readScalar, readText, wrongType, type Reading } from "./sc
 export interface FragmentContext {
   /** The version of Kubernetes. */
   readonly version: string;
-  /** The paths that are passed on unchecked, without the indexes of lists. */
+  /** The paths in `allowUnknownKeys`, which are passed on unchecked, without the indexes of lists. */
   readonly allowed: readonly string[];
   readonly report: Report;
 }
@@ -50,6 +50,10 @@ export function readFragment(fragment: Fragment, input: Tree, context: FragmentC
   return readObject(input, table, table.path, context);
 }
 
+/**
+ * Reads one value; `undefined` after a reported problem. `key` is the table's entry for it, whose `key.path` has `*` for the items of lists
+ * and maps. `path` is the value's real path, for messages.
+ */
 function readValue(input: unknown, key: Key, path: string, context: FragmentContext): unknown {
   const result = (reading: Reading): unknown => valueOrReport(reading, path, context);
   if (key.type === "arguments") {
@@ -62,8 +66,10 @@ function readValue(input: unknown, key: Key, path: string, context: FragmentCont
   }
   if (key.type === "object" || key.type === "map") {
     if (!isTree(input)) return result(wrongType("a map", input));
+    // A table entry with the child `*` takes any names, and any other entry has fixed keys.
     return (key.children.has("*") ? readMap : readObject)(input, key, path, context);
   }
+  // Some keys are plain text in the table, but must be a duration or one of a few choices. An empty text always selects the default.
   const isDuration = durations.includes(key.path) && input !== "" && !isAllowed(path, context);
   const value = result(readScalar(isDuration ? "duration" : key.type, input));
   const values = choices[key.path];
@@ -72,6 +78,7 @@ function readValue(input: unknown, key: Key, path: string, context: FragmentCont
   return result({ problem: `must be one of ${values?.join(", ")}` });
 }
 
+/** Reads an object with fixed keys. A key that this version of the program lacks is left out, unless `allowUnknownKeys` has it. */
 function readObject(input: Tree, key: Key, path: string, context: FragmentContext): Tree {
   const existsInVersion = ({ minors }: Key): boolean => !versionProblem(minors, context.version);
   const entries = Object.entries(input).flatMap(([name, value]): [string, unknown][] => {
@@ -80,6 +87,7 @@ function readObject(input: Tree, key: Key, path: string, context: FragmentContex
     if (child !== undefined && existsInVersion(child)) {
       // Without a value, a key is removed from the generated settings.
       if (value === null) return [[name, value]];
+      // The table cannot describe a containerd runtime's `options`, which depend on the runtime. Those of runc are known, and checked.
       const isRunc = name === "options" && isRuncRuntime(input, key, path);
       return [[name, readValue(value, isRunc ? runcOptionsKey : child, childPath, context)]];
     }
@@ -92,6 +100,7 @@ function readObject(input: Tree, key: Key, path: string, context: FragmentContex
       if (isTopLevel) context.report(childPath, onlyCriSection);
       else context.report(childPath, unknownKeyMessage(name, value, known, path), "unknown-key");
     } else if (value !== null && !(isTree(value) && Object.keys(value).length === 0)) {
+      // Only other versions have this key. If it is empty it asks for nothing, and is dropped without a message.
       context.report(
         childPath,
         `Kubernetes has this ${versionProblem(child.minors, context.version)}`,
@@ -121,6 +130,7 @@ function readList(
   });
 }
 
+/** Reads a map with any names. A few maps, such as `evictionHard`, only take the names and values that `limitedMaps` lists. */
 function readMap(input: Tree, key: Key, path: string, context: FragmentContext): Tree {
   const entry = itemKeyOf(key);
   const limits = limitedMaps[key.path];
@@ -132,6 +142,7 @@ function readMap(input: Tree, key: Key, path: string, context: FragmentContext):
         "unknown-key",
       );
     }
+    // As in `readObject`, an entry without a value stays, and removes the generated entry.
     if (value === null && ["object", "any"].includes(entry.type)) return value;
     if (entry.type !== "text") return readValue(value, entry, childPath, context);
     const text = valueOrReport(readText(value), childPath, context);
@@ -144,6 +155,7 @@ function readMap(input: Tree, key: Key, path: string, context: FragmentContext):
   );
 }
 
+/** Picks the most likely advice for an unknown key: another place, another spelling, quotes around a value, or `allowUnknownKeys`. */
 function unknownKeyMessage(
   name: string,
   value: unknown,
@@ -152,9 +164,11 @@ function unknownKeyMessage(
 ): string {
   const [place, ...otherPlaces] = placesOf(name);
   const nearest = nearestKey(name, known);
+  // A key that exists in exactly one place is probably misplaced, unless a key here differs from it only in case.
   if (place && otherPlaces.length === 0 && nearest?.toLowerCase() !== name.toLowerCase()) {
     return `unknown key; it belongs in ${place}`;
   }
+  // A short key without a value is more likely the rest of a value with a comma, such as `y` in `{ a: x,y }`, than a typing error.
   if (nearest !== undefined && (value !== null || name.length > 3)) {
     return `unknown key; did you mean ${nearest}?`;
   }
@@ -164,6 +178,7 @@ function unknownKeyMessage(
   return `unknown key; ${list}if your version has it, add its path to ${setting}`;
 }
 
+/** Builds a table entry without children that exists in all versions. */
 const leaf = (type: string): Key => ({
   path: "",
   type,
@@ -176,6 +191,7 @@ const runcOptionsKey: Key = {
   children: new Map(Object.entries(runcOptions).map(([name, type]) => [name, leaf(type)])),
 };
 
+/** Whether an object is an entry of containerd's `runtimes` that uses runc: by its `runtime_type`, or else by its name `runc`. */
 function isRuncRuntime(runtime: Tree, key: Key, path: string): boolean {
   const runc = "io.containerd.runc.v2";
   const type = runtime["runtime_type"] ?? (path.endsWith(".runtimes.runc") && runc);

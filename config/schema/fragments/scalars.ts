@@ -25,6 +25,7 @@ export function secondsOf(value: unknown): number | undefined {
   if (value === "0") return 0;
   if (typeof value !== "string" || value.length > 100) return undefined;
   const parts = [...value.matchAll(durationPart)];
+  // Besides its parts, such as `1h` and `30m`, the text may only have a sign.
   if (parts.length === 0 || !/^[+-]?$/.test(value.replace(durationPart, ""))) return undefined;
   const seconds = parts.map(([, count, unit = ""]) => Number(count) * (secondsOfUnit[unit] ?? 0));
   return seconds.reduce((sum, part) => sum + part) * (value.startsWith("-") ? -1 : 1);
@@ -89,6 +90,7 @@ export function wrongType(wanted: string, value: unknown): { readonly problem: s
   return { problem: `must be ${wanted}, not ${Array.isArray(value) ? "a list" : "a map"}` };
 }
 
+/** Reads a number, or a text with a decimal number. More than 15 digits could lose precision, and a leading zero could mean octal. */
 function numberOf(value: unknown): number | undefined {
   if (typeof value === "number") return value;
   return typeof value === "string" && /^-?(0|[1-9]\d{0,14})(\.\d+)?$/.test(value)
