@@ -97,7 +97,7 @@ export interface StackState {
   readonly hasOpenSshKey: boolean;
   /** The records from which a run learns that the run before it did not finish. */
   readonly runs: Runs;
-  /** The stack's resources outside of the cluster. {@link stackState} leaves this empty, because it only gets the cluster's resources. */
+  /** The stack's resources outside of the cluster. {@link stackState} leaves this empty, for its caller to fill. */
   readonly surroundings: Surroundings;
   /** Whether the state has this resource, of a type that {@link isRemembered}. */
   has(resource: string): boolean;

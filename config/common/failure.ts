@@ -16,9 +16,9 @@ export type FailureCode =
   | "slow"
   /** Another machine answers at a host's address. */
   | "wrong-machine"
-  /** The host does not have the step's script. */
+  /** The host has none of our scripts. */
   | "not-installed"
-  /** The host has the scripts of an earlier release. */
+  /** The host has the scripts of an earlier release, which lack the step. */
   | "older-scripts"
   | "sudo-refused"
   /** Pulumi's backend does not have the stack. */
