@@ -49,10 +49,10 @@ export async function checkBundle(directory: string, options: SourceOptions): Pr
 function lackingIn(manifest: Manifest, source: BundleSettings): string[] {
   const { version } = source.spec.kubernetes;
   const versions = [version, ...manifest.kubernetes.filter((bundled) => gt(bundled, version))];
-  const charts = chartsToBundle(source.spec).filter(
+  const lackingCharts = chartsToBundle(source.spec).filter(
     ({ digest }) => !manifest.charts.some((bundled) => bundled.digest === digest),
   );
-  const needs = bundleNeedsOf(source, versions, manifest.architectures, charts.length === 0);
+  const needs = bundleNeedsOf(source, versions, manifest.architectures, lackingCharts.length === 0);
   const hasPackage = (name: string, wanted?: string): boolean =>
     manifest.apt.packages.some(
       (bundled) =>
@@ -72,7 +72,7 @@ function lackingIn(manifest: Manifest, source: BundleSettings): string[] {
     ...needs.archives
       .filter((url) => !manifest.archives.some(({ origin }) => origin === url))
       .map((url) => `the archive ${url}`),
-    ...charts.map(
+    ...lackingCharts.map(
       (chart) => `the chart ${chart.name} ${chart.version}, so no chart's images were checked`,
     ),
   ];

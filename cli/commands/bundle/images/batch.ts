@@ -16,19 +16,21 @@ export async function forEachImage<Image extends { readonly source: string }, Re
   work: (image: Image) => Promise<Result>,
 ): Promise<Result[]> {
   const results: Result[] = [];
-  const failed = new Map<string, string[]>();
+  const sourcesByCause = new Map<string, string[]>();
   const attempt = async ([i, image]: [number, Image]): Promise<void> => {
     try {
       results[i] = await work(image);
     } catch (error) {
       const cause = (error as Error).message;
-      failed.set(cause, [...(failed.get(cause) ?? []), image.source]);
+      sourcesByCause.set(cause, [...(sourcesByCause.get(cause) ?? []), image.source]);
     }
   };
   await inPool([...images.entries()], attempt, new Pool(parallelImages));
-  if (failed.size === 0) return results;
-  const count = [...failed.values()].flat().length;
-  const causes = [...failed].map(([cause, sources]) => `${sources.sort().join(", ")}: ${cause}`);
+  if (sourcesByCause.size === 0) return results;
+  const count = [...sourcesByCause.values()].flat().length;
+  const causes = [...sourcesByCause].map(
+    ([cause, sources]) => `${sources.sort().join(", ")}: ${cause}`,
+  );
   throw new Failure(
     [`${count} of ${images.length} images cannot be ${done}:`, ...causes.sort()].join("\n"),
   );

@@ -32,8 +32,8 @@ export function gatherImages(
   previous: readonly BundledImage[],
 ): Promise<{ images: BundledImage[]; files: string[] }> {
   return Skopeo.with(logins, "origin", async (skopeo) => {
-    const copies = new Map<string, Promise<Copy>>();
-    const names = new Map<string, { source: string; digest: string }>();
+    const copyByDigest = new Map<string, Promise<Copy>>();
+    const imageByMirrorName = new Map<string, { source: string; digest: string }>();
     const files = new Set<string>();
 
     const earlierDigest = (source: string, error: unknown): string => {
@@ -51,20 +51,20 @@ export function gatherImages(
         earlierDigest(source, error),
       );
       const name = nameInMirror({ source, digest });
-      const other = names.get(name) ?? { source, digest };
-      if (other.digest !== digest) {
+      const firstWithName = imageByMirrorName.get(name) ?? { source, digest };
+      if (firstWithName.digest !== digest) {
         throw new Failure(
-          `${other.source} is another image, but a mirror would have both as ${name}`,
+          `${firstWithName.source} is another image, but a mirror would have both as ${name}`,
           "refer to one of them by its digest",
         );
       }
-      names.set(name, other);
+      imageByMirrorName.set(name, firstWithName);
 
       const imageDirectory = imageDirectoryOf(digest);
       const copying =
-        copies.get(digest) ??
+        copyByDigest.get(digest) ??
         download(skopeo, source, digest, path.join(directory, imageDirectory));
-      copies.set(digest, copying);
+      copyByDigest.set(digest, copying);
       const copy = await copying;
       requireArchitectures(copy.platforms, architectures);
       for (const file of copy.files) files.add(`${imageDirectory}/${file}`);
@@ -120,13 +120,13 @@ async function digestToCopy(
   if (!("manifests" in found)) return ociDigestOf(text);
   requireArchitectures(platformsOf(found.manifests.map((entry) => entry.platform)), architectures);
   // Only the first variant of an architecture runs on all its processors.
-  const only = found.manifests.find(
+  const singleImage = found.manifests.find(
     ({ platform }) =>
       platform?.os === "linux" &&
       architectures.every((wanted) => wanted === platform.architecture) &&
       [undefined, "v1", "v8"].includes(platform.variant),
   );
-  return only?.digest ?? ociDigestOf(text);
+  return singleImage?.digest ?? ociDigestOf(text);
 }
 
 function requireArchitectures(platforms: readonly string[], wanted: readonly string[]): void {

@@ -75,15 +75,15 @@ async function pushImage(
   if (copy === undefined) {
     throw new Failure("the bundle's copy is damaged", "run `kubeadm-ha bundle check`");
   }
-  const present = await skopeo.inspect(target).catch((error: unknown) => {
+  const mirrorManifest = await skopeo.inspect(target).catch((error: unknown) => {
     // For a repository that does not exist yet, some registries answer with a refusal.
     const kind = error instanceof RegistryFault ? error.kind : undefined;
     if (kind === "missing" || kind === "refused") return undefined;
     throw error;
   });
-  if (present !== undefined) {
-    if (ociDigestOf(present) === digest) return false;
-    const found = parseManifest(present);
+  if (mirrorManifest !== undefined) {
+    if (ociDigestOf(mirrorManifest) === digest) return false;
+    const found = parseManifest(mirrorManifest);
     if ("manifests" in found && found.manifests.some((entry) => entry.digest === digest))
       return false;
     const described: unknown[] =
@@ -111,8 +111,8 @@ async function pushImage(
       fix: "use skopeo 1.6 or later, and a registry that stores manifests unchanged",
     });
   }
-  if (present !== undefined) {
-    note(`${target.host}/${target.name} was ${ociDigestOf(present)} before`);
+  if (mirrorManifest !== undefined) {
+    note(`${target.host}/${target.name} was ${ociDigestOf(mirrorManifest)} before`);
   }
   return true;
 }

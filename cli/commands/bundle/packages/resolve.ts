@@ -32,13 +32,13 @@ export async function withDependencies(
 ): Promise<ResolvedPackage[]> {
   const urls: Urls = new Map();
   for (const group of groups) await addClosure(apt, group, urls);
-  let others = recordsIn(await apt.run("apt-cache", ["dumpavail"])).filter(isOrdinary);
+  let usualPackages = recordsIn(await apt.run("apt-cache", ["dumpavail"])).filter(isOrdinary);
   for (;;) {
-    const siblings = others.filter(
+    const siblings = usualPackages.filter(
       (record) => !urls.has(idOf(record)) && exactNeedsOf(record).some((id) => urls.has(id)),
     );
     if (siblings.length === 0) return describePackages(apt, urls);
-    others = others.filter((record) => !siblings.includes(record));
+    usualPackages = usualPackages.filter((record) => !siblings.includes(record));
     await addClosure(apt, siblings.map(idOf), urls);
   }
 }
