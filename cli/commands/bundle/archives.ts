@@ -25,6 +25,7 @@ export async function gatherArchives(
   spec: Spec,
 ): Promise<Manifest["archives"]> {
   const gathered = new Map<string, string>();
+  // This downloads a URL unless the bundle has its file, records the file for the manifest, and returns the file's full path.
   const fetchOnce = async (origin: string): Promise<string> => {
     const name = `${layout.files}/etcd${origin.slice(etcdReleases.length)}`;
     const file = path.join(directory, name);
@@ -33,6 +34,7 @@ export async function gatherArchives(
     return file;
   };
   for (const url of urls) {
+    // The name etcd-v3.6.5-linux-amd64.tar.gz gives the release 3.6.5 and the architecture amd64.
     const [, release = "", suffix = ""] = /etcd-v([\d.]+)-linux-(\w+)\.tar\.gz$/.exec(url) ?? [];
     const architecture = suffix as Architecture;
     const sums = await fetchOnce(url.replace(/[^/]*$/, "SHA256SUMS"));
@@ -44,6 +46,7 @@ export async function gatherArchives(
         fix: "run this command again; if that happens again, find out who changes the archive",
       });
     }
+    // If `etcd.checksumsFile` has no checksum for this archive, the digest is compared with itself, and so passes.
     if (actualDigest !== (etcdChecksumsOf(spec, release)[architecture] ?? actualDigest)) {
       throw new Failure(
         `${url} fits its own SHA256SUMS, but etcd.checksumsFile has another checksum`,
@@ -57,6 +60,7 @@ export async function gatherArchives(
 /** Downloads a file with curl. An interrupted download resumes where it has ended. */
 async function download(url: string, file: string): Promise<void> {
   mkdirSync(path.dirname(file), { recursive: true });
+  // curl gives up an attempt after 20 seconds without a connection, or after 60 seconds without data.
   const patience = ["--retry", "3", "--connect-timeout", "20", "--speed-time", "60"];
   const args = ["-fsSL", ...patience, "--continue-at", "-", "--output", `${file}.part`, url];
   try {

@@ -20,9 +20,11 @@ type Charts = Manifest["charts"];
 export function chartsToBundle(spec: Spec): Charts {
   const charts = chartsOf(spec).flatMap(({ chart }) => {
     const { repository: origin, name = "", version = "", digest = "" } = chart;
+    // The file's name has the first 12 hexadecimal digits of the digest, which follow "sha256:".
     const file = `${layout.charts}/${name}-${version}-${digest.slice(7, 19)}.tgz`;
     return origin === undefined ? [] : { name, version, origin, digest, file };
   });
+  // Several add-ons may use the same chart, which is listed once.
   return [...new Map(charts.map((chart) => [chart.file, chart])).values()];
 }
 
@@ -38,6 +40,7 @@ export async function gatherCharts(
       const present = readLocalBytes(path.resolve(directory, file));
       if (present !== undefined && ociDigestOf(present) === chart.digest) continue;
       const logins = { registries: spec.registries, passwords };
+      // `archiveOf` takes the archive from this machine's cache, or downloads it.
       const archive = archiveOf(helm, { ...chart, repository }, logins);
       await writeWhole(path.join(directory, file), (to) =>
         writeFileSync(to, readFileSync(archive.path)),

@@ -34,6 +34,7 @@ export async function checkBundle(directory: string, options: SourceOptions): Pr
     return damage.size === 0;
   }
   const charts = manifest.charts.filter(({ file }) => !damage.has(file));
+  // `lackingIn` renders the charts to find their images. Without internet access, the charts must be in this machine's cache for that.
   cacheCharts(directory, charts);
   const lacking = lackingIn({ ...manifest, charts }, source);
   report(
@@ -52,12 +53,15 @@ function lackingIn(manifest: Manifest, source: BundleSettings): string[] {
   const lackingCharts = chartsToBundle(source.spec).filter(
     ({ digest }) => !manifest.charts.some((bundled) => bundled.digest === digest),
   );
+  // Charts are only rendered for their images if the bundle has all of them.
   const needs = bundleNeedsOf(source, versions, manifest.architectures, lackingCharts.length === 0);
+  // A package's version is the release and a revision, such as 1.37.2-1.1.
   const hasPackage = (name: string, wanted?: string): boolean =>
     manifest.apt.packages.some(
       (bundled) =>
         bundled.name === name && (wanted === undefined || bundled.version.startsWith(`${wanted}-`)),
     );
+  // These are pairs of a name and a release. For the names in `needs.packages`, any version will do.
   const pinned = [
     ...versions.flatMap((release) => kubernetesPackages.map((name) => [name, release])),
     ...needs.kubelets.map((release) => ["kubelet", release]),

@@ -73,6 +73,7 @@ export async function createBundle(directory: string, options: CreateOptions): P
   }
 }
 
+/** Downloads all that the directory lacks, and then writes its manifest. */
 async function fill(
   directory: string,
   source: BundleSettings,
@@ -81,6 +82,7 @@ async function fill(
   const begin = Date.now();
   const { spec, passwords, planned } = source;
   const previous = openBundle(directory);
+  // An option that is not given keeps its value from the previous bundle in this directory.
   const wanted = options.architecture ?? previous?.architectures ?? ["amd64" as const];
   const architectures = [...new Set(wanted)].sort();
   const further = {
@@ -88,6 +90,7 @@ async function fill(
     packages: [...(options.package ?? previous?.further.packages ?? [])],
   };
   const logins = { registries: spec.registries, passwords };
+  // New values of `--image` are checked first, so that a typo fails before the long downloads.
   const added = further.images.filter((image) => !previous?.further.images.includes(image));
   await requireImages(added, architectures, logins);
   const kubernetes = await versionsOf(spec.kubernetes.version, options);
@@ -107,6 +110,7 @@ async function fill(
     previous?.apt,
   );
   const sources = new Set([...needs.images, ...further.images]);
+  // For a release whose images kubeadm-ha does not know, that release's own kubeadm is downloaded and asked.
   for (const version of kubernetes.filter((release) => !areImagesKnown(release))) {
     for (const image of await kubeadmImagesOf(version, spec.kubernetes.cluster)) sources.add(image);
   }
@@ -140,6 +144,7 @@ async function fill(
   const files = await withProgress("computing the digests", listing);
   const texts = {
     ...serveFiles(contents),
+    // For a cluster that has no stack file yet, the bundle carries the settings for `kubeadm-ha init` to the site.
     ...(planned && { [layout.settings]: dump(planned.settings) }),
   };
   const manifest = finish(directory, { ...contents, files }, texts);
@@ -163,6 +168,7 @@ async function versionsOf(from: string, { upgradeTo, via = [] }: CreateOptions):
     );
   }
   requireOnTheWay(via, upgradeTo);
+  // This command does not read the cluster's state, so it assumes that the cluster has the stack file's version, and no unfinished upgrade.
   const position = { verified: from, begun: undefined };
   const minors = minorsBetween(position, upgradeTo);
   const offered = await offeredReleases(minors);
@@ -172,6 +178,7 @@ async function versionsOf(from: string, { upgradeTo, via = [] }: CreateOptions):
 /** Marks an empty directory as a bundle. @returns its previous manifest, if any. @throws Failure if the directory has other content. */
 function openBundle(directory: string): Manifest | undefined {
   mkdirSync(directory, { recursive: true });
+  // A bundle is recognized by the title in its CONTENTS.md, which is written before anything is downloaded.
   if (readLocalFile(path.join(directory, layout.contents))?.startsWith(`${title}\n`) !== true) {
     // The root of a USB disk may have hidden files, lost+found and "System Volume Information", which do not count.
     const [other] = readdirSync(directory).filter(

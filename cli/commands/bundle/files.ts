@@ -52,10 +52,10 @@ export function sizeOf(file: string): number | undefined {
 }
 
 /**
- * Returns the size and the digest of each file. A file keeps the digest from the previous manifest unless this run has written it.
- * Otherwise, a file that was damaged in the meantime would get a new digest, and count as valid.
+ * Returns the size and the digest of each file. A file keeps the digest from the previous manifest unless this `bundle create` has written
+ * it. Otherwise, a file that was damaged in the meantime would get a new digest, and count as valid.
  *
- * @param since when this run began, in milliseconds since 1970.
+ * @param since when this `bundle create` began, in milliseconds since 1970.
  */
 export async function listFiles(
   directory: string,
@@ -82,16 +82,17 @@ export async function listFiles(
   return files;
 }
 
-/** The paths of the files that `bundle create` makes, also while they are unfinished. */
+/** The paths of the downloads and of settings.yaml, also while unfinished. `prune` deletes nothing else, so a user's own files stay. */
 const bundleFilePattern =
   /^(web\/(apt|files\/etcd)\/|images\/[\da-f]{64}|charts\/.*-[\da-f]{12}\.tgz|pulumi\/plugin-.*\.tar\.gz|settings\.yaml$)/;
 
-/** Deletes the files of earlier or interrupted runs that the manifest does not list. A subdirectory may be a link to another disk. */
+/** Deletes what an earlier or interrupted `bundle create` has left, unless the manifest lists it. */
 export function prune(directory: string, { files }: Manifest): void {
   const visit = (name: string): void => {
     const fullPath = path.join(directory, name);
     if (fs.statSync(fullPath, { throwIfNoEntry: false })?.isDirectory()) {
       for (const inner of fs.readdirSync(fullPath)) visit(`${name}/${inner}`);
+      // A subdirectory may be a link to another disk. `statSync` above follows such a link, and `lstatSync` keeps it from being removed.
       const isEmpty = fs.lstatSync(fullPath).isDirectory() && fs.readdirSync(fullPath).length === 0;
       if (isEmpty && bundleFilePattern.test(name)) fs.rmdirSync(fullPath);
     } else if (bundleFilePattern.test(name) && !Object.hasOwn(files, name)) {

@@ -86,7 +86,7 @@ const schema = z.object({
   architectures: z.array(architecture),
   /** The stack's version of Kubernetes, and then those of an upgrade's route. */
   kubernetes: z.array(release).min(1),
-  /** The values of `--image` and `--package`. A later run in the same directory keeps them, unless it names others. */
+  /** The values of `--image` and `--package`. A later `bundle create` in the same directory keeps them, unless it is given others. */
   further: z.object({ images: z.array(reference), packages: z.array(word) }),
   apt: repository,
   images: z.array(image),
@@ -159,7 +159,10 @@ export function readManifest(directory: string): Manifest {
   return data;
 }
 
-/** Finds a file that a command would copy or install unchecked. `unpack` only checks the listed files in two directories. */
+/**
+ * Finds a chart, plugin or key that has no digest in `files`, or lies outside its proper directory. Such a file would be used unchecked:
+ * `bundle unpack`, for example, only checks the listed files below charts/ and pulumi/.
+ */
 function unlistedFile(manifest: Manifest): string | undefined {
   const { charts, pulumi, files } = manifest;
   const used = [

@@ -13,7 +13,7 @@ export interface BundleNeeds {
   readonly images: readonly string[];
   /** The packages whose version does not matter. Those of kubeadm-ha cover all settings, so that a later edit needs no new bundle. */
   readonly packages: readonly string[];
-  /** The versions at which pools hold their kubelets. */
+  /** The older versions at which worker pools keep their kubelets, with the setting `kubeletVersion`. */
   readonly kubelets: readonly string[];
   /** The URLs of etcd's archives. */
   readonly archives: readonly string[];
@@ -39,14 +39,17 @@ export function bundleNeedsOf(
     const previous = specs[i - 1];
     const etcdBefore = previous && wantedEtcdRelease(previous);
     const etcdAfter = wantedEtcdRelease(current);
+    // Some upgrades of etcd must pass through a late patch release of the old minor version, which the bundle then needs too.
     const intermediate = etcdBefore && etcdAfter && intermediateBetween(etcdBefore, etcdAfter);
     const charts = withCharts ? shownCharts(current, name, passwords) : undefined;
     return downloadsOf(current, intermediate, charts);
   });
+  // For a cluster without a stack file, `kubeadm-ha init` may still choose either pod network, so the bundle also covers the other one.
   if (planned !== undefined) lists.push(downloadsOf(planned.alternative));
   const distinct = (pick: (list: Downloads) => readonly string[]): string[] => [
     ...new Set(lists.flatMap(pick)),
   ];
+  // Only Kubernetes' packages have a version. A version that is not in `versions` is therefore that of a pool's kubelets.
   const kubelets = distinct(({ packages }) => packages.flatMap(({ version }) => version ?? []));
   return {
     images: distinct(({ images }) => images.map(({ source }) => source)),

@@ -48,6 +48,7 @@ export async function gatherForPulumi(
   hasCharts: boolean,
   previous: Manifest | undefined,
 ): Promise<Manifest["pulumi"]> {
+  // This makes an archive with tar. `args` is a function, because finding a plugin's directory may download the plugin.
   const pack = async (
     name: string,
     isStale: boolean,
@@ -55,6 +56,7 @@ export async function gatherForPulumi(
   ): Promise<void> => {
     const file = path.resolve(directory, name);
     const size = sizeOf(file);
+    // An existing archive stays, unless it is stale, or its size differs from the size in the previous manifest.
     if (!isStale && size !== undefined && size === (previous?.files[name]?.bytes ?? size)) return;
     const anonymous = ["--owner=0", "--group=0", "--numeric-owner"];
     const packing = writeWhole(file, async (to) =>
@@ -67,9 +69,11 @@ export async function gatherForPulumi(
   const packages = packagesIn(path.join(root, "node_modules"));
   const plugins = new Map<string, Manifest["pulumi"]["plugins"][number]>();
   for (const { pulumi, ...npm } of packages) {
+    // A package that needs a plugin says so in its package.json. The plugin's name defaults to "command" for @pulumi/command.
     if (pulumi?.resource !== true) continue;
     const { name = npm.name.replace(/.*\//, ""), version = npm.version, server } = pulumi;
     const file = `${layout.pulumi}/plugin-${name}-${version}-${platform}.tar.gz`;
+    // A plugin's archive is never stale, because its name has the version. With -h, tar follows links.
     await pack(file, false, async () => [
       "-h",
       "-C",
@@ -78,7 +82,7 @@ export async function gatherForPulumi(
     ]);
     plugins.set(file, { name, version, file });
   }
-  // This comes last, because it replaces a file of the earlier bundle.
+  // The project is packed last: its archive always has the same name, so replacing it invalidates the previous bundle's manifest.
   const members = packageFiles.filter((name) => existsSync(path.join(root, name)));
   const project = `${layout.pulumi}/project.tar.gz`;
   await pack(project, installation !== previous?.pulumi.installation, () =>
@@ -105,9 +109,11 @@ export async function gatherForPulumi(
 /** The directory whose node_modules has kubeadm-ha, or the clone of kubeadm-ha if that is the project. */
 function projectRoot(): string {
   const installed = path.resolve(installedPackage() ?? "");
+  // `packageDirectory` has the kubeadm-ha that is running. Outside of any node_modules, that is a clone.
   if (installed === packageDirectory && path.basename(path.dirname(installed)) !== "node_modules")
     return installed;
   const modules = path.dirname(installed);
+  // A link that leads out of node_modules, as `npm link` makes one, would point to nothing at the site.
   const isInside =
     path.basename(modules) === "node_modules" &&
     realpathSync(installed).startsWith(realpathSync(modules) + path.sep);
@@ -142,6 +148,7 @@ function packagesIn(directory: string): NpmPackage[] {
   return readdirSync(directory, { withFileTypes: true }).flatMap((entry) => {
     const child = path.join(directory, entry.name);
     if (!entry.isDirectory()) return [];
+    // A scope such as @pulumi holds packages. A name in pnpm's store, such as @pulumi+command@1.0.0, is no scope.
     const isGroup = entry.name === ".pnpm" || /^@[^+]*$/.test(entry.name);
     if (isGroup) return packagesIn(child);
     const text = readLocalFile(path.join(child, "package.json")) ?? "null";

@@ -25,6 +25,7 @@ export async function pushBundle(directory: string, options: PushOptions): Promi
   const manifest = readManifest(directory);
   const { spec, passwords = {} } = (await readBundleSettings(options)) ?? {};
   const images = options.registry ?? spec?.mirror.images;
+  // The packages are served at WEB/apt, so the stack file's `mirror.apt.url` gives WEB.
   const web = options.web ?? /^(.*)\/apt$/.exec(spec?.mirror.apt?.url ?? "")?.[1];
   if (web === undefined) {
     throw new Failure("the address of the web server is not known", {
@@ -39,6 +40,7 @@ export async function pushBundle(directory: string, options: PushOptions): Promi
   const { suite } = manifest.apt;
   const keyFile = `mirror-${suite}.asc`;
   writeFileSync(absolutePath(keyFile), readFileSync(path.join(directory, keyFileOf(manifest))));
+  // For apt, a slash after the suite means a flat repository, which has no components.
   const apt = { url: `${web}/apt`, suite: `${suite}/`, keyFile };
   const notes = [
     `Images pushed: ${pushed}; already there: ${present}. The packages' key is in ${keyFile}.`,

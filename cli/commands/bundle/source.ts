@@ -62,14 +62,18 @@ export async function readBundleSettings(
 ): Promise<BundleSettings | undefined> {
   if (options.settings !== undefined) return plannedSource(options.settings);
   const project = projectAt(process.cwd());
+  // Outside a project there are no settings. But if the user has named a stack, `appliedSource` is left to read it or to fail.
   if (project === undefined && (options.stack ?? options.configFile) === undefined) return;
   if (project === undefined || project.readsStackFile === false) return appliedSource(options);
   const stack = options.stack ?? selectedStack(project) ?? onlyStackOf(project, options);
+  // A stack's full name may be organization/project/prod. The last part names the stack file, and by default the cluster.
   const defaultName = stack.slice(stack.lastIndexOf("/") + 1);
   const fileName = options.configFile ?? fileOfStack(project, defaultName);
+  // "Sealed" means that the secrets stay encrypted, so this needs neither the passphrase nor the state.
   const file = existsSync(fileName)
     ? sealedStackFile(project, path.resolve(fileName), { fileName, defaultName })
     : undefined;
+  // `readsStackFile` is undefined if the program's source does not tell. Then a stack file that lists control plane nodes counts as used.
   if (file === undefined || !(project.readsStackFile ?? "controlPlanes" in file.values))
     return appliedSource(options);
   resolvePathsFrom(project.programDirectory);
@@ -85,6 +89,7 @@ async function appliedSource(options: StackOptions): Promise<BundleSettings> {
   return { name: `the stack ${name}`, spec: settings.spec, passwords: registryPasswords };
 }
 
+/** The stack to use if none is selected: the project's only stack. With `--config-file`, the name "cluster" stands in. */
 function onlyStackOf(project: Project, { configFile }: StackOptions): string {
   const [first, ...others] = configFile === undefined ? stacksOf(project) : ["cluster"];
   if (first !== undefined && others.length === 0) return first;
@@ -93,6 +98,7 @@ function onlyStackOf(project: Project, { configFile }: StackOptions): string {
   });
 }
 
+/** Decrypts the passwords of `registries`. If Pulumi cannot do that here, this warns and returns none. */
 async function passwordsOf(
   stack: string,
   name: string,
@@ -109,16 +115,20 @@ async function passwordsOf(
   }
 }
 
+/** Makes up the stack file that `kubeadm-ha init` would write with these files of `--settings`. */
 function plannedSource(files: readonly string[]): BundleSettings {
   const overrides = new Overrides(files);
+  // This is the version of Kubernetes that `init` would propose. A version in the user's files overrides it.
   const version = knownProposal(podNetworkFor([], overrides), new Date());
   const settings = overrides.applyTo({ kubernetes: { version } });
   const name = files.join(", ");
   const specWith = (plugin: string): Spec => {
     const values = overrides.applyTo(proposal(settings, plugin));
     const file = stackFileOf({ fileName: name, defaultName: "cluster", encryptedKeys: [] }, {});
+    // There are no secrets yet, and `unreadSecrets` keeps the validation from checking them.
     return validated({ ...file, values, unreadSecrets: secretKeys });
   };
+  // `init` proposes Cilium, or Flannel if a host's kernel does not fit Cilium. The hosts are not known yet, so the bundle covers both.
   const spec = specWith("cilium");
   const alternative = overrides.has("network.cni") ? spec : specWith("flannel");
   return { name, spec, passwords: {}, planned: { settings, alternative } };
@@ -152,6 +162,7 @@ function proposal(settings: Tree, plugin: string): Tree {
 
 /** Validates the settings. Of the local files that they name, only those that name images must exist on this machine. */
 function validated(file: StackFile): Spec {
+  // `false` skips the checks of all local files, such as the SSH key. The next line makes up for those of the pod network and the add-ons.
   const { spec } = resolveSettings(file, false);
   const problems = localFileProblems({ network: spec.network, addons: spec.addons }, null);
   if (problems.length === 0) return spec;

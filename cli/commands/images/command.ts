@@ -38,7 +38,10 @@ async function run(options: StackOptions & { readonly json?: boolean }): Promise
   for (const warning of downloads.warnings) warn(warning);
 }
 
-/** etcd cannot skip a minor version, so the next run may install another release first. A stack without a cluster needs none. */
+/**
+ * The release of etcd that the next run must install on its way to the wanted one, if any. The mirror needs that release too.
+ * A stack whose state cannot be read, or has no cluster, needs none.
+ */
 async function intermediateOf(stack: Stack): Promise<string | undefined> {
   const cluster = await stack.state().catch(ignoreFailure);
   return cluster ? pendingIntermediate(appliedIn(cluster), stack.settings.spec) : undefined;

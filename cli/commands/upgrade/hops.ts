@@ -22,7 +22,7 @@ export interface Hop {
   readonly spec: Spec;
   /** The release of etcd afterwards; `undefined` if it is not known. */
   readonly etcd: string | undefined;
-  /** The release that etcd gets on the way, because it cannot skip a minor version either; `undefined` if it needs none. */
+  /** A late patch release of its old minor version, which etcd must run before it can get the new one; `undefined` if it needs none. */
   readonly intermediate: string | undefined;
 }
 
@@ -36,12 +36,14 @@ export function hopsOf(file: StackFile, state: StackState, versions: readonly st
   for (const version of versions) {
     const previous = hops.at(-1);
     const spec = specWith(file, version, previous?.spec.kubernetes.version);
-    // Only the kubeadm of an unknown minor version can tell which etcd it brings.
+    // `unknownMinor` is the minor version after the newest that kubeadm-ha knows. Unless the user has set etcd's image tag, only that
+    // version's kubeadm can tell which release a stacked etcd gets.
     const isGuess =
       minor(version) === unknownMinor &&
       spec.etcd.topology === "stacked" &&
       valueAt(spec, tagSetting) === undefined;
     const etcd = isGuess ? undefined : wantedEtcdRelease(spec);
+    // The first hop starts from the etcd that the state records, and each later hop from the etcd of the hop before it.
     const intermediate =
       previous === undefined
         ? pendingIntermediate(state, spec)
@@ -51,6 +53,7 @@ export function hopsOf(file: StackFile, state: StackState, versions: readonly st
   return hops;
 }
 
+/** Validates the stack file as if it had this version. @param previous the version of the hop before, for the advice in an error. */
 function specWith(file: StackFile, version: string, previous: string | undefined): Spec {
   const given = file.values["kubernetes"];
   const values = { ...file.values, kubernetes: { ...(isTree(given) && given), version } };
@@ -66,7 +69,7 @@ function specWith(file: StackFile, version: string, previous: string | undefined
     );
   };
   try {
-    // Local files are not checked here: etcd's checksums are checked later, for all hops at once.
+    // `false` skips the checks of local files: etcd's checksums are checked later, for all hops at once. The secret `pki` is skipped too.
     const { spec } = resolveSettings({ ...file, values, unreadSecrets: ["pki"] }, false);
     // From 1.36 on, kubeadm renders arguments that etcd 3.5 does not have.
     const isTooOld = minor(version) >= 36 && wantedEtcdRelease(spec)?.startsWith("3.5.") === true;
@@ -86,11 +89,14 @@ export function remarksOn(from: string, hops: readonly Hop[]): string[] {
   const [first] = specs;
   if (first === undefined) return [];
   const tag = valueAt(first.kubernetes.cluster, "etcd.local.imageTag");
-  // etcd's own repositories, such as quay.io/coreos, have none of kubeadm's tags.
+  // Tags with a "v" are those of etcd's own repositories, such as quay.io/coreos. These have none of kubeadm's tags, so a user who
+  // removes the tag must remove the repository too.
   const repository = valueAt(first.kubernetes.cluster, "etcd.local.imageRepository");
   const hasOtherTags = String(tag).startsWith("v") && repository !== undefined;
   const versionWhere = (applies: (spec: Spec) => boolean): string | undefined =>
     specs.find(applies)?.kubernetes.version;
+  // Each of the next three values is the first version on the route to which a warning applies, or else falsy.
+  // From 1.35 on, the kubelet refuses cgroup v1 by default. Only the distribution's package "containerd" may still be containerd 1.
   const firstWithoutCgroupV1 = minor(from) < 35 && versionWhere((spec) => !startsOnCgroupV1(spec));
   const firstNeedingContainerd2 =
     lowestContainerdFor(from) === undefined &&

@@ -27,7 +27,10 @@ export interface UpgradeReport {
   /** A sentence for each API that clients have used, and that a version on the route has removed. */
   readonly removedApis: readonly string[];
   readonly warnings: readonly string[];
-  /** What each host says about the first run. Only if the stack has a mirror, and nothing else stands against the route. */
+  /**
+   * What each host cannot download for the first run ("gaps"), or could not check. For `missing`, only one host of each kind is asked.
+   * This is only present if the stack has a mirror, and nothing else stands against the route.
+   */
   readonly downloads?: Gaps | undefined;
 }
 
@@ -54,6 +57,7 @@ export function reportText(report: UpgradeReport, spec: Spec & { readonly name: 
     table(all.map(({ source, mirror }) => [source, mirror === null ? "" : `belongs at ${mirror}`]));
   const lines = (all: readonly string[]): string => table(all.map((line) => [line]));
   const hasGaps = downloads && downloads.missing.length + downloads.unchecked.length > 0;
+  // "Nothing is missing" is only printed if everything could be checked. Removed APIs do not count here, because they are no downloads.
   const isComplete =
     isClear({ ...report, removedApis: [] }) &&
     !hasGaps &&
@@ -77,6 +81,7 @@ export function reportText(report: UpgradeReport, spec: Spec & { readonly name: 
   ].join("");
 }
 
+/** A heading and its indented body. An empty body leaves out the heading too. */
 function section(heading: string, body: string): string {
   return body === "" ? "" : `${heading}\n${body.replaceAll(/^(?=.)/gm, "  ")}`;
 }

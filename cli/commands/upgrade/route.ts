@@ -17,8 +17,8 @@ export interface Position {
 }
 
 /**
- * Reads the cluster's position from the state. A route begins at the version of the last `verify`, and a newer version in a node's
- * `prepare` must be finished first. So the command also continues an upgrade that `pulumi up` or another machine has begun.
+ * Reads the cluster's position from the state. A route begins at the version with which the step `verify` has last succeeded. If a node's
+ * step `prepare` has a newer version, that upgrade must be finished first, even if `pulumi up` or another machine has begun it.
  *
  * @throws Failure if no run has verified the cluster.
  */
@@ -58,7 +58,7 @@ export function minorOfTarget(target: string): number {
   return Number(target.split(".")[1]);
 }
 
-/** Chooses the release for a target such as 1.37. It continues an upgrade that has begun, and never picks an earlier patch release. */
+/** Chooses the release for a target such as 1.37. It continues an upgrade that has begun, and never goes below the cluster's release. */
 export function targetRelease(
   { verified, begun }: Position,
   minorVersion: number,
@@ -91,6 +91,7 @@ export interface Choices {
 /** The version of each run, with the target last. An upgrade that has begun is finished first. */
 export function versionsOnRoute(position: Position, target: string, choices: Choices): string[] {
   const { begun } = position;
+  // If the upgrade that has begun leads to the target itself, or beyond it, it needs no run before the target's.
   const unfinished = begun !== undefined && lt(begun, target) ? begun : undefined;
   const between = minorsBetween(position, target).flatMap((minorVersion) => {
     const named = choices.via.find((version) => minor(version) === minorVersion);
@@ -102,7 +103,10 @@ export function versionsOnRoute(position: Position, target: string, choices: Cho
   return unfinished === undefined ? [...between, target] : [unfinished, ...between, target];
 }
 
-/** The newest offered release of a minor version. A release that kubeadm-ha does not know yet is only chosen if no other is offered. */
+/**
+ * The newest offered release of a minor version. A release that kubeadm-ha does not know yet is only chosen if no other is offered.
+ * If none is offered, this returns the newest known release, or else 1.MINOR.0. The caller then finds that its packages are missing.
+ */
 function releaseOf(minorVersion: number, { offered }: Choices): string {
   const candidates = offered.filter((version) => minor(version) === minorVersion).sort(compare);
   const first = `1.${minorVersion}.0`;

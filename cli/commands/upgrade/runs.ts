@@ -40,7 +40,7 @@ export async function pulumiUp(options: readonly string[], holder: string): Prom
   const child = spawn("pulumi", args, { env, stdio: "inherit" });
   let isInterrupted = false;
   const interrupt = (signal: NodeJS.Signals): void => {
-    // Ctrl-C has reached Pulumi too, and a second interrupt would end it at once.
+    // The terminal sends Ctrl-C to Pulumi too, and a second interrupt would end Pulumi at once. So only other signals are passed on, once.
     if (signal !== "SIGINT" && !isInterrupted) child.kill("SIGINT");
     isInterrupted = true;
   };

@@ -57,12 +57,14 @@ export class UpgradeSurvey {
     const entries = new Set(
       minors.map((minorVersion) => `deb ${kubernetesRepository(`1.${minorVersion}.0`)} /`),
     );
+    // The host's script reads the stack's mirror with its key, or else Kubernetes' own repository of each minor version.
     const sources = apt
       ? { APT_SOURCE: mirrorSource(apt), APT_KEY: aptKeyOf(this.spec) }
       : { SOURCES: [...entries].join("\n") };
     const { lines } = await this.askFirstHost(this.spec.controlPlanes, (host) =>
       host.ask("packages", kubernetesPackages, sources),
     );
+    // The host prints "kubeadm 1.37.2" for each package that it can get, and apt's complaints in lines that begin with "source".
     const has = (name: string, version: string): boolean => lines.includes(`${name} ${version}`);
     const versions = new Set(lines.map((line) => line.split(" ")[1] ?? ""));
     return {
@@ -85,6 +87,7 @@ export class UpgradeSurvey {
       this.missingArchives(archives),
     ]);
     const releases = hops.flatMap(({ intermediate, etcd }) => [intermediate ?? [], etcd ?? []]);
+    // Only an external etcd is installed from archives. Without archives, no checksum is needed.
     const lacksChecksum = (release: string): boolean =>
       archives.length > 0 && !etcdChecksumsOf(this.spec, release)[architecture as Architecture];
     return {
@@ -118,6 +121,7 @@ export class UpgradeSurvey {
     const { probe, lines } = await this.askFirstHost(this.spec.controlPlanes, (host) =>
       host.ask("host", []),
     );
+    // The host prints its architecture, and "has NAME" for each image in its containerd. Only the other images are looked up in registries.
     const [architecture = ""] = linesAfter("architecture", lines);
     const has = linesAfter("has", lines);
     const check = new ImageCheck(probe, architecture, this.spec, this.passwordsFor(probe.name));
@@ -144,7 +148,10 @@ export class UpgradeSurvey {
     return { architecture, noArchives: forArchitecture.filter((_, i) => this.isGap(findings[i])) };
   }
 
-  /** Whether a finding proves that a download is missing. It also records the finding's cause for a warning. */
+  /**
+   * Whether a download counts as missing. No finding means that it is available, and the kind "unchecked" means that nobody could tell.
+   * `isAbsent` means that the server simply lacks it. Any other problem, such as a refused login, is also recorded for a warning.
+   */
   private isGap(finding: DownloadFinding | undefined): boolean {
     if (finding === undefined) return false;
     const { kind, problem, isAbsent } = finding;

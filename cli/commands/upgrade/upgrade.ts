@@ -66,12 +66,15 @@ export async function upgrade(wanted: string, options: UpgradeOptions): Promise<
   const position = positionOf(state, spec);
   const hosts = new StackHosts(stack);
   const survey = new UpgradeSurvey(spec, hosts, (host) => passwordsFor(stack, host), state);
+  // `wanted` is an exact release, such as 1.37.4, or a minor version, such as 1.37, for which a release must be chosen.
   const target = valid(wanted) ?? (await chooseRelease(minorOfTarget(wanted), position, survey));
   const doneText = arrivalText(spec, target);
+  // The cluster, any unfinished upgrade, and the stack file must all have the target.
   const isAtTarget = [position.verified, position.begun ?? target, spec.kubernetes.version].every(
     (version) => version === target,
   );
-  // A pool whose kubeletVersion was raised or removed still needs a run.
+  // A worker pool can hold its kubelets at an older version, which the step `verify` records as HELD_KUBELETS. If the pool's
+  // kubeletVersion has since been raised or removed, a run is still needed.
   const havePoolsFollowed =
     state.applied("verify")?.["HELD_KUBELETS"] === heldKubeletsParameter(spec).HELD_KUBELETS;
   if (isAtTarget && havePoolsFollowed && hasEnded(cluster)) {
@@ -83,6 +86,7 @@ export async function upgrade(wanted: string, options: UpgradeOptions): Promise<
   let report = await withProgress("asking the hosts", reportOf(request, survey));
   const versions = report.runs.map(({ kubernetes }) => kubernetes);
   let plans: Plan[] = [];
+  // The report is printed even if the preview fails. The preview can add missing downloads to it, so `isClear` is asked again below.
   try {
     if (isClear(report)) {
       const text = file.textWith(versions[0] ?? target);
@@ -105,6 +109,7 @@ export async function upgrade(wanted: string, options: UpgradeOptions): Promise<
   const question = "Only the last minor version can be rolled back. Go on?";
   await confirm({ cluster: spec, question, yes: options.yes, withoutTerminal: "refuse" });
 
+  // The cluster's lock is held across all runs, so that nobody gets in between. `lock.confirm` checks before each run that it is still ours.
   const lock = await hosts.lock("kubeadm-ha upgrade");
   const { configFile } = options;
   const flags = [...selected, ...(configFile === undefined ? [] : ["--config-file", configFile])];
@@ -137,6 +142,7 @@ interface UpgradeRequest {
   readonly state: StackState;
 }
 
+/** Chooses the route, and asks the hosts what they cannot download for it. */
 async function reportOf(request: UpgradeRequest, survey: UpgradeSurvey): Promise<UpgradeReport> {
   const { target, via, position } = request;
   const from = position.verified;
@@ -169,7 +175,7 @@ function withoutRuns(from: string): UpgradeReport {
   return { version: 1, from, runs: [], missing, removedApis: [], warnings: [] };
 }
 
-/** Whether the last run that has begun to change hosts has reached its end. */
+/** Whether the last run that has begun to change hosts has reached its end. Such a run stores the same record at its begin and its end. */
 function hasEnded({ component, resources }: ClusterState): boolean {
   const recordOf = (point: string): unknown =>
     resources.find(({ name }) => name === `${component}-run-${point}`)?.outputs["record"];
@@ -188,6 +194,7 @@ async function firstRunOf(
     writeFileSync(configFile, text);
     const plans = await plansOf({ stack, configFile });
     let downloads: Gaps | undefined;
+    // `gapsOf` asks each host what it cannot download for a run. The first plan that is not refused and gives an answer counts.
     for (const { run, refusals } of plans)
       if (run && refusals.length === 0) downloads ??= await gapsOf(run, { stack, configFile });
     return { plans, downloads };

@@ -50,14 +50,17 @@ export class VersionInFile {
     renameSync(draft, target);
   }
 
+  /** Reads the file, and returns its text before and after the version. Quotes around the version stay in those two parts. */
   private read(): readonly [string, string] {
     const text = readFileSync(this.file, "utf8");
     const config = parseAllDocuments(text)[0]?.get("config", true);
+    // Pulumi allows the project's name before a key, as in `myproject:kubernetes`. `settingOf` removes it.
     const section = (isMap(config) ? config.items : []).find(
       ({ key }) => isScalar(key) && settingOf(String(key.value), this.project) === "kubernetes",
     )?.value;
     const version = isMap(section) ? section.get("version", true) : undefined;
     const [begin = 0, end = 0] = (isScalar(version) && version.range) || [];
+    // `quote` is empty for a version without quotes, and undefined if the text is no version at all, such as a YAML alias.
     const [, quote] = /^(["']?)v?\d+\.\d+\.\d+\1$/.exec(text.slice(begin, end)) ?? [];
     if (quote === undefined) {
       throw new Failure(

@@ -70,6 +70,7 @@ export function readCopy(directory: string, digest: string): Copy | undefined {
     files.add(name);
     return readFileSync(path.join(directory, name), "utf8");
   };
+  // This checks one manifest and all that it refers to, and throws at the first fault. For speed, layers are only checked by their sizes.
   const visit = (name: string, wanted: string): ImageManifest => {
     const text = read(name);
     if (ociDigestOf(text) !== wanted) throw new Error(`${name} is damaged`);
@@ -88,6 +89,7 @@ export function readCopy(directory: string, digest: string): Copy | undefined {
     return found;
   };
   try {
+    // skopeo's file `version` names the directory's format. Reading it checks that it exists, and adds it to `files`.
     read("version");
     const top = visit("manifest.json", digest);
     const described: unknown[] =

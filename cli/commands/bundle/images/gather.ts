@@ -1,5 +1,5 @@
 // Downloads container images from their registries ("origins") for `kubeadm-ha bundle create`. Each image's directory is named after its
-// digest, so a run resumes without a record of the last run, and one request shows whether a tag has moved.
+// digest. So an interrupted command resumes without a record of its progress, and one request shows whether a tag has moved.
 import { mkdir, rename, rm } from "node:fs/promises";
 import path from "node:path";
 
@@ -32,10 +32,12 @@ export function gatherImages(
   previous: readonly BundledImage[],
 ): Promise<{ images: BundledImage[]; files: string[] }> {
   return Skopeo.with(logins, "origin", async (skopeo) => {
+    // Several references may have the same digest, and are handled in parallel. The map has promises, so that they share one download.
     const copyByDigest = new Map<string, Promise<Copy>>();
     const imageByMirrorName = new Map<string, { source: string; digest: string }>();
     const files = new Set<string>();
 
+    // If the origin fails, this falls back to the previous bundle's copy of the image. Without a whole copy, it rethrows the error.
     const earlierDigest = (source: string, error: unknown): string => {
       const { digest } = previous.find((image) => image.source === source) ?? {};
       if (!(error instanceof RegistryFault) || digest === undefined) throw error;
@@ -50,6 +52,8 @@ export function gatherImages(
       const digest = await digestToCopy(skopeo, source, architectures).catch((error: unknown) =>
         earlierDigest(source, error),
       );
+      // An image's name in the site's mirror lacks the registry, so docker.io/team/app:1 and quay.io/team/app:1 both become team/app:1.
+      // That is only allowed if both have the same digest. The first image with a name is compared with itself, and passes.
       const name = nameInMirror({ source, digest });
       const firstWithName = imageByMirrorName.get(name) ?? { source, digest };
       if (firstWithName.digest !== digest) {
@@ -68,6 +72,7 @@ export function gatherImages(
       const copy = await copying;
       requireArchitectures(copy.platforms, architectures);
       for (const file of copy.files) files.add(`${imageDirectory}/${file}`);
+      // The platform linux/arm64 gives the architecture arm64. Other systems, such as Windows, are left out.
       const linux = copy.platforms.flatMap((platform) => /^linux\/(.*)/.exec(platform)?.[1] ?? []);
       return { source, digest, architectures: linux, folder: imageDirectory };
     });
@@ -88,6 +93,7 @@ export async function requireImages(
   if (sources.length === 0) return;
   const wanted = [...new Set(sources)].map((source) => ({ source }));
   await Skopeo.with(logins, "origin", (skopeo) =>
+    // The word "downloaded" only completes the error message: "2 of 9 images cannot be downloaded".
     forEachImage(wanted, "downloaded", async ({ source }) => {
       await digestToCopy(skopeo, source, architectures);
       // `digestToCopy` does not ask the registry about a reference that has a digest, so that is done here.
@@ -101,7 +107,10 @@ function imageDirectoryOf(digest: string): string {
   return `${layout.images}/${hexOf(digest)}`;
 }
 
-/** The digest to copy: that in the reference, or else the tag's. If one architecture is wanted, only its image is copied, not the index. */
+/**
+ * Returns the digest to copy: the reference's own digest, or else the digest to which its tag points. A tag often points to an index, which
+ * lists an image for each platform. If only one architecture is wanted, that image's digest is returned in place of the index's.
+ */
 async function digestToCopy(
   skopeo: Skopeo,
   source: string,
@@ -119,7 +128,8 @@ async function digestToCopy(
   const found = parseManifest(text);
   if (!("manifests" in found)) return ociDigestOf(text);
   requireArchitectures(platformsOf(found.manifests.map((entry) => entry.platform)), architectures);
-  // Only the first variant of an architecture runs on all its processors.
+  // `every` can only hold if exactly one architecture is wanted. With two, nothing is found, and the whole index is copied.
+  // An index may have several builds for an architecture. Only the baseline (amd64/v1, arm64/v8, or no variant) runs on all its processors.
   const singleImage = found.manifests.find(
     ({ platform }) =>
       platform?.os === "linux" &&
@@ -138,6 +148,7 @@ function requireArchitectures(platforms: readonly string[], wanted: readonly str
   );
 }
 
+/** Downloads an image into the directory `to`, unless a whole copy is there. The directory only gets its name when the copy is verified. */
 async function download(skopeo: Skopeo, source: string, digest: string, to: string): Promise<Copy> {
   const present = readCopy(to, digest);
   if (present !== undefined) return present;

@@ -40,6 +40,7 @@ export function pushImages(
   });
 }
 
+/** Where to push an image: to the first mirror that the nodes ask for images of its registry. */
 function targetOf(image: BundledImage, sources: ImageSources): Remote {
   const url = firstMirrorOf(parseReference(image.source).registry, sources);
   if (url === undefined) {
@@ -47,6 +48,7 @@ function targetOf(image: BundledImage, sources: ImageSources): Remote {
       fix: "set `mirror.images`, or the `mirrors` of the image's registry in `registries`",
     });
   }
+  // The mirror https://harbor.example.com/v2/k8s has the API path /v2/k8s, so library/nginx:1 is pushed as k8s/library/nginx:1.
   const [, api] = splitUrl(registryApiOf(url));
   if (!`${api}/`.startsWith("/v2/")) {
     throw new Failure(`skopeo cannot push to ${url}, because the path does not begin with /v2`, {
@@ -82,10 +84,12 @@ async function pushImage(
     throw error;
   });
   if (mirrorManifest !== undefined) {
+    // Nothing is pushed if the mirror's tag points to this very image, or to an index that contains it.
     if (ociDigestOf(mirrorManifest) === digest) return false;
     const found = parseManifest(mirrorManifest);
     if ("manifests" in found && found.manifests.some((entry) => entry.digest === digest))
       return false;
+    // The tag points to another image. An index lists its platforms, and a single image has its platform in its configuration.
     const described: unknown[] =
       "manifests" in found
         ? found.manifests.map((entry) => entry.platform)
@@ -100,7 +104,8 @@ async function pushImage(
     }
   }
   const upload = async (): Promise<void> => {
-    // An old skopeo compresses layers, unless it pushes to a digest or the registry has them already.
+    // An old skopeo compresses layers, which changes the digest, unless it pushes to a digest or the registry has the layers already.
+    // So an old skopeo pushes twice: first to the digest, and then to the tag.
     const byDigest = { ...target, name: target.name.replace(/:[^:]*$/, `@${digest}`) };
     if (!(await skopeo.preservesDigests())) await skopeo.copy(byDigest, from);
     await skopeo.copy(target, from);

@@ -41,6 +41,7 @@ export class Skopeo {
   ): Promise<T> {
     const skopeo = new Skopeo(logins, side);
     const remove = (): void => rmSync(skopeo.directory, { recursive: true, force: true });
+    // A signal would end Node.js without the event "exit", and leave the passwords on disk. 130 is the usual exit code after Ctrl-C.
     const stop = (): never => process.exit(130);
     process.once("exit", remove);
     for (const signal of endingSignals) process.once(signal, stop);
@@ -74,7 +75,11 @@ export class Skopeo {
     return (await this.help).includes("--preserve-digests");
   }
 
-  /** @param prefix what comes before the flags for the registry: `--`, `--src-` or `--dest-`. */
+  /**
+   * Runs skopeo against a registry, and turns its error into a RegistryFault without secrets.
+   *
+   * @param prefix what comes before the flags for the registry: `--`, `--src-` or `--dest-`, as in `--src-cert-dir`.
+   */
   private async run(image: Remote, prefix: string, args: readonly string[]): Promise<string> {
     const { host } = image;
     const known = this.down.get(host);
@@ -84,7 +89,7 @@ export class Skopeo {
     try {
       return await run("skopeo", [...this.settings(), ...args, "--retry-times=2", ...access]);
     } catch (error) {
-      // A server's answer may repeat what it was sent.
+      // A server's answer may repeat the login that it was sent, so secrets are hidden. Control characters become spaces.
       const message = secrets.reduce(
         (text, secret) => text.replaceAll(secret, "[secret]"),
         errorIn((error as Error).message),
@@ -95,11 +100,12 @@ export class Skopeo {
     }
   }
 
-  /** This machine's policy and registries.conf apply to downloads. A push must see the mirror itself. */
+  /** skopeo's global flags. Downloads obey this machine's signature policy and registries.conf. A push must not be redirected by those. */
   private settings(): string[] {
     if (this.side === "mirror") return ["--insecure-policy", `--registries-conf=${devNull}`];
     const directories = [path.join(homedir(), ".config"), "/etc"];
     const hasPolicy = directories.some((at) => existsSync(path.join(at, "containers/policy.json")));
+    // skopeo refuses to copy without a policy file, unless it gets this flag.
     return hasPolicy ? [] : ["--insecure-policy"];
   }
 
@@ -124,6 +130,7 @@ export class Skopeo {
     const auth = Buffer.from(`${username}:${password}`).toString("base64");
     const file = path.join(directory, "auth.json");
     writeFileSync(file, JSON.stringify({ auths: { [host]: { auth } } }), { mode: 0o600 });
+    // An error may also show the password with JSON's escapes.
     const quoted = JSON.stringify(password).slice(1, -1);
     return { flags: [...flags, `authfile=${file}`], secrets: [auth, quoted, password] };
   }

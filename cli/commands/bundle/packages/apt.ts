@@ -16,7 +16,7 @@ export interface AptRepository {
   /** The URL, suite and components, as in sources.list. */
   readonly entry: string;
   /** The file or the URL of the key that has signed it, or the repository of Kubernetes whose keyring has that key. */
-  readonly key: string | { readonly ofKubernetes: string };
+  /** The file or the URL of its signing key. For Kubernetes, it is the URL of a repository from which `downloadKeyring` gets the keys. */
 }
 
 /** apt with current lists of some sources, whose signatures it has checked. */
@@ -82,6 +82,7 @@ export async function withApt<T>(
         "check that this machine reaches these addresses, and that the archive's keyring is current",
       ),
     );
+    // A source's Release or InRelease file has the digests of all its lists, so it changes whenever the source does.
     const signed = fs.readdirSync(lists).filter((name) => name.endsWith("Release"));
     const state = sha256Of(signed.map((name) => fs.readFileSync(path.join(lists, name))).join());
     return await work({ cache, state, download, run: (name, args) => run(name, args, { env }) });
@@ -95,6 +96,7 @@ async function configure(etc: string, cache: string, architecture: Architecture)
   for (const parts of ["apt.conf.d", "preferences.d", "sources.list.d"]) {
     fs.mkdirSync(path.join(etc, parts));
   }
+  // With an empty status file, apt believes that no package is installed, and so resolves every dependency.
   fs.writeFileSync(path.join(etc, "status"), "");
   const settings = Object.entries({
     "Dir::Etc": etc,
@@ -124,6 +126,7 @@ async function configure(etc: string, cache: string, architecture: Architecture)
   return file;
 }
 
+/** Gets the keyring of a Kubernetes repository, with the same shell code that the hosts use for it. */
 async function downloadKeyring(
   repository: string,
   file: string,
@@ -137,6 +140,7 @@ async function downloadKeyring(
   );
 }
 
+/** Writes sources.list and its keys into `etc`. Each key is fetched once, and is only trusted for its own sources. */
 async function writeSources(
   etc: string,
   sources: readonly AptRepository[],

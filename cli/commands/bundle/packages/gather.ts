@@ -32,7 +32,7 @@ export const packagePrograms: readonly Program[] = [
 /**
  * Downloads the packages that the bundle lacks, and signs an index of them.
  *
- * @param previous the repository in the bundle's previous manifest. Its suite and key stay if the packages are the same.
+ * @param previous the repository in the bundle's previous manifest. Its index's name (the suite) and key stay if the packages are the same.
  * @returns the repository, and its files relative to the bundle's directory.
  */
 export async function gatherPackages(
@@ -42,6 +42,7 @@ export async function gatherPackages(
 ): Promise<{ repository: BundledRepository; files: string[] }> {
   const { system, architectures } = wanted;
   const groups = groupsOf(wanted);
+  // The previous index was signed after all its packages had been checked, so older files need no second check.
   const checkedAt =
     previous && modifiedAt(path.join(directory, layout.apt, previous.suite, "InRelease"));
   const pool = new Map<string, ResolvedPackage>();
@@ -49,6 +50,7 @@ export async function gatherPackages(
     await withApt(sourcesOf(wanted, architecture), architecture, async (apt) => {
       for (const entry of await resolveCached(apt, groups)) {
         const inPool = `pool/${system}/${fileNameOf(entry)}`;
+        // A package of the architecture "all" comes up once for each architecture.
         if (pool.has(inPool)) continue;
         pool.set(inPool, entry);
         const file = path.resolve(directory, layout.apt, inPool);
@@ -62,6 +64,7 @@ export async function gatherPackages(
 
   const sorted = [...pool].sort(([a], [b]) => (a < b ? -1 : 1));
   const text = sorted.map(([inPool, { record }]) => recordFor(inPool, record)).join("");
+  // Each new index has a new key, which users must put into their stack files. So an index that still fits is kept.
   const { suite, fingerprint } =
     previous !== undefined && (await hasIndex(directory, previous, text))
       ? previous
@@ -76,7 +79,7 @@ export async function gatherPackages(
   };
 }
 
-/** apt's arguments for each set of packages that is installed together. A package's version is that of its program and a revision. */
+/** apt's arguments for each set of packages that is installed together. `kubelet=1.37.2-*` matches any revision, such as 1.37.2-1.1. */
 function groupsOf({ names, kubernetes, kubelets }: WantedPackages): string[][] {
   const wrong = names.find((name) => !/^[a-z\d][a-z\d+.-]*[a-z\d+]$/.test(name));
   if (wrong !== undefined) {
@@ -92,6 +95,7 @@ function groupsOf({ names, kubernetes, kubelets }: WantedPackages): string[][] {
 /** Resolving takes seconds, so the last result is kept until the groups or the sources change. */
 async function resolveCached(apt: Apt, groups: readonly string[][]): Promise<ResolvedPackage[]> {
   const file = path.join(apt.cache, "resolved");
+  // The file has two lines: a digest of the sources and the groups, and the result as JSON.
   const question = sha256Of(JSON.stringify([apt.state, groups]));
   const [asked, answer] = readLocalFile(file)?.split("\n") ?? [];
   if (asked === question && answer !== undefined) return JSON.parse(answer) as ResolvedPackage[];
@@ -103,6 +107,7 @@ async function resolveCached(apt: Apt, groups: readonly string[][]): Promise<Res
 function fileNameOf({ name, version, architecture, sha256 }: ResolvedPackage): string {
   // Each minor version of Kubernetes has its own build of these under the same version, and a mirror's file must never change.
   const build = ["cri-tools", "kubernetes-cni"].includes(name) ? `.${sha256.slice(0, 8)}` : "";
+  // As in Debian's archive, the name leaves out the version's epoch: the "1:" of 1:2.8.5.
   return `${name}_${version.replace(/^\d+:/, "")}_${architecture}${build}.deb`;
 }
 
@@ -118,7 +123,7 @@ function modifiedAt(file: string): number | undefined {
   return fs.statSync(file, { throwIfNoEntry: false })?.mtimeMs;
 }
 
-/** @param checkedAt when the bundle's files were last found whole. Only a file that was written later is hashed again. */
+/** Whether a package's file is undamaged. @param checkedAt when the files were last found whole. Only a newer file is hashed again. */
 async function isWhole(
   file: string,
   { bytes, sha256 }: ResolvedPackage,

@@ -13,6 +13,7 @@ import { bundleCache, withApt } from "./apt";
 import { withoutDependencies } from "./resolve";
 import { kubernetesSources } from "./systems";
 
+/** This machine's architecture, not the hosts', because kubeadm is run here. */
 const architecture = process.arch === "arm64" ? "arm64" : "amd64";
 
 /**
@@ -25,6 +26,7 @@ export async function offeredReleases(minors: readonly number[]): Promise<string
   const table = await withApt(kubernetesSources(minors), architecture, (apt) =>
     apt.run("apt-cache", ["madison", "kubeadm"]),
   );
+  // A line of the table looks like "kubeadm | 1.37.2-1.1 | URL Packages", from which this takes 1.37.2.
   return [...new Set(table.match(/(?<=\| +)\d+\.\d+\.\d+(?=-)/g))].sort(compare);
 }
 

@@ -33,6 +33,7 @@ export async function withDependencies(
   const urls: Urls = new Map();
   for (const group of groups) await addClosure(apt, group, urls);
   let usualPackages = recordsIn(await apt.run("apt-cache", ["dumpavail"])).filter(isOrdinary);
+  // Siblings bring dependencies, which may have siblings in turn. So this repeats until no new sibling is found.
   for (;;) {
     const siblings = usualPackages.filter(
       (record) => !urls.has(idOf(record)) && exactNeedsOf(record).some((id) => urls.has(id)),
@@ -53,6 +54,7 @@ export async function withoutDependencies(apt: Apt, wanted: string): Promise<Res
   return describePackages(apt, urlsIn(printed));
 }
 
+/** Adds these packages and all their dependencies to `urls`. With `--print-uris`, apt installs nothing. */
 async function addClosure(apt: Apt, wanted: readonly string[], urls: Urls): Promise<void> {
   const [first, ...more] = wanted;
   if (first === undefined) return;
@@ -61,17 +63,20 @@ async function addClosure(apt: Apt, wanted: readonly string[], urls: Urls): Prom
     for (const [id, url] of urlsIn(printed)) urls.set(id, url);
   } catch (error) {
     if (more.length === 0) throw unavailable(first, error);
-    // Packages for different hosts may conflict, as containerd and containerd.io do. Halving also finds the one that is at fault.
+    // Packages for different hosts may conflict, as containerd and containerd.io do, so each half is resolved by itself.
+    // If a package is really unavailable, the halving goes on until that package stands alone, and the error names it.
     const half = Math.ceil(wanted.length / 2);
     await addClosure(apt, wanted.slice(0, half), urls);
     await addClosure(apt, wanted.slice(half), urls);
   }
 }
 
+/** Turns apt's error into a Failure that names the package and its unmet dependencies. Any other error is returned as it is. */
 function unavailable(wanted: string, error: unknown): unknown {
   if (!isProgramFailure(error) || isDiskFull(error)) return error;
   const unmet = error.printed.match(/^ .*(Depends|Conflicts|Breaks): .*/gm) ?? [];
   const details = [error.message, ...unmet].join("\n").replace(/^ */gm, "  ");
+  // "kubeadm=1.37.2-*" becomes "kubeadm 1.37.2".
   const name = wanted.replace(/=(.*?)(-\*)?$/, " $1");
   return new Failure(`the package ${name} is not available:\n${details}`, {
     fix: "check its name and its version, and that it exists for this system and architecture",
@@ -134,6 +139,7 @@ function isOrdinary(record: string): boolean {
 /** The dependencies on an exact version, each as `NAME=VERSION`. */
 function exactNeedsOf(record: string): string[] {
   const needs = `${field(record, "Pre-Depends")}, ${field(record, "Depends")}`;
+  // "libc6:any (= 2.39-1)" gives "libc6=2.39-1". Ranges such as "(>= 2.39)" do not match.
   const exact = needs.matchAll(/([^\s,|:]+)(?::\w+)? \(= (\S+)\)/g);
   return [...exact].map(([, name, version]) => `${name}=${version}`);
 }

@@ -29,6 +29,7 @@ export async function hasIndex(
   const [signed, listed, key = ""] = indexFiles.map((name) =>
     readLocalFile(path.join(directory, layout.apt, suite, name)),
   );
+  // The suite's name ends in a digest of the key and the packages, so a changed key file is noticed before it verifies anything.
   if (listed !== packages || !suite.endsWith(`-${idOf(key, packages)}`)) return false;
   return withGpg(async (gpg) => {
     await gpg(["--no-autostart", "--import"], key);
@@ -50,6 +51,7 @@ export function writeIndex(
   packages: string,
 ): Promise<Index> {
   return withGpg(async (gpg) => {
+    // The arguments are the key's name, its algorithm, its use, and when it expires.
     await gpg(["--quick-generate-key", "kubeadm-ha bundle", "ed25519", "sign", "never"]);
     const key = await gpg(["--export"]);
     const listed = await gpg(["--with-colons", "--list-keys"]);
@@ -68,6 +70,7 @@ SHA256:
       Packages: packages,
       "key.asc": key,
     };
+    // The directory only gets its name when it has all three files.
     const partial = path.join(directory, layout.apt, "index.partial");
     fs.mkdirSync(partial, { recursive: true });
     for (const name of indexFiles) fs.writeFileSync(path.join(partial, name), texts[name]);
@@ -81,7 +84,7 @@ function idOf(key: string, packages: string): string {
   return sha256Of(key + packages).slice(0, 12);
 }
 
-/** Runs GnuPG with a temporary home directory, which is deleted afterwards. */
+/** Runs GnuPG with a temporary home directory, which is deleted afterwards. It asks for no passphrase, and its clock stands at `longAgo`. */
 async function withGpg<T>(work: (gpg: Gpg) => Promise<T>): Promise<T> {
   const home = fs.mkdtempSync(path.join(tmpdir(), "kubeadm-ha-gpg-"));
   const options = [

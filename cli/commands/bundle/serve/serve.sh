@@ -5,10 +5,12 @@
 # directory is not needed.
 # usage: sudo bash DIRECTORY/serve.sh ADDRESS
 set -Eeuo pipefail
+# The last command of a pipeline runs in this shell, so that `die` in `... | put FILE` ends the script.
 shopt -s lastpipe
 umask 022
 export LC_ALL=C PATH=$PATH:/usr/sbin:/sbin
 
+# ROOT has what the mirror serves, and ETC has its configuration and keys.
 readonly ROOT=/srv/kubeadm-ha-mirror ETC=/etc/kubeadm-ha-mirror
 # The work directory is on the file system of the mirror, so that a rename adds a whole file at once.
 readonly WORK=$ROOT/unfinished
@@ -16,8 +18,10 @@ readonly WORK=$ROOT/unfinished
 readonly ADDED=$ROOT/registry/added.txt
 # The log of the temporary registry. We search it for a full disk, because the registry does not tell skopeo of that.
 readonly LOG=/run/kubeadm-ha-mirror.log
+# These are the names of the mirror's two systemd services.
 readonly WEB=kubeadm-ha-mirror-web REGISTRY=kubeadm-ha-mirror-registry
 readonly FULL="free some space, or move $ROOT to a larger disk that is mounted there, and run this script again"
+# check_additions fills the two lists. $writer is the process id of the temporary registry that add_images starts.
 new_files=() new_images=() writer=
 
 die() { # CAUSE FIX
@@ -72,6 +76,7 @@ check_address() {
 check_bundle() {
   local said system architecture
   echo "Checking the bundle's files"
+  # sed rewords sha256sum's line for each bad file, and drops its other messages, unless they are about SHA256SUMS itself.
   said=$(sha256sum --check --strict --quiet SHA256SUMS 2>&1) || die "the bundle $PWD is damaged:"$'\n'"$(
     sed -E 's/: FAILED open or read$/ is missing or unreadable/; s/: FAILED$/ is damaged/; /^sha256sum: .*SHA256SUMS|improperly/!{/^sha256sum:/d}; s/^/    /' <<<"$said"
   )" "copy these files again, or the whole directory"
@@ -85,6 +90,7 @@ check_bundle() {
   suite=$(fact suite)
 }
 
+# Fails if a port is in use, unless the mirror's own service is running.
 check_port() { # PORT SERVICE
   local found
   found=$(listeners "$1")
@@ -95,6 +101,7 @@ check_port() { # PORT SERVICE
 # Collects what the mirror lacks in new_files and new_images. Checks that there is room, and that nothing needed is replaced.
 check_additions() {
   local file folder name digest architectures had old one needed=0 sizes=()
+  # A line of SHA256SUMS has a digest and a path. InRelease is added last, so that apt never sees an index without its packages.
   while read -r _ file; do
     [[ $file == web/* ]] || continue
     if [[ ! -e $ROOT/$file ]]; then
@@ -102,7 +109,9 @@ check_additions() {
     elif ! cmp -s "$file" "$ROOT/$file"; then
       die "the mirror has $ROOT/$file with other content than the bundle" "if that file is damaged, or no cluster needs it, delete it"
     fi
-  done < <(grep -v '/InRelease$' SHA256SUMS && grep '/InRelease$' SHA256SUMS) # The signed index comes last.
+  done < <(grep -v '/InRelease$' SHA256SUMS && grep '/InRelease$' SHA256SUMS)
+  # $old and $had are the digest and the architectures that the mirror has under an image's name now: those of its last line in $ADDED.
+  # A new image may take over the name, but only if it has all those architectures. In new_images, "-" stands for no old digest.
   while read -r folder name digest architectures; do
     old='' had=''
     [[ ! -f $ADDED ]] || read -r _ old had < <(awk -v name="$name" '$1 == name { last = $0 } END { print last }' "$ADDED")
@@ -113,6 +122,7 @@ check_additions() {
     done
     [[ $old == "$digest" ]] || new_images+=("$folder $name $digest ${old:--} $architectures") sizes+=("$folder")
   done < <(fact image)
+  # The last line of du has the total in MB. The 20 MB are a margin.
   ((${#sizes[@]} == 0)) || needed=$(du -cm --apparent-size "${sizes[@]}" | awk 'END { print $1 + 20 }')
   # 200 MB is enough for the packages that we install, on any of the supported systems.
   if ! command -v docker-registry >/dev/null; then
@@ -122,6 +132,7 @@ check_additions() {
   (($(free_mb "$ROOT") >= needed)) || die "the mirror needs $needed MB more in $ROOT, but only $(free_mb "$ROOT") MB are free" "$FULL"
 }
 
+# Copies new_files into the mirror. Each file appears there complete, by a rename.
 add_files() {
   local file
   echo "Adding ${#new_files[@]} files"
@@ -151,6 +162,7 @@ install_packages() {
     "${apt[@]}" install --no-install-recommends --no-remove "${packages[@]}"
 }
 
+# Prints a configuration for docker-registry. HTTP is the YAML of its section `http`.
 registry_settings() { # FOLDER READ_ONLY HTTP
   printf '%s\n' "version: 0.1" "log: { level: warn }" "http: $3" "storage:" "  filesystem: { rootdirectory: $1 }" \
     "  maintenance: { uploadpurging: { enabled: false }, readonly: { enabled: $2 } }"
@@ -164,6 +176,7 @@ add_images() {
   ((${#new_images[@]} > 0)) || return 0
   # The validation would refuse an index whose image for Windows names layers by their URLs.
   { registry_settings "$WORK/registry" false "{ addr: '127.0.0.1:5001' }" && echo "validation: { disabled: true }"; } | put "$WORK/registry.yml"
+  # --pdeathsig ends the registry if this script is killed. `9>&-` keeps the registry from inheriting this script's lock.
   OTEL_TRACES_EXPORTER=none unshare --net sh -c "ip link set lo up && exec setpriv --pdeathsig KILL docker-registry serve $WORK/registry.yml" \
     >"$LOG" 2>&1 9>&- &
   writer=$!
@@ -189,9 +202,11 @@ add_images() {
     done < <(cd "$WORK" && find registry -type f -path "*/$part/*")
   done
   sync --file-system "$WORK"
+  # The new images are appended to $ADDED, with the fields 2, 3 and 5 onward: name, digest and architectures.
   { [[ ! -f $ADDED ]] || cat "$ADDED" && printf '%s\n' "${new_images[@]}" | cut -d ' ' -f 2,3,5-; } | put "$ADDED"
 }
 
+# Prints a new key and its certificate. The certificate is self-signed, unless the options name a CA.
 new_certificate() { # NAME DAYS OPTION...
   openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -config /dev/null -subj "/CN=$1" -days "$2" -keyout - "${@:3}" 2>"$WORK/said" ||
     die "a certificate cannot be made: $(<"$WORK/said")" "correct that, and run this script again"
@@ -205,6 +220,8 @@ make_certificates() {
     pem=$(new_certificate "kubeadm-ha mirror CA" 36500 -addext basicConstraints=critical,CA:TRUE,pathlen:0 -addext keyUsage=critical,keyCertSign)
     put "$ETC/ca.pem" 600 <<<"$pem"
   fi
+  # $names lists the addresses in the present certificate, as in "IP:192.168.1.5,DNS:mirror.example.com".
+  # That certificate stays if it has this address ($subject), is signed by our CA, and is valid for five more years.
   [[ ! -f $ETC/server.pem ]] || names=$(openssl x509 -in "$ETC/server.pem" -noout -ext subjectAltName | sed '1d; s/ Address//g; s/ //g')
   if [[ ,$names, != *",$subject,"* ]]; then
     names=$subject${names:+,$names}
@@ -226,7 +243,8 @@ listens() { # PORT PID [COMMAND THAT ENTERS A NAMESPACE...]
   done
 }
 
-# Restarts a running service only if one of its files has changed, which includes its program.
+# Installs and starts a systemd service. A running service is only restarted if its unit, its program or one of the FILEs has changed.
+# NAME.started keeps the digest of those files from the last start.
 run_service() { # NAME PORT USER COMMAND FILE...
   local unit=/etc/systemd/system/$1.service state
   printf '%s\n' "# Written by kubeadm-ha" "[Unit]" "Description=Mirror of kubeadm-ha, port $2" "After=network.target" "RequiresMountsFor=$ROOT" \
@@ -261,6 +279,7 @@ report() {
     "registries:" "  - host: $address:5000" "    caFile: mirror-ca.crt" | put "$to/mirror.yaml"
   printf '\nThe mirror is ready. Its certificate expires on %s; a run of this script in the five years before renews it.\n' \
     "$(openssl x509 -in "$ETC/server.pem" -noout -enddate | awk -F '[= ]+' '{ print $3, $2, $5 }')"
+  # The warning is for an IP address that no interface of this host has, as behind NAT.
   [[ $subject != IP:* || $(ip -4 address) == *" $address"[/\ ]* ]] || echo "warning: $address is not an address of this host; check that it leads here"
   [[ $(ufw status 2>/dev/null) != "Status: active"* ]] || echo "ufw is active. Open the mirror's ports: sudo ufw allow 80,5000/tcp"
   printf '\nCopy its three public files into the directory of your Pulumi project:\n\n  scp %s .\n\n' "'${SUDO_USER:-root}@$address:$to/*'"
@@ -279,10 +298,11 @@ main() {
   check_bundle
   check_port 80 "$WEB"
   check_port 5000 "$REGISTRY"
-  # Remove what a killed run has left.
+  # The lock is ours, so whatever is left here comes from a script that was killed.
   rm -rf "$WORK" "$LOG"
   check_additions
   trap '[[ -z $writer ]] || kill "$writer" 2>/dev/null || true; rm -rf "$WORK" "$LOG"' EXIT
+  # Subshells inherit this trap. Only the main shell reports the error, so that it is printed once.
   trap '((BASH_SUBSHELL > 0)) || die "\`$BASH_COMMAND\` has failed" "correct the cause above, such as a full disk, and run this script again"' ERR
   mkdir -p "$WORK" "$ROOT/registry"
   add_files
