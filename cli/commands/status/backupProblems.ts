@@ -1,4 +1,4 @@
-// The checks of `kubeadm-ha status` on etcd's backups. Each etcd host reports when the members last made a backup.
+// The checks of `kubeadm-ha status` on etcd's backups. Each etcd host reports when the members last made a backup, in seconds since 1970.
 import { failureText } from "../../../config/common/failure";
 import { duration } from "../../shared/terminal/duration";
 import { factsOf } from "./cluster";
@@ -39,11 +39,13 @@ export function futureBackups({ spec, answers, cluster, now }: Observations): re
 /** Returns the time of the newest backup that is not in the future; `null` if there is none, `undefined` if no member has answered. */
 export function newestBackupOf(answers: Answers, now: Date): Date | null | undefined {
   const times = backupTimesOf(answers).filter((time) => !isInFuture(time, now));
+  // `isInFuture` tolerates a few minutes, so the result is capped at `now`. Otherwise a backup could have a negative age.
   if (times.length > 0) return new Date(Math.min(Math.max(...times) * 1000, now.getTime()));
   const hasAnswer = allFacts(answers).some(({ newestBackup }) => newestBackup !== undefined);
   return hasAnswer ? null : undefined;
 }
 
+/** All reported times. A host reports the last backup of each member (`lastBackups`), or else only the newest of all (`newestBackup`). */
 function backupTimesOf(answers: Answers): readonly number[] {
   return allFacts(answers).flatMap(({ lastBackups, newestBackup }) =>
     lastBackups === undefined ? (newestBackup ?? []) : Object.values(lastBackups),

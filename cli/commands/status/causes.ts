@@ -29,7 +29,10 @@ export interface CauseOptions extends StackChoice {
 /** How long a host may take, in milliseconds. The host may wait some seconds for each of several parts that do not answer. */
 const diagnosisTimeout = 30_000;
 
-/** The causes that need `kubeadm-ha repair` after their manual fix: they may have left damage, or `repair` names the data to restore. */
+/**
+ * The causes that need `kubeadm-ha repair` after their manual fix. A bad disk, a wrong clock or a second manifest may have left damage.
+ * Without quorum, `repair` names the data to restore.
+ */
 const repairFollows = /^(disk-|clock|second-manifest|no-quorum)/;
 
 /** Asks each host with a part that is down for its root cause. Hosts on which others depend, such as load balancers, come first. */
@@ -47,10 +50,12 @@ export async function causesIn(
   ];
   const causes = await inPool(asked, async (host): Promise<Cause[]> => {
     const findings = await findingsOn(seen.spec, hosts, host);
+    // A host lists its root cause first, and only that finding is shown. A lost voter is an etcd member that other members no longer count.
     const [finding] = withLostVoters(host.name, findings, lostVoters);
-    // The host of the lost etcd voter reports the real cause.
+    // This host only suffers from a lost voter on another host, which reports the real cause itself.
     if (finding === undefined || finding.code === "other-voter-lost") return [];
     const { code } = finding;
+    // A host that sees no quorum while some member works is only cut off from the others. A repair would not help there.
     if (code === "no-quorum" && seen.cluster.etcd.some(isUp))
       return [{ host: host.name, ...finding, code: "cut-off", ...cutOffFromEtcd, command: null }];
     const repairHelps = isRepairable(code) || repairFollows.test(code);
@@ -72,6 +77,7 @@ function suspectsIn(
   lostVoters: readonly LostVoter[],
 ): readonly MaintainedHost[] {
   const { spec, answers, cluster } = seen;
+  // A part is `unread` if it was too slow to answer.
   const down = (parts: readonly Part[]): string[] =>
     parts.flatMap(({ name, state, unread }) => (state === "down" || unread ? [name] : []));
   const failed = [...answers].flatMap(([name, answer]) =>
@@ -80,6 +86,7 @@ function suspectsIn(
   const names = new Set([
     ...down([...cluster.loadBalancers, ...cluster.etcd, ...cluster.apiServers, ...cluster.nodes]),
     ...failed,
+    // These servers work, but a guard on another host keeps requests away from them.
     ...serversOutIn(answers, cluster).flatMap(({ server }) => (isUp(server) ? [server.name] : [])),
     ...failingNodes(seen),
     ...lostVoters.map(({ host }) => host),
@@ -95,12 +102,14 @@ function suspectsIn(
     .toSorted((a, b) => order.indexOf(a.role) - order.indexOf(b.role));
 }
 
+/** Runs the diagnosis on a host. If that fails, the failure becomes the host's only finding. */
 async function findingsOn(
   spec: Spec,
   hosts: Pick<StackHosts, "run">,
   { name, role, address }: MaintainedHost,
 ): Promise<readonly Finding[]> {
   const members = etcdMembersOf(spec);
+  // The step only gets the list of etcd's members if this host has a member.
   const MEMBERS = members.some((member) => member.name === name) ? hostLines(members) : "";
   const values = { ROLE: role, ADDRESS: address, MEMBERS };
   const answer = await diagnose(hosts, name, values, AbortSignal.timeout(diagnosisTimeout)).catch(
@@ -108,6 +117,7 @@ async function findingsOn(
   );
   if (!(answer instanceof Failure)) return answer.findings;
   const [text = ""] = answer.problem.split("\n");
+  // The code "slow" means that the host has accepted the login, so it is reachable.
   const isUnreachable = answer.isUnreachable && answer.code !== "slow";
   return [
     { part: "host", code: isUnreachable ? "unreachable" : "not-examined", text, error: null },

@@ -17,6 +17,7 @@ export function clockProblems(seen: Observations): readonly string[] {
   const clocks = hostFactsOf(seen).flatMap(([host, { clockOffset }]) =>
     clockOffset === undefined ? [] : [{ host, clockOffset }],
   );
+  // Each host is compared with the median of the hosts, within seconds. That median is compared with this machine, within minutes.
   const medianClock = medianOf(clocks.map(({ clockOffset }) => clockOffset));
   const texts = clocks.flatMap(({ host, clockOffset }) => {
     const gap = gapBetween(clockOffset, medianClock);
@@ -44,11 +45,12 @@ export function clockProblems(seen: Observations): readonly string[] {
 /** The clock that most hosts agree with. This machine's clock breaks a tie. */
 function medianOf(clocks: readonly ClockOffset[]): ClockOffset {
   const voters = clocks.length % 2 === 0 ? [...clocks, localClock] : [...clocks];
+  // Sorting by the sum of both ends is sorting by the middle of each range.
   voters.sort((a, b) => a.least + a.most - (b.least + b.most));
   return voters[(voters.length - 1) / 2] ?? localClock;
 }
 
-/** By how many milliseconds a clock is certainly ahead of another; negative if it is behind. */
+/** By how many milliseconds a clock is certainly ahead of another: negative if it is behind, and 0 if the two ranges overlap. */
 function gapBetween(clock: ClockOffset, other: ClockOffset): number {
   return Math.max(0, clock.least - other.most) + Math.min(0, clock.most - other.least);
 }

@@ -91,6 +91,7 @@ export function clusterOf(spec: Spec, answers: Answers): Cluster {
   const isEtcdLost = !apiAnswers && hasEtcdNoQuorum(spec, answers);
   const etcd = etcdMembersOf(spec).map((host) => etcdPartOf(answers, host, isEtcdLost));
   const apiServers = spec.controlPlanes.map((host) => {
+    // An API server that is slow because its etcd is down does not count as unread: it is known not to work.
     const lacksEtcd =
       isEtcdLost || etcd.some(({ name, state }) => name === host.name && state === "down");
     const works = factsOf(answers, host.name).apiServerReady;
@@ -140,6 +141,7 @@ function knowsLeader(answers: Answers, { name }: Entry): boolean {
 function hasEtcdNoQuorum(spec: Spec, answers: Answers): boolean {
   const members = etcdMembersOf(spec);
   if (members.length === 0 || members.some((host) => knowsLeader(answers, host))) return false;
+  // `false` stands for "etcd is not known to be lost", which is what this function has yet to find out.
   const unreadMembers = members.filter((host) => etcdPartOf(answers, host, false).unread);
   return unreadMembers.length < quorumOf(members.length);
 }
@@ -157,7 +159,10 @@ function etcdPartOf(answers: Answers, host: Entry, isEtcdLost: boolean): EtcdPar
   };
 }
 
-/** Whether an API server may work, and no request for the Nodes has been made, or such a request has timed out. */
+/**
+ * Whether the API may work, although no host has listed the Nodes. At least one API server must be up or unread. Also, either no control
+ * plane node has answered at all, so that nobody has tried the API, or a node's request for the Nodes has timed out.
+ */
 function isApiOnlySlow(answers: Answers, apiServers: readonly Part[]): boolean {
   if (!apiServers.some((server) => isUp(server) || server.unread)) return false;
   const answering = apiServers.filter(({ name }) => Object.keys(factsOf(answers, name)).length > 0);

@@ -8,6 +8,7 @@ import type { Observations } from "./observations";
 
 /** For each problem, a function that returns its messages. There are no messages if all is well. */
 export const deadNodeRules = {
+  // `stuckPods` wait for a node whose kubelet is silent. Once the node is declared to be off, Kubernetes releases them by itself.
   PodsStuck: (seen) =>
     nodesInUse(seen).flatMap(({ name, outOfService }) => {
       const pods = seen.readings.stuckPods?.filter(({ node }) => node === name) ?? [];

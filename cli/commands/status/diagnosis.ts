@@ -70,7 +70,7 @@ export interface Finding {
 export interface Diagnosis {
   /** The root cause comes first, and the parts that depend on it follow. A healthy host has no findings. */
   readonly findings: readonly Finding[];
-  /** The remedies that an earlier repair has begun and not ended; `undefined` unless a repair is unfinished. */
+  /** The actions that an earlier `kubeadm-ha repair` has begun and not ended; `undefined` unless a repair is unfinished. */
   readonly unfinished: readonly string[] | undefined;
   /** The pods that have files in an `emptyDir`, as `namespace/name` by their UIDs. A healthy host names none. */
   readonly emptyDirs: ReadonlyMap<string, string>;
@@ -88,12 +88,14 @@ export async function diagnose(
   values: Omit<Values<"diagnose">, "NOW">,
   timeLimit?: AbortSignal,
 ): Promise<Diagnosis> {
+  // The host compares its clock with this time.
   const NOW = String(Math.round(Date.now() / 1000));
   return diagnosisIn(await hosts.run(name, "diagnose", { ...values, NOW }, timeLimit));
 }
 
 /** Parses lines of tab-separated fields: `unfinished REMEDIES`, `empty-dir UID POD`, or a finding as `PART CODE TEXT ERROR`. */
 function diagnosisIn(printed: string): Diagnosis {
+  // A text may come from a log, so secrets and control characters are removed, and it is cut to 400 characters.
   const sanitized = (text: string): string => printableLine(redactor([])(text)).slice(0, 400);
   const findings: Finding[] = [];
   const emptyDirs = new Map<string, string>();

@@ -9,14 +9,17 @@ import type { Cause, Observations } from "./observations";
 export function stuckMembersIn({ spec, answers }: Observations): readonly Cause[] {
   const { etcd } = spec;
   if (etcd.topology !== "existing") return [];
+  // A host only reports the endpoints that accept its connections.
   const reports = [...answers.keys()].flatMap(
     (name) => factsOf(answers, name).existingMembers ?? [],
   );
   const serving = new Set(reports.filter(({ serves }) => serves).map(({ url }) => url));
+  // If no endpoint serves, etcd as a whole is down, and no single member is to blame.
   if (serving.size === 0) return [];
   return etcd.endpoints
     .filter((url) => !serving.has(url) && reports.some((report) => report.url === url))
     .map((url) => {
+      // The member may run on one of the stack's nodes. Then the cause has that node's name.
       const node = [...spec.controlPlanes, ...spec.workers].find((host) =>
         isAtEndpoint(host, { ...etcd, endpoints: [url] }),
       );

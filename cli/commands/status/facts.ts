@@ -19,7 +19,7 @@ export type TakenOutReason = z.infer<typeof takenOutReason>;
  * partAnswer.ts lists the fields that a worker may print.
  */
 export interface HostFacts {
-  /** Only there while a run, a maintenance, a backup or a drill changes the host. */
+  /** Only there while a run, a backup, `kubeadm-ha maintenance` or `kubeadm-ha drill` changes the host. */
   readonly changing?: true;
   /** The readings that have reached their time limit, although nothing has refused the connection. */
   readonly slow?: readonly (keyof HostFacts)[];
@@ -63,7 +63,7 @@ export interface HostFacts {
   readonly waitingPods?: readonly { readonly name: string; readonly age: number }[];
   /** Ordinary pods that the scheduler cannot place, as `namespace/name`. */
   readonly unplacedPods?: readonly string[];
-  /** The pods that wait for a silent node, as `namespace/name`. Only there if a node is silent. */
+  /** The pods that wait for a silent node (see `NodeFacts.silent`), as `namespace/name`. Only there if a node is silent. */
   readonly stuckPods?: readonly { readonly name: string; readonly node: string }[];
   /** The claims whose volumes only one node can use, as `namespace/name`. Only there if a node is silent. */
   readonly localClaims?: readonly { readonly name: string; readonly node: string }[];
@@ -231,6 +231,7 @@ export type Answers = ReadonlyMap<string, HostFacts | Failure>;
 export function factsIn(printed: string): HostFacts {
   const lines = printed.split("\n").filter(Boolean);
   const parts = lines.map((line) => JSON.parse(line) as HostFacts);
+  // The lines are merged into one object. Several lines may have a list `slow`, so those lists are joined.
   const slow = parts.flatMap((part) => part.slow ?? []);
   const facts = Object.assign({}, ...parts, slow.length > 0 && { slow }) as HostFacts;
   const takenOutEntry = z.object({ guard, server: z.string(), reason: takenOutReason });

@@ -36,6 +36,7 @@ export function serversOutIn(answers: Answers, cluster: Cluster): readonly Serve
   const allReports = [...answers.keys()].flatMap((name) =>
     (factsOf(answers, name).takenOut ?? []).flatMap(({ guard, server, reason }) => {
       if (reason === "held") return [];
+      // The guard "etcd" runs on each control plane node. With "no-etcd", it has taken out the API server on its own node, not a member.
       const kind = guard === "etcd" && reason !== "no-etcd" ? "etcd member" : "API server";
       return [{ name, kind, server, reason }];
     }),
@@ -45,7 +46,7 @@ export function serversOutIn(answers: Answers, cluster: Cluster): readonly Serve
       const reports = allReports.filter(
         (report) => report.kind === kind && report.server === server.name,
       );
-      // An API server that takes itself out resets the connections of nginx, so nginx's reason only follows from that.
+      // An API server that takes itself out resets the connections of the load balancers. Their guards' reports only follow from that.
       const selfReports = reports.filter(({ reason }) => reason === "no-etcd");
       return reports.length === 0
         ? []

@@ -32,6 +32,7 @@ export function keyReplacementOf(
   return { ...facts, phase, hasEnded: true, next: nextAfter(phase, facts) };
 }
 
+/** What the user does after a phase has ended. `drop` is the last phase, `trust` is followed by `switch`, and `switch` by `drop`. */
 function nextAfter(phase: ReplacementPhase, { keys, pods }: KeyReplacementFacts): string {
   if (phase === "drop")
     return "run `kubeadm-ha backup`, and remove keys.replace from the stack file";

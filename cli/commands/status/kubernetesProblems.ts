@@ -49,6 +49,7 @@ export const kubernetesRules = {
   },
   PodRestarting: restartingPodTexts,
   PodsNotScheduled(seen) {
+    // If etcd is full, or no scheduler leads, another problem already says why pods wait.
     if (refusesWrites(seen) || missingLeaderTexts(seen, "kube-scheduler").length > 0) return [];
     const pods = (seen.readings.waitingPods ?? []).filter(
       ({ age }) => age > limitsInSeconds.scheduling,
@@ -119,13 +120,14 @@ function restartingPodTexts(seen: Observations): readonly string[] {
   });
 }
 
-/** The names of the nodes whose kubelets are in a restart loop, Ready or not. */
+/** The names of the nodes whose kubelets are in a restart loop, Ready or not. Hosts that do not answer are left to HostUnreachable. */
 export function restartingKubelets({
   answers,
   cluster,
   readings,
   kubeletCrashes,
 }: Pick<Observations, "answers" | "cluster" | "readings" | "kubeletCrashes">): ReadonlySet<string> {
+  // Each API server has asked each kubelet, and has reported the HTTP statuses by node.
   const statusesByServer = [...readings.kubelets.values()];
   const starts = new Map(Object.entries(readings.kubeletStarts ?? {}));
   const loops = ({ name, state }: Part): boolean => {
@@ -138,7 +140,7 @@ export function restartingKubelets({
   return new Set(cluster.nodes.filter(loops).map(({ name }) => name));
 }
 
-/** The names of the nodes that may be Ready, although their kubelet or a pod of their control plane fails. */
+/** The nodes whose hosts should be asked for a diagnosis even if they are Ready, because their kubelet or a control plane pod fails. */
 export function failingNodes(seen: Observations): readonly string[] {
   const { cluster, readings } = seen;
   const statusesByServer = [...readings.kubelets.values()];
@@ -152,6 +154,7 @@ export function failingNodes(seen: Observations): readonly string[] {
     ...restartingKubelets(seen),
     ...[...cluster.nodes.filter(hasFault), ...missingControllers(seen)].map(({ name }) => name),
     ...looping.flatMap(({ node }) => node ?? []),
+    // If a component has no leader, any control plane node may be at fault.
     ...(leaders.some((leader) => missingLeaderTexts(seen, leader).length > 0)
       ? cluster.apiServers.map(({ name }) => name)
       : []),
@@ -180,6 +183,7 @@ export function unapprovedKubelets({ cluster, readings }: Observations): readonl
 }
 
 function missingLeaderTexts(seen: Observations, leader: Leader): readonly string[] {
+  // `age` is the time since the lease was renewed, and `seconds` is how long it holds. A lease that was not read gives no message.
   const { age = null, seconds = null } = seen.readings.leases.get(leader) ?? {};
   // A leader that shuts down sets the lease's duration to one second, so the default is the minimum.
   const limit = Math.max(seconds ?? 0, limitsInSeconds.lease) + limitsInSeconds.lease;
@@ -212,6 +216,7 @@ function workingNodes(seen: Observations): readonly Part[] {
   const statusesByServer = [...seen.readings.kubelets.values()];
   return readyNodes(seen).filter(
     ({ name }) =>
+      // If no API server could ask the kubelets, nothing speaks against them.
       statusesByServer.length === 0 ||
       statusesByServer.some((statuses) => kubeletFailureOf(statuses[name]) === undefined),
   );
@@ -237,6 +242,7 @@ interface MissingDaemon {
   readonly pod: PodFacts | undefined;
 }
 
+/** Finds the working nodes that lack a ready pod of the pod network or of kube-proxy. */
 function missingDaemons(seen: Observations): readonly MissingDaemon[] {
   const {
     spec,
@@ -244,6 +250,7 @@ function missingDaemons(seen: Observations): readonly MissingDaemon[] {
     readings: { pods },
   } = seen;
   if (pods === undefined) return [];
+  // `daemonSets` are those of a pod network that kubeadm-ha installs, and `ownNetwork` those of the user's manifest or chart.
   const { daemonSets, needsKubeProxy } = podNetworkOf(spec);
   // Another pod network may replace kube-proxy.
   const hasProxy =
@@ -265,7 +272,7 @@ function missingDaemons(seen: Observations): readonly MissingDaemon[] {
   );
 }
 
-/** The pods of CoreDNS if none of them is ready, unless the problems of their nodes or of the scheduler explain that. */
+/** Returns CoreDNS's pods, which may be none, if DNS is down. Returns `undefined` if a pod is ready, or another problem explains it all. */
 function failedDns(seen: Observations): readonly PodFacts[] | undefined {
   const pods = seen.readings.pods?.filter(({ app }) => app === "kube-dns");
   if (
@@ -329,9 +336,11 @@ function kubeletLoops(starts: readonly number[], answers: boolean, crashes = Inf
   // For example, starts 5, 20, 35 and 50 seconds ago give the age 5, and three lifetimes of 15.
   const [age = Infinity, ...earlierStarts] = starts.slice(0, 4);
   const lifetimes = earlierStarts.map((start, i) => start - (starts[i] ?? 0));
+  // A loop needs three lifetimes in a row that were short, and that ended in crashes.
   if (lifetimes.length < 3 || crashes < 3) return false;
   if (Math.max(...lifetimes) > maxKubeletLifetime) return false;
-  // Each lifetime includes the ten seconds for which systemd waits before a restart.
+  // A kubelet that answers has left the loop once it is older than its shortest lifetime. A silent kubelet may just be between two starts
+  // (systemd waits ten seconds), so it counts as looping for up to twice its longest lifetime.
   return age < (answers ? Math.min(...lifetimes) : 2 * Math.max(...lifetimes));
 }
 
@@ -339,5 +348,6 @@ function kubeletLoops(starts: readonly number[], answers: boolean, crashes = Inf
 function podLoops({ restarts, waitsFor, runsFor, ranFor }: PodFacts): boolean {
   if (waitsFor === "CrashLoopBackOff") return true;
   if (restarts < 3 || ranFor === null || ranFor > maxContainerLifetime) return false;
+  // The loop is over once the container has run for longer than it did last time.
   return runsFor === null || runsFor <= ranFor;
 }

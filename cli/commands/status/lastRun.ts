@@ -27,7 +27,7 @@ export async function lastRunOf(
     if (error instanceof Failure || error instanceof SyntaxError) return "unknown";
     throw error;
   }
-  // A refresh or an import neither breaks nor repairs anything on the hosts.
+  // Pulumi lists the newest entry first. A refresh or an import does not count, as it neither breaks nor repairs anything on the hosts.
   const last = entries.find(
     ({ kind, result = "" }) =>
       ["update", "destroy"].includes(kind) && ["succeeded", "failed"].includes(result),

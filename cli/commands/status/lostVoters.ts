@@ -33,7 +33,10 @@ export function lostVoterText({ host, reportedBy }: LostVoter): string {
   return `etcd has lost the voter on ${host}: the list of voters is wrong on ${reportedBy.join(", ")}`;
 }
 
-/** Adds a lost voter to a host's findings. A member that is involved may answer no read, so "etcd is down" is dropped as a symptom. */
+/**
+ * Adds a finding if this host's member is a lost voter, or lacks one. Such a member may answer no read, so the host's findings that etcd is
+ * down or has no quorum are dropped as symptoms.
+ */
 export function withLostVoters(
   host: string,
   findings: readonly Finding[],

@@ -9,6 +9,7 @@ export const problemMetric = "kubeadm_ha_status_problem";
 /** Formats a status as metrics, in the text format of Prometheus. */
 export function metricsOf({ name: cluster, problems, probe, waiting }: Status): string {
   const lines = Object.keys(clusterProblems)
+    // Without the smoke test (`--probe`), a 0 for ProbeFailed would claim that the test has passed.
     .filter((problem) => problem !== "ProbeFailed" || probe !== null)
     .map((problem) => {
       const value = problems.some(({ name }) => name === problem) ? 1 : 0;

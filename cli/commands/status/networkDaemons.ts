@@ -36,6 +36,7 @@ export async function customNetworkDaemonsOf(
   if (cni.plugin === "manifest") return daemonsIn(readLocalFile(cni.file) ?? "");
   if (cni.plugin !== "chart") return [];
   const state = await stack.state().catch(ignoreFailure);
+  // These are the parameters of the last successful step `addons`. CNI_MANIFEST is the rendered chart.
   const applied = state ? appliedIn(state).applied("addons") : undefined;
   return daemonsIn(applied?.["CNI_MANIFEST"] ?? "", cni.namespace);
 }

@@ -28,8 +28,8 @@ import { partFactsIn } from "./partAnswer";
 
 /**
  * The time limits of the first look, in seconds. Until one host has answered, `first` applies. From then on, the other hosts get that
- * host's time twice, or its time plus `others` if that is more. So a silent host delays the status only a little, and slow connections
- * to all hosts are no problem.
+ * host's time twice, or its time plus `others` if that is more: 5 s after an answer in 1 s, and 12 s after an answer in 6 s. So a silent
+ * host delays the status only a little, and slow connections to all hosts are no problem.
  */
 const firstLookLimits = { first: 10, others: 4 };
 
@@ -48,7 +48,8 @@ export async function observe(
   ownNetwork: readonly NetworkDaemon[] = [],
   withWaiting = false,
 ): Promise<Answers> {
-  /** Sets the time limits of the hosts that have begun since the last answer. Each limit counts from that host's own beginning. */
+  // Each host that is asked adds a function here, which replaces its limit `first`. The next answer of any host calls and removes all of
+  // these functions. A limit counts from the moment when its own host was asked.
   const limitSetters: ((milliseconds: number) => void)[] = [];
   const answers = await inPool(
     valuesByHost(spec, ownNetwork, withWaiting),
@@ -99,9 +100,10 @@ export async function observePart(
   milliseconds: number,
   VOLUMES_DIRECTORY?: string,
 ): Promise<HostFacts> {
+  // The step requires these parameters, but a single part does not use them.
   const unused = { BACKEND: "", VIRTUAL_IP: "", NODE_NAMES: "", NETWORK_PODS: "" };
   const values = { ADDRESS: address, PARTS: part, VOLUMES_DIRECTORY, ...unused };
-  // A worker's answer is validated, and workers are never asked about etcd.
+  // Workers are trusted less, so `partFactsIn` validates every field. It does not know the part "etcd", which no worker is asked for.
   const read = part === "etcd" ? factsIn : partFactsIn;
   const answer = await askHost(hosts, name, values, AbortSignal.timeout(milliseconds), read);
   return answer instanceof Failure ? {} : answer;
@@ -136,6 +138,7 @@ function valuesByHost(
   if (portEntriesOf(spec).length > 0) add("forwarded-ports", loadBalancerHostsOf(spec));
   add("control-plane", spec.controlPlanes);
   add("etcd", etcdMembersOf(spec));
+  // Despite its name, this part is for an external etcd too. It tells whether an API server lacks nothing but etcd.
   if (spec.etcd.topology !== "stacked") add("existing-etcd", spec.controlPlanes);
   if (spec.keys?.replace !== undefined) add("key-replacement", spec.controlPlanes);
   if (withWaiting) add("waiting", [...parts.keys()]);
@@ -169,7 +172,7 @@ export async function newerPatchOf({ kubernetes, mirror }: Spec): Promise<string
   return newest !== undefined && gt(newest, version) ? newest : undefined;
 }
 
-/** Combines the answers of two looks. What either look has read counts, unless etcd has lost its leader in between. */
+/** Combines the answers of two looks. What either look has read counts, unless etcd has no leader now: then the second look replaces it. */
 function combined(first: Answers, second: Answers): Answers {
   const roles = [...second.keys()].flatMap((name) => factsOf(second, name).etcd?.role ?? []);
   if (roles.length > 0 && roles.every((role) => role === "leaderless"))
@@ -183,6 +186,7 @@ function combined(first: Answers, second: Answers): Answers {
   );
 }
 
+/** Merges a host's two answers. The second wins, except for the readings that have timed out in it, which `slow` names. */
 function combinedFacts(before: HostFacts, after: HostFacts): HostFacts {
   const slow = after.slow ?? [];
   const read = Object.entries(after).filter(([key]) => !slow.some((slowKey) => slowKey === key));
@@ -192,7 +196,9 @@ function combinedFacts(before: HostFacts, after: HostFacts): HostFacts {
     // A host does not mention a server that is back or a guard that runs again, so only the second answer counts here.
     takenOut: after.takenOut ?? [],
     stoppedGuards: after.stoppedGuards ?? [],
+    // A reading only stays slow if the first look has not read it either.
     slow: slow.filter((key) => before.slow?.includes(key) === true || before[key] === undefined),
+    // A kubelet (HTTP status 200) or a node's pods count as reached if either look has reached them.
     ...(after.kubelets && {
       kubelets: { ...after.kubelets, ...entriesWithValue(200, before.kubelets) },
     }),

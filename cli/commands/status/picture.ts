@@ -59,6 +59,7 @@ function layersOf({ loadBalancers, apiServers, etcd, nodes }: Status, paint: Pai
   const isControlPlane = ({ name }: Part): boolean =>
     apiServers.some((server) => server.name === name);
   const workers = nodes.filter((node) => !isControlPlane(node));
+  // This draws the lines of one layer. `down` is its word for a part that is down, and `describe` gives the line of the working parts.
   const layer = <P extends Part>(
     label: string,
     parts: readonly P[],
@@ -86,6 +87,7 @@ function layersOf({ loadBalancers, apiServers, etcd, nodes }: Status, paint: Pai
       const readyNodes = nodes.filter(({ name }) => up.some((server) => server.name === name));
       return `${namesOf(up)}: ready${versions(readyNodes)}`;
     }),
+    // The list of members is only empty if the user manages etcd.
     ...(etcd.length === 0 ? row("etcd", [existingEtcd(apiServers.filter(isUp))]) : []),
     ...layer("etcd", etcd, "down", (up) => {
       const used = sizeText(Math.max(...up.map(({ bytes = 0 }) => bytes)));

@@ -33,6 +33,7 @@ export const podRules = {
   },
   // Each control plane node tries to reach every node through the pod network. A path is one such attempt.
   PodsUnreachable(seen) {
+    // Nodes whose kubelet or network pod is known to fail are left out, because other problems name them.
     const nodes = networkedNodes(seen).map(({ name }) => name);
     const paths = [...seen.readings.podsReached].flatMap(([from, reached]) =>
       nodes
@@ -40,8 +41,9 @@ export const podRules = {
         .map((to) => ({ from, to, works: reached[to] === true })),
     );
     const working = paths.filter(({ works }) => works);
+    // A node is connected if at least one path from it or to it works.
     const connected = new Set(working.flatMap(({ from, to }) => [from, to]));
-    // A control plane node that is cut off reaches no node, which says nothing about those nodes.
+    // A control plane node that is cut off reaches no node, which says nothing about those nodes. But if no path works, all paths count.
     const broken = paths.filter(
       ({ from, works }) => !works && (connected.has(from) || connected.size === 0),
     );
@@ -49,8 +51,9 @@ export const podRules = {
       name,
       sources: pathsToNode.map(({ from }) => ({ name: from })),
     }));
+    // Nodes that the same control plane nodes miss share one message.
     return [...groupsBy(targets, ({ sources }) => namesOf(sources))].map(([sources, unreached]) => {
-      // Either end may have lost its route, unless one end reaches nothing and the other end something.
+      // A node that nobody reaches, while other paths work, is the only suspect. Otherwise either end may have lost its route.
       const ends = unreached.flatMap((target) =>
         connected.size > 0 && !connected.has(target.name) ? [target] : [target, ...target.sources],
       );
@@ -77,6 +80,7 @@ function networkRestartAdvice(
   const apps = [...networkDaemons.map(({ daemonSet }) => daemonSet.name), ...ownNetwork];
   const pods = (readings.pods ?? [])
     .filter(({ app, node }) => apps.includes(app ?? "") && nodes.includes(node ?? ""))
+    // A pod's name is "namespace/name".
     .map(({ name }) => name.split("/"));
   const commands = [...groupsBy(pods, ([namespace]) => namespace)].map(
     ([namespace, podsInNamespace]) =>

@@ -44,6 +44,7 @@ export async function probe(
   for (const host of names) {
     const result = await hosts.run(host, "probe", values).catch(asFailure);
     if (!(result instanceof Failure)) return { host, failure: null, warnings: warningsIn(result) };
+    // The next node is only tried if this node could not start the test. Any other failure is the test's result.
     if (result.isUnreachable) unreachable.push(result.message);
     else if (result.code === "older-scripts" || result.code === "sudo-refused") outdated.push(host);
     else return { host, failure: result.message, warnings: warningsIn(result.printed) };
@@ -58,7 +59,8 @@ export async function probe(
 }
 
 /**
- * Runs the smoke test at the end of a drill, a maintenance or a repair. On hosts of an earlier release, the test is skipped with a warning.
+ * Runs the smoke test at the end of `kubeadm-ha drill`, `maintenance` or `repair`. If the hosts have the scripts of an older kubeadm-ha,
+ * the test is skipped with a warning.
  *
  * @returns whether every check has run.
  * @throws Failure if the cluster does not work, or if no control plane node can be reached.

@@ -61,6 +61,7 @@ const rules: Readonly<Record<ClusterProblem, (seen: Observations) => readonly st
   },
   HostUnreachable: ({ answers, cluster }) =>
     [...answers].flatMap(([name, answer]) => {
+      // A host that has accepted the login and is only slow is left to StatusIncomplete.
       if (!(answer instanceof Failure) || isSlowHost(answer)) return [];
       const [reason = ""] = answer.problem.split("\n");
       const isMember = cluster.etcd.some((member) => member.name === name);
@@ -79,7 +80,7 @@ const rules: Readonly<Record<ClusterProblem, (seen: Observations) => readonly st
     const virtualIp = managedLoadBalancerOf(spec)?.virtualIp;
     if (virtualIp === undefined || loadBalancers.some(({ hasVirtualIp }) => hasVirtualIp))
       return [];
-    // A load balancer that has not answered may have the address.
+    // A load balancer that has not answered may have the address. But if the API is down, and none of them was merely slow, it is lost.
     const isCertain =
       loadBalancers.every(hasAnswered) ||
       (isApiDown(cluster) && !loadBalancers.some(({ unread }) => unread));
@@ -109,9 +110,12 @@ const rules: Readonly<Record<ClusterProblem, (seen: Observations) => readonly st
   EtcdNoMajority(seen) {
     const { answers, cluster } = seen;
     const { etcd, apiServers } = cluster;
+    // With an etcd that the user manages, `etcd` is empty, and the only sign is that no API server works, and some lack nothing but etcd.
+    // A single member that hangs can cause that too, and is left to EtcdMemberDown.
     const cutOff = withoutExistingEtcd(seen);
     if (cutOff.length > 0 && !apiServers.some(mayWork) && stuckMembersIn(seen).length === 0)
       return [`your etcd does not serve the API server on ${namesOf(cutOff)}`];
+    // At least one member must be known to be down. Hosts that merely do not answer are left to HostUnreachable.
     if (!lacksQuorum(cluster) || !etcd.some(isDown)) return [];
     const running = etcd.filter(({ name }) => factsOf(answers, name).etcd !== undefined);
     return [`etcd has no leader: ${running.length} of ${etcd.length} members run`];
@@ -119,6 +123,7 @@ const rules: Readonly<Record<ClusterProblem, (seen: Observations) => readonly st
   EtcdMemberDown(seen) {
     const { spec, answers, cluster } = seen;
     if (spec.etcd.topology === "existing") return stuckMembersIn(seen).map(({ text }) => text);
+    // Without quorum, EtcdNoMajority speaks for all members.
     if (lacksQuorum(cluster)) return [];
     return cluster.etcd.filter(isDown).map((member) => {
       const role = factsOf(answers, member.name).etcd?.role ?? "silent";
@@ -244,7 +249,7 @@ function slowAnswerTexts({ spec, answers, cluster }: Observations): readonly str
 /** Names what could not be read, with a fix if the hosts' scripts are too old for it. */
 function uncheckedTexts({ answers, unchecked }: Observations): readonly string[] {
   if (unchecked.length === 0) return [];
-  // The current scripts print both fields or neither.
+  // The current scripts print both of these fields or neither, so a host with only `waitingPods` has older scripts.
   const isOutdated = [...answers.keys()]
     .map((name) => factsOf(answers, name))
     .some(({ waitingPods, unplacedPods }) => waitingPods && !unplacedPods);

@@ -49,7 +49,7 @@ export function readingsOf(spec: Spec, answers: Answers, cluster: Cluster): Read
     leaders.flatMap((leader) =>
       sources
         .flatMap((source) => source.leases?.filter(({ name }) => name === leader) ?? [])
-        // The leader's clock has written the time. Whatever the other clocks say, the lowest age is at most what the leader's host reports.
+        // Each host computes a lease's age with its own clock. The lowest age is taken, so that a clock which is ahead raises no false alarm.
         .sort((a, b) => (a.age ?? Infinity) - (b.age ?? Infinity))
         .slice(0, 1)
         .map((lease) => [leader, lease] as const),
@@ -58,8 +58,8 @@ export function readingsOf(spec: Spec, answers: Answers, cluster: Cluster): Read
   const kubelets = new Map(
     sources.flatMap(({ name, kubelets: statuses, slow = [] }) => {
       if (statuses === undefined) return [];
-      // If an API server is slow itself, a missing answer says nothing about a kubelet. A slow list of certificates is no such sign,
-      // because a cluster may have more of them than a quick API server can list in time.
+      // The status 0 means that a kubelet has not answered. If the API server is slow itself, that says nothing, and the entry is dropped.
+      // A slow list of Ingress certificates is no such sign, because a cluster may have more than a quick API server can list in time.
       const isSlow = slow.some((reading) => reading !== "ingressCertificates");
       const answered = Object.entries(statuses).filter(([, code]) => code !== 0 || !isSlow);
       return [[name, Object.fromEntries(answered)] as const];
@@ -95,6 +95,7 @@ export function readingsOf(spec: Spec, answers: Answers, cluster: Cluster): Read
   // These readings may be missing in a healthy cluster, so they only count as unchecked after a timeout.
   const isReadOrAbsent = (key: keyof typeof readings): boolean =>
     readings[key] !== undefined || !sources.some(({ slow }) => slow?.includes(key));
+  // Each key is a name for the user, and its value says whether that thing was read, or did not need to be.
   const checked = {
     leaders: leaders.every((leader) => leases.has(leader)),
     kubelets: readings.kubeletStarts !== undefined && cluster.nodes.filter(isUp).every(wasAsked),
@@ -107,6 +108,7 @@ export function readingsOf(spec: Spec, answers: Answers, cluster: Cluster): Read
     Ingresses: isReadOrAbsent("unsafeIngresses"),
     "the replacement of keys":
       spec.keys?.replace === undefined || readings.keyReplacement !== undefined,
+    // `down` is null if HAProxy has not said which servers it sees down.
     "HAProxy's servers": hosts.every(({ loadBalancer }) => loadBalancer?.down !== null),
     certificates: hosts
       .filter(({ apiServerReady, etcd }) => apiServerReady === true || etcd !== undefined)

@@ -21,14 +21,17 @@ export function hostsInDoubt(
 ): readonly string[] {
   const isDoubtful =
     problems.some(({ name }) => doubtfulProblems.includes(name)) ||
-    // A member of an etcd that the user manages counts as down as soon as a read has timed out.
+    // `etcd` is empty if the user manages etcd. A member of such an etcd counts as down as soon as one read has timed out.
     (etcd.length === 0 && problems.some(({ name }) => name === "EtcdMemberDown")) ||
+    // An unavailable API is doubtful if no other problem explains it.
     (problems.length > 0 && problems.every(({ name }) => name === "ApiUnavailable"));
   const reached = [...answers].flatMap(([name, answer]) =>
     !(answer instanceof Failure) || isSlowHost(answer) ? [name] : [],
   );
   // If no host has answered, all of them have already had the longest time limit.
   if (reached.length === 0) return [];
+  // A host is known to be down if etcd has lost quorum, if its Node is not Ready, or if no API server reaches its kubelet (HTTP status 200).
+  // The last sign only counts if the answers are not in doubt themselves.
   const isKnownDown = (host: string): boolean => {
     const kubeletStatuses = reached.flatMap(
       (name) => factsOf(answers, name).kubelets?.[host] ?? [],
@@ -39,6 +42,7 @@ export function hostsInDoubt(
       (!isDoubtful && kubeletStatuses.length > 0 && !kubeletStatuses.includes(200))
     );
   };
+  // The code "silent" means that a host has not accepted the login in time. It gets a second chance unless it is known to be down.
   const silent = [...answers].flatMap(([name, answer]) =>
     answer instanceof Failure && answer.code === "silent" && !isKnownDown(name) ? [name] : [],
   );

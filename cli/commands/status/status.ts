@@ -37,7 +37,7 @@ export interface Status extends Cluster {
   readonly certificatesExpire: string | null;
   /** A newer patch release of Kubernetes. */
   readonly newerPatch: string | null;
-  /** Hosts that a run, a maintenance, a backup or a drill is changing. */
+  /** The hosts that a run, a backup, `kubeadm-ha maintenance` or `kubeadm-ha drill` is changing. */
   readonly changing: readonly string[];
   /** Only there while an operation has the cluster's lock, which is no problem. */
   readonly operation?: HeldLock;
@@ -147,6 +147,7 @@ export function statusOf(known: StatusInput): Status {
 /** Finds the cluster's lock among the leases that the control plane nodes have read; `undefined` if the lock is free. */
 function operationOf(answers: Answers): HeldLock | undefined {
   const leases = [...answers.keys()].flatMap((name) => factsOf(answers, name).leases ?? []);
+  // Only the lock's lease is reported with a holder. It counts until it expires. Its age is negative if the holder's clock is ahead.
   const lock = leases.find(
     ({ holder, age, seconds }) => holder && Math.abs(age ?? Infinity) < (seconds ?? 0),
   );

@@ -50,6 +50,7 @@ export async function waitForHealth(
   const ownNetwork = daemons.map(({ name }) => name);
   let reported = "";
   for (;;) {
+    // The first look has short time limits. `known` collects all that this round learns, and `status` is computed anew after each addition.
     const [answers, newerPatch, lastRun] = await Promise.all([
       observe(spec, hosts, daemons, checks.waiting !== undefined),
       newerPatchLookup,
@@ -58,6 +59,7 @@ export async function waitForHealth(
     const kubeletCrashes = await kubeletCrashesOf(spec, hosts, answers);
     let known = { spec, answers, kubeletCrashes, newerPatch, ownNetwork, lastRun, now: new Date() };
     let status = statusOf(known);
+    // Hosts whose answers may only have been too slow get a second look, with more time.
     const inDoubt = hostsInDoubt(status, answers);
     if (inDoubt.length > 0) {
       const [combinedAnswers, run] = await Promise.all([
@@ -77,6 +79,7 @@ export async function waitForHealth(
       };
       status = statusOf(known);
     }
+    // A guard keeps requests away from a server that hangs. If that server works now, the guard gets time to notice, and is asked again.
     const guards = guardsInDoubt(status, known.answers);
     if (guards.length > 0) {
       await sleep(guardRecoveryTime);
@@ -92,6 +95,7 @@ export async function waitForHealth(
         probe: await probe(spec, hosts, { names: smokeTestHostsOf(status) }),
       });
     }
+    // The smoke test may have used up the remaining time.
     const isLast = isOver || (status.probe !== null && Date.now() >= deadline);
     if (status.state === "healthy" || isLast) {
       const [waiting, causes] = await Promise.all([
@@ -99,7 +103,7 @@ export async function waitForHealth(
         checks.causes && causesIn(observationsOf(known), hosts, checks.causes),
       ]);
       const all = { ...known, probe: status.probe ?? undefined, causes };
-      // A cause may show that a part is still starting, so the loop may go on. Pending updates are only added to the final status.
+      // A cause can add a problem, such as ControllerDown, and then the loop goes on. Pending updates are only added to the final status.
       status = statusOf(all);
       if (status.state === "healthy" || isLast) return statusOf({ ...all, waiting });
     }
@@ -110,7 +114,7 @@ export async function waitForHealth(
   }
 }
 
-/** Returns the control plane nodes that have answered. The best come first: they work, and no other step has the host's lock. */
+/** Returns the control plane nodes that have answered or were only slow. The best come first: they work, and no step is changing them. */
 function smokeTestHostsOf({ apiServers, changing }: Status): readonly string[] {
   const best = apiServers.filter((server) => isUp(server) && !changing.includes(server.name));
   const others = apiServers.filter(

@@ -1,6 +1,6 @@
 // Asks the hosts what waits for `kubeadm-ha maintenance`: updates of packages, restarts of services, and reboots. `kubeadm-ha status`
-// shows the answers. A control plane node answers in the login of the first look (observe.ts), because a login takes longer than a request.
-// It only gets a second login if apt must be asked.
+// shows the answers. A login is slow, so a host that the health check (observe.ts) has asked already answers in that login if it can. It
+// only gets a second login if apt must be asked.
 import { volumesDirectoryOf } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";
 import { maintainedHostsOf } from "../../shared/hosts/maintainedHosts";
@@ -62,6 +62,7 @@ export async function waitingIn(
     ...workers.filter((worker) => !skipped.includes(worker)),
   ];
   const { loadBalancers, apiServers, etcd, nodes } = cluster;
+  // The health check does not log in to workers, so only their Nodes tell whether they run. For other hosts, "unknown" means no answer.
   const isUnavailable = (name: string, role: string): boolean =>
     role === "worker"
       ? nodes.some((node) => node.name === name && node.state !== "up")
@@ -75,6 +76,7 @@ export async function waitingIn(
   await inPool(unasked, async (host) =>
     facts.set(host.name, await observePart(hosts, host, "waiting", answerTimeout, volumes)),
   );
+  // Where the disk for local volumes is nearly full, the node is also asked for its largest volumes, which the problem DiskSpaceLow names.
   const nearlyFull = available.filter(({ name }) => isVolumeDiskLow(facts.get(name) ?? {}));
   await inPool(nearlyFull, async (host) => {
     const largest = await observePart(hosts, host, "volumes", measuringTimeout, volumes);

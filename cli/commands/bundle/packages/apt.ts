@@ -15,8 +15,8 @@ import { isDiskFull, isProgramFailure, run } from "../programs";
 export interface AptRepository {
   /** The URL, suite and components, as in sources.list. */
   readonly entry: string;
-  /** The file or the URL of the key that has signed it, or the repository of Kubernetes whose keyring has that key. */
   /** The file or the URL of its signing key. For Kubernetes, it is the URL of a repository from which `downloadKeyring` gets the keys. */
+  readonly key: string | { readonly ofKubernetes: string };
 }
 
 /** apt with current lists of some sources, whose signatures it has checked. */

@@ -101,7 +101,7 @@ check_port() { # PORT SERVICE
 # Collects what the mirror lacks in new_files and new_images. Checks that there is room, and that nothing needed is replaced.
 check_additions() {
   local file folder name digest architectures had old one needed=0 sizes=()
-  # A line of SHA256SUMS has a digest and a path. InRelease is added last, so that apt never sees an index without its packages.
+  # A line of SHA256SUMS has a digest and a path. The files are added in this order, so apt never sees an index without its packages.
   while read -r _ file; do
     [[ $file == web/* ]] || continue
     if [[ ! -e $ROOT/$file ]]; then
@@ -109,7 +109,7 @@ check_additions() {
     elif ! cmp -s "$file" "$ROOT/$file"; then
       die "the mirror has $ROOT/$file with other content than the bundle" "if that file is damaged, or no cluster needs it, delete it"
     fi
-  done < <(grep -v '/InRelease$' SHA256SUMS && grep '/InRelease$' SHA256SUMS)
+  done < <(grep -v '/InRelease$' SHA256SUMS && grep '/InRelease$' SHA256SUMS) # The signed index comes last.
   # $old and $had are the digest and the architectures that the mirror has under an image's name now: those of its last line in $ADDED.
   # A new image may take over the name, but only if it has all those architectures. In new_images, "-" stands for no old digest.
   while read -r folder name digest architectures; do
