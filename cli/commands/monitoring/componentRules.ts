@@ -1,4 +1,5 @@
 // Alert rules that `kubeadm-ha monitoring` writes for Prometheus. `series(metric, ...matchers)` selects a metric of this cluster.
+// The metric `up` is 1 while Prometheus can scrape a target, and otherwise 0. Every target has the label `host`.
 import { etcdMembersOf, quorumOf, nodesOf } from "../../../config/facts/topology";
 import type { NamedSpec } from "../../../config/schema/spec";
 import { maxEtcdQuotaShare } from "../status/limits";
@@ -16,6 +17,7 @@ export function componentRules(spec: NamedSpec): Rules {
   const latency = series(
     "apiserver_request_duration_seconds_bucket",
     ofApiServers,
+    // Watches and connections such as `kubectl exec` stay open on purpose.
     'verb!~"WATCH|CONNECT"',
   );
   // A host that does not answer at all is left to the alert HostUnreachable.
@@ -37,7 +39,8 @@ export function componentRules(spec: NamedSpec): Rules {
       ? existingEtcdRules(spec)
       : memberRules(spec, onReachableHost)),
     NodeNotReady: {
-      // Nodes that HostUnreachable or ApiServerDown explain do not count: a control plane node's kubelet uses the API server beside it.
+      // The controller manager only counts the nodes that are not Ready. The alert fires if they are more than the nodes whose host or API
+      // server is down, which have alerts of their own. (A control plane node's kubelet uses the API server beside it.)
       expr: `sum(${series("node_collector_unhealthy_nodes_in_zone")}) > (count(count by (host) (${series("up", `job=~"${jobs.host}|${jobs.apiServer}"`, `host=~"${nodes}"`)} == 0)) or vector(0))`,
       for: "5m",
       severity: "warning",
@@ -78,6 +81,7 @@ function memberRules(spec: NamedSpec, onReachableHost: string): Rules {
   const members = etcdMembersOf(spec).length;
   const quorum = quorumOf(members);
   const hasLeader = etcdHealthOf(spec);
+  // Each member that knows a leader reports 1, so the sum counts the working members. Without any answer, `or vector(0)` below gives 0.
   const working = `sum(${hasLeader})`;
   return {
     EtcdNoMajority: {
@@ -87,6 +91,7 @@ function memberRules(spec: NamedSpec, onReachableHost: string): Rules {
       summary: `{{ $value }} of ${members} etcd members have a leader, and ${quorum} are needed`,
     },
     EtcdMemberDown: {
+      // A member cannot be scraped or has no leader, while the others still have quorum. Otherwise EtcdNoMajority fires.
       expr: `(${series("up", ofJob(jobs.etcd))} == 0 ${onReachableHost} or ${hasLeader} == 0) and on () ${working} >= ${quorum}`,
       for: "3m",
       severity: "warning",
@@ -123,6 +128,7 @@ function existingEtcdRules(spec: NamedSpec): Rules {
       summary: "your etcd does not serve the API server",
     },
     EtcdMemberDown: {
+      // This metric comes from `kubeadm-ha status --metrics`, which the user must run regularly.
       expr: `${seriesOf(spec)(problemMetric, 'problem="EtcdMemberDown"')} == 1`,
       for: "1m",
       severity: "critical",

@@ -15,6 +15,7 @@ interface Panel {
 }
 
 const host = "{{host}}";
+/** PromQL for the 99th percentile of a histogram over five minutes, with one line for each value of the label `by`. */
 const percentile99 = (buckets: string, by: string): string =>
   `histogram_quantile(0.99, sum by (le, ${by}) (rate(${buckets}[5m])))`;
 
@@ -146,7 +147,7 @@ export function dashboard(spec: NamedSpec): unknown {
   const datasource = { type: "prometheus", uid: "${datasource}" };
   return {
     title: `Kubernetes cluster ${spec.name}`,
-    // Grafana refuses dots here.
+    // Grafana refuses a uid with dots, or with more than 40 characters.
     uid: `kubeadm-ha-${spec.name.replaceAll(".", "_")}`.slice(0, 40),
     schemaVersion: 39,
     refresh: "30s",

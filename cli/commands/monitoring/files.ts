@@ -39,6 +39,7 @@ export function monitoringFiles(
 function chartValues(spec: NamedSpec, alerts: readonly Alert[]): unknown {
   const etcd = etcdHostsOf(spec).map(({ address }) => address);
   return {
+    // The chart cannot find an external etcd, so it gets the addresses. An etcd that the user manages is not scraped.
     ...(etcd.length > 0 && { kubeEtcd: { endpoints: etcd } }),
     ...(spec.etcd.topology === "existing" && { kubeEtcd: { enabled: false } }),
     ...(!isKubeadmAddonEnabled(spec, "proxy") && { kubeProxy: { enabled: false } }),

@@ -1,5 +1,6 @@
 // Alert rules that `kubeadm-ha monitoring` writes for Prometheus. `series(metric, ...matchers)` selects a metric of this cluster. The
 // hosts write the metrics `kubeadm_ha_*` into a text file for the node exporter, and `kubeadm-ha status --metrics` prints `problemMetric`.
+// The metric `up` is 1 while Prometheus can scrape a target, and otherwise 0. `ofHosts` selects the hosts' node exporters.
 import { haproxyBackend } from "../../../components/render/loadBalancer/haproxy";
 import { portEntriesOf } from "../../../config/facts/forwardedPorts";
 import { hasGuards } from "../../../config/facts/guards";
@@ -19,10 +20,12 @@ import { host, namePattern, ofHosts, type Rule, type Rules } from "./rule";
 export function hostRules(spec: NamedSpec): Rules {
   const series = seriesOf(spec);
   const balancer = managedLoadBalancerOf(spec);
+  // `written` is when a host last wrote its text file, and `writers` are the hosts that must have such a file.
   const written = series("node_textfile_mtime_seconds", ofHosts);
   const writers = namePattern([...etcdHostsOf(spec), ...spec.controlPlanes]);
   const foundByStatus = (problem: string): string =>
     `${series(problemMetric, `problem="${problem}"`)} == 1`;
+  // This compares what is free with the total, on file systems that are real disks.
   const isLow = (free: string, all: string): string =>
     `${series(`node_filesystem_${free}`, 'fstype!~"tmpfs|overlay|squashfs|ramfs|iso9660"', ofHosts)} / ${series(`node_filesystem_${all}`)} < ${lowDisk.share}`;
   return {
@@ -45,7 +48,7 @@ export function hostRules(spec: NamedSpec): Rules {
     ...(hasGuards(spec) && guardRules(series)),
     ...(portEntriesOf(spec).length > 0 && {
       ForwardedPortDown: {
-        // A load balancer writes this metric every two minutes.
+        // The metric is 1 for each node that answers. A load balancer writes it every two minutes, so the alert waits for a second value.
         expr: `max without (node) (${series("kubeadm_ha_forwarded_port_up")}) == 0`,
         for: "3m",
         severity: "critical",
@@ -151,13 +154,15 @@ export function hostRules(spec: NamedSpec): Rules {
       summary: `the clock of ${host} is not synchronized`,
     },
     MetricsOutdated: {
+      // Either a host's text file is older than an hour, or a host that must write one answers and has none.
       expr: `time() - ${written} > 3600 or on (host) (${series("up", ofHosts, `host=~"${writers}"`)} == 1 unless on (host) ${written})`,
       for: "15m",
       severity: "warning",
       summary: `${host} does not update its metrics about certificates and backups`,
     },
     MaintenanceDue: {
-      // A reboot or a failed reading leaves a gap, which must not begin the three days again.
+      // The label `what` is updates, restarts or reboot. `max_over_time` bridges the gap that a reboot or a failed reading leaves, which
+      // would otherwise begin the three days again.
       expr: `max without (what) (max_over_time(${series("kubeadm_ha_waiting_for_maintenance")}[15m])) > 0`,
       for: "3d",
       severity: "warning",
@@ -172,7 +177,7 @@ function virtualIpRules(spec: NamedSpec, virtualIp: string): Rules {
   const holders = `count(${series("node_network_address_info", `address="${virtualIp}"`, ofHosts)})`;
   return {
     VirtualIpMissing: {
-      // A load balancer that does not answer may have the address.
+      // The alert is silent while a load balancer does not answer, because that host may have the address.
       expr: `absent(${holders}) unless on () ${series("up", ofHosts, `host=~"${balancers}"`)} == 0`,
       for: "1m",
       severity: "critical",
@@ -194,12 +199,15 @@ function guardRules(series: SeriesOf): Rules {
   const wasZero = (health: string): string => `min_over_time(${health}[3m]) == 0`;
   const scraped = series("up", `job=~"${jobs.host}|${jobs.apiServer}|${jobs.etcd}"`);
   const down = `${wasZero(scraped)} or ${wasZero(series("etcd_server_has_leader"))}`;
+  // Prometheus expands these templates, which turn the label `reason` into words.
   const reasons = Object.entries(takenOutReasons).map(
     ([reason, words]) => `{{ if eq $labels.reason "${reason}" }}${words}{{ end }}`,
   );
   return {
     ServerTakenOut: {
-      // A server that is down has an alert of its own. But for an API server that has taken itself out, that alert would not say why.
+      // A server that is down has an alert of its own, so `unless` leaves it out; `label_replace` copies `host` to `server` for that match.
+      // An API server that has taken itself out ("no-etcd") always counts, because its own alert would not say why.
+      // A server that a command holds out on purpose ("held") never counts.
       expr: `${takenOut('reason="no-etcd"')} or (${takenOut('reason!="held"')} unless on (server) label_replace(${down}, "server", "$1", "host", "(.*)"))`,
       for: "5m",
       severity: "warning",
@@ -219,7 +227,7 @@ function serverDown(series: SeriesOf): Rule {
   const isServer = [`proxy="${haproxyBackend}"`, 'server!~".*_unchecked"'];
   const up = series("haproxy_server_status", ...isServer, 'state="UP"');
   return {
-    // If another load balancer reaches the API server, the server is ready, and the fault is on the way.
+    // One load balancer sees the server down, and another sees it up. So the server is ready, and the fault is on the way.
     expr: `${up} == 0 and on (server) ${up} == 1`,
     for: "5m",
     severity: "warning",
@@ -227,7 +235,7 @@ function serverDown(series: SeriesOf): Rule {
   };
 }
 
-/** Traefik gives these three answers when it reaches no pod of an application. */
+/** Fires if over 5 % of the requests get 502, 503 or 504, which Traefik answers when it reaches no pod of an application. */
 function ingressErrors(series: SeriesOf): Rule {
   const rate = (...matchers: string[]): string =>
     `sum(rate(${series("traefik_entrypoint_requests_total", 'entrypoint=~"web|websecure"', ...matchers)}[5m]))`;

@@ -104,6 +104,7 @@ export function hostJobs(spec: NamedSpec): readonly ScrapeJob[] {
   if (balancer?.kind === "haproxy")
     list.push(httpJob(name, jobs.haproxy, loadBalancerHostsOf(spec), balancer.metrics.port));
   if (spec.ingress?.enabled) {
+    // The ports of the ingress come first among the forwarded ports, and Traefik runs on their nodes.
     const ingressNodes = forwardedPortsOf(spec)[0]?.nodes ?? [];
     list.push(httpJob(name, jobs.traefik, ingressNodes, ingressPorts.health));
   }
@@ -139,5 +140,6 @@ function withTls(verification: typeof issuedByCa | typeof selfSigned, job: Scrap
 /** Returns PromQL for the age of etcd's newest backup in seconds. A date in the future, from a wrong clock, counts as no backup. */
 export function backupAgeOf(spec: NamedSpec): string {
   const newest = seriesOf(spec)("kubeadm_ha_newest_backup_timestamp_seconds");
+  // `<=` drops the dates in the future. If none is left, `* 0` gives the year 1970, so the age is huge rather than missing.
   return `time() - (max(${newest} <= time() + ${dateTolerance / 1000}) or max(${newest}) * 0)`;
 }

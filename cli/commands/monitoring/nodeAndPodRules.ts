@@ -1,4 +1,6 @@
 // Alert rules that `kubeadm-ha monitoring` writes for Prometheus. `series(metric, ...matchers)` selects a metric of this cluster.
+// The metric `up` is 1 while Prometheus can scrape a target. In PromQL, `A and on () B` keeps A only if B has any result, and
+// `A unless on () B` only if B has none.
 import { podNetworkOf } from "../../../components/network/podNetwork";
 import { nodesOf } from "../../../config/facts/topology";
 import type { NamedSpec } from "../../../config/schema/spec";
@@ -12,12 +14,13 @@ export function nodeAndPodRules(spec: NamedSpec): Rules {
   const leading = (job: string): string =>
     `${series("leader_election_master_status", ofJob(job), `name="${job}"`)} == 1`;
   const noLeader = (job: Leader): Rule => ({
-    // Without the API nobody can be the leader.
+    // The API answers and etcd works, but nobody leads. Without the API or etcd, nobody could be the leader, and other alerts say so.
     expr: `${series("up", ofJob(jobs.endpoint))} == 1 and on () sum(${etcdHealthOf(spec)}) > 0 unless on () ${leading(job)}`,
     for: "2m",
     severity: "critical",
     summary: `no ${job} is the leader`,
   });
+  // This ending silences an alert while any node is not Ready, which has an alert of its own.
   const unlessNodesDown = `unless on () sum(${series("node_collector_unhealthy_nodes_in_zone")}) > 0`;
   const reachableNodes = `${series("up", ofHosts, `host=~"${namePattern(nodesOf(spec))}"`)} == 1`;
   const failedAtKubelets = series(
@@ -26,8 +29,10 @@ export function nodeAndPodRules(spec: NamedSpec): Rules {
     'subresource=~"log|exec|attach|portforward"',
     'code=~"5.."',
   );
-  // Each control plane node writes this metric every two minutes, if its API server answers. So the alerts wait for three values.
+  // This metric is 1 for each ready system pod, with the labels `app` and `node`. Each control plane node writes it every two minutes, if
+  // its API server answers. So the alerts wait six minutes, for three values.
   const podReady = (...matchers: string[]): string => series("kubeadm_ha_pod_ready", ...matchers);
+  // This selects the reachable nodes without a ready pod of an app. `label_replace` copies `node` to `host`, so that both sides match.
   const withoutPod = (app: string): string =>
     `${reachableNodes} unless on (host) label_replace(${podReady(`app="${app}"`)} == 1, "host", "$1", "node", "(.*)")`;
   const { daemonSets, needsKubeProxy } = podNetworkOf(spec);
@@ -64,6 +69,7 @@ export function nodeAndPodRules(spec: NamedSpec): Rules {
     },
     ...(withoutNetwork.length > 0 && {
       NodeNetworkDown: {
+        // If nobody reports any pod, every node would seem to lack one. So the metric must exist.
         expr: `(${withoutNetwork.join(" or ")}) and on () ${podReady()} ${unlessNodesDown}`,
         for: "6m",
         severity: "critical",
@@ -72,6 +78,7 @@ export function nodeAndPodRules(spec: NamedSpec): Rules {
     }),
     ...(isKubeadmAddonEnabled(spec, "dns") && {
       DnsDown: {
+        // Some pods are reported, but no ready pod of CoreDNS is among them.
         expr: `count(${podReady()}) unless on () ${podReady('app="kube-dns"')} == 1`,
         for: "6m",
         severity: "critical",
@@ -79,7 +86,7 @@ export function nodeAndPodRules(spec: NamedSpec): Rules {
       },
     }),
     PodRestarting: {
-      // The kubelet waits for up to five minutes between two starts.
+      // The kubelet waits for up to five minutes between two starts, so even a slow loop has more than two restarts in 20 minutes.
       expr: `max by (pod, node) (increase(${series("kubeadm_ha_pod_restarts_total")}[20m])) > 2`,
       for: "20m",
       severity: "warning",

@@ -15,6 +15,7 @@ const ifItFails = (part: string): Description => ({
 
 /**
  * `step:NAME` repeats one of the host's steps as `pulumi up` called it. The other actions are routines of the step `repair`.
+ * To "put aside" means to move files into a directory on the host, where they stay until the user deletes them.
  * `metadata` also runs a part of the step `reconcile-members`. That needs the API, so `metadata` waits until the host works.
  */
 const descriptions = {

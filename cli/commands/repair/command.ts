@@ -52,7 +52,9 @@ async function run(name: string, options: Options): Promise<void> {
   try {
     const stack = await readStack(options);
     const { spec } = stack.settings;
+    // The "patient" is the host as Pulumi's state describes it.
     const patient = patientOf(namedHost(stack.settings, name).host, await stack.state());
+    // This advice is printed if a signal, such as Ctrl-C, ends the command.
     const advice = `\nThe repair is not finished. Run \`kubeadm-ha repair ${name}\` again.\n`;
     const hosts = new StackHosts(stack, options.dryRun ? "" : advice);
     if (!options.dryRun) await hosts.lock("kubeadm-ha repair");
@@ -62,6 +64,7 @@ async function run(name: string, options: Options): Promise<void> {
       patient,
       options: { ...options, stack: options.stack ?? stack.name },
       report,
+      // With --json, standard output is kept for the report, so progress goes to standard error.
       say: options.json ? note : print,
       confirm: () =>
         confirm({

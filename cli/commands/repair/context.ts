@@ -24,7 +24,7 @@ export interface RepairContext {
   readonly confirm: () => Promise<void>;
 }
 
-/** Returns the control plane nodes that may be asked about the cluster. The damaged host comes last. */
+/** Returns the control plane nodes that may be asked about the cluster: those whose step `join` has run. The damaged host comes last. */
 export function controlPlanesToAsk({ spec, patient }: RepairContext): readonly HostSpec[] {
   const isPatient = ({ name }: HostSpec): number => Number(name === patient.name);
   return spec.controlPlanes

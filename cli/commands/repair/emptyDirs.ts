@@ -22,6 +22,7 @@ export async function lostEmptyDirs(
     hosts.run(name, "read-object", { API_PATH }, AbortSignal.timeout(15_000));
   const answer = await onFirstWorkingHost(controlPlanesToAsk(context), read).catch(ignoreFailure);
   const pods = answer?.printed ? (JSON.parse(answer.printed) as PodList).items : [];
+  // A pod keeps its files if the API still has it, and it is not being deleted.
   const survivingUids = new Set(
     pods.flatMap(({ metadata }) => (metadata.deletionTimestamp === undefined ? metadata.uid : [])),
   );

@@ -1,4 +1,5 @@
-// The read-only part of `kubeadm-ha repair`: it asks the host what fails there and what differs from the stack, and shows the answers.
+// The read-only part of `kubeadm-ha repair`: it asks the damaged host (the "patient") what fails there and what differs from the stack,
+// and shows the answers.
 import { setTimeout as pause } from "node:timers/promises";
 
 import { asFailure, Failure } from "../../../config/common/failure";
@@ -65,6 +66,7 @@ export async function findDifferences(context: RepairContext): Promise<HostAnswe
   return answer;
 }
 
+/** @param waitSeconds how long the host may wait for its parts to start; empty for no wait. */
 async function diagnoseHost(context: RepairContext, waitSeconds: string): Promise<Diagnosis> {
   const { hosts, patient } = context;
   const lostVoters = await askForLostVoters(context);
@@ -75,7 +77,7 @@ async function diagnoseHost(context: RepairContext, waitSeconds: string): Promis
   return { ...diagnosis, findings: withLostVoters(patient.name, diagnosis.findings, lostVoters) };
 }
 
-/** Asks all members of etcd, if the damaged host has a member. */
+/** Asks all members of etcd which voters they lack, if the damaged host has a member. `MEMBERS` is empty if it has none. */
 async function askForLostVoters({
   spec,
   hosts,

@@ -16,10 +16,11 @@ export interface Patient {
   readonly name: string;
   readonly isNode: boolean;
   readonly clusterId: string;
-  /** What the steps `diagnose` and `repair` need to know about the host. */
+  /** What the steps `diagnose` and `repair` need to know about the host. `MEMBERS` lists etcd's members, and is empty if it has none. */
   readonly values: Pick<Values<"repair">, "ROLE" | "ADDRESS" | "MEMBERS">;
   /** The hosts with an etcd member. */
   readonly members: readonly HostAddress[];
+  /** Pulumi's state. Its method `applied("w1-prepare")` returns the parameters with which that step last succeeded. */
   readonly applied: StackState;
   /** Returns the last successful call of one of the host's steps, such as `prepare`; `undefined` if the host has no such step. */
   callOf(step: string): RecordedCall | undefined;
@@ -70,7 +71,7 @@ function etcdMemberIn(
   return { name, address: machine.address };
 }
 
-/** Reads the call from the Command's outputs, which repeat the inputs of its last success. */
+/** Reads a step's command line and input from the outputs of its Pulumi resource, which repeat the inputs of its last success. */
 function callIn(
   { component, resources }: ClusterState,
   host: string,
@@ -86,22 +87,28 @@ function callIn(
 }
 
 function unfinishedWorkOf(applied: StackState, name: string): Patient["unfinished"] {
+  // A run records what it asks of each host when it begins, and again when it ends. `parts` names those whose two records differ.
   const { parts } = unfinishedOf(applied.runs, applied.runs.begun?.asked ?? {});
+  // A restore is unfinished if its snapshot was accepted (RESTORE is its id), and the final step `verify` has not seen that id yet.
   const restore = acceptedSource(applied).RESTORE;
   if (parts.size > 0 && restore !== undefined && restore !== applied.applied("verify")?.RESTORED)
     return "restore";
   return parts.has(name) && lagsBehind(applied, name) ? "change" : undefined;
 }
 
-/** Whether the last update of a node, or the last join of an etcd host, has other versions, settings or keys than the steps before it. */
+/** Whether a run has begun to change this host's versions, settings or keys, and has not reached the host's last step. */
 function lagsBehind(applied: StackState, name: string): boolean {
   const prepare = applied.applied(`${name}-prepare`);
   const update = applied.applied(`${name}-update`);
+  // A node's last step is `update`. An etcd host has none, and ends with `join`.
   const last = update ?? applied.applied(`${name}-join`);
+  // `stage` counts the changes of the cluster's keys, and KEYS_STAGE is the count that the host has got.
   const { stage = 0 } = JSON.parse(applied.keyRecord ?? "{}") as { stage?: number };
   if (last !== undefined && Number(last.KEYS_STAGE ?? 0) !== stage) return true;
   if (update === undefined)
     return prepare?.ETCD_VERSION !== applied.applied(`${name}-join`)?.ETCD_VERSION;
+  // CLUSTER_VERSION is only given to a worker whose kubelet is held at an older version. The node lags if `check-members`, an earlier
+  // step for the whole cluster, has another version, or if its own `prepare` has installed something that `update` has not applied.
   const version = update.CLUSTER_VERSION ?? update.KUBERNETES_VERSION;
   const shared = ["KUBERNETES_VERSION", "CONTAINERD_PACKAGE", "CONTAINERD_CONFIG"] as const;
   return (

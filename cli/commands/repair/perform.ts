@@ -1,5 +1,5 @@
-// Carries out the actions of `kubeadm-ha repair`. An action either repeats one of the host's steps as `pulumi up` called it, or is a
-// remedy: a routine of the step `repair`, such as `restart:kubelet`.
+// Carries out the actions of `kubeadm-ha repair` on the damaged host (the "patient"). An action either repeats one of the host's steps as
+// `pulumi up` called it, or is a remedy: a routine of the step `repair`, such as `restart:kubelet`.
 import { warningsIn } from "../../../components/programs/warnings";
 import type { Values } from "../../../components/steps/steps";
 import { assignments } from "../../../components/text/assignments";
@@ -16,9 +16,11 @@ export async function checkActions(
   context: RepairContext,
   actions: readonly Action[],
 ): Promise<void> {
+  // Only these two actions take an etcd member down: "etcd" replaces its data, and "containerd" ends all containers.
   const guarded = actions.filter((action) => action === "containerd" || action === "etcd");
   if (guarded.length === 0) return;
   const { spec, hosts, patient, say } = context;
+  // An etcd that the user manages may have a member on this host too, and must be able to do without it.
   if (guarded.includes("containerd")) await guardExistingEtcd(spec, hosts, patient.name, "restart");
   const values = { ...patient.values, REMEDIES: guarded.join(" "), ONLY_CHECK: "yes" } as const;
   for (const text of warningsIn(await hosts.run(patient.name, "repair", values)))
@@ -27,6 +29,7 @@ export async function checkActions(
 
 /** Writes or removes the host's marker of an unfinished repair. */
 export function setRepairMarker(context: RepairContext, point: "begin" | "end"): Promise<void> {
+  // The step writes the marker at every call, so a call without remedies does just that. The remedy "end" removes the marker.
   return applyRemedies(context, point === "end" ? "end" : "");
 }
 
@@ -37,6 +40,7 @@ export async function performAction(context: RepairContext, action: Action): Pro
   const step = stepOf(action);
   const call = step === undefined ? undefined : patient.callOf(step);
   if (call === undefined) return applyRemedies(context, action, valuesFor(patient, action));
+  // RUN_AGAIN is the advice in the step's error messages, which would otherwise tell the user to run `pulumi up` again.
   const RUN_AGAIN = `run \`kubeadm-ha repair ${patient.name}\` again`;
   await hosts.repeat(patient.name, { ...call, input: assignments({ RUN_AGAIN }) + call.input });
 }
@@ -50,13 +54,14 @@ async function applyRemedies(
   const values = { ...patient.values, REMEDIES, ...more };
   const result = await hosts.run(patient.name, "repair", values).catch(asFailure);
   const printed = result instanceof Failure ? result.printed : result;
+  // The step prints "aside", a tab and the directory.
   for (const [, directory = ""] of printed.matchAll(/^aside\t(.+)$/gm)) {
     if (!report.putAside.includes(directory)) report.putAside.push(directory);
   }
   if (result instanceof Failure) throw result;
 }
 
-/** Returns the parameters that a remedy needs, as the host's steps got them in the last runs. */
+/** Returns the parameters that a remedy needs. `applied.applied(NAME)` gives those with which the step NAME last succeeded. */
 function valuesFor({ name, values, applied }: Patient, action: Action): Partial<Values<"repair">> {
   if (action === "binaries") {
     const prepare = applied.applied(`${name}-prepare`);
@@ -70,6 +75,7 @@ function valuesFor({ name, values, applied }: Patient, action: Action): Partial<
   if (action !== "certificates" && action !== "credential") return {};
   const join = applied.applied(`${name}-join`);
   const update = applied.applied(`${name}-update`);
+  // A control plane node issues new certificates itself, with kubeadm's current configuration. A worker must join again.
   if (values.ROLE === "control-plane")
     return { KUBEADM_CONFIG: update?.KUBEADM_CONFIG ?? "", PATCHES: update?.PATCHES ?? "" };
   return {
@@ -79,10 +85,12 @@ function valuesFor({ name, values, applied }: Patient, action: Action): Partial<
   };
 }
 
+/** Makes sure that the Node exists, and gives it the labels and taints that the last run's step `reconcile-members` gave it. */
 async function applyMetadata(context: RepairContext): Promise<void> {
   const { hosts, patient } = context;
   await applyRemedies(context, "registration");
   const lastReconciliation = patient.applied.applied("reconcile-members") ?? {};
+  // NODES has a line for each node, which begins with its name. Only this host's line is passed on, so no other Node changes.
   const nodeLine = lastReconciliation.NODES?.split("\n").find((line) =>
     line.startsWith(`${patient.name} `),
   );

@@ -1,4 +1,5 @@
-// Chooses the gentlest actions that help a damaged host, for `kubeadm-ha repair`. actions.ts describes each action. No host is contacted.
+// Chooses the gentlest actions that help a damaged host (the "patient"), for `kubeadm-ha repair`. No host is contacted. actions.ts
+// describes each action: `step:NAME` repeats a step of `pulumi up`, and `metadata` restores the Node's labels and taints.
 import { Failure } from "../../../config/common/failure";
 import type { Difference, HostAnswer } from "../drift/hostAnswer";
 import { isManualUpgrade, stepsThatUndo } from "../drift/repair";
@@ -35,6 +36,7 @@ function restartOf(part: string): readonly string[] {
   return isLoadBalancer ? ["step:configure", `restart:${part}`] : [`restart:${part}`];
 }
 
+/** The actions for each cause that the diagnosis can name, given the part that fails. */
 const actionsForCause: Readonly<Record<RepairableCode, (part: string) => readonly string[]>> = {
   down: restartOf,
   stopped: restartOf,
@@ -44,7 +46,8 @@ const actionsForCause: Readonly<Record<RepairableCode, (part: string) => readonl
   credential: () => ["credential", "metadata"],
   certificate: () => ["certificates", "restart:etcd", ...staticPodRestarts],
   "lost-voter": () => ["etcd", "step:join"],
-  // The other members can only show their quorum under a leader that they count as a voter. The next diagnosis then finds `lost-voter`.
+  // A lost voter is an etcd member that other members no longer count. If it is the leader, another member must lead first, because the
+  // others can only show their quorum under a leader that they count. The next diagnosis then finds `lost-voter`.
   "lost-leader": () => ["leadership"],
   "node-missing": () => ["registration", "metadata"],
   "pod-network": () => ["pod-network"],
@@ -75,23 +78,25 @@ export function planRepair(
     if (isLeftToDiagnosis(difference)) continue;
     wanted.push(...stepsThatUndo(baseline, difference).map((step) => `step:${step}`));
   }
-  // A kubelet that starts registers a Node that was deleted meanwhile.
+  // A kubelet that starts registers its Node again if it was deleted meanwhile. That new Node lacks the stack's labels and taints.
   if (findings.some(({ part }) => part === "kubelet" || part === "containerd"))
     wanted.push("metadata");
   if (drift === undefined) wanted.push("step:prepare");
   if (allSteps) wanted.push(...actionNames.filter(stepOf), "metadata");
   if (putAside !== undefined) wanted.push(...forcedActionsFor(patient, putAside));
+  // `unfinished` lists the actions at which an earlier repair was interrupted. They are done again, with the steps that must follow them.
   if (unfinished !== undefined)
     wanted.push(...unfinished.flatMap((remedy) => actionsForDamage[remedy] ?? remedy), "metadata");
 
+  // Filtering the list of all actions also removes duplicates, and puts the actions in their proper order.
   const possible = actionNames.filter(
     (action) => wanted.includes(action) && appliesTo(patient, action),
   );
   const isHeldBack = (step: string): boolean =>
-    // Only a run checks that the control plane does not go back to an older minor version.
+    // After a manual upgrade, a repeated step could take the control plane back to an older minor version. Only a run checks for that.
     differences.some(({ difference }) => isManualUpgrade(difference)) ||
-    // An unfinished run may have brought another version, other keys or other settings of containerd. The previous update would not fit
-    // the packages and files that the host has by then.
+    // An unfinished run may have installed another version, other keys or other settings of containerd. The step as it was last applied
+    // would not fit the packages and files that the host has now.
     (patient.unfinished === "change" && versionedSteps.includes(step)) ||
     (patient.unfinished === "restore" && step !== "prepare");
   const leftToPulumi = possible.flatMap((action) => stepOf(action) ?? []).filter(isHeldBack);
@@ -106,6 +111,7 @@ function isLeftToDiagnosis({ kind, name, expected }: Difference): boolean {
   return kind === "credential" || (kind === "unit" && name === "kubelet" && expected === "active");
 }
 
+/** The actions for `--put-aside PART`. @throws Failure if the host lacks that part. `MEMBERS` is empty on a host without an etcd member. */
 function forcedActionsFor(
   patient: Patient,
   part: NonNullable<ForcedActions["putAside"]>,
@@ -120,7 +126,7 @@ function forcedActionsFor(
   ];
 }
 
-/** Whether an action applies to this host. A node's `join` is never repeated, because it resets a node that is no member. */
+/** Whether an action applies to this host. A node's `join` is never repeated, because it would reset a node that has left the cluster. */
 function appliesTo(patient: Patient, action: Action): boolean {
   const step = stepOf(action);
   if (action === "step:join") return !patient.isNode && patient.callOf("join") !== undefined;

@@ -33,6 +33,7 @@ export async function unfixableFailure(
   const { patient, options, report } = context;
   const host = patient.name;
   if (code === "no-quorum") {
+    // If other hosts see a quorum, this host is only cut off. Otherwise the user needs to know which data a restore could use.
     if (await othersSeeQuorum(context))
       return new Failure(cutOffFromEtcd.text, { host, fix: cutOffFromEtcd.fix });
     const inspecting = inspectMembers(context, new Date());
@@ -40,6 +41,7 @@ export async function unfixableFailure(
     return quorumFailure(report.withoutQuorum, patient.members.length);
   }
   if (!isRepairable(code)) {
+    // The fix for an interrupted `kubeadm-ha maintenance` is to run that command again, not this one.
     const again = code === "maintenance" ? "" : "; then run this command again";
     const unchanged = report.actions.length === 0 ? "; nothing was changed" : "";
     return new Failure(`a repair cannot cure that${unchanged}`, {
@@ -71,6 +73,7 @@ export function leftToPulumiFailure(
   plan: RepairPlan,
 ): Failure {
   const { name: host, unfinished, applied } = patient;
+  // Steps are held back for two reasons: an unfinished run, or else a version of kubeadm that somebody has installed by hand.
   if (unfinished === undefined) {
     return new Failure("has another version of kubeadm than the stack, so no step was repeated", {
       host,

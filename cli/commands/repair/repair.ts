@@ -12,7 +12,7 @@ import { planRepair, type ForcedActions, type RepairPlan } from "./plan";
 import { unfixableFailure, leftToPulumiFailure, obstacleIn, refuseDuringRestore } from "./refusals";
 import { runSmokeTest } from "./smokeTest";
 
-/** Returns the actions that may fix the host. `metadata` is left out: it needs the API, so it runs at the very end. */
+/** Returns the actions that may fix the host. `metadata` (the Node's labels and taints) is left out: it needs the API, so it runs last. */
 function remediesOf({ actions }: RepairPlan): readonly Action[] {
   return actions.filter((action) => action !== "metadata");
 }
@@ -22,6 +22,7 @@ export async function repair(context: RepairContext): Promise<void> {
   const { patient, options, report, say } = context;
   const diagnosis = await examine(context);
   const plan = await nextPlan(context, diagnosis, options);
+  // `leftToPulumi` are steps that the host needs, but that only `pulumi up` may repeat now.
   const isNeeded = plan.actions.length + plan.leftToPulumi.length > 0;
   if (options.dryRun) {
     report.state = isNeeded ? "planned" : "healthy";
@@ -29,10 +30,11 @@ export async function repair(context: RepairContext): Promise<void> {
     say(isNeeded ? "nothing was changed" : noFinding);
     return;
   }
+  // An interrupted repair leaves a marker on the host. If nothing is left to do, only that marker is removed.
   if (isNeeded) await carryOutPlans(context, plan).finally(() => showPutAside(context));
   else if (diagnosis.unfinished !== undefined) await setRepairMarker(context, "end");
   if (isNeeded) say(`${patient.name} works again`);
-  // Only the whole smoke test shows that containers start.
+  // The smoke test always runs, and throws if it fails. It returns false if it had to skip checks, and then proves less.
   const verdict = (await runSmokeTest(context))
     ? `${patient.name} needs no repair`
     : `nothing to repair was found on ${patient.name}, but the smoke test has not run completely`;
@@ -45,6 +47,7 @@ export async function repair(context: RepairContext): Promise<void> {
  * its marker of an unfinished repair, from which the next repair continues.
  */
 async function carryOutPlans(context: RepairContext, first: RepairPlan): Promise<void> {
+  // A repair that gives up has not been interrupted, so its marker goes. If no action is done yet, this repair has not written one.
   const giveUp = async (error: unknown): Promise<never> => {
     if (context.report.actions.some(({ done }) => done))
       await setRepairMarker(context, "end").catch(ignoreFailure);
@@ -59,6 +62,7 @@ async function carryOutPlans(context: RepairContext, first: RepairPlan): Promise
     if (plan.leftToPulumi.length > 0) await giveUp(leftToPulumiFailure(context, plan));
     const diagnosis = await examineAgain(context);
     if (diagnosis.findings.length === 0) break;
+    // Options such as --put-aside only apply to the first plan.
     plan = await nextPlan(context, diagnosis, {}).catch(giveUp);
   }
   if (context.report.actions.some(({ name }) => name === "metadata"))
@@ -87,12 +91,15 @@ async function nextPlan(
   const obstacle = obstacleIn(findings);
   if (obstacle !== undefined) throw await unfixableFailure(context, obstacle);
   const fullPlan = planRepair(patient, diagnosis, await findDifferences(context), demands);
+  // `report.actions` has the actions of all earlier plans, and none of them is tried twice.
   const isNew = (action: Action): boolean => report.actions.every(({ name }) => name !== action);
   const plan = { ...fullPlan, actions: fullPlan.actions.filter(isNew) };
   refuseDuringRestore(context, plan);
+  // The action "etcd" puts a member's data aside. Without quorum, the member could not get them back from the others.
   const noQuorum = findings.find(({ code }) => code === "no-quorum");
   if (noQuorum !== undefined && plan.actions.includes("etcd"))
     throw await unfixableFailure(context, noQuorum);
+  // If something is wrong and nothing is left to try, the repair gives up. A lost quorum then explains more than any other finding.
   const cause = noQuorum ?? findings[0];
   if (cause !== undefined && remediesOf(plan).length + plan.leftToPulumi.length === 0)
     throw await unfixableFailure(context, cause);
@@ -115,6 +122,7 @@ async function showPlan(
   if (plan.leftToPulumi.length > 0)
     say(`These steps are left to \`pulumi up\`: ${plan.leftToPulumi.join(", ")}.`);
   if (plan.actions.length === 0) return;
+  // `MEMBERS` is only set on a host with an etcd member. An etcd with one or two members needs all of them for its quorum.
   const isNeededForQuorum = patient.values.MEMBERS !== "" && patient.members.length <= 2;
   if (plan.actions.includes("containerd") && isNeededForQuorum)
     say("The API is unavailable meanwhile, because etcd has no member to spare.");

@@ -16,10 +16,12 @@ import { controlPlanesToAsk, type RepairContext } from "./context";
 export async function runSmokeTest(context: RepairContext): Promise<boolean> {
   const { spec, hosts, patient, options, report, say } = context;
   const planned = smokeTestParameters(spec);
+  // The stack file says which nodes are not in maintenance, and Pulumi's state (`patient.applied`) says which have joined.
   const inService = planned.NODE_NAMES.split("\n");
   const nodes = patient.applied.hosts.filter(
     ({ name, role, isMember }) => isMember && isKubernetesNode(role) && inService.includes(name),
   );
+  // In a run, the step `verify` does the smoke test. The stack file's values are only used if that step has never succeeded.
   const lastParameters = (patient.applied.applied("verify") ?? planned) as Values<"probe">;
   try {
     return await requireSmokeTest(spec, hosts, say, {
@@ -31,6 +33,7 @@ export async function runSmokeTest(context: RepairContext): Promise<boolean> {
     const statusAdvice = `see with \`${commandFor(options, "status")}\` whether another host is down too`;
     const advice = [statusAdvice];
     if (fix !== undefined) advice.push(`otherwise ${fix}`);
+    // Damaged data of containerd may only show in this test, so putting them aside is suggested, unless this repair has just done that.
     if (patient.isNode && !report.actions.some(({ name }) => name === "containerd")) {
       const forced = commandFor(options, "repair", patient.name, "--put-aside", "containerd");
       advice.push(`if no container starts on ${patient.name}, run \`${forced}\``);

@@ -26,6 +26,7 @@ export async function othersSeeQuorum(context: RepairContext): Promise<boolean> 
       )
       .catch(ignoreFailure),
   );
+  // The step prints a line "status MEMBER healthy ..." for each member that serves.
   return answers.some((printed) => /^status \S+ healthy /m.test(printed ?? ""));
 }
 
@@ -44,6 +45,7 @@ export async function inspectMembers(context: RepairContext, now: Date): Promise
       .catch(asFailure);
     if (printed instanceof Failure)
       return [printed.isUnreachable ? silent : { ...silent, from: "member", state: "unchecked" }];
+    // The step prints a line for each copy, which ends in "FROM STATE REVISION". FROM is "member" for the database, or else names a snapshot.
     const lines = printed.matchAll(/^\S+ (\S+) (intact|damaged|empty|unchecked) (\d+)$/gm);
     return [...lines].map(([, from = "", state, revision = "0"]) => ({
       host: name,
@@ -56,7 +58,7 @@ export async function inspectMembers(context: RepairContext, now: Date): Promise
   return { copies, restore: restoreFrom(copies, now) };
 }
 
-/** Picks the newest intact copy. In a tie, a member's data win, as in `newest_etcd_data`, with which `pulumi up` checks the choice. */
+/** Picks the intact copy with the highest revision. In a tie, a member's database beats a snapshot, as in the check of `pulumi up`. */
 function restoreFrom(copies: readonly EtcdCopy[], now: Date): RestoreSection | null {
   const [newest] = copies
     .filter(({ state }) => state === "intact")
@@ -77,6 +79,7 @@ export function quorumFailure({ copies, restore }: WithoutQuorum, memberCount: n
     ...copies.map((copy) => `    ${copy.host}: ${describe(copy)}`),
   ].join("\n");
   const silent = copies.filter(({ state }) => state === "unanswered").map(({ host }) => host);
+  // A member may come back if its database is intact, or if its host has not answered. If those are a quorum, no restore may be needed.
   const mayReturn = copies.filter(
     ({ from, state }) => state === "unanswered" || (from === "member" && state === "intact"),
   );

@@ -12,7 +12,7 @@ import { whyUnmovable } from "./volume";
 /** What calling a move off has to do. */
 export interface CallOffPlan {
   readonly move: Move;
-  /** Whether the move may have changed a PersistentVolume. */
+  /** Whether the claims must be bound to the source again, because the move may have changed a PersistentVolume. */
   readonly rebinds: boolean;
   /** Whether the source still has the data of all volumes. If not, the target's copies stay. */
   readonly hasSource: boolean;
@@ -28,7 +28,7 @@ export async function planCallOff(
 ): Promise<CallOffPlan> {
   const { from, to } = recorded;
   const deleted = deletedClaimsOf(inventory, recorded);
-  // The user may have meant to keep the directory of a deleted claim.
+  // Binding the volume of a deleted claim again could let Kubernetes delete its directory, which the user may have meant to keep.
   const volumes = recorded.volumes.map((volume) =>
     deleted.includes(volume.claim) ? retained(volume) : volume,
   );
@@ -58,6 +58,7 @@ export async function planCallOff(
       `finish it with ${site.command("move", claims[0] ?? "", "--to", to)}`,
     );
 
+  // Pods may have written to a `live` directory on the target. And a move that is bound to a good copy is safer finished than undone.
   const isLiveOnTarget = target.flat().includes("live");
   if (isLiveOnTarget || (isBoundToTarget && canFinish))
     throw refusal(`${to} has taken the data over`);
@@ -66,6 +67,7 @@ export async function planCallOff(
     const otherHolders = (await holdersOf(site, volumes)).flat();
     if (otherHolders.length === 0) throw refusal(`${from} no longer has the data`);
   }
+  // The claims point to the target, but its copy is gone. So pods may have run there, and the source only has the data from before.
   const losesWrites = isBoundToTarget && hasSource && !isVerified;
   return { move, rebinds: true, hasSource, losesWrites };
 }
@@ -93,8 +95,10 @@ export async function callOff(site: VolumeSite, plan: CallOffPlan): Promise<void
   const { move, rebinds, hasSource } = plan;
   // No claim may be bound to the target once the source's data can change again.
   if (rebinds) await claims.bind(move, "from");
+  // "put-back" makes the source's directories `live` again.
   if (site.hasNode(move.from)) await directories.change("put-back", move);
   if (hasSource) await claims.restart(move, "from");
+  // This deletes the cluster's record of the move. The target's copy goes last, and only if the source has the data.
   await claims.forget(move);
   if (!hasSource || !site.hasNode(move.to)) return;
   await directories.change("drop-copy", move).catch((error: unknown) => {
@@ -104,7 +108,10 @@ export async function callOff(site: VolumeSite, plan: CallOffPlan): Promise<void
   });
 }
 
-/** Reconstructs a move whose record a restore of etcd has removed, from the `outgoing` directories. Its target is unknown, and unused. */
+/**
+ * Reconstructs a move whose record a restore of etcd has removed, from the source's `outgoing` directories. The target is unknown, so `to`
+ * is empty. No node has that name, so calling the move off skips the target.
+ */
 export async function unrecordedMoveOf(
   site: VolumeSite,
   inventory: Inventory,

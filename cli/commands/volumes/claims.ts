@@ -22,7 +22,7 @@ export interface Move {
   readonly volumes: readonly MovingVolume[];
   /** How many of the volumes' pods ran before the move. */
   readonly running: number;
-  /** The application of each pod that was Ready before the move, as in `mayInterrupt`. */
+  /** The application of each pod that was Ready before the move, as `namespace/name`. */
   readonly ready: readonly string[];
 }
 
@@ -45,7 +45,7 @@ export interface Inventory {
   readonly pods: readonly PodWithClaims[];
   /** The moves that have begun, and not ended. */
   readonly moves: readonly Move[];
-  /** The UIDs of the claims that exist, and are not being deleted. */
+  /** The UIDs of the claims that exist, and are neither ephemeral nor being deleted. */
   readonly claims: ReadonlySet<string>;
 }
 
@@ -56,7 +56,7 @@ export interface PodCheck {
   readonly obstacles: Readonly<Record<string, string | null>>;
 }
 
-/** A line of the action `list`. */
+/** A line that the step prints for the action `list`. It has one of these fields. `isScratch` marks the claim of an ephemeral volume. */
 interface ListLine {
   readonly pod?: PodWithClaims;
   readonly volume?: PersistentVolume;
@@ -138,6 +138,7 @@ export class ClusterClaims {
     const { printed } = await onFirstWorkingHost(
       this.spec.controlPlanes.filter(({ maintenance }) => !maintenance),
       ({ name }) => this.hosts.run(name, "volume-claims", values),
+      // Another control plane node is only tried if this one cannot be reached.
       ({ isUnreachable }) => isUnreachable,
     );
     warningsIn(printed).forEach(warn);
@@ -149,6 +150,7 @@ function recordName({ volumes }: Move): string {
   return `kubeadm-ha-move-${volumes[0]?.object.metadata.name}`;
 }
 
+/** The PersistentVolumes of a move, as they must be for the data on the source ("from") or on the target ("to"). */
 function objectsOn(move: Move, side: "from" | "to"): PersistentVolume[] {
   return move.volumes.map(({ object, path, targetPath }) =>
     volumeAt(object, move[side], side === "to" ? targetPath : path),

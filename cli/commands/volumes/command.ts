@@ -83,6 +83,7 @@ function movingCommand(name: string, help: Help): Command {
 }
 
 interface Session {
+  /** The settings, and the access to the cluster's claims and to the nodes' directories. */
   readonly site: VolumeSite;
   /** Takes the cluster's lock. */
   lock(): Promise<unknown>;
@@ -121,6 +122,7 @@ async function runMove(claim: string, options: Options): Promise<void> {
     const isThere = inventory.volumes.some(
       (volume) => volume.claim === claim && volume.node === options.to,
     );
+    // A claim that is bound to the target still needs work if the cluster has the record of its unfinished move.
     return isThere && recordedMoveOf(inventory, claim) === undefined ? [] : [claim];
   });
 }
@@ -152,6 +154,7 @@ async function moveClaims(
   if (options.dryRun || staying.length === moves.length) return;
   const question = "This stops the pods of each volume until its data are copied. Go on?";
   await confirm({ cluster: site.spec, question, yes: options.yes, withoutTerminal: "go on" });
+  // The moves were planned without the cluster's lock, so `carryOutAll` plans each again before it begins.
   await session.lock();
   await carryOutAll(site, moves);
   if (staying.length > 0)
@@ -163,6 +166,7 @@ async function runCancel(claim: string, options: Options): Promise<void> {
   const { site } = session;
   await session.lock();
   const inventory = await site.claims.list();
+  // A restore of etcd may have removed the record of a move. Then the node's directories show that one had begun.
   const move = recordedMoveOf(inventory, claim) ?? (await unrecordedMoveOf(site, inventory, claim));
   if (move === undefined) return print(`${claim} has no unfinished move`);
   const plan = await planCallOff(site, inventory, move);

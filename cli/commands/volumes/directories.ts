@@ -41,10 +41,12 @@ export type Size = z.infer<typeof sizeSchema>;
 
 /** The actions that rename or delete directories, each with the side of the move on which it runs. */
 const changes = {
+  // The source goes from `live` to `outgoing` (put-aside) and `sent-to-NODE` (hand-over). Then it is `live` again, or deleted.
   "put-aside": "from",
   "hand-over": "from",
   "put-back": "from",
   "drop-source": "from",
+  // The target's copy goes from `incoming` to `verified` (approve) and `live` (activate), or is deleted.
   approve: "to",
   activate: "to",
   "drop-copy": "to",
@@ -88,6 +90,7 @@ export class Directories {
     // The first failure is the cause of the others.
     let cause: Failure | undefined;
     const fail = (failure: unknown): void => {
+      // Other values are a step's success, or a broken pipe, whose reason the step at that end reports.
       if (!(failure instanceof Failure)) return;
       cause ??= failure;
       sender.stop();
@@ -101,7 +104,7 @@ export class Directories {
       // The receiver must not see the end of a broken archive before the sender has said why it is broken.
       fail(await sender.failure);
     }
-    // A receiver that stops reading says why when it ends.
+    // If the receiver stops reading, the pipe breaks without a reason. The reason comes from `receiver.failure`, so both are awaited.
     const piped = pipeline(counted, receiver.input).catch(fail);
     await Promise.all([piped, receiver.failure.then(fail)]);
     if (cause !== undefined) throw cause;

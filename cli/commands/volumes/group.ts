@@ -28,6 +28,7 @@ export function groupOf(inventory: Inventory, claim: string): readonly LocalVolu
       "see `kubeadm-ha volumes list`",
     );
   let group = [first];
+  // Each round adds the other claims of the group's pods, until the group stops growing.
   for (;;) {
     const tied = new Set([claim, ...podsOf(inventory, group).flatMap(({ claims }) => claims)]);
     const wider = inventory.volumes.filter(

@@ -32,6 +32,7 @@ export interface ListedVolume {
 /** Lists the volumes, and asks their nodes for the data. */
 export async function listVolumes(site: VolumeSite, inventory: Inventory): Promise<ListedVolume[]> {
   const moving = inventory.moves.flatMap(({ volumes }) => volumes);
+  // Only the volumes that are not in an unfinished move, and that could be moved, are looked up on their nodes.
   const resting = inventory.volumes.filter(({ claim }) => !recordedMoveOf(inventory, claim));
   const movable = resting.filter((volume) => whyUnmovable(volume) === undefined);
   const nodes = [...new Set(movable.map(({ node }) => node))];
@@ -50,8 +51,10 @@ export async function listVolumes(site: VolumeSite, inventory: Inventory): Promi
   });
   const holders = await holdersOf(site, absent);
   for (const [i, volume] of absent.entries()) {
+    // The volume's node has either not answered (a Failure), or lacks the data (no entry).
     const isSilent = answerByClaim.get(volume.claim) !== undefined;
     const nodes = holders[i] ?? [];
+    // If the node is silent and nobody else has the data, its own failure stays as the volume's problem.
     if (!isSilent || nodes.length > 0)
       answerByClaim.set(volume.claim, misplacedDataFailure(site, volume, nodes, isSilent));
   }

@@ -21,6 +21,7 @@ export async function carryOutMove(site: VolumeSite, plan: MovePlan): Promise<vo
   const [claim = ""] = claimsOf(move.volumes);
   const say = (text: string): void => print(`${formatList(claimsOf(move.volumes))}: ${text}`);
   const begin = performance.now();
+  // The cluster keeps a record of the move until it ends, so that the same command can continue it after an interruption.
   if (!plan.isRecorded) {
     // A verified copy that an earlier move has left must go first. Once this move is recorded, that copy would count as its own.
     if (plan.toCopy.length > 0)
@@ -32,10 +33,12 @@ export async function carryOutMove(site: VolumeSite, plan: MovePlan): Promise<vo
       callOffAfter(site, move, asFailure(error)),
     );
   }
+  // From here on, the target has a verified copy. A failure no longer calls the move off, but asks the user to finish it.
   const finish = site.command("move", claim, "--to", move.to);
   try {
     say(`binding to ${move.to}`);
     await claims.bind(move, "to");
+    // This gives the copy the volume's real name, so that pods can mount it.
     await directories.change("activate", move);
     say(`starting the pods on ${move.to}`);
     await claims.restart(move, "to");
@@ -46,6 +49,7 @@ export async function carryOutMove(site: VolumeSite, plan: MovePlan): Promise<vo
       await directories.change("drop-source", move);
     }
     await claims.forget(move);
+    // The downtime is only known if this very call has stopped running pods.
     const knowsDowntime = !plan.isRecorded && plan.toCopy.length > 0 && move.running > 0;
     say(`now on ${move.to}${knowsDowntime ? `; the pods were down for at most ${seconds} s` : ""}`);
   } catch (error) {
@@ -58,6 +62,7 @@ export async function carryOutMove(site: VolumeSite, plan: MovePlan): Promise<vo
   }
 }
 
+/** Stops the pods, copies the data to the target, and compares both sides. */
 async function copyData(
   { claims, directories }: VolumeSite,
   { move, toCopy, bytes, files, room }: MovePlan,
@@ -65,12 +70,14 @@ async function copyData(
 ): Promise<void> {
   const copying = { ...move, volumes: toCopy };
   say(`stopping the pods on ${move.from}`);
+  // The source's directory is renamed first, so that the successors of the evicted pods cannot mount it.
   await directories.change("put-aside", copying);
   await claims.stop(move);
   say(`copying ${sizeText(bytes)} to ${move.to}`);
   let sent = 0;
   const countBytes = (part: number): void => {
     sent += part;
+    // The source may send more than it has announced. The limit is the target's room, plus the archive's headers with a margin of 64.
     if (sent <= room + (files + 64) * headerBytes) return;
     throw new Failure(
       `${move.from} sends more than the ${sizeText(room)} for which ${move.to} has room`,
@@ -82,6 +89,7 @@ async function copyData(
     await withProgress(progress, directories.copy(move, volume, countBytes));
   say(`flushing the copy to its disk, and comparing both sides`);
   for (const volume of toCopy) await withProgress("comparing", directories.verify(move, volume));
+  // These two renames mark the copy as verified, and then the source as sent.
   await directories.change("approve", copying);
   await directories.change("hand-over", copying);
 }
@@ -89,6 +97,7 @@ async function copyData(
 /** Waits until as many pods run and are Ready as before, but for no more pods than exist: the user may have scaled down meanwhile. */
 async function awaitPods({ claims, rules }: VolumeSite, { move, pods }: MovePlan): Promise<void> {
   if (rules.emergency) return;
+  // The applications that the user lets be interrupted (`mayInterrupt`) need not become Ready.
   const ready = move.ready.filter((application) => !rules.mayInterrupt?.includes(application));
   try {
     await claims.awaitPods(move, Math.min(move.running, pods), Math.min(ready.length, pods));
@@ -101,6 +110,7 @@ async function awaitPods({ claims, rules }: VolumeSite, { move, pods }: MovePlan
   }
 }
 
+/** Calls a move off after its copy has failed. @throws Failure with that cause, and with whether the pods have their data back. */
 async function callOffAfter(site: VolumeSite, move: Move, cause: Failure): Promise<never> {
   const [claim = ""] = claimsOf(move.volumes);
   const outcome = await site.claims

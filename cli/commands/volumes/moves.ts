@@ -40,10 +40,12 @@ export async function planMoves(
   claims: readonly string[],
   to: string | undefined,
 ): Promise<PlannedMove[]> {
+  // By node: the bytes that the moves planned so far will take, so that later moves do not count on the same room.
   const promised = new Map<string, number>();
   const planned: PlannedMove[] = [];
   for (const claim of claims) {
     const plan = await planMove(site, inventory, { claim, to, promised }).catch(asFailure);
+    // If this claim has an unfinished move, its refusal also says how to call that move off.
     const refusalOf = ({ problem, fix, host }: Failure): NonNullable<PlannedMove["refusal"]> => {
       const cancel = site.command("cancel", claim);
       const fixes = fix === undefined ? [] : [fix];
@@ -56,6 +58,7 @@ export async function planMoves(
       continue;
     }
     const { move, bytes, files, applications } = plan;
+    // An application "blocks" if stopping its pods is not allowed. One that only "waits" is left to `awaitClearance`.
     const blocked = blockingFailureOf(applications.filter(({ effect }) => effect === "blocks"));
     if (blocked === undefined) promised.set(move.to, (promised.get(move.to) ?? 0) + bytes);
     planned.push({
@@ -110,6 +113,7 @@ export async function carryOutAll(site: VolumeSite, moves: readonly PlannedMove[
 
 /** Plans a move again, and waits while only a starting pod is in the way, such as a pod of the move before. */
 async function awaitClearance(site: VolumeSite, request: MoveRequest): Promise<MovePlan> {
+  // 600 seconds is the default of the setting `readySeconds`.
   const deadline = Date.now() + (site.rules.readySeconds ?? 600) * 1000;
   let reported = "";
   for (;;) {

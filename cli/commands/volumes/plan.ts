@@ -1,5 +1,5 @@
 // Finds out what the move of a local volume still has to do, and whether that is safe, for `kubeadm-ha volumes move`. The cluster keeps a
-// record of an unfinished move, but a restore of etcd sets both that record and the PersistentVolume back. So only the nodes' directories
+// record of an unfinished move, but a restore of etcd rolls back both that record and the PersistentVolume. So only the nodes' directories
 // say where the data are: pods can mount a `live` directory. During a move, the source's is `outgoing` and then `sent-to-NODE`, and the
 // target's copy is `incoming` and then `verified`.
 // For example, with `sent-to-w2` on the source and `verified` on w2, nothing is left to copy, even if the move has lost its record.
@@ -57,10 +57,12 @@ export async function planMove(
   const toCopy = volumes.filter((_, i) => source[i]?.some(isUnsent));
   const sent = volumes.filter((volume) => !toCopy.includes(volume));
   const isLiveOnTarget = await checkSent(site, { from, to, sent, volumes, source, recorded });
+  // If the user has deleted a claim meanwhile, the move must be called off, unless the target has already taken over.
   if (recorded !== undefined && !isLiveOnTarget) refuseDeletedClaims(site, inventory, recorded);
 
   const allPods = podsOf(inventory, volumes);
   const pods = allPods.filter(({ isEnding }) => !isEnding);
+  // If the target has all data already, nothing needs to be measured, and no pod needs to be stopped.
   const { node, ...copy } =
     to !== undefined && toCopy.length === 0
       ? { node: to, room: 0, bytes: 0, files: 0, applications: [] }
@@ -111,6 +113,7 @@ async function copiesOnSource(
   recorded: Move | undefined,
 ): Promise<readonly (readonly string[])[]> {
   const from = volumes[0]?.node ?? "";
+  // A source that has left the stack file is not contacted, and counts as having nothing.
   if (!site.hasNode(from)) return [];
   const paths = volumes.map(({ path }) => path);
   const places = await site.directories.look(from, paths).catch(asFailure);
@@ -144,8 +147,9 @@ interface SentVolumes {
 }
 
 /**
- * Checks that the target has the data that have left the source. A verified copy may be left from a move that was called off. So it only
- * counts if the source has handed it over, or if this move has lost its source, and no other node has the data.
+ * Checks that the target has the data that have left the source. A `live` directory there always counts. A `verified` copy may be a stale
+ * leftover of a move that was called off. So it only counts if the source says `sent-to-TARGET`, or if the cluster has a record of this
+ * move and no node has other data.
  *
  * @returns whether pods can use any of these volumes on the target already.
  */

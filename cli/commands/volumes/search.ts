@@ -19,6 +19,7 @@ export async function holdersOf(
   const places = await inPool(nodes, (node) =>
     site.directories.look(node, paths).catch(ignoreFailure),
   );
+  // `places` has an entry for each node, and in it one for each volume. `bound` is the node that the PersistentVolume names.
   return volumes.map(({ node: bound }, i) => {
     const copiesOn = (node: string): readonly string[] =>
       places[nodes.indexOf(node)]?.[i]?.copies ?? [];

@@ -37,7 +37,7 @@ export async function chooseTarget(
   requirements: TargetRequirements,
 ): Promise<MoveTarget> {
   const { from, to, podCheck } = requirements;
-  // Without a pod, nothing says which taints the application tolerates.
+  // Without a pod, nothing says which taints the application tolerates, so only nodes that take ordinary pods are candidates.
   const nodes = podCheck.applications.length === 0 ? nodesForPods(site.spec) : nodesOf(site.spec);
   const others = nodes.filter(({ name, maintenance }) => name !== from && !maintenance);
   const names = to === undefined ? others.map(({ name }) => name) : [to];
@@ -59,6 +59,7 @@ async function checkNode(
   requirements: TargetRequirements,
 ): Promise<MoveTarget | string> {
   const { podCheck, paths, bytes, files, promised } = requirements;
+  // `null` means that the node can run the pods. A node without an entry is unknown to Kubernetes.
   const obstacle = new Map(Object.entries(podCheck.obstacles)).get(node);
   if (obstacle !== null)
     return `${node} cannot run the pods: ${obstacle ?? "it has not joined the cluster"}`;
@@ -82,8 +83,10 @@ async function checkNode(
   return `${node} has room for ${sizeText(Math.max(0, room))}${reserve}, and the data need ${sizeText(bytes)}`;
 }
 
+/** Whether a directory in this state is a copy that a move has made, and that no pod uses yet. */
 const isCopy = (name: string): boolean => name === "incoming" || name === "verified";
 
+/** The free bytes that volumes may take. On a file system that the kubelet shares, its reserve is left free. */
 function roomIn({ disk }: Place): number {
   return disk.freeBytes - (disk.isKubelets ? disk.bytes * kubeletsShare : 0);
 }

@@ -57,6 +57,7 @@ export function localVolumeOf(object: PersistentVolume): LocalVolume | undefined
     ({ key, operator }) => key === hostnameLabel && operator === "In",
   );
   const [node, ...others] = onHosts?.values ?? [];
+  // There must be exactly one term, with exactly one host.
   if (claimRef === undefined || node === undefined || terms.length + others.length > 1)
     return undefined;
   const path = (local ?? hostPath)?.path ?? "";
@@ -71,6 +72,7 @@ export function whyUnmovable({ object, path }: LocalVolume): string | undefined 
   if (metadata.annotations?.["pv.kubernetes.io/provisioned-by"] !== localPathProvisioner)
     return "local-path-provisioner has not created its volume, so kubeadm-ha does not know where another node would keep the data";
   // Root will rename and delete this directory, so only the provisioner's usual paths are accepted.
+  // Such a path is /srv/volumes/pvc-1f2e_shop_data: it has at least two parts, none begins with a dot, and the last begins with the name.
   const isUsual = /^(\/\w[\w.-]*){2,}$/.test(path) && /^pvc-[0-9a-f-]+$/.test(metadata.name);
   if (isUsual && posix.basename(path).startsWith(`${metadata.name}_`)) return undefined;
   return `its directory ${path} does not have the name that the provisioner usually gives`;
