@@ -47,7 +47,7 @@ export async function repair(context: RepairContext): Promise<void> {
  * its marker of an unfinished repair, from which the next repair continues.
  */
 async function carryOutPlans(context: RepairContext, first: RepairPlan): Promise<void> {
-  // A repair that gives up has not been interrupted, so its marker goes. If no action is done yet, this repair has not written one.
+  // A repair that gives up has not been interrupted, so its marker goes. But if no action is done yet, the marker is left as it is.
   const giveUp = async (error: unknown): Promise<never> => {
     if (context.report.actions.some(({ done }) => done))
       await setRepairMarker(context, "end").catch(ignoreFailure);

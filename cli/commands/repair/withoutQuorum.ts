@@ -26,7 +26,7 @@ export async function othersSeeQuorum(context: RepairContext): Promise<boolean> 
       )
       .catch(ignoreFailure),
   );
-  // The step prints a line "status MEMBER healthy ..." for each member that serves.
+  // The step prints a line "status ADDRESS healthy ..." for each member that serves.
   return answers.some((printed) => /^status \S+ healthy /m.test(printed ?? ""));
 }
 
@@ -45,7 +45,7 @@ export async function inspectMembers(context: RepairContext, now: Date): Promise
       .catch(asFailure);
     if (printed instanceof Failure)
       return [printed.isUnreachable ? silent : { ...silent, from: "member", state: "unchecked" }];
-    // The step prints a line for each copy, which ends in "FROM STATE REVISION". FROM is "member" for the database, or else names a snapshot.
+    // The step prints "HOST FROM STATE REVISION" for each copy. FROM is "member" for the database, or else names a snapshot.
     const lines = printed.matchAll(/^\S+ (\S+) (intact|damaged|empty|unchecked) (\d+)$/gm);
     return [...lines].map(([, from = "", state, revision = "0"]) => ({
       host: name,

@@ -25,10 +25,10 @@ export function futureCertificates(seen: Observations): readonly string[] {
     const describe = (what: string, begins: number | undefined): readonly string[] => {
       if (begins === undefined || !isInFuture(begins, now)) return [];
       const problem = `${what} only becomes valid in ${duration(begins * 1000 - now.getTime())}`;
-      // Only control plane nodes have the service that renews certificates.
+      // A control plane node renews its own certificates. A worker gets a new certificate by a repair.
       const renewal = isControlPlane ? renewalAdvice(host) : repairAdvice(host);
       // An etcd host's certificates got their dates on the machine that runs Pulumi, so the host's clock is not the cause.
-      // `answers` has no workers, so another host with a certificate that is not a control plane node must be an etcd host.
+      // `answers` has no workers, and load balancers have no certificates. That leaves the etcd hosts.
       const isEtcdHost = !isControlPlane && answers.has(host);
       const fix = isEtcdHost ? undefined : `when the host's clock is right, ${renewal}`;
       return [failureText(problem, fix, host)];

@@ -16,7 +16,7 @@ export function diskProblems(seen: Observations): readonly string[] {
     disks.flatMap((disk) => {
       const shortage = shortageOf(disk);
       if (shortage === undefined) return [];
-      // A node whose disk for volumes is low has measured its volumes. That answer came with the question about pending updates (`waiting`).
+      // A node whose disk for volumes is low has measured its volumes. `waiting` has that answer, beside the pending updates.
       const { largestVolumes = [] } = seen.waiting?.facts?.get(host) ?? {};
       const claims = (disk.mount === volumeMount ? largestVolumes : []).map(
         ({ claim, kib }) => `${claim} (${sizeText(kib * 1024)})`,

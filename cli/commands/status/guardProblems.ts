@@ -46,7 +46,7 @@ export function serversOutIn(answers: Answers, cluster: Cluster): readonly Serve
       const reports = allReports.filter(
         (report) => report.kind === kind && report.server === server.name,
       );
-      // An API server that takes itself out resets the connections of the load balancers. Their guards' reports only follow from that.
+      // An API server that takes itself out resets the connections of nginx, so the reports of nginx's guards only follow from that.
       const selfReports = reports.filter(({ reason }) => reason === "no-etcd");
       return reports.length === 0
         ? []

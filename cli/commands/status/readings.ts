@@ -49,7 +49,7 @@ export function readingsOf(spec: Spec, answers: Answers, cluster: Cluster): Read
     leaders.flatMap((leader) =>
       sources
         .flatMap((source) => source.leases?.filter(({ name }) => name === leader) ?? [])
-        // Each host computes a lease's age with its own clock. The lowest age is taken, so that a clock which is ahead raises no false alarm.
+        // Each host computes a lease's age with its own clock. The lowest age counts, so a clock that is ahead raises no false alarm.
         .sort((a, b) => (a.age ?? Infinity) - (b.age ?? Infinity))
         .slice(0, 1)
         .map((lease) => [leader, lease] as const),

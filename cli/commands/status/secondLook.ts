@@ -30,7 +30,7 @@ export function hostsInDoubt(
   );
   // If no host has answered, all of them have already had the longest time limit.
   if (reached.length === 0) return [];
-  // A host is known to be down if etcd has lost quorum, if its Node is not Ready, or if no API server reaches its kubelet (HTTP status 200).
+  // A host is known to be down if etcd has lost quorum, if its Node is not Ready, or if no API server reaches its kubelet.
   // The last sign only counts if the answers are not in doubt themselves.
   const isKnownDown = (host: string): boolean => {
     const kubeletStatuses = reached.flatMap(

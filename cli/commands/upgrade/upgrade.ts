@@ -109,7 +109,7 @@ export async function upgrade(wanted: string, options: UpgradeOptions): Promise<
   const question = "Only the last minor version can be rolled back. Go on?";
   await confirm({ cluster: spec, question, yes: options.yes, withoutTerminal: "refuse" });
 
-  // The cluster's lock is held across all runs, so that nobody gets in between. `lock.confirm` checks before each run that it is still ours.
+  // The cluster's lock is held across all runs, so that nobody gets in between. Before each run, `confirm` checks that we still have it.
   const lock = await hosts.lock("kubeadm-ha upgrade");
   const { configFile } = options;
   const flags = [...selected, ...(configFile === undefined ? [] : ["--config-file", configFile])];

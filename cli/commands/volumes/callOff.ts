@@ -58,7 +58,7 @@ export async function planCallOff(
       `finish it with ${site.command("move", claims[0] ?? "", "--to", to)}`,
     );
 
-  // Pods may have written to a `live` directory on the target. And a move that is bound to a good copy is safer finished than undone.
+  // Pods may have written to a `live` directory on the target. Claims that are bound to a verified copy there also count as taken over.
   const isLiveOnTarget = target.flat().includes("live");
   if (isLiveOnTarget || (isBoundToTarget && canFinish))
     throw refusal(`${to} has taken the data over`);

@@ -84,7 +84,7 @@ function idOf(key: string, packages: string): string {
   return sha256Of(key + packages).slice(0, 12);
 }
 
-/** Runs GnuPG with a temporary home directory, which is deleted afterwards. It asks for no passphrase, and its clock stands at `longAgo`. */
+/** Runs GnuPG with a temporary home directory, which is deleted afterwards. It uses no passphrase, and its clock stays at `longAgo`. */
 async function withGpg<T>(work: (gpg: Gpg) => Promise<T>): Promise<T> {
   const home = fs.mkdtempSync(path.join(tmpdir(), "kubeadm-ha-gpg-"));
   const options = [
