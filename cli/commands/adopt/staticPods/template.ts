@@ -144,10 +144,12 @@ function withLists(
 ): string[] {
   // Returns the common form of the lines from `n` on, if they are the same line once for each member.
   const listAt = (n: number, kind: string, members: readonly HostAddress[]): string | undefined => {
-    const run = lines.slice(n, n + members.length);
+    const nextLines = lines.slice(n, n + members.length);
     const forms = members.map((member) => {
       const line =
-        run.find((candidate) => withHostPlaceholders(candidate, member, kind) !== candidate) ?? "";
+        nextLines.find(
+          (candidate) => withHostPlaceholders(candidate, member, kind) !== candidate,
+        ) ?? "";
       return withHostPlaceholders(line, member, kind).replace(serverLine, `$1{{${kind}.name}}`);
     });
     const [form = ""] = forms;
