@@ -24,7 +24,8 @@ import { lossesText } from "./stackFileText";
 
 /**
  * Reads the cluster of the control plane node at `address`, and writes a Pulumi project and a stack file that describe the cluster. The
- * files are written last, and only if there is no obstacle and the user has accepted all losses.
+ * files are written last, and only if nothing prevents the takeover (an "obstacle"), and the user has accepted each "loss": a setting of
+ * the cluster that the stack file cannot express.
  *
  * @param address if it is missing, an existing stack file names the hosts, and the command rebuilds that stack's lost state.
  * @throws Failure
@@ -47,6 +48,7 @@ export async function adopt(address: string | undefined, options: AdoptOptions):
   const ownStack = await stackWithFile(logins, options);
   if (ownStack !== undefined) return adoptOwnCluster({ stack: ownStack });
   const stack = await planStack(project, options, questions);
+  // Without a terminal, this throws for all questions that could not be asked, before the slow reading of the cluster.
   questions.requireAnswers();
 
   const { etcdCaKey } = options;
@@ -96,6 +98,7 @@ async function stackWithFile(logins: Logins, options: AdoptOptions): Promise<str
   const stack = options.stack ?? (process.env["PULUMI_STACK"] || proposedStack);
   const fileName = stackFileName(path.basename(stack));
   if (!hasSettings(fileName)) return undefined;
+  // The file counts as this cluster's if its text has one of the host's IPv4 addresses. The split leaves only runs of digits and dots.
   const words = readFileSync(fileName, "utf8").split(/[^\d.]+/);
   const hasHost = logins.firstAddresses.some((address) => words.includes(address));
   if (hasHost && (await isReleased(logins.first))) {

@@ -14,6 +14,7 @@ const subnetKeys = ["podSubnet", "serviceSubnet"] as const;
 /** The cluster's values of the settings that an adoption cannot change, by their paths in the stack file. */
 export function unchangeableSettings(cluster: FoundCluster): Tree {
   const { configuration, version } = cluster;
+  // `direct` exists if clients use the only API server directly. An `undefined` in the result means that the setting must be absent.
   const direct = settingsWithoutLoadBalancer(cluster);
   const { host, port } = endpointIn(configuration);
   const networks = [
@@ -45,10 +46,13 @@ function basicSettings(cluster: FoundCluster): Tree {
   );
   return {
     name: nameIn(configuration),
+    // `pulumi destroy` must not erase an adopted cluster by accident.
     protect: true,
     kubernetes: { version },
     loadBalancer: { kind: "existing", endpoint: host, ...(port !== apiServerPort && { port }) },
+    // Without a load balancer, this replaces the `loadBalancer` of the line above.
     ...settingsWithoutLoadBalancer(cluster),
+    // With the plugin `none`, the user keeps managing the pod network. Networks that equal our defaults are left out.
     network: { ...Object.fromEntries(networks), cni: { plugin: "none" } },
     // With true, the stack would replace a ~/.kube/config that has only this cluster, whatever its user and namespace are.
     loginUserKubeconfig: false,
@@ -80,6 +84,7 @@ function settingsWithoutLoadBalancer({
   const { host } = endpointIn(configuration);
   return {
     loadBalancer: { kind: "none" },
+    // The node's address is the default endpoint, so only its name must be written out.
     ...(host !== controlPlanes[0]?.address && { endpoint: host }),
   };
 }

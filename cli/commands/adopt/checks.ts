@@ -36,7 +36,9 @@ export async function checkPlannedStackFile(
       ...fileConflicts,
       ...problems.flatMap((problem) => obstaclesOfProblem(problem, description)),
     ];
+  // `false` skips the check of local files, because some of them are not written yet.
   const settings = resolveSettings(file, false);
+  // The user's --set and --settings may have overridden a value that the takeover cannot change.
   const changes = Object.entries(unchangeableSettings(cluster))
     .filter(([path, value]) => valueAt(settings.spec, path) !== value)
     .map(([path, value]) =>
@@ -62,6 +64,7 @@ function validationProblems(file: StackFile, { files }: WholeDescription): reado
       throw error;
     }
   };
+  // The first validation includes the local files. If it only misses files that are still to be written, the second runs without files.
   const isUnwritten = ({ path }: Problem): boolean =>
     Object.hasOwn(files, String(valueAt(file.values, path)));
   const otherProblems = problems(true).filter((problem) => !isUnwritten(problem));
@@ -70,6 +73,7 @@ function validationProblems(file: StackFile, { files }: WholeDescription): reado
 
 /** Turns a problem of the stack file into an obstacle, unless an obstacle about the same setting or key has been reported already. */
 function obstaclesOfProblem({ path, message }: Problem, { findings }: WholeDescription): Finding[] {
+  // A problem with a key of the cluster has a path such as `pki["ca.key"]`. Any other path is that of an ordinary setting.
   const [, key] = /^pki\["(.+)"\]$/.exec(path) ?? [];
   if (key === undefined) {
     const asksForSetting = ({ kind, fix }: Finding): boolean =>
@@ -82,6 +86,7 @@ function obstaclesOfProblem({ path, message }: Problem, { findings }: WholeDescr
   const isReported = findings.some(
     ({ kind, what }) => kind === "obstacle" && what.includes(`/${key}`),
   );
+  // The message is "PROBLEM; FIX", and its fix is meant for somebody who has set the key by hand.
   const [what = ""] = message.split("; ");
   const fix =
     "kubeadm-ha only takes keys like those in kubeadm-ha/docs/operate/certificates.md#your-own-cas-and-keys; rotate that one in the cluster first";
@@ -105,7 +110,10 @@ async function preflightFindings(
   }
 }
 
-/** Splits a preflight's message into obstacles. The message lists what a host lacks, each item with its fix after a semicolon. */
+/**
+ * Splits a preflight's message into obstacles. The message has a heading such as "w1: does not meet…", and then a line "  - WHAT; FIX"
+ * for each thing that the host lacks. A message without such lines becomes one obstacle.
+ */
 function unmetRequirements(problem: string): Finding[] {
   const usualFix = "correct that on the host";
   const [heading = "", ...entries] = problem.split("\n  - ");

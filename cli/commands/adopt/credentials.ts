@@ -8,6 +8,7 @@ import { kubeletConf } from "./wayToApi";
 
 const adminsGroup = "kubeadm:cluster-admins";
 const rotatedCertificate = "/var/lib/kubelet/pki/kubelet-client-current.pem";
+/** A certificate that ends within so many days is an obstacle. A later end is only a note. */
 const soonDays = 30;
 
 /** Runs both checks. The result has only findings, and no settings. */
@@ -42,6 +43,7 @@ async function administratorFindings(cluster: FoundCluster): Promise<Finding[]> 
 async function kubeletFindings(host: FoundHost): Promise<Finding[]> {
   const text = (await host.readFiles([kubeletConf])).get(kubeletConf) ?? "";
   const [, data] = /^[ \t]*client-certificate-data: *["']?([\w+/=]+)/m.exec(text) ?? [];
+  // Without an embedded certificate, kubelet.conf names a file, and there is nothing to check.
   if (data === undefined) return [];
   const parsed = certificatesIn(Buffer.from(data, "base64").toString());
   const [certificate] = "value" in parsed ? parsed.value : [];

@@ -57,6 +57,7 @@ export async function describeCluster(
 ): Promise<WholeDescription> {
   const nodes = [...cluster.controlPlanes, ...cluster.workers];
   const parts: Description[] = [describeBasics(cluster), describeDualStack(cluster)];
+  // If kubeadm's configuration has no pod subnet, `planned` is the cluster with the one that the user has given.
   const planned = withPodSubnet(cluster, overrides);
   let isComplete = true;
   const add = async (work: Promise<Description>): Promise<void> => {
@@ -67,6 +68,7 @@ export async function describeCluster(
       parts.push({ settings: {}, findings: [obstacleOf(error)] });
     }
   };
+  // Each node's digest of its settings is taken before they are read, so that the takeover notices any later edit.
   const asking = forAllHosts(nodes, async (host) => [host.address, await digestOf(host)] as const);
   const digests = new Map(await withProgress("asking the nodes for their settings", asking));
   const readNodes = async (): Promise<void> => {
@@ -93,7 +95,7 @@ export async function describeCluster(
   };
 }
 
-/** Merges two trees. Unlike `merge`, it keeps a `null`, which removes a generated key later, and it joins lists. */
+/** Merges two trees. It joins lists, and keeps a `null`, which tells a later step to remove a key that kubeadm-ha would generate. */
 function combined(earlier: Tree, later: Tree): Tree {
   const both = (first: unknown, second: unknown): unknown => {
     if (isTree(first) && isTree(second)) return combined(first, second);

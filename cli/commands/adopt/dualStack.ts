@@ -56,6 +56,7 @@ export function familyRefusals(
   const pods = subnetsIn(configuration, "podSubnet");
   const isDual = isDualStack(configuration);
   const arePodsDual = pods.length > 1;
+  // Pods and Services must agree. A record without any pod subnet passes here, and podSubnet.ts asks the user for one.
   if (pods.length === 0 || arePodsDual === isDual)
     return isDual ? nodes.flatMap(addressRefusals) : [];
   const what = `only the cluster's ${pods.length > 1 ? "podSubnet" : "serviceSubnet"} has an IPv6 network, and kubeadm-ha needs one for both pods and Services, or for neither`;
@@ -103,6 +104,7 @@ export function describeDualStack({
   };
 }
 
+/** The networks in one of the record's values. IPv4 is the first, because `familyRefusals` refuses any other order. */
 function subnetsIn(configuration: Tree, key: keyof Subnets): string[] {
   return textAt(configuration, `networking.${key}`).split(",").filter(Boolean);
 }

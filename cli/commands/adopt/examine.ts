@@ -48,6 +48,7 @@ export async function examine(
   const description = await describeCluster(cluster, overrides, etcdCaKey);
   const text = stackFileText(description, logins, overrides);
   const file = plannedStackFile(text, stack, description.secrets);
+  // If a part of the cluster could not be described, the stack file is incomplete, and its check would report problems that are not real.
   const isChecked = isDescribable && description.isComplete;
   const findings = merged([
     ...nodeFindings,
@@ -55,6 +56,7 @@ export async function examine(
     ...(isChecked
       ? await checkPlannedStackFile(file, cluster, description, [logins.access, connections])
       : []),
+    // After an obstacle, a name in --ssh may be unused only because we have not logged in to its host.
     ...(obstacles.length === 0 && isChecked ? logins.unusedNames.map(unknownName) : []),
   ]);
   return { findings, isChecked, found: { cluster, description, text } };

@@ -10,6 +10,7 @@ import { textAt } from "./record";
 const fetchStackFileFix =
   "fetch Pulumi.STACK.yaml from git, or from the copy that `kubeadm-ha backup` has made, and run `kubeadm-ha adopt --stack STACK`";
 
+/** Files on a control plane node that reveal a feature of the lost stack. Only the first version of kubeadm-ha has `firstFormat`. */
 const files = {
   balancers: ["/etc/haproxy/haproxy.cfg", "/etc/nginx/nginx.conf"],
   backup: "/var/lib/kubeadm-ha/backup.env",
@@ -30,6 +31,7 @@ export async function describeFormerStack(
   const id = first && (await ownerOf(first));
   if (first === undefined || id === undefined) return { settings: {}, findings: [] };
   const record = await cluster.get("/api/v1/namespaces/kube-system/configmaps/kubeadm-ha");
+  // The cluster's record lists what the stack has applied, under keys such as `objects.pod-network` and `objects.addons`.
   const data = (record?.["data"] ?? {}) as Readonly<Record<string, string | undefined>>;
   const hasObjectsOf = (owner: string): boolean => (data[`objects.${owner}`] ?? "").trim() !== "";
   const hostFiles = await first.readFiles([
@@ -46,6 +48,7 @@ export async function describeFormerStack(
       findings: [obstacle(what, "follow kubeadm-ha/docs/operate/updating.md")],
     };
   }
+  // A feature that the cluster has (`isThere`) is lost, unless the user gives its setting again with --set or --settings.
   const lossUnlessSet = (setting: string, isThere: boolean, what: string): Finding[] =>
     isThere && !overrides.has(setting)
       ? [
@@ -123,6 +126,7 @@ async function installedBalancer(host: FoundNode): Promise<Finding[]> {
 
 /** Keeps each member's `generation`. With another generation, a node would count as a new machine, and be removed from the cluster. */
 function generationsIn(members: string): NonNullable<Description["entries"]> {
+  // Each line begins with a node's name and address. Its third field ends in a slash and the generation, whose default is 1.
   const lines = [...members.matchAll(/^(\S+) \S+ \S+\/(\d+) /gm)];
   return Object.fromEntries(
     lines.flatMap(([, name = "", number]) =>

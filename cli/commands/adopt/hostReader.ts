@@ -7,7 +7,7 @@ type File = readonly [path: string, text: string];
 
 /** Reads one host as root over SSH, for `kubeadm-ha adopt`. It caches the files that it has read, in memory only. */
 export class HostReader {
-  /** The files that match each pattern. */
+  /** The files that match each pattern. Promises are cached, so that checks which run at the same time share one read. */
   private readonly files = new Map<string, Promise<readonly File[]>>();
 
   /** @param run runs a script as the login user. */
@@ -32,7 +32,7 @@ export class HostReader {
     shell: HostShell,
     patterns: readonly string[],
   ): Promise<Map<string, string>> {
-    // A line break would make two patterns of one.
+    // Only absolute paths are read, so a caller may pass "". A line break would make two patterns of one.
     const wanted = [...new Set(patterns)].filter((pattern) => /^\/[^\n\0]*$/.test(pattern));
     const missing = wanted.filter((pattern) => !this.files.has(pattern));
     if (missing.length > 0) {

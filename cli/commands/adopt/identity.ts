@@ -31,13 +31,15 @@ export async function digestOf(host: FoundHost): Promise<string> {
 /**
  * Describes the section `adopt`.
  *
- * @param digests by address. They were taken before the hosts' settings were read, so that any later edit is noticed.
+ * @param digests by address. They were taken before the nodes' settings were read, so that any later edit is noticed. A host that has
+ *   none here, such as an etcd host, is asked now.
  */
 export async function describeIdentity(
   hosts: readonly FoundHost[],
   digests: ReadonlyMap<string, string>,
 ): Promise<Description> {
   const owners = await Promise.all(hosts.map(ownerOf));
+  // A cluster that kubeadm-ha already owns keeps its id. Only the hosts without an owner are listed for the takeover.
   const clusterId = owners.find((id) => id !== undefined) ?? randomBytes(8).toString("hex");
   const unmarked = await Promise.all(
     hosts

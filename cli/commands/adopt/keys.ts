@@ -20,6 +20,7 @@ export const describeKeys: Describer = async ({ configuration, controlPlanes }) 
   const authorities = authorityNames.filter(
     (name) => name !== "etcd/ca" || isStacked(configuration),
   );
+  // A CA has two files, such as ca.crt and ca.key. sa.pub is only checked, and does not go into the secret.
   const files = [...authorities.flatMap(pkiFileNamesOf), ...pkiFileNamesOf("sa")];
   const paths = [...files, "sa.pub"].map((file) => `${pkiDirectory}/${file}`);
   const read = await Promise.all(controlPlanes.map((host) => host.readFiles(paths)));
@@ -28,6 +29,7 @@ export const describeKeys: Describer = async ({ configuration, controlPlanes }) 
       host: name,
       text: read[i]?.get(`${pkiDirectory}/${file}`),
     }));
+  // The secret gets the first copy that exists. If the copies differ, that is an obstacle.
   const pki = Object.fromEntries(
     files.flatMap((file) => {
       const text = copiesOf(file).find((copy) => copy.text !== undefined)?.text;
@@ -93,6 +95,7 @@ function contentOf(file: string, text: string): string {
   return "value" in key ? publicText(key.value) : text;
 }
 
+/** Refuses a CA's file that has several different certificates, as during a rotation. */
 function bundleFindings(file: string, copies: readonly Copy[]): Finding[] {
   return copies.flatMap(({ host, text = "" }) => {
     const certificates = certificatesIn(text);
@@ -106,6 +109,7 @@ function bundleFindings(file: string, copies: readonly Copy[]): Finding[] {
   });
 }
 
+/** Refuses a sa.pub with any PEM block that is not the public half of sa.key. */
 function otherPublicKeys(privateKey: string, copies: readonly Copy[]): Finding[] {
   const key = privateKeyIn(privateKey);
   // The validation of the secret reports such a key.

@@ -37,6 +37,7 @@ export const describeLocalClients: Describer = async (cluster) => {
 async function findingsOf(cluster: FoundCluster, daemonSet: unknown): Promise<Finding[]> {
   const namespace = textAt(daemonSet, "metadata.namespace");
   const pod = valueAt(daemonSet, "spec.template.spec");
+  // Only a pod in the host's network can reach a proxy on the host's localhost.
   if (valueAt(pod, "hostNetwork") !== true || isForControlPlanes(pod)) return [];
   const containers = [...listAt(pod, "initContainers"), ...listAt(pod, "containers")];
   const sources = await Promise.all(
@@ -49,6 +50,7 @@ async function findingsOf(cluster: FoundCluster, daemonSet: unknown): Promise<Fi
   const isCalicos = mapPath(namespace, local.map) === calicoEndpoint;
   return [
     {
+      // A cluster without workers is only harmed when it gets one.
       kind: cluster.workers.length > 0 ? "obstacle" : "note",
       hosts: [],
       what: `the DaemonSet ${namespace}/${textAt(daemonSet, "metadata.name")} asks the API at ${local.host}, where a new worker has no proxy`,
@@ -61,6 +63,7 @@ async function findingsOf(cluster: FoundCluster, daemonSet: unknown): Promise<Fi
 function isForControlPlanes(pod: unknown): boolean {
   const role = "node-role\\.kubernetes\\.io/(control-plane|master)";
   const required = "affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution";
+  // In the JSON, the label is either a key of `nodeSelector`, and followed by a colon, or it is in a term with Exists or In.
   return new RegExp(`"${role}"(:|,"operator":"(Exists|In)")`).test(
     JSON.stringify([valueAt(pod, "nodeSelector"), valueAt(pod, required)]),
   );

@@ -12,6 +12,7 @@ import { isLoopback, replaceProxy } from "./refusals";
 
 /** Whether a name or an address leads a host to itself, as a line in its /etc/hosts may do. */
 export async function leadsToItself(host: FoundHost, name: string): Promise<boolean> {
+  // Only a real name must be resolved on the host. The script prints a line `NAME ADDRESS` for each address.
   if (name === "" || isIPv4(name) || isLoopback(name)) return isLoopback(name);
   const printed = await host.inspect("resolve-names", { NAMES: name });
   return printed.split("\n").some((line) => isLoopback(line.split(" ")[1] ?? ""));
@@ -29,7 +30,8 @@ export const describeLocalProxy: Describer = async ({ configuration, controlPlan
     async (node) => node.name !== name && (await leadsToItself(node, name)),
   );
   const local = nodes.filter((_, i) => isLocal[i]);
-  // A control plane node may ask its own API server. That is usual behind a load balancer which its backends cannot reach.
+  // A control plane node may ask its own API server. That is usual behind a load balancer which its backends cannot reach. We assume
+  // such a load balancer if the endpoint has the API server's own port, and at least one node resolves the name to another machine.
   const hasBalancer = port === apiServerPort && local.length < nodes.length;
   const proxied = local.filter(({ role }) => role === "worker" || !hasBalancer);
   const what = `the endpoint's name, ${name}, leads to the host itself (\`getent hosts ${name}\`), and so to no load balancer that a new node could use`;

@@ -44,8 +44,11 @@ export class Logins {
   private readonly pool = new Pool();
 
   private constructor(
+    /** The host that the user has named, with its login and its facts. */
     private readonly entry: SurveyedHost,
+    /** The key and the jump host. */
     readonly access: SshRoute,
+    /** The values of `--ssh`. */
     private readonly targets: ReadonlyMap<string, Target>,
     private readonly context: SetupContext,
   ) {
@@ -94,6 +97,7 @@ export class Logins {
 
   /** Logs in to the hosts that have not been reached yet, and returns all. @throws Failure with the problems of all hosts. */
   async reach(hosts: readonly WantedHost[]): Promise<FoundHost[]> {
+    // `targetOf` comes before the filter, so that the names of hosts that are reached already count as used too.
     const wanted = hosts
       .map((host) => ({ ...host, target: this.targetOf(host) ?? { host: host.address } }))
       .filter(({ address }) => !this.readers.has(address))
@@ -123,6 +127,7 @@ export class Logins {
     return reader;
   }
 
+  /** Returns what `--ssh` says for a host, and records its name and address for `unusedNames`. */
   private targetOf({ name, address }: WantedHost): Target | undefined {
     this.usedNames.add(name).add(address);
     return this.targets.get(name) ?? this.targets.get(address);
@@ -133,6 +138,7 @@ export class Logins {
       const result = await this.pool.run(() =>
         this.context.connections.run(this.access, login, script),
       );
+      // ssh exits with 255 if the connection has failed.
       if (result.code === 255) throw cannotConnect(this.access, login, result.stderr);
       return result;
     });
@@ -142,6 +148,7 @@ export class Logins {
 /** Checks that the host has the expected address. Another machine may answer at a private address, and `--ssh` may be mistyped. */
 function wrongMachineFailures({ name = "", address = "", login, facts }: SurveyedHost): Failure[] {
   const has = facts.addresses.map((entry) => entry.address);
+  // The facts list IPv4 addresses, so a host that is known by a DNS name cannot be checked.
   if (has.includes(address) || !ipv4.safeParse(address).success) return [];
   const problem = `${targetText(login)} is not ${name}: it has ${has.join(", ")}, but not ${address}`;
   return [new Failure(problem, `name the right machine with --ssh ${name}=[USER@]ADDRESS[:PORT]`)];

@@ -64,6 +64,7 @@ async function podsOutside(cluster: FoundCluster, subnet: string): Promise<Findi
   const networks = subnet.split(",").map((network) => new Netmask(network));
   const outside = listAt(pods, "items")
     .filter((pod) => valueAt(pod, "spec.hostNetwork") !== true)
+    // With dual stack, the second of a pod's addresses is its IPv6 address.
     .flatMap((pod) => [textAt(pod, "status.podIP"), textAt(listAt(pod, "status.podIPs")[1], "ip")])
     .filter((address) => isIPv4(address) || (networks.length > 1 && isIPv6(address)))
     .filter((address) => !networks.some((network) => network.contains(address)));

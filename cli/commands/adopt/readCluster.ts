@@ -66,6 +66,7 @@ export async function readCluster(
   const nodes = nodesIn(list);
   const version = versionIn(record);
   const configuration = withImpliedEndpoint(withCanonicalSubnets(record), nodes);
+  // A node is unfit if it is not Ready, for example, or has no containerd. It gets an obstacle, and we do not log in to it.
   const fitNodes = nodes.filter((node) => unfitNode(node).length === 0);
   const recordObstacles = recordRefusals(configuration, nodes);
   const nodeObstacles = [
@@ -102,6 +103,8 @@ export async function readCluster(
     configuration,
     nodes.filter(({ role }) => role === "control-plane"),
   );
+  // The login to the first host is reused for its Node, unless the user has named the endpoint, which may lead to any node. Without a
+  // load balancer the endpoint is this very node, so "" turns that exception off.
   logins.identifyFirst(first, isDirect ? "" : endpointIn(configuration).host);
   const ordered = [first, ...fitNodes.filter((node) => node !== first)];
   let hosts: readonly FoundHost[];
@@ -126,6 +129,7 @@ export async function readCluster(
   return { cluster, isDescribable: nodeObstacles.length === 0, findings };
 }
 
+/** Refuses a host that kubespray has set up, or that is no control plane node of kubeadm. */
 async function foreignHostObstacle(host: FoundHost): Promise<Finding | undefined> {
   const needed = [apiServerManifest, "/etc/kubernetes/admin.conf"];
   const files = await host.readFiles([...needed, ...kubesprayFiles]);

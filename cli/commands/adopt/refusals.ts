@@ -48,7 +48,7 @@ export function recordRefusals(configuration: Tree, nodes: readonly NodeFacts[])
 function versionRefusals(version: string): Finding[] {
   const { lowest, highest } = supportedMinors;
   const { major = 0, minor = 0 } = parse(version) ?? {};
-  // The check of the new stack file refuses the unknown minor version, unless the user has allowed it.
+  // `unknownMinor` is the one after the highest supported version. It passes here, because the user can allow it in the stack file.
   if (major === 1 && minor >= lowest && minor <= unknownMinor) return [];
   return [
     obstacle(
@@ -63,6 +63,7 @@ function versionRefusals(version: string): Finding[] {
 /** Why no stack file can have the record's endpoint. */
 export function endpointRefusals(configuration: Tree, nodes: readonly NodeFacts[]): Finding[] {
   const controlPlanes = nodes.filter(({ role }) => role === "control-plane");
+  // A cluster with one control plane node may use that node as its endpoint.
   if (isWithoutLoadBalancer(configuration, controlPlanes)) return [];
   const { host } = endpointIn(configuration);
   const fix = `put a load balancer or a DNS name in front of the API servers, ${converting("A proxy on localhost", withEndpoint)}; or ${moveWorkloads}`;
@@ -169,7 +170,7 @@ export function versionDifferences(version: string, nodes: readonly NodeFacts[])
   return nodes
     .filter((node) => node.version !== version)
     .map((node) => {
-      // A kubelet can store any text there, and the fixes below put it into commands for the control planes.
+      // A kubelet can store any text as its version, and the fixes below put that text into commands for the control plane nodes.
       if (!/^\d+\.\d+\.\d+([-+][\w.+-]+)?$/.test(node.version)) {
         return obstacle(
           "what the Node reports as its kubelet's version is no version",
@@ -189,6 +190,7 @@ export function versionDifferences(version: string, nodes: readonly NodeFacts[])
           ...(isNewer && { fix }),
         };
       }
+      // A newer kubelet means that the control plane must be upgraded. An older kubelet must follow the control plane.
       const install = installCommand(version, "kubeadm", "kubelet", "kubectl");
       const follow = whileDrained(
         `put v${minorOf(version)} into apt's source of pkgs.k8s.io, run \`apt-get update && ${install} && kubeadm upgrade node\``,

@@ -13,6 +13,7 @@ import type { Finding } from "./description";
 import type { Logins } from "./logins";
 import { linesOf } from "./report";
 
+/** The comments that the stack file gets above these settings. */
 const comments = {
   name: "kubeadm's clusterName. It cannot change.",
   protect: "`pulumi destroy` refuses to erase the cluster.",
@@ -46,11 +47,13 @@ export function stackFileText(
   const etcd = isTree(settings["etcd"]) ? settings["etcd"] : {};
   const described = {
     ...settings,
+    // What the hosts' logins have in common goes into the section `ssh`.
     ssh: commonLogin(hosts.map((host) => logins.loginOf(host))),
     ...(members.length > 0 && { etcd: { ...etcd, hosts: members } }),
     controlPlanes: listOf("control-plane"),
     workers: listOf("worker"),
   };
+  // `withAccess` adds the SSH key and the jump host with which we have logged in.
   const all = withAccess(overrides.applyTo(described), logins.access);
   return stackText(inOrder(withConflictsAllowed(all)), docsDirectory(), comments);
 }

@@ -38,7 +38,9 @@ async function checkMembers(first: FoundHost, hosts: readonly FoundHost[]): Prom
   const printed = await first.inspect("list-stacked-members", { ADDRESS: first.address });
   const members = memberListSchema.safeParse(jsonIn(printed)).data?.members;
   if (members === undefined) return [unchecked(subject, "etcd's answer has no members")];
+  // This command is not run. The fixes print it for the user.
   const etcdctl = `kubectl -n kube-system exec etcd-${first.name} -- etcdctl --cacert ${pkiDirectory}/ca.crt --cert ${pkiDirectory}/healthcheck-client.crt --key ${pkiDirectory}/healthcheck-client.key member`;
+  // `matched` has each host's member, found by its peer URL or else by its name, or `undefined`.
   const matched = hosts.map(
     (host) =>
       members.find(({ peerURLs }) => peerURLs.includes(peerUrlOf(host))) ??

@@ -41,6 +41,7 @@ async function controlPlaneFindings(host: FoundNode): Promise<Finding[]> {
     ];
   }
   const findings: Finding[] = [];
+  // Lines that are commented out do not count, and the last of several flags wins.
   const advertised = [...manifest.matchAll(/^[^#\n]*--advertise-address=([\w.:]+)/gm)].at(-1)?.[1];
   if (advertised !== undefined && advertised !== host.address) {
     findings.push(
@@ -51,6 +52,7 @@ async function controlPlaneFindings(host: FoundNode): Promise<Finding[]> {
       ),
     );
   }
+  // A file counts as mounted by a static pod if any manifest names its directory.
   const pods = [...(await host.readFiles([`${manifestsDirectory}/*`])).values()].join();
   const balancers = [...(await host.readFiles(balancerFiles)).keys()].filter(
     (path) => !pods.includes(posix.dirname(path)),
@@ -71,6 +73,7 @@ async function workerFindings(host: FoundNode, endpoint: string): Promise<Findin
       obstacle(what, "kubectl label node NODE node-role.kubernetes.io/control-plane=", hosts),
     ];
   }
+  // This is the host in the kubeconfig's `server`. If none is found, the kubelet counts as using the endpoint.
   const [, server = endpoint] =
     /^\s*server: *["']?https:\/\/([\w.-]+)/m.exec(files.get(kubeletConf) ?? "") ?? [];
   if (server.toLowerCase() === endpoint) return [];

@@ -33,6 +33,7 @@ export async function certificatesOf(host: FoundHost): Promise<CertifiedNode["ce
   );
 }
 
+/** The names and addresses in a certificate. Node.js gives them as one text, such as "DNS:cp1, IP Address:10.0.0.1". */
 function namesIn(certificate: X509Certificate | undefined): readonly string[] {
   const names = (certificate?.subjectAltName ?? "").matchAll(
     /(?:^|, )(?:DNS|IP Address):([\w.:*-]+)/g,
@@ -58,13 +59,19 @@ function hasWildcardFor(names: readonly string[], host: string): boolean {
   return names.includes(host.replace(/^[^.]+/, "*"));
 }
 
-/** Returns the part of kubeadm's ClusterConfiguration that lists the names which the certificates have, and which new ones would lack. */
+/**
+ * Returns the part of kubeadm's ClusterConfiguration that lists the names which the certificates have, and which new ones would lack.
+ *
+ * @param record the ClusterConfiguration in the ConfigMap kubeadm-config. Its names are not copied, only compared with the certificates.
+ */
 export function certificateNameSettings(
   nodes: readonly CertifiedNode[],
   kubeadmCluster: KubeadmCluster,
   record: Tree,
   report: Report,
 ): Tree {
+  // Returns the names in the certificate `file` of any node, without those that a new certificate gets anyway (`defaultNames`).
+  // `path` is where the record lists the extra names of that certificate.
   const extraNames = (
     file: string,
     path: string,
@@ -94,9 +101,11 @@ export function certificateNameSettings(
     "kubernetes.default",
     service,
     `${service}.${kubeadmCluster.dnsDomain}`,
+    // The Service `kubernetes` has the first address of the service subnet.
     addressIn(kubeadmCluster.serviceSubnet, 1),
     endpointHostOf(kubeadmCluster),
   ]);
+  // `etcdEndpoints` is only set if etcd is not stacked. kubeadm then issues no certificates for etcd.
   const extraEtcdNames = (kind: string): readonly string[] =>
     kubeadmCluster.etcdEndpoints
       ? []
@@ -125,6 +134,7 @@ export function reportRenewals(
   const missing = [endpointHostOf(kubeadmCluster), "127.0.0.1", ...certSANs].filter(
     (name) => !presentNames.includes(canonicalAddress(name)),
   );
+  // Clients cannot be using an endpoint for which the certificate is not valid, so the endpoint in the ConfigMap must be wrong.
   if (
     presentNames.length > 0 &&
     missing.includes(endpointHostOf(kubeadmCluster)) &&
@@ -145,6 +155,7 @@ export function reportRenewals(
   }
   // The first run renews each certificate that would expire before the stack's next regular renewal.
   const limit = Date.now() + (validityHours - earlyRenewalHours) * 3_600_000;
+  // Two kinds are left out: an API server's certificate that is replaced anyway, and those for an etcd that is not stacked.
   const due = [...certificates]
     .filter(
       ([file, { validTo }]) =>
@@ -158,6 +169,8 @@ export function reportRenewals(
       `these certificates are renewed, and then ${validity}; copies of the old ones stay valid: ${due.join(", ")}`,
     );
   }
+  // Before Kubernetes 1.36, we restart an API server whose certificate is renewed, so that it also gets a new loopback certificate.
+  // The controller manager and the scheduler have their certificates in kubeconfigs, such as scheduler.conf.
   return [
     ...(due.includes("apiserver.crt") && minor(kubeadmCluster.kubernetesVersion) < 36
       ? (["kube-apiserver"] as const)

@@ -50,6 +50,7 @@ export const describeControlPlanes: Describer = async (cluster) => {
   const findings = new Findings();
   const recorded = recordedSettings(cluster, findings.about());
   const read = await readControlPlaneNodes(cluster, findings);
+  // `read` is undefined if a node could not be read. The findings then say why.
   const description = read && (await describeManifests(cluster, read, recorded, findings.about()));
   return { settings: {}, ...description, findings: findings.all };
 };
@@ -68,13 +69,15 @@ async function describeManifests(
   const running = planes.flatMap((plane) => plane.running);
   reportUnusedRecord(cluster, running, report);
   files.reportUnequal(report);
+  // `folder` has the files that a node already has in the directory of the stack's files, as after `kubeadm-ha release`.
   const pki = encryptionKeys(
     intended.flatMap(({ changes }) => changes.map(({ intent }) => intent)),
     planes.map(({ folder }) => folder),
     report,
   );
 
-  // These are the shared settings that need no patch.
+  // The following builds `unpatched`, the shared settings that need no patch. Only a kubeadm of the cluster's version can tell the
+  // default image of a stacked etcd.
   const nodeWithSameVersion = planes.find(({ plain }) => plain.kubeadmVersion === version);
   const certificateNames = certificateNameSettings(planes, frame, cluster.configuration, report);
   const images = imageSettings(
@@ -91,15 +94,18 @@ async function describeManifests(
       intended.flatMap(({ extras }) => extras),
       version,
     ),
+    // `own` has the values that differ from our defaults, and `all` has every value.
     certificates: certificates.own,
   });
 
+  // The second rendering shows what is left for patches.
   const edited = await Promise.all(
     intended.map((plane) => withEdits(plane, unpatched, commonExtras)),
   );
   const commonEdits = commonEditsOf(edited.map(({ edits }) => edits));
   const shared = {
     ...unpatched,
+    // Here "plain" selects the files that have no secret.
     ...withoutEmpty({ patches: patchesOf(commonEdits), files: files.of("plain") }),
   };
 
@@ -178,6 +184,7 @@ async function intendedChanges(
   for (const manifest of running) {
     const defaultPod = plain.of(manifest.component);
     const intent = intentOf(manifest, defaultPod, frame.etcdEndpoints === undefined, report);
+    // The files that the flags name, such as an audit policy, are added to `files`, and the flags then name the stack's copies.
     const moved = await moveFiles(host, intent, files, report);
     sources.push(...moved.sources);
     changes.push({

@@ -26,7 +26,11 @@ const emptyValues = new Map<string, unknown>([
   ["resources", {}],
 ]);
 
-/** Converts a Pod to keyed form: each list in `mergeKeys` becomes an object. Null fields and `emptyValues` are left out. */
+/**
+ * Converts a Pod to keyed form: each list in `mergeKeys` becomes an object. Null fields and `emptyValues` are left out.
+ *
+ * @param name the key under which `value` stands in its parent, such as `env`. Only the recursion passes it.
+ */
 export function keyed(value: unknown, name = ""): unknown {
   if (Array.isArray(value)) {
     const items = value.map((item) => keyed(item));
@@ -50,6 +54,7 @@ function unkeyed(value: unknown, name = ""): unknown {
   const key = mergeKeys.get(name);
   if (key === undefined) return Object.fromEntries(entries.map(([k, v]) => [k, unkeyed(v, k)]));
   return entries.map(([id, item]) => ({
+    // The keys of an object are strings, but `containerPort` must be a number.
     [key]: name === "ports" ? Number(id) : id,
     ...(item === null ? { $patch: "delete" } : (unkeyed(item) as Tree)),
   }));
@@ -58,8 +63,10 @@ function unkeyed(value: unknown, name = ""): unknown {
 /** Returns the edits that turn one keyed Pod into another. A new item of a list, such as a container, is one edit. */
 export function editsBetween(from: unknown, to: unknown, path: readonly string[] = []): Edit[] {
   if (isDeepStrictEqual(from, to)) return [];
+  // `path.at(-2)` is the parent's key, such as `requests` for resources.requests.cpu, or `env` for one variable.
   const isQuantity = ["requests", "limits"].includes(path.at(-2) ?? "");
   if (isQuantity && amountOf(from) === amountOf(to)) return [];
+  // A missing object counts as empty, so that each of its new fields is an edit. A missing item of a list does not, and stays whole.
   const isItem = mergeKeys.has(path.at(-2) ?? "");
   const before = from ?? (isItem ? undefined : {});
   if (!isTree(before) || !isTree(to)) return [{ path, value: to }];
@@ -71,6 +78,7 @@ export function editsBetween(from: unknown, to: unknown, path: readonly string[]
 function amountOf(quantity: unknown): number {
   const [, number, unit = "", binary] = /^([\d.]+)([mkKMGT])?(i)?$/.exec(String(quantity)) ?? [];
   if (unit === "m") return Number(number) / 1000;
+  // The unit's position in this list is the exponent: 2M is 2 * 1000^2, and 2Mi is 2 * 1024^2.
   return (
     Number(number) * (binary ? 1024 : 1000) ** ["", "K", "M", "G", "T"].indexOf(unit.toUpperCase())
   );
@@ -79,6 +87,7 @@ function amountOf(quantity: unknown): number {
 /** The strategic merge patch of a component's Pod that makes these edits. */
 export function patchOf(component: string, edits: readonly Edit[]): Tree {
   // A patch's containers come first in its result, and kubeadm and kubectl expect the component to be the first container.
+  // So a patch with containers begins with an edit that changes nothing, and only names the component's container.
   const hasContainers = edits.some(({ path }) => path[1] === "containers");
   const first = { path: ["spec", "containers", component, "name"], value: component };
   return unkeyed(treeOf(hasContainers ? [first, ...edits] : edits)) as Tree;
@@ -86,6 +95,7 @@ export function patchOf(component: string, edits: readonly Edit[]): Tree {
 
 /** Nests the edits by their paths into one object, in which `null` stands for a removal. */
 function treeOf(edits: readonly Edit[]): unknown {
+  // The recursion has used up an edit's path, so its value belongs here.
   const whole = edits.find(({ path }) => path.length === 0);
   if (whole !== undefined) return whole.value ?? null;
   const below = (key: string): readonly Edit[] =>

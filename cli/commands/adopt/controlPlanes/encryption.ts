@@ -27,6 +27,7 @@ export function encryptionKeys(
 ): Readonly<Record<string, string>> {
   const apiServers = pods.filter(({ component }) => component === "kube-apiserver");
   const paths = new Set(apiServers.map((pod) => flagOf(pod, encryptionArgument)));
+  // `path` is undefined if the API servers do not encrypt. A path outside the stack's directory is a file that could not be copied.
   const [path] = paths;
   if (paths.size > 1 || path?.startsWith(`${controlPlaneFilesPath}/`) === false) {
     report(
@@ -36,11 +37,14 @@ export function encryptionKeys(
     );
   }
 
+  // The rest is for a cluster that kubeadm-ha has managed before, and whose nodes still have the configuration that it generated.
   const generated = `${controlPlaneFilesPath}/${encryptionFile}`;
   const texts = directories.flatMap((files) => files.get(generated) ?? []);
   const secretsIn = (text: string): string[] => (text.match(/^ *secret: .*/gm) ?? []).sort();
   const [text] = texts.filter((candidate) => secretsIn(candidate).length > 0);
   if (text === undefined) return {};
+  // `keys` has the file's keys, separated by spaces, or is undefined if they are not in our form. A configuration that is rendered from
+  // them must have the same `secret:` lines as each node's copy, or else somebody has edited that file.
   const keys = encryptionKeyIn(encryptionKeysIn(text));
   const expectedSecrets = keys && secretsIn(encryptionConfiguration(keys.split(" "))).join();
   // The file must still be in use (`path`). Otherwise a stack that has the key would begin to encrypt with it.

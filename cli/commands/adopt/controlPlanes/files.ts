@@ -19,17 +19,19 @@ const standardFiles = new RegExp(
     "pki/(sa\\.(key|pub)|(ca|front-proxy-(ca|client)|apiserver(-(kubelet|etcd)-client)?|etcd/(ca|server|peer|healthcheck-client))\\.(crt|key))))$",
 );
 
-/** All settings and secrets of a stack together may have 128 KiB. */
+/** The size limit for one file. All settings and secrets of a stack together may have 128 KiB. */
 const largestBytes = 48 * 1024;
 
 /** Collects the files of all control plane nodes that the stack will hold. */
 export class StackFiles {
+  /** The files' texts, by their names in the stack. */
   private readonly texts = new Map<string, string>();
   /** For each path on the hosts, its names in the stack: several, if the hosts have different texts. */
   private readonly names = new Map<string, ReadonlySet<string>>();
 
   /** Adds a file under its base name, with a number in front if another text has that name. @returns the file's new path on the hosts. */
   add(path: string, text: string): string {
+    // The name gets only characters that are safe in a file name, and is shortened to its last 90.
     const baseName =
       posix
         .basename(path)
@@ -63,6 +65,7 @@ export class StackFiles {
       this.texts.get(posix.basename(path)) === directory.get(path);
     const others = [...directory.keys()].filter((path) => !isKept(path));
     for (const path of others) {
+      // A file is not lost if the stack has it under another name. Our generated encryption file is checked in encryption.ts.
       if (this.names.has(path) || posix.basename(path) === encryptionFile) continue;
       report(
         "loss",
@@ -70,6 +73,7 @@ export class StackFiles {
         "move it to another directory if anything needs it",
       );
     }
+    // The directory also changes if it lacks one of the collected files.
     return others.length > 0 || directory.size < this.texts.size;
   }
 
@@ -105,8 +109,10 @@ export async function moveFiles(
   const sources: string[] = [];
   const inUse: string[] = [];
 
+  // Returns the path that the component is to use: that of the stack's copy, or the same path if the file stays where it is.
   // A file may name further files, as a kubeconfig names its CA, so this is recursive. `parents` stops a cycle.
   const move = async (path: string, parents: readonly string[]): Promise<string> => {
+    // `path` is what the container sees, and `source` is the same file on the host. A file of the image has no source.
     const source = onHost(intent, path)?.path;
     if (source === undefined || standardFiles.test(source) || parents.includes(path)) return path;
     const text = (await host.readFiles([source])).get(source);
@@ -123,6 +129,7 @@ export async function moveFiles(
       );
       return path;
     }
+    // The text is YAML or JSON, and a path in JSON's quotes is valid in both.
     const moved = await withReplacedPaths(text, filesInText(text), async (named) =>
       JSON.stringify(await move(posix.resolve(posix.dirname(path), named), [...parents, path])),
     );
@@ -132,6 +139,7 @@ export async function moveFiles(
   };
 
   const flags = new Map<string, readonly string[]>();
+  // `reasons` says why the pod differs from the running one. The report gives them as the reasons for its restart.
   const reasons = [...intent.reasons];
   for (const [name, values] of intent.flags) {
     const moved: string[] = [];
@@ -150,6 +158,7 @@ export async function moveFiles(
 function whyUnmovable({ component }: StaticPod, text: string): string | undefined {
   if (component === "etcd") return "etcd does not see the stack's files";
   if (text === "") return "it is empty";
+  // U+FFFD stands for bytes that were not valid UTF-8.
   if (text.includes("\0") || text.includes("\uFFFD")) return "it is not text";
   return Buffer.byteLength(text) > largestBytes ? "it is too large for a stack file" : undefined;
 }
@@ -164,6 +173,7 @@ async function withReplacedPaths(
   let done = 0;
   for (const { path, start, end } of mentions) {
     const replacement = await replace(path);
+    // A replacement for a file's text comes in JSON's quotes, so this is how an unchanged path looks there.
     if (replacement === JSON.stringify(path)) continue;
     result += text.slice(done, start) + replacement;
     done = end;

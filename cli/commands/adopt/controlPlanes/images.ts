@@ -15,6 +15,7 @@ interface Image {
   readonly tag: string;
 }
 
+/** Splits a reference such as example.com/k8s/etcd:3.6.4-0 into the repository "example.com/k8s", the name "etcd" and the tag. */
 function imageIn(reference: unknown): Image {
   const [, repository = "", name = "", tag = ""] =
     /^(?:([^@]*)\/)?([^/:@]*):?(.*)$/.exec(String(reference)) ?? [];
@@ -29,6 +30,7 @@ function imageOf(staticPod: StaticPod): Image {
 function commonRepository(pods: readonly StaticPod[]): string | undefined {
   const repositories = pods.flatMap((pod) => {
     const { repository, name } = imageOf(pod);
+    // kubeadm names each image after its component, so an image with another name says nothing about the repository.
     return name === pod.component && repository !== "" ? [repository] : [];
   });
   const count = (repository: string): number =>
@@ -51,6 +53,7 @@ export function imageSettings(
   const imageRepository =
     commonRepository(pods.filter((pod) => !members.includes(pod))) ?? upstreamRegistry;
   const etcdRepository = commonRepository(members) ?? imageRepository;
+  // Without such a kubeadm, our own list of kubeadm's images tells the tag. etcd's image is its last.
   const defaultTag = (
     kubeadmsEtcd ? imageOf(kubeadmsEtcd) : imageIn(kubeadmImages(version, {}, true).at(-1))
   ).tag;
@@ -60,7 +63,7 @@ export function imageSettings(
     .filter((tag) => /^v?\d+\.\d+\.\d+/.test(tag))
     .toSorted((a, b) => b.localeCompare(a, "en", { numeric: true }));
   if (imageTag !== defaultTag) {
-    // etcd's own repositories, such as quay.io/coreos, have none of kubeadm's tags.
+    // etcd's own repositories, such as quay.io/coreos, have tags like v3.6.4, and none of kubeadm's tags, which are like 3.6.4-0.
     const hasOtherTags = imageTag.startsWith("v") && etcdRepository !== imageRepository;
     report(
       "note",
@@ -86,9 +89,11 @@ export function withRenderedImage(intent: Intent, rendered: StaticPod, report: R
   const gets = String(containerOf(rendered)["image"]);
   if (has === gets) return intent;
   const { component } = intent;
+  // A digest is cut off, because its digits would be taken for a version.
   const versionOf = (pod: StaticPod) => coerce(imageOf(pod).tag.replace(/(^|@)sha256:.*/, ""));
   const before = versionOf(intent);
   const after = versionOf(rendered);
+  // Another version means a half-done upgrade. For etcd, only another minor version counts.
   const isOtherVersion =
     before &&
     after &&

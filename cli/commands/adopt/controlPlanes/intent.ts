@@ -73,6 +73,7 @@ export function intentOf(
   const { component } = running;
   const flags = new Map(running.flags);
   const reasons: string[] = [];
+  // Gives a flag the value that it has in `plain`, or removes the flag if `plain` lacks it. `reason` is recorded if that is a change.
   const useKubeadmValue = (name: string, reason?: string): void => {
     const values = plain.flags.get(name);
     if (reason !== undefined && !isDeepStrictEqual(values, flags.get(name))) reasons.push(reason);
@@ -87,6 +88,7 @@ export function intentOf(
       continue;
     const what = `${component} has ${has === undefined ? `no --${name}` : `--${name}=${has}`}, and kubeadm-ha needs ${needs === undefined ? "it without this flag" : `--${name}=${needs}`}`;
     report("obstacle", what, fixOf(component, name));
+    // Later comparisons then do not report the same flag again.
     useKubeadmValue(name);
   }
   for (const [name, value] of Object.entries(componentDefaults)) {
@@ -111,6 +113,7 @@ export function intentOf(
       useKubeadmValue("anonymous-auth", "it loses --anonymous-auth");
     }
   }
+  // A controller manager that gives nodes no pod networks ignores these two flags, so it can take kubeadm's values.
   if (
     component === "kube-controller-manager" &&
     flags.get("allocate-node-cidrs")?.at(-1) === "false"
@@ -150,6 +153,7 @@ function fixOf(component: Component, flag: string): string {
     : "change it in etcd.yaml, on one control plane node at a time";
 }
 
+/** The fix for an etcd whose data are not in /var/lib/etcd. */
 const moveData =
   "on one control plane node at a time: run `mv /etc/kubernetes/manifests/etcd.yaml /root`, and wait until `pgrep -x etcd` prints nothing; move its data to /var/lib/etcd or mount their disk there; correct the paths in /root/etcd.yaml, and run `mv /root/etcd.yaml /etc/kubernetes/manifests`";
 
@@ -161,6 +165,7 @@ function reportOtherEtcd(running: StaticPod, plain: StaticPod, report: Report): 
   const localUrls = ["127.0.0.1", "localhost", flagOf(plain, "advertise-address")].map(
     (host) => `https://${host}:2379`,
   );
+  // A list that has the local member among others is accepted.
   if (servers.split(",").some((server) => localUrls.includes(server))) {
     report(
       "note",
@@ -178,8 +183,10 @@ function reportOtherEtcd(running: StaticPod, plain: StaticPod, report: Report): 
 /** A volume can put another directory behind the usual path, as guides to restoring etcd do. Backups and renewals would miss it. */
 function refuseOtherDirectories(running: StaticPod, plain: StaticPod, report: Report): void {
   for (const { name, mountPath } of hostMountsOf(plain)) {
+    // These are kubeadm's volumes for etcd's data and for the keys.
     if (!["etcd-data", "etcd-certs", "k8s-certs"].includes(name)) continue;
     const isData = name === "etcd-data";
+    // Another --data-dir has been reported already, as one of `fixedFlags`.
     if (isData && flagOf(running, "data-dir") !== mountPath) continue;
     const path = onHost(running, mountPath)?.path;
     if (path === mountPath) continue;
@@ -224,6 +231,7 @@ export function withPodChanges(intent: Intent, container: Tree, volumes: Tree = 
  */
 export function withDerivedProbes(intent: Intent, plain: StaticPod, rendered: StaticPod): Intent {
   const derived = ["livenessProbe", "readinessProbe", "startupProbe"].flatMap((probe) => {
+    // These are the probe's `host` as it is now, as kubeadm writes it by default, and as kubeadm writes it with the new settings.
     const [has, usual, gets] = [intent, plain, rendered].map(
       (pod) => treeAt(containerOf(pod), `${probe}.httpGet`)["host"],
     );

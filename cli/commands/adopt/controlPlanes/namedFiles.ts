@@ -2,7 +2,7 @@
 // files into the stack. For example, --audit-webhook-config-file names a kubeconfig, which names a CA file.
 import { isScalar, parseAllDocuments, visit } from "yaml";
 
-/** A path in a flag's value or in a file's text. */
+/** A path in a flag's value or in a file's text. `start` and `end` are its offsets there, and include any quotes around it. */
 export interface Mention {
   readonly path: string;
   readonly start: number;
@@ -32,6 +32,7 @@ const fileKeys = [
 
 /** The files that a flag makes its component read. */
 export function filesInFlag(name: string, value: string): readonly Mention[] {
+  // --log-file matches the pattern, but names a file to write.
   if (!fileFlag.test(name) || name === "log-file" || !value.startsWith("/")) return [];
   // The value of --tls-sni-cert-key is `CERTIFICATE,KEY:NAMES`.
   const paths = name.endsWith("sni-cert-key") ? /(?<=^|,)\/[^,:]+/g : /^.+$/g;
@@ -55,6 +56,7 @@ export function filesInText(text: string): readonly Mention[] {
         if (key.value === "path" && !isAdmission) return;
         if (!isScalar(value) || typeof value.value !== "string" || !value.range) return;
         const [start, end] = value.range;
+        // A long value, or one with several lines, is no path. It may be a certificate itself.
         if (/^[^\n]{1,255}$/.test(value.value)) mentions.push({ path: value.value, start, end });
       },
     });
@@ -62,7 +64,7 @@ export function filesInText(text: string): readonly Mention[] {
   return mentions;
 }
 
-/** Whatever looks like an absolute path in a text, also that of a socket. */
+/** Whatever looks like an absolute path in a text: it begins the text, or follows a space, a quote, `=`, a comma or `unix://`. */
 export function pathsIn(text: string): readonly string[] {
   return [...text.matchAll(/(?<=^|[\s"'=,]|unix:\/\/)\/[\w.@+/-]+/g)].map(([path]) => path);
 }

@@ -40,17 +40,20 @@ export function reportOutcome(
   { renewed, getsFiles, isAlone }: Circumstances,
   report: Report,
 ): void {
+  // This maps each component to the reasons for its restart. The losses are reported on the way.
   const restarts = new Map(
     changes.map(({ running, intent }) => {
       const rendered = rendering.of(intent.component);
       const hasLosses = reportLosses(intent, rendered, report);
       const reasons = [...restartReasons(running, intent, rendered, hasLosses)];
+      // A pod that mounts the stack's files restarts when they change, even if its manifest stays the same.
       if (reasons.length === 0 && getsFiles && rendered.text.includes(controlPlaneFilesPath))
         reasons.push(`${controlPlaneFilesPath} changes`);
       if (renewed.includes(intent.component)) reasons.push("its certificate is renewed");
       return [intent.component, reasons] as const;
     }),
   );
+  // The two pushes below change the API server's list inside `restarts`.
   const apiServer = restarts.get("kube-apiserver") ?? [];
   if (apiServer.length === 0 && restarts.get("etcd")?.length) apiServer.push("its etcd restarts");
   if (apiServer.length > 0 && isAlone)
@@ -78,6 +81,7 @@ function reportLosses(intent: StaticPod, rendered: StaticPod, report: Report): b
   return losses.length > 0;
 }
 
+/** Compares the values that a flag has in the intended pod (`has`) with those that it gets from the stack file (`gets`). */
 function flagLosses(name: string, intent: StaticPod, rendered: StaticPod): Loss[] {
   const has = intent.flags.get(name) ?? [];
   const gets = rendered.flags.get(name) ?? [];
@@ -86,6 +90,7 @@ function flagLosses(name: string, intent: StaticPod, rendered: StaticPod): Loss[
   const fix = `set the value that you want in kubernetes.cluster.${staticPods[intent.component]}.extraArgs`;
   if (has.length === 0) return [[`gets --${name} back, because kubeadm cannot leave it out`, fix]];
   if (has.length === 1) return [[`does not keep its --${name}`, fix]];
+  // Only a flag that is repeated in the manifest gets here.
   const what = hasSameValues
     ? `gets the values of --${name} in another order`
     : `keeps only the last value of --${name}`;
@@ -104,7 +109,7 @@ function restartReasons(
   rendered: Manifest,
   hasLosses: boolean,
 ): readonly string[] {
-  // The update copies this line from the running manifest.
+  // A node's update copies etcd's --initial-cluster from the running manifest, so a difference in that line restarts nothing.
   const comparable = ({ text }: Manifest): string =>
     text.replace(/^ *- --initial-cluster=.*\n/m, "\n");
   if (comparable(running) === comparable(rendered)) return [];

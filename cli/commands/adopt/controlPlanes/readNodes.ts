@@ -49,9 +49,11 @@ export async function readControlPlaneNodes(
       runningManifests(host, components, findings.about(host.name)),
     ),
   );
+  // The API server is the first component. Unless etcd is stacked, all renderings use the first node's --etcd-servers.
   const [apiServer] = manifests[0] ?? [];
   const servers = (apiServer && flagOf(apiServer, "etcd-servers")?.split(",")) ?? [];
   const frame = baseKubeadmCluster(cluster, stacked ? undefined : servers);
+  // A node is skipped if its manifests could not be read, or those of the first node, on which `frame` depends.
   const planes = await Promise.all(
     cluster.controlPlanes.map(
       async (host, i) =>
@@ -74,6 +76,7 @@ async function readControlPlaneNode(
   const renderer = new Renderer(host, frame);
   const plain = await renderer.render({}).catch((error: unknown) => {
     const failure = asFailure(error);
+    // A lost connection is not kubeadm's fault, so the fix below would mislead.
     if (failure.isUnreachable) throw failure;
     report("obstacle", failureText(failure.problem, failure.fix), `correct that, or ${fix}`);
   });

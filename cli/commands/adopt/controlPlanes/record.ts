@@ -27,13 +27,15 @@ export function recordedSettings({ version, configuration }: FoundCluster, repor
       `remove it with ${editRecord}, and run \`kubeadm upgrade node\` on each control plane`,
     );
   }
-  // kubeadm-ha's default is ECDSA, which old clients of an RSA cluster may not accept.
+  // A record without an algorithm means RSA. That is written out, because our default is ECDSA, which old clients may not accept.
   const algorithm = encryptionAlgorithm ?? "RSA-2048";
   const isEcdsa = algorithm === "ECDSA-P256" || valueAt(featureGates, "PublicKeysECDSA") === true;
   const settings: Tree = {
     ...(isTree(featureGates) && Object.keys(featureGates).length > 0 && { featureGates }),
+    // Only kubeadm's API v1beta4 has this key.
     ...(kubeadmApi(version) === "v1beta4" && !isEcdsa && { encryptionAlgorithm: algorithm }),
   };
+  // The record may still have a feature gate that this kubeadm no longer knows. Each key that the validation refuses is dropped.
   const { problems } = readKubernetes(kubernetes.parse({ version, cluster: settings }));
   return problems.reduce((rest, { path }) => {
     const key = path.replace("kubernetes.cluster.", "");
@@ -53,6 +55,7 @@ export function certificateSettings(
   const defaults = kubernetes.parse({ version }).certificates;
   const hours =
     (secondsOf(configuration["certificateValidityPeriod"]) ?? 0) / 3600 || kubeadmValidityHours;
+  // The limits of `validityHours` are read from the stack file's schema.
   const { minValue, maxValue } = kubernetes.shape.certificates
     .unwrap()
     .shape.validityHours.unwrap();
@@ -87,7 +90,8 @@ export function reportUnusedRecord(
     const itemsOf = (key: string): readonly Tree[] => [recorded[key]].flat().filter(isTree);
     const unused = [
       ...argumentsOf(recorded)
-        // Repeated list flags have been joined with commas, so a recorded value may be only a part of the running one.
+        // Repeated list flags have been joined with commas, so a recorded value may be only a part of the running one. With commas
+        // around both, "b" is found in "a,b", but not in "a,bc". "\0" stands for a missing flag, and matches nothing.
         .filter(
           ([name, value]) =>
             !pods.some(({ flags }) =>

@@ -22,6 +22,7 @@ import { staticPodIn, type Component } from "./staticPod";
 export interface Rendering {
   /** Without a leading v. */
   readonly kubeadmVersion: string;
+  /** The manifest of one component. @throws Failure if kubeadm has not rendered it. */
   of(component: Component): Manifest;
 }
 
@@ -41,7 +42,8 @@ export function baseKubeadmCluster(
     endpoint: `${host}:${port}`,
     podSubnet: ipv4SubnetIn(configuration, "podSubnet") || defaults.podSubnet,
     serviceSubnet: ipv4SubnetIn(configuration, "serviceSubnet") || defaults.serviceSubnet,
-    // Without a pod subnet the adoption is refused, but kubeadm must still render the manifests for the other findings.
+    // Without a pod subnet the adoption is refused, but kubeadm must still render the manifests for the other findings. So an example
+    // network stands in.
     ...(isDualStack(configuration) && {
       ipv6: {
         podSubnet: ipv6SubnetIn(configuration, "podSubnet") || "fd00:10:244::/56",
@@ -61,10 +63,12 @@ export function baseKubeadmCluster(
 
 /** Renders a node's manifests on its host, as `pulumi up` would. The host is asked only once for the same settings. */
 export class Renderer {
+  /** The host's output, by the parameters of the rendering. */
   private readonly answers = new Map<string, Promise<string>>();
 
   constructor(
     private readonly host: FoundHost,
+    /** The result of `baseKubeadmCluster`. */
     private readonly frame: KubeadmCluster,
   ) {}
 
@@ -76,6 +80,8 @@ export class Renderer {
   async render(shared: Tree, own: OwnSettings = {}): Promise<Rendering> {
     const { host, frame } = this;
     const given = kubernetes.parse({ ...shared, version: frame.kubernetesVersion });
+    // As in a run, the shared `cluster` and the node's own are each parsed, and then merged by `specOfHost`. That function also
+    // requires the section `containerd`, which has no effect on the manifests.
     const normalized = (cluster: Tree = {}): typeof given =>
       readKubernetes({ ...given, cluster }).settings;
     const { cluster } = specOfHost(
@@ -87,6 +93,7 @@ export class Renderer {
         { ...frame, patchesDirectory: "patches", fragments: { ...frame.fragments, cluster } },
         host,
       ),
+      // Each line has the name of a patch's file, and the patch in JSON.
       PATCHES: Object.entries(podPatches(given.patches, own.patches))
         .map(([file, patch]) => `${file} ${JSON.stringify(patch)}\n`)
         .join(""),

@@ -24,6 +24,7 @@ export async function runningManifests(
   const files = await host.readFiles([`${manifestsDirectory}/*`]);
   const manifestPathOf = (component: Component): string =>
     `${manifestsDirectory}/${component}.yaml`;
+  // This loop looks for a second manifest of one of kubeadm's pods, such as a forgotten kube-apiserver.yaml.bak.
   for (const [path, text] of files) {
     // The kubelet ignores a name with a dot in front, and reads all others, whatever their ending.
     if (posix.basename(path).startsWith(".") || components.map(manifestPathOf).includes(path))

@@ -6,12 +6,14 @@ import type { Report } from "../findings";
 import type { Edit } from "./edits";
 import type { Extra, PodEdit } from "./settings";
 
+/** Removes whatever looks like a secret from a text. So a text that this function changes seems to have a secret. */
 const redact = redactor([]);
 
-/** Configurations that have no field for a secret. */
+/** Matches the line `kind:`, in YAML or JSON, of the configurations that have no field for a secret, such as an audit `Policy`. */
 const publicKinds =
   /^\s*\{?\s*"?kind"?: *["']?(Policy|(Admission|PodSecurity|WebhookAdmission|ResourceQuota|Authentication|Authorization|EgressSelector|Tracing|KubeScheduler|LeaderMigration)?Configuration)\b/m;
 
+/** Matches certificates and public keys in PEM. */
 const publicBlocks = /-----BEGIN (CERTIFICATE|PUBLIC KEY)-----[\w\s+/=]+-----END \1-----/g;
 
 /** Whether a file may be stored unencrypted in the stack file. In doubt, the answer is no. */
@@ -32,6 +34,7 @@ function looksSecret(name: string, value: string): boolean {
 /** The fields of an edit whose values look like secrets. */
 function secretFieldsOf({ path, value }: Edit): readonly string[] {
   if (typeof value === "string") {
+    // A variable's path ends in env.NAME.value, and NAME says whether it is secret. Any other field is judged by its last key.
     const name = path.at(path.at(-3) === "env" && path.at(-1) === "value" ? -2 : -1) ?? "";
     return looksSecret(name, value) ? [path.join(".")] : [];
   }

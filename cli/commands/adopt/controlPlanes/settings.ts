@@ -39,7 +39,8 @@ export function extrasOf(intent: StaticPod, plain: StaticPod, api: KubeadmApi): 
       // v1beta3 has one value for each flag.
       items: (api === "v1beta3" ? values.slice(-1) : values).map((value) => ({ name, value })),
     }));
-  // A change to a volume of kubeadm's needs a patch, and so do etcd's volumes, because etcd has no `extraVolumes`.
+  // A change to a volume of kubeadm's needs a patch, and so do etcd's volumes, because etcd has no `extraVolumes`. A mount is `isPlain`
+  // if it has no option that `extraVolumes` lacks.
   const volumes = hostMountsOf(intent)
     .filter(
       ({ name, isPlain }) =>
@@ -52,6 +53,7 @@ export function extrasOf(intent: StaticPod, plain: StaticPod, api: KubeadmApi): 
         { name, hostPath, mountPath, ...(readOnly && { readOnly }), ...(pathType && { pathType }) },
       ],
     }));
+  // kubeadm's API v1beta3 has no `extraEnvs`.
   // kubeadm sorts `extraEnvs`, which would break a reference to an earlier variable, such as $(NAME). Such variables need a patch.
   const env = treeAt(containerOf(intent), "env");
   const variables = Object.entries(
@@ -75,6 +77,7 @@ export function podEditsOf(intent: StaticPod, rendered: StaticPod): readonly Pod
 export function differencesOf(intent: StaticPod, rendered: StaticPod): readonly Edit[] {
   const at = (path: readonly string[]): unknown =>
     path.reduce<unknown>((value, key) => (value as Tree | undefined)?.[key], rendered.pod);
+  // An edit is dropped if both its new value and the rendered value are "" or missing.
   return editsBetween(rendered.pod, intent.pod).filter(
     ({ path, value }) => (value ?? "") !== "" || (at(path) ?? "") !== "",
   );
@@ -115,6 +118,7 @@ export function clusterOf(extras: readonly Extra[]): Tree {
     const value = isMap
       ? Object.fromEntries(items.map(({ name, value }) => [String(name), value]))
       : items;
+    // This nests the value: the path "apiServer.extraArgs" gives { apiServer: { extraArgs: value } }.
     return path.split(".").reduceRight<unknown>((inner, key) => ({ [key]: inner }), value) as Tree;
   });
   return parts.reduce(merge, {});

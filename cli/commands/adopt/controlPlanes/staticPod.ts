@@ -66,6 +66,7 @@ export function podIn(text: string): Tree | undefined {
 
 /** Reads a component's manifest. @returns `undefined` if it has no container that runs the component with flags. */
 export function staticPodIn(component: Component, text: string): StaticPod | undefined {
+  // `keyed` leaves out null fields, so this drops `status`.
   const pod = keyed({ ...podIn(text), status: null }) as Tree;
   const { command, args, ...container } = treeAt(pod, `spec.containers.${component}`);
   const [program, ...words] = [command, args].flatMap((list) =>
@@ -83,11 +84,13 @@ function flagsIn(words: readonly string[], component: Component): Flags | undefi
   for (let i = 0; i < words.length; i++) {
     const [, written, inline] = /^--?([A-Za-z][\w.-]*)(?:=(.*))?$/s.exec(words[i] ?? "") ?? [];
     if (written === undefined) return undefined;
+    // Without `=`, the next word is the value, and `++i` skips it. If that word is a flag, or is missing, the value is "true".
     const isSwitch = words[i + 1]?.startsWith("-") ?? true;
     const value = inline ?? (isSwitch ? "true" : (words[++i] ?? ""));
     const name = written.replaceAll("_", "-");
     const values = [...(flags.get(name) ?? []), value];
     const isList = component !== "etcd" && listFlags.includes(name);
+    // A list becomes one value with commas. Any other repeated flag keeps all its values, unless they are equal.
     if (isList) flags.set(name, [values.filter(Boolean).join(",")]);
     else flags.set(name, values.every((other) => other === value) ? [value] : values);
   }
@@ -136,6 +139,7 @@ export function onHost(
   path: string,
 ): { readonly mount: HostMount; readonly path: string } | undefined {
   if (!posix.isAbsolute(path)) return undefined;
+  // Of the mounts that contain the path, the one with the longest mountPath wins, because it hides the others.
   const mount = hostMountsOf(staticPod)
     .filter(({ mountPath }) => !posix.relative(mountPath, path).startsWith("../"))
     .filter(({ mountPath }) => posix.relative(mountPath, path) !== "..")

@@ -28,6 +28,8 @@ const creatingTypes: Readonly<Record<string, string>> = {
 
 /**
  * Drops the volumes that only provided files which have moved, and lets the kubelet create the paths of the others on a new host.
+ * The first argument has the intended pod, the container's paths that are still named (`inUse`), and the moved files' paths on the host
+ * (`sources`).
  *
  * @param running the component's pod as it runs.
  * @param plain the pod that kubeadm renders without any setting.
@@ -38,7 +40,7 @@ export function withPortableVolumes(
   plain: StaticPod,
   report: Report,
 ): Intent {
-  // These sets have the names of the volumes in which some paths of the container lie.
+  // Returns the names of the volumes that contain these paths of the container.
   const volumesOf = (paths: readonly string[]): ReadonlySet<string | undefined> =>
     new Set(paths.map((path) => onHost(intent, path)?.mount.name));
   const pathsInVariables = pathsIn(JSON.stringify(containerOf(intent)["env"] ?? {}));
@@ -53,6 +55,7 @@ export function withPortableVolumes(
     // kubeadm-ha mounts the directory of the stack's files itself.
     if (posix.resolve(mountPath) === controlPlaneFilesPath) return true;
     const hadMovedFile = sources.some((path) => !posix.relative(hostPath, path).startsWith(".."));
+    // A volume that no flag has named, and from which no file has moved, stays, because we cannot tell what it is for.
     return (namedByFlags.has(name) || hadMovedFile) && !stillNeeded.has(name);
   };
 
@@ -65,6 +68,7 @@ export function withPortableVolumes(
       continue;
     }
     const isForLogs = logVolumes.has(mount.name);
+    // The user need not provide logs, nor the contents of flexvolume-dir, which is a volume of kubeadm's controller manager.
     if (!isForLogs && mount.name !== "flexvolume-dir") {
       report(
         "note",

@@ -17,6 +17,8 @@ import { Unmanageable } from "./unmanageable";
 /**
  * Returns the CA's certificate and key as entries of the secret `pki`.
  *
+ * @param members etcd's members.
+ * @param clients the API servers.
  * @param keyFile the option `--etcd-ca-key`.
  * @throws Unmanageable if no single CA has signed all certificates, or if no host has its key.
  * @throws Failure if `keyFile` is not the CA's key.
@@ -26,6 +28,7 @@ export async function describeAuthority(
   clients: readonly Client[],
   keyFile: string | undefined,
 ): Promise<Pick<Description, "secrets" | "findings">> {
+  // `leaves` are the certificates that members and API servers show. Each of the `bundles` has the CAs in one file that they trust.
   const leaves = [
     ...members.flatMap(({ server, peer }) => [server, peer]),
     ...clients.flatMap(({ certificate }) => validCertificatesIn(certificate.text).slice(0, 1)),
@@ -73,6 +76,7 @@ function isSameCa(ca: X509Certificate, other: X509Certificate): boolean {
   return ca.subject === other.subject && ca.publicKey.equals(other.publicKey);
 }
 
+/** Returns the private key in a text if it belongs to the CA; otherwise `undefined`. */
 function keyOf(authority: X509Certificate, text: string): string | undefined {
   const key = privateKeyIn(text);
   return "value" in key && authority.checkPrivateKey(key.value)
@@ -85,6 +89,7 @@ function givenKey(authority: X509Certificate, file: string): string {
   const key = keyOf(authority, text);
   if (key !== undefined) return key;
   const parsed = privateKeyIn(text);
+  // A parser's `mistake` is "PROBLEM; FIX", and only the problem is used. A key that does parse must be that of another CA.
   const [mistake] =
     "mistake" in parsed
       ? parsed.mistake.split("; ")
@@ -106,6 +111,7 @@ async function keyOnHosts(
   ];
   const read = await forAllHosts(places, ({ host, path }) => {
     const { dir, name } = posix.parse(path);
+    // For ca.pem or ca-cert.pem, the stem is "ca", and the patterns find ca-key.pem and ca.key. The CA's file itself may have the key too.
     const stem = name.replace(/[-.](cert|crt)$/, "");
     return host.readFiles([path, `${dir}/${stem}*key*`, `${dir}/ca.key`]);
   });

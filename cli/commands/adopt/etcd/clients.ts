@@ -21,6 +21,7 @@ export interface Client {
   readonly host: FoundHost;
   /** The URLs of --etcd-servers, in their order. */
   readonly endpoints: readonly string[];
+  /** The files of --etcd-cafile, --etcd-certfile and --etcd-keyfile. */
   readonly authorities: HostFile;
   readonly certificate: HostFile;
   readonly key: HostFile;
@@ -47,6 +48,7 @@ async function readClient(host: FoundHost): Promise<Client> {
     );
   }
   const read = async (flag: string): Promise<HostFile> => {
+    // `onHost` translates the path in the container into the path on the host.
     const path = onHost(pod, flagOf(pod, flag) ?? "")?.path ?? "";
     const text = (await host.readFiles([path])).get(path);
     if (text !== undefined) return { path, text };
@@ -73,6 +75,7 @@ export async function addressesBehind(clients: readonly Client[]): Promise<strin
     const hosts = endpoints.map((url) => new URL(url).hostname);
     const names = hosts.filter((hostname) => !isIPv4(hostname)).join(" ");
     const printed = names === "" ? "" : await host.inspect("resolve-names", { NAMES: names });
+    // The script prints a line `NAME ADDRESS` for each address. A host that is an IPv4 address has no line, and stays as it is.
     const lines = printed.split("\n").map((line) => line.split(" "));
     return hosts.flatMap((hostname) => {
       const found = lines.flatMap(([name, address = ""]) => (name === hostname ? [address] : []));

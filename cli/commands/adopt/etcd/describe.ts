@@ -50,11 +50,13 @@ export async function describeEtcd(
   try {
     return await asManaged(cluster, clients, choices);
   } catch (error) {
+    // Only `Unmanageable` is a lasting reason to fall back to `existing`. After another error, such as a failed login, the user decides.
     if (!(error instanceof Unmanageable)) {
       const { what, fix } = obstacleOf(error);
       throw new Failure(`etcd cannot be taken over: ${what}`, `${fix}; or ${keepExistingFix}`);
     }
     const why = `because kubeadm-ha cannot manage it:${error.reasons.map((reason) => `\n- ${reason}`).join("")}`;
+    // A user who has given settings for etcd expects kubeadm-ha to manage it, so there is no silent fallback.
     if (wanted !== undefined || choices.overrides.has("etcd")) {
       throw new Failure(`etcd cannot be taken over, ${why}`, {
         fix: `change that, or ${keepExistingFix}, and without other settings of etcd`,
@@ -105,6 +107,7 @@ async function asManaged(
   };
 }
 
+/** What changes on a member's host. "default" is the name that etcd gives a member without --name. */
 function memberNotes({ host: { name }, service: { unit, data, options } }: Member): Finding[] {
   const masked = unit === "etcd.service" ? "" : `, and ${unit} is masked`;
   return [
@@ -124,6 +127,7 @@ function unmanagedNote(why: string): Finding {
   );
 }
 
+/** Describes an etcd that the user keeps managing. The stack gets the CAs of all API servers, and the first one's client certificate. */
 function asExisting(clients: readonly Client[], why: Finding): Description {
   const [first] = clients as readonly [Client];
   const endpoints = endpointsOf(clients);

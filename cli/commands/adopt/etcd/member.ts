@@ -37,12 +37,14 @@ export async function readMember(host: FoundHost): Promise<Member> {
     const parsed = certificatesIn(files.get(pathIn(service, option)) ?? "");
     return "value" in parsed ? parsed.value : [];
   });
+  // `certificates` has one list for each of the `options`, in their order. The first certificate in a server's file is its own.
   const [[server] = [], [peer] = [], ...trusted] = certificates;
   const urls = [address, "0.0.0.0"].map(
     (listenAddress) => `https://${listenAddress}:${etcdPorts.clients}`,
   );
   const isUnsupported = ([option, value]: readonly [string, string]): boolean =>
     unsupportedOptions.test(option) && value !== "false";
+  // A condition that does not hold leaves `false` in this list. `refuseFor` throws `Unmanageable` if any reason is left.
   const reasons = [
     ...service.hindrances,
     ...[...service.options].filter(isUnsupported).map(([option]) => `has the setting ${option}`),
@@ -56,5 +58,6 @@ export async function readMember(host: FoundHost): Promise<Member> {
       `has a server certificate without its address, ${address}`,
   ].map((reason) => reason !== false && `${name} ${reason}`);
   refuseFor(reasons);
+  // The cast is safe, because a missing certificate is one of the reasons above.
   return { host, service, trusted, ...({ server, peer } as Pick<Member, "server" | "peer">) };
 }

@@ -42,6 +42,7 @@ export async function findMembers(
 ): Promise<RunningEtcd> {
   const nodes = [...cluster.controlPlanes, ...cluster.workers];
   const endpointAddresses = await addressesBehind(clients);
+  // A dedicated host is a machine that is no Kubernetes node. Each `refuseFor` throws `Unmanageable` if its list has more than `false`.
   const isDedicated = (address: string): boolean =>
     machineAddress.safeParse(address).success && !nodes.some((node) => node.address === address);
   refuseFor([
@@ -53,6 +54,7 @@ export async function findMembers(
     ),
   ]);
 
+  // The first member's name is not known yet, so its address stands in.
   const [address = ""] = endpointAddresses;
   const [first] = await readMembers(cluster, [{ name: address, address }]);
   const answers = await askEtcdctl(first as Member);
@@ -93,6 +95,7 @@ async function readMembers(
         "for another login, name the member by its address: --ssh ADDRESS=[USER@]HOST[:PORT]";
       throw new Failure(what, `${fix}; ${other}`);
     });
+  // All hosts are read to the end, so that the user gets the reasons of all members at once.
   const results = await Promise.allSettled(hosts.map(readMember));
   refuseFor(
     results.flatMap((result) => {
@@ -114,6 +117,7 @@ async function askEtcdctl({ host, service }: Member): Promise<ReadonlyMap<string
       KEY_FILE: pathIn(service, "peer-key-file"),
     }),
   );
+  // This section has the output of `etcdctl auth status`, or its error. The only good answer is "Authentication Status: false".
   const status = answers.get("authentication");
   if (status === undefined) throw new Unmanageable([`${host.name} has no etcdctl`]);
   refuseFor([
@@ -132,6 +136,7 @@ async function askEtcdctl({ host, service }: Member): Promise<ReadonlyMap<string
   return answers;
 }
 
+/** Parses `etcdctl member list`, whose lines are "ID, STATUS, NAME, PEER URLS, CLIENT URLS, IS LEARNER". */
 function entriesIn(list: string): ListedMember[] {
   const usual = new RegExp(`^https://([\\d.]+):${etcdPorts.peers}$`);
   return [...list.matchAll(/^[0-9a-f]+, (\w+), (.*), (\S*), \S*, (true|false)$/gm)].map(
@@ -149,6 +154,7 @@ function healthyVersions(
   entries: readonly ListedMember[],
   answers: ReadonlyMap<string, string>,
 ): string[] {
+  // `etcdctl endpoint status -w fields` prints a line such as `"Version" : "3.6.4"`. A member that does not answer has none.
   const versionOf = ({ address }: ListedMember): string =>
     /^"Version" : "(.+)"$/m.exec(answers.get(`status/${address}`) ?? "")?.[1] ?? "";
   const faults = [
@@ -189,6 +195,7 @@ function withStackNames(
       .replace(/[^a-z0-9]+/g, "-")
       .slice(0, 63)
       .replace(/^-|-$/g, "");
+  // A label is free if it occurs once in this list. The "" makes an empty label count as taken.
   const labels = ["", ...taken, ...entries.map(({ name }) => labelOf(name))];
   return entries
     .map(({ name, address }) => {

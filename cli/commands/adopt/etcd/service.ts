@@ -32,13 +32,14 @@ export function serviceIn(printed: string): Service | undefined {
   const lines = (name: string): string[] => (text(name) === "" ? [] : text(name).split("\n"));
   if (text("unit") === "") return undefined;
   const variables = lines("variables");
-  // With a configuration file, etcd ignores its flags and its variables.
+  // With a configuration file, etcd ignores its flags and its variables. The first of the arguments is the program itself.
   const options = sections.has("configuration")
     ? optionsInFile(text("configuration"))
     : [...optionsInVariables(variables), ...optionsInArguments(lines("arguments").slice(1))];
   return {
     unit: text("unit"),
     directives: directivesIn(text("definition")),
+    // The inner Map keeps the last value of each option, so an empty flag also cancels a variable.
     options: new Map([...new Map(options)].filter(([, value]) => value !== "")),
     runtime: variables.filter((line) => line.startsWith("GO")).sort(),
     folder: text("folder"),
@@ -66,6 +67,7 @@ export function listIn({ options }: Service, option: string): string[] {
 
 type Option = readonly [name: string, value: string];
 
+/** Turns a line such as `ETCD_DATA_DIR=/x` into the option "data-dir". */
 function optionsInVariables(lines: readonly string[]): Option[] {
   return lines.flatMap((line) => {
     const [, name, value = ""] = /^ETCD_(\w+)=(.*)$/.exec(line) ?? [];
@@ -73,6 +75,7 @@ function optionsInVariables(lines: readonly string[]): Option[] {
   });
 }
 
+/** Parses `--name=value`, `--name value`, and `--switch`, whose value is "true". */
 function optionsInArguments(words: readonly string[]): Option[] {
   const flag = /^--?([a-z][^=]*)(?:=(.*))?$/;
   return words.flatMap((word, i) => {
@@ -93,6 +96,7 @@ function optionsInFile(text: string): Option[] {
     Object.entries(asTree(tree)).flatMap(([key, value]) => {
       const section = prefixes.get(key);
       if (section !== undefined) return flatten(value, section);
+      // The keys `allowed-*` are an exception: `allowed-cn` in the peers' section is the flag --peer-cert-allowed-cn.
       const name = key.startsWith("allowed-") ? `${prefix || "client-"}cert-${key}` : prefix + key;
       return [[name, [value].flat().join(",")] as const];
     });
@@ -107,6 +111,7 @@ function optionsInFile(text: string): Option[] {
   }
 }
 
+/** Parses a unit with its drop-ins, as systemd does: a backslash continues a line, and an empty value resets a directive. */
 function directivesIn(definition: string): Map<string, string> {
   const directives = new Map<string, string>();
   let section = "";

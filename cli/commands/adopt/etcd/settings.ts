@@ -51,9 +51,11 @@ const replacedDirectives =
 /** Returns the section `etcd` without its hosts, and the losses. */
 export function describeSettings(etcd: RunningEtcd): { settings: Tree; findings: Finding[] } {
   const { version, members } = etcd;
+  // The stack file has one `etcd.service` for all members, so only what they share can be kept.
   const common = sharedBy(members, keepableLines);
   const service = serviceSetting(common, version);
   const names = [...new Set(members.flatMap((member) => extraServerNames(member, members)))].sort();
+  // These names go into the members' new certificates. A name that the schema refuses is reported as a loss.
   const serverNames = names.filter((name) => serverName.safeParse(name).success);
   return {
     settings: {
@@ -91,11 +93,15 @@ function highestNumbers(members: readonly Member[]): Tree {
 
 /** A member's value of an option, in the unit of our setting. */
 function numberOf({ service }: Member, { option, etcdDefault, unit }: NumericOption): number {
+  // A missing option, or 0, means etcd's default.
   const given = Number(service.options.get(option));
   return Math.ceil((given > 0 ? given : etcdDefault) / unit);
 }
 
-/** The lines `NAME=VALUE` of a member that the setting `etcd.service` could keep, by the name of the option, variable or directive. */
+/**
+ * The lines `NAME=VALUE` of a member that the setting `etcd.service` could keep, by the name of the option, variable or directive.
+ * For example, "log-level" maps to "ETCD_LOG_LEVEL=warn", "GOGC" to "GOGC=50", and "Service.Nice" to "Nice=-5".
+ */
 function keepableLines({ service }: Member): ReadonlyMap<string, string> {
   const variables = [
     ...[...service.options]
@@ -142,6 +148,7 @@ function directivesOf(common: ReadonlyMap<string, string>): Record<string, strin
   };
 }
 
+/** The directives of the unit that kubeadm-ha installs, without any of the user's settings. */
 function ourDirectives(version: string): ReadonlyMap<string, string> {
   return assignmentsIn(etcdUnit({ version, service: {} }));
 }
@@ -244,6 +251,7 @@ function droppedUrls({ host, service }: Member): string[] {
     ...[host.address, "127.0.0.1"].map((address) => `https://${address}:${etcdPorts.clients}`),
     `http://127.0.0.1:${etcdPorts.metrics}`,
   ];
+  // Before the comparison, 0.0.0.0 is expanded to each IPv4 address of the host, and localhost becomes 127.0.0.1.
   return ["listen-client-urls", "listen-metrics-urls"]
     .flatMap((option) => listIn(service, option))
     .flatMap((url) =>

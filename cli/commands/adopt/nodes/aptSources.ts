@@ -36,22 +36,26 @@ export function describeAptSources(nodes: readonly Inventory[]): Description {
   return { settings: {}, findings };
 }
 
+/** Whether a node gets Kubernetes from upstream, by apt's sources or by those that `kubeadm-ha convert` has used. */
 function usesUpstream(node: Inventory): boolean {
   const sources = [...sourcesOf(node), ...entriesIn(node.files.get(ownSourcesFile) ?? "")];
   return sources.some(({ url }) => url.includes("//pkgs.k8s.io/"));
 }
 
+/** Returns the setting `mirror.apt` with the key's text, if the node has exactly one source, and that source has kubeadm and a key. */
 function onlySourceOf(node: Inventory): { readonly key: string } | undefined {
   const [source, ...others] = sourcesOf(node);
   if (source === undefined || others.length > 0) return undefined;
   const { url, suite, components, signedBy } = source;
   const apt = {
     url: url.replace(/\/+$/, ""),
+    // The suite "./" or "/" means a flat repository, which has no suite.
     ...(!["./", "/"].includes(suite) && { suite }),
     ...(components.length > 0 && { components }),
     keyFile: mirrorKeyFile,
   };
   const key = keyOf(node, signedBy);
+  // This section of the inventory has the URLs from which apt can install kubeadm.
   const hasKubernetes = node.part("apt-origins").includes(apt.url);
   return key && hasKubernetes && mirror.safeParse({ apt }).success ? { ...apt, key } : undefined;
 }
@@ -59,7 +63,9 @@ function onlySourceOf(node: Inventory): { readonly key: string } | undefined {
 /** The source's signing key in ASCII armor. A binary key is wrapped without a checksum, which RFC 9580 allows. */
 function keyOf(node: Inventory, signedBy: string): string | undefined {
   const begin = "-----BEGIN PGP PUBLIC KEY BLOCK-----";
+  // A key that stands in the source itself is indented, and has a dot for each empty line.
   if (signedBy.startsWith(begin)) return `${signedBy.replace(/^[ \t]+\.?/gm, "")}\n`;
+  // Otherwise `signedBy` is a path, and this section has a line `PATH BASE64` for each key file.
   const line = linesOf(node.part("apt-keys")).find((candidate) =>
     candidate.startsWith(`${signedBy} `),
   );
@@ -77,7 +83,7 @@ function sourcesOf(node: Inventory): AptSource[] {
   });
 }
 
-/** Parses the one-line format of sources.list. */
+/** Parses the one-line format of sources.list: `deb [OPTIONS] URL SUITE COMPONENTS…`. */
 function entriesIn(text: string): AptSource[] {
   const found = text.matchAll(/^[ \t]*deb[ \t]+(\[.*?\][ \t]*)?([^#\n]+)/gm);
   return [...found].map(([, options = "", rest = ""]) => {
@@ -90,6 +96,7 @@ function entriesIn(text: string): AptSource[] {
 function stanzasIn(text: string): AptSource[] {
   const stanzas = text.replace(/^#.*\n?/gm, "").split(/\n\s*\n/);
   return stanzas.flatMap((stanza) => {
+    // A field's value continues on the following lines that are indented.
     const field = (name: string): string =>
       new RegExp(`^${name}:(.*(\n[ \t].*)*)`, "im").exec(stanza)?.[1]?.trim() ?? "";
     const words = (name: string): string[] => field(name).split(/\s+/).filter(Boolean);

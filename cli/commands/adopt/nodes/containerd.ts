@@ -63,6 +63,7 @@ export function readContainerd(inventory: Inventory, cluster: FoundCluster): Con
   const fromDropIns = withDropIns
     ? [...nonDefault(withDropIns.cri, defaults.cri), ...nonDefaultOutsideCri(withDropIns, defaults)]
     : [];
+  // `usual` is what a node would have without any setting: containerd's defaults, overridden by our file.
   const ours = readDump(containerdConfig({}))?.cri ?? [];
   const usual = [...defaults.cri.filter((leaf) => !hasKeys(ours, leaf)), ...ours];
   const custom = now.cri.filter((leaf) => !isAmong(leaf, usual) && !isAmong(leaf, fromDropIns));
@@ -105,6 +106,7 @@ export async function dropInObstacles(
   leaves: readonly Leaf[],
   cluster: FoundCluster,
 ): Promise<Finding[]> {
+  // Without drop-ins there is nothing to try. Otherwise the node gets our file in the forms for containerd 1 and 2.
   if (filesIn(inventory, dropInDirectory).length === 0) return [];
   const rendered = (config: typeof containerdConfig): string =>
     config(treeOf(leaves)).replace(sandboxImagePlaceholder, () => pauseImageOf(cluster));
@@ -146,11 +148,13 @@ function nonDefaultOutsideCri({ others }: Dump, defaults: Dump): Leaf[] {
   );
 }
 
+/** Whether a setting is an HTTP header for registries, which may have a token. Only User-Agent is known to be harmless. */
 function isSecret(leaf: Leaf): boolean {
   return isAt(leaf, "registry.headers") && !/^user-agent$/i.test(leaf.keys[2] ?? "");
 }
 
 function pauseImageOf({ version, configuration }: FoundCluster): string {
+  // Without etcd, the pause image is the last in the list.
   return kubeadmImages(version, configuration, false).at(-1) ?? "";
 }
 
@@ -159,6 +163,7 @@ function sandboxOf(now: Dump, defaults: Dump, cluster: FoundCluster): ProgramSet
   const image = String(valueIn(now.cri, "sandbox_image"));
   const wanted = pauseImageOf(cluster);
   if (image === wanted) return { leaves: [], remarks: [] };
+  // The image is usual if it is containerd's default, or kubeadm's image with any tag.
   const isUsual =
     image === valueIn(defaults.cri, "sandbox_image") ||
     image.startsWith(wanted.replace(/[^:]*$/, ""));
@@ -167,7 +172,11 @@ function sandboxOf(now: Dump, defaults: Dump, cluster: FoundCluster): ProgramSet
     : { leaves: [{ keys: ["sandbox_image"], value: image }], remarks: [] };
 }
 
-/** Checks the directories in which containerd looks for the files of registries (`registry.config_path`). */
+/**
+ * Checks the directories in which containerd looks for the files of registries (`registry.config_path`).
+ *
+ * @param hasSections whether the node configures registries in the old way, with {@link registrySections}.
+ */
 function registryDirectoryOf(
   inventory: Inventory,
   now: Dump,
@@ -176,13 +185,14 @@ function registryDirectoryOf(
   const docker = "/etc/docker/certs.d";
   const both = `${registryConfigPath}:${docker}`;
   const given = valueIn(now.cri, "registry.config_path");
-  // Without the setting, containerd 2 reads both directories, unless the older sections configure the registries.
+  // Without the setting, containerd 2 (`isSplit`) reads both directories, unless the older sections configure the registries.
   const defaultPath = now.isSplit && !hasSections ? both : "";
   const path = typeof given === "string" ? given : defaultPath;
   const isOurs =
     path.replace(/\/$/, "") === registryConfigPath ||
     (path === both && filesIn(inventory, docker).length === 0);
   if (isOurs) return { leaves: [], remarks: [], isOurs };
+  // containerd reads no directory now. Our configuration names one, so any forgotten files in it would take effect.
   if (path === "") {
     const remarks = findingIfAny(filesIn(inventory, registryConfigPath), (list) =>
       loss(
@@ -205,11 +215,13 @@ function registryDirectoryOf(
 /** Checks how containerd runs: its cgroup driver, the file that it reads, and whether its containers survive its restart. */
 function serviceRemarks(inventory: Inventory, now: Dump): Finding[] {
   const [, ...args] = linesOf(inventory.part("containerd-command"));
+  // `drivers` are the cgroup drivers of the running containers. They differ from the file if containerd was not restarted after an edit.
   const drivers = inventory.facts("driver");
   const isSystemd =
     valueIn(now.cri, systemdCgroupKey) === true &&
     (drivers.length === 0 || drivers.includes("systemd"));
   const [, usedFile = configFile] = /(?:^| )--?(?:c|config)[ =](\S+)/.exec(args.join(" ")) ?? [];
+  // With any other KillMode, systemd ends all containers when it stops containerd.
   const keepsContainers = inventory
     .facts("kill-mode")
     .some((mode) => ["process", "none"].includes(mode));

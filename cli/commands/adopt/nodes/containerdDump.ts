@@ -20,7 +20,7 @@ export interface Dump {
 /** Parses TOML. Invalid text gives `undefined`, without the parser's error, which would quote the text. */
 export function tomlTree(text: string): Tree | undefined {
   try {
-    // The parser's tables have no prototype, and would differ from equal ones.
+    // The parser's tables have no prototype, so `isDeepStrictEqual` would tell them from equal objects. A trip through JSON cures that.
     return JSON.parse(
       JSON.stringify(parse(text, { integersAsBigInt: "asNeeded" }), bigIntAsNumber),
     ) as Tree;
@@ -52,6 +52,7 @@ export function readDump(text: string): Dump | undefined {
 /** The keys of a setting in `containerd.settings`; `undefined` if the setting is not the CRI's. */
 function criKeys({ keys: [top, plugin, ...keys] }: Leaf): readonly string[] | undefined {
   if (top !== "plugins") return undefined;
+  // The settings of containerd 2's image plugin are moved back to the keys that containerd 1 has for them.
   if (plugin === criPlugins.server || plugin === criPlugins.runtime) return keys;
   if (plugin !== criPlugins.images) return undefined;
   const [first = ""] = keys;
@@ -63,11 +64,13 @@ function criKeys({ keys: [top, plugin, ...keys] }: Leaf): readonly string[] | un
 /** Whether a value only fills a gap. The dump prints all fields of a runtime or a registry that a file names, even those that are unset. */
 function isUnset(leaf: Leaf): boolean {
   const isOfRuntime = isAt(leaf, "containerd.runtimes");
+  // "podsandbox" is the default of a runtime's sandbox mode.
   if (isOfRuntime && leaf.value === "podsandbox") return true;
   const isBinaries = /^cni\.bin_dirs?$/.test(leafPathOf(leaf));
   return (isOfRuntime || isBinaries || isAt(leaf, "registry")) && isZero(leaf.value);
 }
 
+/** Gives a setting one spelling, so that equal settings of different nodes and versions compare as equal. */
 function normalized(leaf: Leaf): Leaf[] {
   const { keys, value } = leaf;
   if (leafPathOf(leaf) === "cni.bin_dirs" && Array.isArray(value)) {
@@ -75,9 +78,10 @@ function normalized(leaf: Leaf): Leaf[] {
       keys: ["cni", "bin_dir"],
       value: value.length === 1 ? String(value[0]) : null,
     };
-    // containerd would use our `bin_dir` in place of the list.
+    // One directory becomes `bin_dir`. For several, `bin_dir: null` removes our own, which containerd would use in place of the list.
     return value.length === 1 ? [single] : [single, leaf];
   }
+  // The rest is for the keys containerd.runtimes.NAME.options.OPTION.
   if (!isAt(leaf, "containerd.runtimes") || keys[3] !== "options" || keys.length !== 5)
     return [leaf];
   // containerd ignores the case of these options, and also reads `systemdCgroup`.

@@ -18,6 +18,7 @@ export async function describeCoreDns(cluster: FoundCluster): Promise<Descriptio
   // kubeadm's Service is called `kube-dns`, and kubespray's is called `coredns`.
   const isKubeadms =
     (await cluster.get("/api/v1/namespaces/kube-system/services/kube-dns")) !== undefined;
+  // `dns` is undefined if no setting keeps the image, and empty if the image is kubeadm's default.
   const dns = settingsFor(image, isKubeadms, cluster);
   const isSet = dns !== undefined && Object.keys(dns).length > 0;
   const replaced = loss(
@@ -46,10 +47,11 @@ function settingsFor(
   { version, configuration }: FoundCluster,
 ): Tree | undefined {
   if (valueAt(configuration, "dns.disabled") === true) return { disabled: true };
+  // kubeadm must leave a CoreDNS alone that it has not installed. Its API v1beta3 has no `disabled`, so there the image is pinned.
   if (!isKubeadms && kubeadmApi(version) !== "v1beta3") return { disabled: true };
   const [, imageRepository, imageTag] = /^(.+)\/coredns:([\w.-]+)$/.exec(image) ?? [];
   if (imageTag === undefined) return undefined;
-  // Without the tag, the next upgrade would put kubeadm's CoreDNS in the place of another one.
+  // The candidates are tried from the smallest on. A CoreDNS that is not kubeadm's needs the tag, or the next upgrade would replace it.
   return [{}, { imageTag }, { imageRepository }, { imageRepository, imageTag }]
     .filter((dns) => isKubeadms || "imageTag" in dns)
     .find((dns) => kubeadmImages(version, { ...configuration, dns }, false).includes(image));

@@ -34,13 +34,17 @@ const sharedKeys = {
 type Key = keyof typeof sharedKeys;
 const entryKeys = Object.keys(sharedKeys) as readonly Key[];
 
-/** Whether a setting only works on one machine, even if all nodes have it. containerd does not start without a runtime's spec. */
+/**
+ * Whether a setting only works on one machine, even if all nodes have it: a specific listening address, a provider id, a pod network,
+ * or a `base_runtime_spec`, which names a file that a new machine lacks and without which containerd does not start.
+ */
 function isOfOneMachine(leaf: Leaf): boolean {
   if (leafPathOf(leaf) === "address")
     return !/^(0\.0\.0\.0|::1?|127\..*)$/.test(String(leaf.value));
   return /^(providerID|provider-id|podCIDR|pod-cidr|.*\.base_runtime_spec)$/.test(leafPathOf(leaf));
 }
 
+/** One node's settings under each of `entryKeys`, and its findings (`remarks`). `metadata` has its labels and taints. */
 interface ReadNode extends Readonly<Record<Key, Accepted>> {
   readonly inventory: Inventory;
   readonly containerd: Containerd & { readonly openFiles?: number };
@@ -52,6 +56,7 @@ interface ReadNode extends Readonly<Record<Key, Accepted>> {
 export const describeNodes: Describer = async (cluster) => {
   const hosts = [...cluster.controlPlanes, ...cluster.workers];
   const inventories = await forAllHosts(hosts, inventoryOf);
+  // From Kubernetes 1.35 on, cgroup v1 needs two settings: the kubelet's `failCgroupV1: false`, and an ignored check of kubeadm.
   const keepsCgroupV1 =
     minor(cluster.version) >= 35 &&
     inventories.some((inventory) => inventory.facts("cgroup").includes("v1"));
@@ -103,6 +108,7 @@ async function readNode(
     ...(keepsCgroupV1 && { failCgroupV1: false }),
   });
   const containerd = await withoutRuntimeSpec(inventory, readContainerd(inventory, cluster));
+  // `accepted` drops what a stack file would refuse, and adds a finding for that.
   const read = {
     kubelet: accepted("kubernetes.kubelet", { ...found, leaves }, version),
     kubeletArguments: accepted(
@@ -163,6 +169,7 @@ function describeSettings(nodes: readonly ReadNode[]): Description {
     const entry = { ...node.metadata, ...treeOf(ownSettings) };
     return Object.keys(entry).length > 0 ? [[node.inventory.host.name, entry] as const] : [];
   });
+  // `unknown` has the paths of keys that the programs know and our validation does not. The stack file must allow them.
   const unknown = nodes.flatMap((node) => entryKeys.flatMap((key) => node[key].unknown));
   const allowed = ["kubernetes", "containerd"].flatMap((section) => {
     const value = [...new Set(unknown.filter((path) => path.startsWith(`${section}.`)))];
@@ -171,7 +178,8 @@ function describeSettings(nodes: readonly ReadNode[]): Description {
   const common = [...shared].flatMap(([key, all]) =>
     all.map((leaf) => below(sharedKeys[key], leaf)),
   );
-  // `containerd.openFiles` holds for all nodes. It gets the highest limit, so that no node's limit is lowered.
+  // `containerd.openFiles` holds for all nodes. It gets the highest limit, so that no node's limit is lowered. If any node has no such
+  // limit, the maximum is infinite, and the setting is left out.
   const limits = nodes.map(({ containerd }) => containerd.openFiles ?? Infinity);
   const openFiles = [Math.max(...limits)]
     .filter(Number.isFinite)
@@ -185,6 +193,7 @@ function describeSettings(nodes: readonly ReadNode[]): Description {
 
 /** The shared settings must be valid by themselves, so a runtime whose type differs stays in the entries. */
 function shareable(common: readonly Leaf[]): Leaf[] {
+  // The keys of a runtime's setting are containerd.runtimes.NAME.KEY. runc needs no type, because our configuration defines it.
   const hasType = (name: string): boolean =>
     name === "runc" || common.some(({ keys }) => keys[2] === name && keys[3] === "runtime_type");
   return common.filter((leaf) => {
@@ -224,6 +233,7 @@ async function admissionFindings(host: FoundHost, image: string): Promise<Findin
   } catch (error) {
     return [unchecked(subject, error)];
   }
+  // The script prints nothing if the pods are accepted, `refused ANSWER` if a policy refuses them, and `failed ERROR` otherwise.
   const [result = "", ...words] = printed.trim().split(/\s+/);
   const answer = words.join(" ");
   if (result === "") return [];

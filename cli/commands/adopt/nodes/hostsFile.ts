@@ -14,6 +14,7 @@ export const anyRegistry = "_default";
  */
 export function mirrorsInFile(registry: string, text: string): readonly string[] | undefined {
   const { server, host, ...rest } = tomlTree(text) ?? {};
+  // `server` is where containerd goes after the mirrors, and must be the registry itself. `host` has one table for each mirror.
   const isOrigin = server === undefined || server === originOf(registry);
   if (!isOrigin || !isTree(host) || Object.keys(rest).length > 0) return undefined;
   const apis = Object.entries(host).map(([url, table]) => {
@@ -21,8 +22,10 @@ export function mirrorsInFile(registry: string, text: string): readonly string[]
     const serves = ["pull", "resolve"].every(
       (capability) => Array.isArray(capabilities) && capabilities.includes(capability),
     );
+    // A mirror must serve both, and have no further option, such as a CA or `skip_verify`.
     if (!serves || Object.values(others).some(Boolean)) return undefined;
     const root = url.replace(/\/+$/, "");
+    // As in containerd, /v2 is added to the URL, unless it is there already or `override_path` is set.
     return override_path === true || root.endsWith("/v2") ? root : `${root}/v2`;
   });
   return mirrorsAt(apis);
@@ -36,6 +39,7 @@ export function mirrorsAt(apis: readonly (string | undefined)[]): readonly strin
   const mirrors = apis.flatMap((api = "") => {
     const [server, path] = splitUrl(api);
     const url = path === "/v2" ? server : api;
+    // The mirror's URL must lead to the same API again when a run writes the file.
     return httpUrl.safeParse(url).success && registryApiOf(url) === api ? [url] : [];
   });
   return mirrors.length > 0 && mirrors.length === apis.length ? mirrors : undefined;

@@ -20,6 +20,7 @@ export function imageRemarks(
   cluster: FoundCluster,
   addons: readonly Tree[],
 ): Finding[] {
+  // `proxies` says who has an HTTP proxy: "containerd", and "host" for /etc/environment, whose proxy our pulls do use.
   const proxies = inventory.facts("proxy");
   const logins = inventory.facts("logins");
   const unusedByCtr = [
@@ -33,6 +34,7 @@ export function imageRemarks(
   ].join(" and ");
   if (unusedByCtr === "") return [];
   const present = linesOf(inventory.part("images"));
+  // A running node has images, so an empty list means that they could not be listed.
   if (present.length === 0) {
     return [
       note(

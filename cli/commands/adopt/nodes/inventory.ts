@@ -18,7 +18,7 @@ export interface Inventory {
   part(name: string): string;
 }
 
-/** The files in which an earlier stack has stored kernel modules and sysctls (components/scripts/host/node-needs.sh), by setting. */
+/** The files in which an earlier stack has stored its settings `kernelModules` and `sysctls` (components/scripts/host/node-needs.sh). */
 export const filesOfNeeds = {
   kernelModules: "/etc/modules-load.d/kubeadm-ha-nodes.conf",
   sysctls: "/etc/sysctl.d/99-zzz-kubeadm-ha.conf",

@@ -41,6 +41,8 @@ export async function describeKubeProxy(cluster: FoundCluster): Promise<Descript
     );
     return { settings: {}, findings: [foreign] };
   }
+  // A "leaf" is one setting: its keys and its value. `accepted` drops the leaves that a stack file would refuse, and reports them in
+  // `remarks`. `unknown` has the keys that only pass with `allowUnknownKeys`.
   const defaults = leavesOf(kubeadmDefaults(cluster));
   const custom = leavesOf(proxyConfig).filter((leaf) => !isUnset(leaf) && !isAmong(leaf, defaults));
   const { leaves, remarks, unknown } = accepted(
@@ -48,6 +50,7 @@ export async function describeKubeProxy(cluster: FoundCluster): Promise<Descript
     { leaves: custom, remarks: [] },
     cluster.version,
   );
+  // kube-proxy's image is the fourth in the list, after those of the three control plane components.
   const image = kubeadmImages(cluster.version, cluster.configuration, false)[3] ?? "";
   const losses = [
     ...remarks,
@@ -77,6 +80,7 @@ export async function describeKubeProxy(cluster: FoundCluster): Promise<Descript
   };
 }
 
+/** What kubeadm writes into kube-proxy's configuration by itself, so that the stack file need not have it. */
 function kubeadmDefaults({ version, configuration }: FoundCluster): Tree {
   return {
     apiVersion: "kubeproxy.config.k8s.io/v1alpha1",
@@ -91,6 +95,7 @@ function kubeadmDefaults({ version, configuration }: FoundCluster): Tree {
 function isUnset(leaf: Leaf): boolean {
   // kubespray writes one node's name into hostnameOverride. The argument in kubeadm's DaemonSet overrides it anyway.
   if (leaf.value === null || isAt(leaf, "hostnameOverride")) return true;
+  // kubeadm writes all fields, with 0, false or "" for those that nobody has set. A feature gate that is false has been set.
   return (
     isZero(leaf.value) && !zeroIsMeaningful.test(leafPathOf(leaf)) && !isAt(leaf, "featureGates")
   );
@@ -104,6 +109,7 @@ function configMapLosses(
   const kubeconfig = yamlTree(String(data["kubeconfig.conf"]));
   const server = textAt(listAt(kubeconfig, "clusters")[0], "cluster.server");
   const endpoint = textAt(configuration, "controlPlaneEndpoint");
+  // `slice(8)` cuts off "https://".
   const isEndpoint = [endpoint, `${endpoint}:${apiServerPort}`].includes(server.slice(8));
   const podSubnet = textAt(configuration, "networking.podSubnet");
   return [

@@ -59,10 +59,12 @@ function kubeadmSpec(image: string): Tree {
 
 /** The fields in which kube-proxy's DaemonSet differs from kubeadm's. Their values are left out, because a variable may be secret. */
 export function editsOf(daemonSet: Tree, image: string): string[] {
+  // A "leaf" is one field with its path. Empty fields, and those with 0 or false, count as missing.
   const fieldsOf = (spec: unknown): Leaf[] =>
     leavesOf(byNames(spec) as Tree).filter((leaf) => !isZero(leaf.value) && !isRestart(leaf));
   const now = fieldsOf(valueAt(daemonSet, "spec"));
   const usual = fieldsOf(kubeadmSpec(image));
+  // The first list has the fields that were added or changed, and the second those that were removed or changed.
   return [
     ...now.filter((leaf) => !isAmong(leaf, usual)),
     ...usual.filter((leaf) => !isAmong(leaf, now)),

@@ -56,7 +56,7 @@ export function readKubelet(inventory: Inventory, cluster: FoundCluster): Progra
   }
   const args = argumentsOf(inventory);
   const configuration = {
-    // Our default names another file only where systemd-resolved runs, so only there must the kubelet's default be written out.
+    // Where systemd-resolved runs, a new configuration would name its file. So there, the kubelet's own default must be written out.
     ...(inventory.facts("resolver").length > 0 && { resolvConf: "/etc/resolv.conf" }),
     ...found,
     ...explicitlyEmpty(found),
@@ -116,13 +116,14 @@ function kubeadmDefaults({ configuration }: FoundCluster): Tree {
   };
 }
 
-/** kubeadm writes each duration and the settings of the log, even if nobody has set them. In other keys, false and 0 have a meaning. */
+/** Whether a value only stands for "not set": kubeadm writes each duration and log setting. In other keys, false and 0 have a meaning. */
 function isUnset(leaf: Leaf): boolean {
   const { keys, value } = leaf;
   if (value === null) return true;
   if (isAt(leaf, "logging")) return isZero(value);
-  // An empty name turns the pods' name servers off.
+  // An empty `resolvConf` turns the pods' name servers off, so it is a real setting.
   if (value === "") return leafPathOf(leaf) !== "resolvConf";
+  // kubeadm writes "0s" for the unset durations at the top level, and in the `webhook` of authentication and authorization.
   return value === "0s" && (keys.length === 1 || keys[1] === "webhook");
 }
 
@@ -150,6 +151,7 @@ function thresholds(args: ReadonlyMap<string, string>): Tree {
   return { ...tree, ...explicitlyEmpty(tree) };
 }
 
+/** Refuses what the takeover cannot change: the cgroup driver, containerd's socket, and the directory of the static pods. */
 function obstacles(found: Tree, args: ReadonlyMap<string, string>): Finding[] {
   const driver = args.get("cgroup-driver") ?? textAt(found, "cgroupDriver");
   const socket =
@@ -166,6 +168,7 @@ function obstacles(found: Tree, args: ReadonlyMap<string, string>): Finding[] {
       ),
     );
   }
+  // An empty value passes, here and for the static pods.
   if (!/^((unix:\/\/)?(\/var)?\/run\/containerd\/containerd\.sock)?$/.test(socket)) {
     findings.push(
       obstacle(
@@ -187,6 +190,7 @@ function obstacles(found: Tree, args: ReadonlyMap<string, string>): Finding[] {
   return findings;
 }
 
+/** Reports the settings that the takeover adds or drops, and a serving certificate that the user must keep approving. */
 function remarks(found: Tree, args: ReadonlyMap<string, string>): Finding[] {
   const forSwap = [
     ...(found["failSwapOn"] === false || args.has("fail-swap-on") ? ["failSwapOn"] : []),

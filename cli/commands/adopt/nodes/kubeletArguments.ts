@@ -63,6 +63,7 @@ export function readKubeletArguments(inventory: Inventory, isDualStack = false):
     ([name]) =>
       !(coveredElsewhere.includes(name) || name in fixedArguments || name in thresholdArguments),
   );
+  // An argument is plain if the stack file's schema takes its value. Each plain argument becomes a "leaf": one setting.
   const isPlain = ([name, value]: readonly [string, string]): boolean =>
     kubernetes.shape.kubeletArguments.safeParse({ [name]: value }).success;
   const leaves = custom.filter(isPlain).map(([name, value]) => ({ keys: [name], value }));
@@ -118,6 +119,7 @@ function obstacles(inventory: Inventory, all: ReadonlyMap<string, string>): Find
   ];
 }
 
+/** Returns the kubelet's --node-ip if the takeover replaces it with `wanted`; otherwise nothing. One in kubeadm's file is kept. */
 function changedAddress(
   inventory: Inventory,
   all: ReadonlyMap<string, string>,
@@ -129,7 +131,11 @@ function changedAddress(
   return stays ? [] : [address];
 }
 
-/** Without --node-ip, the kubelet or a cloud provider chooses the Node's addresses. */
+/**
+ * Without --node-ip, the kubelet or a cloud provider chooses the Node's addresses. The takeover sets that argument, which may change them.
+ *
+ * @param families the number of IP families: 1, or 2 with dual stack.
+ */
 function addressRemarks(
   { host }: Inventory,
   all: ReadonlyMap<string, string>,
@@ -159,6 +165,7 @@ function pendingRemarks(inventory: Inventory): Finding[] {
   );
 }
 
+/** Reports other variables in the user's file. @param isReplaced whether the node gets `kubeletArguments`, which replace that file. */
 function variableRemarks(inventory: Inventory, isReplaced: boolean): Finding[] {
   const names = [...variablesIn(inventory, usersFile).keys()];
   const fix = "move them to a drop-in of the service kubelet: systemctl edit kubelet";
@@ -175,6 +182,7 @@ function variableRemarks(inventory: Inventory, isReplaced: boolean): Finding[] {
 }
 
 function runningArguments(inventory: Inventory): Map<string, string> {
+  // This section of the inventory has the program in its first line, and then one argument in each line.
   return parseArguments(linesOf(inventory.part("kubelet-command")).slice(1));
 }
 
@@ -191,6 +199,7 @@ function variablesIn({ files }: Inventory, file: string): Map<string, string> {
   return new Map([...found].map(([, name = "", value = ""]) => [name, value]));
 }
 
+/** Parses `--name=value`, `--name value` and `--switch`. The last value of an argument wins, unless the argument is `additive`. */
 function parseArguments(words: readonly string[]): Map<string, string> {
   const all = new Map<string, string>();
   for (const [i, word] of words.entries()) {

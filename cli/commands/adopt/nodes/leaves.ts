@@ -29,6 +29,7 @@ export function treeOf(leaves: readonly Leaf[]): Tree {
         first === name ? [{ keys, value }] : [],
       );
       const last = inner.at(-1);
+      // If the last setting below this name has no keys left, it is the value. Otherwise the name holds a further tree.
       return [name, last?.keys.length === 0 ? last.value : treeOf(inner)];
     }),
   ) as Tree;

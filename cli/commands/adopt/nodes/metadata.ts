@@ -11,6 +11,7 @@ const controlPlaneRole = "node-role.kubernetes.io/control-plane";
 const excludeFromBalancers = "node.kubernetes.io/exclude-from-external-load-balancers";
 
 const kubeletLabels = /^(beta\.)?kubernetes\.io\/(arch|os|hostname)$/;
+/** Labels that a cloud provider sets. They are only left out on a Node that has a `providerID`. */
 const cloudLabels =
   /^((beta|node)\.kubernetes\.io\/instance-type|failure-domain\.beta\.kubernetes\.io\/.*|topology\.kubernetes\.io\/region|k8s\.io\/cloud-provider-.*|topology\.k8s\.aws\/.*|instance\.hetzner\.cloud\/.*)$/;
 /** Labels in which programs record what they have detected on a machine. They may not be true for a new machine. */
@@ -29,6 +30,7 @@ export function readMetadata(host: FoundNode): { entry: Tree; remarks: readonly 
     ...(textAt(taint, "value") !== "" && { value: textAt(taint, "value") }),
     effect: textAt(taint, "effect"),
   }));
+  // The entry does not list kubeadm's taint of a control plane node. If the Node lacks that taint, the entry has `schedulable: true`.
   const controlPlaneTaint = allTaints.find(
     ({ key, effect }) => isControlPlane && key === controlPlaneRole && effect === "NoSchedule",
   );
@@ -37,6 +39,7 @@ export function readMetadata(host: FoundNode): { entry: Tree; remarks: readonly 
   );
 
   const all = asTree(valueAt(node, "metadata.labels"));
+  // A new control plane node gets the label `excludeFromBalancers` by itself, unless it is schedulable.
   const kubeadmLabels = [
     ...(isControlPlane ? [controlPlaneRole] : []),
     ...(controlPlaneTaint ? [excludeFromBalancers] : []),
@@ -50,6 +53,7 @@ export function readMetadata(host: FoundNode): { entry: Tree; remarks: readonly 
       !kubeletLabels.test(key) &&
       !isForeign(key),
   );
+  // The note only shows the prefixes of these labels, because an operator may set dozens.
   const foreign = Object.keys(all)
     .filter(isForeign)
     .map((key) => key.replace(/\/.*/, "/…"));

@@ -29,11 +29,15 @@ export function describePackages(nodes: readonly Inventory[]): Description {
   };
 }
 
+/** Reports a node's programs that are not from a package, and those that it lacks. */
 function remarksOf(node: Inventory): Finding[] {
+  // Without ".io", each package has the name of its program.
   const packages = node.facts("package").map((name) => name.replace(/\.io$/, ""));
+  // The first line of a command is the running program's path. The facts "program" are the paths that the shell finds.
   const running = ["kubelet", "containerd"].flatMap((name) =>
     linesOf(node.part(`${name}-command`)).slice(0, 1),
   );
+  // A program counts as packaged if it is in /bin or /usr/bin, and the package of its name is installed.
   const unpackaged = [...node.facts("program"), ...running].filter(
     (path) => !/^(\/usr)?\/bin\/\w+$/.test(path) || !packages.includes(basename(path)),
   );

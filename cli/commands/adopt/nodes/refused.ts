@@ -34,9 +34,11 @@ export function accepted(
 ): Accepted {
   const problemsWith = (allowed: readonly string[]): Problem[] =>
     validationProblems(setting, leaves, version, allowed);
+  // The validation runs twice. The first run finds the keys that `allowUnknownKeys` can allow, and the second what is still refused.
   const unknown = problemsWith([])
     .filter(isKnownToProgram)
     .map(({ path }) => withoutIndexes(path));
+  // A path such as "kubernetes.kubelet.clusterDNS[0]" becomes "clusterDNS", and a message loses the fix after its semicolon.
   const problems = problemsWith(unknown).map(({ path, message }) => ({
     path: path.slice(setting.length + 1).replace(/\[.*/, ""),
     reason: message.replace(/;.*/s, ""),
@@ -47,6 +49,7 @@ export function accepted(
       "correct or remove it where it is set",
     ),
   );
+  // A problem may be about a leaf, about a section above the leaf, or about something inside its value.
   const isRefused = (leaf: Leaf): boolean =>
     problems.some(({ path }) => isAt(leaf, path) || path.startsWith(`${leafPathOf(leaf)}.`));
   return {
@@ -57,8 +60,10 @@ export function accepted(
 }
 
 /**
- * Whether only our lists lack a name that the program knows. A program of Kubernetes would not be running with an unknown argument or
- * feature gate, and containerd has listed its keys itself. But an unknown key in a file of Kubernetes is ignored, and kubeadm refuses it.
+ * Whether a problem only says that our lists lack a name which the program knows. That holds for an argument or a feature gate
+ * ("unknown-name"), because a program of Kubernetes would not be running with an unknown one. It also holds for containerd's keys, which
+ * containerd has listed itself. It does not hold for a key in a file of Kubernetes: the program ignores an unknown one, and kubeadm
+ * refuses it.
  */
 function isKnownToProgram({ path, code }: Problem): boolean {
   if (!/^[\w.[\]/-]+$/.test(path)) return false;

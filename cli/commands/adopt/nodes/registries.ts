@@ -26,7 +26,9 @@ interface RegistryAccess {
 }
 
 /** A file in containerd's directory of registries, or a section of its configuration. */
+/** The registry's host, or `anyRegistry` for the source that applies to all registries without one of their own. */
 interface RegistrySource {
+  /** The file's path or the section's name, for messages. */
   readonly registry: string;
   readonly place: string;
   /** The user's `file` stays. A `section` ends with the first `pulumi up`, and so does a `former` file, which an earlier stack wrote. */
@@ -41,6 +43,7 @@ export async function describeRegistries(
 ): Promise<Description> {
   const sources = await Promise.all(
     nodes.map(async ([inventory, containerd]) => [
+      // Files in our directory only count if containerd reads that directory now.
       ...(containerd.readsOurFolder ? sourcesInFiles(inventory) : []),
       ...(await sourcesInSections(inventory, containerd)),
     ]),
@@ -57,6 +60,7 @@ export async function describeRegistries(
   const rewritten = findingIfAny(moved, (list) =>
     note(`the settings registries and mirror.images write containerd's files for ${list}`),
   );
+  // The facts "logins" are the paths of the user's own files with logins for the kubelet, such as /var/lib/kubelet/config.json.
   const hasOwnLogins = nodes.some(([inventory]) => inventory.facts("logins").length > 0);
   const limited = findingIfAny(limitedLogins(common, hasOwnLogins), (list) =>
     loss(
@@ -109,7 +113,10 @@ function nodeFindings(
   ];
 }
 
-/** The registries whose logins the kubelet does not get, or that collide with the user's file of logins. */
+/**
+ * The registries whose logins may stop working, if the registry only takes tokens, as Docker Hub does. That concerns a registry that
+ * has a mirror or is one, and all registries if the user has an own file of logins, because the kubelet then ignores ours.
+ */
 function limitedLogins(
   common: ReadonlyMap<string, RegistryAccess>,
   hasOwnLogins: boolean,
@@ -140,7 +147,8 @@ function commonAccess(
     .flatMap(({ mirrors = [] }) => mirrors)
     .filter((url) => url.startsWith("http:"));
   for (const [name, { mirrors, username }] of common) {
-    // Our file for this registry would hide the user's file for all registries. And a password must not travel over plain HTTP.
+    // An entry is dropped in two cases. If it has no mirrors, our file for it would hide the user's file for all registries, which stays.
+    // If it has a login and is also a mirror over plain HTTP, the password would travel unencrypted.
     const hides = mirrors === undefined && names.has(anyRegistry) && !common.has(anyRegistry);
     const leaks =
       username !== undefined && httpMirrors.some((url) => comparableHostOf(url) === name);
@@ -192,9 +200,11 @@ function settingsOf(common: ReadonlyMap<string, RegistryAccess>): Omit<Descripti
   };
 }
 
+/** Reads the files certs.d/REGISTRY/NAME. Only a hosts.toml can become a setting, and a certificate's file keeps the registry out. */
 function sourcesInFiles(inventory: Inventory): RegistrySource[] {
   return filesIn(inventory, registryConfigPath).map((place) => {
     const [directory = "", name] = place.split("/").slice(-2);
+    // containerd also spells the directory of host:5000 as host_5000_.
     const registry = directory.replace(/_(\d+)_$/, ":$1");
     const text = inventory.files.get(place) ?? "";
     const mirrors = name === "hosts.toml" ? mirrorsInFile(registry, text) : undefined;
@@ -203,6 +213,7 @@ function sourcesInFiles(inventory: Inventory): RegistrySource[] {
   });
 }
 
+/** Reads the sections `registry.mirrors`, `configs` and `auths`. Each has one table for each registry. */
 async function sourcesInSections(
   inventory: Inventory,
   { ofRegistries }: Containerd,
@@ -217,6 +228,7 @@ async function sourcesInSections(
     key: string,
     access: RegistryAccess | undefined,
   ): RegistrySource => {
+    // A table's key may be a URL, Docker Hub's real host, or "*". It becomes the name that images have.
     const name = key
       .replace(/^https:\/\/|\/$/g, "")
       .replace(/^registry-1\.docker\.io$/, "docker.io");
@@ -224,6 +236,7 @@ async function sourcesInSections(
     return { registry: name === "*" ? anyRegistry : name, place, kind: "section", access };
   };
   const cas = tables("configs").map(([, table]) => textAt(table, "tls.ca_file"));
+  // `readFiles` would take a path with `*` for a pattern.
   const paths = cas.filter((path) => /^\/[^*\n]+$/.test(path));
   const files =
     paths.length > 0 ? await inventory.host.readFiles(paths) : new Map<string, string>();

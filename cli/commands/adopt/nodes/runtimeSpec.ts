@@ -33,6 +33,7 @@ export async function withoutRuntimeSpec(
   const path = found.leaves.find((leaf) => leafPathOf(leaf) === setting)?.value;
   if (typeof path !== "string") return found;
   const customSpec = jsonIn((await inventory.host.readFiles([path])).get(path) ?? "");
+  // The inventory's section "runtime-spec" is containerd's default spec, as `ctr oci spec` prints it.
   const openFiles = onlyLimitIn(customSpec, jsonIn(inventory.part("runtime-spec")));
   if (openFiles === undefined) return found;
   const replaced = note(
@@ -53,6 +54,7 @@ function onlyLimitIn(spec: unknown, defaultSpec: unknown): number | undefined {
   const gets = uncompared.reduce<Tree>(without, defaultSpec);
   const limits = listAt(spec, "process.rlimits");
   const hard = valueAt(limits[0], "hard");
+  // The setting is one number, so the soft limit must equal the hard one. The schema then checks its range.
   const isPlain =
     isDeepStrictEqual(has, gets) &&
     isDeepStrictEqual(limits, [{ type: "RLIMIT_NOFILE", hard, soft: hard }]);

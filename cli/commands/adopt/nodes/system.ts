@@ -46,6 +46,7 @@ export function systemRemarks(inventory: Inventory): Finding[] {
   ];
 }
 
+/** Reports the kernel modules and sysctls that an earlier stack of kubeadm-ha has set. The new stack file does not have them. */
 function lostModulesAndSysctls({ files }: Inventory): Finding[] {
   return Object.entries(filesOfNeeds).flatMap(([setting, path]) => {
     const values = linesOf(files.get(path) ?? "").filter((line) => !line.startsWith("#"));

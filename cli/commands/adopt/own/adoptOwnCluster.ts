@@ -40,6 +40,7 @@ export type OwnClusterOptions = Pick<StackOptions, "stack" | "configFile">;
 export async function adoptOwnCluster(options: OwnClusterOptions): Promise<void> {
   const stack = findStack(options);
   const { reference, name, fileName } = stack;
+  // This throws if the stack has resources, unless they are of format 1. Such a state is still read for the cluster's id and etcd's CA.
   const previousState =
     (await ensureEmptyStack(stack)) === "first format"
       ? await readFormerState(reference)
@@ -50,6 +51,7 @@ export async function adoptOwnCluster(options: OwnClusterOptions): Promise<void>
 
   const { sshPrivateKey } = stackFile;
   const identities = readIdentities({ settings, sshPrivateKey });
+  // A cluster of format 1 gets a new id, and `withNewId` shows its hosts with that id. `texts` has a host's files, such as its keys.
   const hosts = (await withProgress("reading the hosts", identities)).map(withNewId);
   const clusterId = clusterIdOf(hosts);
   if (clusterId === undefined || !hosts.some(({ texts }) => texts.has("pki/ca.key"))) {
@@ -58,6 +60,8 @@ export async function adoptOwnCluster(options: OwnClusterOptions): Promise<void>
       "check their addresses. A cluster that kubeadm-ha has released or not created needs `kubeadm-ha adopt ADDRESS --stack NEW-NAME`",
     );
   }
+  // Keys have three sources: the stack file's secret `pki` (`given`), a state of format 1, and the hosts. `keys.added` are those from
+  // the last two, which are added to the stack file.
   const given = JSON.parse(stackFile.pki ?? "{}") as Readonly<Record<string, string>>;
   const keysInState = etcdCaOf(previousState, settings.spec);
   const found = keysOf(settings.spec, { ...keysInState, ...given }, hosts);
@@ -66,6 +70,7 @@ export async function adoptOwnCluster(options: OwnClusterOptions): Promise<void>
     ...ownerFindings(settings, clusterId, hosts),
     ...firstFormatFindings(settings.spec, clusterId, previousState, hosts),
     ...keys.findings,
+    // If the key of an external etcd's CA is lost, the first run rotates that CA, which a reinstalled host would block.
     ...(keys.lacksEtcdCa ? reinstalledFindings(hosts) : []),
   ];
   const obstacles = findings.filter(({ kind }) => kind === "obstacle");
@@ -102,6 +107,7 @@ function refuseMaintenance({ spec }: StackSettings): void {
   );
 }
 
+/** Sets `adopt.clusterId` in the stack file's text, and `adopt.hosts` for the hosts of format 1. The file keeps its comments. */
 function withAdoptSection(
   text: string,
   { project }: LostStack,
@@ -113,6 +119,7 @@ function withAdoptSection(
   const keys = isMap(config)
     ? config.items.map(({ key }) => String(isScalar(key) && key.value))
     : [];
+  // An existing section may have the project's name in front, as in `PROJECT:adopt`.
   const key = keys.find((candidate) => settingOf(candidate, project.name) === "adopt") ?? "adopt";
   // Pulumi would take some ids and digests for numbers.
   const quoted = (value: string): Scalar =>

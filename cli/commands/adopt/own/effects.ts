@@ -23,15 +23,19 @@ export function effectsOf(
   keys: Keys,
   hosts: readonly HostIdentity[],
 ): Finding[] {
+  // A host's `texts` are what read-identity.sh has printed. "api-server" has the lines of that manifest with the image and the
+  // encryption flag, "encryption" is the configuration that kubeadm-ha generates, and "pki/…" are files of /etc/kubernetes/pki.
   const controlPlanes = hosts.filter(({ texts }) => texts.has("api-server"));
   const controlPlanesWhere = (test: (text: (section: string) => string) => boolean): string[] =>
     controlPlanes
       .filter(({ texts }) => test((section) => texts.get(section) ?? ""))
       .map(({ host }) => host.name);
   const { version } = spec.kubernetes;
+  // kubeadm-ha only uses its own key for Secrets if the user's arguments name no other configuration.
   const isKeyWanted = ownArguments(spec, "apiServer").every(
     ([name]) => name !== encryptionArgument,
   );
+  // `keys.added` has the keys that this command adds to the stack file.
   const reloads = spec.loadBalancer.kind === "haproxy" && "ca.crt" in keys.added;
   return [
     ...(keys.lacksEtcdCa ? etcdCaEffects(spec) : []),
@@ -46,6 +50,7 @@ export function effectsOf(
       "restart",
       "the certificates are renewed, because the stack no longer knows when they are due: the controller manager, the scheduler, and up to Kubernetes 1.35 the API server",
     ),
+    // These API servers do not encrypt yet, although the cluster has our key, or gets one with the profile `hardened`.
     ...findingFor(
       controlPlanesWhere(
         (text) =>
@@ -72,6 +77,7 @@ export function effectsOf(
   ];
 }
 
+/** The effects of the new CA that an external etcd gets if the key of its CA was lost with the state. */
 function etcdCaEffects(spec: Spec): Finding[] {
   // With fewer than `enough` hosts, restarting one of them makes the API unavailable.
   const inTurn = (
@@ -115,6 +121,7 @@ function kubeletEffects(spec: Spec, hosts: readonly HostIdentity[]): Finding[] {
     if (role !== "worker" || running === undefined || running === wanted) return [];
     return [{ ...effectOf(running, wanted), hosts: [host.name] }];
   });
+  // Workers with the same effect share one finding.
   return groupBy(effects, ({ what }) => what).flatMap(([, all]) =>
     all.slice(0, 1).map((first) => ({ ...first, hosts: all.flatMap((each) => each.hosts) })),
   );

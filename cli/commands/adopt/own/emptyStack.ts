@@ -98,6 +98,7 @@ interface Exported {
 /** Runs `pulumi stack init`, and then restores the stack's usual file, because that command rewrites it without its comments. */
 async function createStack({ project, reference, name, fileName }: LostStack): Promise<void> {
   const { top } = readPulumiYaml(path.resolve(fileName), fileName);
+  // The new stack must use the same provider as the file, or it could not decrypt the file's secrets.
   const provider = top["secretsprovider"] ?? ("encryptionsalt" in top ? "passphrase" : undefined);
   const options = typeof provider === "string" ? [`--secrets-provider=${provider}`] : [];
   const usualFile = fileOfStack(project, name);

@@ -17,6 +17,7 @@ export function idAfterFirstFormat(formerId: string): string {
 /** Presents a host of format 1 as if its marker, the file that names its cluster, had the new id already. Other hosts stay as they are. */
 export function withNewId(host: HostIdentity): HostIdentity {
   const { marker, texts } = host;
+  // A host only prints the section "first-format" if it has format 1. That section has the digest of its settings.
   if (marker === undefined || !texts.has("first-format")) return host;
   return { ...host, marker: { ...marker, cluster: idAfterFirstFormat(marker.cluster) } };
 }
@@ -50,6 +51,7 @@ function formerStateIn(exported: string): FormerState {
   };
   const resources = deployment.resources.filter(({ urn = "" }) => isOfFirstFormat(urn));
   const pki = resources.find(({ type }) => type === "kubeadm-ha:index:ClusterPki");
+  // The resources are named CLUSTER-pki, CLUSTER-etcd-ca and CLUSTER-id, and a URN ends in TYPE::NAME.
   const cluster = nameIn(pki?.urn ?? "").replace(/-pki$/, "");
   const output = (type: string, name: string, key: string): string | undefined => {
     const found = resources.find(({ urn }) => urn?.endsWith(`:${type}::${cluster}-${name}`));
@@ -100,6 +102,7 @@ export function firstFormatFindings(
       what: "the stack's state is that of another cluster than the one that runs here",
       fix: "correct the addresses in the stack file, or choose the right stack",
     }),
+    // A host prints the section "member" once it has joined, and "edited" with the files that are newer than its join.
     ...findingFor(
       [...nodes, ...withRole("etcd")].filter(({ texts }) => !texts.has("member")),
       {

@@ -29,6 +29,7 @@ export interface Keys {
  * @param given the entries that the secret `pki` has already. They must be the same keys.
  */
 export function keysOf(spec: Spec, given: Files, hosts: readonly HostIdentity[]): Keys {
+  // `members` are the control plane nodes that have keys. A new or reinstalled node has none.
   const members = hosts.filter(({ texts }) => texts.has("pki/ca.key"));
   const names = members.map(({ host }) => host.name);
   const isStacked = spec.etcd.topology === "stacked";
@@ -60,6 +61,7 @@ export function keysOf(spec: Spec, given: Files, hosts: readonly HostIdentity[])
     if (text !== undefined) found[file] = text;
     else obstacle(`no control plane has ${path}`, "put a copy of the file there");
   }
+  // A key that the stack lacks is added. A key that it has must be the hosts' key, which their public parts show.
   const onHosts = parseOwnKeys(JSON.stringify(found));
   const inStack = parseOwnKeys(JSON.stringify(given));
   for (const name of wanted) {
@@ -68,11 +70,14 @@ export function keysOf(spec: Spec, given: Files, hosts: readonly HostIdentity[])
       for (const file of pkiFileNamesOf(name)) added[file] = found[file] ?? "";
     else if (givenKey !== onHosts.get(name)?.publicPart) refuseGiven(`${name}.key`);
   }
+  // Of an external etcd's CA, the nodes have only the certificate, so the stack's CA must be in their ca.crt. If the stack has no such
+  // CA, or a node has no such file, there is no conflict.
   const etcdCa = isStacked ? undefined : inStack.get("etcd/ca")?.publicPart.trim();
   const hasOtherEtcdCa = ({ texts }: HostIdentity): boolean =>
     texts.get("pki/etcd/ca.crt")?.includes(etcdCa ?? "") === false;
   if (members.some(hasOtherEtcdCa)) refuseGiven("etcd/ca.key");
 
+  // The key that encrypts Secrets is added or compared in the same way, if the cluster has one.
   const encryptionKey = commonText(
     "the key for Secrets",
     members.map(({ texts }) => encryptionKeysIn(texts.get("encryption") ?? "")),

@@ -51,6 +51,7 @@ export function ownerFindings(
   ];
 }
 
+/** Compares one host's marker with its entry. `kubeadm-ha release` leaves a marker whose id begins with "released-". */
 function markerFindings(
   { spec }: StackSettings,
   clusterId: string,
@@ -88,6 +89,7 @@ function markerFindings(
   );
 }
 
+/** Refuses a member that the stack file lacks, or has with an older `generation`, the number that is raised for a replaced machine. */
 function memberFindings(
   { spec, lostHosts }: StackSettings,
   hosts: readonly HostIdentity[],
@@ -99,6 +101,7 @@ function memberFindings(
     const what = `the cluster's list of ${kind}s cannot be read; \`pulumi up\` removes every ${kind} that the stack file lacks`;
     return [note(what)];
   }
+  // `lostHosts` are the entries with `gone: true`.
   const entries = [...hostEntriesOf(spec), ...lostHosts].map(({ host }) => host);
   return [...recorded].flatMap(([name, { address, generation }]): Finding[] => {
     const entry = entries.find((host) => host.name === name);
@@ -117,6 +120,7 @@ function memberFindings(
   });
 }
 
+/** The two member lists that hosts print: the nodes, from the cluster's record, and the members of an external etcd, from etcd. */
 type MemberRecord = "nodes" | "etcd-members";
 
 /** The members in a record of the cluster, by name. */
@@ -127,7 +131,7 @@ function recordedIn(
   const lines = hosts.flatMap(({ texts }) => texts.get(record)?.split("\n") ?? []);
   return new Map(
     lines.flatMap((line) => {
-      // Format 1 has the role before the address.
+      // A line is "NAME ADDRESS …/GENERATION …". The lists of version 0.1.0 have the role before the address, and no generation.
       const [, name, address = "", generation = "1"] =
         /^([a-z0-9.-]+) (?:[a-z-]+ )?([\d.]+)(?: \S*\/(\d+))?(?: |$)/.exec(line) ?? [];
       return name === undefined
@@ -137,6 +141,7 @@ function recordedIn(
   );
 }
 
+/** Refuses a section `restore` that no host has carried out. Each host keeps the id of its last restore. */
 function restoreFindings({ spec }: StackSettings, hosts: readonly HostIdentity[]): Finding[] {
   const id = restoreId(spec.restore);
   if (id === "" || hosts.some(({ texts }) => texts.get("restored")?.trim() === id)) return [];

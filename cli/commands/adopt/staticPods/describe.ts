@@ -24,7 +24,9 @@ import { PodValues, templateOf, wordPattern } from "./template";
 interface Context {
   readonly hosts: readonly FoundHost[];
   readonly findings: Findings;
+  /** Collects the secrets that are replaced by placeholders. */
   readonly secrets: PodSecrets;
+  /** Collects the texts that differ between the hosts, and become `{{values.NAME}}`. */
   readonly values: PodValues;
 }
 
@@ -76,6 +78,7 @@ function onAllHosts<T>(
 /** Builds the entry of `staticPods` from the copies of a pod, one for each host. */
 function entryOf(context: Context, copies: readonly FoundPod[]): StaticPodSpec {
   const { hosts, secrets } = context;
+  // `template` fills `values` with the pod's defaults. A host that differs from a default gets `staticPodValues` in its entry.
   const values: Record<string, string> = {};
   const template = (texts: readonly string[]): string =>
     templateOf(texts, hosts, (word, variants) => context.values.add(word, variants, values));
@@ -84,6 +87,7 @@ function entryOf(context: Context, copies: readonly FoundPod[]): StaticPodSpec {
   const files = onAllHosts(context, filesPerHost, "the file", ({ path }) => path).map((all) => {
     const { path = "", mode } = all[0] ?? {};
     const texts = all.map(({ text }) => secrets.hideInFile(path, text));
+    // The mode is left out if it is the default, 0644. A file with a secret always gets its mode written out.
     const isUsual = mode === "0644" && placeholdersIn(texts.join(), "secret").length === 0;
     return { path, ...(!isUsual && { mode }), text: template(texts) };
   });
@@ -122,6 +126,7 @@ function reportEffects(context: Context, pod: StaticPodSpec, copies: readonly Fo
   const { hosts, findings, secrets, values } = context;
   for (const [i, host] of hosts.entries()) {
     const staticPodValues = values.ofHosts.get(host.name);
+    // `podFor` fills in the host's placeholders, and `withSecrets` the secrets. `running` is the manifest's text on the host.
     const { manifest, files } = podFor(pod, { ...host, staticPodValues }, hosts);
     const current = copies[i];
     const changed = [
@@ -150,6 +155,7 @@ function reportEffects(context: Context, pod: StaticPodSpec, copies: readonly Fo
       "note",
       `a new control plane needs staticPodValues in its entry: ${withoutDefault.join(", ")}`,
     );
+  // JSON's `\n` is replaced, because its "n" would join an address at the start of a line to a longer word.
   const everything = JSON.stringify([pod, ...values.ofHosts.values()]).replaceAll("\\n", " ");
   const named = hosts.filter(({ address }) => wordPattern(address).test(everything));
   if (named.length > 0) {

@@ -30,7 +30,7 @@ export interface FoundPod {
   readonly files: readonly PodFile[];
 }
 
-/** All settings and secrets of a stack together may have 128 KiB. */
+/** The size limit for one file. All settings and secrets of a stack together may have 128 KiB. */
 const largestBytes = 24 * 1024;
 const mostFiles = 20;
 
@@ -39,10 +39,11 @@ export async function readPods(host: FoundHost, report: Report): Promise<FoundPo
   const pods: FoundPod[] = [];
   for (const [path, running] of await host.readFiles([`${manifestsDirectory}/*`])) {
     const podName = valueAt(podIn(running), "metadata.name");
-    // `runningManifests` reports further manifests of kubeadm's own pods.
+    // kubeadm's own pods are described in ../controlPlanes/, and those named kubeadm-ha-* are not the user's.
     if (typeof podName !== "string" || Object.hasOwn(components, podName)) continue;
     if (podName.startsWith("kubeadm-ha-")) continue;
-    // Only the first node has super-admin.conf, so admin.conf replaces it. Guides use it as admin.conf has no rights during `kubeadm init`.
+    // Guides for kube-vip mount super-admin.conf, because admin.conf has no rights yet during `kubeadm init`. Only the first node has
+    // that file, so the stack's copy of the manifest mounts admin.conf.
     const text = running.replace(
       /(\bpath"?: *["']?\/etc\/kubernetes\/)super-(admin\.conf)/g,
       "$1$2",
@@ -81,6 +82,7 @@ function whyManifestIsUnfit(path: string, name: string, text: string): string | 
 }
 
 function whyTextIsUnfit(text: string): string | undefined {
+  // U+FFFD stands for bytes that were not valid UTF-8.
   if (text.includes("\0") || text.includes("\uFFFD")) return "it is not text";
   if (Buffer.byteLength(text) > largestBytes) return "it is too large for a stack file";
   return text.search(placeholders) < 0 ? undefined : "it has text that looks like a placeholder";
@@ -88,6 +90,7 @@ function whyTextIsUnfit(text: string): string | undefined {
 
 function whyFileIsUnfit(file: PodFile, owner: string | undefined): string | undefined {
   if (owner !== "0:0") return "it does not belong to root";
+  // The schema checks the file's path and mode as a part of a made-up pod.
   const trial = [{ name: "pod", manifest: "pod", files: [{ ...file, text: "" }] }];
   if (!staticPods.safeParse(trial).success) return "a stack file cannot have its name or its mode";
   return whyTextIsUnfit(file.text);
@@ -97,6 +100,7 @@ function whyFileIsUnfit(file: PodFile, owner: string | undefined): string | unde
 async function mountedFiles(host: FoundHost, mounted: string, report: Report): Promise<PodFile[]> {
   if (!isPodFilePath(mounted) || mounted === "/etc/kubernetes") return [];
   const printed = await host.inspect("list-files", { FILE_PATH: mounted });
+  // The script prints a line `MODE UID:GID BYTES PATH` for each file.
   const listed = [...printed.matchAll(/^(\d+) (\S+) (\d+) (\/.*)$/gm)]
     .map(([, mode = "", owner, bytes, path = ""]) => ({ mode: `0${mode}`, owner, bytes, path }))
     .filter(({ path }) => isPodFilePath(path))

@@ -4,6 +4,7 @@ import { posix } from "node:path";
 
 import { redactor } from "../../../shared/secrets/redact";
 
+/** Replaces whatever looks like a secret in a text. */
 const redact = redactor([]);
 
 /** The name of a container's variable whose value is secret. kube-vip's list of BGP peers has their passwords. */
@@ -11,6 +12,7 @@ const secretVariable = /\bname"?: *["']?\w*(pass(word|wd)?|secret|token|bgp_peer
 
 /** Collects the secrets of all static pods. Equal secrets share one name. */
 export class PodSecrets {
+  /** The placeholders' names, by the secret's text. */
   private readonly names = new Map<string, string>();
 
   /** A file's text with placeholders for its secrets. */
@@ -53,6 +55,8 @@ function secretIn(
   line: string,
   [before = "", after = ""]: readonly (string | undefined)[],
 ): readonly [number, number] | undefined {
+  // The first case is a variable's line `value: X`. If that line begins the item, as in `- value: X`, the name follows. Otherwise the
+  // name is in the line before.
   const [, key, value = ""] = /^(\s*(?:- )?"?value"?: *["']?)(.*?)["']?,?\s*$/.exec(line) ?? [];
   if (key !== undefined && value !== "" && secretVariable.test(key.includes("-") ? after : before))
     return [key.length, key.length + value.length];

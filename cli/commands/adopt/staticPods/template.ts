@@ -13,7 +13,7 @@ export class PodValues {
   constructor(private readonly hosts: readonly HostAddress[]) {}
 
   /**
-   * Adds a value. The text that most hosts have becomes the pod's default, which new hosts get too.
+   * Adds a value. A text that more than half of the hosts have becomes the pod's default, which new hosts get too.
    *
    * @param word the name for the value. It gets a number if it is taken.
    * @param texts the value's text on each host.
@@ -110,7 +110,7 @@ function splitCommonEnds(lists: readonly (readonly string[])[]): {
   };
 }
 
-/** A pattern that matches a name or an address as a whole word. */
+/** A pattern that matches a name or an address as a whole word: 10.0.0.1 is not found in 10.0.0.12, nor cp1 in cp1.example.com. */
 export function wordPattern(word: string): RegExp {
   return new RegExp(String.raw`(?<![\w.-])${word.replaceAll(".", "\\.")}(?![\w-]|\.\w)`, "g");
 }
@@ -130,7 +130,7 @@ function withHostPlaceholders(line: string, { name, address }: HostAddress, kind
     .join("");
 }
 
-/** HAProxy's servers need different labels, which often are not the names of the Nodes. */
+/** Matches the label in HAProxy's line `server LABEL {{…}}`. Labels must differ, and often are not the Nodes' names, so they get those. */
 const serverLine = /^(\s*server\s+)\S+(?=\s+\{\{)/;
 
 /**
@@ -144,6 +144,7 @@ function withLists(
 ): string[] {
   // Returns the common form of the lines from `n` on, if they are the same line once for each member.
   const listAt = (n: number, kind: string, members: readonly HostAddress[]): string | undefined => {
+    // For each member, the line that names it is turned into placeholders. The lines are a list if all members give the same form.
     const nextLines = lines.slice(n, n + members.length);
     const forms = members.map((member) => {
       const line =
