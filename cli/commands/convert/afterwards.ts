@@ -43,6 +43,7 @@ export async function examineAfterwards(
 /** Each host with the files, the programs and the API's objects that it has after the conversion. */
 export function viewAfter(plan: ConversionPlan): View {
   return (host) => {
+    // `parts` is what the conversion replaces on this host: any of `containerd`, `kubernetes` and `keys`.
     const parts = plan.turns.find(({ name }) => name === host.name)?.parts ?? [];
     // The host runs `read-node` at most once.
     let nodeOutput: Promise<string> | undefined;
@@ -51,6 +52,7 @@ export function viewAfter(plan: ConversionPlan): View {
       ...host,
       readFiles: async (patterns) => {
         const files = new Map(await readWithKeys(host, patterns, plan));
+        // The conversion removes this file, by which `adopt` recognizes and refuses a host of kubespray.
         files.delete(kubesprayVariables);
         if (parts.includes("kubernetes") && patterns.includes(kubeletFile)) {
           files.set(kubeletFile, await presentKubeletConfig(host, await readNode()));
@@ -62,6 +64,7 @@ export function viewAfter(plan: ConversionPlan): View {
       inspect: async (step, parameters) => {
         if (step === "read-node") return nodeAfter(await readNode(), parts, plan);
         const printed = await host.inspect(step, parameters);
+        // Only the step that reads an object of the API has this parameter. It prints nothing if the object does not exist.
         if (!("API_PATH" in parameters) || printed === "") return printed;
         return objectAfter(String(parameters.API_PATH), printed, plan);
       },
@@ -72,6 +75,7 @@ export function viewAfter(plan: ConversionPlan): View {
 /** Reads the file that the running kubelet names with `--config`. The conversion puts that text at kubeadm's usual path. */
 async function presentKubeletConfig(host: FoundHost, nodeOutput: string): Promise<string> {
   const command = partOf(nodeOutput, "kubelet-command");
+  // The command has one word in each line, so the path follows `--config` after `=` or after a line break.
   const path = /^--config[=\n](.+)/m.exec(command)?.[1] ?? "";
   const files = await host.readFiles([path]);
   return [...files.values()].join("");
@@ -83,6 +87,7 @@ async function readWithKeys(
   patterns: readonly string[],
   { keysFolder }: ConversionPlan,
 ): Promise<(readonly [string, string])[]> {
+  // `keysFolder` is the directory in which the keys are now. It is empty if that is /etc/kubernetes/pki already.
   const keyPatterns = patterns.filter(
     (pattern) => keysFolder && pattern.startsWith(`${usualKeysDirectory}/`),
   );
@@ -107,10 +112,12 @@ function textAfter(path: string, text: string, plan: ConversionPlan): string {
 /** Replaces the previous directory of the keys in a text, as `with_usual_keys` in conversion.sh does. */
 function withUsualKeys(text: string, { keysFolder }: ConversionPlan): string {
   if (keysFolder === "") return text;
+  // The directory must begin a path, and end at a slash or at the end of the path: /etc/ssl does not match in /etc/ssl2.
   const paths = new RegExp(`(?<=^|[ ="'])${keysFolder.replaceAll(".", "\\.")}(?=[/ "']|$)`, "gm");
   return text.replace(paths, usualKeysDirectory);
 }
 
+/** Points the `server` of a kubeconfig at the new endpoint, if the conversion has one. */
 function withServer(kubeconfig: string, { endpoint }: ConversionPlan): string {
   return endpoint
     ? kubeconfig.replace(/(server: *["']?https:\/\/)[\w.:-]+/, `$1${endpoint}`)
@@ -152,6 +159,8 @@ function nodeAfter(printed: string, parts: readonly string[], plan: ConversionPl
   // Each function rewrites one section of the output. A command has its program in the first line, and then an argument in each line.
   const edits: Readonly<Record<string, (text: string) => string>> = {
     facts: (text) => {
+      // This section has lines such as "package kubelet", "program /usr/local/bin/kubelet" and "timer NAME". The timer is
+      // kubespray's for certificates, which the conversion disables.
       const kept = parts.includes("kubernetes") ? text.replace(/^timer .*\n?/m, "") : text;
       const installed = packages.map((name) => `package ${name}\n`).join("");
       return installed + kept.replace(/(?<=^program ).+/gm, packaged);
@@ -160,6 +169,7 @@ function nodeAfter(printed: string, parts: readonly string[], plan: ConversionPl
     "kubelet-command": (text) => {
       const command = withUsualKeys(text.replace(/.+/, packaged), plan);
       if (!parts.includes("kubernetes")) return command;
+      // Afterwards the kubelet has kubeadm's paths in these two arguments.
       const others = command.replace(/^--(config|bootstrap-kubeconfig)[=\n].+\n?/gm, "");
       return `${others.trimEnd()}\n--config=${kubeletFile}`;
     },

@@ -46,7 +46,7 @@ export interface ClusterToConvert {
     readonly nodes: readonly NodeFacts[];
     readonly calicoHost: string;
   }>;
-  /** Runs the checks of `kubeadm-ha adopt`, without its options. @throws Failure */
+  /** Runs the checks of `kubeadm-ha adopt`, without its options. @param view changes what the checks see of each host. @throws Failure */
   examine(view: View): Promise<Examination>;
   /** Logs in to these nodes. @param others the cluster's further nodes, which `--ssh` may name. @throws Failure */
   reach(
@@ -73,19 +73,22 @@ export async function openCluster(
     lockHost({ name, isControlPlane: true }, login.user, () => ({
       args: connections.loginArguments(logins.access, login),
     }));
+  // The lock is kept on the control plane nodes. Only the first host is known yet, and `reach` replaces this list with all of them.
   let lockHosts = [forLock(logins.first.name, logins.firstLogin)];
   let lock: ClusterLock | undefined;
 
   const runner =
     (name: string, login: SshLogin): RunStep =>
     async (step, parameters) => {
-      // A lost lock only stops the beginning of a turn. A node that has been drained is converted, whoever has the lock by then.
+      // `confirm(true)` throws if another operation has taken the lock, which stops a turn before its drain. `confirm(false)` only
+      // records that work has begun: a node that has been drained is converted, whoever has the lock by then.
       if (step === "begin-conversion-turn" || step === "convert-node")
         await lock?.confirm(step === "begin-conversion-turn");
       const run = async (script: string): Promise<SshResult> => {
         // The extra minute lets the host's own time limit end the step first, with a better message.
         const milliseconds = (timeLimit(step) + 60) * 1000;
         const result = await connections.run(logins.access, login, script, milliseconds);
+        // ssh exits with 255 if the connection has failed.
         if (result.code !== 255) return result;
         const { problem, fix } = cannotConnect(logins.access, login, result.stderr);
         throw new Failure(problem, `${fix}; then run the same \`kubeadm-ha convert\` again`);
@@ -107,12 +110,15 @@ export async function openCluster(
       };
     },
     examine(view) {
+      // The checks need the name of a stack, but nothing is written.
       const stack = { name: proposedStack, fileName: stackFileName(proposedStack) };
       return examine(logins, { connections, overrides, stack, view });
     },
     async reach(nodes, configuration, others) {
       const controlPlanes = nodes.filter(({ role }) => role === "control-plane");
       const first = controlPlanes.find((node) => logins.firstAddresses.includes(node.address));
+      // The login to the first host is reused for its Node, unless the user has named the endpoint, which may lead to any node.
+      // Without a load balancer the endpoint is this very node, so "" turns that exception off.
       const isDirect = isWithoutLoadBalancer(configuration, controlPlanes);
       if (first) logins.identifyFirst(first, isDirect ? "" : endpointIn(configuration).host);
       const hosts = await logins.reach(nodes);

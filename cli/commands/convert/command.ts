@@ -37,6 +37,7 @@ export function createCommand(): Command {
       new Option(
         "--containerd-package <name>",
         "the package for containerd (default: the one that a node has, or else containerd, or containerd.io where containerd would be a downgrade)",
+        // The choices are the values that the stack file's schema has for `containerd.package`.
       ).choices(containerd.unwrap().shape.package.unwrap().options),
     )
     .option(

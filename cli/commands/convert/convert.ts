@@ -26,14 +26,15 @@ export interface User {
   readonly confirm: (question: string) => Promise<void>;
 }
 
-/** Converts a cluster so that it can be adopted. It continues where an earlier run has ended. @throws Failure */
+/** Converts a cluster so that it can be adopted. It continues where an interrupted conversion has stopped. @throws Failure */
 export async function convert(
   cluster: ClusterToConvert,
   options: ConvertOptions,
   { say, confirm }: User,
 ): Promise<void> {
   if (options.dryRun !== true) await cluster.lock();
-  // An interrupted conversion of the first host is finished before the planning, because the API may be down until then.
+  // An interrupted conversion of the first host is finished before the planning, because the API may be down until then. `begun` is
+  // the name of that host's Node. The directory of the keys is "", because only the API could tell it.
   const { begun } = await layoutOf(cluster.onFirst(), "");
   if (begun !== undefined) {
     say(`The conversion of ${begun} was interrupted, and must be finished first.`);
@@ -44,6 +45,7 @@ export async function convert(
 
   const plan = await planConversion(cluster, options);
   const lines = planLines(plan);
+  // A dry run shows its plan even if there are obstacles, and then fails for them like a real conversion.
   if (options.dryRun === true) {
     say(...(lines.length > 0 ? lines : [nothingToConvert]));
     say(...adoptionLines(await examineAfterwards(cluster, plan)));
@@ -51,14 +53,16 @@ export async function convert(
   if (plan.obstacles.length > 0) throw new Failure(plan.obstacles.join("\n"));
   if (options.dryRun === true) return;
   const turns = turnsOf(plan, options, say);
-  // If an earlier call has stopped while it waited for a node's applications, that wait is finished first.
+  // "returned" means that a node takes pods again, but an earlier call has stopped while it waited for the node's applications.
+  // That wait is finished first.
   const awaited = plan.nodes.filter((node) => unfinishedTurnOf(node) === "returned");
   for (const node of awaited) await turns.end(node, "drain");
   if (lines.length === 0) return say(nothingToConvert);
   say(...lines);
   await confirm("Convert this cluster?");
 
-  // Packages are downloaded everywhere before any drain. A node without a turn may need programs too, to run the steps of others' turns.
+  // Packages are downloaded everywhere before any drain. A node that is not converted itself may lack programs too, which it needs to
+  // run the scripts for the turns of other nodes.
   const lacking = plan.nodes.filter(({ missingPrograms }) => missingPrograms.length > 0);
   const toStage = [...new Set([...plan.turns, ...lacking])];
   await withProgress(
@@ -70,6 +74,7 @@ export async function convert(
     say(`${node.name} is converted.`);
   }
   if (plan.endpoint !== "") await moveToEndpoint(plan, turns);
+  // The cluster's ConfigMaps, such as kubeadm's and kube-proxy's, come last. "" means that the endpoint or the directory stays.
   if (plan.endpoint !== "" || plan.keysFolder !== "") {
     const records = {
       KEYS_FOLDER: plan.keysFolder,
@@ -95,6 +100,7 @@ function stage(plan: ConversionPlan, { run, version }: ReachedNode): Promise<str
   });
 }
 
+/** Adds the endpoint to all API servers' certificates first, so that each node can then switch to it, without a drain. */
 async function moveToEndpoint(plan: ConversionPlan, turns: ConversionTurns): Promise<void> {
   for (const node of plan.controlPlanes)
     await withProgress(

@@ -52,7 +52,12 @@ export interface ConversionPlan {
   readonly obstacles: readonly string[];
 }
 
-/** Asks a node what it needs. @throws Failure if a stack manages it. */
+/**
+ * Asks a node what it needs. The script prints a line `KIND VALUE` for each thing, such as "part containerd".
+ *
+ * @param keysFolder the directory from which the keys are to be copied; empty if they stay.
+ * @throws Failure if a stack manages the node.
+ */
 export async function layoutOf(run: RunStep, keysFolder: string): Promise<Layout> {
   const printed = await run("read-layout", { KEYS_FOLDER: keysFolder });
   const values = (kind: string): string[] =>
@@ -74,9 +79,11 @@ export async function planConversion(
   options: ConvertOptions,
 ): Promise<ConversionPlan> {
   const { configuration, nodes: listed, calicoHost } = await cluster.read();
+  // `directory` is empty if the keys are in /etc/kubernetes/pki. One that cannot be copied becomes an obstacle below.
   const directory = otherKeysDirectory(configuration);
   const keysFolder = canCopy(directory) ? directory : "";
-  // A node whose turn was interrupted may be without its kubelet or containerd, and must not count as unfit for that.
+  // An unfit node is one that `adopt` refuses, for example because it is not Ready. A node whose turn was interrupted may be without
+  // its kubelet or containerd, and must not count as unfit for that.
   const unfit = listed.filter((node) => !isUnderWay(node) && unfitNode(node).length > 0);
   const clusterObstacles = [
     ...unfit
@@ -86,6 +93,7 @@ export async function planConversion(
   ];
   const fit = listed.filter((node) => !unfit.includes(node));
   const reached = await cluster.reach(fit, configuration, unfit).catch((error: unknown) => {
+    // The obstacles that are known so far are shown with the failed login, so that the user can correct all at once.
     throw new Failure([...clusterObstacles, asFailure(error).message].join("\n"));
   });
   const nodes = await forAllHosts(reached, async (node) => ({
@@ -106,11 +114,13 @@ export async function planConversion(
     keysFolder,
     endpoint,
     configuration,
+    // The obstacles are filled in at the end, because their checks need the rest of the plan.
     obstacles: [],
     controlPlanes: [first, ...others],
     turns: nodes
       .filter((node) => node.parts.length > 0 || node.begun !== undefined || isUnderWay(node))
       .sort((node, other) => rank(node) - rank(other)),
+    // The user's choice wins, then a package that a node has already. Otherwise it is the distribution's, unless that is too old.
     containerdPackage:
       options.containerdPackage ??
       nodes.flatMap(({ packages }) => packages)[0] ??
@@ -136,7 +146,12 @@ function obstaclesOf(node: ReachedNode & Layout, containerdPackage: string): str
   );
 }
 
-/** Runs a stage of the move to the plan's endpoint on a node. @throws Failure */
+/**
+ * Runs a stage of the move to the plan's endpoint on a node: `check` tests that the node reaches the cluster there, `certify` adds the
+ * endpoint to the API server's certificate, and `use` points the node's kubeconfigs at it.
+ *
+ * @throws Failure
+ */
 export function endpointStage(
   { endpoint }: ConversionPlan,
   { run, role, address }: ReachedNode,
@@ -150,21 +165,26 @@ export function endpointStage(
   });
 }
 
-/** The kind of the turn that an earlier run has begun on a node, and has not ended. */
+/**
+ * The kind of the turn that an earlier conversion has begun on a node, and has not ended: "drain", "restart", or "returned" if the node
+ * takes pods again, and only the wait for its applications is left.
+ */
 export function unfinishedTurnOf({ node }: NodeFacts): string | undefined {
   const annotation = (name: string): string =>
     textAt(node, `metadata.annotations.kubeadm-ha/${name}`);
   // Earlier releases had an annotation of their own.
   if (annotation("converting") !== "") return "drain";
+  // The annotation is JSON, in which `by` names the operation. The turns of other operations do not count.
   const turn = annotation("turn");
   return turn.includes('"by":"kubeadm-ha convert"') ? /"kind":"(\w+)"/.exec(turn)?.[1] : undefined;
 }
 
-/** Whether an earlier run has begun to drain the node, and has not returned it. */
+/** Whether an earlier conversion has begun to drain the node, and has not let it take pods again. */
 function isUnderWay(node: NodeFacts): boolean {
   return unfinishedTurnOf(node) === "drain";
 }
 
+/** Whether the keys' directory has a plain absolute path, and neither contains /etc/kubernetes/pki nor lies in it. */
 function canCopy(directory: string): boolean {
   const isNested =
     usualKeysDirectory.startsWith(`${directory}/`) ||
@@ -179,11 +199,14 @@ function uncopiedKeys(directory: string): string {
   );
 }
 
+/** Checks that each node reaches the cluster at the new endpoint, and that the endpoint is not that node itself. @throws Failure */
 async function checkEndpoint(plan: ConversionPlan): Promise<void> {
   const record = { controlPlaneEndpoint: plan.endpoint };
   const { host } = endpointIn(record);
   const isDirect = isWithoutLoadBalancer(record, plan.controlPlanes);
   await forAllHosts(plan.nodes, async (node) => {
+    // A node's own name or address is only allowed if that node is the only control plane node (`isDirect`). Any other name must not
+    // resolve to localhost on the node.
     const isNodesAddress = [node.name, ...node.addresses].includes(host);
     if (isNodesAddress ? !isDirect : await node.isItself(host)) {
       throw new Failure(

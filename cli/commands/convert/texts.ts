@@ -9,6 +9,7 @@ export const nothingToConvert = `There is nothing to convert: all nodes have pac
 
 /** What a conversion will do, as lines. */
 export function planLines(plan: ConversionPlan): string[] {
+  // `turns` are the nodes that are drained. `keysFolder` and `endpoint` are empty if the keys' directory or the endpoint stays.
   const { turns, keysFolder, endpoint, movesCalico } = plan;
   const changes = turns.length > 0 ? turnLines(plan) : [];
   changes.push(...timerLines(plan));
@@ -25,6 +26,7 @@ export function planLines(plan: ConversionPlan): string[] {
       "Calico's ConfigMap kubernetes-services-endpoint gets that endpoint, and the pods that read it restart.",
     );
   }
+  // Missing programs alone are no reason for a conversion, so the plan is then empty.
   return changes.length > 0 ? [...programLines(plan), ...changes] : [];
 }
 

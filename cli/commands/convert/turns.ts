@@ -17,6 +17,7 @@ export interface ConversionTurns {
   end(node: ReachedNode, kind: Kind): Promise<void>;
 }
 
+/** A turn either drains the node, or leaves its pods there while services restart. */
 type Kind = "drain" | "restart";
 
 /** Sets up the turns. There is no stack file yet, so their rules come from the options. */
@@ -25,8 +26,9 @@ export function turnsOf(
   options: ConvertOptions,
   say: (line: string) => void,
 ): ConversionTurns {
-  // `alone` means that pods have no other node to go to.
+  // `alone` means that pods have no other node to go to, so an interrupted application is only reported, and does not stop the turn.
   const alone = nodes.filter(takesPods).length <= 1 || undefined;
+  // This is the scripts' parameter with the rules, to which --may-interrupt and --emergency are added.
   const rules = rulesParameter(withOverrides({ alone }, options));
   const addresses = (some: readonly ReachedNode[]): string =>
     some.map(({ address }) => address).join(" ");
@@ -34,6 +36,7 @@ export function turnsOf(
     controlPlanes.filter((controlPlane) => controlPlane.name !== name);
   // Another control plane node runs the turn's steps if possible, because after an interruption the node's own API server may be down.
   const runFor = (node: ReachedNode): ReachedNode["run"] => (othersOf(node)[0] ?? node).run;
+  // The scripts wait until the API_SERVERS are ready: before a turn those of the other nodes, and after it all.
   const end: ConversionTurns["end"] = async (node, KIND) => {
     const turn = { NODE: node.name, KIND, ...rules, API_SERVERS: addresses(controlPlanes) };
     await withProgress(`${node.name}: returning`, runFor(node)("end-conversion-turn", turn));

@@ -41,6 +41,7 @@ export async function chooseVersion(
     },
     (answer) => checkOf(kubernetes.shape.version)(answer.replace(/^v/, "")),
   );
+  // Without a terminal there is no answer. `init` then stops with a list of the missing options, so the proposal only stands in.
   setVersion(version ?? proposal, overrides);
 }
 
@@ -69,6 +70,7 @@ export async function chooseRoles(
 
 async function askForControlPlanes(questions: Questions, hosts: number): Promise<number> {
   const label = (count: number): string => {
+    // etcd keeps its quorum as long as fewer than half of its members have failed.
     const tolerated = count === 1 ? "none" : (count - 1) / 2;
     return `${count}, of which ${tolerated} may fail; workers: ${hosts - count}`;
   };
@@ -95,6 +97,7 @@ export async function chooseLoadBalancer(
   const isDecided = ["endpoint", "loadBalancer.endpoint", "loadBalancer.virtualIp"].some((path) =>
     overrides.has(path),
   );
+  // The load balancer runs on the dedicated hosts, or else on the control plane nodes. A single such host is itself the endpoint.
   if (isDecided || (given.length || controlPlanes) === 1) return given;
   const flag = "--virtual-ip ADDRESS";
   const kinds = {
@@ -103,6 +106,7 @@ export async function chooseLoadBalancer(
     host: "HAProxy on a further host; the API is down when that host is",
   };
   const allFlags = `${flag}, --existing-load-balancer ADDRESS or --load-balancer-host HOST`;
+  // Several dedicated hosts leave only a virtual IP, so the choice is skipped.
   const kind =
     given.length > 0
       ? "virtual"
@@ -130,6 +134,7 @@ function setVersion(version: string, overrides: Overrides): void {
 }
 
 function setExistingLoadBalancer(text: string, overrides: Overrides): void {
+  // A URL such as https://api.example.com:6443/ is accepted too. The rest has the form of an SSH target, but must have no user.
   const target = targetIn(text.replace(/^https:\/\/|\/$/g, "").toLowerCase());
   if (target?.user !== undefined || !hostOrAddress.safeParse(target?.host).success) {
     throw new Failure(`${JSON.stringify(text)} is not the address of a load balancer`, {

@@ -17,7 +17,7 @@ export interface DeadEnd {
   readonly nodes: readonly SurveyedHost[];
 }
 
-/** @returns `undefined` if the distributions' containerd can run this version and the next ones. */
+/** Finds the first minor version, from `version` on, for which some nodes' distribution has too old a containerd; else `undefined`. */
 export function containerdDeadEnd(
   hosts: readonly SurveyedHost[],
   version: string,
@@ -26,6 +26,7 @@ export function containerdDeadEnd(
     const minorVersion = minor(version) + ahead;
     const lowest = coerce(lowestContainerdFor(`1.${minorVersion}.0`));
     const nodes = hosts.filter(({ role, facts }) => {
+      // A distribution that our table lacks gives null, and does not count as too old.
       const packaged = coerce(distributionsContainerd.get(facts.system));
       return isKubernetesNode(role) && packaged !== null && lowest !== null && lt(packaged, lowest);
     });

@@ -57,6 +57,7 @@ export function ipv6AddressFor(host: SurveyedHost, overrides: Overrides): string
 
 /** Networks in a random /48 of unique local addresses, which no other site is likely to have (RFC 4193). They have room for 4096 nodes. */
 export function randomIpv6Subnets(): Subnets {
+  // The prefix looks like "fd12:3456:789a:". Each node gets a /64 of the pods' /52.
   const prefix = `fd${randomBytes(5).toString("hex")}`.replace(/.{4}/g, "$&:");
   return {
     podSubnet: canonicalList(`${prefix}:/52`),

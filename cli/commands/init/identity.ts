@@ -19,6 +19,7 @@ const prefixes: Readonly<Record<Role, string>> = {
  */
 export function namesOf(hosts: readonly SurveyedHost[]): string[] {
   const proposed = hosts.map(({ name, facts }) => labelOf(name ?? "") ?? labelOf(facts.hostname));
+  // A name that occurs twice is dropped for both hosts.
   const unique = proposed.map((name) =>
     proposed.indexOf(name) === proposed.lastIndexOf(name) ? name : undefined,
   );
@@ -33,6 +34,7 @@ export function namesOf(hosts: readonly SurveyedHost[]): string[] {
   });
 }
 
+/** The first part of a hostname as a DNS label; `undefined` if it is invalid, only digits, or localhost. */
 function labelOf(name: string): string | undefined {
   const [label = ""] = name.toLowerCase().replaceAll("_", "-").split(".");
   const isName = dnsLabel.safeParse(label).success && !/^(\d+|localhost)$/.test(label);
@@ -68,6 +70,7 @@ export function addressOf(host: SurveyedHost, virtualIp: string | undefined): st
   const candidates = (nearVirtualIp.length > 0 ? nearVirtualIp : usable).map(
     ({ address }) => address,
   );
+  // SSH has reached `login.host` as we see it, and `arrivedAt` as the host sees it. Behind NAT, only the second is the host's own.
   const preferred = [host.login.host, arrivedAt, defaultAddress].find((address = "") =>
     candidates.includes(address),
   );

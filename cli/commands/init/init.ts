@@ -35,6 +35,7 @@ import { settingsOf } from "./settings";
  * @throws Failure
  */
 export async function init(addresses: readonly string[], options: InitOptions): Promise<void> {
+  // `overrides` collects all settings that the user chooses, by options or in answers. They win over our proposals.
   const overrides = overridesOf(options);
   addOptions(options, overrides);
   const jump = options.jump === undefined ? undefined : parseTarget(options.jump);
@@ -48,7 +49,9 @@ export async function init(addresses: readonly string[], options: InitOptions): 
   questions.requireAnswers();
 
   const context = { connections: new Connections(), questions, overrides };
+  // The survey logs in to all hosts, and collects their facts, such as addresses, kernel and memory.
   const surveyed = await survey(wanted, jump, context);
+  // This does nothing if the version is chosen already. It comes after the survey, because the proposal depends on the hosts' kernels.
   await chooseVersion(questions, overrides, surveyed.hosts);
   const isDualStack = await chooseDualStack(surveyed.hosts, context, options.dualStack === true);
   await offerSwitches(options, context);
@@ -73,6 +76,7 @@ async function chooseHosts(
   overrides: Overrides,
 ): Promise<WantedHost[]> {
   const hasAddresses = addresses.length > 0;
+  // Exactly one of the two must be given.
   if (hasAddresses === (from !== undefined)) {
     throw new Failure(
       from === undefined ? "the hosts are missing" : "there are both hosts and --from",

@@ -7,7 +7,7 @@ import { isKubernetesNode } from "../../../config/facts/topology";
 import type { Overrides } from "../../shared/setup/overrides";
 import type { SurveyedHost } from "../../shared/setup/survey";
 
-/** The nodes whose kernels are too old for Cilium, or lack BTF. */
+/** The nodes whose kernels are too old for Cilium, or lack BTF, the type information that Cilium's eBPF programs need. */
 export function unfitForCilium(hosts: readonly SurveyedHost[]): readonly SurveyedHost[] {
   return hosts.filter(
     ({ role, facts: { kernel, hasBtf } }) =>

@@ -51,6 +51,7 @@ export function showPlan(settings: StackSettings, { hosts, access }: Survey): vo
       ["login", `${keyText(access.keyFile)}${through}`],
     ]),
   );
+  // Without an `endpoint` or a virtual IP, clients use the address of the load balancer's host.
   const isEndpointTiedToHost =
     spec.endpoint === undefined && managedLoadBalancerOf(spec)?.virtualIp === undefined;
   const unfit = unfitForCilium(hosts).map(({ login }) => login.host);
@@ -72,6 +73,7 @@ export function showPlan(settings: StackSettings, { hosts, access }: Survey): vo
     ...adviceOf(spec),
     ...[...versionWarnings(spec, new Date()), ...podNetworkWarnings(spec)].map(objectionText),
   );
+  // A dead end is a coming version of Kubernetes that the distribution's containerd cannot run.
   const deadEnd = containerdDeadEnd(hosts, kubernetes.version);
   if (deadEnd !== undefined && spec.containerd.package === "containerd") {
     const nodes = deadEnd.nodes.map(({ login }) => login.host).join(", ");

@@ -40,6 +40,7 @@ export function reservationsFor(
   );
   const kubelet = { ...(reserves && smallestReservation), ...(delaysShutdown && gracefulShutdown) };
   const schedulableControlPlanes = nodes.filter(({ schedulable }) => schedulable === true);
+  // `hasEtcd` means that etcd is stacked: there are no dedicated etcd hosts, and the user has named no existing etcd.
   const hasEtcd = !hosts.some(({ role }) => role === "etcd") && !overrides.has("etcd.endpoints");
   const patches = controlPlaneRequests(smallestOf(schedulableControlPlanes), hasEtcd);
   return {
@@ -71,6 +72,7 @@ export const gracefulShutdown = {
 
 /** The kubelet's setting that keeps memory for everything outside of pods: the kernel, the kubelet, containerd and its shims, and SSH. */
 export function systemReservation(size: Size): { readonly systemReserved: { memory: string } } {
+  // The system gets 256 MiB and 5 % of the memory, but at least 384 MiB and at most 2 GiB.
   return { systemReserved: { memory: mebibytes(256 + shareOf(size, 0.05), 384, 2048) } };
 }
 
@@ -83,6 +85,7 @@ export function controlPlaneRequests(size: Size, hasEtcd: boolean): Tree {
   const patch = (name: string, memory: string): Tree => ({
     [name]: { spec: { containers: [{ name, resources: { requests: { cpu, memory } } }] } },
   });
+  // The API server requests 10 % of the memory, and etcd 5 %. The two numbers after each share are its limits in MiB.
   return {
     ...patch("kube-apiserver", mebibytes(shareOf(size, 0.1), 512, 2048)),
     ...(hasEtcd && patch("etcd", mebibytes(shareOf(size, 0.05), 128, 1024))),
@@ -94,6 +97,7 @@ function shareOf({ memoryMib }: Size, share: number): number {
   return Math.ceil(memoryMib / 1024) * 1024 * share;
 }
 
+/** Rounds to a multiple of 64 MiB within the limits, and writes the result as a quantity, such as "448Mi". */
 function mebibytes(wanted: number, least: number, most: number): string {
   return `${Math.min(most, Math.max(least, Math.round(wanted / 64) * 64))}Mi`;
 }

@@ -48,8 +48,10 @@ export function settingsOf(
   const balancers = entriesOf("load-balancer");
   const members = entriesOf("etcd");
   const kind = overrides.get("loadBalancer.kind", z.string());
+  // Without dedicated hosts, HAProxy runs on the control plane nodes, unless the user has an own load balancer, or wants none.
   const placement =
     kind === "existing" || kind === "none" ? {} : { onControlPlanes: true, port: sharedPort };
+  // The cluster's networks must not contain the API's address either. An endpoint that is a DNS name adds nothing here.
   const endpoints = ["endpoint", "loadBalancer.endpoint", "loadBalancer.virtualIp"].flatMap(
     (path) => networkIn(overrides.get(path, hostOrAddress) ?? ""),
   );
@@ -64,6 +66,7 @@ export function settingsOf(
   const version = overrides.get("kubernetes.version", kubernetes.shape.version);
   const hasContainerdIo = version !== undefined && proposesContainerdIo(hosts, version, overrides);
   const controlPlanes = entriesOf("control-plane");
+  // `failover: fast` shortens Kubernetes' timers for a dead node. It is proposed if no single machine's failure takes the API down.
   const survivesMachineFailure =
     virtualIp !== undefined && controlPlanes.length > 1 && balancers.length !== 1;
   const proposed = {
@@ -82,6 +85,7 @@ export function settingsOf(
     },
     firewall: { enabled: true },
   };
+  // `withAccess` adds the SSH key and the jump host with which we have logged in.
   return withAccess(overrides.applyTo(proposed), access);
 }
 
@@ -107,6 +111,7 @@ function freeSubnets(
   chosen: { readonly [K in keyof Subnets]?: string | undefined },
 ): Subnets {
   const defaults = network.parse({});
+  // Returns the first free network with a prefix of at most `bits`, the default first. `other` is the cluster's other network.
   const pick = (key: keyof Subnets, bits: number, other: string | undefined): string => {
     const taken = other === undefined ? used : [...used, new Netmask(other)];
     const candidates = [
@@ -122,7 +127,7 @@ function freeSubnets(
       `choose one with --set network.${key}=NETWORK`,
     );
   };
-  // Each node gets a /24, and the cluster should be able to double.
+  // Each node gets a /24, and the cluster should be able to double, so one node needs a /23. The network is at least a /16.
   const podBits = Math.min(16, 23 - Math.ceil(Math.log2(nodes)));
   const podSubnet = chosen.podSubnet ?? pick("podSubnet", podBits, chosen.serviceSubnet);
   return { podSubnet, serviceSubnet: chosen.serviceSubnet ?? pick("serviceSubnet", 16, podSubnet) };

@@ -26,6 +26,7 @@ export async function upstreamProposal(podNetwork: string, now: Date): Promise<s
     candidates.map((known) => newestUpstreamRelease(minor(known), timeoutMilliseconds)),
   );
   const proposal = preferred(candidates.map((known, i) => answers[i] ?? known));
+  // A proposal that is not among the answers comes from our own list.
   if (!answers.includes(proposal)) {
     say(
       `The Kubernetes project could not be asked for its newest patch release, so the proposal is ${proposal}, as known on ${knownAsOf}.`,

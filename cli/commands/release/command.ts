@@ -41,6 +41,7 @@ async function run(options: StackOptions & YesOption): Promise<void> {
   refuseHalfDoneChange(state);
   print(releasePlan(spec));
   if (options.yes !== true) {
+    // The user is not asked about a release that would be refused anyway.
     await checkHostsAndState();
     await confirm({ cluster: spec, question: "Release this cluster?", withoutTerminal: "refuse" });
   }

@@ -11,6 +11,7 @@ import { appliedIn, type ClusterState } from "../../shared/project/state";
  * @throws Failure with the way to finish the change.
  */
 export function refuseHalfDoneChange(cluster: ClusterState): void {
+  // `state.applied(step)` gives the parameters of a step's last execution. A resource's name is the component's name, a dash, and the step.
   const state = appliedIn(cluster);
   const steps = cluster.resources.map(
     ({ name }) => name.slice(cluster.component.length + 1) as CommandName,
@@ -20,9 +21,12 @@ export function refuseHalfDoneChange(cluster: ClusterState): void {
   const highest = (name: Counter): number =>
     steps.reduce((most, step) => Math.max(most, counterOf(step, name)), 0);
 
+  // Each change of keys has a higher number, which its steps get as KEYS_STAGE. `keys-changed` is the step that ends a change, so a
+  // higher number in any other step means that a change has begun and not ended.
   if (highest("KEYS_STAGE") > counterOf("keys-changed", "KEYS_STAGE")) {
     refuse("a change of keys has not reached all hosts", "finish it with `pulumi up`");
   }
+  // A rotation takes three runs: the hosts first `trust` the new keys, then `switch` to them, and then `drop` the old ones.
   const phase = state.applied("keys-changed")?.PHASE;
   if (phase === "trust" || phase === "switch") {
     refuse(
@@ -30,7 +34,8 @@ export function refuseHalfDoneChange(cluster: ClusterState): void {
       "go on to the phase drop, or call the rotation off (kubeadm-ha/docs/operate/replacing-keys.md)",
     );
   }
-  // A worker that was in maintenance moves in a later run than the others.
+  // Moves are numbered in MOVE, and `leave-endpoint` is the step that ends one. Each node's step is checked too, because a worker that
+  // was in maintenance moves in a later run than the others.
   const nodeSteps = steps.filter((step) => step.endsWith("-use-endpoint"));
   const move = highest("MOVE");
   if (["leave-endpoint" as const, ...nodeSteps].some((step) => counterOf(step, "MOVE") < move)) {

@@ -29,10 +29,12 @@ export function hostsToRelease(
     });
   }
 
+  // A step's standard input has its parameters, such as HOST_NAME and CLUSTER_ID.
   const teardowns = state.resources
     .filter(({ type, name }) => type === "command:remote:Command" && name.endsWith("-teardown"))
     .map(({ inputs }) => String(inputs["stdin"]));
-  // A host that is gone keeps its teardown in the state. That teardown no longer runs once a run has dropped the host's other steps.
+  // `lostHosts` have `gone: true`. Such a host keeps its teardown in the state, but that teardown no longer runs once a run has dropped
+  // the host's other steps. The host is then not among the `prepared` ones, and is left out of the comparison.
   const prepared = appliedHosts(state);
   const dropped = lostHosts.map(({ host }) => host.name).filter((name) => !prepared.has(name));
   const inState = teardowns
@@ -49,6 +51,7 @@ export function hostsToRelease(
       "run `pulumi up`, or undo that change of the settings",
     );
   }
+  // All teardowns have the same cluster id.
   return { clusterId: stepParameter(teardowns[0] ?? "", "CLUSTER_ID"), entries };
 }
 

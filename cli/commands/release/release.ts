@@ -32,9 +32,12 @@ export class Release {
   async run(): Promise<void> {
     const { entries } = this.released;
     const members = entries.filter(({ role }) => hasEtcd(role, this.spec));
+    // `mark` changes a host's marker, so that its teardown spares it. That cannot happen on all hosts at once, and a `pulumi destroy`
+    // in between would erase the rest. So `hold` first makes `pulumi destroy` fail on every host.
     await this.runAction(entries, "hold");
     await this.runAction(entries, "mark");
     this.print("Pulumi no longer changes the hosts, and the timers are removed");
+    // The cluster and etcd are each cleaned through one host. `members` is empty if the user manages etcd.
     await this.runAction(this.firstControlPlane, "clean-cluster");
     await this.runAction(members.slice(0, 1), "clean-etcd");
     this.print("the roles, records and annotations are removed");
@@ -69,7 +72,9 @@ export class Release {
       ROLE: role,
       CLUSTER_ID: this.released.clusterId,
       ACTION: action,
+      // ADOPT is only set for a host in `adopt.hosts`. The script skips such a host if the takeover has not reached it.
       ADOPT: adoptionDigestOf(this.spec, host.name),
+      // With these two, the script gives apt the source of Kubernetes' packages: the mirror, or else upstream's repository.
       APT_SOURCE: mirrorSource(mirror.apt),
       KUBERNETES_REPOSITORY:
         mirror.apt === undefined ? kubernetesRepository(kubernetes.version) : "",

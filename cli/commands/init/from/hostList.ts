@@ -52,6 +52,7 @@ export class Section {
     const value = this.peek(key);
     const isPlain = ["string", "number", "boolean"].includes(typeof value);
     const text = isPlain ? String(value).trim() : "";
+    // `{{` begins a template of Ansible, and `$NAME` or `${NAME}` is a variable.
     if (isPlain && !/\{\{|\$[{\w]/.test(text)) return text;
     throw new Failure(
       `${this.place}: ${this.prefix}${key} is not a plain value, and init evaluates no templates or variables`,
@@ -124,6 +125,7 @@ export function keyFileFrom(file: string, key: string | undefined): string | und
   if (key === undefined || /^[/~]/.test(key)) return key;
   for (let directory = path.dirname(absolutePath(file)); ; directory = path.dirname(directory)) {
     if (existsSync(path.join(directory, key))) return path.relative(".", path.join(directory, key));
+    // The root directory is its own parent. A key that was not found keeps its path.
     if (directory === path.dirname(directory)) return key;
   }
 }

@@ -23,6 +23,7 @@ export function importHosts(file: string): HostList {
 function withUsableRoles({ hosts, left }: HostList, file: string): HostList {
   const count = hosts.filter(({ role }) => role === "control-plane").length;
   if (count === 0) throw new Failure(`${file} has no control plane`);
+  // With dedicated etcd hosts, the number of control plane nodes need not be odd.
   if (count % 2 === 0 && !hosts.some(({ role }) => role === "etcd")) {
     return withOddControlPlanes({ hosts, left }, count);
   }
@@ -47,6 +48,7 @@ function withOddControlPlanes({ hosts, left }: HostList, count: number): HostLis
   const name = changed?.name ?? changed?.target.host ?? "";
   return {
     hosts: hosts.map((host) =>
+      // A promoted worker keeps running the users' pods.
       host === changed ? { ...host, role, schedulable: isPromoted } : host,
     ),
     left: [
@@ -60,11 +62,14 @@ function parseHostList(text: string, file: string): HostList {
   if (text.startsWith("$ANSIBLE_VAULT")) {
     throw new Failure(`${file} is encrypted`, "use what `ansible-vault view` prints");
   }
+  // Without a telling extension, the first line that is no comment decides: YAML begins with `---`, `%YAML`, `{` or `KEY:`.
   const first = /^[ \t]*([^\s#;].*)/m.exec(text)?.[1] ?? "";
   const isYaml =
     /\.(ya?ml|json)$/i.test(file) || /^(---|%YAML|\{|["']?[\w-]+["']?\s*:(\s|$))/.test(first);
   if (!isYaml) return kubesprayHosts(iniInventory(text, file), file);
   const documents = parseYamlDocuments(text, file).filter(isTree);
+  // The first document that k0sctl or KubeOne has marked with its `apiVersion` is read. If there is none, the first document is taken
+  // for an inventory, unless it has another `apiVersion`.
   const readers = documents.map(({ apiVersion: version }) => {
     if (typeof version !== "string") return undefined;
     if (version.startsWith("k0sctl.")) return k0sctlHosts;

@@ -10,6 +10,7 @@ import { Inventory } from "./inventory";
  */
 export function iniInventory(text: string, file: string): Inventory {
   const inventory = new Inventory();
+  // The last heading says how a line is read: [GROUP] is followed by hosts, [GROUP:vars] by variables, and [GROUP:children] by groups.
   let group = "ungrouped";
   let kind = "hosts";
   for (const [i, whole] of text.split("\n").entries()) {
@@ -20,18 +21,22 @@ export function iniInventory(text: string, file: string): Inventory {
     const heading = /^\[\s*([^\s:\]]+)(?::(hosts|vars|children))?\s*\]\s*([#;].*)?$/.exec(line);
     if (heading !== null) {
       [, group = "", kind = "hosts"] = heading;
+      // This creates the group, even if no line follows.
       inventory.addVariables(group, {});
     } else if (/^\[[^\]]*\]?$/.test(line)) {
+      // The line looks like a heading, but is no valid one.
       throw expected("[group], [group:vars] or [group:children]");
     } else if (kind === "vars") {
       const [, key, value = ""] = /^([^\s=]+)\s*=\s*(.*)$/.exec(line) ?? [];
       if (key === undefined) throw expected("NAME=VALUE");
       inventory.addVariables(group, { [key]: unquoted(value) });
     } else {
+      // The line names a host or a child group. `wordsOf` splits it as a shell does, and a word that begins with `;` starts a comment.
       const words = wordsOf(line);
       if (words === undefined) throw expected("a closing quotation mark");
       const comment = words.findIndex((word) => word.startsWith(";"));
       const [name = "", ...rest] = comment === -1 ? words : words.slice(0, comment);
+      // A word that is not NAME=VALUE gives an empty list here, and is refused below.
       const assignments = rest.map((word) => /^([^=]+)=([^]*)$/.exec(word) ?? []);
       if (kind === "children") {
         if (rest.length > 0) throw expected("only the name of a group");
@@ -51,6 +56,7 @@ export function iniInventory(text: string, file: string): Inventory {
 
 /** Removes the quotes and a trailing comment from a value. Ansible reads a value as a Python literal if it can. */
 function unquoted(value: string): string {
+  // `quoted` is the text between a pair of equal quotes, in which a backslash escapes the next character.
   const [, , quoted] = /^(["'])((?:(?!\1)[^\\]|\\.)*)\1\s*(#.*)?$/.exec(value) ?? [];
   return quoted?.replace(/\\(["'\\])/g, "$1") ?? value.replace(/\s+[#;].*$/, "");
 }

@@ -28,6 +28,7 @@ export class Inventory {
    * @param place the file and the line, for messages.
    */
   addHosts(group: string, pattern: string, variables: Tree, place: string): void {
+    // A colon inside brackets belongs to a range, and one outside begins the port: node[1:3]:2222.
     const [, names = pattern, port] = /^((?:[^:[\]]|\[[^\]]*\])+):(\d+)$/.exec(pattern) ?? [];
     for (const name of expand(names, place)) {
       this.group(group).hosts.add(name);
@@ -46,6 +47,7 @@ export class Inventory {
   /** Makes a group part of another. */
   addChild(group: string, child: string): void {
     this.group(group).children.add(child);
+    // This creates the child's group if it is new.
     this.group(child);
   }
 
@@ -58,6 +60,7 @@ export class Inventory {
   /** The hosts of some groups and of all groups below them. */
   membersOf(...names: readonly string[]): Set<string> {
     const below = new Set(names);
+    // The loop also visits the groups that it adds, and so reaches all descendants.
     for (const name of below)
       for (const child of this.groups.get(name)?.children ?? []) below.add(child);
     return new Set([...below].flatMap((name) => [...(this.groups.get(name)?.hosts ?? [])]));
@@ -65,6 +68,7 @@ export class Inventory {
 
   /** The variables of each host. As in Ansible, a host overrides its groups, a child its parent, and a group `b` its sibling `a`. */
   variables(): ReadonlyMap<string, Tree> {
+    // The groups are sorted so that each overrides those before it.
     const ordered = [...this.groups]
       .map(([name, { variables }]) => ({
         name,
@@ -106,6 +110,7 @@ export class Inventory {
     ]);
   }
 
+  /** A group's longest distance from the group `all`. @param below the groups that the recursion has come from, to detect a cycle. */
   private depthOf(name: string, below: readonly string[]): number {
     if (below.includes(name)) throw new Failure(`the inventory's group ${name} contains itself`);
     if (name === "all") return 0;
@@ -113,6 +118,7 @@ export class Inventory {
     return 1 + Math.max(0, ...parents.map(([parent]) => this.depthOf(parent, [...below, name])));
   }
 
+  /** Returns a group, and creates it if it is new. */
   private group(name: string): Group {
     const group = this.groups.get(name) ?? { hosts: new Set(), children: new Set(), variables: {} };
     this.groups.set(name, group);
@@ -122,6 +128,7 @@ export class Inventory {
 
 /** Expands the ranges in a name: `[1:3]`, `[01:10:2]` with leading zeros and a step, or `[a:c]`. */
 function expand(pattern: string, place: string): string[] {
+  // This splits the name at its first range. The ranges in `after` are expanded by recursion.
   const [, before, range = "", after = ""] = /^([^[]*)\[([^\]]*)\](.*)$/.exec(pattern) ?? [];
   if (before === undefined) return [pattern];
   const [, first = "", last = "", step = "1"] =
@@ -134,6 +141,7 @@ function expand(pattern: string, place: string): string[] {
   );
   const endings = expand(after, place);
   const length = Math.floor((to - from) / Number(step)) + 1;
+  // `last` is empty if the range has neither of the two forms.
   if (last === "" || length < 1 || length * endings.length > mostHosts) {
     throw new Failure(`${place}: [${range}] is not a range of hosts`, "write it like node[1:3]");
   }

@@ -4,6 +4,7 @@ import { keyFileFrom, lineAbout, Section, type HostList } from "./hostList";
 
 /** Reads the hosts of a k0sctl.yaml for `kubeadm-ha init --from`. `left` lists the hosts and settings that are not imported. */
 export function k0sctlHosts(manifest: unknown, file: string): HostList {
+  // A `Section` remembers which keys were read, and `unread` lists the others. `use` counts a key as read, and `peek` does not.
   const top = new Section(manifest, file);
   top.use("apiVersion", "kind");
   const left: string[] = [];
@@ -12,6 +13,7 @@ export function k0sctlHosts(manifest: unknown, file: string): HostList {
     const kind = ["ssh", "openSSH"].find((key) => entry.peek(key) !== undefined);
     if (entry.peek("reset") === true || kind === undefined) {
       left.push(`spec.hosts[${i}], which ${kind ? "has reset: true" : "is not reached by SSH"}`);
+      // The host is reported as a whole, so its keys are not listed again.
       entry.use(...entry.unread);
       return [];
     }

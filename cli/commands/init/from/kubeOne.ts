@@ -4,6 +4,7 @@ import { keyFileFrom, lineAbout, Section, type HostList } from "./hostList";
 
 /** Reads the hosts of a KubeOne manifest for `kubeadm-ha init --from`. `left` lists the settings that are not imported. */
 export function kubeOneHosts(manifest: unknown, file: string): HostList {
+  // A `Section` remembers which keys were read, and `unread` lists the others. `use` counts a key as read, and `peek` does not.
   const top = new Section(manifest, file);
   top.use("apiVersion", "kind");
   const controlPlanes = top.section("controlPlane").list("hosts");
@@ -35,6 +36,7 @@ function hostOf(entry: Section, file: string): Omit<WantedHost, "role"> {
   const bastionPort = entry.text("bastionPort");
   return {
     target: entry.target(
+      // `text` takes the first of these keys that has a value.
       entry.text("publicAddress", "privateAddress"),
       user,
       entry.text("sshPort"),

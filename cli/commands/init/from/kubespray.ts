@@ -32,6 +32,7 @@ export function kubesprayHosts(inventory: Inventory, file: string): HostList {
   }
   const variables = inventory.variables();
   const directory = path.dirname(absolutePath(file));
+  // A `Section` has one host's variables, and remembers which were read. The `unread` ones of all `sections` are reported at the end.
   const sections: Section[] = [];
   const sectionOf = (name: string): Section => {
     const builtIn = { inventory_hostname: name, inventory_dir: directory };
@@ -43,6 +44,7 @@ export function kubesprayHosts(inventory: Inventory, file: string): HostList {
   const isStacked =
     etcd.size === controlPlanes.size && [...etcd].every((name) => controlPlanes.has(name));
   const used = new Set([...controlPlanes, ...(isExternal ? etcd : []), ...nodes]);
+  // kubespray's jump host is the first host in the group `bastion`, or the host with that name.
   const bastionName = [
     ...inventory.membersOf("bastion"),
     ...inventory.hosts.filter((name) => name === "bastion"),
@@ -53,6 +55,7 @@ export function kubesprayHosts(inventory: Inventory, file: string): HostList {
   const hosts = [...used].map((name): WantedHost => {
     const host = sectionOf(name);
     sections.push(host);
+    // The first of these variables that has a value wins. An `access_ip` that only repeats the address is not reported as left out.
     const address = host.address("ip", "access_ip");
     if (host.peek("access_ip") === address) host.use("access_ip");
     // A key whose path is a template is skipped. `init` looks for a key anyway, so that is no reason to stop.
@@ -66,6 +69,7 @@ export function kubesprayHosts(inventory: Inventory, file: string): HostList {
       target: loginOf(name, host),
       keyFile: keyFileFrom(file, key),
       jump: bastion ?? jumpOf(host),
+      // A control plane node that is also in kube_node runs the users' pods.
       ...(controlPlanes.has(name)
         ? { role: "control-plane", schedulable: nodes.has(name) }
         : { role: nodes.has(name) ? "worker" : "etcd" }),
