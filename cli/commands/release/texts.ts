@@ -63,7 +63,7 @@ export function releasePlan(spec: NamedSpec): string {
       spec.monitoring !== undefined && "alerts for certificates and backups, whose metrics end",
       hasUnrecordedSettings(spec) &&
         "the patches, and the nodes' own kubelet and cluster: `kubeadm upgrade` drops them, unless you give it --patches",
-      // `failover: fast` changes these kubeconfigs and adds this DaemonSet, and kubeadm knows of neither.
+      // `failover: fast` points these kubeconfigs at the load balancer, and adds this DaemonSet. kubeadm knows of neither.
       hasFastFailover(spec) &&
         "before `kubeadm upgrade`: pointing kubelet.conf and controller-manager.conf at the node's own API server; afterwards: the image of the DaemonSet coredns-on-node",
       isHardened && "the mode 0600 of the files in /etc/cni/net.d",

@@ -20,7 +20,7 @@ export interface Dump {
 /** Parses TOML. Invalid text gives `undefined`, without the parser's error, which would quote the text. */
 export function tomlTree(text: string): Tree | undefined {
   try {
-    // The parser's tables have no prototype, so `isDeepStrictEqual` would tell them from equal objects. A trip through JSON cures that.
+    // The parser's tables have no prototype, so `isDeepStrictEqual` would tell them from equal objects. JSON makes them plain objects.
     return JSON.parse(
       JSON.stringify(parse(text, { integersAsBigInt: "asNeeded" }), bigIntAsNumber),
     ) as Tree;

@@ -26,10 +26,10 @@ interface RegistryAccess {
 }
 
 /** A file in containerd's directory of registries, or a section of its configuration. */
-/** The registry's host, or `anyRegistry` for the source that applies to all registries without one of their own. */
 interface RegistrySource {
-  /** The file's path or the section's name, for messages. */
+  /** The registry's host, or `anyRegistry` for the source that applies to all registries without one of their own. */
   readonly registry: string;
+  /** The file's path or the section's name, for messages. */
   readonly place: string;
   /** The user's `file` stays. A `section` ends with the first `pulumi up`, and so does a `former` file, which an earlier stack wrote. */
   readonly kind: "file" | "former" | "section";

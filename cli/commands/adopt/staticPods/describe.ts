@@ -87,7 +87,7 @@ function entryOf(context: Context, copies: readonly FoundPod[]): StaticPodSpec {
   const files = onAllHosts(context, filesPerHost, "the file", ({ path }) => path).map((all) => {
     const { path = "", mode } = all[0] ?? {};
     const texts = all.map(({ text }) => secrets.hideInFile(path, text));
-    // The mode is left out if it is the default, 0644. A file with a secret always gets its mode written out.
+    // The mode is left out if it is the default, 0644. A file with a secret has another default, so its mode is written out.
     const isUsual = mode === "0644" && placeholdersIn(texts.join(), "secret").length === 0;
     return { path, ...(!isUsual && { mode }), text: template(texts) };
   });

@@ -130,7 +130,7 @@ function withHostPlaceholders(line: string, { name, address }: HostAddress, kind
     .join("");
 }
 
-/** Matches the label in HAProxy's line `server LABEL {{…}}`. Labels must differ, and often are not the Nodes' names, so they get those. */
+/** Matches the label in HAProxy's line `server LABEL {{…}}`. Each server needs another label, so the template uses the Node's name. */
 const serverLine = /^(\s*server\s+)\S+(?=\s+\{\{)/;
 
 /**
