@@ -30,10 +30,12 @@ export function backupsIn(printed: readonly string[], now: Date): readonly Backu
     entry.places.add(place);
     if (upgrade !== undefined) entry.beforeUpgrade = upgrade;
   }
+  // Names begin with their time, so they sort by date. The leading 0 puts a name that is dated in the future behind all others.
   const rankOf = ({ name }: Backup): string => `${isInFuture(name, now) ? 0 : 1}${name}`;
   const byDate = [...byName]
     .map(([name, entry]) => ({ name, ...entry, places: [...entry.places].sort() }))
     .sort((a, b) => (rankOf(a) < rankOf(b) ? 1 : -1));
+  // etcd's revision says which snapshot has the newer data, even if a host's clock was wrong.
   const snapshots = byDate
     .filter(({ name }) => revisionOf(name) !== undefined)
     .sort((a, b) => Number(revisionOf(b.name)) - Number(revisionOf(a.name)));
@@ -80,6 +82,7 @@ function revisionOf(name: string): string | undefined {
 }
 
 function isInFuture(name: string, now: Date): boolean {
+  // Clocks differ a little, so a backup may be `dateTolerance` milliseconds ahead of this machine.
   return ageOf(name, now) < -dateTolerance;
 }
 

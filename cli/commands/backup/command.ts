@@ -91,6 +91,7 @@ async function create(
   const warning = stateCopyWarning(state);
   if (warning !== undefined) warn(warning);
   const { repository } = stack.settings.spec.backup;
+  // With a backup repository, the host sends the state and the stack file there. Without one, they are saved on this machine.
   if (repository !== undefined) {
     const sent = runStep(hosts, host.name, "keep-stack", {
       STACK: stack.name,
@@ -140,6 +141,7 @@ async function rehearse(hosts: StackHosts, members: readonly HostSpec[]): Promis
       runStep(hosts, name, "rehearse-restore", { FROM: "latest" }),
     ),
   );
+  // The step prints a line with the snapshot's revision, and then the counts of its objects.
   const [revision = "", ...counts] = printed.trimEnd().split("\n");
   return `the newest backup can be restored (tried on ${host.name}, ${revision}); objects in it:\n${counts.join("\n")}`;
 }
@@ -157,6 +159,7 @@ interface ExportedState {
  */
 export function stateCopyWarning(state: string): string | undefined {
   const { deployment } = JSON.parse(state) as ExportedState;
+  // The provider `service` is Pulumi Cloud.
   if (deployment?.secrets_providers?.type !== "service") return undefined;
   return failureText(
     "Pulumi Cloud encrypts this stack's secrets with a key that belongs to the stack. Once the stack is deleted there, this copy of the state cannot be imported, and the keys of the cluster's CAs in it are lost.",

@@ -7,7 +7,7 @@ import { print } from "../../shared/terminal/print";
 import { hostNames } from "./hostNames";
 import { completionScripts } from "./scripts";
 
-/** `kubeadm-ha completion`. */
+/** `kubeadm-ha completion`. @param wholeProgram creates `kubeadm-ha` with all its commands, from which the scripts are generated. */
 export function createCommand(wholeProgram: () => Command): Command {
   return documentedCommand("completion", {
     summary: "print the script that completes commands in a shell",

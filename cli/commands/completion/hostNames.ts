@@ -25,9 +25,11 @@ export function hostNames(stack: string): string[] {
     const project = projectAt(process.cwd());
     if (project === undefined) return [];
     const chosen = stack || selectedStack(project);
+    // A stack's name may have an organization in front, as in `acme/prod`.
     const stacks = chosen === undefined ? stacksOf(project) : [path.basename(chosen)];
     const hosts = stacks.flatMap((defaultName) => {
       const fileName = fileOfStack(project, defaultName);
+      // `sealedStackFile` reads the file without the passphrase, and leaves its secrets encrypted.
       const { values } = sealedStackFile(project, path.resolve(fileName), {
         fileName,
         defaultName,

@@ -31,6 +31,7 @@ const takesHosts = ({ registeredArguments: [first], options }: Command): boolean
  */
 function bash(program: Command): string {
   const commands = commandsIn(program);
+  // For commander, `required` means that the option takes a value.
   const optionsWithValue = commands.flatMap((command) =>
     optionsOf(command)
       .filter(({ required }) => required)
@@ -43,6 +44,8 @@ function bash(program: Command): string {
   );
   const offer = (pattern: string, words: readonly string[]): string[] =>
     words.length === 0 ? [] : [`    ${pattern}) words=${shellQuote(words.join(" "))} ;;`];
+  // Each offer is a branch of the script's last `case`. The pattern is a command, a space, and what is being typed: `--stack` for the value
+  // of that option, `-` for an option, or nothing for an argument.
   const offers = [
     ...optionsWithValue.flatMap(({ option, pattern }) =>
       option.long === "--stack"
@@ -50,6 +53,7 @@ function bash(program: Command): string {
         : offer(pattern, option.argChoices ?? []),
     ),
     ...commands.filter(takesHosts).map((command) => {
+      // A command that takes only one host is offered no further host once it has an argument.
       const onlyFirst = command.registeredArguments[0]?.variadic ? "" : "[[ -n $argument ]] || ";
       return `    ${shellQuote(`${fullCommandName(command)} `)}) ${onlyFirst}words=$(kubeadm-ha completion bash --hosts "$stack" 2>/dev/null) ;;`;
     }),
@@ -64,6 +68,7 @@ function bash(program: Command): string {
       ]),
     ]),
   ];
+  // The first command is `kubeadm-ha` itself. In the script, `${"${x}"}` writes the shell's `${x}`, which TypeScript would otherwise expand.
   const commandPatterns = commands.slice(1).map((command) => shellQuote(fullCommandName(command)));
   return String.raw`_kubeadm_ha_stacks() {
   # compgen runs what it finds in its words, so only names that Pulumi accepts are passed on.
@@ -104,6 +109,10 @@ complete -o default -F _kubeadm_ha kubeadm-ha
 `;
 }
 
+/**
+ * Generates the script for fish: a line `complete` for each subcommand, list of arguments and option. In such a line, `-n` is the condition,
+ * `-a` the words to offer, and `-d` their description. `-f` offers no files, `-r` demands a value, and `-x` does both.
+ */
 function fish(program: Command): string {
   const quote = (text: string): string => `'${text.replace(/['\\]/g, "\\$&")}'`;
   const lines = commandsIn(program).flatMap((command) => {
@@ -124,6 +133,7 @@ function fish(program: Command): string {
       ...(choices.length === 0 ? [] : [line(`-f -a ${quote(choices.join(" "))}`)]),
       ...(takesHosts(command) ? [line("-f -a '(__kubeadm_ha_hosts)'")] : []),
       ...optionsOf(command).map((option) => {
+        // fish names `--stack` as `-l stack`, and `-s` as `-s s`. The dashes in front of `l` and `s` are added below.
         const flags = flagsOf(option).map((flag) => flag.replace(/^--/, "l ").replace(/^-/, "s "));
         const values =
           option.long === "--stack" ? "(__kubeadm_ha_stacks)" : option.argChoices?.join(" ");

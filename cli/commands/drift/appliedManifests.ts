@@ -23,14 +23,17 @@ export interface AppliedManifest {
 }
 
 /**
- * Returns the manifests of the pod network, metrics-server and the add-ons, except add-ons with `bootstrap`. Changes of the settings that
- * no run has applied do not count.
+ * Returns the manifests of the pod network, metrics-server and the add-ons. Add-ons with `bootstrap` are left out, because another owner
+ * takes them over after their installation. Changes of the settings that no run has applied do not count.
  */
 export function appliedManifests(state: StackState): AppliedManifest[] {
+  // `state.applied` gives the parameters of a step's last success. Despite its name, the step `addons` installs the pod network (CNI).
+  // The step `apply-manifests` installs metrics-server and the add-ons.
   const { CNI_MANIFEST = "", CNI_CHART = "{}" } = state.applied("addons") ?? {};
   const chart = JSON.parse(CNI_CHART) as Pick<Addon, "namespace">;
   const step = "apply-manifests";
   const { METRICS_SERVER = "" } = state.applied(step) ?? {};
+  // The state has a summary of every add-on. `inState` has those add-ons whose whole manifest is in the state, too.
   const { summaries, inState } = appliedAddons(state);
   const all: AppliedManifest[] = [
     {
@@ -53,5 +56,6 @@ export function appliedManifests(state: StackState): AppliedManifest[] {
         ...(namespace !== undefined && { namespace }),
       })),
   ];
+  // An empty manifest means that the stack has not applied this part.
   return all.filter(({ manifest }) => manifest !== "");
 }

@@ -35,6 +35,7 @@ interface ManagedFields {
  */
 export function changedFields({ live, applied }: DryRun, manager: string): ChangedField[] {
   // Walks the manager's tree together with both objects. `found` is the value in the cluster, and `wanted` the value after the dry run.
+  // `keys` lead from the tree's root to `fields`, and `path` names the same place for the user.
   const visit = (
     fields: Tree,
     keys: readonly string[],
@@ -44,7 +45,9 @@ export function changedFields({ live, applied }: DryRun, manager: string): Chang
   ): ChangedField[] => {
     if (isDeepStrictEqual(found, wanted)) return [];
     const childKeys = Object.keys(fields).filter((key) => key !== ".");
+    // A leaf is reported as a changed field, and so is a whole branch that the cluster lacks.
     if (childKeys.length === 0 || found === undefined) {
+      // A manager has set this field if the same keys lead somewhere in that manager's tree.
       const managers = managedFieldsOf(live)
         .filter(({ fieldsV1 }) => keys.reduce<unknown>(childOf, fieldsV1) !== undefined)
         .map((entry) => entry.manager);
@@ -52,6 +55,7 @@ export function changedFields({ live, applied }: DryRun, manager: string): Chang
       return [{ path: path.replace(/^\./, ""), managers, isOmittedZero }];
     }
     return childKeys.flatMap((key) => {
+      // An entry of a list may have different positions in the two objects.
       const placeInCluster = placeOf(found, key);
       const placeInDryRun = placeOf(wanted, key);
       const inner = [childOf(found, placeInCluster), childOf(wanted, placeInDryRun)] as const;
@@ -97,6 +101,7 @@ function childOf(value: unknown, place: string | number): unknown {
   return isThere ? (value as Tree)[place] : undefined;
 }
 
+/** Returns what a place adds to a path: `.name`, `[0]` or `["example.com/key"]`, and nothing for an entry that the cluster lacks. */
 function suffixOf(place: string | number): string {
   if (place === -1) return "";
   return typeof place === "string" && /^[\w-]+$/.test(place)

@@ -67,10 +67,12 @@ const secondsPerHost = 180;
  */
 export async function findDrift(source: DriftSource, names: readonly string[]): Promise<Drift> {
   const applied = appliedHosts(source.state);
+  // The hosts of the settings and of the state both count, so that a host which waits for its addition or removal is reported.
   const all = [...new Set([...hostsOf(source.spec).map(({ name }) => name), ...applied.keys()])];
   const unknown = names.filter((name) => !all.includes(name));
   if (unknown.length > 0)
     throw new Failure(`there is no host ${unknown.join(", ")}`, `choose of ${all.join(", ")}`);
+  // These secrets are removed from the diffs of files.
   const secrets = knownSecretsIn(source.state, source.spec);
   const wanted = all.filter((name) => names.length === 0 || names.includes(name));
   const checked = await inPool(wanted, (name) =>
@@ -96,7 +98,10 @@ export async function findDrift(source: DriftSource, names: readonly string[]): 
   };
 }
 
-/** Advises `kubeadm-ha repair` for each host, and `pulumi up` for the rest: objects, and hosts without baselines or upgraded by hand. */
+/**
+ * Advises `kubeadm-ha repair` for each drifted host, and one `pulumi up` for the rest: the objects, the hosts that could only be checked in
+ * part, and the hosts that were upgraded by hand.
+ */
 function commandsFor(
   target: RepairTarget,
   checked: readonly CheckedHost[],
@@ -112,7 +117,10 @@ function commandsFor(
   return leftToPulumi.length === 0 ? commands : [...commands, repairCommand(target, leftToPulumi)];
 }
 
-/** Asks a control plane node whose own check has shown that it is the stack's machine, and that no step is changing it. */
+/**
+ * Compares the cluster's objects with their manifests. Only a control plane node that could be checked itself (`clean` or `drifted`) is
+ * asked, because that check has shown that the node is the stack's machine, and that no step is changing it.
+ */
 async function checkObjects(
   { spec, state, hosts }: DriftSource,
   checked: readonly HostDrift[],
@@ -128,6 +136,7 @@ async function checkObjects(
   if (controlPlanesThatAre("skipped").length === spec.controlPlanes.length)
     return unchecked("skipped", "all control planes are in maintenance");
   const applied = appliedIn(state);
+  // The step `addons` installs the pod network, which has the first of these objects.
   if (applied.applied("addons") === undefined)
     return unchecked(
       "incomplete",
@@ -148,11 +157,13 @@ async function checkObjects(
   } catch (error) {
     return unchecked(
       "incomplete",
+      // The step's name means nothing to the user.
       asFailure(error).message.replaceAll(": compare-objects: ", ": "),
     );
   }
 }
 
+/** Lets a host compare itself with its baselines. @param applied what Pulumi's state knows of the host, if a run has prepared it. */
 async function checkHost(
   { spec, hosts }: DriftSource,
   name: string,
@@ -197,6 +208,7 @@ function reasonIn({ code, message }: Failure, host: string): string {
   return message.replace(`${host}: drift: `, "").replace(`${host}: `, "");
 }
 
+/** Combines a host's answer with the state. The host is `incomplete` if a step has never succeeded there, or its baseline is missing. */
 function resultOfHost(name: string, applied: AppliedHost, answer: HostAnswer): CheckedHost {
   const found = [...answer.baselines].flatMap(([baseline, differences]) =>
     differences.map((difference) => ({ baseline, difference })),
@@ -229,6 +241,7 @@ function isSame(a: Difference, b: Difference): boolean {
   return a.kind === b.kind && a.name === b.name && aspect(a) === aspect(b);
 }
 
+/** Returns advice for the differences that a repair alone would not undo, or would undo in a surprising way. */
 function noteOn(difference: Difference, answer: HostAnswer): { note?: string } {
   const { kind, name } = difference;
   if (kind === "file" && name === containerdFile && answer.hasAddedSettings) {

@@ -35,7 +35,8 @@ export interface HostAnswer {
 }
 
 /**
- * Reads the output of `scripts/host/steps/drift.sh`. A line `baseline NAME` is followed by a line `differs …` for each difference.
+ * Reads the output of `scripts/host/steps/drift.sh`, whose fields are separated by tabs. A line `baseline STEP` is followed by a line
+ * `differs KIND NAME EXPECTED FOUND [DIFF]` for each difference. The diff is in base64.
  *
  * @param secrets the stack's secrets, which are removed from diffs.
  */
@@ -45,6 +46,7 @@ export function hostAnswerIn(printed: string, secrets: readonly string[]): HostA
   let current: Difference[] = [];
   for (const line of lines) {
     const [word, kind = "", name = "", expected = "", found = "", diff] = line.split("\t");
+    // In a line `baseline`, the second field is the step's name. The lines that follow fill this baseline's new list.
     if (word === "baseline") baselines.set(kind, (current = []));
     if (word !== "differs") continue;
     current.push({
@@ -73,9 +75,9 @@ export function hostAnswerIn(printed: string, secrets: readonly string[]): HostA
 export function withoutSecrets(diff: string, secrets: readonly string[]): string {
   const redact = redactor(secrets);
   const lines = diff
-    // Settings are recognized by the beginning of their line, which follows the diff's own column.
+    // The rules for settings such as `password: x` match at the beginning of a line, so each line is redacted without its leading +, - or space.
     .replace(/(?<=^.).+/gm, (line) => redact(line))
-    // The name of a container's variable is in another line, which the diff may not have.
+    // Every `value:` of a container's variable is hidden. The variable's name, which would show a secret, is in a line that the diff may lack.
     .replace(/^(.\s*(?:- )?value: ).*/gm, "$1[redacted]");
   // A private key spans several lines, so the whole text is redacted once more.
   return redact(lines);

@@ -18,7 +18,7 @@ export interface NamedObject extends Pick<AppliedManifest, "owner" | "addon"> {
 /** An object that is not as its manifest says. */
 export interface ObjectDifference extends NamedObject {
   readonly found: "missing" | "changed";
-  /** The paths of the changed fields, never their values. There are none if the API refuses to set them back. */
+  /** The paths of the changed fields, never their values. There are none if the API refuses the manifest's values. */
   readonly fields: readonly string[];
   /** What the user must do before the repair. */
   readonly note?: string;
@@ -72,6 +72,8 @@ export async function compareObjects(
   const unchecked: string[] = [];
   const repairs = new Set<string>();
 
+  // Each object is unchanged, has drifted, or could not be checked. An object with changed fields may be in both `differences` and
+  // `ignored`, because only some of its fields may have been taken over. `repairs` gets the step that applies a drifted object's manifest.
   for (const answer of answers) {
     const source = manifests[answer.source];
     if (source === undefined || answer.result === "same") continue;
@@ -92,12 +94,14 @@ export async function compareObjects(
       if (taken.length > 0)
         ignored.push({ ...object, fields: taken.map(({ path }) => path), managers });
     } else if (answer.result === "missing") addDifference({ found: "missing", fields: [] });
+    // `invalid` is drift too: the API refuses to give the object its manifest's values again, as for an immutable field.
     else if (answer.result === "invalid")
       addDifference({ found: "changed", fields: [], note: cannotBeSetBack });
     else unchecked.push(`${object.name}: ${refusals[answer.result]}`);
   }
 
   const compared = answers.length - unchecked.length;
+  // A manifest whose text is lost counts as unchecked. None of its objects is among the answers, so it is added after the count.
   unchecked.push(...unknownSourcesIn(printed).map((source) => lostManifest(manifests[source])));
   const state = unchecked.length > 0 ? "incomplete" : differences.length > 0 ? "drifted" : "clean";
   const reason = unchecked.length > 0 && { reason: unchecked.join("\n") };
@@ -124,7 +128,10 @@ const refusals: Readonly<Record<Exclude<Refusal, "invalid">, string>> = {
   failed: failureText("the API does not answer for it", `try again; ${dryRunAdvice}`),
 };
 
-/** Whether only other programs have set the field. People use kubectl or Helm, and each of kubectl's commands has its own manager. */
+/**
+ * Whether only other programs have set the field. A change by kubectl or Helm is a person's, and so is drift. kubectl has several managers,
+ * such as `kubectl-edit`.
+ */
 function isTakenOver({ managers }: ChangedField, ourManager: string): boolean {
   return (
     managers.length > 0 &&
@@ -134,9 +141,9 @@ function isTakenOver({ managers }: ChangedField, ourManager: string): boolean {
 
 /** Whether the field also differs in a cluster that nobody has touched. */
 function isExpected(answer: ObjectAnswer, { path, isOmittedZero }: ChangedField): boolean {
-  // A controller that writes a custom resource back often leaves such fields out.
+  // A controller that writes a custom resource back often leaves out the fields that are `false`, `0` or empty.
   if (isOmittedZero && isCustom(typeOf(answer))) return true;
-  // The step `addons` raises this limit if a node is down.
+  // Our own step `addons` raises `maxUnavailable` of the pod network's DaemonSet if a node is down.
   return (
     path === "spec.updateStrategy.rollingUpdate.maxUnavailable" &&
     answer.kind === "DaemonSet" &&

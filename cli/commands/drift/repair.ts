@@ -8,13 +8,14 @@ export const containerdFile = "/etc/containerd/config.toml";
 
 /** Returns the host's steps that undo a difference. @param baseline the step that set the changed thing up, and so comes first. */
 export function stepsThatUndo(baseline: string, { kind, name }: Difference): string[] {
-  // The node joins again, for which it needs the join credential.
+  // The node's own credential is missing, so the node joins again. The step `certificates` brings the join credential for that.
   if (kind === "credential") return [baseline, "certificates", "join"];
-  // The step `prepare` only puts these on the host. The step `update` makes the nodes use them, one node after the other.
+  // The step `prepare` only puts containerd's configuration and these packages on the host. The step `update` makes the nodes use them, one
+  // node after the other.
   if (kind === "file" && name === containerdFile) return [baseline, "update"];
   if (kind === "package" && ["kubelet", "kubectl", "containerd", "containerd.io"].includes(name))
     return [baseline, "update"];
-  // No run changes files that others have added.
+  // These are files that somebody has added, a drop-in of containerd or a second static pod manifest. No run changes such files.
   if (kind === "drop-in" || kind === "manifest") return [];
   // The step `certificates` starts the member at once. Other members may need it for quorum while they restart.
   if (kind === "unit" && name === "etcd") return [baseline, "certificates"];
@@ -47,6 +48,7 @@ export interface RepairTarget {
   readonly configFile: string | undefined;
   /** The option `--cluster`, if the user has given it. */
   readonly cluster?: string | undefined;
+  /** The name of the cluster's Pulumi component, with which the names of all its resources begin. */
   readonly component: string;
 }
 
@@ -60,6 +62,7 @@ export function repairCommand(
 ): string {
   const words = ["pulumi", "up", "--stack", stack];
   if (configFile !== undefined) words.push("--config-file", configFile);
+  // `--replace` takes a pattern for URNs, in which `**` stands for the stack, the project and the types of the resource's parents.
   for (const name of new Set(resources)) words.push("--replace", `**Command::${component}-${name}`);
   return shellLine(words);
 }

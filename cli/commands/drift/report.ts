@@ -9,6 +9,7 @@ export type Paint = (color: "red" | "green" | "yellow", text: string) => string;
 
 /** Formats each host and each object that is not clean, then a summary, and then the commands for the repair. */
 export function driftReport(drift: Drift, paint: Paint): string {
+  // The texts come from hosts, so their control characters are escaped before the colors are added.
   const { hosts, objects, commands } = withPrintableTexts(drift);
   const count = (wanted: (host: HostDrift) => boolean): number => hosts.filter(wanted).length;
   const counts = [
@@ -102,6 +103,7 @@ export function differenceText({ kind, name, expected, found }: Difference): str
       return `kernel module ${name} is not loaded`;
     case "nftables":
       return `nftables has no table ${name}`;
+    // For a drop-in, the host has already described the problem in a whole sentence.
     case "drop-in":
       return found;
     case "manifest":

@@ -1,5 +1,6 @@
-// Measures what applications notice when `kubeadm-ha drill node` takes a node away. On a control plane node, the step `watch-drill` runs
-// test clients against test pods. This file evaluates the clients' attempts.
+// Measures what applications notice when `kubeadm-ha drill node` disconnects a node on purpose. On a control plane node, the step
+// `watch-drill` runs test clients against test pods. One test application, "the single replica", has its only pod on the node that fails.
+// This file evaluates the clients' attempts.
 import { smokeTestParameters } from "../../../components/render/kubernetes/smokeTest";
 import type { Values } from "../../../components/steps/steps";
 import { forwardedPortsOf } from "../../../config/facts/forwardedPorts";
@@ -9,6 +10,7 @@ import { indentedTable } from "../../shared/terminal/table";
 
 /** An attempt of a client. Times are milliseconds by the clock of the host that watches. */
 interface ClientAttempt {
+  /** What the client has tried to reach: `dns`, `service`, `replica` or `ingress`. */
   readonly kind: string;
   readonly begin: number;
   readonly end: number;
@@ -34,6 +36,7 @@ const ingressConnections = { perNode: 2, most: 60 };
 export function watchValues(spec: Spec, node: string, seconds: number): Values<"watch-drill"> {
   const { DNS_ADDRESS, DNS_DOMAIN } = smokeTestParameters(spec);
   const values = { NODE: node, LIMIT_SECONDS: String(seconds), DNS_ADDRESS, DNS_DOMAIN };
+  // With an ingress, the first port that the load balancers forward to the nodes is its HTTP port.
   const [http] = spec.ingress?.enabled ? forwardedPortsOf(spec) : [];
   if (http === undefined) return { ACTION: "begin", ...values };
   const count = Math.min(ingressConnections.perNode * http.nodes.length, ingressConnections.most);
@@ -42,8 +45,8 @@ export function watchValues(spec: Spec, node: string, seconds: number): Values<"
 }
 
 /**
- * Evaluates what the step has reported. The fault counts from the last success of the single replica before its longest outage, so the
- * clocks of different hosts need not agree.
+ * Evaluates the step's lines `KIND BEGIN END ok|failed`, one for each attempt. The fault is taken to begin with the single replica's longest
+ * outage, so the clocks of different hosts need not agree.
  */
 export function costsIn(printed: string): ApplicationCosts {
   const attempts = [...printed.matchAll(/^(\w+) (\d+) (\d+) (ok|failed)$/gm)].map(
@@ -59,6 +62,7 @@ export function costsIn(printed: string): ApplicationCosts {
     attempts.filter((attempt) => attempt.kind === kind && attempt.end > outage.from);
   const failures = (kind: string): ClientAttempt[] =>
     attemptsSinceFault(kind).filter(({ failed }) => failed);
+  // `lastFailure` gives the seconds from the fault to the start of the last failed attempt; 0 if no attempt has failed.
   const lastFailure = (kind: string): number =>
     (Math.max(outage.from, ...failures(kind).map(({ begin }) => begin)) - outage.from) / 1000;
   const hangs = attemptsSinceFault("ingress").map(({ begin, end }) => (end - begin) / 1000);

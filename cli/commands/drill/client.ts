@@ -66,6 +66,7 @@ export class Client {
   private readonly attempts: Attempt[] = [];
   private readonly writes: Promise<void>;
   private stopped = false;
+  /** The result of the latest request in words. It is only shown while no write has succeeded. */
   private error = "no answer yet";
 
   /**
@@ -126,7 +127,7 @@ export class Client {
     const { server, ...certificates } = this.access;
     const headers = { "Content-Type": "application/apply-patch+yaml" };
     const signal = AbortSignal.timeout(timeout);
-    // The cluster's CA may be an intermediate CA.
+    // The cluster's CA may be an intermediate CA, which Node.js only trusts without its root if partial chains are allowed.
     const tls = { ...certificates, allowPartialTrustChain: true };
     const options = { ...tls, method, headers, agent: this.agent, signal };
     return new Promise((resolve) => {

@@ -1,4 +1,5 @@
-// `kubeadm-ha drill` tests a cluster's failover on purpose. faults.ts chooses the host for a fault, and runDrill.ts causes the fault.
+// `kubeadm-ha drill` tests a cluster's failover: it causes a fault on purpose, and measures the downtime. faults.ts chooses the host for a
+// fault, and runDrill.ts causes the fault.
 import { Argument, type Command } from "commander";
 
 import { Failure } from "../../../config/common/failure";
@@ -56,6 +57,7 @@ async function run(fault: Fault, node: string | undefined, options: Options): Pr
   checkArguments(spec, fault, node, options);
   const seconds = faultSecondsOf(fault, spec);
   const hosts = new StackHosts(stack, `interrupted; a fault ends after ${seconds} s\n`);
+  // Only the fault `node` also watches applications. It first names those that have all their pods on one node, which is all of a dry run.
   const nodeDrill = fault === "node" ? new NodeDrill(spec, hosts, node) : undefined;
   for (const line of (await nodeDrill?.crowdedApplications()) ?? []) print(line);
   if (options.dryRun === true) return;
@@ -74,10 +76,13 @@ async function run(fault: Fault, node: string | undefined, options: Options): Pr
       waitForHealth(stack, hosts, Date.now() + limits.health * 1000),
     );
     const planned = planFault(fault, spec, before, node);
+    // `PEERS` are the hosts from which the fault disconnects its host. If the user manages etcd, a member may run on that host, so etcd's
+    // quorum is checked before the fault, and the member's return after it.
     const isolates = planned.parameters.PEERS !== "";
     if (isolates) await guardExistingEtcd(spec, hosts, planned.host, "fault");
     await nodeDrill?.begin(planned);
-    // The load balancer spreads connections that are kept alive, so the failing API server probably has one of these clients.
+    // One client opens a new connection for each write. The others keep theirs, and there are as many of them as API servers: the load
+    // balancer spreads their connections, so the failing API server probably has one of these clients.
     clients.push(
       new Client(access, "new-connections", false),
       ...spec.controlPlanes.map(({ name }) => new Client(access, name, true)),
@@ -93,6 +98,7 @@ async function run(fault: Fault, node: string | undefined, options: Options): Pr
       watch: nodeDrill && (() => nodeDrill.report(planned, print)),
       print,
     });
+    // The drill of a node has also failed if Kubernetes has not replaced the test pod that ran there.
     nodeDrill?.requireReplica();
   } finally {
     await Promise.all(clients.map((client) => client.stop()));
@@ -112,6 +118,7 @@ function checkArguments(
     );
   }
   const names = nodesOf(spec).map(({ name }) => name);
+  // The fault `node` needs a valid name. Only a dry run, which then looks at all nodes, can do without a name.
   if (node === undefined ? dryRun === true : names.includes(node)) return;
   throw new Failure(
     node === undefined ? "the node's name is missing" : `the cluster has no node ${node}`,

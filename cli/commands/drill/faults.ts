@@ -37,7 +37,10 @@ export type Fault = keyof typeof faults;
 /** A fault on a host. */
 export interface PlannedFault {
   readonly host: string;
-  /** The parameters of the step `begin-drill`. `PEERS` has the addresses from which the host is disconnected. */
+  /**
+   * The parameters of the step `begin-drill`. `TARGET` is the service or static pod that is stopped or killed. `PEERS` has the addresses from
+   * which the actions `isolate` and `remove` disconnect the host. `remove` also cuts off the host's pods, as a loss of power would.
+   */
   readonly parameters: Pick<Values<"begin-drill">, "ACTION" | "TARGET" | "PEERS">;
   /** After how many seconds the host ends the fault. */
   readonly seconds: number;
@@ -63,6 +66,7 @@ export function planFault(fault: Fault, spec: Spec, status: Status, node = ""): 
     const has = (parts: readonly Part[]): boolean => parts.some(({ name }) => name === host);
     if (has(apiServers)) requireOthers(apiServers, 1, "API server");
     if (has(etcd)) requireOthers(etcd, quorum, "etcd member");
+    // A disconnected load balancer must not keep the virtual IP, so its keepalived is stopped too.
     const hasKeepalived = balancer?.virtualIp !== undefined && has(loadBalancers);
     return plan(host, action, hasKeepalived ? "keepalived" : "", peersOf(host, spec));
   };
@@ -90,6 +94,7 @@ export function planFault(fault: Fault, spec: Spec, status: Status, node = ""): 
     case "control-plane":
       return disconnect(randomWorkingHost(apiServers), "isolate");
     case "node":
+      // The cluster is healthy, so a node that is not up can only be in maintenance.
       if (!status.nodes.some((candidate) => candidate.name === node && isUp(candidate)))
         throw new Failure(`${node} is in maintenance, so no fault was caused`);
       return disconnect(node, "remove");
@@ -98,10 +103,13 @@ export function planFault(fault: Fault, spec: Spec, status: Status, node = ""): 
 
 /** Returns how long a fault lasts. Only the fault `node` is long enough for Kubernetes to move pods, even after a change of leader. */
 export function faultSecondsOf(fault: Fault, spec: Spec): number {
+  // Kubernetes evicts a silent node's pods after `grace` (until the node is NotReady) plus `toleration`. If the controller manager's leader
+  // was on that node, the election of another leader adds `leaderLease`. All three are in seconds.
   const { leaderLease, grace, toleration } = timersOf(spec);
-  // A node that returns needs up to 25 seconds to be Ready, and must keep its pods.
+  // A node that returns needs up to 25 seconds to be Ready, and must keep its pods. With very short timers, a fault still lasts 10 seconds.
   if (fault !== "node")
     return Math.min(shortFault, Math.max(10, Math.floor(grace + toleration) - 25));
+  // The further `shortFault` seconds are the time in which the replacement pods start.
   return Math.min(Math.ceil(leaderLease + grace + toleration) + shortFault, longestFault);
 }
 
@@ -137,7 +145,7 @@ function randomWorkingHost(parts: readonly Part[]): string {
 /** Returns the addresses of all other hosts and of the API's endpoint, separated by commas. */
 function peersOf(host: string, spec: Spec): string {
   const others = hostsOf(spec).flatMap(({ name, address }) => (name === host ? [] : [address]));
-  // The endpoint may be a DNS name.
+  // The endpoint may be a DNS name, which is left out: the host's firewall rule takes only IPv4 addresses.
   const addresses = [...others, managedLoadBalancerOf(spec)?.virtualIp, endpointOf(spec).host];
   return [...new Set(addresses)]
     .filter((address) => address !== undefined && isIPv4(address))

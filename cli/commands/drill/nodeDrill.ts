@@ -1,4 +1,5 @@
-// `kubeadm-ha drill node` takes a node away. Beyond the API's downtime, which all drills measure, it shows what applications notice.
+// `kubeadm-ha drill` causes a fault on purpose, and measures the API's downtime. Its fault `node` disconnects a node, and this file
+// measures what applications notice of that. drill/command.ts calls the methods in the order in which they stand here.
 import { Failure } from "../../../config/common/failure";
 import type { Spec } from "../../../config/schema/spec";
 import type { StackHosts } from "../../shared/hosts/stackHosts";
@@ -47,7 +48,7 @@ export class NodeDrill {
     return crowdedLines(crowdedIn(printed), this.node);
   }
 
-  /** Creates the test pods, and starts their clients. Both are removed when this process ends. */
+  /** Creates the test pods, and starts their clients. {@link report} removes both, or else the end of this process does. */
   async begin({ host, seconds }: PlannedFault): Promise<void> {
     const { spec, hosts, watcher } = this;
     this.cancelCleanup = hosts.runAtExit(watcher, "watch-drill", { ACTION: "end" });
@@ -58,7 +59,7 @@ export class NodeDrill {
   /** Waits until the single replica has been replaced, or until the fault ends, and prints the table. */
   async report({ seconds }: PlannedFault, print: (line: string) => void): Promise<void> {
     const { hosts, watcher } = this;
-    // The watch ends just before the node returns, because the old replica could then answer from there.
+    // The watch ends three seconds before the node returns, because the old replica could then answer from there.
     const values = { ACTION: "report", LIMIT_SECONDS: String(seconds - 3) } as const;
     const printed = await withProgress(
       "waiting until Kubernetes has replaced a pod",

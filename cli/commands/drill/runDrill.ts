@@ -22,6 +22,7 @@ export const limits = {
 export interface DrillContext {
   readonly hosts: Pick<StackHosts, "run">;
   /** The clients that are already writing to the API. */
+  // A client's `problem` says why it has not written yet, and `downtimeSince` gives its longest time without a write, in seconds.
   readonly clients: readonly Pick<Client, "problem" | "downtimeSince">[];
   /** Waits until the cluster is healthy, or until a time in milliseconds since 1970. */
   readonly waitForHealth: (deadline: number) => Promise<Status>;
@@ -44,6 +45,7 @@ export async function runDrill(
   await requireWrites(clients);
   const begin = Date.now();
   const secondsAfter = (): string => ((Date.now() - begin) / 1000).toFixed(0);
+  // The step returns at once, and the host itself ends the fault after `DURATION` seconds.
   await hosts.run(host, "begin-drill", { ...parameters, DURATION: String(seconds) });
   print(`${host}: the fault has begun`);
   await watch?.();
@@ -69,7 +71,7 @@ export async function runDrill(
     throw new Failure(`the API accepted no writes for more than ${limits.downtime} s`);
 }
 
-/** Waits until each client has written once. @throws Failure if a client cannot write. */
+/** Waits up to ten seconds until each client has written once. @throws Failure if a client cannot write. */
 async function requireWrites(clients: DrillContext["clients"]): Promise<void> {
   const deadline = Date.now() + 10_000;
   for (;;) {

@@ -53,11 +53,13 @@ async function run(
     await confirm({ cluster: spec, question, yes: options.yes, withoutTerminal: "go on" });
   }
   const memberHosts = etcdMembersOf(spec);
+  // The second argument is what the user is told after Ctrl-C.
   const hosts = new StackHosts(
     stack,
     action === "defragment" ? "a defragmentation that has begun continues on its host\n" : "",
   );
   const MEMBERS = hostLines(memberHosts);
+  // `defragment` lists the members too, only to find a host on which etcdctl works.
   const { host, printed } = await onFirstWorkingHost(
     memberHosts.filter(({ maintenance }) => !maintenance),
     ({ name }) =>

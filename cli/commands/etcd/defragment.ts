@@ -26,6 +26,7 @@ export async function defragment(hosts: StackHosts, spec: Spec, host: string): P
   const step = (what: string, values: Omit<Values<"defragment-etcd">, "MEMBERS">) =>
     withProgress(`${host}: ${what}`, runAndPrint(hosts, host, { MEMBERS, ...values }));
 
+  // The action `begin` prints the members in the order in which they are to be defragmented, the leader last.
   const begun = await step("preparing etcd's members", { ACTION: "begin" });
   const members = [...begun.matchAll(memberLine)];
   const nodes = nodesThatHold(spec, members.length);
@@ -34,6 +35,7 @@ export async function defragment(hosts: StackHosts, spec: Spec, host: string): P
     const work = () => step(`defragmenting ${name}`, { ACTION: "member", MEMBER_ID, STACKED });
     // The guards know a member by its name in the stack file, which may differ from its name in etcd.
     const member = etcdHostsOf(spec).find((etcdHost) => etcdHost.address === address);
+    // A member that is on none of the stack's etcd hosts, as with stacked etcd, cannot be held.
     await (member === undefined ? work() : whileHeld(hosts, nodes, member, work));
   }
   await step("checking etcd's alarms", { ACTION: "end" });
@@ -75,7 +77,10 @@ async function whileHeld(
 ): Promise<void> {
   const held = { MEMBER_NAME: member.name, MEMBER_ADDRESS: member.address };
   const release = { ...held, ACTION: "release" } as const;
-  /** By node, how many connections its API server had to the member. A node that has failed is missing here, but may still have a hold. */
+  /**
+   * By node, how many connections its API server had to the member before the hold. The release waits until they are back. A node that has
+   * not confirmed its hold is missing here, but may have the hold anyway, and so is released too.
+   */
   const connections = new Map<string, string>();
 
   const holdOn = async (node: string): Promise<void> => {
@@ -90,13 +95,16 @@ async function whileHeld(
   };
   const releaseOn = async (node: string, waits: boolean): Promise<void> => {
     const CONNECTIONS = waits ? connections.get(node) : undefined;
+    // The time limit covers the 180 seconds for which the step waits for these connections.
     const seconds = CONNECTIONS === undefined ? 30 : 240;
     const result = await runHold(hosts, node, { ...release, CONNECTIONS }, seconds);
+    // A failed release is only worth a warning where the hold was confirmed. A hold that nobody releases expires after 15 minutes.
     if (!(result instanceof Failure) || !connections.has(node)) return;
     const problem = `its API server may avoid ${member.name} for up to 15 minutes: ${result.problem}`;
     warn(failureText(problem, result.fix, node));
   };
 
+  // After Ctrl-C, the block `finally` does not run, so the holds are also released when this process exits.
   const cancels = nodes.map((node) => hosts.runAtExit(node, "hold-etcd-member", release));
   let hasSucceeded = false;
   try {

@@ -23,23 +23,25 @@ export interface Member {
   readonly alarms: readonly string[];
 }
 
-/** A line `status ADDRESS HEALTH QUOTA USED FIELDS`. */
+/** A line `status ADDRESS HEALTH QUOTA USED FIELDS`, which the step prints for each member that answers. */
 interface StatusLine {
   readonly isHealthy: boolean;
   readonly quota: string;
   readonly used: string;
-  /** The output of `etcdctl endpoint status -w fields`. The JSON output is of no use, because ids have 64 bits. */
+  /** The output of `etcdctl endpoint status -w fields`. Its JSON output is of no use: JavaScript's numbers would round the 64-bit ids. */
   readonly fields: ReadonlyMap<string, string>;
 }
 
 /** Reads what the step `list-etcd-members` has printed. @param hosts the hosts that have a member according to the stack's settings. */
 export function membersIn(printed: string, hosts: readonly HostAddress[]): readonly Member[] {
+  // etcd's own list has a line `member ID NAME PEER-URL IS-LEARNER` for each member. Without quorum, etcd gives no list.
   const listed = new Map(
     [...printed.matchAll(/^member (\S+) (\S+) https?:\/\/([^\s:]+)\S* (true|false)$/gm)].map(
       ([, id, name, address = "", learner]) => [address, { id, name, learner }],
     ),
   );
   const reports = reportsIn(printed);
+  // A member's status names the alarms, such as `memberID:123 alarm:NOSPACE`. Ids are decimal in a status, and hexadecimal in the list.
   const alarms = [...printed.matchAll(/memberID:(\d+)\s+alarm:(\w+)/g)];
   const names = new Map(hosts.map(({ name, address }) => [address, name]));
   return [...new Set([...names.keys(), ...listed.keys()])].map((address): Member => {
@@ -51,12 +53,14 @@ export function membersIn(printed: string, hosts: readonly HostAddress[]): reado
       .filter(([, memberId]) => hexadecimal(memberId) === id)
       .map(([, , name = ""]) => name);
     const isLearner = (entry?.learner ?? field("IsLearner")) === "true";
+    // The leader's id is 0 if the member knows of no leader.
     const leader = field("Leader") ?? "0";
     const voterRole = leader === "0" ? null : hexadecimal(leader) === id ? "leader" : "follower";
     return {
       name: names.get(address) ?? entry?.name ?? "-",
       address,
       id,
+      // A host only counts as absent if there is a list that could have named it.
       state: entry === undefined && listed.size > 0 ? "absent" : stateOf(report),
       role: isLearner ? "learner" : voterRole,
       inStack: names.has(address),
@@ -73,6 +77,7 @@ function reportsIn(printed: string): ReadonlyMap<string, StatusLine> {
   return new Map(
     [...printed.matchAll(/^status (\S+) (\S+) (\S+) (\S+) (.*)$/gm)].map(
       ([, address = "", health, quota = "", used = "", rest = ""]) => {
+        // The fields look like `"Version" : "3.6.4"` or `"DBSize" : 20480`, and are separated by tabs.
         const pairs = [...rest.matchAll(/"(\w+)" : "?([^\t"]*)/g)];
         const fields = new Map(pairs.map(([, name = "", value = ""]) => [name, value]));
         return [address, { isHealthy: health === "healthy", quota, used, fields }];

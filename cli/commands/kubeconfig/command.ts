@@ -75,6 +75,7 @@ async function run(options: Options): Promise<void> {
   }
   const expires = certificateIn(kubeconfigEntriesIn(kubeconfig).user)?.validTo;
   if (person !== undefined && expires !== undefined) {
+    // The advice goes to standard error, because standard output may be the kubeconfig.
     process.stderr.write(adviceFor(person, new Date(expires)));
   }
 }

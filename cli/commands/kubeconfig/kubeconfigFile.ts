@@ -30,9 +30,10 @@ export class KubeconfigFile {
     // kubectl reads YAML 1.1, in which a name such as `no` needs quotes.
     this.document = parseDocument(text, { version: "1.1", uniqueKeys: false });
     const { errors, range } = this.document;
+    // A second document is no error here. If the parser has reported one, `rest` gets the text from the end of the first document on.
     this.document.errors = errors.filter(({ code }) => code !== "MULTIPLE_DOCS");
     this.rest = this.document.errors.length < errors.length ? text.slice(range?.[2]) : "";
-    // The parser's message quotes the line, which may have a key.
+    // Only the error's line number is shown. The parser's message quotes the line, which may have a private key.
     const [error] = this.document.errors;
     if (error !== undefined)
       throw this.invalid(`line ${error.linePos?.[0].line ?? 1} is not valid YAML`);
@@ -52,6 +53,7 @@ export class KubeconfigFile {
 
   /** The fields of an entry; `undefined` if there is none with this name. */
   find(list: List, name: string): Fields | undefined {
+    // `lists` names the key that has an entry's fields: `cluster` in the list `clusters`, and so on.
     const all = this.value() as Partial<Record<List, (Fields | null)[] | null>>;
     const entry = all[list]?.find((candidate) => candidate?.["name"] === name);
     return entry === undefined ? undefined : ((entry?.[lists[list]] ?? {}) as Fields);
@@ -62,11 +64,13 @@ export class KubeconfigFile {
     const { document, top } = this;
     if (!isSeq(valueIn(top, list))) setIn(top, list, document.createNode([]));
     const entries = valueIn(top, list);
+    // The list exists now. This check only tells TypeScript so.
     if (!isSeq(entries)) return;
     const entry = entries.items.find(
       (item): item is YAMLMap => isMap(item) && valueIn(item, "name") === name,
     );
     if (entry === undefined) {
+      // An empty list, `[]`, becomes a list with a line for each entry.
       if (entries.items.length === 0) entries.flow = false;
       entries.add(document.createNode({ name, [lists[list]]: fields }));
     } else {

@@ -49,6 +49,7 @@ export function mergeKubeconfig(kubeconfig: string, paths: readonly string[]): M
   });
 }
 
+/** Merges the new kubeconfig, `access`. New entries go into `target`, and an existing entry is changed in the file that has it. */
 function mergeInto(
   access: KubeconfigEntries,
   target: KubeconfigFile,
@@ -64,6 +65,7 @@ function mergeInto(
   const clusterFile = fileWith("clusters", cluster) ?? target;
   const known = clusterFile.find("clusters", cluster);
   const caData = "certificate-authority-data";
+  // This is also true for a cluster that is not there yet, which then gets all its fields.
   const hasOtherCas = known?.[caData] !== access.cluster[caData];
   if (hasOtherCas) {
     clusterFile.set("clusters", cluster, {
@@ -73,6 +75,7 @@ function mergeInto(
   }
   const existing = fileWith("contexts", context)?.find("contexts", context);
   if (existing === undefined) target.set("contexts", context, { cluster, user: context });
+  // A new user's entry has the context's name. An existing context keeps the user that it names.
   const user = existing === undefined ? context : String(existing["user"]);
   const holder = fileWith("users", user) ?? target;
   holder.set("users", user, access.user);
@@ -92,9 +95,11 @@ function namesFor(
 ): { readonly cluster: string; readonly context: string } {
   const cas = authoritiesIn(access.cluster);
   const newCertificate = certificateIn(access.user);
-  // A CA keeps its key when its validity is extended, and stays beside its successor during a rotation.
+  // A cluster is ours if it shares the key of any CA with us. A CA keeps its key when its validity is extended, and stays beside its
+  // successor during a rotation.
   const isOurCluster = (fields: Fields): boolean =>
     authoritiesIn(fields).some(({ publicKey }) => cas.some((ca) => ca.publicKey.equals(publicKey)));
+  // A user is ours if one of our CAs has signed the certificate, and it has the same common name as the new certificate.
   const isOurUser = (fields: Fields): boolean => {
     const certificate = certificateIn(fields);
     if (certificate === undefined || !cas.some((ca) => certificate.verify(ca.publicKey)))
@@ -104,6 +109,7 @@ function namesFor(
   for (let count = 1; ; count++) {
     const cluster = count === 1 ? access.clusterName : `${access.clusterName}-${count}`;
     const user = `${access.userName}@${cluster}`;
+    // A name fits if it is free, or if its entry is ours already.
     const fits = (list: List, name: string, isOurs: (fields: Fields) => boolean): boolean => {
       const fields = find(list, name);
       return fields === undefined || isOurs(fields);

@@ -70,6 +70,7 @@ export function issueParameters(
     PERSON: user,
     PERSON_GROUPS: groups.join(","),
     VALID_SECONDS: String(seconds),
+    // kubeadm issues the kubeconfig, and takes the cluster's name and endpoint for it from this configuration.
     KUBEADM_CONFIG: yamlDocuments([
       { apiVersion, kind: "InitConfiguration", localAPIEndpoint: { advertiseAddress: address } },
       {

@@ -54,7 +54,8 @@ async function run(name: string, log: string, options: StackOptions & LogOptions
   if (exitCode === exitCodes.noConnection) throw new Failure(`${name}: no connection by SSH`);
   if (exitCode === exitCodes.timeIsOver)
     throw new Failure(`${name}: a log is followed for one hour`);
-  // The host has already printed the reason.
+  // For any other error, the host has already printed the reason.
+  // The end of the reader, as after `| head`, is no error.
   if (exitCode !== 0 && exitCode !== exitCodes.notRead) process.exitCode = 1;
 }
 
@@ -77,6 +78,7 @@ export function logParameters(
   { follow, since, tail, lines = tail ?? (since === undefined ? defaultLines : "all") }: LogOptions,
 ): Values<"show-logs"> {
   const logs = logsOf(role, spec);
+  // The name is that of a component, such as `kubelet`, or else that of a step, such as `join`.
   const source = logs.get(name) ?? stepLogsOf(role, spec).get(name);
   if (source === undefined) {
     throw new Failure(`${host.name} has no log ${name}`, {

@@ -70,6 +70,7 @@ async function run(names: string[], options: Options): Promise<void> {
     const question = questionOf(spec, names, options);
     await confirm({ cluster: spec, question, yes: options.yes, withoutTerminal: "go on" });
   }
+  // The second argument is what the user is told after Ctrl-C.
   const hosts = new StackHosts(
     stack,
     "stopped; a host may be out of service. The next `kubeadm-ha maintenance` returns it to service\n",
@@ -79,6 +80,7 @@ async function run(names: string[], options: Options): Promise<void> {
     packages: options.packages === true,
     always: options.reboot === "always",
   };
+  // The rules say which applications a drain may interrupt. `--may-interrupt` and `--emergency` loosen those of the stack file.
   const rules = withOverrides(turnRulesOf(spec), options);
   const turns = new NodeTurns(spec, hosts, caller, rules, print);
   if (options.dryRun !== true) {

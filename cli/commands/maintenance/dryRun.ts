@@ -40,12 +40,14 @@ export async function previewMaintenance(
   turns: Pick<NodeTurns, "preview">,
 ): Promise<MaintenancePreview> {
   const wanted = chosenHosts(maintainedHostsOf(spec), options.names);
+  // `yes` counts all updates of the operating system, and `held` only those that its automatic updates hold back for this command.
   const PACKAGES = options.packages ? "yes" : "held";
   const answers = await inPool(wanted, async (host) => ({
     host,
     needs: await askNeeds(hosts, host, { PACKAGES, REBOOT: "needed" }),
   }));
-  // An interrupted `--reboot always` goes on where it stopped: only the hosts that are still marked (`asked`) reboot.
+  // `--reboot always` first marks all hosts (`asked`), and each host loses its mark when it reboots. So a mark on the last host shows that
+  // such a call was interrupted. The next call then only reboots the hosts that are still marked, and otherwise all hosts.
   const isContinued = answers.at(-1)?.needs.asked === true;
   const due = answers
     .map(({ host, needs }) => {

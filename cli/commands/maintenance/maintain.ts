@@ -73,6 +73,7 @@ const repeatSmokeTest =
 
 /** What each host needs, or why it has not answered. */
 interface NeedsOfHosts {
+  /** The answer of each host that has answered, by the host's name. */
   readonly plans: ReadonlyMap<string, Needs>;
   /** The errors of the hosts that are to be maintained. Other hosts may fail to answer. */
   readonly failures: readonly string[];
@@ -108,6 +109,7 @@ class Round {
     this.wanted = chosenHosts(maintainedHostsOf(spec), options.names);
   }
 
+  /** Asks every host, also those that are not wanted, because an interrupted call may have left any host out of service. */
   async askAllHosts(): Promise<NeedsOfHosts> {
     const plans = new Map<string, Needs>();
     const failures: string[] = [];
@@ -124,6 +126,8 @@ class Round {
     // The API may be down until an interrupted host is back.
     const inTurn = (await this.turns.unfinished().catch(ignoreFailure)) ?? [];
     for (const host of maintainedHostsOf(this.spec)) {
+      // `begun` says that the host itself has left service, and is `undefined` if the host has not answered. A node that is only in
+      // `inTurn` was interrupted before or after that, while it was drained.
       const begun = plans.get(host.name)?.begun;
       if (begun === undefined || !(begun || inTurn.includes(host.name))) continue;
       this.print(`${host.name}: an earlier call was interrupted here`);
@@ -155,7 +159,9 @@ class Round {
     }
   }
 
+  /** Asks a host without looking for updates. With `ask`, the host also marks itself for a reboot. */
   private askInRound(host: MaintainedHost, REBOOT: "needed" | "ask"): Promise<Needs> {
+    // `ROUND` identifies this set of hosts, so that the marks of a call for other hosts do not count.
     const ROUND = sha256Of(this.wanted.map(({ name }) => name).join(" "));
     return askNeeds(this.hosts, host, { PACKAGES: "no", REBOOT, ROUND });
   }
@@ -163,6 +169,7 @@ class Round {
   private async maintainHost(host: MaintainedHost): Promise<void> {
     const { spec, options, hosts, print } = this;
     const { name } = host;
+    // `yes` stands for all updates of the operating system, and `held` for those that its automatic updates hold back for this command.
     const PACKAGES = options.packages ? "yes" : "held";
     const asking = askNeeds(hosts, host, {
       PACKAGES,
@@ -176,6 +183,7 @@ class Round {
     if (outage !== undefined)
       print(`${name}: warning: ${outage}, so the API is unavailable while it restarts`);
     await this.verifyLoadBalancers(host);
+    // If the user manages etcd, a member may run on this host, so etcd must have quorum without the host.
     await guardExistingEtcd(spec, hosts, name, "restart");
     if (isNode(host)) {
       print(`${name}: draining`);
@@ -184,6 +192,8 @@ class Round {
     if (plan.updates > 0) print(`${name}: installing package updates: ${plan.updates}`);
     if (!plan.reboot && restarts.length > 0) print(`${name}: restarting ${restarts.join(", ")}`);
     try {
+      // This step takes the host out of service, installs the updates, and then reboots or restarts the outdated services. With `REBOOT: "no"`,
+      // the host still reboots if it needs to. The step prints something only if the host reboots.
       const beginning = hosts.run(name, "begin-maintenance", {
         ...maintenanceParametersOf(spec, host),
         ...existingEtcdParameters(spec),
@@ -197,7 +207,7 @@ class Round {
       const printed = await withProgress(`${name}: ${what}`, beginning);
       if (printed !== "") print(`${name}: rebooting`);
     } catch (error) {
-      // The first failure is reported, whether or not the host can be returned to service.
+      // The host is returned to service if it can be reached. The first failure is reported, whether or not that works.
       const isUnreachable = error instanceof Failure && error.isUnreachable;
       if (!isUnreachable) await this.returnToService(host).catch(ignoreFailure);
       throw error;
@@ -225,11 +235,13 @@ class Round {
     if (isNode(host)) await this.turns.end(name, "drain");
   }
 
+  /** Waits until a host is back, and its part of the cluster works. */
   private async waitFor(host: MaintainedHost): Promise<void> {
     const { spec, hosts, wait } = this;
     const { name } = host;
     const deadline = Date.now() + wait.limit;
     for (;;) {
+      // The step prints nothing but warnings once the host works. Any other output, such as `rebooting` or ssh's error, is a reason to wait.
       const output = await hosts
         .run(name, "verify-host", maintenanceParametersOf(spec, host))
         .catch(unreachableReasonOf);

@@ -40,11 +40,13 @@ export async function endDeclaration(node: DeadNode): Promise<void> {
 
 /** Throws if the node accepts a login. A node that is only cut off from the cluster may still answer this machine. */
 async function requireNoLogin({ host: { name, address }, hosts }: DeadNode): Promise<void> {
+  // Any step would do to test the login. `observe` only reads, and its result is ignored, so most of its parameters stay empty.
   const unused = { BACKEND: "", VIRTUAL_IP: "", NODE_NAMES: "", NETWORK_PODS: "" };
   const values = { ADDRESS: address, PARTS: "kubelet", ...unused };
   const failure = await hosts
     .run(name, "observe", values, AbortSignal.timeout(loginTime))
     .then(() => undefined, asFailure);
+  // Only a login that times out (`silent`) or fails (`unreachable`) counts as no answer. A step that fails has got an answer.
   if (failure?.code === "silent" || failure?.code === "unreachable") return;
   throw new Failure(
     `${name} answers by SSH, so its pods may still run; nothing was changed`,
@@ -52,10 +54,12 @@ async function requireNoLogin({ host: { name, address }, hosts }: DeadNode): Pro
   );
 }
 
+/** Runs the step `out-of-service` on a control plane node. The action `check` prints the pods that wait for the dead node. */
 async function onControlPlane(
   { spec, host, hosts }: DeadNode,
   ACTION: Values<"out-of-service">["ACTION"],
 ): Promise<string> {
+  // The dead node cannot be asked, except at the end of the declaration, when it runs again.
   const others = spec.controlPlanes.filter(
     ({ name, maintenance }) => !maintenance && (name !== host.name || ACTION === "end"),
   );

@@ -1,5 +1,6 @@
-// `kubeadm-ha plan` runs `pulumi preview`, in which the program writes down in words what the run would do to each cluster. This command
-// adds what only Pulumi's engine knows (deletions.ts) and, with `--live`, what the running cluster says (live.ts).
+// `kubeadm-ha plan` runs `pulumi preview`. During that preview, the user's Pulumi program (with our component in it) writes down what the
+// run would do to each cluster. This command adds what only Pulumi's engine knows (deletions.ts) and, with `--live`, what the running
+// cluster says (live.ts).
 import { Option, type Command } from "commander";
 
 import type { Plan } from "../../../components/plan/plan";
@@ -21,7 +22,7 @@ interface Options {
   readonly live?: true;
 }
 
-/** A plan as it is printed. With `--live`, it has the cluster's answers, unless it is refused or its cluster has left the program. */
+/** A plan as it is printed. With `--live`, it has the cluster's answers, unless it is refused or the run would delete its cluster. */
 type ShownPlan = Plan & LiveAnswers;
 
 const exitCodes = { accepted: 0, refused: 1, failed: 2 } as const;
@@ -56,6 +57,7 @@ export function createCommand(): Command {
 
 async function run(options: Options): Promise<void> {
   const plans: ShownPlan[] = [];
+  // `run` has the questions for `--live`, and is not printed. It is missing for a cluster that the Pulumi program no longer creates.
   for (const { run, ...plan } of await withProgress("running the preview", plansOf(options))) {
     const asksCluster = options.live === true && run !== undefined && !isRefused(plan);
     plans.push({ ...plan, ...(asksCluster && (await answersFor(run, options))) });
@@ -86,7 +88,7 @@ function isRefused({ refusals }: Plan): boolean {
   return refusals.length > 0;
 }
 
-/** Returns the plan of each cluster that the program or the stack has. @throws Failure */
+/** Returns the plan of each cluster that the Pulumi program creates, or that the run would delete from the stack. @throws Failure */
 export async function plansOf(options: StackOptions): Promise<CheckedPlan[]> {
   const plans = checkedPlans(await preview(options));
   if (plans.length > 0) return plans;

@@ -1,5 +1,6 @@
-// Adds to the plans of `kubeadm-ha plan` what Pulumi's engine would delete for good: a whole cluster, a host's data, or keys. The program
-// writes the plans, and cannot describe a cluster that it no longer has, so these losses are read from the steps of `pulumi preview`.
+// Adds to the plans of `kubeadm-ha plan` what Pulumi's engine would delete for good: a whole cluster, a host's data, or keys. The user's
+// Pulumi program writes the plans, and cannot describe a cluster that it no longer creates. So these losses are read from the operations
+// that `pulumi preview` lists, which Pulumi calls steps.
 import { action, withActions, type Action, type Plan } from "../../../components/plan/plan";
 import type { WrittenPlan } from "../../../components/plan/rollout";
 import { wholeCluster } from "../../../components/plan/text";
@@ -10,7 +11,7 @@ import { readAssignments } from "../../../components/text/assignments";
 import { keysInWords, replaceableKeys, type ReplaceableKey } from "../../../config/constants/keys";
 import type { Preview, PreviewStep } from "./preview";
 
-/** The plan of a cluster. A cluster that has left the program has no `run`. */
+/** The plan of a cluster. `run` has the name of its Pulumi component, and is missing if the program no longer creates the cluster. */
 export type CheckedPlan = Plan & Partial<Pick<WrittenPlan, "run">>;
 
 /** What the engine would take from the cluster whose component has this name. */
@@ -23,6 +24,7 @@ interface Loss {
   readonly key?: ReplaceableKey;
 }
 
+/** The name of the resource that generates each key, without the component's name in front. */
 const keyResources: Readonly<Record<ReplaceableKey, string>> = {
   ...generatedNames,
   encryption: "encryption-key",
@@ -42,31 +44,36 @@ export function checkedPlans({ plans, steps }: Preview): CheckedPlan[] {
   ];
 }
 
+/** Returns what one operation of the preview would lose; `undefined` for most operations. */
 function lossIn({ op, urn, oldState }: PreviewStep): Loss | undefined {
   if (oldState === undefined || (op !== "delete" && op !== "replace")) return undefined;
   const { type, parent = "", inputs = {}, retainOnDelete } = oldState;
   const name = nameIn(urn);
   if (type === clusterType) return op === "delete" ? { component: name, isWhole: true } : undefined;
+  // A URN lists the types of all the resource's parents, each followed by `$`. Resources outside our clusters do not matter here.
   if (!urn.includes(`${clusterType}$`)) return undefined;
   if (type === "command:remote:Command" && name.endsWith("-teardown")) {
-    // A teardown that is only replaced does not clean its host, because the stack's claim on the host forbids that. The teardown of a lost
-    // host is dropped without running.
+    // Deleting a teardown resource erases its host. A teardown that is only replaced erases nothing, because the stack's claim on the host
+    // forbids that. The teardown of a host that is gone has `retainOnDelete`, and is dropped without running.
     if (op === "replace" || retainOnDelete === true) return undefined;
-    // The teardown's parent is called COMPONENT-HOST.
+    // The teardown's parent is called COMPONENT-HOST. Both parts may have dashes, so the host's name is read from the step's parameters.
     const machine = nameIn(parent);
     const { stdin } = inputs;
     const { HOST_NAME: host } = readAssignments(typeof stdin === "string" ? stdin : "");
+    // If the preview does not show the parameters, the loss is reported under the parent's whole name.
     if (host === undefined) return { component: machine, host: machine };
     return { component: machine.slice(0, -`-${host}`.length), host };
   }
-  // The only other loss is a key below the component ClusterPki.
+  // The only other loss is a PrivateKey or a RandomPassword whose parent is the component ClusterPki, which is called COMPONENT-pki.
   if (!/:ClusterPki\$[^$]*:(PrivateKey|RandomPassword)::/.test(urn)) return undefined;
   const component = nameIn(parent).replace(/-pki$/, "");
+  // A key's resource is called COMPONENT-NAME, perhaps with a number at the end.
   const keyResource = name.slice(`${component}-`.length).replace(/-\d+$/, "");
   const key = replaceableKeys.find((candidate) => keyResources[candidate] === keyResource);
   return key && { component, key };
 }
 
+/** Puts an action for each loss at the beginning of a plan. Hosts that the plan erases anyway are not named again. */
 function withLosses(plan: CheckedPlan, losses: readonly Loss[]): CheckedPlan {
   const alreadyPlanned = plan.actions.flatMap(({ kind, hosts }) => (kind === "erase" ? hosts : []));
   const hosts = losses
@@ -80,6 +87,7 @@ function withLosses(plan: CheckedPlan, losses: readonly Loss[]): CheckedPlan {
     const text = `${wholeCluster} with all its data${hostList}`;
     added.push(action("erase", text, hosts, { interrupts: true }));
   } else if (hosts.length > 0) {
+    // The plan does not know of these hosts, so no step drains them first.
     added.push(
       action("erase", `erase ${formatList(hosts)} WITHOUT A DRAIN`, hosts, { interrupts: true }),
     );

@@ -9,6 +9,10 @@ import type { StackHosts } from "../../shared/hosts/stackHosts";
 import type { Ingress, Metadata } from "./ingressObject";
 import { shadowedPaths } from "./shadowedPaths";
 
+/**
+ * What the plan knows of Traefik's settings: the control plane node to ask (`host`), the rules for annotations that must not be used
+ * (`refused`), whether Traefik serves Ingresses without a class (`isDefault`), and whether it has trusted proxies (`isBehindProxies`).
+ */
 type Question = NonNullable<LiveQuestions["ingresses"]>;
 
 /** A part of an Ingress that Traefik would treat differently. `--json` prints these, so their fields must keep their meaning. */
@@ -60,6 +64,7 @@ export function findingsOf(
     why,
   });
   const served = ingresses.filter((ingress) => classOf(ingress) === nginxClass);
+  // An Ingress without a class is only fine if Traefik serves such Ingresses, and if it has no annotation of ingress-nginx.
   const withoutClass = ingresses.filter((ingress) => {
     const keys = Object.keys(ingress.metadata.annotations ?? {});
     const needsNginx =
@@ -83,6 +88,7 @@ export function findingsOf(
   ];
 }
 
+/** Checks one Ingress of the class `nginx`: first each annotation, and then its backends. */
 function findingsOfIngress(
   ingress: Ingress,
   { refused, isBehindProxies }: Omit<Question, "host">,
@@ -98,6 +104,7 @@ function findingsOfIngress(
   );
   const findings: Omit<IngressFinding, "ingress">[] = [];
   for (const [annotation, value] of Object.entries(allAnnotations)) {
+    // An annotation blocks the run if a rule refuses it. Otherwise `differenceOf` may know how Traefik treats the annotation differently.
     const rule = refused.find((candidate) => refuses(candidate, ingress, annotation, value));
     const difference = annotation.startsWith(nginxAnnotationPrefix)
       ? differenceOf(annotation.slice(nginxAnnotationPrefix.length), {
@@ -122,6 +129,7 @@ function findingsOfIngress(
 /** Whether a rule refuses this annotation. The cluster's admission policy must come to the same result. */
 function refuses(rule: AnnotationRule, ingress: Ingress, key: string, value: string): boolean {
   const { defaultBackend, rules = [] } = ingress.spec;
+  // A rule with `onlyWith` applies only to the Ingresses that have this feature. A rule of an Ingress without a host matches any host.
   const has = {
     "default-backend": defaultBackend !== undefined,
     "any-host": rules.some(({ host = "*" }) => host.startsWith("*")),

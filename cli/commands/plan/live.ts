@@ -1,5 +1,6 @@
-// What `kubeadm-ha plan --live` adds to a plan: the answers of the running cluster and of its hosts. A "turn" is the time in which a run
-// takes a node out of service, as for a drain or a restart of its kubelet.
+// What `kubeadm-ha plan --live` adds to a plan: the answers of the running cluster and of its hosts. During `pulumi preview`, our Pulumi
+// component has stored the questions in the plan's field `run`. This file asks them, and formats the answers. A "turn" is the time in which
+// a run takes a node out of service, as for a drain or a restart of its kubelet.
 import type { Plan } from "../../../components/plan/plan";
 import type { Rollout, WrittenPlan } from "../../../components/plan/rollout";
 import type { Spec } from "../../../config/schema/spec";
@@ -23,13 +24,16 @@ import { askAboutRollback, blockersOf, rollbackLines, type RollbackFinding } fro
 export interface LiveAnswers {
   /** What the run's turns would do to applications and volumes. */
   readonly live?: TurnPreview;
-  /** Only there if the run rolls back while the API works. */
+  /** What stands in the way of the previous minor version of Kubernetes. Only there if the run rolls back while the API works. */
   readonly rollback?: readonly RollbackFinding[] | undefined;
-  /** Only there if the run restores a snapshot. */
+  /** The objects that are newer than the snapshot. Only there if the run restores a snapshot. */
   readonly restore?: RestorePreview | undefined;
-  /** Only there with `ingress.nginxClass`. If that is `instead`, the run must also change Traefik. */
+  /**
+   * The Ingresses that Traefik would treat differently than ingress-nginx does. Only there if Traefik serves their class `nginx`: always with
+   * `ingress.nginxClass: beside`, and with `ingress.nginxClass: instead` only if the run changes Traefik.
+   */
   readonly ingresses?: readonly IngressFinding[] | undefined;
-  /** Only there if the run downloads something, from a mirror or for a rollback. */
+  /** The packages, images and archives that the hosts cannot get (gaps). Only there if the run downloads from a mirror, or rolls back. */
   readonly downloads?: Gaps | undefined;
 }
 
@@ -38,11 +42,13 @@ interface Connected {
   readonly hosts: StackHosts;
 }
 
-/** Asks the questions that the program has prepared for a run. The stack is only read if there is something to ask. @throws Failure */
+/** Asks the questions that a plan has stored for its run. The stack is only read if there is something to ask. @throws Failure */
 export async function answersFor(
   run: WrittenPlan["run"],
   options: StackOptions,
 ): Promise<LiveAnswers> {
+  // The first call of `connect` reads the stack, and later calls share the result. A stack may have several clusters: `run.component` is the
+  // name of the Pulumi component that this plan is about.
   let connected: Promise<Connected> | undefined;
   const connect = (): Promise<Connected> =>
     (connected ??= readStack({ ...options, cluster: run.component }).then((stack) => ({
@@ -93,17 +99,20 @@ async function askAboutTurns(
   rollout: Rollout,
   connect: () => Promise<Connected>,
 ): Promise<TurnPreview> {
+  // `leaving` nodes are drained and then removed. `lost` nodes are gone or reinstalled, so they get no turn, but their volumes matter.
+  // `joining` nodes join before any node leaves, and so can take pods.
   const { leaving, lost, joining, rules } = rollout;
   const nothing: TurnPreview = { turns: [], volumes: [], unfinished: [] };
   if (rollout.turns.length + leaving.length + lost.length === 0) return nothing;
   const { spec, hosts } = await connect();
-  // Several steps may restart the same kubelet.
+  // Several steps may restart the same kubelet. The map keeps such equal turns only once.
   const turns = new Map(
     rollout.turns.map(({ node, kind, kubelet }) => [
       JSON.stringify([node, kind, kubelet]),
       { nodes: [node], kind, kubelet },
     ]),
   );
+  // The cluster is asked twice, because the nodes that stay (`rules.turns`) and the nodes that leave (`rules.removal`) have different rules.
   const updates =
     turns.size === 0
       ? nothing
@@ -112,6 +121,7 @@ async function askAboutTurns(
   const removal = leaving.length === 0 ? [] : [{ nodes: leaving, kind: "remove" } as const];
   const question = { turns: removal, leaving, lost, joining };
   const removals = await previewTurns(spec, hosts, question, rules.removal);
+  // The answer about the removals also has the volumes, so only the turns are taken from the first answer.
   return { ...removals, turns: [...updates.turns, ...removals.turns] };
 }
 

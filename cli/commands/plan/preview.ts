@@ -1,6 +1,6 @@
-// Runs `pulumi preview` for `kubeadm-ha plan`. The program writes its plans into a temporary file that an environment variable names, and
-// Pulumi prints what its engine would do. Both are needed: only the program knows its arguments, and only the engine knows what the
-// program has left out.
+// Runs `pulumi preview` for `kubeadm-ha plan`. The user's Pulumi program writes its plans into a temporary file that an environment variable
+// names, and Pulumi prints what its engine would do. Both are needed: only the program knows the clusters' settings, and only the engine
+// knows which resources the program no longer creates.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -46,12 +46,14 @@ interface Digest {
 export async function preview({ stack, configFile }: StackOptions): Promise<Preview> {
   const directory = mkdtempSync(join(tmpdir(), "kubeadm-ha-"));
   const file = join(directory, "plans");
+  // The file has one line of JSON for each cluster.
   const writtenPlans = (): WrittenPlan[] =>
     (readLocalFile(file)?.match(/.+/g) ?? []).map((line) => JSON.parse(line) as WrittenPlan);
   // Unlike an event log, the JSON goes through a pipe, so the resources' inputs get into no file.
   const args = ["preview", "--json", "--color", "never", "--suppress-outputs"];
   if (stack !== undefined) args.push("--stack", stack);
   if (configFile !== undefined) args.push("--config-file", configFile);
+  // The second variable makes Pulumi print one JSON document, even if the user's environment asks for a stream of events.
   const variables = { [planFileVariable]: file, PULUMI_ENABLE_STREAMING_JSON_PREVIEW: "false" };
   try {
     const digest = jsonIn(await runPulumi(args, "", variables)) as Digest | undefined;
@@ -60,6 +62,7 @@ export async function preview({ stack, configFile }: StackOptions): Promise<Prev
       fix: "check that `pulumi preview --json` prints one JSON document",
     });
   } catch (error) {
+    // A refusal makes the preview fail, but the plan with the refusal has been written by then.
     const plans = writtenPlans();
     if (plans.some(({ refusals }) => refusals.length > 0)) return { plans, steps: [] };
     throw withDiagnostics(error);

@@ -8,6 +8,7 @@ import type { StackHosts } from "../../shared/hosts/stackHosts";
 export interface RollbackFinding {
   /** An object as `kubernetes.rollback.accept` names it, or what was not checked. */
   readonly name: string;
+  /** A finding that `blocks` stops the rollback. It is `accepted` instead if `kubernetes.rollback.accept` names it. */
   readonly effect: "blocks" | "accepted" | "restarts" | "unchecked";
   readonly why: string;
 }

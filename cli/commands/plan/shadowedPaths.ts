@@ -29,8 +29,10 @@ function routesOf(ingress: Ingress): Route[] {
   return (ingress.spec.rules ?? []).flatMap(({ host = "", http }) =>
     (http?.paths ?? []).map(({ path = "/", pathType }) => {
       const isExact = pathType === "Exact";
+      // These texts imitate the rules that Traefik generates for a path. Only their lengths matter.
       const prefix =
         path === "/" ? 'PathPrefix("/")' : `(Path("${path}") || PathPrefix("${path}/"))`;
+      // How much an annotation adds is not computed: such a rule is assumed to be longer than all others.
       const rank = isLong ? Infinity : (isExact ? `Path("${path}")` : prefix).length;
       return { ingress, host, path, isExact, rank };
     }),
@@ -41,6 +43,8 @@ function routesOf(ingress: Ingress): Route[] {
 export function shadowedPaths(ingresses: readonly Ingress[]): ShadowedPath[] {
   const routes = ingresses.flatMap(routesOf);
   return routes.flatMap((route) => {
+    // Another route of the same host shadows this route if it is a prefix of this path, and its rule is at least as long. Two prefixes with
+    // the same path do not count, and a route of the rank Infinity is never shadowed.
     const by = routes.find(
       (other) =>
         other !== route &&

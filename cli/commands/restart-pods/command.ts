@@ -55,10 +55,12 @@ async function run(options: Options): Promise<void> {
       "This restarts the pods that may depend on an old key, one node at a time. Go on?";
     await confirm({ cluster: spec, question, yes: options.yes, withoutTerminal: "go on" });
   }
+  // The second argument is what the user is told after Ctrl-C.
   const hosts = new StackHosts(
     stack,
     "stopped; a node may be cordoned. The next `kubeadm-ha restart-pods` goes on there\n",
   );
+  // The rules say which applications a turn may interrupt. `--may-interrupt` and `--emergency` loosen those of the stack file.
   const rules = withOverrides(turnRulesOf(spec), options);
   const turns = new NodeTurns(spec, hosts, caller, rules, print);
   if (options.dryRun !== true) {
@@ -91,11 +93,13 @@ async function restartPods(spec: Spec, turns: Turns, print: (line: string) => vo
   }
   for (const { nodes, applications } of (await previewRestarts(spec, turns)).turns) {
     const [node = ""] = nodes;
+    // `stays` marks the pods that a turn leaves alone, such as those of Jobs.
     const due = applications.flatMap((affected) =>
       affected.effect === "stays" ? [] : affected.application,
     );
     if (due.length === 0) continue;
     print(`${node}: restarting the pods of ${formatList(due, 10)}`);
+    // `begin` evicts the pods, and says whether `end` has to wait for their applications.
     const isBegun = await turns.begin(node, "pods");
     await turns.end(node, "pods", isBegun);
   }

@@ -58,6 +58,7 @@ async function run(
   const { text } = readPulumiYaml(file, stackFile.fileName);
   const secrets = { [secret]: entry === undefined ? value : { [entry]: value } };
   writePrivateFile(file, await withSecrets(text, options.stack ?? name, secrets));
+  // `writePrivateFile` has made the file private, so it gets its previous permissions back.
   chmodSync(file, mode);
   print(`saved the secret ${secret} in ${stackFile.fileName}; the next \`pulumi up\` uses it`);
 }

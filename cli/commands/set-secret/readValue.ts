@@ -26,6 +26,7 @@ export async function readValue(secret: SecretKey): Promise<string> {
 async function ask(secret: SecretKey): Promise<string | undefined> {
   if (multilineSecrets.includes(secret)) return undefined;
   const question = { message: "What is the value? It must be one line.", flag: fromFile };
+  // `false` stands for a command without `--yes`, and the check accepts every answer.
   return new Questions(false).password(question, () => undefined);
 }
 

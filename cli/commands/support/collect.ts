@@ -64,8 +64,10 @@ export async function collect(
     }
   };
   const state = await attempt("Pulumi's state", () => withTimeLimit(stack.state()));
+  // Without the state, the user's own secrets are unknown, and only what looks like a secret is redacted.
   const redact = redactor(state === undefined ? [] : knownSecretsIn(state, spec));
   const archive = new Archive(name, redact);
+  // `add` stores one file. `addAll` stores the files that a step has printed as sections of one output.
   const add = (file: string, text: () => Promise<string>): Promise<unknown> =>
     attempt(file, async () => archive.add(file, await withTimeLimit(text())));
   const addAll = (directory: string, printed: () => Promise<string>): Promise<unknown> =>
@@ -78,6 +80,7 @@ export async function collect(
   if (state !== undefined) archive.add("pulumi/resources.txt", resourcesText(state));
   // The status comes first, because the collection keeps the hosts busy.
   await add("status.json", async () => {
+    // The deadline 0 has passed, so the cluster is looked at only once.
     const status = await waitForHealth(stack, hosts, 0, { lastRun: true });
     return jsonText(status);
   });
@@ -111,6 +114,7 @@ export function hostParameters({ role, host }: HostEntry, spec: Spec): Values<"d
     etcd: hasEtcd(role, spec),
   };
   const parts = Object.entries(has).flatMap(([part, isThere]) => (isThere ? [part] : []));
+  // Each line is `NAME journal OPTION...` or `NAME files PATTERN...`. A log that has both gets a second name, so that neither is overwritten.
   const logs = [...logsOf(role, spec)].flatMap(([name, { journal, files }]) => [
     ...(journal ? [`${name} journal ${journal.join(" ")}`] : []),
     ...(files ? [`${name}${journal ? "-files" : ""} files ${files.join(" ")}`] : []),

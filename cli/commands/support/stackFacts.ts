@@ -27,6 +27,7 @@ export function settingsText({ spec, lostHosts }: StackSettings): string {
     manifest: `${pod.manifest.length} characters`,
     files: pod.files.map((file) => ({ ...file, text: `${file.text.length} characters` })),
   }));
+  // `spec` lacks the hosts that the stack file marks with `gone: true`, so their names are added.
   const gone = lostHosts.map(({ host }) => host.name);
   // The round trip through JSON drops each `undefined`, which YAML cannot express.
   return yamlDocument(

@@ -62,6 +62,7 @@ function run(files: readonly string[], options: Options): void {
   else results.forEach(printResult);
   const verdicts = results.map(({ verdict }) => verdict);
   if (verdicts.includes("invalid")) process.exitCode = 1;
+  // No file is valid or invalid, so nothing could be checked.
   else if (!verdicts.includes("valid")) process.exitCode = 2;
 }
 
@@ -92,7 +93,7 @@ function defaultTargets(
   const names = stack === undefined ? all : [shortName(stack)];
   const isThere = names.length > 0 && names.every((name) => existsSync(fileOf(name)));
   if (isThere) return names.map((name) => targetOf(project, fileOf(name), name));
-  // A cluster in the user's own program needs no stack file.
+  // If the user's Pulumi program passes the settings as arguments, there need be no stack file. Pulumi.yaml is then reported as unchecked.
   if (project.readsStackFile === false) return [targetOf(project, project.file, stack)];
   const missing = stack === undefined ? "stack file" : fileOf(shortName(stack));
   const fix =

@@ -30,6 +30,7 @@ export function validateFile(
   { localFiles }: { readonly localFiles: boolean },
 ): ValidationResult {
   const { fileName } = names;
+  // A Pulumi program may pass the settings as arguments instead of reading the stack file. There is nothing to check then.
   const sealed =
     project.readsStackFile === false
       ? undefined
@@ -39,12 +40,15 @@ export function validateFile(
     return { file: fileName, verdict: "unchecked" };
   }
   const file = localFiles ? withDecryptedPki(sealed, project, stack) : sealed;
+  // `pki` is the only secret that may have been decrypted. A secret that is absent needs no note.
   const isChecked = (key: SecretKey): boolean =>
     file[key] === undefined || (key === "pki" && file.unreadSecrets?.includes(key) !== true);
+  // A stack file's key `environment` imports settings from Pulumi ESC, which only Pulumi can read.
   const hasEnvironment = file.text !== undefined && "environment" in file.text.top;
   const previousDirectory = process.cwd();
   let hasCharts: boolean;
   let warnings: string[];
+  // Relative paths in the settings start in the program's directory.
   process.chdir(project.programDirectory);
   try {
     const { spec } = resolveSettings(file, localFiles);
