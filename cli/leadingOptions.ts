@@ -8,6 +8,7 @@ export function splitLeadingOptions(args: readonly string[]): {
 } {
   const flag = /^(-s|--stack|--config-file|--cluster)(=|$)/;
   let end = 0;
+  // `--stack=prod` is one argument, and `--stack prod` is two.
   while (flag.test(args[end] ?? "")) end += args[end]?.includes("=") ? 1 : 2;
   return { options: args.slice(0, end), rest: args.slice(end) };
 }

@@ -85,6 +85,7 @@ export function createProgram(names: readonly string[] = commandNames): Command 
 /** Wraps a text as commander does, except that a long row of a table in a description continues below its last column. */
 function boxWrap(text: string, width: number): string {
   const lines = text.split("\n").map((line) => {
+    // In a row such as `  create    creates a snapshot`, the head is the indented first column with the spaces after it.
     const [head = ""] = /^ {2}\S.*? {2,}/.exec(line) ?? [];
     const rest = new Help().boxWrap(line.slice(head.length), width - head.length);
     return head + rest.replaceAll("\n", `\n${" ".repeat(head.length)}`);

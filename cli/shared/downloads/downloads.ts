@@ -60,6 +60,7 @@ export interface Downloads {
 export function downloadsOf(spec: Spec, intermediate?: string, charts?: RenderedCharts): Downloads {
   const { kubernetes, network } = spec;
   const forRelease = releaseDownloads(spec, intermediate);
+  // A chart is rendered twice. The rendering `shown` has stand-ins for the chart's secrets.
   const images = new Set([
     ...forRelease.images.map(({ source }) => source),
     ...podNetworkOf(spec).images,
@@ -100,6 +101,7 @@ export function releaseDownloads(
   const { etcd, mirror } = spec;
   const { version, cluster } = spec.kubernetes;
   const intermediates = intermediate === undefined ? [] : [intermediate];
+  // An external etcd comes as an archive, and so needs no image. The sandbox image is `pause`, whose version follows a node's kubelet.
   const images = new Set([
     ...expectedImages(version, cluster, etcd.topology !== "external"),
     ...heldVersionsOf(spec).map((held) => sandboxImageOf(held, cluster)),
@@ -115,7 +117,7 @@ export function releaseDownloads(
   };
 }
 
-/** The versions at which pools hold their kubelets. A new worker of such a pool downloads them. */
+/** The versions of the worker pools that stay at an older kubelet (`kubeletVersion`). A new worker of such a pool downloads that version. */
 function heldVersionsOf(spec: Spec): string[] {
   return [...new Set(heldPoolsOf(spec).map(({ kubeletVersion }) => kubeletVersion))];
 }

@@ -21,15 +21,17 @@ export function imagesIn(value: unknown, isInCustom = false): string[] {
       .map((container) => valueAt(container, "image")),
     ...[value["volumes"]].flat().map((volume) => valueAt(volume, "image.reference")),
   ];
+  // These are the fields called `image`, `imageName` or `imageRef`, also with a prefix, as in `sidecarImage`.
   const customImages = Object.entries(isCustomPart ? value : {})
     .filter(([key]) => /(^i|I)mage(Name|Ref)?$/.test(key))
     .map(([, field]) => (isTree(field) ? joinedReference(field) : field))
     .filter((field) => typeof field === "string" && reference.test(field));
   return [
-    // Istio's webhook replaces `auto` when a pod is created.
+    // The image `auto` is a placeholder, which Istio's webhook replaces when a pod is created.
     ...[...podImages, ...customImages].flatMap((image) =>
       typeof image === "string" && image !== "auto" ? image : [],
     ),
+    // The search goes on at every depth. In a custom resource's `metadata`, a label or an annotation called `image` does not count.
     ...Object.entries(value).flatMap(([key, inner]) =>
       imagesIn(inner, isCustomPart && key !== "metadata"),
     ),
@@ -54,6 +56,7 @@ function joinedReference({
   // YAML reads a tag such as 16 as a number.
   if (typeof tag === "number" || (typeof tag === "string" && tag !== "")) version = `:${tag}`;
   const hasDigest = typeof digest === "string" && digest.startsWith("sha256:");
+  // Some charts switch the digest off with `useDigest: false`, and a tag may have a digest already.
   if (hasDigest && useDigest !== false && !version.includes("@")) version += `@${digest}`;
   if (version === "") return undefined;
   const prefix = typeof registry === "string" && registry !== "" ? `${registry}/` : "";

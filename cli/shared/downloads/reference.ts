@@ -13,6 +13,7 @@ export interface Reference {
 
 /** Splits a reference into its parts. It accepts any text, even one that fails {@link isReference}. */
 export function parseReference(image: string): Reference {
+  // The form is [HOST/]NAME[:TAG][@DIGEST]. The first part is only a host if it has a dot or a port, or is `localhost`.
   const [, host = "docker.io", name = "", tag, digest] =
     /^(?:(localhost|[^/]*[.:][^/]*)\/)?([^:@]*)(?::([^@]*))?(?:@(.*))?$/s.exec(image) ?? [];
   const registry = host === "index.docker.io" ? "docker.io" : host;
@@ -36,6 +37,7 @@ export function firstMirrorOf(
   registry: string,
   { registries, mirror }: ImageSources,
 ): string | undefined {
+  // The registry's own list of mirrors counts if it has one, even an empty list. Otherwise `mirror.images` does.
   return (registries.find(({ host }) => host === registry)?.mirrors ?? [mirror.images])[0];
 }
 

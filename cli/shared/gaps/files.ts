@@ -9,6 +9,8 @@ export async function archiveFinding(
   host: HostProbe,
   url: string,
 ): Promise<DownloadFinding | undefined> {
+  // The host asks only for the file's first byte, so success may be 206. The status 0 means that no server has answered. An answer is
+  // doubtful if the run may get another one, as from a busy server.
   const { status, reason, isDoubtful } = await host.get(url);
   if (status === 200 || status === 206) return undefined;
   if (isDoubtful) return unchecked(`etcd's archives at ${new URL(url).origin}: ${reason}`);
@@ -43,9 +45,12 @@ export async function packageFileFinding(
   const answer = await host.get(url);
   const isThere = answer.status === 200 || answer.status === 206;
   if (!isThere && answer.status !== 404) return doubt(answer.reason);
+  // The answer for the first byte has the whole size in its header, as in `Content-Range: bytes 0-0/4711`.
   const actualSize =
     answer.header("content-range")?.split("/")[1] ?? answer.header("content-length");
   if (isThere && (actualSize === undefined || actualSize === size)) return undefined;
+  // The file is missing, or has another size. That proves nothing after a redirect, which may lead to a login page, or without a mirror
+  // whose index we can read.
   if ((isThere && answer.url !== url) || !apt || !(await givesIndex(host, apt)))
     return doubt("the server may want a login that only apt has");
   const problem = isThere
@@ -54,10 +59,12 @@ export async function packageFileFinding(
   return { kind: "package", problem };
 }
 
+/** Whether the apt mirror gives its index to our kind of request. */
 async function givesIndex(
   host: HostProbe,
   { url, suite }: NonNullable<Spec["mirror"]["apt"]>,
 ): Promise<boolean> {
+  // A suite that ends with `/` is a flat repository, which has no directory `dists`.
   const path = `/${suite.endsWith("/") ? "" : "dists/"}${suite}/`.replaceAll(/\/+/g, "/");
   const answers = await Promise.all(
     ["InRelease", "Release"].map((name) => host.get(url.replace(/\/$/, "") + path + name)),

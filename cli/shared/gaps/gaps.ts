@@ -28,7 +28,10 @@ export interface Gaps {
   readonly unchecked: readonly Omit<Gap, "kind">[];
 }
 
-/** A run, and the means to ask its hosts. */
+/**
+ * A run, and the means to ask its hosts. `Downloaders` adds the hosts that get new packages, images or archives (`prepared`), the nodes on
+ * which new pods may start (`withNewPods`), and a release that etcd gets on the way to the wanted one (`intermediate`).
+ */
 export interface Site extends Downloaders {
   readonly spec: Spec;
   readonly hosts: Pick<StackHosts, "run">;
@@ -79,6 +82,7 @@ class GapSearch {
       if (unfitNodes.length === nodeCount) this.gaps.push(...gapsOfImage);
     }
     const { version } = spec.kubernetes;
+    // For a version of Kubernetes that is newer than this release of kubeadm-ha, the tags of these three images are not known.
     if (!areImagesKnown(version) && asked.some(({ images }) => images.length > 0))
       this.add(
         unchecked(`whether Kubernetes ${version} needs other tags of etcd, CoreDNS and pause`),
@@ -117,6 +121,7 @@ class GapSearch {
     const probe = new HostProbe(name, site.spec, site.hosts);
     const needs = hostDownloadsOf(entry, site.spec, site.intermediate);
     const isPrepared = site.prepared.includes(name);
+    // The host tries the packages with apt, and describes itself in lines such as `architecture amd64`, `has IMAGE` and `file URL SIZE`.
     const lines = await probe.ask("host", isPrepared ? needs.packages : [], needs.sources);
     for (const finding of packageFindings(lines, site.spec)) this.add(finding, [name]);
 
@@ -170,9 +175,11 @@ class GapSearch {
       this.site.spec,
       passwordsOf(checker),
     );
+    // Only containerd 2.1 and later can exchange a mirror's login for a token.
     const getsTokens = nodes.every(({ containerd }) => satisfies(containerd, ">=2.1"));
     for (const finding of await check.ofServers(getsTokens)) this.add(finding, namesOf(nodes));
 
+    // An image that the preparation pulls must be there. An image that only pods pull is judged more leniently.
     const nodeImages = new Set(nodes.flatMap(({ images }) => images));
     const allImages = new Set([...nodeImages, ...nodes.flatMap(({ podImages }) => podImages)]);
     for (const [image, finding] of await check.ofImages([...allImages])) {
@@ -184,6 +191,7 @@ class GapSearch {
 
   /** A pod's image gets the benefit of the doubt: the pod may avoid these nodes, or bring its own login. */
   private addForPodImage(image: string, finding: ImageFinding, hosts: readonly string[]): void {
+    // `isForOthers` means that the image exists, but only for other processors. `run` decides about such images when all nodes are checked.
     if (finding.isForOthers) {
       const earlier = this.forOtherProcessors.get(image) ?? [];
       const { kind, problem } = finding;
@@ -213,7 +221,10 @@ function namesOf(group: readonly AskedHost[]): string[] {
   return group.map(({ probe }) => probe.name);
 }
 
-/** Parses what a host has printed about its packages. If apt cannot use the mirror, only that is reported, because it explains the rest. */
+/**
+ * Parses what a host has printed about its packages: `source` is apt's complaint about a source, `lacks` a package that no source has,
+ * `refused` a reason why apt would not install, and `unchecked` a reason why the host could not try.
+ */
 function packageFindings(lines: readonly string[], { mirror: { apt } }: Spec): DownloadFinding[] {
   const source = apt ? `${apt.url} ${apt.suite}` : "the package sources";
   const [complaint] = linesAfter("source", lines);
@@ -228,8 +239,9 @@ function packageFindings(lines: readonly string[], { mirror: { apt } }: Spec): D
   if (complaint !== undefined) {
     const key = apt && /GPG|PGP|signed/.test(complaint) ? ` with the key ${apt.keyFile}` : "";
     const problem = `apt cannot use ${source}${key}: ${complaint}`;
+    // If apt cannot use the mirror, only that is reported, because it explains the other findings.
     if (apt && findings.length > 0) return [{ kind: "package", problem }];
-    // Without a mirror, a host may have sources that the run does not need.
+    // A complaint that has caused no finding only matters for a mirror. Without a mirror, a host may have sources that the run does not need.
     if (apt || findings.length > 0) doubts.push(problem);
   }
   return [...findings, ...doubts.map(unchecked)];

@@ -40,6 +40,7 @@ export function linesAfter(word: string, lines: readonly string[]): string[] {
 
 /** A host that answers questions. All methods throw a Failure if the host does not answer. */
 export class HostProbe {
+  /** The HTTP requests that have not been sent to the host yet, and the output that will have their answers. */
   private batch: { readonly items: string[]; readonly lines: Promise<string[]> } | undefined;
 
   constructor(
@@ -65,6 +66,7 @@ export class HostProbe {
 
   /** Sends a GET request from the host, and follows redirects. Requests that are made at the same time share one SSH login. */
   async get(url: string, access: RequestCredentials = {}, redirects = 5): Promise<HttpAnswer> {
+    // A request is a line `URL CA AUTHORIZATION`. The host answers with the number of that line and the response in base64.
     const encoded = [access.ca, access.authorization].map((text) =>
       text ? Buffer.from(text).toString("base64") : "-",
     );
@@ -76,11 +78,13 @@ export class HostProbe {
     const location = answer.status >= 300 && answer.status < 400 && answer.header("location");
     if (!location || redirects === 0 || !URL.canParse(location, url)) return answer;
     const next = new URL(location, url);
+    // A redirect is only followed to an HTTP or HTTPS URL without a login. Another server does not get the authorization.
     if (!/^https?:$/.test(next.protocol) || next.username || next.password) return answer;
     const kept = next.origin === new URL(url).origin ? access : { ca: access.ca };
     return this.get(next.href, kept, redirects - 1);
   }
 
+  /** Begins a batch, which is sent in the next round of the event loop. Until then, `get` adds its requests to `items`. */
   private nextBatch(): NonNullable<HostProbe["batch"]> {
     const items: string[] = [];
     const lines = new Promise((resolve) => setImmediate(resolve)).then(() => {
@@ -93,22 +97,27 @@ export class HostProbe {
 
 /** Parses a raw HTTP response. The text may also have the messages of openssl, curl or bash. */
 function answerIn(url: string, text: string): HttpAnswer {
+  // The head reaches from the status to the first empty line, and the body is the rest.
   const [, status = "0", head = "", body = ""] =
     /^HTTP\/1\.[01] (\d{3})(.*(?:\n.+)*)\n*([^]*)/m.exec(text) ?? [];
   const header = (name: string): string | undefined =>
     new RegExp(`^${name}: *(.*)`, "im").exec(head)?.[1];
   const isChunked = header("transfer-encoding") === "chunked";
+  // The first form is openssl's message about a certificate that it does not trust, and the second is curl's.
   const untrusted = /(?:verify error:num=\d+:|^curl: \(60\) )(.*)/m.exec(text)?.[1];
+  // Without a response, the reason is the sixth field of openssl's `ID:error:…`, or else what follows the last colon in a line.
   const fault = /^[0-9A-F]+:error:(?:[^:]*:){3}([^:\n]*)|([^:\n]+)$/m.exec(text);
   const whyNoAnswer = untrusted
     ? `its certificate is not trusted: ${untrusted}`
     : (fault?.[1] ?? fault?.[2]?.trim() ?? "no answer in 15 s");
   return {
     url,
+    // Doubtful are a redirect that was not followed, a proxy's login (407), a timeout (408), a rate limit (429) and a server's error.
     isDoubtful: /^(3..|407|408|429|5..)$/.test(status) || /^\w+ is not installed/.test(text),
     isUntrusted: status === "0" && untrusted !== undefined,
     status: Number(status),
     reason: status === "0" ? whyNoAnswer : `status ${status}`,
+    // A chunked body has the length of each chunk on a line of its own, in hexadecimal.
     body: (isChunked ? body.replaceAll(/^[0-9a-f]{1,6}$/gim, "") : body).replaceAll("\n", ""),
     header,
   };

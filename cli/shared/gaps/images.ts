@@ -72,6 +72,7 @@ export class ImageCheck {
    */
   async ofServers(getsTokens: boolean): Promise<DownloadFinding[]> {
     const { mirror, registries } = this.sources;
+    // `mirror.images` may have two possible APIs, and the last is the one that containerd would take.
     const mirrors = [
       ...defaultMirrorApis(mirror.images).slice(-1),
       ...registries.flatMap((entry) => entry.mirrors?.map(registryApiOf) ?? []),
@@ -84,10 +85,12 @@ export class ImageCheck {
     const mirrored = withCaOrLogin.filter(
       ({ host }) => mirrorApisOf(host, this.sources).length > 0,
     );
+    // An older containerd would pull from these servers without the login: they are mirrors or mirrored, and have demanded a token.
     const withoutLogin = [...mirrors, ...mirrored.map(({ host }) => originOf(host))]
       .map((api) => splitUrl(api)[0])
       .filter((server) => !getsTokens && this.withTokens.has(server));
     return [
+      // A server's fault counts as missing only if it stops the run. Otherwise `ofImages` shows whether any image needs that server.
       ...found.flatMap((finding) => {
         if (finding === undefined || finding.needsLogin) return [];
         return finding.stopsRun ? finding : unchecked(finding.problem);
@@ -102,7 +105,9 @@ export class ImageCheck {
   async ofImages(images: readonly string[]): Promise<Map<string, ImageFinding>> {
     const all = await Promise.all(images.map((image) => this.ofImage(image)));
     const failed = images.flatMap((image, i) => (all[i] ? [[image, all[i]] as const] : []));
-    // The node gets the last word on each failure: the user may have given containerd a mirror or a login that the stack file lacks.
+    // The node's containerd gets the last word on each failure: the user may have given it a mirror or a login that the stack file lacks.
+    // With `any`, every way in which containerd finds the image counts. With `own`, for a registry that the stack file configures, only a
+    // hosts.toml that the user has written counts, because the run replaces ours.
     const items = failed.flatMap(([image, { isForOthers }]) => {
       const { registry, full } = partsOf(image);
       if (isForOthers || !isValid(image)) return [];
@@ -122,9 +127,11 @@ export class ImageCheck {
     const findings: ImageFinding[] = [];
     for (const api of [...mirrorApisOf(registry, this.sources), `${originOf(registry)}/v2`]) {
       const finding = (await this.ofServer(api)) ?? (await this.ofImageAt(api, image));
+      // The first server that has the image decides, even if it has the image only for other processors.
       if (finding === undefined || finding.isForOthers) return finding;
       findings.push(finding);
     }
+    // If any server could not be checked, it may have the image.
     return findings.find(({ kind }) => kind === "unchecked") ?? findings[0];
   }
 
@@ -184,6 +191,7 @@ export class ImageCheck {
 
   /** Checks that a server answers and accepts the login. Each server is asked only once. */
   private ofServer(api: string): Promise<ImageFinding | undefined> {
+    // A mirror's project, which follows `/v2`, is cut off. The map keeps promises, so that checks which run at the same time share one request.
     const root = api.replace(/^(\w+:\/\/.+?\/v2)\/.*$/, "$1");
     const finding = this.servers.get(root) ?? this.tryServer(root);
     this.servers.set(root, finding);
@@ -192,13 +200,14 @@ export class ImageCheck {
 
   private async tryServer(root: string): Promise<ImageFinding | undefined> {
     const answer = await this.get(`${root}/`);
+    // Only a fault of the server itself stops a run. A fault behind a redirect does not.
     const isDirect = answer.url === `${root}/`;
     if (answer.status === 0 || answer.isDoubtful)
       return { ...unusable(splitUrl(root)[0], answer), stopsRun: isDirect && answer.isUntrusted };
     if (!isRefusal(answer)) return undefined;
     const [server] = splitUrl(answer.url);
     const user = this.userAt(answer.url);
-    // Some token services answer only for a repository.
+    // Without a login, a refusal only proves something with Basic authentication. Some token services answer only for a repository.
     if (user === undefined && !/^basic/i.test(answer.header("www-authenticate") ?? "")) return;
     if (user === undefined)
       return { kind: "source", problem: `${server} asks for a login`, needsLogin: true };
@@ -230,6 +239,7 @@ export class ImageCheck {
 
   /** The finding for a server that has a username in the stack file, but whose password we may not send. */
   private withheld(url: string): DownloadFinding | undefined {
+    // A server has a user but no login here if its password is missing in `passwords`.
     if (this.userAt(url) === undefined || this.loginAt(url) !== undefined) return undefined;
     return unchecked(
       `${splitUrl(url)[0]} and its images, because only the run can send its password`,
@@ -259,6 +269,7 @@ function tokenServiceIn(answer: HttpAnswer, defaultScope: string | undefined): U
   if (!URL.canParse(realm)) return undefined;
   const service = new URL(realm);
   service.searchParams.set("service", /service="([^"]*)"/.exec(challenge)?.[1] ?? "");
+  // A request for a repository asks for the scope that the server names, or else for the default. The check of a server asks for no scope.
   const scope = defaultScope && (/scope="([^"]+)"/.exec(challenge)?.[1] ?? defaultScope);
   if (scope !== undefined) service.searchParams.set("scope", scope);
   return service;

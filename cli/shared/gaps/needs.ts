@@ -31,6 +31,7 @@ export function hostDownloadsOf(
   spec: Spec,
   intermediate: string | undefined,
 ): HostDownloads {
+  // etcd's checksums and the cluster id do not change what is downloaded, so they stay empty.
   const config = { spec, aptKey: aptKeyOf(spec), etcdChecksums: {} };
   const step: Applied<PrepareStep> = prepareParameters({ ...entry, config, clusterId: "" }).inputs;
   const { APT_SOURCE = "", PACKAGES = "", CONTAINERD_PACKAGE = "", KUBERNETES_VERSION } = step;
@@ -41,12 +42,13 @@ export function hostDownloadsOf(
   const packages = [
     ...new Set([...PACKAGES.split(" "), ...(step.NODE_PACKAGES?.split(" ") ?? [])]),
   ];
-  // Only Kubernetes nodes get that parameter. This is a dedicated host for etcd or a load balancer.
+  // Only Kubernetes nodes get the parameter `KUBERNETES_VERSION`. Any other host is a dedicated host for etcd or a load balancer.
   if (KUBERNETES_VERSION === undefined) {
     const archives = entry.role === "etcd" ? releaseDownloads(spec, intermediate).archives : [];
     const urls = archives.map(({ source, mirror }) => mirror ?? source);
     return { packages, sources, images: [], archives: urls };
   }
+  // `KUBEADM_IMAGES` names those of kubeadm's images that this role needs, separated by `|`. With `true`, etcd's image is a candidate too.
   const imagesOfRole = new RegExp(`/(${step["KUBEADM_IMAGES"] ?? ""}):`);
   const images = [
     ...expectedImages(version, cluster, true).filter((image) => imagesOfRole.test(image)),
@@ -55,6 +57,7 @@ export function hostDownloadsOf(
       ? [etcdImageOf(intermediate, version, cluster)]
       : []),
   ];
+  // The kubelet has a version of its own, because a pool of workers may stay behind the cluster.
   const kubernetesPackages = [
     `kubelet=${KUBERNETES_VERSION}`,
     `kubeadm=${version}`,

@@ -30,9 +30,11 @@ export async function gapsOf(
     return mergedGaps([{ ...unchecked(why), hosts: [] }]);
   }
   const notes: Gap[] = [];
+  // `unknown` names the hosts whose addresses the preview does not know, because the run has yet to create their machines.
   const isKnown = (name: string): boolean => !downloads.unknown.includes(name);
   if (downloads.unknown.length > 0)
     notes.push({ ...unchecked("the run creates the machine first"), hosts: downloads.unknown });
+  // The step `prepare` pulls some images itself. All others are `podImages`, which a node only pulls when a pod starts there.
   const pulledByPreparation = new Set(
     hostEntriesOf(spec).flatMap((entry) => hostDownloadsOf(entry, spec, undefined).images),
   );
@@ -65,8 +67,9 @@ function imagesOf({ name, settings: { spec }, registryPasswords }: StackAccess):
 }
 
 /**
- * Reads the settings and the secrets. For a program that passes its settings as arguments, the settings come from the preview, because the
- * state only has those of the last run. The SSH key comes from the state, and so is missing before the first run.
+ * Reads the settings and the secrets, usually from the stack file. If the user's Pulumi program passes the settings as arguments, they come
+ * from the preview, because the state only has those of the last run. The SSH key then comes from the state, and is missing before the
+ * first run.
  */
 async function accessOf(
   { component, downloads }: WrittenPlan["run"],

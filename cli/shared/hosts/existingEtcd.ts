@@ -40,6 +40,7 @@ export async function guardExistingEtcd(
   if (ETCD_ENDPOINTS === undefined || ETCD_PREFIX === undefined) return;
   const guarded = hostsOf(spec).find((host) => host.name === name);
   if (guarded === undefined) throw new Error(`the stack has no host ${name}`);
+  // The check runs on a control plane node: on the host itself if it is one, and otherwise on the first.
   const controlPlane =
     spec.controlPlanes.find((host) => host.name === name) ?? firstControlPlaneOf(spec);
   await hosts.run(controlPlane.name, "guard-existing-etcd", {

@@ -44,6 +44,7 @@ export function logsOf(role: Role, spec: Spec): ReadonlyMap<string, LogSource> {
       logs.set(name, pod(name));
     }
   }
+  // An external etcd is a service of systemd, and a stacked etcd is a static pod.
   if (hasEtcd(role, spec)) logs.set("etcd", role === "etcd" ? units("etcd") : pod("etcd"));
   const balancer = loadBalancerOfRole(role, spec);
   if (balancer !== undefined) {
@@ -53,6 +54,7 @@ export function logsOf(role: Role, spec: Spec): ReadonlyMap<string, LogSource> {
       ...(balancer.kind === "nginx" && { files }),
     });
   }
+  // A guard is a service of ours that takes a sick server out: an API server, a node behind a forwarded port, or a member of etcd.
   const guards: string[] = [];
   if (hasApiGuard(spec, balancer)) guards.push("kubeadm-ha-guard-api");
   if (balancer !== undefined && hasNodeGuard(spec)) guards.push("kubeadm-ha-guard-nodes");

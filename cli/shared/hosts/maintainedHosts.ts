@@ -46,7 +46,10 @@ export function chosenHosts(
   return names.length === 0 ? all : all.filter(({ name }) => names.includes(name));
 }
 
-/** Returns the parameters that the steps of a host's maintenance share. */
+/**
+ * Returns the parameters that the steps of a host's maintenance share. `MEMBERS` lists etcd's members, and is empty if this host has none.
+ * `VIRTUAL_IP` is empty unless this host is a load balancer from which another one can take the address over.
+ */
 export function maintenanceParametersOf(
   spec: Spec,
   { name, address, role }: MaintainedHost,
@@ -69,6 +72,7 @@ export function outageOf(spec: Spec, { name }: MaintainedHost): string | undefin
   const controlPlanes = spec.controlPlanes.filter(isAvailable);
   if (controlPlanes.length === 1 && controlPlanes[0]?.name === name)
     return "no other control plane is in service";
+  // An etcd with one or two members has no quorum while a member restarts.
   if (etcd.size <= 2 && etcd.hosts.some((member) => member.name === name))
     return `etcd has only ${etcd.size === 1 ? "this member" : "two members"}`;
   if (balancers.length === 1 && balancers[0] === name) return "it is the only load balancer";

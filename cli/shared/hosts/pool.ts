@@ -16,6 +16,7 @@ export class Pool {
     try {
       return await work();
     } finally {
+      // The slot goes directly to the task that has waited longest, and only becomes free if no task waits.
       const beginNext = this.waiting.shift();
       if (beginNext === undefined) this.freeSlots += 1;
       else beginNext();
@@ -50,6 +51,7 @@ export async function forAllHosts<T, R>(
   const results = await inPool(hosts, (host) => work(host).catch(asFailure));
   const failures = results.filter((result) => result instanceof Failure);
   if (failures.length === 0) return results as R[];
+  // Equal messages are shown only once.
   const failuresByMessage = new Map(failures.map((failure) => [failure.message, failure]));
   throw joinFailures([...failuresByMessage.values()]);
 }

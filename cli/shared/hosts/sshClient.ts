@@ -34,6 +34,7 @@ export function startSsh(args: readonly string[]): RunningSsh {
   child.stdin.on("error", () => undefined);
   const ended: RunningSsh["ended"] = new Promise((resolve, reject) => {
     child.on("error", (error) => reject(new Failure(`ssh cannot be started: ${error.message}`)));
+    // There is no exit code if a signal has ended `ssh`.
     child.on("close", (code) => resolve({ code: code ?? 128, stderr }));
   });
   return { child, ended };

@@ -58,7 +58,8 @@ export class StackHosts {
     this.access = new StackAccess(stack.settings, stack.sshPrivateKey);
     process.once("exit", () => this.access.remove());
     for (const signal of endingSignals) {
-      // The listener stays, so that a second signal during `runAtExit` does not leave the files behind.
+      // `process.exit` runs the exit listeners, and 130 is the usual exit code after Ctrl-C. This listener is not removed: a second signal
+      // during `runAtExit` would otherwise kill the process before it has deleted ssh's temporary files.
       process.on(signal, () => {
         process.stderr.write(advice);
         process.exit(130);
@@ -106,6 +107,7 @@ export class StackHosts {
     child.stdin.write(input);
     return {
       input: child.stdin,
+      // `ownBytes` and `ownOutput` drop what the login shell has printed before the step began.
       output: ownBytes(child.stdout),
       failure: ended.then((result) =>
         result.code === 0 || child.killed
@@ -139,6 +141,7 @@ export class StackHosts {
 
   /** Runs a step and shows its output as it comes. The step's input stays open until this process ends. @returns the exit code. */
   watch<S extends InspectionStep>(host: string, step: S, values: Values<S>): Promise<number> {
+    // The user reads this output as it is, so it gets no line that marks the step's beginning.
     const { command, input } = stepCall(this.account(host), step, values, { isMarked: false });
     return attachSsh([...this.access.arguments(host), command], input);
   }
@@ -149,6 +152,7 @@ export class StackHosts {
    * @returns the exit code.
    */
   logIn(host: string, command: string): Promise<number> {
+    // As in a plain `ssh`, the host gets a terminal (`-t`) only if the user has one.
     const terminal = process.stdin.isTTY && process.stdout.isTTY ? "-t" : "-T";
     const args = [terminal, ...this.access.arguments(host)];
     if (command !== "") args.push(command);

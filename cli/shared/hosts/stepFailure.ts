@@ -16,6 +16,8 @@ export function stackStepFailure(
   timedOut = false,
 ): Failure {
   const reason = reasonIn(step, result);
+  // 255 is ssh's own exit code, and is also set when the caller's time limit ends ssh. If the host has printed something by then, it has
+  // accepted the login, and is `slow`. Otherwise it is `silent`.
   if (result.code === 255) {
     if (timedOut && result.stdout !== "") return new Failure(reason, { host, code: "slow" });
     if (reason.includes("Host key verification failed")) return changedHostKey(host, reason);
@@ -26,6 +28,7 @@ export function stackStepFailure(
   // With 127, the `timeout` in front of the step says that it has not found our program.
   if (result.code === 127)
     return new Failure("kubeadm-ha is not installed there", { host, fix, code: "not-installed" });
+  // A host that has our scripts, but not the script of this step, was prepared by an older release.
   if (!reason.includes(`/steps/${step}.sh: No such file`)) return stepFailure(host, step, result);
   const code = "older-scripts";
   return new Failure("has the scripts of an older kubeadm-ha", { host, fix, code });
@@ -38,6 +41,7 @@ export function stepFailure(host: string, step: string, result: SshResult): Fail
   const { problem, fix } = splitFix(
     reason.startsWith(prefix) ? reason.slice(prefix.length) : reason,
   );
+  // A step's own message may quote sudo, so a refusal only counts if the step has said nothing.
   const isSudoRefusal = !reason.includes(`${prefix}${step}: `) && sudoRefusal.test(reason);
   return new Failure(problem, {
     // If another program's output stands before the step's message, the problem already names the host.

@@ -20,6 +20,7 @@ const requiredSteps: Readonly<Record<Role, readonly string[]>> = {
   "control-plane": ["certificates", "update", "join"],
   worker: ["certificates", "join", "update"],
 };
+/** The steps that a host only has with certain settings. */
 const optionalSteps = [
   "registries",
   "firewall",
@@ -32,7 +33,8 @@ const optionalSteps = [
 
 /** Returns the hosts that a run has prepared, by name. Changes of the settings that no run has applied do not count. */
 export function appliedHosts({ component, resources }: ClusterState): Map<string, AppliedHost> {
-  // A host in maintenance has Commands that never ran. Such a Command has no `create`.
+  // A step is a resource of the type Command, called COMPONENT-HOST-STEP, with its parameters in `stdin`. A host in maintenance has Commands
+  // that never ran. Such a Command has no input `create`.
   const stdinByResource = new Map(
     resources
       .filter(({ type, inputs }) => type === "command:remote:Command" && "create" in inputs)
@@ -44,10 +46,12 @@ export function appliedHosts({ component, resources }: ClusterState): Map<string
     const host = resource.slice(component.length + 1, -"-prepare".length);
     const role = stepParameter(stdin, "ROLE") as Role;
     const hasRun = (step: string): boolean => stdinByResource.has(`${component}-${host}-${step}`);
+    // A control plane node that is also a load balancer needs the load balancer's step `configure` too.
     const hasBalancer = stepParameter(stdin, "HAS_LOAD_BALANCER") === "yes";
     const needed = [...requiredSteps[role], ...(hasBalancer ? ["configure"] : [])];
     const steps = [...new Set(["prepare", ...needed, ...optionalSteps])].filter(hasRun);
-    // A node's `join` has no baseline of its own: it writes the baseline of `update`.
+    // On an etcd host, every step has a baseline. A node's `join` has none of its own: it writes the baseline of `update`, which therefore only
+    // exists after the join.
     const hasBaseline = (step: string): boolean =>
       role === "etcd" || (step !== "join" && (step !== "update" || hasRun("join")));
     hosts.set(host, {

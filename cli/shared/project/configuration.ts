@@ -18,8 +18,8 @@ interface ConfigValue {
 }
 
 /**
- * Reads a stack's configuration as Pulumi passes it to a program, and the text of the stack file. The file may be missing if the program
- * has the settings in its code. From then on, relative paths in the settings start at the program's directory, wherever the command runs.
+ * Reads a stack's configuration as Pulumi passes it to the user's Pulumi program, and the text of the stack file. The file may be missing if
+ * that program has the settings in its code. As a side effect, relative paths in the settings start at the program's directory from now on.
  *
  * @param selected Pulumi's options that choose the stack.
  * @param configFile the stack file. Default: the file that Pulumi would take.
@@ -50,6 +50,7 @@ export async function readConfiguration(
         throw error;
       })
     : "{}";
+  // Pulumi lists each key as PROJECT:NAME. Keys with another prefix configure providers, and are no settings of ours.
   const prefix = `${project.name}:`;
   const projectValues = Object.entries(JSON.parse(listed) as Record<string, ConfigValue>)
     .filter(([key]) => key.startsWith(prefix))

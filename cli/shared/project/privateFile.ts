@@ -24,6 +24,7 @@ export function writePrivateFile(file: string, contents: string | Buffer): void 
   const temporary = `${target}.${randomUUID()}`;
   try {
     writeFileSync(temporary, contents, { mode: 0o600, flag: "wx", flush: true });
+    // Only root can give the new file to the previous owner, as is needed under sudo.
     if (previous !== undefined && process.getuid?.() === 0)
       chownSync(temporary, previous.uid, previous.gid);
     renameSync(temporary, target);
@@ -32,7 +33,7 @@ export function writePrivateFile(file: string, contents: string | Buffer): void 
   }
 }
 
-/** Unlike `realpath`, this also follows a link to a file that does not exist yet. */
+/** Unlike `realpath`, this also follows a link to a file that does not exist yet. Like Linux, it gives up after 40 links. */
 function resolveLinks(file: string, depth = 0): string {
   const directory = realpathSync(path.dirname(file));
   const resolved = path.join(directory, path.basename(file));

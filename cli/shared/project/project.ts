@@ -19,9 +19,12 @@ export interface Project {
   readonly config: Readonly<Record<string, unknown>>;
   /** The directory with the stack files. */
   readonly stacksDirectory: string;
-  /** The directory in which the program runs. Paths in a stack file are relative to it. */
+  /** The directory in which the Pulumi program, such as index.js, runs. Paths in a stack file are relative to it. */
   readonly programDirectory: string;
-  /** Whether the program takes the cluster from the stack file; `undefined` if the program's entry file does not tell. */
+  /**
+   * Whether the program takes the cluster's settings from the stack file, and does not pass them as arguments to `HighlyAvailableCluster`;
+   * `undefined` if the program's entry file does not tell.
+   */
   readonly readsStackFile: boolean | undefined;
 }
 
@@ -35,10 +38,12 @@ export function projectAt(directory: string): Project | undefined {
   }
   const shown = path.relative("", file);
   const { text, top } = readPulumiYaml(file, shown);
+  // In older projects, `config` is a text that names the directory of the stack files, as `stackConfigDir` does now.
   const { name, config, main, stackConfigDir = config } = top;
   if (typeof name !== "string") throw new Failure(`${shown} has no \`name\``);
   const resolvePath = (relative: unknown): string =>
     path.resolve(directory, typeof relative === "string" ? relative : "");
+  // `main` may name the program's entry file or its directory. Without `main`, the program is in the project's directory.
   const entry = resolvePath(main);
   const isFile = statSync(entry, { throwIfNoEntry: false })?.isFile() === true;
   const program = isFile ? readLocalFile(entry) : entryFileTextIn(entry);
@@ -101,11 +106,13 @@ export function stacksOf({ file, stacksDirectory }: Project): readonly string[] 
 export function selectedStack({ file, name }: Project): string | undefined {
   const { PULUMI_STACK: named, PULUMI_HOME: home } = process.env;
   if (named) return named;
+  // Pulumi names the file with the selection after the project, and after the SHA-1 of the path of Pulumi.yaml.
   const digest = createHash("sha1").update(realpathSync(file)).digest("hex");
   const directory = path.join(home || path.join(homedir(), ".pulumi"), "workspaces");
   const { stack, stacks } = readJsonObject(
     path.join(directory, `${name}-${digest}-workspace.json`),
   );
+  // The file has either a selected stack for each backend (`stacks`), or a single one (`stack`).
   const [first, ...others] = isTree(stacks) ? new Set(Object.values(stacks)) : [stack];
   return typeof first === "string" && others.length === 0 ? first : undefined;
 }

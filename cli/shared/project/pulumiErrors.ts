@@ -38,6 +38,7 @@ function stackFix(wanted = ""): string {
   const stacks = project === undefined ? [] : stacksOf(project);
   if (stacks.length === 0)
     return "choose one from `pulumi stack ls` with --stack, or create one with `kubeadm-ha init`";
+  // The wanted stack has a stack file here, so its name is probably right, and the backend is wrong or has lost it.
   if (stacks.includes(wanted.slice(wanted.lastIndexOf("/") + 1)))
     return "its stack file is here, so check with `pulumi whoami --verbose` that you are logged in to the right backend. For a new cluster, run `pulumi stack init`. If the state is lost, follow kubeadm-ha/docs/repair/disaster-recovery.md#pulumis-state-is-lost";
   return `choose one of ${stacks.join(", ")} with --stack, or with \`pulumi stack select\``;

@@ -26,14 +26,17 @@ const scalar = (name: string, pattern: RegExp, construct: (text: string) => unkn
 const integer =
   /^(?:[-+]_*)?(?:0_*x_*[\da-f][\da-f_]*|0_*o_*[0-7][0-7_]*|0_*b_*[01][01_]*|\d[\d_]*)$/i;
 const float = /^[-+]?(?:\.\d[\d_]*|\d[\d_]*(?:\.[\d_]*)?)(?:e[-+]?\d+)?$/i;
+/** A date such as `2027-3-1`, perhaps with a time: after a space without a time zone, or after a `T` with one. */
 const time =
   /^(\d{4})-(0?[1-9]|1[0-2])-(0?[1-9]|[12]\d|3[01])(?:(?: (?=[\d:.]+$)|[Tt](?=.*(?:Z|[-+]\d\d:\d\d)$))(\d\d:\d\d:\d\d(?:\.\d+)?)(Z|[-+]\d\d:\d\d)?)?$/;
 
 function numberOf(text: string): number {
+  // JavaScript needs `0o644` for Go's `0644`, and reads neither `_` nor a sign in front of such a number.
   const digits = text.replace(/^[-+]|_/g, "").replace(/^0(?=[0-7]+$)/, "0o");
   return (text.startsWith("-") ? -1 : 1) * Number(digits);
 }
 
+/** Writes a date as Go prints it, such as `2027-03-01 00:00:00 +0000 UTC`. For a zone without a name, Go repeats the offset. */
 function timeOf(text: string): string {
   const [, year = "", month = "", day = "", clock = "00:00:00", zone = "Z"] = time.exec(text) ?? [];
   const offset = zone.replace(":", "");
@@ -128,11 +131,13 @@ interface SyntaxFault {
 /** Finds the first piece of valid YAML that Go's library, and so Pulumi, refuses. Only mistakes that people are likely to make count. */
 function goSyntaxFault(text: string): SyntaxFault | undefined {
   let offset = 0;
+  // `brackets` is the depth inside [ ] and { }. `isScalar` says that this token is the text of a value without quotes. `isAfterComment` says
+  // that the last token other than white space was a comment on a line of its own.
   let brackets = 0;
   let isScalar = false;
   let isAfterComment = false;
   for (const token of new Lexer().lex(text)) {
-    // The lexer announces a scalar without quotes, and some other things, with marks that are not in the text.
+    // The lexer announces a value without quotes by a token of the type `scalar`. The text that follows has no type, whatever it looks like.
     const type: ReturnType<typeof CST.tokenType> = isScalar ? null : CST.tokenType(token);
     if (isScalar && brackets > 0 && /^:|\?/.test(token)) {
       const what = "a value inside [ ] or { } that has a `?`, or begins with `:`";
@@ -149,6 +154,7 @@ function goSyntaxFault(text: string): SyntaxFault | undefined {
       isAfterComment =
         type === "comment" && text.slice(text.lastIndexOf("\n", offset) + 1, offset).trim() === "";
     }
+    // Tokens of these three types are only marks of the lexer, and are not in the text.
     if (type !== "scalar" && type !== "doc-mode" && type !== "flow-error-end")
       offset += token.length;
     isScalar = type === "scalar";

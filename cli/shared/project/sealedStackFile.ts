@@ -32,17 +32,20 @@ export function sealedStackFile(
       fix: "write each setting as `key: value`, with a space after the colon",
     });
   }
+  // Pulumi reads NAME, PROJECT:NAME and PROJECT:config:NAME, and no other key with colons.
   const malformed = Object.keys(config).find((key) => !/^[^:]*(:config)?(:[^:]*)?$/.test(key));
   if (malformed !== undefined) {
     throw new Failure(`${fileName} has the key ${malformed}, which Pulumi cannot read`, {
       fix: "indent the parts of a setting below each other",
     });
   }
+  // The stack file's entries come last, and so replace the defaults of Pulumi.yaml.
   const written = new Map([
     ...projectEntriesOf(defaultsOf(project), project),
     ...projectEntriesOf(config, project),
   ]);
   const encryptedKeys = new Set<string>();
+  // Pulumi passes every setting as a text, and a list or a map as JSON.
   const texts = [...written].map(([key, value]) => {
     const passed = asPassedToProgram(value, key) ?? "";
     return [key, typeof passed === "string" ? passed : JSON.stringify(passed)] as const;
@@ -57,7 +60,8 @@ export function sealedStackFile(
       },
       Object.fromEntries(texts),
     ),
-    // Each entry of `secretFiles` is encrypted by itself, so the names can still be checked. Checking `pki` needs the contents, too.
+    // The contents of an "unread" secret are not validated. A secret is unread if it is encrypted as a whole. If its entries are encrypted one
+    // by one, as in `secretFiles`, their names can still be checked. `pki` is unread even then, because its checks need the contents.
     unreadSecrets: secretKeys.filter((key) =>
       key === "pki" ? encryptedKeys.has(key) : isSecret(written.get(key)),
     ),
@@ -76,6 +80,7 @@ export function sealedStackFile(
   }
 }
 
+/** Whether a value is encrypted, which Pulumi writes as `{ secure: TEXT }`. */
 function isSecret(value: unknown): boolean {
   return isTree(value) && Object.keys(value).length === 1 && typeof value["secure"] === "string";
 }

@@ -1,4 +1,7 @@
 // `readStack` is where most commands begin. It gives them the validated settings, and reads Pulumi's state when they ask for it.
+//
+// A cluster's settings are in the stack file, unless the user's own Pulumi program passes them as arguments to our component. Commands then
+// read those arguments from the state, in which each run leaves a record of its settings.
 import { existsSync } from "node:fs";
 
 import type { ClientAccess } from "../../../components/state/outputs";
@@ -75,6 +78,7 @@ export async function readStack(
     throw new Failure(`the stack ${name} has no cluster`, "run `pulumi up`");
   };
   const credentials = async (): Promise<Credentials> => {
+    // The component ClusterPki, which has the cluster's keys, has the credentials as its outputs.
     const pkiOutputs: Credentials = outputsOf(await state(), "kubeadm-ha:index:ClusterPki", "pki");
     // If a program passes the settings as arguments, the stack's outputs may belong to another cluster, so they are no fallback.
     if (
@@ -124,11 +128,14 @@ async function settingsOf(
 ): Promise<Pick<Stack, "settings" | "sshPrivateKey">> {
   const fromFile = validated(file);
   const isValid = !(fromFile instanceof InvalidStackFile);
+  // The state is needed if the file is invalid, because the settings may then be arguments. It also has the host keys that were trusted on
+  // first use (`pins`), and it tells which cluster `--cluster` means.
   const needsState = !isValid || fromFile.spec.ssh.trustOnFirstUse || cluster !== undefined;
   const stored = settingsOutputsIn(needsState ? await state() : undefined);
   const record = recordIn(stored);
   const pins = pinsIn(stored);
 
+  // Only the record of a cluster whose settings were arguments has `args`. For every other cluster, the stack file counts.
   if (record?.args === undefined) {
     if (isValid)
       return { settings: withPinnedKeys(fromFile, pins), sshPrivateKey: file.sshPrivateKey };
@@ -151,6 +158,7 @@ async function settingsOf(
   });
 }
 
+/** Returns a function that looks up the outputs of the cluster's `Settings` components, `settings` and `trusted-keys`. */
 function settingsOutputsIn(state: ClusterState | undefined): (kind: RecordKind) => SettingsOutputs {
   return (kind) => outputsOf(state, settingsType, kind);
 }
@@ -165,6 +173,7 @@ function validated(file: StackFile): StackSettings | InvalidStackFile {
   }
 }
 
+/** Returns the outputs of the resource COMPONENT-SUFFIX of this type; no outputs if the state lacks it. */
 function outputsOf(
   state: ClusterState | undefined,
   type: string,

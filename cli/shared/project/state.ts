@@ -46,13 +46,14 @@ export function clusterIn(exported: string, wanted?: string): ClusterState | und
   refuseNewerState(all);
   const clusters = all.filter(({ type }) => type === clusterType);
   if (clusters.length === 0) return undefined;
+  // Without `wanted`, every cluster matches.
   const [root, ...more] = clusters.filter(({ urn }) => (wanted ?? nameIn(urn)) === nameIn(urn));
   if (root === undefined || more.length > 0) {
     const problem = root === undefined ? `no cluster ${wanted ?? ""}` : "several clusters";
     const names = clusters.map(({ urn }) => nameIn(urn)).join(", ");
     throw new Failure(`the stack has ${problem}`, `choose one of ${names} with --cluster`);
   }
-  // The state has each parent before its children.
+  // The state has each parent before its children, so one pass finds all descendants.
   const descendants = new Map<string, ExportedResource>([[root.urn, root]]);
   for (const resource of all)
     if (descendants.has(resource.parent ?? "")) descendants.set(resource.urn, resource);
@@ -72,8 +73,9 @@ export function refuseNewerState(resources: readonly StoredResource[]): void {
   if (refusal !== undefined) throw new Failure(refusal);
 }
 
-/** Returns what the runs so far have done to the cluster, in the form that the planner takes. */
+/** Returns what the runs so far have done to the cluster, in the form in which our Pulumi component reads it (components/state). */
 export function appliedIn({ component, resources }: ClusterState): StackState {
+  // Only the types that later runs read are passed on, because resources of other types may have the same names.
   const remembered = resources.filter(isRemembered);
   return stackState(component, new Map(remembered.map(({ name, outputs }) => [name, outputs])));
 }

@@ -3,7 +3,7 @@ import type { Spec } from "../../../config/schema/spec";
 import type { Addon } from "../../../config/sources/addons";
 import type { ClusterState } from "../project/state";
 
-/** The variables that `backupSettings` adds to the backups' credentials. They are not secret. */
+/** The variables in the parameter `BACKUP_SETTINGS` that are not among the user's credentials, and not secret. */
 const publicSettings = /^(RESTIC_REPOSITORY|SNAPSHOTS_\w+|REPOSITORY_DAYS)$/;
 
 /**
@@ -18,6 +18,8 @@ export function knownSecretsIn(
     resources
       .filter(({ name }) => resourceName.test(name))
       .map(({ inputs: { stdin } }) => parseAssignments(typeof stdin === "string" ? stdin : ""));
+  // A host's step `certificates` has the backups' credentials, and the files for the control plane. `FILES` mixes the public
+  // `kubernetes.files` with `secretFiles`, so every file that is not among the public ones is secret.
   const backupAndFileSecrets = parametersOfSteps(/-certificates$/).flatMap((parameters) => {
     const credentials = [...parseAssignments(parameters.get("BACKUP_SETTINGS") ?? "")];
     const files = JSON.parse(parameters.get("FILES") ?? "{}") as Record<string, string>;
@@ -37,6 +39,7 @@ export function knownSecretsIn(
 
 /** Returns the charts' secret values in each form that a log may show: whole, in base64, and as single words. */
 function chartSecretsIn(parameters: ReadonlyMap<string, string>): readonly string[] {
+  // The step `apply-manifests` has a list of add-ons, and the step `addons` has the single chart of the pod network.
   const text = parameters.get("ADDONS") ?? parameters.get("CNI_CHART") ?? "[]";
   return [JSON.parse(text) as Addon | Addon[]]
     .flat()
@@ -47,6 +50,7 @@ function chartSecretsIn(parameters: ReadonlyMap<string, string>): readonly strin
 /** Returns the logins in the files of the step `configure-registries`: `user:password` in base64, and the plain password. */
 function registryLoginsIn(parameters: ReadonlyMap<string, string>): readonly string[] {
   const decoded = (text = ""): string => Buffer.from(text, "base64").toString();
+  // Each line of `FILES` describes one file, whose content is the third word, in base64.
   const files = (parameters.get("FILES") ?? "").split("\n").map((line) => line.split(" ")[2]);
   return files
     .flatMap((file) => [...decoded(file).matchAll(/"Basic (.+)"/g)])
@@ -55,13 +59,17 @@ function registryLoginsIn(parameters: ReadonlyMap<string, string>): readonly str
 
 /** Reads lines such as `NAME='value'`, which components/text/assignments.ts has written. */
 function parseAssignments(text: string): ReadonlyMap<string, string> {
+  // In a shell's single quotes, a quote is written as '\''.
   const matches = [...text.matchAll(/^(\w+)='([^']*(?:'\\''[^']*)*)'$/gm)];
   return new Map(
     matches.map(([, name = "", value = ""]) => [name, value.replaceAll(`'\\''`, "'")]),
   );
 }
 
-/** Returns a whole text, and those of its words that are long or mix letters and digits. API names with `.k8s.io/` do not count. */
+/**
+ * Returns a whole text, and those of its words that may be passwords: from 8 characters on if they mix letters and digits, and otherwise
+ * from 16 on. API names with `.k8s.io/` do not count.
+ */
 function secretWordsIn(text: string): readonly string[] {
   const words = text.split(/[\s"',:=]+/).filter((word) => !word.includes(".k8s.io/"));
   const isMixed = (word: string): boolean => /\d/.test(word) && /[a-z]/i.test(word);

@@ -10,6 +10,7 @@ const quoted = String.raw`\\"(?:(?!\\").)*\\"|"(?:\\.|[^"\\\n])*"|'[^'\n]*'`;
 /** Excludes values that are not secret: a boolean, a file's path, an empty string, or nested settings. */
 const harmless = String.raw`(?!["']?(?:(?:true|false|null)\b|\/(?:etc|run|var)\/)|[{[]|""|''|[|>][+-]?$)`;
 
+/** The rules are applied in their order. A pattern's first group, if it has one, is the text in front of the secret, which stays. */
 type Rule = readonly [pattern: RegExp, replacement: (found: string, ...groups: string[]) => string];
 
 const redactAfterPrefix = (_: string, prefix = ""): string => prefix + mark;
@@ -26,17 +27,21 @@ const rules: readonly Rule[] = [
     /-----BEGIN[^\n]{0,30}?PRIVATE.{1,3}KEY[^]{0,30000}?-----END[^\n]{0,30}?PRIVATE.{1,3}KEY[A-Z ]*-*/g,
     () => mark,
   ],
+  // A line with three bytes that are not UTF-8 may be a key in binary form.
   [/^[^\n\uFFFD]*\uFFFD[^\n\uFFFD]*\uFFFD[^\n\uFFFD]*\uFFFD.*$/gm, () => "[binary data]"],
   // Passwords in URLs, and in a proxy's address without a scheme.
   [/(:\/\/)[^\s/"]{0,200}:[^\s"]{1,500}(?=@(?!sha256:))/g, redactAfterPrefix],
   [/(_proxy=["']?)(?!\w+:\/\/)\S{1,700}(?=@)/gi, redactAfterPrefix],
+  // The value of a header `Authorization`, but no ordinary word, as in "Basic authentication".
   [/\b((?:Bearer|Basic) +)(?![A-Z]?[a-z]+\b(?![+/=]))[\w.+/=~-]{6,}/g, redactAfterPrefix],
+  // The passwords in the configurations of keepalived and HAProxy.
   [/\b((?:auth_pass|stats auth|insecure-password) +).+/g, redactAfterPrefix],
-  // A line of YAML or of an environment file, whose value may have spaces or be a block.
+  // A block in YAML: `password: |` and the indented lines below it.
   [
     new RegExp(String.raw`^(( *)[\w.-]{0,80}${secretName}: *)[|>][+-]?(?:\n\2 +.*)+`, "gim"),
     redactAfterPrefix,
   ],
+  // A line of YAML or of an environment file, such as `export DB_PASSWORD=two words`. The value reaches to the end of the line.
   [
     new RegExp(
       String.raw`^([ -]*(?:export )?[\w.-]{0,80}${secretName} *[:=] *)${harmless}(${quoted}|\S.*)`,
@@ -44,6 +49,7 @@ const rules: readonly Rule[] = [
     ),
     redactValue,
   ],
+  // A value in the middle of a line, as in JSON or in `?token=abc&x=1`.
   [
     new RegExp(
       String.raw`(${secretName}(?:\\?["'])? *[:=] *)${harmless}(${quoted}|[^\s"&\\]+)`,
@@ -51,6 +57,7 @@ const rules: readonly Rule[] = [
     ),
     redactValue,
   ],
+  // The value of a command-line option, as in `--password abc`.
   [
     new RegExp(
       String.raw`(--[\w-]{0,40}${secretName} +)(?!-)${harmless}(${quoted}|[^\s"]+)`,
@@ -74,6 +81,7 @@ const rules: readonly Rule[] = [
 function looksRandom(text: string): boolean {
   const share = (pattern: RegExp): number => (text.match(pattern)?.length ?? 0) / text.length;
   const capitals = share(/[A-Z]/g);
+  // The limits are a heuristic. Without digits, a text may be a name in camel case, and so needs more capitals to count as random.
   const hasDigits = share(/[0-9+]/g) > 0;
   return share(/[a-z]/g) >= 0.1 && capitals >= (hasDigits ? 0.12 : 0.25);
 }
@@ -87,7 +95,7 @@ export function redactor(secrets: readonly string[]): (text: string) => string {
     Buffer.from(secret).toString("hex"),
     Buffer.from(secret).toString("base64").replace(/=+$/, ""),
   ]);
-  // One secret may contain another.
+  // One secret may contain another, so the longest are replaced first.
   const known = [...new Set(forms)].sort((a, b) => b.length - a.length);
   return (text) => {
     let redacted = text;

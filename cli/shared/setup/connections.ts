@@ -31,6 +31,7 @@ export class Connections {
   constructor() {
     process.once("exit", () => rmSync(this.directory, { recursive: true, force: true }));
     for (const signal of endingSignals) {
+      // A signal would end the process without running the listener above. 130 is the usual exit code after Ctrl-C.
       process.once(signal, () => process.exit(130));
     }
   }
@@ -65,8 +66,9 @@ export class Connections {
     server: Omit<SshLogin, "hostKey">,
     algorithms: string,
   ): Promise<string | undefined> {
+    // For a server without a known key, ssh accepts any key, and writes it into this empty file. The login itself is meant to fail.
     const file = this.knownHosts([]);
-    // Of two values for an option, ssh takes the first.
+    // Of two values for an option, ssh takes the first, so these options override the usual ones.
     const options = [
       `UserKnownHostsFile="${file}"`,
       `HostKeyAlgorithms=${algorithms}`,

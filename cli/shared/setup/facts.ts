@@ -84,9 +84,11 @@ export function parseFacts(printed: string, virtualIp: string | undefined): Surv
     const isUsable = machineAddress.safeParse(address).success;
     return isUsable ? networkIn(text).map((network) => ({ address, network, device })) : [];
   });
+  // $SSH_CONNECTION is the client's address and port, and then the server's address and port.
   const [client = "", , arrivedAt] = linesOf("connection")[0] ?? [];
   const route = linesOf("route").find(([destination]) => destination === "default") ?? [];
   const device = route[route.indexOf("dev") + 1];
+  // Every word of these lines that is an address or a network counts: destinations, gateways and name servers.
   const mustReach = [...linesOf("route"), ...linesOf("nameserver"), [client]]
     .flat()
     .flatMap(networkIn);
@@ -111,7 +113,7 @@ export function parseFacts(printed: string, virtualIp: string | undefined): Surv
   };
 }
 
-/** @param lines the words of each line of `ip -oneline address show`. */
+/** @param lines the words of each line of `ip -oneline address show`, such as `2: eth0 inet6 2001:db8::5/64 scope global dynamic`. */
 function ipv6AddressesIn(lines: readonly (readonly string[])[]): SurveyFacts["ipv6Addresses"] {
   const unusable = ["temporary", "deprecated", "dadfailed"];
   return lines

@@ -87,7 +87,9 @@ async function checkedKey(
   const differing = known.find(({ type }) => type === ed25519) ?? known[0];
   if (matching !== undefined || differing === undefined)
     return { server, key, knownIn: matching?.file };
-  // known_hosts has only other keys. One of another type can reveal that this is another machine, but cannot vouch for the ed25519 key.
+  // known_hosts has only other keys for this server. If one is an ed25519 key, the server's key has changed. Otherwise the server is asked
+  // for its key of the known type. A mismatch reveals another machine, but a match cannot vouch for the ed25519 key, which stays new.
+  // An RSA key has three names, one for each hash of its signatures.
   const algorithms =
     differing.type === "ssh-rsa" ? "rsa-sha2-512,rsa-sha2-256,ssh-rsa" : differing.type;
   const presented = differing.type === ed25519 ? key : await scan(algorithms);
@@ -110,6 +112,7 @@ async function entriesOf({
   const name = hostKeyAlias ?? knownHostsName(host, port);
   const entries: KnownHostsEntry[] = [];
   for (const file of [...new Set(knownHostsFiles.map(absolutePath))].filter(existsSync)) {
+    // A line is `[@revoked] NAMES TYPE KEY`. Comments and the lines `@cert-authority` do not match.
     const lines = (await linesAbout(name, file)).matchAll(
       /^(@revoked\s+)?[^\s#@]\S*\s+((?:ssh-ed25519|ssh-rsa|ecdsa-sha2-nistp\d+))\s+(\S+)/gm,
     );

@@ -21,6 +21,7 @@ export function jumpIn({ proxyJump, proxyCommand }: Proxy): Target | string | un
   const { options, operands } = sshOptionsOf(args);
   const target = targetIn(operands[0] ?? "");
   const port = Number(options.get("p") ?? options.get("port") ?? target?.port ?? 0);
+  // The command must be an ssh that only forwards the connection (`-W`), and has no jump host of its own (`-J`).
   const isJump = /(^|\/)ssh$/.test(program) && options.has("W") && !options.has("J");
   if (!isJump || target === undefined || Number.isNaN(port)) return "ProxyCommand";
   const user = options.get("l") ?? options.get("user") ?? target.user;
@@ -43,6 +44,7 @@ function sshOptionsOf(args: readonly string[]): {
   const operands: string[] = [];
   const rest = [...args];
   for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
+    // These letters are ssh's options that take a value. Flags may stand before the letter, and the value may be attached, as in `-qp22`.
     const [, letter, attached] = /^-\w*?([BbcDEeFIiJLlmOopRSWw])(.*)$/.exec(word) ?? [];
     if (!word.startsWith("-")) operands.push(word);
     if (letter === undefined) continue;

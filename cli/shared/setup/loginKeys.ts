@@ -26,6 +26,7 @@ const addToAgent = (file: string): string =>
 export function loginKeys(files: readonly string[], overrides: Overrides): LoginKey[] {
   const hasAgent = mayHaveSshAgent();
   if (overrides.get("ssh.agent", z.boolean()) === true) {
+    // In a list of keys, `undefined` stands for the agent.
     if (hasAgent) return [undefined];
     throw new Failure("no SSH agent is running", addToAgent("KEY"));
   }
@@ -37,7 +38,7 @@ export function loginKeys(files: readonly string[], overrides: Overrides): Login
     const fix = "name the file that begins with -----BEGIN … PRIVATE KEY-----";
     throw new Failure(`${chosen} is ${fault}`, fix);
   }
-  // The file of a security key only refers to the device, which Pulumi reaches through the agent.
+  // The file of a hardware security key, such as `id_ed25519_sk`, only refers to the device, which Pulumi reaches through the agent.
   const usable = files.filter((file) => keyFileFault(file) === undefined && !file.endsWith("_sk"));
   const keys = [...new Set(usable.map(withTilde)), ...(hasAgent ? [undefined] : [])];
   if (keys.length > 0) return keys;
@@ -67,6 +68,7 @@ function keyFileFault(file: string): string | undefined {
 /** Puts back the `~` that the shell has expanded, so that the stack file also works in another user's home directory. */
 function withTilde(file: string): string {
   const home = `${homedir()}/`;
+  // A relative path stays as it is.
   const isInHome = !/^[^/~]/.test(file) && absolutePath(file).startsWith(home);
   return isInHome ? `~/${absolutePath(file).slice(home.length)}` : file;
 }

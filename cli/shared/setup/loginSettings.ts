@@ -13,6 +13,7 @@ export function commonLogin(logins: readonly SshLogin[]): Tree {
 
 /** Adds the key and the jump host that have worked to the settings, and removes the defaults from each host's `ssh`. */
 export function withAccess(settings: Tree, { keyFile, bastion }: SshRoute): Tree {
+  // In `merge`, `null` removes a key from the settings.
   const ssh = {
     privateKeyFile: keyFile ?? null,
     agent: keyFile === undefined ? true : null,
@@ -40,6 +41,7 @@ function withShortLogins(settings: Tree): Tree {
     const differing = Object.entries(entry["ssh"]).filter(([key, value]) => value !== implied[key]);
     return { ...entry, ssh: Object.fromEntries(differing) };
   };
+  // Hosts are in top-level lists, such as `workers`, or below a key `hosts`, as in `etcd.hosts`.
   const shortenHostsIn = (value: unknown): unknown => {
     if (Array.isArray(value)) return value.map(shortenHost);
     return isTree(value) && "hosts" in value

@@ -24,7 +24,7 @@ export interface NewStack {
   readonly passphrase: string | undefined;
   /** Pulumi has yet to log in to the backend on this machine. */
   readonly needsLogin: boolean;
-  /** Whether the stack exists without resources or settings: after `pulumi stack init`, or a run that was interrupted. */
+  /** Whether the stack exists without resources or settings: after `pulumi stack init`, or after this command was interrupted. */
   readonly exists: boolean;
 }
 
@@ -46,9 +46,11 @@ export async function planStack(
     flag: "--stack NAME",
     proposal: process.env["PULUMI_STACK"] || proposedStack,
   };
+  // The prompt shows only the problem, without the second line that has the fix.
   const check = (answer: string): string | undefined =>
     checkOf(dnsLabel)(answer) ?? whyTaken(answer, stacks)?.split("\n")[0];
   const reference = stack ?? (await questions.text(question, check)) ?? proposedStack;
+  // The name is STACK, ORGANIZATION/STACK or ORGANIZATION/PROJECT/STACK.
   if (!/^(\w[\w.-]*\/){0,2}\w[\w.-]*$/.test(reference)) {
     throw new Failure(`${JSON.stringify(reference)} is not the name of a stack`, {
       fix: "use one such as prod",
@@ -126,7 +128,7 @@ async function resourceCountsOf({ name }: SetupProject): Promise<ReadonlyMap<str
   return new Map(stacks.map((stack) => [stack.name, stack.resourceCount ?? 0]));
 }
 
-/** The backend on this machine may have stacks from before a logout. */
+/** Counts in the backend on this machine without logging in to it. That backend may have stacks from before a logout. */
 async function localResourceCountsOf(project: SetupProject): Promise<ReadonlyMap<string, number>> {
   process.env["PULUMI_BACKEND_URL"] = "file://~";
   try {
@@ -147,10 +149,12 @@ function resourceCountOf(
   return counts.length === 0 ? undefined : Math.max(...counts);
 }
 
+/** Says why a name cannot be used for the new stack; `undefined` if it can. */
 function whyTaken(reference: string, stacks: ReadonlyMap<string, number>): string | undefined {
   const fileName = stackFileName(path.basename(reference));
   if (hasSettings(fileName)) return fileExistsMessage(reference);
   const resources = resourceCountOf(reference, stacks);
+  // An empty stack is only taken over if its file is here. Otherwise it may belong to a project in another directory.
   if (resources === undefined || (resources === 0 && existsSync(fileName))) return undefined;
   const removal =
     resources === 0 ? `, or if no other directory uses it: pulumi stack rm ${reference}` : "";

@@ -86,7 +86,7 @@ export class Overrides {
   }
 }
 
-/** Joins the `registries` of two files by host. A mirror's file has an entry of its own, which must not replace the user's list. */
+/** Joins the `registries` of two files by host, so that a file with a mirror's settings does not replace the user's own list. */
 function joinRegistries(earlier: unknown, later: unknown): unknown {
   if (!Array.isArray(earlier) || !Array.isArray(later)) return later;
   const all = [earlier, later].flat() as unknown[];
@@ -105,6 +105,7 @@ function withValue(old: unknown, [key, ...rest]: Path, value: unknown, place: st
   if (key === undefined) return isTree(old) && isTree(value) ? merge(old, value) : value;
   if (typeof key === "number") {
     const list = old ?? [];
+    // The index after the last entry appends an entry, except to a list of hosts, which only the command makes.
     const isNew = Array.isArray(list) && key === list.length && !hostLists.includes(place);
     if (!Array.isArray(list) || (key >= list.length && !isNew)) {
       throw new Failure(`--set: there is no ${place}[${key}]`, "count the entries from 0");
@@ -120,6 +121,7 @@ function withValue(old: unknown, [key, ...rest]: Path, value: unknown, place: st
       : `set ${place} itself`;
     throw new Failure(`--set: ${place} has no keys such as ${key}`, fix);
   }
+  // `null` removes the key.
   if (value === null && rest.length === 0) return merge(section, { [key]: null });
   const below = place === "" ? key : `${place}.${key}`;
   return { ...section, [key]: withValue(section[key], rest, value, below) };

@@ -34,6 +34,7 @@ export async function preflight(
   connections: Connections,
 ): Promise<PreflightFindings> {
   const { adopt } = settings.spec;
+  // `suspected` is empty in the first check. In the second, it has the lines about the conflicts that the host is to look into.
   const check = async (
     host: Omit<CheckedHost, "printed">,
     suspected: string,
@@ -51,13 +52,16 @@ export async function preflight(
       ...roleParameters,
       SUSPECTED: roleParameters.SUSPECTED + suspected,
       IPV6_ADDRESS: ipv6AddressOf(entry),
+      // `ADOPT` is only set for a host of an existing cluster that the stack is to take over.
       ADOPT: adoptionDigestOf(settings.spec, name),
     };
+    // The script's first line starts sudo. Root's bash then reads the parameters and the checks.
     const script =
       withSudo(name, login.user) +
       stepInput("preflight", parameters) +
       preflightProgram(parameters);
     const { code, stdout, stderr } = await connections.run(access, login, script);
+    // 255 is ssh's own exit code.
     if (code === 255) throw cannotConnect(access, login, stderr);
     const problem =
       code === 0 ? undefined : stderr.trim() || `${name}: preflight ended with ${code}`;

@@ -51,6 +51,7 @@ export function findProject(): SetupProject {
   if (["Pulumi.yaml", "Pulumi.yml", "Pulumi.json"].some((file) => existsSync(file))) {
     return existingProject();
   }
+  // The Pulumi program uses `require`, so it needs the extension .cjs in a package of ES modules.
   const main = /"type"\s*:\s*"module"/.test(readLocalFile("package.json") ?? "")
     ? "index.cjs"
     : "index.js";
@@ -104,6 +105,7 @@ export function installedPackage(name = "kubeadm-ha"): string | undefined {
   for (let directory = process.cwd(); ; directory = path.dirname(directory)) {
     const installed = path.join(directory, "node_modules", name);
     if (existsSync(installed)) return path.relative(".", installed);
+    // In a Git clone of kubeadm-ha, the package is not in node_modules, but is the clone itself.
     if (name === "kubeadm-ha" && directory === packageDirectory)
       return path.relative(".", directory) || ".";
     if (directory === path.dirname(directory)) return undefined;

@@ -93,6 +93,7 @@ export class Questions {
       return proposal;
     }
     const answer = await prompt(await loadPrompts());
+    // The library answers with a symbol if the user cancels, as with Ctrl-C.
     if (typeof answer === "symbol") throw new Failure("canceled; nothing was written");
     return answer;
   }

@@ -15,7 +15,7 @@ export interface HostShell {
   readonly run: (script: string) => Promise<SshResult>;
 }
 
-/** Runs a step whose program travels with its input, and returns its output. @throws Failure if sudo or the step fails. */
+/** Runs a step whose script is sent along on standard input, and returns its output. @throws Failure if sudo or the step fails. */
 export async function runAsRoot<S extends Step>(
   shell: HostShell,
   step: S,
@@ -25,6 +25,7 @@ export async function runAsRoot<S extends Step>(
   const { command, input } = stepCall(shell, step, values);
   // The login user's bash reads the first line, and root's bash reads the rest.
   const result = await shell.run(`exec ${command}\n${input}`);
+  // A step first prints a line that marks its beginning. Without that line, sudo has not started the step.
   if (!isBegun(result.stdout)) {
     throw new Failure(`user ${user} cannot use sudo without a password: ${result.stderr.trim()}`, {
       host: name,

@@ -37,6 +37,7 @@ export async function withSecrets(
       "correct what `kubeadm-ha validate` reports, and remove a line `---` after the settings",
     );
   }
+  // The top-level keys beside `config` say how the stack's secrets are encrypted, such as `encryptionsalt`.
   const encryption = without(documentValue(document) as Tree, "config");
   const { config = {}, ...usedEncryption } = await encryptWithPulumi(encryption, stack, secrets);
   // Pulumi chooses a salt if the file has none.
@@ -45,6 +46,7 @@ export async function withSecrets(
   const written = document.get("config");
   const keys = isMap(written) ? written.items.map(({ key }) => String(key)) : [];
   for (const [key, entries] of Object.entries(config as Record<string, Tree>)) {
+    // Pulumi has written the key as PROJECT:NAME. If the file has this secret already, its spelling stays, with or without the prefix.
     const [project = "", secret = ""] = key.split(":");
     const name = keys.find((spelling) => settingOf(spelling, project) === secret) ?? secret;
     if (typeof secrets[secret] === "string") {
@@ -102,7 +104,10 @@ function setEncrypted(document: Document, keys: readonly string[], { secure }: T
   document.setIn([...keys, "secure"], secure);
 }
 
-/** Lets Pulumi encrypt into a temporary file. Pulumi would change the stack file's layout, and could fail with only some secrets set. */
+/**
+ * Lets Pulumi encrypt the secrets into a temporary file, and returns that file's contents. In the real stack file, Pulumi would change the
+ * layout, and could fail with only some secrets set.
+ */
 async function encryptWithPulumi(
   encryption: Tree,
   stack: string,

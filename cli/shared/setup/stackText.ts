@@ -47,7 +47,7 @@ const usualComments: Comments = {
  */
 export function stackText(settings: Tree, docs: string, extraComments: Comments = {}): string {
   const comments = { ...usualComments, ...extraComments };
-  // Pulumi reads words such as `no` and numbers such as `1_000` as YAML 1.1 does.
+  // Pulumi reads words such as `no` and numbers such as `1_000` as YAML 1.1 does, so `compat` puts such texts into quotes.
   const options = { compat: "yaml-1.1", aliasDuplicateObjects: false };
   const document = new Document({ config: settings }, options);
   const annotate = (node: unknown, prefix: string): void => {
@@ -56,6 +56,7 @@ export function stackText(settings: Tree, docs: string, extraComments: Comments 
       if (!isScalar(key)) continue;
       const path = `${prefix}${String(key.value)}`;
       const comment = Object.hasOwn(comments, path) ? comments[path] : undefined;
+      // Each line gets a space after its `#`, and `docs/` becomes the path at which the user finds the manual.
       key.commentBefore = comment?.replace(/^/gm, " ").replace("docs/", `${docs}/`) ?? null;
       key.spaceBefore = prefix === "" && i > 0;
       annotate(value, `${path}.`);

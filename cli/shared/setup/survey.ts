@@ -112,6 +112,7 @@ async function logIn(
     const surveyed = await forAllHosts(hosts, async (host) => {
       const result = await connections.run(access, host.login, factsScript(virtualIp));
       if (isRefusal(result)) throw refusal(host.login, [keyFile], result);
+      // 255 is ssh's own exit code.
       if (result.code === 255) throw cannotConnect(access, host.login, result.stderr);
       return { ...host, facts: factsOf(host.login, result, virtualIp) };
     });
@@ -141,7 +142,12 @@ function requireDistinct(servers: readonly Server[]): void {
   if (twice !== undefined) throw new Failure(`${twice} is named twice`, "name each host once");
 }
 
-/** A stack has one jump host for all hosts. @param jumps each host with the jump host that was found for it. */
+/**
+ * Chooses the one jump host that a stack has for all hosts: from `--jump` (`named`), or else from the setting `ssh.bastion`, or else the
+ * one that the hosts have in ssh's configuration or in an imported file.
+ *
+ * @param jumps each host with its own jump host. A text in its place names an option of ssh that Pulumi cannot follow.
+ */
 async function jumpServerOf(
   named: Target | undefined,
   jumps: readonly (readonly [Server, Server["jump"]])[],
@@ -149,6 +155,7 @@ async function jumpServerOf(
 ): Promise<Server | undefined> {
   const fix = "name one jump host for all hosts with --jump";
   const setting = overrides.get("ssh.bastion", ssh.shape.bastion);
+  // A jump host in the settings that has no user gets the hosts' user.
   const user = setting?.user ?? overrides.get("ssh.user", linuxUser) ?? jumps[0]?.[0].user;
   const targets = jumps.flatMap(([server, hostsJump]) => {
     const target = named ?? (setting && { ...setting, user }) ?? hostsJump;
@@ -175,6 +182,7 @@ async function enterJumpHost(
   { connections, questions, overrides }: SetupContext,
 ): Promise<SshRoute> {
   const direct = { keyFile: undefined, bastion: undefined };
+  // A host key that the user has given in the settings needs no question.
   const pinned = overrides.get("ssh.bastion", ssh.shape.bastion)?.hostKey;
   const hostKey = pinned ?? (await trustedKeys([server], direct, connections, questions))[0];
   const bastion = loginOf(server, hostKey);

@@ -28,7 +28,7 @@ export function documentedCommand(name: string, help: Help): Command {
     .addHelpText("after", `\nExamples:\n${lines.join("\n")}${exits}`);
 }
 
-/** Creates a command with its help, and with the options that choose a cluster, which `readStack` takes. */
+/** Creates a command with its help, and with the options that choose a cluster. The command passes these options to `readStack`. */
 export function stackCommand(name: string, help: Help): Command {
   return documentedCommand(name, help)
     .option("-s, --stack <name>", "the Pulumi stack (default: the selected one)")

@@ -16,7 +16,10 @@ import type { TurnPreview, TurnQuestion } from "./preview";
 
 /** Takes the nodes of a stack out of service and back, with the same steps as `pulumi up`. */
 export class NodeTurns {
-  /** @param caller the command, such as `kubeadm-ha maintenance`. */
+  /**
+   * @param caller the command, such as `kubeadm-ha maintenance`.
+   * @param rules say how long applications may take to recover, and which of them may be interrupted.
+   */
   constructor(
     private readonly spec: Spec,
     private readonly hosts: Pick<StackHosts, "run">,
@@ -37,12 +40,13 @@ export class NodeTurns {
       ...this.parameters(node, kind),
       DRAIN_SECONDS: String(rollout.drainSeconds),
       REBOOTS: reboots ? "true" : undefined,
+      // These are the commands that the user has configured to run before and after a node's turn.
       ...userCommandsOf(rollout),
     });
     return hasBegun(printed) === "yes";
   }
 
-  /** Lets a node take pods again, and waits for its applications. @throws Failure */
+  /** Lets a node take pods again, and waits for its applications. @param isBegun what {@link begin} has returned. @throws Failure */
   async end(node: string, kind: TurnKind, isBegun = true): Promise<void> {
     await this.onControlPlane("end-turn", {
       ...this.parameters(node, kind),
@@ -58,6 +62,7 @@ export class NodeTurns {
 
   /** Returns the nodes whose turn an earlier call of this command has begun and not ended. @throws Failure */
   async unfinished(): Promise<string[]> {
+    // Every preview lists the unfinished turns, even a preview of no turns.
     const { unfinished } = await this.preview({ turns: [] });
     return unfinished.flatMap(({ node, by }) => (by === this.caller ? node : []));
   }

@@ -7,12 +7,16 @@ import type { TurnKind } from "../../../components/steps/turn";
 import { shellQuote } from "../../../components/text/assignments";
 import { printableLine } from "../../../components/text/printable";
 
-/** What the step `preview-turns` is asked. */
+/**
+ * What the step `preview-turns` is asked. For a removal, it also gets the nodes that are drained and removed (`leaving`), that are gone or
+ * reinstalled (`lost`), and that join before any node leaves (`joining`).
+ */
 export interface TurnQuestion extends Partial<Pick<Rollout, "leaving" | "lost" | "joining">> {
   /** Each turn is checked by itself, against the cluster as it is now. */
   readonly turns: readonly {
     readonly nodes: readonly string[];
     readonly kind: TurnKind;
+    /** The limits that the node's kubelet has after the turn, if they change. */
     readonly kubelet?: KubeletLimits | undefined;
     /** The host may go down after its drain. */
     readonly reboots?: boolean;
@@ -56,7 +60,7 @@ export interface TurnPreview {
   }[];
   /** The bound volumes that no remaining node can use. */
   readonly volumes: readonly {
-    /** `namespace/name`, as in `mayLoseVolumes`. */
+    /** The PersistentVolumeClaim as `namespace/name`, as in the setting `kubernetes.rollout.mayLoseVolumes`. */
     readonly claim: string;
     readonly volume: string;
     readonly nodes: readonly string[];
@@ -101,6 +105,7 @@ export function previewLines(
   const blockers = turns
     .flatMap(({ applications }) => applications)
     .filter(({ effect }) => effect === "blocks");
+  // The fixes come last: each special fix once, one line for the blockers that have the usual fix, and one line for the volumes.
   const fixes = new Set(blockers.flatMap(({ fix }) => fix ?? []));
   const blockersWithoutFix = blockers.flatMap(({ application, fix }) => (fix ? [] : application));
   const blockingClaims = volumes.flatMap(({ claim, effect }) => (effect === "blocks" ? claim : []));
