@@ -50,8 +50,11 @@ export class HighlyAvailableCluster extends pulumi.ComponentResource {
   ) {
     // `super` gets no inputs, because Pulumi would store the arguments in the state, including the secrets.
     super(clusterType, name, {}, clusterOptions(opts));
+    // A constructor cannot await, so the resources are registered in the background. `throwPlainly` lets Pulumi show a refusal unchanged.
     const registered = register(name, args, this).catch(throwPlainly);
     this.registered = registered;
+    // Each output waits for that registration. In a preview, a value may contain a placeholder for an address that is not known yet, and
+    // `withoutPlaceholders` then makes the whole output unknown.
     const output = <T>(
       pick: (cluster: Awaited<typeof registered>) => pulumi.Input<T>,
     ): pulumi.Output<T> =>
@@ -70,7 +73,7 @@ export class HighlyAvailableCluster extends pulumi.ComponentResource {
 
   /** `dependsOn` waits for this method before it looks for the component's resources. */
   protected override async initialize(): Promise<void> {
-    // `super` calls this method before the constructor has set any field.
+    // `super` calls this method before the constructor has set `registered`. The first `await` lets the constructor finish.
     await Promise.resolve();
     await this.registered;
   }

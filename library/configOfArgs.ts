@@ -1,6 +1,6 @@
 // Turns the arguments of `HighlyAvailableCluster` into the same configuration that a stack file gives. Arguments may be Outputs, so they
-// are awaited first. A secret that a preview does not know, or that mocks have made up, is "unread": it is not validated, and stays an
-// Output.
+// are awaited first. A secret is "unread" if a preview does not know it, or if the program runs in a unit test with Pulumi's mocks, which
+// make values up. An unread secret is not validated, and stays an Output.
 import * as pulumi from "@pulumi/pulumi";
 
 import { isMocked } from "../components/engine/isMocked";
@@ -38,6 +38,7 @@ export async function configOfArgs(
   ]);
   const { values, problems } = settled;
   const fileName = `The cluster ${name}`;
+  // A real run must know every secret.
   const missing = pulumi.runtime.isDryRun() || isMocked() ? [] : secrets.unread;
   const allProblems = [
     ...problems,
@@ -52,11 +53,15 @@ export async function configOfArgs(
     fileName,
     defaultName: pulumi.getStack(),
     values,
+    // The checks demand that a stack file's secrets are encrypted. Arguments have no file, so all count as encrypted.
     encryptedKeys: secretKeys,
     ...secrets.texts,
     unreadSecrets: secrets.unread,
   });
   const isUnread = (key: SecretKey): boolean => secrets.unread.includes(key);
+  // The configuration has nothing for an unread secret, so each is put back as an Output. A function in `apply` only runs on mocks, and in
+  // a preview the value stays unknown. `pki` can give three things: the key that encrypts Secrets, the CAs' keys, and the certificates for an
+  // etcd that the user manages.
   return {
     ...config,
     ...(isUnread("sshPrivateKey") &&
@@ -79,7 +84,6 @@ export async function configOfArgs(
     ...(isUnread("pki") && { pki: unreadKeys(args.pki ?? {}) }),
     ...(isUnread("pki") &&
       config.spec.etcd.topology === "existing" && {
-        // The function only runs on mocks. In a preview, the value stays unknown.
         etcdAccess: pulumi
           .secret(args.pki)
           .apply(() => ({ authorities: "mocked", certificate: "mocked", key: "mocked" })),
@@ -138,6 +142,7 @@ function resourcesByHost(
 ): ClusterConfig["createdBy"] {
   const byHost = new Map<string | undefined, pulumi.Output<unknown>[]>();
   for (const [path, output] of outputs) {
+    // The path `workers[2].address` belongs to the third worker. An Output outside all entries is kept under the key `undefined`.
     const [, list = "", index] = /^(controlPlanes|workers|\w+\.hosts)\[(\d+)\]/.exec(path) ?? [];
     const entries = index === undefined ? [] : (valueAt(values, list) as readonly HostAddress[]);
     const host = entries[Number(index)]?.name;

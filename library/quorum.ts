@@ -17,13 +17,17 @@ import type { StackSettings } from "../config/settings/stackSettings";
  * @throws RunError for such a run, unless the run also restores etcd.
  */
 export function refuseLossOfEtcd(name: string, state: StackState, settings: StackSettings): void {
+  // A record lists the machine behind each host's name: `previous` as of the last run, and `present` as of this run.
   const previous = state.settings;
   const present = recordOf(settings);
+  // Before the step `init` has created the cluster, there is no data to lose.
   if (previous === undefined || !state.has("init")) return;
+  // `restore` is the setting's `reason`. A new reason starts a restore.
   const restores = present.restore !== undefined && present.restore !== previous.restore;
   if (restores) return;
 
   const { etcd } = settings.spec;
+  // An existing etcd is managed by the user. It has a member for each endpoint, but only some of these may run on the stack's hosts.
   const isExisting = etcd.topology === "existing";
   const members = previous.machines.filter((machine) =>
     isExisting ? isAtEndpoint(machine, etcd) : machine.hasEtcd,
@@ -32,6 +36,7 @@ export function refuseLossOfEtcd(name: string, state: StackState, settings: Stac
   const replaced = members.filter((member) =>
     present.machines.some((machine) => machine.name === member.name && isReplaced(member, machine)),
   );
+  // A member that is both absent and replaced counts only once, as replaced.
   const absent = [...settings.lostHosts, ...hostEntriesOf(settings.spec)]
     .filter(({ host }) => host.gone || host.maintenance)
     .map(({ host }) => host.name)

@@ -23,6 +23,8 @@ export interface SettledSettings {
 
 /** Waits for all Outputs and promises in a cluster's settings. */
 export async function settleSettings(settings: object): Promise<SettledSettings> {
+  // The settings are walked three times: to find the Outputs, to learn which addresses the known values use, and to build the result, in
+  // which the placeholders avoid those addresses.
   const outputs = new Map<string, pulumi.Output<unknown>>();
   mapLeaves(settings, (value, path) => {
     const isLate = pulumi.Output.isInstance(value) || value instanceof Promise;
@@ -40,6 +42,7 @@ export async function settleSettings(settings: object): Promise<SettledSettings>
     const output = outputs.get(path);
     const result = settled.get(path)?.known;
     if (output === undefined) return trimmedIfHostKey(value, path);
+    // A known Output may be a whole list or object, with host keys inside.
     if (result !== undefined) return mapLeaves(result.value, trimmedIfHostKey, path);
     const placeholder = pulumi.runtime.isDryRun()
       ? placeholderFor(output, path, network)
@@ -81,7 +84,7 @@ function placeholderFor(
   }
 }
 
-/** Providers end a public key with a line break. */
+/** Providers end a public key with a line break, which a setting must not have. */
 function trimmedIfHostKey(value: unknown, path: string): unknown {
   return typeof value === "string" && lateKindOf(path) === "hostKey" ? value.trim() : value;
 }
@@ -96,6 +99,7 @@ function unusedNetwork(settings: unknown): string {
   const used = subnets.map((subnet) => new Netmask(subnet)).filter(({ bitmask }) => bitmask >= 8);
   const isUnused = (network: string): boolean =>
     !text.includes(`${network}.`) && !used.some((subnet) => subnet.contains(`${network}.0.0`));
+  // The candidates are arbitrary ranges that sites rarely use.
   return ["198.19", "100.126", "172.29", "192.18"].find(isUnused) ?? "192.19";
 }
 
@@ -123,6 +127,7 @@ function mapLeaves(
 /** The kinds of settings that a preview need not know: those that a new machine or load balancer only gets when it is created. */
 type LateKind = "address" | "ipv6Address" | "hostKey" | "machineId";
 
+/** Matches the path of any host's entry, such as `workers[0]` or `formerLoadBalancer.hosts[]`. */
 const anyHost = String.raw`(controlPlanes|workers|etcd\.hosts|(l|formerL)oadBalancer\.hosts)\[\d*\]`;
 
 const latePaths: readonly (readonly [LateKind, RegExp])[] = [

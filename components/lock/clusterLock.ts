@@ -39,7 +39,10 @@ export interface LockOptions extends LockReporter {
   readonly times?: LockTimes;
 }
 
-/** A line of `take_cluster_lock` in cluster-lock.sh. */
+/**
+ * A host's answer to a request for the Lease (`take_cluster_lock` in cluster-lock.sh). `taken` means that we have the Lease now, and `held`
+ * that another operation has it. `renewed` is the time of that holder's last renewal.
+ */
 type LockAnswer =
   (HeldLock & { readonly state: "taken" | "held"; readonly renewed: string }) | Unavailable;
 
@@ -84,6 +87,7 @@ export class ClusterLock {
    */
   async take(): Promise<boolean> {
     const answer = await this.askUntilDecided();
+    // The renewals also start if the lock is unavailable, so that the Lease is taken as soon as the API works again.
     this.renewals = setInterval(() => void this.renew(), this.times.renewal).unref();
     // This listener must be first: other exit listeners delete the files that `ssh` needs.
     process.prependOnceListener("exit", this.atExit);
@@ -100,13 +104,13 @@ export class ClusterLock {
   /**
    * Checks that the caller still has the lock. Call it before each step that disturbs the cluster.
    *
-   * @param givesWay whether the caller stops for another holder.
+   * @param givesWay whether the caller stops for another holder. With `false`, this only notes that hosts are being changed.
    * @throws the refusal if another operation has taken the lock meanwhile.
    */
   async confirm(givesWay = true): Promise<void> {
     this.hasBegun = true;
     if (!givesWay) return;
-    // Timers do not run while a laptop sleeps.
+    // Timers do not run while a laptop sleeps, so the Lease may have expired. If a renewal was missed, the Lease is requested now.
     if (Date.now() - this.askedAt > 2 * this.times.renewal) await this.renew();
     if (this.successor === undefined) return;
     throw this.options.refusal(
@@ -126,6 +130,7 @@ export class ClusterLock {
   }
 
   private release(): void {
+    // There is nothing to release if no node has ever answered, or if the lock is a parent process's.
     if (this.answering === undefined || this.options.inherited !== undefined) return;
     // `leave` keeps this holder's name in the Lease, and `end` removes it.
     const request = this.request(this.hasBegun ? "leave" : "end");
@@ -144,11 +149,13 @@ export class ClusterLock {
     let latest = first;
     const deadline = Date.now() + 2 * this.times.lease;
     this.options.say(`waiting to see whether this is under way: ${holderText(latest)}`);
+    // A new time of renewal proves that the holder lives, and ends the wait with the refusal below.
     while (latest.renewed === first.renewed && Date.now() < deadline) {
       await pause(this.times.pause);
       const answer = await this.ask();
       if (answer.state === "taken") return answer;
       if (answer.state === "held") latest = answer;
+      // The lock is unavailable. That is only returned at the deadline, because the other holder may be restarting the API.
       else if (Date.now() >= deadline) return answer;
     }
     throw this.options.refusal(
@@ -162,6 +169,7 @@ export class ClusterLock {
     const { hosts, refusal } = this.options;
     const former = holderText(held);
     const patience = { limit: this.times.work, pause: this.times.pause };
+    // With `look`, a host says whether it is still busy, and which hosts are out of service.
     const ask = (host: LockHost): ReturnType<LockHost["ask"]> => host.ask(this.request("look"));
     // If this process dies during the wait, the next holder must wait too.
     this.hasBegun = true;

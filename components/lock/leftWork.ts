@@ -36,9 +36,11 @@ export async function awaitLeftWork(
   const outOfService = new Map<string, string>();
   const busy = new Set<string>();
   const poll = async (host: LockHost): Promise<void> => {
-    // A busy host that stops answering is rebooting, and stays busy. A host that never answered may be dead, and must not delay its repair.
+    // A host that does not answer keeps its last state. If it was busy, it is rebooting, and stays busy. If it has never answered, it may be
+    // dead, and must not delay its own repair.
     const lines = await ask(host).catch(() => undefined);
     if (lines === undefined) return;
+    // The host prints `busy` while it still works, and `out HOST COMMAND` for each host that a command has left out of service.
     if (lines.some(([word]) => word === "busy")) busy.add(host.name);
     else busy.delete(host.name);
     for (const [word, name = "", by = ""] of lines) {

@@ -60,7 +60,8 @@ export function lockHost(
 }
 
 /**
- * Returns the hosts that serve the API and are not in maintenance. Workers need no request: their Nodes show what was left unfinished.
+ * Returns the hosts that the API depends on, and that are not in maintenance. Workers are not asked: a control plane node reads their
+ * unfinished turns from their Node objects.
  *
  * @param privateKey the text of the SSH key. Default: the contents of `ssh.privateKeyFile`.
  */

@@ -37,27 +37,33 @@ export async function lockForRun(
   hasWork: boolean,
 ): Promise<RunLock | undefined> {
   const engine = pulumi.runtime.getEngine();
+  // The cluster exists if its step `init` has succeeded, or if the stack takes an existing cluster over. Tests with mocks have no engine.
   const exists = state.applied("init") !== undefined || config.spec.adopt !== undefined;
   if (engine === undefined || pulumi.runtime.isDryRun() || !exists) return undefined;
   const noAgent = hasWork && config.spec.ssh.agent ? missingSshAgent() : undefined;
   if (noAgent !== undefined) throw new pulumi.RunError(noAgent);
+  // The key may be a Pulumi Output. `settle` awaits its value.
   const key = config.sshPrivateKey && (await settle(config.sshPrivateKey)).known?.value;
   const hosts = lockHostsOf(config, key);
   const lock = new ClusterLock({
     operation: "pulumi up",
     hosts: () => hosts,
+    // A command such as `kubeadm-ha upgrade` has the lock already, and passes its holder's name to the runs that it starts.
     inherited: process.env[holderVariable] || undefined,
     refusal: (text) => new pulumi.RunError(text),
     // Inside a hook, `pulumi.log` only finds the engine if it is bound to the async context that created the cluster.
     say: AsyncResource.bind((line: string) => void pulumi.log.info(line)),
     warn: AsyncResource.bind((text: string) => void pulumi.log.warn(text)),
   });
+  // All steps share one attempt to take the lock. If the run ends without reaching `endsWith`, it has failed, and the lock is released as
+  // unfinished.
   let taken: Promise<boolean> | undefined;
   const take = (): Promise<boolean> =>
     (taken ??= lock.take().finally(() => whenEngineEnds(engine, () => lock.close(false))));
   beforeEachStep(component, async (step) => {
     const hasLock = await take();
-    // A run that began without the lock repairs a cluster that is down. Neither such a run nor a restore may be stopped halfway.
+    // `confirm(true)` stops the run if another operation has taken the lock. A run that began without the lock repairs a cluster that is
+    // down. Neither such a run nor a restore may be stopped halfway.
     if (!readOnlySteps.includes(step))
       await lock.confirm(hasLock && config.spec.restore === undefined);
   });

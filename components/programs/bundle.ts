@@ -42,12 +42,13 @@ function script(name: string): string {
 }
 
 /**
- * Returns a line of bash that ends a program if a later release of kubeadm-ha has prepared the host. The line follows the parameters. It
- * only calls a check that is installed on the host, because Pulumi's state has this line several times for each host. A missing or damaged
- * check refuses nothing, so that a preparation can repair it.
+ * Returns a line of bash that ends a program if a later release of kubeadm-ha has prepared the host. The line follows the parameters. It is
+ * short, because Pulumi's state has it several times for each host: the real check is installed on the host, and refuses with the exit
+ * code 3. Any other failure, as of a missing or damaged check, is ignored, so that a preparation can repair the check.
  */
 export function formatGuard(): string {
   const check = `bash ${scriptsPath}/check-format ${storedFormat} \${CLUSTER_ID-}`;
+  // The check prints its refusal on standard output, which goes to standard error here. bash's own complaints are dropped.
   return `${check} >&2 2>/dev/null || (($? != 3)) || exit 3\n`;
 }
 
@@ -96,30 +97,36 @@ const inspectionScripts = [
 ];
 
 /**
- * Returns the program of a step that does not rely on installed scripts. `StepDefinition.program` explains the kinds. bash has read the
- * whole program when the step begins.
+ * Returns the program of a step that does not rely on installed scripts: some shared scripts, the step's own script, and the line that runs
+ * the step. bash has read the whole program when the step begins.
  *
  * @param role the role whose shared scripts a program of the kind `role` contains.
  */
 export function programOf(step: Step, role: Role = "control-plane"): string {
+  // `program` is the kind of the step's program, and `needs` names further shared scripts (`StepDefinition` in steps/definition.ts).
   const { program, needs = [] } = steps[step];
   const namesWith = (...first: readonly string[]): string[] => [...first, ...needs, step];
   const run = `run_step ${step}\n`;
   switch (program) {
     case "role":
+      // The step gets all shared scripts of a role.
       return formatGuard() + joinedWithFileStarts(namesWith(...scriptsOf([role]).shared)) + run;
     case "inspection":
+      // The step only reads, and gets a few helpers.
       return `${joined(namesWith(...inspectionScripts))}main; exit\n`;
     case "conversion": {
+      // The step gets a control plane node's shared scripts, and those of `kubeadm-ha convert`.
       const { shared } = scriptsOf(["control-plane"]);
       return joinedWithFileStarts(namesWith(...shared, "services", "conversion", "layout")) + run;
     }
     case "short":
+      // Pulumi's state keeps this program, so it has no comments.
       return formatGuard() + compact(joined(namesWith())) + run;
     case "lock":
+      // The step runs every few seconds, so it is called without `run_step`, and writes nothing to the journal.
       return `${joined(namesWith())}main </dev/null; exit\n`;
     case "stream":
-      // With the `exit` in its last line, bash never takes the data for commands.
+      // Data may follow this program on standard input. With the `exit` in its last line, bash never takes the data for commands.
       return `${formatGuard()}${joinedWithFileStarts(namesWith())}run_step ${step}; exit\n`;
     case undefined:
       throw new Error(`the step ${step} brings no program`);
@@ -129,6 +136,7 @@ export function programOf(step: Step, role: Role = "control-plane"): string {
 /** Returns the program that prepares a host: it unpacks the scripts of the host's roles, and runs the step from them. */
 export function preparationProgram(step: PrepareStep, ...roles: readonly Role[]): string {
   const end = "END_OF_SCRIPT";
+  // launch/install.sh defines the shell function `script`, which writes its input to a file below $NEW_SCRIPTS.
   const texts = [...installedScripts(...roles)].map(
     ([name, text]) => `script ${name} <<'${end}'\n${text}${end}\n`,
   );
@@ -166,7 +174,7 @@ export function uploadRunner(): string {
   return compact(script("run-upload"));
 }
 
-/** Returns the program that starts the teardown which is installed on a host. */
+/** Returns the program that starts a host's installed teardown. @param hasRegistries whether the program first removes registries' files. */
 export function teardownProgram(hasRegistries = false): string {
   const registries = `${script("files")}${script("registry-files")}undo_early_registries\n`;
   return formatGuard() + compact((hasRegistries ? registries : "") + script("begin-teardown"));
@@ -174,6 +182,7 @@ export function teardownProgram(hasRegistries = false): string {
 
 /** Returns the program with which `kubeadm-ha bundle create` gets Kubernetes' keyring as a host does. It takes a repository and a file. */
 export function keyringProgram(): string {
+  // The shell function `apt_kubernetes_keyring` takes the command with which it downloads as its first argument.
   const download = 'download() { /usr/lib/apt/apt-helper download-file "$@" >/dev/null; }';
   return `${script("debian-repositories")}${download}\napt_kubernetes_keyring download "$@"\n`;
 }

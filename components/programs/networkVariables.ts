@@ -3,12 +3,14 @@ import { networkDaemons, type NetworkDaemon } from "../network/daemons";
 import { footprints, type Footprint } from "../network/footprints";
 import { shellQuote } from "../text/assignments";
 
+/** Collects these fields of all footprints. A footprint lists what one pod network, such as Cilium, leaves on a host. */
 const ofAllNetworks = (...fields: readonly (keyof Footprint)[]): string[] =>
   fields.flatMap((field) => footprints.flatMap((footprint) => footprint[field] ?? []));
 
 const daemonName = ({ daemonSet }: NetworkDaemon): string =>
   `${daemonSet.namespace}/${daemonSet.name}`;
 
+/** The arrays for each script. pod-networks.sh works with a node's pod network, and former-network.sh finds the remains of an earlier one. */
 const arraysByScript: Readonly<Record<string, Readonly<Record<string, readonly string[]>>>> = {
   "pod-networks": {
     NETWORK_DAEMONS: networkDaemons.map(daemonName),
@@ -31,6 +33,7 @@ const arraysByScript: Readonly<Record<string, Readonly<Record<string, readonly s
     NETWORK_TABLES: ofAllNetworks("tables"),
   },
   "former-network": {
+    // The first two arrays have a single element, the alternatives of a pattern.
     FORMER_LINKS: [ofAllNetworks("links").join("|")],
     FORMER_CHAINS: [ofAllNetworks("chainPrefixes").join("|")],
     FORMER_PATHS: ofAllNetworks("runFolder", "pins", "lastingPins"),

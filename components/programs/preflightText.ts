@@ -24,7 +24,10 @@ const libraries = ["versions", "debian", "local-volumes"];
 
 /** Matches a function of several lines, as shfmt writes it. */
 const definition = /^(\w+)\(\) \{\n[^]*?^\}\n/gm;
-/** Matches a line `[[ -z $NAME ]] || function` or `[[ $NAME == word ]] || function`, perhaps with one argument. */
+/**
+ * Matches a call that a parameter can switch off: `[[ -z $NAME ]] || function` or `[[ $NAME == word ]] || function`, perhaps with one
+ * argument. The first form fills the first group with NAME. The second form fills the other two groups with NAME and the word.
+ */
 const guardedCall = /^ +\[\[ (?:-z \$(\w+)|\$(\w+) == (\w+)) \]\] \|\| \w+(?: (?:<<<)?"\$\w+")?$/gm;
 
 /**
@@ -44,10 +47,12 @@ export function preflightText(
     parameters["ADOPT"] === undefined ? withoutAdoption : adoptionFiles.map(read).join(""),
     ...preflightFiles.map(read),
   ].join("");
-  // A missing optional parameter is empty. The value of any other variable is unknown, because the script may set it.
+  // A script declares an optional parameter as "${NAME:=}", so such a parameter is empty if it is missing. The value of any other variable is
+  // unknown, because the script may set it.
   const valueOf = (name: string): unknown =>
     parameters[name] ?? (whole.includes(`"\${${name}:=}"`) ? "" : undefined);
   return withoutUnused(
+    // For the form with `-z`, the word is empty. So in both forms the shell would skip the call if the value equals the word.
     whole.replace(guardedCall, (line, empty?: string, name: string = "", word: string = "") =>
       valueOf(empty ?? name) === word ? ":" : line,
     ),
@@ -58,6 +63,7 @@ export function preflightText(
 function withoutUnused(text: string): string {
   const functions = new Map([...text.matchAll(definition)].map(([all, name]) => [name, all]));
   const used = new Set(["run_step", ...text.replace(definition, "").split(/\W+/)]);
+  // A loop over a Set also visits the words that are added meanwhile, and so follows calls to any depth.
   for (const name of used) {
     for (const word of functions.get(name)?.split(/\W+/) ?? []) used.add(word);
   }

@@ -8,6 +8,7 @@ import { markBeginning } from "./ownOutput";
 
 /** How long a step may run before it is ended on its host, in seconds. */
 export function timeLimit(step: Step): number {
+  // A step of the kind `stream` transfers data of any size, and gets a week.
   if (steps[step].program === "stream") return 7 * 24 * 3600;
   return steps[step].isLong ? 3600 : 900;
 }
@@ -18,6 +19,7 @@ export function timeLimit(step: Step): number {
  */
 export function asRoot(step: Step, user: string): string {
   const sudo = user === "root" ? "" : "sudo -n ";
+  // `sudo -n` never asks for a password. `-k 30` kills a step that is still there 30 seconds after it was told to end.
   return `${sudo}timeout -k 30 ${timeLimit(step)}`;
 }
 
@@ -37,9 +39,9 @@ export function standardInputStep(step: Step, user: string): string {
 }
 
 /**
- * Returns the command and the standard input that run a step outside Pulumi. A step that has a program sends it along, and so works
- * whichever release has prepared the host. The output begins with the line that `ownOutput` looks for, unless `isMarked` is false, as
- * for output that the user reads.
+ * Returns the command and the standard input that run a step outside Pulumi. Most steps run from the scripts that are installed on the host.
+ * A step whose definition has `program` is sent as a whole on standard input, and so works whichever release has prepared the host. The
+ * output begins with the line that `ownOutput` looks for, unless `isMarked` is false, as for output that the user reads.
  */
 export function stepCall<S extends Step>(
   host: { readonly name: string; readonly user: string },
@@ -49,10 +51,11 @@ export function stepCall<S extends Step>(
 ): { readonly command: string; readonly input: string } {
   const { program } = steps[step];
   const parameters = stepInput(step, { ...values, HOST_NAME: host.name });
-  // `run` evaluates its input, so the check of the host's format works with the scripts of any release.
+  // `formatGuard` is a line of bash that refuses a host which a later release has prepared. The installed `run` evaluates its whole input, so
+  // that line works with the scripts of any release.
   if (program === undefined)
     return { command: installedStep(step, host.user), input: parameters + formatGuard() };
-  // In other locales, bash is slow with long texts.
+  // A program of the kind `role` has all scripts of a role. In other locales than C, bash is slow with such long texts.
   const locale = program === "role" ? "LC_ALL=C\n" : "";
   const text = programOf(step, (values as { ROLE?: Role }).ROLE);
   return {

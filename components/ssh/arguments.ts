@@ -14,6 +14,7 @@ export interface SshAccess {
 /** Returns the arguments of `ssh` that precede the remote command. */
 export function sshArguments(access: SshAccess, login: SshLogin): string[] {
   const { bastion } = access;
+  // The jump host is reached by a second `ssh`, which forwards the connection (`-W`). With `-J`, that `ssh` would not get our options.
   const jump = bastion && ["ssh", ...options(access, bastion), "-W", "[%h]:%p", bastion.host];
   return [
     ...options(access, login),
@@ -43,6 +44,7 @@ function options({ knownHosts, key }: SshAccess, { user, port, hostKey }: SshLog
     "-o",
     "GlobalKnownHostsFile=none",
     "-o",
+    // A login only lacks a host key if that key is yet to be learned.
     `StrictHostKeyChecking=${hostKey === undefined ? "no" : "yes"}`,
     ...(key === undefined ? [] : ["-o", "IdentitiesOnly=yes", "-i", key]),
     "-p",

@@ -82,6 +82,7 @@ export function asWord(printed: string): string {
   return printed.replaceAll(/[^\w.-]/g, "_");
 }
 
+/** Returns a function that writes records as lines with these columns. A column whose value is `undefined` is left out. */
 function layout<R extends Readonly<Partial<Record<keyof R, string | undefined>>>>(
   ...columns: readonly (keyof R)[]
 ): (records: readonly R[]) => string {
