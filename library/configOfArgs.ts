@@ -60,8 +60,8 @@ export async function configOfArgs(
   });
   const isUnread = (key: SecretKey): boolean => secrets.unread.includes(key);
   // The configuration has nothing for an unread secret, so each is put back as an Output. A function in `apply` only runs on mocks, and in
-  // a preview the value stays unknown. `pki` can give three things: the key that encrypts Secrets, the CAs' keys, and the certificates for an
-  // etcd that the user manages.
+  // a preview the value stays unknown. `pki` can give three things: the key that encrypts Secrets, the CAs' keys, and the certificates for
+  // an etcd that the user manages.
   return {
     ...config,
     ...(isUnread("sshPrivateKey") &&

@@ -99,7 +99,7 @@ function unusedNetwork(settings: unknown): string {
   const used = subnets.map((subnet) => new Netmask(subnet)).filter(({ bitmask }) => bitmask >= 8);
   const isUnused = (network: string): boolean =>
     !text.includes(`${network}.`) && !used.some((subnet) => subnet.contains(`${network}.0.0`));
-  // The candidates are arbitrary ranges that sites rarely use.
+  // Placeholders only exist in a preview, so any unused range will do.
   return ["198.19", "100.126", "172.29", "192.18"].find(isUnused) ?? "192.19";
 }
 

@@ -155,7 +155,8 @@ export class ClusterLock {
       const answer = await this.ask();
       if (answer.state === "taken") return answer;
       if (answer.state === "held") latest = answer;
-      // The lock is unavailable. That is only returned at the deadline, because the other holder may be restarting the API.
+      // The API does not answer now, but the other holder may still be at work. So the caller only goes on without the lock at the
+      // deadline.
       else if (Date.now() >= deadline) return answer;
     }
     throw this.options.refusal(

@@ -36,8 +36,8 @@ export async function awaitLeftWork(
   const outOfService = new Map<string, string>();
   const busy = new Set<string>();
   const poll = async (host: LockHost): Promise<void> => {
-    // A host that does not answer keeps its last state. If it was busy, it is rebooting, and stays busy. If it has never answered, it may be
-    // dead, and must not delay its own repair.
+    // A host that does not answer keeps its last state. If it was busy, it is rebooting, and stays busy. If it has never answered, it may
+    // be dead, and must not delay its own repair.
     const lines = await ask(host).catch(() => undefined);
     if (lines === undefined) return;
     // The host prints `busy` while it still works, and `out HOST COMMAND` for each host that a command has left out of service.

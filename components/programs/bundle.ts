@@ -174,7 +174,11 @@ export function uploadRunner(): string {
   return compact(script("run-upload"));
 }
 
-/** Returns the program that starts a host's installed teardown. @param hasRegistries whether the program first removes registries' files. */
+/**
+ * Returns the program that starts the teardown which is installed on a host.
+ *
+ * @param hasRegistries adds the removal of the registries' files from a host whose preparation never began, and which so has no teardown.
+ */
 export function teardownProgram(hasRegistries = false): string {
   const registries = `${script("files")}${script("registry-files")}undo_early_registries\n`;
   return formatGuard() + compact((hasRegistries ? registries : "") + script("begin-teardown"));

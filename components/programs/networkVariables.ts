@@ -10,7 +10,9 @@ const ofAllNetworks = (...fields: readonly (keyof Footprint)[]): string[] =>
 const daemonName = ({ daemonSet }: NetworkDaemon): string =>
   `${daemonSet.namespace}/${daemonSet.name}`;
 
-/** The arrays for each script. pod-networks.sh works with a node's pod network, and former-network.sh finds the remains of an earlier one. */
+/**
+ * The arrays for each script. pod-networks.sh works with a node's pod network, and former-network.sh finds the remains of an earlier one.
+ */
 const arraysByScript: Readonly<Record<string, Readonly<Record<string, readonly string[]>>>> = {
   "pod-networks": {
     NETWORK_DAEMONS: networkDaemons.map(daemonName),

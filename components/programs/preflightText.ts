@@ -47,8 +47,8 @@ export function preflightText(
     parameters["ADOPT"] === undefined ? withoutAdoption : adoptionFiles.map(read).join(""),
     ...preflightFiles.map(read),
   ].join("");
-  // A script declares an optional parameter as "${NAME:=}", so such a parameter is empty if it is missing. The value of any other variable is
-  // unknown, because the script may set it.
+  // A script declares an optional parameter as "${NAME:=}", so such a parameter is empty if it is missing. The value of any other variable
+  // is unknown, because the script may set it.
   const valueOf = (name: string): unknown =>
     parameters[name] ?? (whole.includes(`"\${${name}:=}"`) ? "" : undefined);
   return withoutUnused(

@@ -39,9 +39,9 @@ export function standardInputStep(step: Step, user: string): string {
 }
 
 /**
- * Returns the command and the standard input that run a step outside Pulumi. Most steps run from the scripts that are installed on the host.
- * A step whose definition has `program` is sent as a whole on standard input, and so works whichever release has prepared the host. The
- * output begins with the line that `ownOutput` looks for, unless `isMarked` is false, as for output that the user reads.
+ * Returns the command and the standard input that run a step outside Pulumi. Most steps run from the scripts that are installed on the
+ * host. A step whose definition has `program` is sent as a whole on standard input, and so works whichever release has prepared the host.
+ * The output begins with the line that `ownOutput` looks for, unless `isMarked` is false, as for output that the user reads.
  */
 export function stepCall<S extends Step>(
   host: { readonly name: string; readonly user: string },
@@ -51,8 +51,8 @@ export function stepCall<S extends Step>(
 ): { readonly command: string; readonly input: string } {
   const { program } = steps[step];
   const parameters = stepInput(step, { ...values, HOST_NAME: host.name });
-  // `formatGuard` is a line of bash that refuses a host which a later release has prepared. The installed `run` evaluates its whole input, so
-  // that line works with the scripts of any release.
+  // `formatGuard` is a line of bash that refuses a host which a later release has prepared. The installed `run` evaluates its whole input,
+  // so that line works with the scripts of any release.
   if (program === undefined)
     return { command: installedStep(step, host.user), input: parameters + formatGuard() };
   // A program of the kind `role` has all scripts of a role. In other locales than C, bash is slow with such long texts.

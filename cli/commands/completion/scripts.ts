@@ -68,7 +68,8 @@ function bash(program: Command): string {
       ]),
     ]),
   ];
-  // The first command is `kubeadm-ha` itself. In the script, `${"${x}"}` writes the shell's `${x}`, which TypeScript would otherwise expand.
+  // The first command is `kubeadm-ha` itself. In the script, `${"${x}"}` writes the shell's `${x}`, which TypeScript would otherwise
+  // expand.
   const commandPatterns = commands.slice(1).map((command) => shellQuote(fullCommandName(command)));
   return String.raw`_kubeadm_ha_stacks() {
   # compgen runs what it finds in its words, so only names that Pulumi accepts are passed on.
@@ -110,8 +111,8 @@ complete -o default -F _kubeadm_ha kubeadm-ha
 }
 
 /**
- * Generates the script for fish: a line `complete` for each subcommand, list of arguments and option. In such a line, `-n` is the condition,
- * `-a` the words to offer, and `-d` their description. `-f` offers no files, `-r` demands a value, and `-x` does both.
+ * Generates the script for fish: a line `complete` for each subcommand, list of arguments and option. In such a line, `-n` is the
+ * condition, `-a` the words to offer, and `-d` their description. `-f` offers no files, `-r` demands a value, and `-x` does both.
  */
 function fish(program: Command): string {
   const quote = (text: string): string => `'${text.replace(/['\\]/g, "\\$&")}'`;

@@ -75,9 +75,11 @@ export function hostAnswerIn(printed: string, secrets: readonly string[]): HostA
 export function withoutSecrets(diff: string, secrets: readonly string[]): string {
   const redact = redactor(secrets);
   const lines = diff
-    // The rules for settings such as `password: x` match at the beginning of a line, so each line is redacted without its leading +, - or space.
+    // The rules for settings such as `password: x` match at the beginning of a line, so each line is redacted without its leading +, - or
+    // space.
     .replace(/(?<=^.).+/gm, (line) => redact(line))
-    // Every `value:` of a container's variable is hidden. The variable's name, which would show a secret, is in a line that the diff may lack.
+    // Every `value:` of a container's variable is hidden. The variable's name, which would show a secret, is in a line that the diff may
+    // lack.
     .replace(/^(.\s*(?:- )?value: ).*/gm, "$1[redacted]");
   // A private key spans several lines, so the whole text is redacted once more.
   return redact(lines);

@@ -45,8 +45,8 @@ export function watchValues(spec: Spec, node: string, seconds: number): Values<"
 }
 
 /**
- * Evaluates the step's lines `KIND BEGIN END ok|failed`, one for each attempt. The fault is taken to begin with the single replica's longest
- * outage, so the clocks of different hosts need not agree.
+ * Evaluates the step's lines `KIND BEGIN END ok|failed`, one for each attempt. The fault is taken to begin with the single replica's
+ * longest outage, so the clocks of different hosts need not agree.
  */
 export function costsIn(printed: string): ApplicationCosts {
   const attempts = [...printed.matchAll(/^(\w+) (\d+) (\d+) (ok|failed)$/gm)].map(

@@ -38,8 +38,8 @@ export type Fault = keyof typeof faults;
 export interface PlannedFault {
   readonly host: string;
   /**
-   * The parameters of the step `begin-drill`. `TARGET` is the service or static pod that is stopped or killed. `PEERS` has the addresses from
-   * which the actions `isolate` and `remove` disconnect the host. `remove` also cuts off the host's pods, as a loss of power would.
+   * The parameters of the step `begin-drill`. `TARGET` is the service or static pod that is stopped or killed. `PEERS` has the addresses
+   * from which the actions `isolate` and `remove` disconnect the host. `remove` also cuts off the host's pods, as a loss of power would.
    */
   readonly parameters: Pick<Values<"begin-drill">, "ACTION" | "TARGET" | "PEERS">;
   /** After how many seconds the host ends the fault. */

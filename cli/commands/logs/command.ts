@@ -54,8 +54,7 @@ async function run(name: string, log: string, options: StackOptions & LogOptions
   if (exitCode === exitCodes.noConnection) throw new Failure(`${name}: no connection by SSH`);
   if (exitCode === exitCodes.timeIsOver)
     throw new Failure(`${name}: a log is followed for one hour`);
-  // For any other error, the host has already printed the reason.
-  // The end of the reader, as after `| head`, is no error.
+  // A reader that has left, as after `| head`, is no error. For any other failure, the host has already printed the reason.
   if (exitCode !== 0 && exitCode !== exitCodes.notRead) process.exitCode = 1;
 }
 

@@ -192,8 +192,8 @@ class Round {
     if (plan.updates > 0) print(`${name}: installing package updates: ${plan.updates}`);
     if (!plan.reboot && restarts.length > 0) print(`${name}: restarting ${restarts.join(", ")}`);
     try {
-      // This step takes the host out of service, installs the updates, and then reboots or restarts the outdated services. With `REBOOT: "no"`,
-      // the host still reboots if it needs to. The step prints something only if the host reboots.
+      // This step takes the host out of service, installs the updates, and then reboots or restarts the outdated services. With
+      // `REBOOT: "no"`, the host still reboots if it needs to. The step prints something only if the host reboots.
       const beginning = hosts.run(name, "begin-maintenance", {
         ...maintenanceParametersOf(spec, host),
         ...existingEtcdParameters(spec),
@@ -241,7 +241,8 @@ class Round {
     const { name } = host;
     const deadline = Date.now() + wait.limit;
     for (;;) {
-      // The step prints nothing but warnings once the host works. Any other output, such as `rebooting` or ssh's error, is a reason to wait.
+      // The step prints nothing but warnings once the host works. Any other output, such as `rebooting` or ssh's error, is a reason to
+      // wait.
       const output = await hosts
         .run(name, "verify-host", maintenanceParametersOf(spec, host))
         .catch(unreachableReasonOf);

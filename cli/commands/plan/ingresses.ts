@@ -129,7 +129,7 @@ function findingsOfIngress(
 /** Whether a rule refuses this annotation. The cluster's admission policy must come to the same result. */
 function refuses(rule: AnnotationRule, ingress: Ingress, key: string, value: string): boolean {
   const { defaultBackend, rules = [] } = ingress.spec;
-  // A rule with `onlyWith` applies only to the Ingresses that have this feature. A rule of an Ingress without a host matches any host.
+  // A rule with `onlyWith` applies only to the Ingresses that have this feature. `any-host` means a host that is missing or a wildcard.
   const has = {
     "default-backend": defaultBackend !== undefined,
     "any-host": rules.some(({ host = "*" }) => host.startsWith("*")),

@@ -29,8 +29,8 @@ export interface LiveAnswers {
   /** The objects that are newer than the snapshot. Only there if the run restores a snapshot. */
   readonly restore?: RestorePreview | undefined;
   /**
-   * The Ingresses that Traefik would treat differently than ingress-nginx does. Only there if Traefik serves their class `nginx`: always with
-   * `ingress.nginxClass: beside`, and with `ingress.nginxClass: instead` only if the run changes Traefik.
+   * The Ingresses that Traefik would treat differently than ingress-nginx does. Only there if Traefik serves their class `nginx`: always
+   * with `ingress.nginxClass: beside`, and with `ingress.nginxClass: instead` only if the run changes Traefik.
    */
   readonly ingresses?: readonly IngressFinding[] | undefined;
   /** The packages, images and archives that the hosts cannot get (gaps). Only there if the run downloads from a mirror, or rolls back. */
@@ -47,8 +47,8 @@ export async function answersFor(
   run: WrittenPlan["run"],
   options: StackOptions,
 ): Promise<LiveAnswers> {
-  // The first call of `connect` reads the stack, and later calls share the result. A stack may have several clusters: `run.component` is the
-  // name of the Pulumi component that this plan is about.
+  // The first call of `connect` reads the stack, and later calls share the result. A stack may have several clusters: `run.component` is
+  // the name of the Pulumi component that this plan is about.
   let connected: Promise<Connected> | undefined;
   const connect = (): Promise<Connected> =>
     (connected ??= readStack({ ...options, cluster: run.component }).then((stack) => ({
@@ -112,7 +112,8 @@ async function askAboutTurns(
       { nodes: [node], kind, kubelet },
     ]),
   );
-  // The cluster is asked twice, because the nodes that stay (`rules.turns`) and the nodes that leave (`rules.removal`) have different rules.
+  // The cluster is asked twice, because the nodes that stay (`rules.turns`) and the nodes that leave (`rules.removal`) have different
+  // rules.
   const updates =
     turns.size === 0
       ? nothing

@@ -1,6 +1,6 @@
-// Runs `pulumi preview` for `kubeadm-ha plan`. The user's Pulumi program writes its plans into a temporary file that an environment variable
-// names, and Pulumi prints what its engine would do. Both are needed: only the program knows the clusters' settings, and only the engine
-// knows which resources the program no longer creates.
+// Runs `pulumi preview` for `kubeadm-ha plan`. The user's Pulumi program writes its plans into a temporary file that an environment
+// variable names, and Pulumi prints what its engine would do. Both are needed: only the program knows the clusters' settings, and only the
+// engine knows which resources the program no longer creates.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

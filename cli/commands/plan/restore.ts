@@ -70,8 +70,8 @@ const storedNames = new Map([
  * @param path the key without its prefix, such as `secrets/shop/db`. A custom resource's key begins with its group, which has a dot.
  */
 function objectAt(path: string): { resource: string; name: string } {
-  // The pattern takes an optional group, the resource, and the rest as the name: `example.com/widgets/shop/w` gives `widgets.example.com` and
-  // `shop/w`. Kubernetes' own `services/specs` and `services/endpoints` are the only resources with two parts.
+  // The pattern takes an optional group, the resource, and the rest as the name: `example.com/widgets/shop/w` gives `widgets.example.com`
+  // and `shop/w`. Kubernetes' own `services/specs` and `services/endpoints` are the only resources with two parts.
   const [, group, stored = path, name = ""] =
     /^(?:([^/]*\.[^/]*)\/)?((?<!\/)services\/[^/]+|[^/]+)\/(.*)$/.exec(path) ?? [];
   return { resource: group ? `${stored}.${group}` : (storedNames.get(stored) ?? stored), name };

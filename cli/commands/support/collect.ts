@@ -114,7 +114,8 @@ export function hostParameters({ role, host }: HostEntry, spec: Spec): Values<"d
     etcd: hasEtcd(role, spec),
   };
   const parts = Object.entries(has).flatMap(([part, isThere]) => (isThere ? [part] : []));
-  // Each line is `NAME journal OPTION...` or `NAME files PATTERN...`. A log that has both gets a second name, so that neither is overwritten.
+  // Each line is `NAME journal OPTION...` or `NAME files PATTERN...`. A log that has both gets a second name, so that neither is
+  // overwritten.
   const logs = [...logsOf(role, spec)].flatMap(([name, { journal, files }]) => [
     ...(journal ? [`${name} journal ${journal.join(" ")}`] : []),
     ...(files ? [`${name}${journal ? "-files" : ""} files ${files.join(" ")}`] : []),

@@ -117,7 +117,9 @@ export function releaseDownloads(
   };
 }
 
-/** The versions of the worker pools that stay at an older kubelet (`kubeletVersion`). A new worker of such a pool downloads that version. */
+/**
+ * The versions of the worker pools that stay at an older kubelet (`kubeletVersion`). A new worker of such a pool downloads that version.
+ */
 function heldVersionsOf(spec: Spec): string[] {
   return [...new Set(heldPoolsOf(spec).map(({ kubeletVersion }) => kubeletVersion))];
 }

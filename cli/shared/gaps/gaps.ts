@@ -241,7 +241,8 @@ function packageFindings(lines: readonly string[], { mirror: { apt } }: Spec): D
     const problem = `apt cannot use ${source}${key}: ${complaint}`;
     // If apt cannot use the mirror, only that is reported, because it explains the other findings.
     if (apt && findings.length > 0) return [{ kind: "package", problem }];
-    // A complaint that has caused no finding only matters for a mirror. Without a mirror, a host may have sources that the run does not need.
+    // A complaint that has caused no finding only matters for a mirror. Without a mirror, a host may have sources that the run does not
+    // need.
     if (apt || findings.length > 0) doubts.push(problem);
   }
   return [...findings, ...doubts.map(unchecked)];

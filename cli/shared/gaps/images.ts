@@ -72,7 +72,7 @@ export class ImageCheck {
    */
   async ofServers(getsTokens: boolean): Promise<DownloadFinding[]> {
     const { mirror, registries } = this.sources;
-    // `mirror.images` may have two possible APIs, and the last is the one that containerd would take.
+    // A path in `mirror.images` allows two APIs, `/PATH/v2` and `/v2/PATH`. Only the last is checked here.
     const mirrors = [
       ...defaultMirrorApis(mirror.images).slice(-1),
       ...registries.flatMap((entry) => entry.mirrors?.map(registryApiOf) ?? []),
@@ -191,7 +191,8 @@ export class ImageCheck {
 
   /** Checks that a server answers and accepts the login. Each server is asked only once. */
   private ofServer(api: string): Promise<ImageFinding | undefined> {
-    // A mirror's project, which follows `/v2`, is cut off. The map keeps promises, so that checks which run at the same time share one request.
+    // A mirror's project, which follows `/v2`, is cut off. The map keeps promises, so that checks which run at the same time share one
+    // request.
     const root = api.replace(/^(\w+:\/\/.+?\/v2)\/.*$/, "$1");
     const finding = this.servers.get(root) ?? this.tryServer(root);
     this.servers.set(root, finding);

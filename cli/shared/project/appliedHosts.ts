@@ -33,8 +33,8 @@ const optionalSteps = [
 
 /** Returns the hosts that a run has prepared, by name. Changes of the settings that no run has applied do not count. */
 export function appliedHosts({ component, resources }: ClusterState): Map<string, AppliedHost> {
-  // A step is a resource of the type Command, called COMPONENT-HOST-STEP, with its parameters in `stdin`. A host in maintenance has Commands
-  // that never ran. Such a Command has no input `create`.
+  // A step is a resource of the type Command, called COMPONENT-HOST-STEP, with its parameters in `stdin`. A host in maintenance has
+  // Commands that never ran. Such a Command has no input `create`.
   const stdinByResource = new Map(
     resources
       .filter(({ type, inputs }) => type === "command:remote:Command" && "create" in inputs)
@@ -50,8 +50,8 @@ export function appliedHosts({ component, resources }: ClusterState): Map<string
     const hasBalancer = stepParameter(stdin, "HAS_LOAD_BALANCER") === "yes";
     const needed = [...requiredSteps[role], ...(hasBalancer ? ["configure"] : [])];
     const steps = [...new Set(["prepare", ...needed, ...optionalSteps])].filter(hasRun);
-    // On an etcd host, every step has a baseline. A node's `join` has none of its own: it writes the baseline of `update`, which therefore only
-    // exists after the join.
+    // On an etcd host, every step has a baseline. A node's `join` has none of its own: it writes the baseline of `update`, which therefore
+    // only exists after the join.
     const hasBaseline = (step: string): boolean =>
       role === "etcd" || (step !== "join" && (step !== "update" || hasRun("join")));
     hosts.set(host, {

@@ -18,8 +18,9 @@ interface ConfigValue {
 }
 
 /**
- * Reads a stack's configuration as Pulumi passes it to the user's Pulumi program, and the text of the stack file. The file may be missing if
- * that program has the settings in its code. As a side effect, relative paths in the settings start at the program's directory from now on.
+ * Reads a stack's configuration as Pulumi passes it to the user's Pulumi program, and the text of the stack file. The file may be missing
+ * if that program has the settings in its code. As a side effect, relative paths in the settings start at the program's directory from now
+ * on.
  *
  * @param selected Pulumi's options that choose the stack.
  * @param configFile the stack file. Default: the file that Pulumi would take.

@@ -131,13 +131,14 @@ interface SyntaxFault {
 /** Finds the first piece of valid YAML that Go's library, and so Pulumi, refuses. Only mistakes that people are likely to make count. */
 function goSyntaxFault(text: string): SyntaxFault | undefined {
   let offset = 0;
-  // `brackets` is the depth inside [ ] and { }. `isScalar` says that this token is the text of a value without quotes. `isAfterComment` says
-  // that the last token other than white space was a comment on a line of its own.
+  // `brackets` is the depth inside [ ] and { }. `isScalar` says that this token is the text of a value without quotes. `isAfterComment`
+  // says that the last token other than white space was a comment on a line of its own.
   let brackets = 0;
   let isScalar = false;
   let isAfterComment = false;
   for (const token of new Lexer().lex(text)) {
-    // The lexer announces a value without quotes by a token of the type `scalar`. The text that follows has no type, whatever it looks like.
+    // The lexer announces a value without quotes by a token of the type `scalar`. The text that follows has no type, whatever it looks
+    // like.
     const type: ReturnType<typeof CST.tokenType> = isScalar ? null : CST.tokenType(token);
     if (isScalar && brackets > 0 && /^:|\?/.test(token)) {
       const what = "a value inside [ ] or { } that has a `?`, or begins with `:`";

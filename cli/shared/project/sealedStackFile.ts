@@ -60,8 +60,8 @@ export function sealedStackFile(
       },
       Object.fromEntries(texts),
     ),
-    // The contents of an "unread" secret are not validated. A secret is unread if it is encrypted as a whole. If its entries are encrypted one
-    // by one, as in `secretFiles`, their names can still be checked. `pki` is unread even then, because its checks need the contents.
+    // The contents of an "unread" secret are not validated. A secret is unread if it is encrypted as a whole. If its entries are encrypted
+    // one by one, as in `secretFiles`, their names can still be checked. `pki` is unread even then, because its checks need the contents.
     unreadSecrets: secretKeys.filter((key) =>
       key === "pki" ? encryptedKeys.has(key) : isSecret(written.get(key)),
     ),

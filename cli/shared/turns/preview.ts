@@ -16,7 +16,7 @@ export interface TurnQuestion extends Partial<Pick<Rollout, "leaving" | "lost" |
   readonly turns: readonly {
     readonly nodes: readonly string[];
     readonly kind: TurnKind;
-    /** The limits that the node's kubelet has after the turn, if they change. */
+    /** The kubelet's new limits for the pods that it admits, such as `maxPods`, if the turn changes them. */
     readonly kubelet?: KubeletLimits | undefined;
     /** The host may go down after its drain. */
     readonly reboots?: boolean;
