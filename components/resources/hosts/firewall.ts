@@ -67,7 +67,7 @@ export function dismissFormerHosts(
     });
   };
   const withFirewall = machines.filter(({ args }) => hasFirewall(args.config.spec));
-  return inBatches(withFirewall, dismiss, (dismissed) => dismissed);
+  return inBatches(withFirewall, dismiss, (command) => command);
 }
 
 /** Returns the machines that are new or have a new address, if the other hosts have a firewall that must admit them first. */

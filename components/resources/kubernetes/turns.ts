@@ -83,13 +83,13 @@ export class Turns {
 
     // A turn is left over if an earlier run has begun it and not ended it. It is called off if its node is repaired or in maintenance.
     const isLeftOver = !isPlanned && !hasEnded;
-    const isCalledOff = !isPlanned && (this.repaired.has(node.name) || node.mode === "maintenance");
+    const skipsWait = !isPlanned && (this.repaired.has(node.name) || node.mode === "maintenance");
     return runStep(site, "end-turn", {
       resource: `end-${key}`,
       parameters: {
         ...shared,
         KIND: isLeftOver ? (lastBeginning?.KIND as TurnKind) : kind,
-        TURN_BEGUN: isCalledOff ? "no" : begin.stdout.apply(hasBegun),
+        TURN_BEGUN: skipsWait ? "no" : begin.stdout.apply(hasBegun),
         AFTER_NODE,
       },
       ...this.optionsOf(number, !hasEnded, [disturbingStep]),
