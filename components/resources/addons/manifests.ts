@@ -35,11 +35,13 @@ export function applyManifests(
 ): remote.Command | undefined {
   const { name, spec, state, config } = cluster;
   const first = cluster.first.host;
+  // The state has the component `manifests`, which is created below, if an earlier run had metrics-server or an add-on.
   if (!spec.metricsServer && config.addons.length === 0 && !state.has("manifests"))
     return undefined;
   const parent = new Part("Manifests", `${name}-manifests`, {}, { parent: cluster.parent });
   const wanted = summariesOf(config);
-  // The delivery is the text with the manifests that send.ts copies to the host. A new step gets all add-ons, an update only the due ones.
+  // The delivery is the text with the manifests, which a hook of send.ts copies to the host right before the step. A new or replaced step
+  // gets all add-ons. An update only gets the changed ones, unless `allBecause` has a reason for all, such as a restore.
   const buildDelivery = (isNew: boolean): string => {
     const { addons, allBecause } = dueAddons(state, spec, wanted);
     return deliveryOf(config.addons, {
@@ -50,6 +52,7 @@ export function applyManifests(
       formerMetrics: state.applied("apply-manifests")?.METRICS_SERVER ?? "",
     });
   };
+  // `forCluster` names the Command after the cluster, so that another control plane node can take the step over.
   const applied = runStep(first.forCluster, "apply-manifests", {
     parameters: manifestParameters(spec, wanted, (nodes) => metricsServer(cluster, nodes, parent)),
     parent,
@@ -62,8 +65,8 @@ export function applyManifests(
     runsAgainFor: { RESTORED: cluster.restoreId, KUBERNETES_VERSION: spec.kubernetes.version },
   });
 
-  // The step's input is secret, so these components show the changes in a preview. They depend on the step, so after a failure of the
-  // step the next preview still shows the changes.
+  // The step's input is secret, so a preview cannot show its changes. Instead, an empty component for each add-on has the add-on's objects
+  // as its inputs. These components depend on the step, so after a failure of the step the next preview still shows the changes.
   const showInPreview = (type: string, suffix: string, shown: pulumi.Inputs): void => {
     new Part(type, `${name}-${suffix}`, shown, { parent, dependsOn: [applied], protect: false });
   };
@@ -96,6 +99,7 @@ function metricsServer(
   parent: pulumi.Resource,
 ): pulumi.Output<string> {
   const certificates = new Certificates({ parent, prefix, isDeletable: true });
+  // The suffix changes with the front proxy's CA, and resources with new names are new keys and certificates.
   const suffix = certificateSuffix(keysInUse(pki.keys, "front-proxy-ca").signer);
   const ca = certificates.authority(`metrics-server-ca${suffix}`, "metrics-server-ca");
   const leaf = certificates.leaf(`metrics-server${suffix}`, ca, {

@@ -41,8 +41,8 @@ export function requireSshForAddons(state: StackState, config: ClusterConfig): v
 }
 
 /**
- * Returns the hooks that send the manifests right before the step `apply-manifests` runs. Pulumi calls another hook for a new step than
- * for an update, which tells `--replace` from a change.
+ * Returns the hooks that send the manifests right before the step `apply-manifests` runs. Pulumi calls `beforeCreate` for a new or replaced
+ * step, which needs all manifests, and `beforeUpdate` for a step with changed inputs, which needs only the changes.
  *
  * @param cluster the name of the cluster's component.
  * @param delivery builds what is sent. `isNew` is true for the step's first run, and for `pulumi up --replace`.
@@ -64,10 +64,12 @@ export function sendingHooks(
 async function send(config: ClusterConfig, host: string, delivery: string): Promise<void> {
   const key = config.sshPrivateKey && (await settle(config.sshPrivateKey)).known?.value;
   const command = `${asRoot("apply-manifests", loginOf(config, host).user)} bash -s`;
+  // `StackAccess` builds the arguments of `ssh`. They may name temporary files, which `remove` deletes.
   const access = new StackAccess(config, key);
   await new Promise<void>((resolve, reject) => {
     const child = execFile("ssh", [...access.arguments(host), command], (error, _, stderr) => {
       if (error === null) return resolve();
+      // If `ssh` cannot work on this machine at all, that explains more than the output does.
       const { problem, fix } = sshClientFault() ?? {
         problem: printableLine(stderr.trim()) || "no answer",
         fix: `see that \`kubeadm-ha ssh ${host}\` works`,
@@ -75,6 +77,7 @@ async function send(config: ClusterConfig, host: string, delivery: string): Prom
       const text = `${host}: the add-ons' manifests cannot be sent, and no add-on was changed: ${problem}`;
       reject(new Error(failureText(text, `${fix}, then run \`pulumi up\` again`)));
     });
+    // A write fails if `ssh` has ended early. The callback above reports that, so the stream's own error is ignored.
     child.stdin?.on("error", () => undefined).end(`${receivingScript}\n${delivery}\n`);
   }).finally(() => access.remove());
 }

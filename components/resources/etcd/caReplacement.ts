@@ -1,5 +1,5 @@
-// Replaces the CA of an external etcd whose CA key is lost. The hosts do not have a key that the stack has generated, so
-// this is needed when a new stack takes a cluster over after the loss of Pulumi's state.
+// Replaces the CA of an external etcd whose CA key is lost. The stack never copies that key to a host. So when Pulumi's state is lost, and
+// a new stack takes the cluster over, the new stack has to generate another CA.
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
@@ -43,7 +43,8 @@ export interface CaReplacementArgs {
  */
 export function replaceEtcdCa(args: CaReplacementArgs): remote.Command | undefined {
   const { authority, pki, state, parent } = args;
-  // The replacement is due if a takeover has had to generate the CA, and has not got as far as etcd's first ordinary step.
+  // The replacement is due if a takeover has had to generate the CA (only a generated CA has a `resource`), and has not got as far as
+  // `etcd-check-members`, which follows the replacement.
   const isDue =
     args.isAdopted && authority.resource !== undefined && !state.has("etcd-check-members");
   // The steps stay in the state, so that the next run has nothing to delete. They do nothing on a host that has the new CA.
@@ -55,6 +56,7 @@ export function replaceEtcdCa(args: CaReplacementArgs): remote.Command | undefin
     parent,
     // The first step waits for the preparation of all hosts, so that a failure there ends the run before any certificate has changed.
     dependsOn: last ? [last] : [...hosts.map(({ prepared }) => prepared), ...args.endpointReady],
+    // After the replacement, new parameters (the Command's `stdin`) must not run these steps again.
     ...(!isDue && { options: { ignoreChanges: ["stdin"] } }),
   });
   const commonParameters = (host: Host) =>

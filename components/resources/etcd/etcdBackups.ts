@@ -32,12 +32,13 @@ export function scheduleBackups(
   if (etcd.topology === "existing") return [];
   const scheduled: remote.Command[] = [];
   for (const [position, { host, joined }] of members.entries()) {
+    // The calendar is the systemd timer's schedule, which depends on the member's position. It is empty if backups are off.
     const calendar = backup.enabled ? backupCalendar(backup.intervalHours, position) : "";
     const step = runStep(host, "schedule-backups", {
       parameters: { ADDRESS: host.address, CALENDAR: calendar },
       parent,
-      // The repository's address and password are installed with the certificates, so they are no parameters here.
-      // After a restore, the newest backup is as old as the restored snapshot.
+      // The host has got the repository's address and password with its certificates, so the step only has to run again for a new address.
+      // It also runs again after a restore, because the newest backup is then as old as the restored snapshot.
       runsAgainFor: { REPOSITORY: backup.repository ?? "", RESTORED: restoreId(restore) },
       // The steps run one after the other, because the first step creates the repository.
       dependsOn: [joined, scheduled.at(-1)],
@@ -46,6 +47,7 @@ export function scheduleBackups(
     scheduled.push(step);
   }
   const hosts = members.map(({ host }) => host);
+  // The check runs on the first host that is not in maintenance, and runs again after each smoke test.
   const first = hosts.find(({ mode }) => mode === "normal");
   if (!backup.enabled || first === undefined) return scheduled;
   const checked = runStep(first.forCluster, "check-backups", {

@@ -47,6 +47,7 @@ export class EtcdPki extends pulumi.ComponentResource {
       name: string,
       leafArgs: Omit<LeafArgs, "validityHours" | "earlyRenewalHours">,
     ): Leaf =>
+      // The suffix changes with the CA, so a rotation of the CA creates new resources, and with them new certificates.
       certificates.leaf(name + trust.signer.suffix, trust.signer, {
         ...leafArgs,
         validityHours,
@@ -62,6 +63,7 @@ export class EtcdPki extends pulumi.ComponentResource {
           // A member is a client too: of its peers, and of itself for the gateway and for health checks.
           use: "both",
         } as const;
+        // The server certificate also has the user's `serverNames`, each as a DNS name or as an IP address.
         const server = {
           ...member,
           dnsNames: [

@@ -45,9 +45,11 @@ export function prepareRestore(
   { parent, after, state }: RestoreOptions,
 ): PreparedRestore | undefined {
   if (restore === undefined) return undefined;
+  // The hosts in maintenance take no part.
   const available = members.filter(({ host }) => host.mode === "normal");
   const member =
     available.find(({ host }) => host.name === restore.host) ?? firstAvailable(members);
+  // The id is a digest of `restore.reason`. The steps have it as a parameter, so they run once for each restore.
   const id = restoreId(restore);
   const memberLines = hostLines(members.map(({ host }) => host));
   const others = available.filter((other) => other !== member).map(({ host }) => host);
@@ -56,8 +58,10 @@ export function prepareRestore(
   const accepted = acceptedSource(state);
   const isAccepted = accepted.RESTORE === id;
   const inspections = inspectData(others, isAccepted, { parent, after: ready, state });
-  // Once the source is accepted, the parameter stays as it is, or the step would run again in the middle of the restore.
+  // `fetch-snapshot` compares the source with what the other members have reported. Once the source is accepted, that parameter stays as it
+  // is, or the step would run again in the middle of the restore.
   const inspected = isAccepted ? accepted.INSPECTED : joinedOutputOf(inspections);
+  // The Command runs on the member's host, but is named after the cluster.
   const fetched = runStep({ resourceName: name, target: member.host.target }, "fetch-snapshot", {
     parameters: {
       MEMBERS: memberLines,
@@ -91,6 +95,7 @@ function inspectData(
   const inspections: remote.Command[] = [];
   for (const host of hosts) {
     const lastAttempt = state.registered(`${host.name}-inspect-etcd-data`)?.ATTEMPT;
+    // A higher number makes Pulumi run the step again. After the acceptance the number stays, and a host without a number gets no step.
     const attempt = isAccepted ? lastAttempt : String(Number(lastAttempt ?? 0) + 1);
     if (attempt === undefined) continue;
     inspections.push(

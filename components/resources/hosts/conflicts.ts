@@ -31,7 +31,8 @@ const routeLine = /^(route|no-route) ([\d.]+(?:\/\d+)?)$/;
  * An error thrown here would last forever, because the first preflights' outputs stay in the state. Pulumi does not store a failed
  * Command, so the next run repeats a failed recheck.
  *
- * @returns the lines of the recheck's parameter `SUSPECTED`, by the name of the host.
+ * @returns the lines of the recheck's parameter `SUSPECTED`, by the name of the host. For example, `hostname node w1` says that w1 has
+ *   this host's hostname `node` too, and `peer 10.0.2.5 w2` says that this host has no route to w2.
  */
 export function suspectedConflicts(hosts: readonly CheckedHost[]): ReadonlyMap<string, string> {
   const conflicts = new Map<string, string>();
@@ -57,7 +58,9 @@ function identityLinesIn(printed: string): string[] {
 function missingRoutes(host: Peer, all: readonly Peer[]): string[] {
   const routes = networksOf(host, "route");
   const blocked = networksOf(host, "no-route");
+  // A host that prints neither kind of line has a default route, and reaches everybody.
   if (routes.length + blocked.length === 0) return [];
+  // `&` gives a signed number in JavaScript, and `>>> 0` makes it unsigned like `netLong`.
   const contains = (networks: readonly Netmask[], number: number): boolean =>
     networks.some(({ maskLong, netLong }) => (number & maskLong) >>> 0 === netLong);
   return all

@@ -1,6 +1,11 @@
-// The steps of the setting `firewall` (docs/develop/design.md#the-firewall). Each host's firewall admits the other hosts by address. So a
-// run admits new hosts at its beginning, and dismisses removed hosts at its end. When the setting goes, the step `prepare` removes the
-// rules.
+// The steps of the setting `firewall` (docs/develop/design.md#the-firewall). Each host's firewall admits the other hosts by address. When
+// the setting goes, the step `prepare` removes the rules.
+//
+// One script, `configure-firewall`, runs as three Commands. The state knows each Command by the name on the left:
+//
+//   <host>-firewall        early in a run, loads the rules and admits new hosts
+//   <host>-admit-hosts     does the same on a host that this run removes
+//   <host>-dismiss-hosts   at the end of a run, stops admitting the removed hosts
 import type { remote } from "@pulumi/command";
 
 import type { ClusterConfig } from "../../../config/clusterConfig";
@@ -22,6 +27,7 @@ export function configureFirewall(
   if (!hasFirewall(args.config.spec)) return undefined;
   return runStep(machine, "configure-firewall", {
     parameters: firewallParameters(args, args.config),
+    // This also records the host's address in the state, where `awaitingAdmission` reads it in the next run.
     runsAgainFor: { ADDRESS: machine.address },
     parent: machine,
     dependsOn,
@@ -36,8 +42,10 @@ export function admitOnRemovedHosts(
 ): remote.Command[] {
   const HOSTS = hostsOf(config.spec).flatMap(addressesOf).toSorted().join(" ");
   return removedHostsOf(state, config).flatMap((host) => {
+    // A removed host keeps the rules that it got last. Without such rules, it has no firewall.
     const RULES = state.applied(`${host.name}-firewall`)?.RULES;
     if (RULES === undefined) return [];
+    // The stack file no longer has the host's SSH login, so `siteOfRemoved` takes the login of `<host>-firewall` from the state.
     return runStep(siteOfRemoved(host, "firewall", state, config), "configure-firewall", {
       resource: "admit-hosts",
       parameters: { RULES, HOSTS },
@@ -60,13 +68,15 @@ export function dismissFormerHosts(
     return runStep(machine, "configure-firewall", {
       resource: "dismiss-hosts",
       parameters: { ...firewallParameters(args, args.config), DISMISS: "yes" },
-      // A failed run may have admitted a host that the user has since taken out of the stack file again.
+      // A failed run may have admitted a host that the user has since taken out of the stack file again. The parameters are then the same
+      // as before that run. So the step also runs again for the cluster's number in `repeats`, which grows after such a revert.
       runsAgainFor: { CLUSTER_REPEATED: args.config.repeats?.[clusterPart]?.toString() },
       parent: machine,
       dependsOn,
     });
   };
   const withFirewall = machines.filter(({ args }) => hasFirewall(args.config.spec));
+  // This is `withFirewall.map(dismiss)` in batches, which saves memory in a preview. The last argument picks the resource to wait for.
   return inBatches(withFirewall, dismiss, (command) => command);
 }
 
@@ -74,6 +84,7 @@ export function dismissFormerHosts(
 export function awaitingAdmission(machines: readonly Machine[], state: StackState): Set<Machine> {
   const admittedAddressOf = (name: string): string | undefined =>
     state.applied(`${name}-firewall`)?.ADDRESS;
+  // No host has a firewall yet, so nobody has to wait.
   if (state.hosts.every(({ name }) => admittedAddressOf(name) === undefined)) return new Set();
   return new Set(machines.filter(({ name, address }) => admittedAddressOf(name) !== address));
 }

@@ -61,9 +61,11 @@ export class Host {
       { step, parameters, program, acceptsUpload, wasUploaded, claim },
       {
         parent,
+        // The step for registries already waits for the protection.
         dependsOn: [...dependsOn, ...(registries === undefined ? protection : [registries])],
       },
     );
+    // The firewall and the monitoring are optional. `this.prepared` is the last of the three steps that the host has.
     const withFirewall = configureFirewall(machine, [prepared]) ?? prepared;
     this.prepared =
       configureMonitoring(machine, teardown, { dependsOn: [withFirewall] }) ?? withFirewall;
@@ -80,7 +82,7 @@ export class Host {
     return `${machineIdIn(results[this.name] ?? "")}/${this.address}/${this.target.generation}`;
   }
 
-  /** The site of a step for the whole cluster. Such a Command's name lacks the host's name, so another host can take the step over. */
+  /** Runs a step on this host, but names its Command after the cluster (`cluster-init`), so that another host can take the step over. */
   get forCluster(): StepSite {
     return { resourceName: this.machine.args.state.cluster, target: this.target };
   }

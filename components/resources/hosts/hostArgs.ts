@@ -48,16 +48,17 @@ export function targetOf(
         : [role],
     generation: host.generation,
     machineId: host.machineId,
+    // These numbers make steps run once more after a run that did not finish.
     repeats: config.repeats,
+    // These are the Pulumi resources of the machine, if the user's program creates it.
     createdBy: config.createdBy?.get(host.name),
   };
 }
 
 /**
- * Whether the state has a step of a host.
+ * Whether the state has a step of a host. The host's name is taken from `resourceName`, such as `w1` from `cluster-w1`.
  *
- * @param resourceName the prefix of the logical names of the host's resources. For a deleted host whose address another entry has got,
- *   `args` is that other entry, and only this prefix has the host's name.
+ * `args.host.name` would not do: a deleted host whose address another entry has got has no entry, and borrows that other entry as `args`.
  */
 export function hasStep({ state }: HostArgs, resourceName: string, step: string): boolean {
   return state.has(`${resourceName.slice(`${state.cluster}-`.length)}-${step}`);

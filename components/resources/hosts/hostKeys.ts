@@ -1,7 +1,7 @@
 // The setting `ssh.trustOnFirstUse`: a Command reads the SSH host key of each new machine, and all later connections require that key.
 //
-// The key is pinned in the state's list of machines (`StoredSettings`). The Command's output would not do, because `--replace` would make the
-// Command read and accept another key.
+// The key is pinned in the state's list of machines (`StoredSettings`). The Command's output would not do, because `--replace` would make
+// the Command read and accept another key.
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
@@ -39,7 +39,8 @@ export async function trustNewHostKeys(
 ): Promise<ClusterConfig> {
   const { spec } = pinned;
   if (!spec.ssh.trustOnFirstUse) return pinned;
-  // The name `jump_host` cannot collide with a host's name, which has no underscores.
+  // The jump host comes first, because the connections to the hosts go through it and need its key.
+  // Its Command is named `jump_host`, which cannot collide with a host's name: those have no underscores.
   const bastion =
     pinned.bastion &&
     (await loginWithHostKey(state, "jump_host", jumpHostTarget(pinned, pinned.bastion), parent));
@@ -59,6 +60,7 @@ export async function trustNewHostKeys(
   return withAllKeys;
 }
 
+/** Describes the jump host as if it were the only host of a stack without a jump host, so that a Command can connect to it directly. */
 function jumpHostTarget(config: ClusterConfig, login: SshLogin): StepTarget {
   const name = "ssh.bastion";
   const direct = { ...config, logins: new Map([[name, login]]), bastion: undefined };
@@ -67,6 +69,7 @@ function jumpHostTarget(config: ClusterConfig, login: SshLogin): StepTarget {
   return { connection, host, roles: [], generation: 1, isOutOfReach: false };
 }
 
+/** Returns the host's login with its host key. If the key is not known yet, a Command reads it. */
 async function loginWithHostKey(
   state: StackState,
   host: string,
@@ -75,6 +78,7 @@ async function loginWithHostKey(
 ): Promise<SshLogin> {
   const name = `${state.cluster}-${host}-host-key`;
   const { login } = target.host;
+  // Nothing is read if the key is known, or if the host is in maintenance.
   if (login.hostKey !== undefined || target.isOutOfReach) {
     // An existing Command stays, so that the second run has nothing to delete. Its output is not used, even if the Command is replaced.
     if (state.has(`${host}-host-key`))
@@ -84,6 +88,7 @@ async function loginWithHostKey(
   const read = readHostKey(name, target, { parent, dependsOn: [] });
   const { stdout } = read;
   const { known } = await settle(stdout);
+  // A preview runs no Command, so a placeholder stands in for the key.
   if (known === undefined && pulumi.runtime.isDryRun()) {
     return { ...login, hostKey: `ssh-ed25519 ${placeholderWordFor(stdout)}` };
   }
@@ -102,5 +107,6 @@ async function isOfPreviousMachine(read: remote.Command, target: StepTarget): Pr
   const { known } = await settle(pulumi.all([read.stdin, read.connection]));
   if (known === undefined) return false;
   const [stdin, connection] = known.value;
+  // The outputs repeat the inputs of the Command's last run. Its `stdin` has the machine's generation and id.
   return stdin !== machineInput(target) || connection.host !== host || connection.port !== port;
 }

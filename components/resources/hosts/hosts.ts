@@ -115,6 +115,7 @@ export class Hosts {
     const checked = await checkMachines(name, [...this.waiting.values()], parent, earlier);
     const workers = await inBatches(
       checked.machines,
+      // Workers never wait in a takeover, so they need no protection (`[]`).
       (machine) => new Host(machine, claimMachine(machine, checked.ready), []),
       (host) => host.prepared,
     );
@@ -155,6 +156,7 @@ async function checkMachines(
   parent: pulumi.Resource,
   earlier?: CheckedMachines & { readonly after: pulumi.Resource },
 ): Promise<CheckedMachines> {
+  // `inBatches` works like `map`, and saves memory in a preview. Its last argument picks the resource that each batch waits for.
   const machines = await inBatches(
     hosts,
     (args) => new Machine(`${name}-${args.host.name}`, args, { parent }, earlier?.after),
@@ -167,7 +169,8 @@ async function checkMachines(
     ...machines.flatMap((machine) => checkRegistries(machine) ?? []),
     ...machines.flatMap((machine) => checkRollback(machine) ?? []),
   ];
-  // All hosts wait for this one resource. If each host depended on every preflight, a thousand hosts would have a million dependencies.
+  // All hosts wait for this one resource, whose random value is not used. If each host depended on every preflight, a thousand hosts would
+  // have a million dependencies.
   const ready = new random.RandomId(
     `${name}-${earlier === undefined ? "hosts" : "workers"}-ready`,
     { byteLength: 4 },
@@ -184,8 +187,8 @@ async function checkMachines(
  * @returns the output of each host's last preflight, by name. The value is known when all hosts have passed.
  */
 function checkTogether(machines: readonly Machine[], earlier?: CheckedMachines): PreflightOutputs {
-  // Of two clones, the later one in the list is checked again. So hosts in maintenance, which cannot be checked, come first. Hosts that
-  // were rechecked before come last, because their first output may still show a conflict that has been fixed.
+  // Of two hosts with the same machine-id or hostname, the later one in the list is checked again. So hosts in maintenance, which cannot be
+  // checked, come first. Hosts that were rechecked before come last, because their first output may show a conflict that has been fixed.
   const rank = ({ target, wasRechecked }: Machine): number => {
     if (target.isOutOfReach) return 0;
     return wasRechecked ? 2 : 1;
@@ -202,14 +205,14 @@ function checkTogether(machines: readonly Machine[], earlier?: CheckedMachines):
       printed: before[name] ?? "",
     }));
     const checked = hosts.map(({ name, role, address, target, wasRechecked }, i) => {
-      // The first output of such a host is out of date, and the host must not be asked again.
+      // If a host in maintenance was rechecked before, its first output is out of date, and it cannot be asked again. So it is left out.
       const isUnknown = target.isOutOfReach && wasRechecked;
       return { name, role, address, printed: isUnknown ? "" : (printed[i] ?? "") };
     });
     for (const [i, host] of hosts.entries()) warnOfUsersFirewall(host, printed[i] ?? "");
     const conflicts = suspectedConflicts([...passed, ...checked]);
     const results = hosts.map((host, i): [string, pulumi.Input<string>] => {
-      // A recheck stays in the state after its conflict is fixed, because it has the host's newer output.
+      // A host that was rechecked before keeps that step, with nothing suspected (""), because the recheck has the host's newer output.
       const suspected = conflicts.get(host.name) ?? (host.wasRechecked ? "" : undefined);
       if (suspected === undefined) return [host.name, printed[i] ?? ""];
       return [host.name, host.recheck(suspected).stdout];
@@ -218,13 +221,14 @@ function checkTogether(machines: readonly Machine[], earlier?: CheckedMachines):
   });
 }
 
-/** Registers the claim and the preparation of each checked machine: first a canary, then the others, and last those behind a firewall. */
+/** Registers the claim and the preparation of each checked machine: first a canary, then the others, and last the new hosts. */
 async function prepareMachines(
   name: string,
   { config, state, isAdopted, parent }: HostsArgs,
   { machines, ready }: CheckedMachines,
 ): Promise<Host[]> {
-  // The protection of a cluster that is taken over needs all claims first. Other claims are registered with their hosts, in batches.
+  // In a takeover, the resource with the setting `protect` must depend on all claims, and exist before any preparation. So all claims are
+  // registered here. In any other cluster, each claim is registered with its host, in batches.
   const earlyClaims = new Map(
     isAdopted ? machines.map((machine) => [machine, claimMachine(machine, ready)]) : [],
   );
@@ -239,6 +243,7 @@ async function prepareMachines(
   // and images are available, and whether containerd works with a new proxy.
   const { name: firstName } = firstControlPlaneOf(config.spec);
   const isCanary = (machine: Machine): boolean => machine.name === firstName && machine.wasPrepared;
+  // With the setting `firewall`, a new host is `awaiting`: the other hosts drop its packets until their preparations have admitted it.
   const awaiting = awaitingAdmission(machines, state);
   const admitted = machines.filter((machine) => !awaiting.has(machine));
   const canaries = admitted.filter(isCanary).map((machine) => prepare(machine));
@@ -269,7 +274,7 @@ function registerLostHosts(name: string, args: HostsArgs, ready: pulumi.Resource
   }
   const entries = [...hostEntriesOf(config.spec), ...config.lostHosts];
   for (const { name: hostName, successor } of supersededHosts(state, entries)) {
-    // A lost host keeps the settings that the state has, so those of any entry will do.
+    // The deleted host has no entry, so it borrows that of its successor. Pulumi ignores a lost host's new inputs, so any entry will do.
     const entry = { ...successor, host: { ...successor.host, gone: true } };
     new LostHost(`${name}-${hostName}`, hostArgsOf(entry, args), ready, { parent });
   }

@@ -29,7 +29,7 @@ export class Machine extends pulumi.ComponentResource {
   readonly target: StepTarget;
   /** The name and the parameters of the step that will prepare the machine for its role. */
   readonly preparation: PrepareParameters<pulumi.Input<string>>;
-  /** The program of that step. */
+  /** The bundled scripts that this step runs. */
   readonly program: Program;
   /** The step that checks the requirements, and changes nothing. All preflights must pass before any machine is changed. */
   readonly preflight: remote.Command;
@@ -97,6 +97,7 @@ export class Machine extends pulumi.ComponentResource {
         CLUSTER_ID: clusterId,
         ...parameters,
         IPV6_ADDRESS: ipv6AddressOf(host),
+        // In a takeover, the preflight recognizes the machine by this digest.
         ADOPT: adoptionDigestOf(config.spec, host.name),
         ENDPOINT_MOVES: yesIf(config.movesEndpoint === true && role === "control-plane"),
         SUSPECTED: parameters.SUSPECTED + suspected,
@@ -104,7 +105,7 @@ export class Machine extends pulumi.ComponentResource {
       parent: this,
       dependsOn: [this.after],
       publicOutput: true,
-      // A new program needs a new upload, and SFTP may have been turned off since the last upload.
+      // New scripts need a new upload, and only the preflight finds out whether the host still accepts SFTP.
       runsAgainFor: { PROGRAM_DIGEST: this.program.digest },
     });
   }

@@ -1,6 +1,6 @@
 // The steps of the setting `registries`, which gives containerd mirrors, CAs and logins. They come before a node's preparation, which pulls
-// images and installs the scripts, so they send their own programs.
-// Their parameters have passwords, so their whole input is secret.
+// images. The preparation also installs kubeadm-ha's scripts, so these steps send their scripts along with their parameters.
+// The parameters have passwords, so the whole input is secret.
 import type { remote } from "@pulumi/command";
 import type * as pulumi from "@pulumi/pulumi";
 
@@ -52,6 +52,7 @@ export function configureRegistries(
       ROLE: args.role,
       CLUSTER_ID: args.clusterId,
       FILES: registryFilesOf(args.config),
+      // In a takeover, the step recognizes the machine by this digest.
       ADOPT: adoptionDigestOf(args.config.spec, args.host.name),
     },
     ...options,

@@ -12,10 +12,10 @@ import { hasStep, targetOf, type HostArgs } from "./hostArgs";
 import { hostType, type Machine } from "./machine";
 import { hasRegistries } from "./registries";
 
-/** A host's entry, and the prefix of its resources' names. A deleted host whose address another entry has got borrows that entry. */
+/** A host's entry, and the prefix of its resources' names, such as `cluster-w1`. */
 type NamedHost = Pick<Machine, "resourceName" | "args">;
 
-/** Deletions run without the program and its hooks, so the plugin itself has to retry connections. */
+/** Returns the host's name and connection for a Command with a `delete`. Our hooks cannot retry a deletion, so the plugin itself must. */
 function deletionSiteOf({ resourceName, args }: NamedHost): StepSite {
   const retriesWithoutHooks = 10;
   return { resourceName, target: targetOf(args, retriesWithoutHooks) };
@@ -93,8 +93,9 @@ export class LostHost extends pulumi.ComponentResource {
 }
 
 /**
- * Registers the resource that carries the setting `protect` in a takeover, before the first host is changed. `protectCluster` would be too
- * late, because it comes at the end of a successful run. Pulumi deletes no claim, and so erases no host, before this resource.
+ * Registers the resource that carries the setting `protect` in a takeover, before the first host is changed. The usual such resource
+ * (`protectCluster`) only comes at the end of a successful run. This one is a random id whose value is not used. It depends on all claims,
+ * so while Pulumi may not delete it, Pulumi deletes no claim, and erases no host.
  *
  * @param name the name of the cluster's component.
  */

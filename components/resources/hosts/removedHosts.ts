@@ -6,7 +6,10 @@ import { connectionOf } from "../../engine/connection";
 import type { StackHost, StackState } from "../../state/state";
 import { supersededHosts } from "../../state/supersededHosts";
 
-/** Returns the hosts that have left the stack file and do not count as lost, sorted by name. */
+/**
+ * Returns the hosts that have left the stack file, sorted by name. A host whose address another entry has got is superseded: it counts as
+ * lost, like a host with `gone: true`, and is left out.
+ */
 export function removedHostsOf(state: StackState, config: ClusterConfig): StackHost[] {
   const entries = [...hostEntriesOf(config.spec), ...config.lostHosts];
   const listedOrLost = [...entries.map(({ host }) => host), ...supersededHosts(state, entries)];
@@ -16,7 +19,7 @@ export function removedHostsOf(state: StackState, config: ClusterConfig): StackH
 }
 
 /**
- * Returns the site with which `runStep` reaches a removed host.
+ * Returns what `runStep` needs to reach a removed host: the prefix of its Commands' names, and its SSH connection.
  *
  * @param step an earlier step of that host. Its login in the state is used, because the stack file no longer has the host's login.
  */

@@ -12,7 +12,10 @@ import { RecordKeeper } from "../../engine/recordKeeper";
  * also stores the arguments and the SSH key. All is saved before any host is contacted, so a first run that fails has saved it, too.
  */
 export class StoredSettings extends RecordKeeper {
-  /** @param cluster the name of the cluster's component. */
+  /**
+   * @param cluster the name of the cluster's component.
+   * @param kind `settings` for the record at the beginning of a run, `trusted-keys` for a second record with the pinned SSH host keys.
+   */
   constructor(
     cluster: string,
     kind: RecordKind,
@@ -22,6 +25,7 @@ export class StoredSettings extends RecordKeeper {
     super(settingsType, `${cluster}-${kind}`, opts);
     const { sshPrivateKey } = config;
     const args = kind === "settings" ? config.args : undefined;
+    // In a preview, a machine's address may be a placeholder. The output is then unknown.
     const settings = withoutPlaceholders(JSON.stringify(recordOf({ ...config, args })));
     this.registerOutputs({ settings, ...(args && sshPrivateKey && { sshPrivateKey }) });
   }

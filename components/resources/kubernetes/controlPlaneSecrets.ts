@@ -33,6 +33,8 @@ export function installControlPlaneSecrets(
     parent: beforeJoins,
     after: hosts.ready,
   });
+  // A preview shows a fingerprint in place of each secret file. The fingerprints are keyed with the service accounts' key, so they reveal
+  // nothing, and the result can be made public below.
   const filesForDiff = pulumi
     .all([config.secretFiles, secrets.SERVICE_ACCOUNT_KEY])
     .apply(([secretFiles, key]) => shownFiles(spec.kubernetes.files, secretFiles, key));
@@ -78,6 +80,7 @@ function installOn(
 ): remote.Command {
   const { spec, etcd, restoreId } = context;
   return host.installSecrets("certificates-control-plane", secrets, {
+    // After a restore or a maintenance, the host may have to join again, and then needs the join credential, which a join deletes.
     runsAgainFor: { RESTORED: restoreId, AFTER_MAINTENANCE: afterMaintenance(context, host) },
     dependsOn: [
       // Running API servers use their new certificate for etcd at once, so etcd must accept that certificate already.

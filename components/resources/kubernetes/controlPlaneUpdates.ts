@@ -38,20 +38,24 @@ export function updateControlPlanes(
   // The first update waits for the secrets of all nodes, so that a failure there ends the run before any node has changed.
   const prepared = [...controlPlanes.map((node) => node.secretsInstalled), ...workersUpdated];
   const byNode = new Map<string, remote.Command>();
+  // Some upgrades need a patch release of etcd first. Otherwise `last` is `previous`.
   let last = installIntermediateEtcd(cluster, previous, prepared);
   for (const node of controlPlanes) {
     const turnAfter = [last, ...prepared, ...(etcd?.joined ?? [])];
+    // `turns.take` puts the checks of the node's applications around the update, and returns the last Command. `byNode` needs the update.
     last = turns.take(node.host, "update", turnAfter, (dependsOn) => {
       const updated = runStep(node.host, "update-control-plane", {
         ...updateInputsOf(cluster, node),
         parent: cluster.beforeJoins,
         dependsOn,
+        // The output says whether the update has postponed the verification of kubelets: see `verifyKubelets`.
         publicOutput: kubeadm.verifiesKubelets,
       });
       byNode.set(node.host.name, updated);
       return updated;
     });
   }
+  // An API server may only write encrypted Secrets when all API servers can read them, so these steps follow all updates.
   if (kubeadm.encryptsSecrets) {
     for (const { host } of controlPlanes) last = beginEncryption(cluster, host, last);
   }
@@ -78,6 +82,7 @@ export function applyOwnSettings(
       resource: "own-settings",
       parameters: updateInputsOf(cluster, node).parameters,
       parent: cluster.afterJoins,
+      // A new UID means that the node has joined again, and so has only the shared settings.
       runsAgainFor: { JOINED_AS: joined[index]?.uid ?? "" },
       dependsOn: [last],
     });
@@ -106,6 +111,7 @@ export function verifyKubelets(
         resource: "verify-kubelets",
         parameters: { ...updateInputsOf(cluster, node).parameters, VERIFY_KUBELETS: "now" },
         parent: cluster.afterJoins,
+        // The step runs again whenever the first update reports anew that it has postponed the setting.
         runsAgainFor: { POSTPONED: updated ? outputOf(updated) : "" },
         dependsOn,
       }),
@@ -127,6 +133,7 @@ export function updateInputsOf(
     shownFiles: cluster.shownFiles,
     membersRemoved: cluster.etcd?.membersRemoved ?? "",
     restoreId: cluster.restoreId,
+    // The CAs of an existing etcd are a secret setting. Their digest is not, and a secret would hide all parameters in a preview.
     etcdCas: etcdCas && pulumi.unsecret(etcdCas.apply((text) => digestOf(text))),
   });
 }

@@ -21,8 +21,10 @@ import type { Cluster } from "./cluster";
 export function encryptsSecrets(state: StackState, spec: Spec, hasKey = false): boolean {
   if (ownArguments(spec, "apiServer").some(([argument]) => argument === encryptionArgument))
     return false;
+  // If an earlier run has done any step of the encryption, the encryption stays on.
   const steps = [...spec.controlPlanes.map((node) => `${node.name}-encrypt`), "encrypt-secrets"];
   if (steps.some((step) => state.has(step))) return true;
+  // A stack without the step `verify` has never completed a run.
   const encryptedBeforeTakeover = hasKey && !state.has("verify");
   if (spec.profile !== "hardened" && !encryptedBeforeTakeover) return false;
   const unavailable = spec.controlPlanes.find(({ maintenance }) => maintenance);
@@ -58,10 +60,12 @@ export function encryptOlderSecrets(
   verified: remote.Command,
 ): remote.Command | undefined {
   if (!kubeadm.encryptsSecrets) return undefined;
-  // A control plane node that went into maintenance before its step `encrypt` writes plain text until a later run has done that step.
+  // A control plane node that went into maintenance before its step `encrypt` writes plain text until a later run has done that step. The
+  // list `WAITING` then changes, so the Secrets are rewritten once more.
   const waiting = spec.controlPlanes.filter(
     (node) => node.maintenance && state.applied(`${node.name}-encrypt`) === undefined,
   );
+  // `added` counts the keys that rotations have added, and `writer` is the number of the key that encrypts. Another key means a rewrite.
   const { added, writer } = pki.keys.secretKeys;
   return runStep(first.host.forCluster, "encrypt-secrets", {
     parameters: {},

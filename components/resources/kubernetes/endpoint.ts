@@ -2,7 +2,8 @@
 //
 // A move has five steps. The API servers get certificates for the new endpoint (`certify-endpoint`), all nodes test it (`reach-endpoint`),
 // one node after the other switches (`use-endpoint`), the cluster's objects follow (`publish-endpoint`), and so do the pods
-// (`leave-endpoint`).
+// (`leave-endpoint`). These steps only exist once a cluster has moved (`cluster.move`), and then stay. Moves are numbered, and the steps
+// run again for each new number (`MOVE`).
 import type { remote } from "@pulumi/command";
 
 import {
@@ -47,6 +48,7 @@ function moveToEndpoint(cluster: Cluster, endpointServed: Dependencies): remote.
       },
       parent: cluster.beforeJoins,
       dependsOn: [host.prepared],
+      // The next run reads from these values which move was the last.
       runsAgainFor: {
         ENDPOINT: kubeadm.endpoint,
         MOVE: String(move.count),
@@ -54,6 +56,7 @@ function moveToEndpoint(cluster: Cluster, endpointServed: Dependencies): remote.
       },
     }),
   );
+  // Workers that wait for a restore are moved later, by `moveWaitingWorkers`.
   const workers = hosts.of(spec.workers.filter((worker) => !hosts.waits(worker)));
   return moveNodes(
     cluster,
@@ -98,6 +101,7 @@ function moveNodes(
   const reached = nodes.map((host) =>
     nodeStep("reach-endpoint", host, [host.prepared, ...endpointReady]),
   );
+  // For each node, `order` names the nodes that must have switched before it.
   const order = rolloutOrder(spec, nodes);
   const moved = new Map<string, remote.Command>();
   for (const host of nodes) {
@@ -111,6 +115,7 @@ function moveNodes(
     );
     moved.set(host.name, last);
   }
+  // Each earlier node is a direct or indirect dependency of one of the last `workersAtOnce` nodes, so later steps only wait for those.
   return [...moved.values()].slice(-spec.kubernetes.rollout.workersAtOnce);
 }
 
@@ -126,6 +131,7 @@ export function publishEndpoint(
   const { move } = cluster;
   const { host, secretsInstalled } = cluster.first;
   if (move === undefined) return undefined;
+  // `forCluster` names the Command after the cluster, so that another control plane node can take the step over.
   return runStep(host.forCluster, "publish-endpoint", {
     parameters: { CLUSTER_ID: cluster.pki.clusterId, ENDPOINT: cluster.kubeadm.endpoint },
     parent: cluster.beforeJoins,
@@ -146,6 +152,7 @@ export function leaveEndpoint(
 ): remote.Command | undefined {
   const { spec, kubeadm, move, first } = cluster;
   if (move === undefined) return undefined;
+  // `keptEndpoint` is that of the section `formerLoadBalancer`. Without that section, the former endpoint is the one before the last move.
   const keptEndpoint = formerEndpointText(spec);
   const former = keptEndpoint ?? (move.from || kubeadm.endpoint);
   return runStep(first.host.forCluster, "leave-endpoint", {
@@ -160,7 +167,8 @@ export function leaveEndpoint(
     publicOutput: true,
     runsAgainFor: {
       MOVE: String(move.count),
-      // KEPT tells the next run's plan that the stack file still had the former load balancer.
+      // KEPT tells the next run's plan that the stack file still had the former load balancer. For that time, the search also runs again
+      // after each check of the members and each restore.
       ...(keptEndpoint !== undefined && { KEPT: "yes", ...membershipOf(cluster, members) }),
     },
   });
@@ -170,6 +178,7 @@ export function leaveEndpoint(
 function formerAddresses(spec: Spec): string[] {
   if (spec.network.hostsEntries) return [];
   const { virtualIp } = managedFormerOf(spec) ?? {};
+  // `separate` has the former load balancers if they have other hosts than the present ones.
   const separate = specOfSeparateFormer(spec);
   const isAbandoned =
     virtualIp !== undefined && virtualIp !== managedLoadBalancerOf(spec)?.virtualIp;

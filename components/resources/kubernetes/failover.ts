@@ -23,11 +23,15 @@ export function useLoadBalancer(
   let last = controlPlanesUpdated;
   for (const { host, uid, joined } of controlPlanes) {
     const parameters = failoverParameters(spec, host);
+    // `FAILOVER_SERVER` is only set with `failover: fast`. Without it, a node that has had the step runs the step to switch back.
     if (!parameters.FAILOVER_SERVER && !state.has(`${host.name}-use-load-balancer`)) continue;
+    // The kubelet may restart, so `turns.take` puts the checks of the node's applications around the step.
     last = turns.take(host, "use-load-balancer", [last, joined], (dependsOn) =>
       runStep(host, "use-load-balancer", {
         parameters,
         parent,
+        // The step runs again after a new join and after a restore. It also does when a control plane node begins or ends a maintenance:
+        // that node may miss an upgrade, so the others use their own API servers until it is back.
         runsAgainFor: {
           JOINED_AS: uid,
           RESTORED: restoreId,

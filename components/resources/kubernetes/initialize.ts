@@ -16,7 +16,9 @@ export function initializeCluster(cluster: Cluster): remote.Command {
   const { spec, state, kubeadm, pki, etcd, endpointReady, beforeJoins } = cluster;
   const { host, secretsInstalled } = cluster.first;
   const takenOver = takeClusterOver(cluster);
+  // These are kubeadm's patches for the static pods and the kubelet.
   const patches = firstPatches(spec, host);
+  // `forCluster` names the Command after the cluster and not after the host, so another first node does not initialize a second cluster.
   return runStep(host.forCluster, "init", {
     parameters: {
       ADDRESS: host.address,
@@ -26,7 +28,9 @@ export function initializeCluster(cluster: Cluster): remote.Command {
       KUBEADM_CONFIG: initConfiguration(withPatches(kubeadm, patches), host),
       ...patchesParameter(patches),
       JOIN_RBAC: joinRbac(pki.keys.credentials),
+      // The load balancer is `built` if this stack sets it up, on the hosts that the section lists.
       BALANCER: "hosts" in spec.loadBalancer ? "built" : "existing",
+      // With EXISTS, the step requires a running cluster, and creates none. That protects against `pulumi up --replace` of this step.
       EXISTS: state.has("init") || takenOver ? "yes" : "",
       ETCD_TOPOLOGY: spec.etcd.topology,
       ...existingEtcdParameters(spec),
@@ -57,6 +61,7 @@ function takeClusterOver(cluster: Cluster): remote.Command | undefined {
   const { host, secretsInstalled } = cluster.first;
   // The step stays in the state, so that the removal of the section `adopt` is no change.
   if (spec.adopt === undefined && !state.has("take-over")) return undefined;
+  // `adopt.hosts` has no digest for a host that kubeadm-ha already managed, in a stack whose state was lost.
   const wasManagedByKubeadmHa = adoptionDigestOf(spec, host.name) === undefined;
   return runStep(host.forCluster, "take-over", {
     parameters: {

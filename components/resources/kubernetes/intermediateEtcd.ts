@@ -32,6 +32,7 @@ export function installIntermediateEtcd(
   const { release } = intermediate;
   return intermediate.hosts.reduce((previous, name) => {
     const host = cluster.hosts.get({ name });
+    // The kubelet is stopped meanwhile, so `turns.take` puts the checks of the node's applications around the step.
     return cluster.turns.take(host, "intermediate-etcd", [previous, ...prepared], (dependsOn) =>
       runStep(host, "intermediate-etcd", {
         parameters: {

@@ -38,6 +38,7 @@ export function joinCluster(
   { spec, host, secretsInstalled }: HostWithSecrets & { readonly spec: NodeSpec },
   { parent, dependsOn, credential = "" }: JoinOptions,
 ): JoinedNode {
+  // This is the setting `keys.credentials`, which the user raises to revoke the join credential. The default, 1, adds no input.
   const { credentials } = cluster.pki.keys;
   const joined = runStep(host, "join", {
     parameters: joinParameters(cluster, { spec, host }),
@@ -60,8 +61,10 @@ export function joinParameters(
   { spec, host }: Pick<JoinedNode, "spec" | "host">,
 ): StepInputs<"join"> {
   const role = host.role === "control-plane" ? "control-plane" : "worker";
+  // These are kubeadm's patches for the static pods and the kubelet.
   const patches = firstPatches(cluster.spec, spec);
   const { kubernetes } = specOfHost(cluster.spec, spec);
+  // Only the workers of a cluster that is both restored and rolled back get the last three parameters.
   const rollback = role === "worker" && cluster.restoreId !== "" ? kubernetes.rollback : undefined;
   return {
     ROLE: role,
@@ -88,6 +91,7 @@ export function joinParameters(
  * @returns `undefined` for a node that has never been in maintenance.
  */
 export function afterMaintenance({ state }: ClusterContext, host: Host): string | undefined {
+  // The last smoke test has a line for each node, which begins with its name, and ends with `maintenance` if the node was left out.
   const nodes = state.registered("verify")?.NODES ?? "";
   const maintenanceLine = new RegExp(`^${host.name.replaceAll(".", "\\.")} .* maintenance$`, "m");
   if (maintenanceLine.test(nodes)) return digestOf(JSON.stringify(state.printed("verify")));

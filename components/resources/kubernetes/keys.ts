@@ -19,6 +19,7 @@ export function publishKeys(
   updated: remote.Command,
 ): remote.Command {
   if (pki.keys.stage === 0) return updated;
+  // `forCluster` names the Command after the cluster, so that another control plane node can take the step over.
   return runStep(first.host.forCluster, "publish-keys", {
     parameters: {},
     parent: beforeJoins,
@@ -42,6 +43,7 @@ export function endKeyChange(
   if (keys.stage === 0) return reconciled;
   const kubeletsUpdated = controlPlanes.reduce(
     (previous, { host, uid }) =>
+      // A kubelet may restart, so `turns.take` puts the checks of the node's applications around the step.
       turns.take(host, "kubelet-keys", [previous], (dependsOn) =>
         runStep(host, "kubelet-keys", {
           parameters: { ...tokenParameters(keys), ...keysParameters(keys) },
@@ -52,9 +54,11 @@ export function endKeyChange(
       ),
     reconciled,
   );
+  // A rotation (`replacement`) is under way in its phases `trust` and `switch`. Its last phase is `drop`.
   const { replacement } = keys;
   const underWay = isUnderWay(replacement) ? replacement : undefined;
-  // The step looks for pods that depend on an old key. Pods read the cluster's CA when they start, and some never read their token again.
+  // The step looks for pods that depend on an old key. In the phase `trust` that is the CA, which pods read when they start. Once another
+  // key signs the tokens, it is the key of the service accounts (`sa`), because some pods never read their token again.
   const hasNewTokens = tokenParameters(keys).NEW_TOKENS !== undefined;
   const outdated = underWay?.phase === "trust" && !hasNewTokens ? "ca" : "sa";
   return runStep(first.host.forCluster, "end-key-change", {

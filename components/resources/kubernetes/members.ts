@@ -22,7 +22,10 @@ import type { Cluster } from "./cluster";
 import { stackedIntermediate } from "./intermediateEtcd";
 import type { JoinedNode } from "./join";
 
-/** Lists the nodes of the stack file, each with the identity of its machine. A worker that waits for a restore counts as in maintenance. */
+/**
+ * Lists the nodes of the stack file, each with the identity of its machine, by which the step notices a replaced machine. A worker that
+ * waits for a restore has had no preflight yet. Like a host in maintenance, it gets `-`, which means the same machine as before.
+ */
 export function wantedMembers({ spec, hosts }: Cluster): pulumi.Output<string> {
   return hosts.results.apply((results) =>
     memberLines(
@@ -49,6 +52,7 @@ export function checkMembers(
 ): remote.Command {
   const { host, secretsInstalled } = cluster.first;
   const { kubernetes, etcd } = cluster.spec;
+  // `forCluster` names the Command after the cluster, so that another control plane node can take the step over.
   return runStep(host.forCluster, "check-members", {
     resource: `check-${scope}`,
     parameters: {
@@ -68,6 +72,7 @@ export function checkMembers(
       ROLLBACK_FROM: kubernetes.rollback?.from,
     },
     parent: cluster.beforeJoins,
+    // These two values also serve as records, from which later runs read the last restore and the last rollback.
     runsAgainFor: {
       RESTORED: cluster.restoreId,
       ROLLED_BACK_TO: rolledBackTo(cluster.state, cluster.spec),
@@ -92,6 +97,7 @@ export function checkRestoredPods(
   { hosts }: ClusterMembers,
   dependsOn: Dependencies,
 ): void {
+  // Only a restored cluster whose Pod Security the profile configures needs the check.
   if (cluster.restoreId === "" || podSecurityExemptions(cluster.config.spec) === undefined) return;
   checkMembers({ ...cluster, hosts }, dependsOn, "pod-security");
 }
@@ -143,6 +149,7 @@ export function reconcileMembers(cluster: Cluster, members: ClusterMembers): rem
       POOLS: poolLines(pools),
       NODES_IN_MAINTENANCE: inMaintenance.join(" "),
       LOST_HOSTS: lostNodes(cluster).join(" "),
+      // `true` selects the rules for the removal of a node.
       ...rulesParameter(turnRulesOf(spec, true)),
       ...userCommandsOf(rollout),
       NODES: pulumi.all(nodes.map(({ uid }) => uid)).apply((uids) =>
@@ -161,7 +168,10 @@ export function reconcileMembers(cluster: Cluster, members: ClusterMembers): rem
   });
 }
 
-/** Lists the lost nodes. A name stays in the list until a new node has it, so deleting an entry with `gone: true` runs no step. */
+/**
+ * Lists the nodes that were given up with `gone: true`, now or in an earlier run. A name stays in the list until a new node has it, so
+ * deleting such an entry changes no parameter, and runs no step.
+ */
 function lostNodes({ state, spec, config }: Cluster): string[] {
   const lostBefore = state.registered("reconcile-members")?.LOST_HOSTS?.split(" ") ?? [];
   const gone = config.lostHosts.flatMap(({ host, role }) =>

@@ -27,6 +27,7 @@ export function restoreCluster(
 ): remote.Command | undefined {
   const { name, spec, kubeadm, etcd, state, controlPlanes, beforeJoins: parent } = cluster;
   if (spec.restore === undefined) return undefined;
+  // Pulumi starts no step after a failure. So everything else that can fail must have ended before etcd is stopped.
   const after = [initialized, ...cluster.hosts.prepared, ...cluster.endpointReady];
   // `EtcdCluster` restores an external etcd, on etcd's own hosts.
   const stackedRestore =
@@ -36,6 +37,7 @@ export function restoreCluster(
   const { host, secretsInstalled } = stackedRestore?.member ?? firstAvailable(controlPlanes);
   const patches = firstPatches(spec, host);
   const etcdReady = [...(stackedRestore?.prepared ?? []), ...(etcd?.joined ?? [])];
+  // `forCluster` names the Command after the cluster, and not after the host on which it runs.
   const restored = runStep(host.forCluster, "restore-control-plane", {
     parameters: {
       ADDRESS: host.address,
@@ -46,6 +48,8 @@ export function restoreCluster(
       MEMBERS: wantedMembers(cluster),
       FROM: spec.restore.from,
       RESTORE: cluster.restoreId,
+      // The snapshot may be older than the present credentials, than the present CAs, or than the takeover. The next three groups of
+      // parameters let the step bring the restored objects up to date.
       ...accessParameters(cluster.pki.keys),
       ...(stackedRestore && cluster.pki.restoredKeys()),
       ...(cluster.pki.isAdopted && recordParameters(cluster)),
@@ -56,6 +60,7 @@ export function restoreCluster(
       secretsInstalled,
       ...cluster.endpointReady,
       ...etcdReady,
+      // If the restore comes with a rollback of Kubernetes, all control plane nodes get the older version first.
       ...rollBackInPlace(cluster, etcdReady),
     ],
   });
@@ -64,6 +69,7 @@ export function restoreCluster(
     (previous, node) =>
       runStep(node.host, "join", {
         resource: "return",
+        // With ONLY_RETURN, the join leaves a host alone that has never been a member.
         parameters: { ...joinParameters(cluster, node), ONLY_RETURN: "yes" },
         parent,
         runsAgainFor: { RESTORED: cluster.restoreId },

@@ -9,7 +9,10 @@ import { rollbackMode, type RollbackMode } from "../../state/rollbackProgress";
 import type { Cluster, ControlPlaneWithSecrets } from "./cluster";
 import { updateInputsOf } from "./controlPlaneUpdates";
 
-/** What the names of the Commands end with, for each way to roll back. */
+/**
+ * What the names of the Commands end with, for each way to roll back. `in-turns` goes node by node while the API works, and `in-place`
+ * changes all nodes at once, as a part of a restore.
+ */
 const resourceOf = { "in-turns": "kubelet-rollback", "in-place": "rollback-in-place" } as const;
 
 /**
@@ -35,6 +38,7 @@ export function rollBackInPlace(cluster: Cluster, etcdReady: Dependencies): remo
   );
 }
 
+/** Returns all control plane nodes if this run rolls back in this mode, and otherwise those that keep the step of an ended rollback. */
 function nodesWithRollback(
   { state, spec, controlPlanes }: Cluster,
   mode: RollbackMode,
@@ -58,6 +62,7 @@ function rollBack(
     parent: beforeJoins,
     runsAgainFor: { RESTORED: restoreId },
     dependsOn,
+    // The step of an ended rollback ignores its new inputs, and so does not run.
     options: onlyIfDue(rollbackMode(state, spec) === mode),
   });
 }

@@ -39,6 +39,7 @@ export function installStaticPods(cluster: Cluster): readonly remote.Command[] {
       PODS: config.secretFiles.apply((secrets) => podLines(spec, node.host, secrets)),
     };
     const { host } = node;
+    // The kubelet may restart, so `turns.take` puts the checks of the node's applications around the step.
     const last = cluster.turns.take(host, "static-pods", [...prepared, steps.at(-1)], (dependsOn) =>
       runStep(host, "update-static-pods", {
         parameters,
@@ -66,10 +67,12 @@ function releaseVirtualIps(
     const options = {
       parent,
       dependsOn: [...dependsOn, steps.at(-1)],
-      // An unfinished run in between may have had this host in its stack file again, and started its pods.
+      // An unfinished run in between may have had this host in its stack file again, and started its pods. The cluster's number in
+      // `repeats` grows after such a run, and makes the step run again.
       runsAgainFor: { ATTEMPT: String(config.repeats?.[clusterPart] ?? 0) },
     };
     steps.push(
+      // The stack file no longer has the host's SSH login, so `siteOfRemoved` takes the login of `<host>-static-pods` from the state.
       runStep(siteOfRemoved(host, "static-pods", state, config), "leave", {
         parameters: { ENDPOINT: kubeadm.endpoint },
         ...options,
@@ -79,6 +82,7 @@ function releaseVirtualIps(
   return steps;
 }
 
+/** In the parameter `PODS`, a line of the kind `address` names the virtual IP of a pod. */
 function removedHostsWithVirtualIp({ state, config }: Cluster): StackHost[] {
   return removedHostsOf(state, config).filter(({ name }) =>
     readPodLines(state.applied(`${name}-static-pods`)?.PODS).some(({ kind }) => kind === "address"),

@@ -1,8 +1,12 @@
 // A turn is the time in which one node is out of service (docs/develop/design.md#turns). A step that disturbs a node runs between two
 // Commands: `begin-turn` checks the applications and drains the node if necessary, and `end-turn` waits until they are healthy again.
 //
-// Without a turn in the plan, the two Commands ignore all changes, so editing the user's commands for turns runs neither of them.
-// Each turn has a number. If the state has the number of `begin-turn` but not that of `end-turn`, the next run only repeats the end.
+// Pulumi runs a Command again when its input changes, so each turn has a number as an input. For one step of one node, a run finds one
+// of three cases:
+//
+//   the plan has a turn                          the number grows, and both Commands run
+//   an earlier run began a turn, and then failed   only `end-turn` runs, with that turn's number (a leftover turn)
+//   the last turn has ended                      neither Command runs, not even if the user has edited the settings for turns
 import type { remote } from "@pulumi/command";
 import type * as pulumi from "@pulumi/pulumi";
 
@@ -15,12 +19,13 @@ import type { TurnKind } from "../../steps/turn";
 import type { Host, HostWithSecrets } from "../hosts/host";
 import type { ClusterContext } from "./clusterContext";
 
-/** The turns of one run. A turn's two Commands only exist once a run has needed them, and only run when the plan has that turn. */
+/** The turns of one run. A turn's two Commands only exist once a run has needed them. */
 export class Turns {
   /** The turns of the plan, by their step and node, such as `update-w1`. */
   private readonly planned: ReadonlyMap<string, PlannedTurn>;
+  /** The nodes that this run restores, or returns to their previous settings. No check may block that, so the plan gives them no turn. */
   private readonly repaired: ReadonlySet<string>;
-  /** The parent of all Commands. The first turn creates it. */
+  /** The component that groups all these Commands in Pulumi's display. The first turn creates it. */
   private part?: pulumi.Resource;
 
   /** @param firstControlPlane the node that runs both Commands of each turn, once it has the administrator's credential. */
@@ -37,7 +42,7 @@ export class Turns {
    * Registers a step of a node in that node's turn.
    *
    * @param dependencies what the turn waits for.
-   * @param register registers the step, which must wait for the resources that this function gets.
+   * @param register registers the step itself, with `dependsOn` as its dependencies.
    * @returns the last Command, which the next node must wait for.
    */
   take(
@@ -52,18 +57,22 @@ export class Turns {
     const turn = this.planned.get(key);
     const isPlanned = turn !== undefined;
     const hasHadTurn = state.has(`begin-${key}`);
-    // The Commands of an earlier turn stay registered, because Pulumi would otherwise delete them.
+    // A step that has never had a turn runs alone. After a turn, both Commands stay registered, because Pulumi would otherwise delete them.
     if (!isPlanned && !hasHadTurn) return register(dependencies);
 
-    // Each planned turn gets a new number, so that `begin-turn` also runs again before the retry of a step that has failed.
+    // `state.registered` returns the parameters that a Command has in the state. Each planned turn gets a new number, so that `begin-turn`
+    // also runs again before the retry of a step that has failed.
     const lastBeginning = state.registered(`begin-${key}`);
     const lastNumber = Number(lastBeginning?.TURN_NUMBER ?? 0);
     const number = String(isPlanned ? lastNumber + 1 : lastNumber);
+    // This is never true for a planned turn, whose number is new.
     const hasEnded = state.registered(`end-${key}`)?.TURN_NUMBER === number;
+    // These are the user's commands of `rollout.beforeNode` and `rollout.afterNode`.
     const { BEFORE_NODE, AFTER_NODE } = userCommandsOf(spec.kubernetes.rollout);
     const shared = { NODE: node.name, CALLER: "pulumi up", ...rulesParameter(turnRulesOf(spec)) };
-    // Without a turn, `pulumi up --replace` still runs these steps, and they must then do nothing.
+    // Without a planned turn, `pulumi up --replace` still runs the two Commands. The kind `none` makes them do nothing.
     const kind = turn?.kind ?? "none";
+    // `forCluster` leaves the host's name out of the Commands' names, so that another control plane node can take them over.
     const site = this.firstControlPlane.host.forCluster;
     const beforeBegin = [...dependencies, this.firstControlPlane.secretsInstalled];
     const begin = runStep(site, "begin-turn", {
@@ -74,6 +83,7 @@ export class Turns {
         DRAIN_SECONDS: String(spec.kubernetes.rollout.drainSeconds),
         KUBELET: turn?.kubelet && JSON.stringify(turn.kubelet),
         BEFORE_NODE,
+        // `begin-turn` only checks that it can parse these commands. `end-turn` runs them.
         AFTER_NODE,
       },
       ...this.optionsOf(number, isPlanned, beforeBegin),
@@ -81,8 +91,9 @@ export class Turns {
 
     const disturbingStep = register([...dependencies, begin]);
 
-    // A turn is left over if an earlier run has begun it and not ended it. It is called off if its node is repaired or in maintenance.
+    // The end of a leftover turn needs the kind with which that turn began.
     const isLeftOver = !isPlanned && !hasEnded;
+    // For a node in `repaired` or in maintenance, `end-turn` gets TURN_BEGUN=no. It then closes an open turn, and waits for no application.
     const skipsWait = !isPlanned && (this.repaired.has(node.name) || node.mode === "maintenance");
     return runStep(site, "end-turn", {
       resource: `end-${key}`,
@@ -96,7 +107,7 @@ export class Turns {
     });
   }
 
-  /** The options of both steps of a turn. */
+  /** Returns the options of `begin-turn` or `end-turn`. Unless `isDue`, Pulumi ignores the Command's new inputs, and does not run it. */
   private optionsOf(
     number: string,
     isDue: boolean,

@@ -35,6 +35,7 @@ export function verifyCluster(
   const nodes = members.nodes.map(({ host: { name, address, role, mode }, uid }) => {
     return { name, address, role, uid, mode };
   });
+  // `forCluster` names the Command after the cluster, so that another control plane node can take the step over.
   return runStep(first.host.forCluster, "verify", {
     parameters: {
       KUBERNETES_VERSION: spec.kubernetes.version,
@@ -45,6 +46,7 @@ export function verifyCluster(
       EXISTING_ETCD: yesIf(spec.etcd.topology === "existing"),
     },
     parent: cluster.afterJoins,
+    // The test runs again after each check of the members, each restore, each change of keys, and each change of these settings.
     runsAgainFor: {
       ...membershipOf(cluster, members),
       ...keysParameters(cluster.pki.keys),
@@ -56,8 +58,8 @@ export function verifyCluster(
 }
 
 /**
- * Registers the resource that carries the setting `protect`. It depends on all hosts, so Pulumi must delete it before any teardown. While
- * it is protected, no host is erased, not even by a run without a preview.
+ * Registers the resource that carries the setting `protect`: a random id whose value is not used. Through the smoke test it depends on all
+ * hosts, so Pulumi must delete it before any teardown. While it is protected, no host is erased, not even by a run without a preview.
  */
 export function protectCluster(
   { name, spec, afterJoins }: Cluster,

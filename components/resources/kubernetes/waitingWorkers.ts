@@ -31,10 +31,12 @@ export async function admitWorkers(
   { membersChecked, readyForJoins, networkInstalled }: BeforeWorkers,
 ): Promise<AdmittedWorkers> {
   if (!cluster.hosts.hasWaitingWorkers) {
+    // A restore has no waiting workers during a takeover, for example. Their joins must still wait until the control plane is back.
     const joinsAfter = cluster.spec.restore ? networkInstalled : readyForJoins;
     return { cluster, membersChecked, joinsAfter };
   }
   const withWorkers = { ...cluster, hosts: await cluster.hosts.withWorkers(networkInstalled) };
+  // The workers have missed two earlier parts of the run: a move of the endpoint, and the check for replaced machines.
   const moved = moveWaitingWorkers(withWorkers, networkInstalled);
   const checkedAgain = checkMembers(withWorkers, [networkInstalled, ...moved], "workers");
   return { cluster: withWorkers, membersChecked: checkedAgain, joinsAfter: checkedAgain };

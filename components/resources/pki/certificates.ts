@@ -58,7 +58,7 @@ export class Certificates {
     return new Certificates({ ...this.args, isDeletable: true });
   }
 
-  /** Returns the options of a resource that must never be replaced. */
+  /** Returns the options of a resource that must never be replaced: Pulumi ignores its new inputs, and a hook refuses `--replace`. */
   permanent(): pulumi.CustomResourceOptions {
     const { parent, isDeletable } = this.args;
     return {
@@ -105,6 +105,7 @@ export class Certificates {
         allowedUses: ["cert_signing", "crl_signing", "digital_signature", "key_encipherment"],
         validityPeriodHours: caValidityHours,
       },
+      // The certificate is never replaced, but an extension of the CA creates another one, and deletes this one.
       this.deletable().permanent(),
     );
     return { key: key.privateKeyPem, certificate: certificate.certPem, resource: certificate };

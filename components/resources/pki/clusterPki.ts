@@ -109,6 +109,8 @@ export class ClusterPki extends RecordKeeper {
 
     this.keys = keys;
     this.droppedKeys = keys.dropped.length > 0 ? { DROPPED_KEYS: keys.dropped.join("\n") } : {};
+    // A `Trust` has the versions of one key that are in use: the `signer` of what hosts get, the `newest`, and a `bundle` of all their
+    // certificates. These only differ during a rotation. An existing etcd has a foreign CA, whose key the stack does not have.
     this.ca = trustOf(certificates, keys, "ca");
     this.hasOwnCa = hasOwnCa(keys);
     this.frontProxyCa = trustOf(certificates, keys, "front-proxy-ca");
@@ -135,14 +137,17 @@ export class ClusterPki extends RecordKeeper {
       dependsOn: [...keyResources, ...(secretKeys?.resources ?? [])],
     });
     this.isAdopted = adoptedId !== undefined;
+    // An adopted cluster keeps its id. The `apply` only makes that value wait for the resource, which records it.
     this.clusterId = adoptedId === undefined ? id.hex : id.hex.apply(() => adoptedId);
-    // Certificates wait for the id. Until the id has recorded the user's keys, these may still change, and their certificates would stay.
+    // Until the id has recorded the digests of the user's keys, the user may still exchange these keys. Certificates are never issued
+    // again, so they must wait for the id.
     const after = givenKeys.size > 0 ? [id] : [];
     this.certificates = new Certificates({ parent: this, prefix: name, after });
 
     this.caCertificate = this.ca.bundle;
     this.frontProxyCertificate = this.frontProxyCa.bundle;
     const { signer, newest } = this.ca;
+    // This is the setting `keys.credentials`. A higher number gives new certificates with new groups, and the old groups lose their rights.
     const { credentials } = keys;
     const kubeconfigOf = (
       resource: string,
@@ -156,6 +161,7 @@ export class ClusterPki extends RecordKeeper {
     // kubeadm binds this group to cluster-admin, so the steps have their rights in every cluster and in every snapshot.
     const stepsGroup = "kubeadm:cluster-admins";
     this.stepsKubeconfig = kubeconfigOf("administrator", signer, administratorName, stepsGroup);
+    // In a cluster from before version 0.8.0, the user has the steps' kubeconfig. Any other user gets a kubeconfig that can be revoked.
     this.kubeconfig = keys.sharesKubeconfig
       ? this.stepsKubeconfig
       : kubeconfigOf(
@@ -195,6 +201,7 @@ export class ClusterPki extends RecordKeeper {
     externalEtcdClient: Leaf | undefined,
   ): HostCertificates<"certificates-control-plane"> {
     const { ca, frontProxyCa, etcdTrust, serviceAccount } = this;
+    // With stacked etcd, the certificate is created here.
     const etcdClient =
       externalEtcdClient ??
       this.existingEtcdClient ??
@@ -213,6 +220,7 @@ export class ClusterPki extends RecordKeeper {
       SERVICE_ACCOUNT_KEY: serviceAccount.signer.key,
       SERVICE_ACCOUNT_PUBLIC_KEY: serviceAccount.bundle,
       ADMIN_KUBECONFIG: this.stepsKubeconfig,
+      // In the first phase of a rotation, the old CA still signs, and the nodes get the new CA besides.
       ...(ca.newest !== ca.signer && {
         NEXT_CA_CERTIFICATE: ca.newest.certificate,
         NEXT_CA_KEY: ca.newest.key,

@@ -43,7 +43,9 @@ export function checkedGivenKeys(state: StackState, given: GivenKeys = new Map()
     const key = given.get(name);
     if (key === undefined)
       return wasGiven ? [keyFileProblem(name, "key", keyMistakes.removed)] : [];
+    // A new stack accepts any given key, unless a failed first run has generated that key already.
     if (recorded === undefined && !state.has(generatedNames[name])) return [];
+    // The public part is no text if it comes from a resource that a preview does not know yet.
     if (typeof key.publicPart !== "string")
       return [keyFileProblem(name, "key", keyMistakes.unknown)];
     const previousDigests = wasGiven ? recorded : generatedDigests(state, name);
@@ -52,6 +54,7 @@ export function checkedGivenKeys(state: StackState, given: GivenKeys = new Map()
     if (differs(`${name}.key`)) {
       return [keyFileProblem(name, "key", wasGiven ? keyMistakes.changed : keyMistakes.added)];
     }
+    // The key is the same, so only its certificate can differ.
     return pkiFileNamesOf(name).some(differs)
       ? [keyFileProblem(name, "crt", otherCertificate)]
       : [];
@@ -80,6 +83,7 @@ export function identityDigests(given: GivenKeys, encryption?: GivenEncryptionKe
  */
 export function refuseOtherEncryptionKey(state: StackState, given?: GivenEncryptionKey): void {
   const recorded = state.identity;
+  // There is nothing to compare in a new stack, or if a preview does not know the given key.
   if (recorded === undefined || (given !== undefined && given.digest === undefined)) return;
   const recordedDigest = recorded[encryptionKeyFile];
   if (given?.digest === recordedDigest) return;
@@ -100,6 +104,7 @@ function generatedDigests(state: StackState, name: OwnKeyName): KeyDigests {
   return text === undefined ? {} : digestsOf(name, text);
 }
 
+/** `publicPart` is a CA's certificate, or the public key of the service accounts (`sa`), which has no certificate. */
 function digestsOf(name: OwnKeyName, publicPart: string): KeyDigests {
   return {
     [`${name}.key`]: publicKeyDigest(publicPart),
@@ -133,6 +138,7 @@ export function adoptedId(
   keys: GivenKeys = new Map(),
 ): string | undefined {
   const wanted = spec.adopt?.clusterId;
+  // The stack has no cluster yet.
   if (identity === undefined) {
     if (wanted !== undefined) requireKeys(spec, keys);
     return wanted;

@@ -36,10 +36,12 @@ export function keyChangeIn(
   encryptsSecrets: boolean,
 ): KeyChange {
   const { spec, pki: given = new Map<OwnKeyName, never>() } = config;
+  // The cluster has its id and its keys early in the first run (`exists`), and only works after its first smoke test (`hasCluster`).
   const exists = stack.identity !== undefined;
   const recorded = exists ? recordedState(stack) : undefined;
   refuseLostRecord(stack, recorded);
   const state = recorded ?? initialKeyState(stack, config, exists);
+  // Each change of keys has a number, its stage. `keys-changed` is the last step of a change, so it has the stage that all hosts have.
   const endedStage = Number(stack.registered("keys-changed")?.KEYS_STAGE ?? 0);
   const generatedPublicPart: FormerKeys["generated"] = (name, version) =>
     stack.publicPart(generatedNames[name] + certificateSuffix(version));
@@ -56,6 +58,7 @@ export function keyChangeIn(
 
 function recordedState({ keyRecord: text }: StackState): KeyState | undefined {
   if (text === undefined) return undefined;
+  // The state is read in plain text, so the private keys must be marked as secrets again.
   const withSecrets = (key: string, value: unknown): unknown =>
     key === "privateKey" ? pulumi.secret(value) : value;
   return JSON.parse(text, withSecrets) as KeyState;
@@ -88,6 +91,7 @@ function initialKeyState(
     const given = givenKeys.get(name);
     return { generation: 1, ...(given && { given }) };
   };
+  // A new cluster begins with the stack file's counters. An existing one begins with what it has, so that a higher counter is a change.
   const settings = exists ? undefined : spec.keys;
   return {
     stage: 0,
@@ -100,6 +104,7 @@ function initialKeyState(
     secretKeys: { added: 0, writer: 0 },
     credentials: settings?.credentials ?? stack.credentials ?? 1,
     extensions: settings?.extensions ?? 0,
+    // A cluster from before version 0.8.0 has no separate kubeconfig for the user.
     sharesKubeconfig: stack.has("init") && stack.credentials === undefined,
     dropped: [],
   };
@@ -127,6 +132,7 @@ export async function passKeyGate(
     { byteLength: 4 },
     { parent, protect: false },
   );
+  // The gate's random value only serves as a sign: it stays unknown if Pulumi has not created the resource.
   if (pulumi.runtime.isDryRun() || (await settle(gate.hex)).known !== undefined) return;
   throw new pulumi.RunError(
     `the settings change the cluster's keys, and this run leaves the cluster out; nothing was changed\n${runWithoutTargetFix}`,

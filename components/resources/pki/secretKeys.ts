@@ -40,6 +40,7 @@ export function secretKeysOf(
   const firstName = `${cluster}-encryption-key`;
   if (given === undefined && !encryptsSecrets && !state.has("encryption-key")) return undefined;
   const { added, writer } = keys.secretKeys;
+  // The keys that rotations have added are called `…-encryption-key-2`, `…-encryption-key-3`, and so on.
   const laterNames = Array.from({ length: added }, (_, i) => `${firstName}-${i + 2}`);
   // RandomBytes would not do: its resource id may be its value, and ids are never secret.
   const resources = [...(given ? [] : [firstName]), ...laterNames].map(
@@ -47,7 +48,8 @@ export function secretKeysOf(
   );
   const generated = resources.map(({ result }) => result.apply(encryptionKeyOf));
   const configuration = pulumi.all([...(given ? [given.key] : []), ...generated]).apply((texts) => {
-    // The given text may have several keys, separated by spaces. `writer` counts from the last key before the added ones.
+    // The given text may have several keys, separated by spaces. `writer` is 0 for the last key before the added ones. For example, with
+    // the given keys A and B and the added key C, `writer` 0 selects B (index 1), and `writer` 1 selects C.
     const allKeys = texts.flatMap((text) => text.split(" "));
     return encryptionConfiguration(allKeys, allKeys.length - 1 - added + writer);
   });

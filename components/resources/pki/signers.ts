@@ -36,6 +36,7 @@ export function trustOf(certificates: Certificates, state: KeyState, name: OwnKe
   const { signer, newest, trusted } = keysInUse(state, name);
   // The run that ends a rotation deletes one of the two keys.
   const creator = trusted.length > 1 ? certificates.deletable() : certificates;
+  // `trusted` has one or two versions, and the signer is the first.
   const [first, second] = trusted.map((version) => signerOf(creator, name, version)) as [
     Signer,
     Signer?,
@@ -65,5 +66,6 @@ function signerOf(certificates: Certificates, name: OwnKeyName, version: KeyVers
   }
   // Two CAs in one file are told apart by their names.
   const commonName = commonNames[name] + keySuffix(version);
+  // An extension of the CA changes only `suffix`, so the same key gets a new certificate.
   return { ...certificates.authority(keyName, commonName, generatedNames[name] + suffix), suffix };
 }

@@ -46,6 +46,7 @@ export async function announcePlan(
   encryptsSecrets: boolean,
   keys: KeyChange,
 ): Promise<AnnouncedPlan> {
+  // `settle` awaits an Output. Its `known` is `undefined` if a preview does not know the value.
   const wanted = wantedOf({
     ...config,
     secretFiles: (await settle(config.secretFiles)).known?.value,
@@ -60,10 +61,12 @@ export async function announcePlan(
     isUnknown: hasPlaceholder,
     now: new Date(),
   });
+  // `asked` has digests of this run's settings. Compared with the records of the last runs, they show what a failed run has left half done.
   const { runs } = state;
   const asked = askedOf(wanted);
   const unfinished = unfinishedOf(runs, asked);
   const { plan: planned, rollout, downloaders, questions } = planOf(state, wanted, unfinished);
+  // The detour through JSON reaches every text of the plan, and replaces each placeholder for an unknown value with "(not known yet)".
   const plan = JSON.parse(withPlaceholdersNamed(JSON.stringify(planned))) as Plan;
 
   // `kubeadm-ha plan` runs a preview, and names a file in this variable to get the plan as JSON.
@@ -79,8 +82,10 @@ export async function announcePlan(
   };
   if (file) appendFileSync(file, `${JSON.stringify(written)}\n`);
   if (plan.refusals.length > 0) throw new pulumi.RunError(refusalText(plan));
+  // A program that passes the settings as arguments may have several clusters, so its plan names the cluster.
   if (!isMocked()) await pulumi.log.info(planText(plan, config.args !== undefined));
   for (const warning of plan.warnings) void pulumi.log.warn(objectionText(warning));
+  // The records of this run are computed once more, now that it is known which repetitions have to wait for a silent host.
   const { next } = unfinishedOf(runs, asked, await unreachableRepetitions(config, unfinished));
   return { ...next, rollout, hasWork: plan.actions.length > 0 };
 }
@@ -109,6 +114,7 @@ async function unreachableRepetitions(
 ): Promise<string[]> {
   if (pulumi.runtime.isDryRun() || config.bastion !== undefined) return [];
   const { name: first } = firstControlPlaneOf(config.spec);
+  // The steps of the cluster and of the add-ons run on the first control plane node. Any other part is a host's name.
   const hostOf = (part: string): string =>
     [clusterPart, addonsPart].includes(part) ? first : part;
   const silent = new Set<string>();

@@ -78,13 +78,17 @@ export async function beginRun(
 
   const pinned = {
     ...withKnownHosts,
+    // These numbers make steps run once more after a run that did not finish.
     repeats: plan.begun.repeats,
+    // The steps get the SSH key in its shortest format, unless they have it in OpenSSH's: another format would run all steps again.
     shortensKey: !state.hasOpenSshKey,
   };
+  // These two components only store records in the state: the state's format, and the list of machines.
   new FormatMark(name, { parent });
   new StoredSettings(name, "settings", pinned, { parent });
   const config = await trustNewHostKeys(state, pinned, parent);
   const lock = await lockForRun(parent, state, config, plan.hasWork);
+  // This stops a change of keys if `--target` leaves the cluster out.
   await passKeyGate(state, keys, parent);
   return {
     name,
@@ -155,6 +159,7 @@ export function clusterContextOf(
     spec,
     kubeadm,
     restoreId: lastRestoreId(state, "check-members", spec.restore),
+    // These two components only group the steps in Pulumi's display.
     beforeJoins: new Part("ClusterInitialization", name, {}, { parent }),
     afterJoins: new Part("ClusterVerification", name, {}, { parent }),
   };
@@ -167,11 +172,13 @@ export function clusterContextOf(
  * @throws RunError for such a cluster.
  */
 export function refuseRenamedCluster(state: StackState, settings: StackSettings): void {
+  // Only a new cluster is checked, and one that takes hosts over on purpose is not.
   if (state.identity !== undefined || settings.spec.adopt !== undefined) return;
   const present = recordOf(settings);
   for (const { cluster: otherCluster, hosts, settings: before } of state.otherClusters()) {
     // Behind different jump hosts, the same address is another machine's.
     if (before === undefined || before.bastion?.host !== present.bastion?.host) continue;
+    // The other cluster's record may list machines that it has never claimed. Only its `hosts` have a teardown.
     const claimed = before.machines.filter(({ name }) => hosts.some((host) => host.name === name));
     const shared = present.machines.find((machine) =>
       claimed.some((claimedMachine) => isSameMachine(claimedMachine, machine)),

@@ -33,6 +33,7 @@ export function endRun(
   // Once the program has ended without an error, Pulumi deletes what has left the stack file, even if steps have failed or were left out.
   // So the ledger, which knows whether all steps are done, fails the program where such a deletion would do harm.
   const allStepsDone = ledgerOf(parent).close().catch(throwPlainly);
+  // The record and the lock only need a yes or no. The error itself reaches Pulumi through the output `health`.
   const hasEnded = allStepsDone.catch(() => false);
   const end = markEnd(state, plan.ended, {
     parent,
@@ -40,6 +41,7 @@ export function endRun(
     hasEnded,
     protect: config.spec.protect,
   });
+  // After a complete run, the lock is released when Pulumi has registered the record of the end.
   void hasEnded.then((isComplete) => isComplete && lock?.endsWith(end));
   return {
     // The kubeconfig waits for the smoke test, because whatever uses the kubeconfig needs a cluster that works.

@@ -60,6 +60,7 @@ export function markEnd(
   record: RunRecord,
   { parent, after, hasEnded, protect }: RunEnd,
 ): pulumi.Resource {
+  // The list is only complete when the ledger has closed, because resources are registered until then. By then `mark` exists, too.
   const others: Promise<pulumi.Input<pulumi.Resource>[]> = hasEnded.then(() =>
     protect ? allBut(mark, parent) : [],
   );
@@ -73,7 +74,10 @@ export function markEnd(
   return mark;
 }
 
-/** Lists a cluster's other resources by URN, because `dependsOn` replaces a component with its children, and drops a childless one. */
+/**
+ * Lists all resources of a cluster but one, for `dependsOn`. Each is wrapped in a `DependencyResource`, which is only a URN. Given the
+ * resources themselves, `dependsOn` would replace a component with its children, and drop a component that has none.
+ */
 function allBut(
   excluded: pulumi.Resource,
   cluster: pulumi.Resource,
