@@ -46,9 +46,11 @@ export function downloadersOf(
   { repeated }: Unfinished,
   startsPods: boolean,
 ): Downloaders | undefined {
+  // `hasMirror` is true if the stack file has its own source for packages, images or files.
   if (!hasMirror(wanted.spec) && rollback === undefined) return undefined;
   const downloadsAgain = (entry: HostEntry): boolean => {
     const { name } = entry.host;
+    // `state.applied` returns the parameters of a step's last success. The cluster's id is not compared, so it can be empty.
     const before = state.applied(`${name}-prepare`) ?? {};
     const after: Applied<PrepareStep> = prepareParameters({
       ...entry,
@@ -56,6 +58,8 @@ export function downloadersOf(
       clusterId: "",
     }).inputs;
     const files = state.applied(`${name}-registries`)?.FILES ?? "";
+    // A host also downloads if it repeats its steps after an unfinished run, or if a node gets other files for registries. If a preview
+    // does not know these files, they count as unchanged.
     return (
       repeated.has(name) ||
       downloadParameters.some((key) => before[key] !== after[key]) ||

@@ -28,18 +28,21 @@ const page = "kubeadm-ha/docs/operate/endpoint.md";
 /** Returns the cluster's present endpoint if the stack file asks for another one. */
 function abandonedEndpoint({ state, wanted }: Situation): string | undefined {
   const was = establishedEndpoint(state);
+  // A preview does not know the endpoint if it is the address of a machine that has yet to be created.
   const is = wanted.kubeadm.endpoint;
   return was === is || wanted.isUnknown(is) ? undefined : was;
 }
 
 /** Returns the former endpoint if this run gives it up, because `formerLoadBalancer` has left the stack file. */
 function droppedEndpoint({ state, wanted }: Situation): string | undefined {
+  // `state.applied` returns the parameters of a step's last success. KEPT is set if that run's stack file had `formerLoadBalancer`.
   const { KEPT, FORMER_ENDPOINT } = state.applied("leave-endpoint") ?? {};
   return KEPT && wanted.spec.formerLoadBalancer === undefined ? FORMER_ENDPOINT : undefined;
 }
 
 /** Whether an endpoint is an API server's own address, which keeps working without a `formerLoadBalancer`. */
 function isApiServer({ state }: Situation, endpoint: string): boolean {
+  // The last smoke test (`verify`) lists all nodes. Before the first one, only the node that has run `init` is known.
   const { HOST_NAME, ADDRESS } = state.applied("init") ?? {};
   const nodes = state.applied("verify")?.NODES ?? `${HOST_NAME} ${ADDRESS} control-plane`;
   // Each line of NODES begins with a node's name, address and role, such as "cp1 10.0.0.11 control-plane".
@@ -75,6 +78,7 @@ export function endpointActions(situation: Situation): Action[] {
 function moveActions(situation: Situation): Action[] {
   const { state, wanted, kept, nodes } = situation;
   const move = endpointMoveOf(state, wanted.spec, wanted.isUnknown);
+  // The count is 0 if the stack file has `formerLoadBalancer`, but the endpoint has never changed.
   if (!move?.count) return [];
   // Moves are numbered, and `leave-endpoint` has the number of the last move that a run has completed.
   const isDone = state.applied("leave-endpoint")?.MOVE === String(move.count);
@@ -97,7 +101,8 @@ export function endpointRefusals(situation: Situation): Objection[] {
   const present = abandonedEndpoint(situation);
   const former = formerEndpointText(wanted.spec);
   if (present === undefined) {
-    // The endpoint stays, but the load balancers may change their hosts, or this may be the second run of a move.
+    // The endpoint stays. Without `formerLoadBalancer`, the load balancers may be changing their hosts unannounced, or this may be the
+    // second run of a move.
     if (former !== undefined) return [];
     return [...movedLoadBalancers(situation), ...dependentPodRefusals(situation)];
   }
@@ -117,6 +122,7 @@ export function endpointRefusals(situation: Situation): Objection[] {
 
 /** Returns the warnings of the last `leave-endpoint`, which searches the cluster for uses of the former endpoint. */
 function lastFindings({ state }: Situation): string[] {
+  // A step prints a warning as "warning WORD WORD PROBLEM", followed by a tab and the fix. The pattern takes the problem.
   return [...state.printed("leave-endpoint").matchAll(/^warning \S+ \S+ (.+)\t/gm)].map(
     ([, text = ""]) => text,
   );
@@ -137,11 +143,13 @@ function dependentPodRefusals(situation: Situation): Objection[] {
 function movedLoadBalancers(situation: Situation): Objection[] {
   const { state, wanted, kept, erased } = situation;
   const isOnControlPlanes = loadBalancerOnControlPlanes(wanted.spec);
+  // A control plane node only has the steps `<node>-configure` and `<node>-verify` if it has been a load balancer.
   const controlPlanesRan = (step: "configure" | "verify"): boolean =>
     namesOf(kept, "control-plane").some((name) => state.applied(`${name}-${step}`) !== undefined);
   const erasesBalancerHost = erased.some((host) => host.role === "load-balancer" && host.isMember);
   const movesOntoControlPlanes =
     isOnControlPlanes && !controlPlanesRan("configure") && erasesBalancerHost;
+  // In the second run of an announced move, the control plane nodes may lose their load balancers.
   const movesOffControlPlanes =
     !isOnControlPlanes && controlPlanesRan("verify") && droppedEndpoint(situation) === undefined;
   if (!movesOntoControlPlanes && !movesOffControlPlanes) return [];
@@ -175,6 +183,7 @@ function issuerAtEndpoint({ state, wanted }: Situation, present: string): Object
     const before = issuersIn(state.applied(`${node.name}-update`));
     const after = issuersIn(wantedUpdate(state, wanted, node));
     const atEndpoint = [...before, ...after].filter((issuer) => pattern.test(issuer));
+    // The move is safe if every issuer at the old endpoint stays, and at least one issuer is somewhere else.
     const hasBoth =
       atEndpoint.every((issuer) => after.includes(issuer)) &&
       after.some((issuer) => !pattern.test(issuer));
@@ -212,6 +221,7 @@ export function endpointWarnings(situation: Situation): Objection[] {
   }));
   const warnings: Objection[] = [];
   if (files.length > 0) warnings.push(inFiles);
+  // In the first run of a move, no search for this former endpoint has taken place yet.
   if (abandoned === undefined) warnings.push(...inCluster);
   // If only the load balancers' hosts change, the former endpoint equals the new one, and clients notice nothing.
   const leftInThisRun = abandoned ?? dropped;
@@ -221,10 +231,11 @@ export function endpointWarnings(situation: Situation): Objection[] {
 
 /** Names the add-ons, the pod network's manifest and the control plane's files whose text matches the pattern. */
 function mentioningFiles({ wanted }: Situation, pattern: string): string[] {
+  // The pattern is empty if the former endpoint equals the new one.
   if (pattern === "") return [];
   const files = { ...wanted.spec.kubernetes.files, ...wanted.secretFiles };
   const texts = [
-    // Traefik trusts the former load balancers for as long as the stack file has them.
+    // The built-in ingress is left out: Traefik mentions the former load balancers on purpose, to trust them while the stack file has them.
     ...wanted.addons
       .filter(({ name }) => name !== ingressAddon)
       .map(({ name, manifest }) => [`the add-on ${name}`, manifest] as const),

@@ -35,6 +35,7 @@ export function membersOf(state: StackState, wanted: Wanted): Members {
   const addresses = new Set([...kept, ...added, ...replaced].map(({ host }) => host.address));
   const removed = state.hosts.filter(({ name }) => !listed.has(name));
   const isLost = ({ name, machine }: StackHost): boolean =>
+    // The teardown of a removed host whose address has a new entry would reach the new machine.
     gone.has(name) || addresses.has(machine?.address ?? "");
   return {
     kept,
@@ -54,6 +55,7 @@ export function namesOf(entries: readonly HostEntry[], ...roles: readonly Role[]
 function isAnotherMachine(before: StackHost, { host, role }: HostEntry, wanted: Wanted): boolean {
   const differs = (was: string | undefined, is: string | undefined): boolean =>
     was !== undefined && is !== undefined && was !== is;
+  // A host key is written as "ssh-ed25519 AAAA…", and only the key itself is compared.
   const keyOf = (line: string | undefined): string | undefined => line?.split(" ")[1];
   const { machine } = before;
   return (

@@ -18,6 +18,7 @@ export function nodeSettings(parameters: NodeUpdate): Readonly<Record<NodeServic
   const { KUBEADM_CONFIG } = parameters;
   const { cluster, kubelet, patches } = documentsIn(parameters);
   const files = asTree(loadYaml(parameters.FILES ?? ""));
+  // Only a control plane node has KUBEADM_CONFIG, and static pods.
   const podSettings = (name: keyof typeof staticPods): FlatSettings =>
     KUBEADM_CONFIG === undefined ? {} : staticPodSettings(name, cluster, patches, files);
   const toml = parseToml(parameters.CONTAINERD_CONFIG ?? "");
@@ -79,6 +80,8 @@ export function kubeletSettings(parameters: NodeUpdate): Tree {
 }
 
 function documentsIn(parameters: NodeUpdate): Record<"cluster" | "kubelet" | "patches", Tree> {
+  // A control plane node has OWN_CONFIG if its own settings differ from the shared ones. A worker has KUBELET_CONFIG, and in IMAGES a
+  // ClusterConfiguration with only the settings for images.
   const { KUBEADM_CONFIG, OWN_CONFIG = KUBEADM_CONFIG, KUBELET_CONFIG, IMAGES } = parameters;
   const documents = [OWN_CONFIG, KUBELET_CONFIG, IMAGES].flatMap((text) =>
     loadYamlDocuments(text ?? ""),
@@ -86,6 +89,7 @@ function documentsIn(parameters: NodeUpdate): Record<"cluster" | "kubelet" | "pa
   const ofKind = (kind: string): Tree =>
     asTree(documents.find((document) => asTree(document)["kind"] === kind));
   const patches = asTree(JSON.parse(parameters.PATCHES ?? "{}"));
+  // The kubelet's own settings of a node reach kubeadm as this patch.
   const ownKubelet = asTree(patches["kubeletconfiguration+merge.json"]);
   const kubelet = merge(ofKind("KubeletConfiguration"), ownKubelet);
   return { cluster: ofKind("ClusterConfiguration"), kubelet, patches };
@@ -97,12 +101,14 @@ function staticPodSettings(
   patches: Tree,
   files: Tree,
 ): FlatSettings {
+  // `staticPods[name]` is the pod's section of the ClusterConfiguration, such as `apiServer`.
   const { extraArgs, extraVolumes, extraEnvs, imageRepository, imageTag, dataDir } = asTree(
     valueAt(cluster, staticPods[name]),
   );
   const podPatches = Object.entries(patches).filter(([file]) => file.startsWith(name));
+  // A change of the user's files only restarts the pods that mount their directory.
   const readsFiles = JSON.stringify(extraVolumes ?? []).includes(controlPlaneFilesPath);
-  // The plan never prints a value that contains a space, so the leading space hides these values.
+  // The plan names a changed setting without its values if one contains a space. So the leading space hides these values.
   const hidden = (value: unknown): string | undefined =>
     value === undefined ? undefined : ` ${JSON.stringify(value)}`;
   return flattened({
@@ -129,6 +135,7 @@ function argumentsByName(args: unknown): Tree {
   );
 }
 
+/** Parses a line such as `--max-pods=50 --v=2`. */
 function argumentsIn(line: string): FlatSettings {
   const matches = [...line.matchAll(/(--[^= ]+)=(\S*)/g)];
   return Object.fromEntries(matches.map(([, name = "", value = ""]) => [name, value]));

@@ -1,8 +1,8 @@
 // A plan says in words what `pulumi up` will do to a cluster, and what will restart. This file has its types, and builds its lines.
 // `kubeadm-ha plan --json` prints these types, so their fields must keep their meaning.
 //
-// A pipeline's approval names a digest of the commit and the plan. A CI system's own approval would confirm whatever a job finds to do
-// hours later, and GitHub offers it for private repositories only with Enterprise.
+// A pipeline can wait for a person's approval of a plan. The approval names a digest of the commit and the plan. A CI system's own approval
+// would not do: it confirms whatever a job finds to do hours later, and GitHub offers it for private repositories only with Enterprise.
 import type { Objection } from "../../config/common/failure";
 import type { HeldPool } from "../../config/facts/pools";
 import type { Service } from "../steps/definition";
@@ -21,7 +21,7 @@ export interface Restart {
   readonly service: Service;
 }
 
-/** The kinds of actions, the most serious first. */
+/** The kinds of actions, the most serious first. `forget` gives a dead host up, and `repeat` undoes what an unfinished run has left. */
 export const actionKinds = [
   "restore",
   "erase",
@@ -117,10 +117,12 @@ export function onHosts(hosts: readonly string[], services: readonly Service[]):
 
 /** Returns why a service restarts or reloads: one reason for each changed parameter whose definition names that service. */
 export function reasonsFor(service: Service, step: Step, before: object, after: object): string[] {
+  // `before` and `after` are the step's parameters. `writtenValues` drops those that the step would not get, such as empty optional ones.
   const was = writtenValues(step, before);
   const is = writtenValues(step, after);
   const reasons: string[] = [];
   for (const [name, { effect }] of Object.entries(parameterTableOf(step))) {
+    // An effect is an object, `{ service, why }`, if the parameter restarts something.
     const concernsService = typeof effect === "object" && effect.service === service;
     if (concernsService && was[name] !== is[name]) reasons.push(effect.why);
   }

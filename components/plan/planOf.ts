@@ -77,7 +77,13 @@ const warningSources = [
   untestedNetwork,
 ];
 
-/** Compares what the stack has with what the stack file asks for. It reads nothing but its arguments. */
+/**
+ * Compares what the stack has with what the stack file asks for. It reads nothing but its arguments.
+ *
+ * @param unfinished what an earlier run that did not finish may have left half done.
+ * @returns the plan for the user, and the nodes' turns (`rollout`). For `kubeadm-ha plan --live`, it also returns the hosts that download
+ *   something, and the questions to the running cluster.
+ */
 export function planOf(
   state: StackState,
   wanted: Wanted,
@@ -103,6 +109,7 @@ export function planOf(
   const restartsNetwork = actions
     .flatMap(({ restarts, mayRestart }) => [...restarts, ...mayRestart])
     .some(({ service }) => service === "pod-network");
+  // New pods may have to pull their images.
   const startsPods = appliesAddons || drains || restartsNetwork;
   const downloaders = downloadersOf(situation, unfinished, startsPods);
   return { plan, rollout, downloaders, questions: liveQuestions(situation) };
@@ -128,6 +135,7 @@ function actionsOf(
     encrypt: clusterChanges,
     "use-load-balancer": serverMoveActions(situation),
   };
+  // The lines are later sorted by their kind. Within a kind, they keep this order.
   const actions = [
     ...restoreActions(situation),
     ...hostChanges,
@@ -152,6 +160,7 @@ function actionsOf(
 
 function refusalsOf(situation: Situation): Objection[] {
   const refusals = [...parentRefusals(situation), ...situation.wanted.keys.refusals];
+  // Only a cluster that has been created or taken over can refuse a change.
   if (situation.exists) refusals.push(...refusalSources.flatMap((refuse) => refuse(situation)));
   return refusals;
 }
@@ -171,10 +180,12 @@ function repetitionActions(
   { kept, wanted, isAlone }: Situation,
   { repeated }: Unfinished,
 ): Action[] {
+  // `repeated` has the names of hosts, and two special names for the steps of the whole cluster and for those of the add-ons.
   const entries = kept.filter(({ host }) => repeated.has(host.name));
   const hosts = entries.map(({ host }) => host.name);
   const otherParts = [clusterPart, addonsPart].filter((part) => repeated.has(part));
   if (kept.length === 0 || hosts.length + otherParts.length === 0) return [];
+  // The steps of the whole cluster include the one that installs kube-proxy and the pod network.
   const networkRestarts = repeated.has(clusterPart)
     ? servicesOf(kept, wanted.spec).filter(({ service }) => /proxy|network/.test(service))
     : [];

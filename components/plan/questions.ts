@@ -24,7 +24,9 @@ export interface LiveQuestions {
   readonly ingresses?:
     | {
         readonly host: string;
+        /** The rules about annotations of ingress-nginx, against which the Ingresses are checked. */
         readonly refused: readonly AnnotationRule[];
+        /** Whether the stack file has `ingress.trustedProxies`. */
         readonly isBehindProxies: boolean;
         /** Whether the Ingresses without a class belong to the class `traefik`. */
         readonly isDefault: boolean;
@@ -44,13 +46,16 @@ export function liveQuestions(situation: Situation): LiveQuestions {
 function aboutIngresses({ state, wanted, restores }: Situation): LiveQuestions["ingresses"] {
   const { ingress, controlPlanes } = wanted.spec;
   const nginx = ingress?.enabled ? ingressRulesOf(ingress).nginx : undefined;
+  // The question goes to a control plane node that is running already.
   const member = controlPlanes.find(
     ({ name, maintenance }) => !maintenance && state.applied(`${name}-update`) !== undefined,
   );
+  // A restore is about to replace the present Ingresses.
   if (nginx === undefined || member === undefined || restores) return undefined;
   const digestIn = (addons: readonly AddonSummary[]): string | undefined =>
     addons.find(({ name }) => name === ingressAddon)?.digest;
   const changes = digestIn(appliedAddons(state).summaries) !== digestIn(summariesOf(wanted));
+  // `needsClass` is set if Traefik runs beside ingress-nginx.
   if (!changes && !nginx.needsClass) return undefined;
   const isBehindProxies = (ingress?.trustedProxies ?? []).length > 0;
   const isDefault = ingress?.defaultClass !== false;
@@ -62,8 +67,10 @@ function aboutRollback({
   wanted: { spec },
   rollback,
 }: Situation): LiveQuestions["rollback"] {
+  // Only a rollback of a working cluster, node by node, is checked. The other mode is a part of a restore.
   if (rollback !== "in-turns") return undefined;
   const values = rollbackCheckParameters(state, spec);
+  // With ONLY_LIST, the step prints its findings and does not fail.
   return { host: firstControlPlaneOf(spec).name, values: { ...values, ONLY_LIST: "yes" } };
 }
 
@@ -73,6 +80,7 @@ function aboutRestore({ wanted, restores }: Situation): LiveQuestions["restore"]
   const host = restoredMember(spec);
   if (!spec.restore || !restores || spec.restore.from === "member" || !host) return undefined;
   const ROLE = spec.etcd.topology === "external" ? "etcd" : "control-plane";
+  // A preview does not know the address of a machine that has yet to be created.
   const knownMembers = etcdMembersOf(spec).filter(({ address }) => !wanted.isUnknown(address));
   return { host, values: { ROLE, MEMBERS: hostLines(knownMembers), FROM: spec.restore.from } };
 }

@@ -2,6 +2,9 @@
 //
 // Each such step gets a turn: the time in which one node is out of service, with checks of its applications before and after it.
 // resources/kubernetes/turns.ts registers the turns, and `kubeadm-ha plan --live` previews them.
+//
+// `state.applied("w1-update")` returns the parameters of that step's last success. After a run that did not finish, a host may have to
+// repeat its steps. It then gets a new number in `repeats`, which each step records as `REPEATED` when it has run again.
 import { minor } from "semver";
 
 import { specOfHost } from "../../config/facts/ownSettings";
@@ -73,12 +76,14 @@ export function rolloutOf(
   const { wanted, erased, lost, replaced, added, isRestoring } = situation;
   const { spec } = wanted;
   const nodes = nodesOf(spec);
-  // A rollback that the user gives up is an upgrade again, and gets all checks.
+  // `setBack` has the hosts whose settings the user has reverted after a failed run. If that changes the minor version, the user has given
+  // up a rollback. That is an upgrade again, and gets all checks.
   const isSetBack = (node: NodeSpec): boolean =>
     unfinished.setBack.has(node.name) && !changesMinor(situation, node);
   const repaired = nodes.filter((node) => isRestoring || isSetBack(node)).map(({ name }) => name);
   const isNode = ({ role }: { role: string }): boolean => /^(worker|control-plane)$/.test(role);
   const joining = new Set(namesOf(added, "worker", "control-plane"));
+  // Only a control plane node has the setting `schedulable`.
   const isDedicated = (node: NodeSpec): boolean =>
     "schedulable" in node && node.schedulable === false;
   const skipped = new Set(repaired);
@@ -90,6 +95,7 @@ export function rolloutOf(
       ...lost.filter(isNode).map(({ name }) => name),
       ...namesOf(replaced, "worker", "control-plane"),
     ],
+    // The preview of the turns needs the labels and taints of the new nodes, to tell which pods could move there.
     joining: nodes
       .filter(({ name }) => situation.exists && joining.has(name))
       .map((node) => ({
@@ -101,6 +107,7 @@ export function rolloutOf(
         },
         taints: isDedicated(node) ? [...node.taints, controlPlaneTaint] : node.taints,
       })),
+    // `true` selects the rules for a removal.
     rules: { turns: turnRulesOf(spec), removal: turnRulesOf(spec, true) },
   };
 }
@@ -143,6 +150,7 @@ function turnsOf(
       : [],
   };
 
+  // A rollback of a working cluster (`in-turns`) takes the workers first. Any other run takes the control plane nodes first.
   const nodesInOrder =
     situation.rollback === "in-turns" ? [...spec.workers, ...spec.controlPlanes] : nodesOf(spec);
   return (Object.keys(nodesByStep) as DisturbingStep[]).flatMap((step) => {
@@ -179,7 +187,8 @@ function withoutStep(
 
 /** Lists the nodes whose kubelets these actions restart, or may restart. */
 function restartedKubelets({ lost, replaced }: Situation, actions: readonly Action[]): string[] {
-  // The API servers or the static pods may restart because a dead host that they name is replaced. No turn must block such a repair.
+  // When a dead control plane node, etcd host or load balancer is replaced, the API servers or static pods that name it may restart. No
+  // turn must block such a repair, so only the certain restarts count then.
   const isRepair = [...lost, ...replaced].some(({ role }) => role !== "worker");
   return actions
     .flatMap(({ restarts, mayRestart }) => (isRepair ? restarts : [...restarts, ...mayRestart]))
@@ -199,7 +208,7 @@ function kubeletsToRollBack(situation: Situation, unfinished: Unfinished): strin
   const { version } = wanted.spec.kubernetes;
   return runningControlPlanes(situation).filter((name) => {
     const rolledBack = state.applied(`${name}-kubelet-rollback`);
-    // That step only counts if it need not be repeated, because a failed upgrade may lie between the step and this run.
+    // A kubelet that was rolled back is done, unless the step is due for a repetition: a failed upgrade may lie between it and this run.
     const repetition = unfinished.next.begun.repeats[name]?.toString();
     if (rolledBack && rolledBack.REPEATED === repetition) return false;
     return minor(state.applied(`${name}-update`)?.KUBERNETES_VERSION ?? version) > minor(version);
@@ -249,6 +258,7 @@ function withOutdatedKeys(
   restarted: readonly string[],
 ): string[] {
   const { former, next, hasEnded } = wanted.keys;
+  // This is the last stage that a run has completed: the present one, or the one before if a change begins or continues now.
   const finishedStage = next.stage === former.stage && hasEnded ? next.stage : next.stage - 1;
   return nodes.filter((name) => {
     const stage = Number(state.applied(`${name}-${step}`)?.KEYS_STAGE ?? 0);

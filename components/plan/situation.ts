@@ -16,6 +16,7 @@ export interface Situation extends Members {
   readonly restores: boolean;
   /** Whether the stack file asks for a restore after which no run has verified the cluster yet. This lasts longer than `restores`. */
   readonly isRestoring: boolean;
+  /** How this run rolls Kubernetes back: node by node, or as a part of a restore; `undefined` if it does not. */
   readonly rollback: RollbackMode | undefined;
   /** The names of the nodes among {@link Members.kept}, control plane nodes first. */
   readonly nodes: readonly string[];
@@ -30,6 +31,7 @@ export function situationOf(state: StackState, wanted: Wanted): Situation {
   const kept = new Set(members.kept.map(({ host }) => host.name));
   const isAlone = (hosts: readonly { readonly name: string }[]): boolean =>
     hosts.filter(({ name }) => kept.has(name)).length === 1;
+  // A step records the id of the last restore in which it has taken part. `state.applied` returns the parameters of its last success.
   const isPending = (reached: string | undefined): boolean =>
     spec.restore !== undefined && reached !== restoreId(spec.restore);
   const restores = isPending(state.applied("restore")?.RESTORE);

@@ -17,6 +17,7 @@ function linesOf({ actions, behind = [] }: Plan): string[] {
   );
   const isNew = actions.some(({ text }) => text.startsWith("create a cluster"));
   const reassurance = `restart none of the cluster's services${actions.length === 0 ? ", and erase nothing" : ""}`;
+  // `behind` has the pools of workers whose kubelets stay at an older version.
   const held = behind.map(
     ({ pool, kubeletVersion, hosts: { length } }) =>
       `hold the pool ${pool} behind the control planes: ${length === 1 ? "1 kubelet" : `${length} kubelets`} at ${kubeletVersion}`,
@@ -44,8 +45,8 @@ export function refusalText({ cluster, refusals }: Plan): string {
 }
 
 /**
- * Matches a code span or one character of markup. The span must follow a space, so that no link or other backtick can take its first
- * backtick.
+ * Matches one of three things: a code span, a character of Markdown's markup, or an `@` that could begin a mention. A span only counts at
+ * the beginning or after a space (and perhaps a parenthesis), so that no link or other backtick can take its first backtick.
  */
 const codeOrMarkup = /(?<=^|\s\(?)`[^`]+`(?!`)|[\\`*_<>[\]|~#&]|(?<![a-z\d])@/gi;
 
@@ -56,6 +57,7 @@ const replacements: Readonly<Record<string, string>> = { "<": "&lt;", "@": "@&#8
  * Escapes a text as one line of Markdown, whose only markup is code. The text may quote the cluster, and bots obey a line such as `/close`.
  */
 function escaped(text: string): string {
+  // A longer match is a code span, which stays as it is.
   return printableLine(text).replaceAll(codeOrMarkup, (match) =>
     match.length > 1 ? match : (replacements[match] ?? `\\${match}`),
   );
@@ -63,6 +65,7 @@ function escaped(text: string): string {
 
 /** Writes lines as a Markdown list. An indented line becomes an item below the line before. */
 export function markdownList(lines: readonly string[]): string {
+  // `$&` is the line's indentation, after which the dash goes.
   return lines.map((line) => escaped(line).replace(/^ */, "$&- ")).join("\n");
 }
 

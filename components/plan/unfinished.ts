@@ -50,18 +50,20 @@ export function unfinishedOf(
   const isPending = (part: string): boolean => lastBegun.repeats[part] !== ended?.repeats[part];
   const isUnfinished = (part: string): boolean =>
     lastBegun.asked[part] !== ended?.asked[part] || isPending(part);
+  // A state without a record, such as that of a new cluster, has nothing unfinished.
   const parts = begun === undefined ? [] : Object.keys(asked).filter(isUnfinished);
 
   // If this run asks for the same as the unfinished run, Pulumi retries the failed steps by itself.
   const newlyRepeated = parts.filter(
     (part) => lastBegun.asked[part] !== asked[part] && !postponed.includes(part),
   );
+  // The parts that are repeated now share the next number. The other parts keep their numbers, because a change would run their steps.
   const count = lastBegun.count + (newlyRepeated.length > 0 ? 1 : 0);
   const keptRepeats = Object.entries(lastBegun.repeats).filter(([part]) => part in asked);
   const newRepeats = newlyRepeated.map((part) => [part, count] as const);
   const repeats = Object.fromEntries([...keptRepeats, ...newRepeats]);
 
-  // A postponed part gets different marks in the two records, so that the next run still finds it unfinished.
+  // A postponed part gets two different words in place of its digest, one in each record, so that the next run still finds it unfinished.
   const recordWith = (mark: string): RunRecord => ({
     asked: { ...asked, ...Object.fromEntries(postponed.map((part) => [part, mark])) },
     repeats,
@@ -81,10 +83,10 @@ const none = undefined;
 
 /** Returns the stack file without the settings of `kubernetes` that leave nothing on a host. */
 function withoutRunConditions(spec: Wanted["spec"]) {
-  // Editing the conditions for disturbing a node is how a user continues after a stop. The digests of earlier releases include
-  // `drainSeconds`, so its default stays in them.
+  // The other settings of `rollout` are the conditions for disturbing a node, which a user edits to continue after a stop. That must repeat
+  // no step. `drainSeconds` is fixed at its default, 300, only because the digests of earlier releases include that key.
   const rollout = { workersAtOnce: spec.kubernetes.rollout.workersAtOnce, drainSeconds: 300 };
-  // `accept` only lists what a rollback may lose.
+  // `accept` only lists what a rollback may lose, so it is left empty.
   const rollback = spec.kubernetes.rollback && { ...spec.kubernetes.rollback, accept: [] };
   return { ...spec, kubernetes: { ...spec.kubernetes, rollout, rollback } };
 }
@@ -118,6 +120,7 @@ export function askedOf(wanted: Wanted): RunRecord["asked"] {
     adopt: none,
     controlPlanes: none,
     workers: none,
+    // With `hostsEntries`, each host has all nodes in its /etc/hosts.
     hostsFile: spec.network.hostsEntries && addresses(nodesOf(spec)),
   };
   const { version, cluster } = spec.kubernetes;
@@ -129,6 +132,7 @@ export function askedOf(wanted: Wanted): RunRecord["asked"] {
     staticPods: none,
     kubernetes: {
       ...spec.kubernetes,
+      // Of kubeadm's ClusterConfiguration, only the settings for images reach a worker.
       cluster: imagesConfiguration(version, cluster),
       files: none,
       patches: none,
@@ -157,6 +161,7 @@ export function askedOf(wanted: Wanted): RunRecord["asked"] {
     "control-plane": controlPlaneDigest,
   };
   const hostDigests = hostEntriesOf(spec).map(({ host, role }) => {
+    // Labels, taints and the like are set on the Node by a step of the cluster, and leave nothing on the host.
     const entry = {
       ...host,
       labels: none,

@@ -28,6 +28,7 @@ const limitingArguments =
 
 /** Compares the settings of a node's last update with those of its next one. */
 export function updateEffects(before: NodeUpdate, after: NodeUpdate): UpdateEffects {
+  // Replacing containerd's package needs a drain. If an earlier release has not recorded the package, it counts as unchanged.
   const { CONTAINERD_PACKAGE: previousPackage = after.CONTAINERD_PACKAGE } = before;
   const drains = previousPackage !== after.CONTAINERD_PACKAGE || kubeletNeedsDrain(before, after);
   if (drains) return { kind: "drain" };
@@ -42,12 +43,17 @@ export function updateEffects(before: NodeUpdate, after: NodeUpdate): UpdateEffe
 }
 
 /**
- * Whether the kubelet's new settings need a drained node. That is so if its CPU or memory manager would refuse its checkpoint. It is also
- * so if arguments decide which pods it admits, because the check before a restart cannot predict their effect.
+ * Whether the kubelet's new settings need a drained node. There are two cases:
+ *
+ * - The CPU or memory manager would refuse its checkpoint, the file in which it records what it has assigned to pods. That happens when its
+ *   policy changes to or from `static`, or when the reservations change under that policy.
+ * - Arguments of the kubelet decide which pods it admits, and these arguments or the limits change. The check before a restart only reads
+ *   the KubeletConfiguration, and cannot predict the effect.
  */
 export function kubeletNeedsDrain(before: NodeUpdate, after: NodeUpdate): boolean {
   const was = kubeletSettings(before);
   const is = kubeletSettings(after);
+  // The CPU manager spells the policy `static`, and the memory manager `Static`.
   const isStatic = (settings: Tree, policy: string): boolean =>
     /^static$/i.test(String(settings[policy]));
   const refusesCheckpoint = (policy: string, settings: readonly string[]): boolean =>

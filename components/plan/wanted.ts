@@ -34,7 +34,9 @@ export interface Asked
   readonly registryFiles?: string | undefined;
   /** Whether the API servers encrypt Secrets with a key that the stack generates. */
   readonly encryptsSecrets: boolean;
+  /** The cluster's keys before this run (`former`) and after it (`next`). */
   readonly keys: KeyChange;
+  /** Whether the user has provided the cluster's CA. */
   readonly hasOwnCa: boolean;
   /** Whether the user's file has the checksums of a release of etcd. Default: it has those of all releases. */
   readonly hasChecksums?: (release: string) => boolean;
@@ -56,6 +58,7 @@ export function wantedUpdate(state: StackState, wanted: Wanted, node: NodeSpec):
   const keys = wanted.keys.next;
   if (wanted.spec.controlPlanes.some(({ name }) => name === node.name)) {
     const update = controlPlaneUpdate(wanted, node, keys, valuesOf(state, wanted, node.name));
+    // The state has both the parameters and the values for which the step runs again. `writtenValues` gives them the state's form.
     return writtenValues("update-control-plane", { ...update.parameters, ...update.runsAgainFor });
   }
   const update = workerUpdate(wanted, node, keys);
@@ -77,7 +80,10 @@ function valuesOf(state: StackState, wanted: Wanted, host: string): ControlPlane
   };
 }
 
-/** The fingerprints of secret files are made with the service accounts' key, which is in the parameters of every control plane node. */
+/**
+ * Returns the parameter `FILES`, in which a fingerprint stands for each secret file; `undefined` if that is not known yet. The fingerprints
+ * are made with the service accounts' key, which the plan takes from the parameters of the node's last step `certificates`.
+ */
 function wantedFiles(state: StackState, wanted: Wanted, host: string): string | undefined {
   const key = state.applied(`${host}-certificates`)?.SERVICE_ACCOUNT_KEY;
   if (key === undefined || wanted.secretFiles === undefined) return undefined;

@@ -25,8 +25,10 @@ export function finishedSections({ state, wanted, isRestoring }: Situation): Obj
     problem: "the key rotation has ended",
     fix: fix("keys.replace"),
   };
+  // A rotation has ended if its last phase, `drop`, began in an earlier run (the stage stays), and has reached all hosts (`hasEnded`).
   const { former, next, hasEnded } = wanted.keys;
   const isDropped = next.replacement?.phase === "drop" && next.stage === former.stage;
+  // A takeover has ended when a smoke test (`verify`) has passed.
   const hasAdopted = wanted.spec.adopt !== undefined && state.applied("verify") !== undefined;
   const warnings: Objection[] = [];
   if (wanted.spec.restore !== undefined && !isRestoring) warnings.push(restore);
@@ -48,6 +50,7 @@ export function removedInMaintenance({ state, erased }: Situation): Objection[] 
 
 /** Warns if the state has lost a record of the last runs. Without it, no run knows which steps have failed halfway. */
 export function lostRunRecords({ state }: Situation): Objection[] {
+  // Each run leaves a record when it begins and one when it ends. The first is lost if its resource, or the second, exists without it.
   const { begun, ended } = state.runs;
   const hasBegun = state.has("run-begun") || ended !== undefined;
   if (!hasBegun || begun !== undefined) return [];
@@ -84,6 +87,7 @@ export function untestedNetwork({ state, wanted: { spec } }: Situation): Objecti
 export function providerWarnings({ state, wanted }: Situation): Objection[] {
   const was = establishedEndpoint(state);
   const is = wanted.kubeadm.endpoint;
+  // The suffixes identify the certificates of the trusted CAs, so this text changes when the kubeconfig's CAs do.
   const authorities = (keys: KeyState): string =>
     keysInUse(keys, "ca").trusted.map(certificateSuffix).join(" ");
   const changes: string[] = [];

@@ -3,6 +3,7 @@ import { isTree } from "../../config/common/tree";
 
 /** Joins words: "w1", "w1 and w2", or "w1, w2, w3, w4, w5 and 95 more". */
 export function formatList(words: readonly string[], most = 5): string {
+  // "and 1 more" would be no shorter than the word itself.
   const shown =
     words.length > most + 1 ? [...words.slice(0, most), `${words.length - most} more`] : words;
   return shown.length < 2 ? shown.join("") : `${shown.slice(0, -1).join(", ")} and ${shown.at(-1)}`;
@@ -48,10 +49,12 @@ export function differences(before: FlatSettings, after: FlatSettings): string[]
 /** Whether a value may be printed. A plan gets into pull requests and chats, and people put passwords into arguments and URLs. */
 function isShown(key: string, value = "default"): boolean {
   const mayBeSecret = /secret|password|token|auth\b|credential|header|key\b/i.test(key);
+  // A value must be one word of at most 40 characters, without the `@` or `?` of a URL with a login or a query. If its key sounds like a
+  // secret, it must also be `default`, `true` or `false`.
   return /^[^\s@?]{1,40}$/.test(value) && (!mayBeSecret || /^(default|true|false)$/.test(value));
 }
 
-/** Joins the first few differences, and counts the rest. */
+/** Joins up to four differences. Of five or more, it shows three, and counts the rest. */
 export function summarizeChanges(changes: readonly string[]): string {
   const more = changes.length > 4 ? [`and ${changes.length - 3} more`] : [];
   return [...changes.slice(0, more.length > 0 ? 3 : 4), ...more].join(", ");

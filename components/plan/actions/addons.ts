@@ -20,6 +20,7 @@ export function addonActions(situation: Situation): Action[] {
   ];
 }
 
+/** Why a run applies even the unchanged add-ons. */
 const reasonsForAll = {
   restore: "after the restore",
   upgrade: "for the new version of Kubernetes",
@@ -42,10 +43,12 @@ function reapplyActions(
   return [action("change", `apply ${what}; fields that others have changed are reverted`, [])];
 }
 
+/** Lists the new, changed and removed bootstraps. A summary has an add-on's name, its digest, and a list of its objects. */
 function bootstrapActions({ state }: Situation, summaries: readonly AddonSummary[]): Action[] {
   const previous = appliedAddons(state).summaries;
   const newOrChanged = summaries.flatMap(({ name, digest, bootstrap }) => {
     const before = previous.find((addon) => addon.name === name);
+    // An ordinary add-on gets no line here, and neither does an unchanged bootstrap.
     if (!bootstrap || (before?.bootstrap && before.digest === digest)) return [];
     return before === undefined
       ? action("create", `install the bootstrap ${name} if the cluster does not have it`, [])
@@ -69,6 +72,7 @@ function objectActions(situation: Situation, summaries: readonly AddonSummary[])
   }
 
   const actions: Action[] = [];
+  // `erases` and `interrupts` make a line need an approval in a pipeline. These lines name no hosts (`[]`).
   const addLine = (
     kind: Action["kind"],
     titles: readonly string[],
@@ -111,14 +115,17 @@ function objectsBeforeAndAfter(
   summaries: readonly AddonSummary[],
 ): AddonObjects {
   const bootstraps = summaries.filter(({ bootstrap }) => bootstrap).map(({ name }) => name);
+  // An add-on that was a bootstrap, or becomes one in this run, loses no object.
   const managedAddons = appliedAddons(state).summaries.filter(
     ({ name, bootstrap }) => !bootstrap && !bootstraps.includes(name),
   );
   const applied = manifestObjects(managedAddons, state.applied("apply-manifests")?.METRICS_SERVER);
   // An object belongs to the last add-on that has it. With the bootstraps first, a shared object belongs to the ordinary add-on.
   const bootstrapsFirst = summaries.toSorted((a, b) => Number(!a.bootstrap) - Number(!b.bootstrap));
+  // This is the manifest that metrics-server will have, without its certificate, which the plan does not know.
   const { METRICS_SERVER } = manifestParameters(spec, [], metricsServerWithoutKeys);
   const wanted = manifestObjects(bootstrapsFirst, METRICS_SERVER);
+  // The objects of metrics-server belong to no add-on.
   const written = wanted.filter(({ addon = "" }) => !bootstraps.includes(addon));
   return { applied, wanted, written };
 }
@@ -137,6 +144,7 @@ function removalsOf(
   const appliedTitles = new Set(titlesOf(applied));
   const wantedTitles = new Set(titlesOf(wanted));
   const removed = applied.filter(({ title }) => !wantedTitles.has(title));
+  // The fate is `deleted`, `kept` or `needed`. A Namespace or a CRD is `needed` if a wanted object needs it, and gets no line.
   const fateOf = (object: AppliedObject): string =>
     pruningOf(object, { applied, wanted, mayDelete });
   const pruned = titlesOf(removed.filter((object) => fateOf(object) === "deleted"));
@@ -156,6 +164,7 @@ function removalsOf(
   return {
     deletedWithData: [...withData],
     deleted: pruned.filter((title) => !withData.has(title)),
+    // `isKept` means that the object has the annotation `helm.sh/resource-policy: keep`.
     keptForData: titlesOf(kept.filter(({ isKept }) => !isKept)),
     keptByPolicy: titlesOf(kept.filter(({ isKept }) => isKept)),
   };

@@ -13,6 +13,7 @@ export function applicationActions(situation: Situation): Action[] {
 }
 
 function portActions({ state, wanted }: Situation): Action[] {
+  // Each load balancer's last step `configure` has a line for each port: its name, its number and its nodes, such as "http 80 w1 w2".
   const previousPorts = new Map<number, { name: string; nodes: string[] }>();
   for (const host of state.hosts) {
     const lines = state.applied(`${host.name}-configure`)?.FORWARDED_PORTS?.split("\n") ?? [];
@@ -25,6 +26,7 @@ function portActions({ state, wanted }: Situation): Action[] {
     // The ports that remain in this map after the loop are no longer wanted.
     previousPorts.delete(port);
     const names = nodes.map((node) => node.name);
+    // A port gets no line if one of its nodes stays and keeps serving, or if it has no nodes before and after the run.
     if (
       names.some((node) => previousNodes.includes(node)) ||
       names.length + previousNodes.length === 0

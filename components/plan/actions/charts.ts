@@ -19,6 +19,8 @@ export function hookActions(situation: Situation): Action[] {
     const hooksOf = (event: typeof change): ListedObject[] =>
       (["pre", "post"] as const).flatMap((when) => chart.contents.hooks[`${when}-${event}`] ?? []);
     const hooks = hooksOf(change);
+    // A chart that is new to the stack may be a release that Helm has installed. Taking it over is an upgrade, which a new cluster
+    // (`!situation.exists`) cannot have.
     const takeoverHooks = change === "install" ? hooksOf("upgrade") : [];
     const text = `run the ${change} hooks of the chart ${name}: ${titlesOf(hooks)}`;
     const takeoverText = `run the upgrade hooks of the chart ${name} if it takes over a release of Helm's: ${titlesOf(takeoverHooks)}`;
@@ -54,7 +56,9 @@ interface ChangedChart {
   readonly change: "install" | "upgrade";
 }
 
+/** Finds the charts that this run installs or upgrades. A chart is recognized by the name and the namespace of its release. */
 function changedCharts({ state, wanted: { addons, charts } }: Situation): ChangedChart[] {
+  // The pod network can be a chart too. The step `addons` installs it, and records it in `CNI_CHART`.
   const network = JSON.parse(state.applied("addons")?.CNI_CHART ?? "{}") as Partial<Addon>;
   const applied = [network, ...appliedAddons(state).summaries];
   const wantedCharts = [charts?.network ?? [], [...(charts?.addons.values() ?? [])]].flat();
@@ -64,7 +68,7 @@ function changedCharts({ state, wanted: { addons, charts } }: Situation): Change
       (addon) => addon.release?.name === release?.name && addon.namespace === namespace,
     );
     if (before === undefined) return [{ name, chart, change: "install" }];
-    // A bootstrap is only installed once, and never upgraded.
+    // An add-on with `bootstrap: true` is only installed once, and never upgraded.
     const isLeftAlone = addons.some((addon) => addon.bootstrap && addon.release === release);
     // If the chart was a bootstrap until now, the state does not know which revision the cluster has.
     const isSame = !before.bootstrap && before.release?.revision === release?.revision;
@@ -92,6 +96,7 @@ interface RemovedChart {
 
 /** Names the hooks. If there are Jobs or Pods, the other hooks are mostly their accounts and roles, and are left out. */
 function titlesOf(hooks: readonly ListedObject[]): string {
+  // A listed object is `[apiVersion, kind, namespace, name, …]`.
   const running = hooks.filter(([, kind]) => kind === "Job" || kind === "Pod");
   const titles = (running.length > 0 ? running : hooks).map(
     ([, kind, , name]) => `${kind}/${name}`,

@@ -25,6 +25,7 @@ const page = "kubeadm-ha/docs/configure/failover.md";
 
 /** Reads from the last run's parameters which parts of the fast failover the cluster has. */
 function appliedFailover({ state }: Situation): { isFast: boolean; hasNodeDns: boolean } {
+  // The step `addons` only gets the first parameter with `failover: fast`, and the second if each node has a DNS server.
   const { CLIENT_ENVIRONMENT, NODE_DNS } = state.applied("addons") ?? {};
   return { isFast: CLIENT_ENVIRONMENT !== undefined, hasNodeDns: NODE_DNS !== undefined };
 }
@@ -32,6 +33,7 @@ function appliedFailover({ state }: Situation): { isFast: boolean; hasNodeDns: b
 /** Lists the changes of a running cluster's timers and DNS. */
 export function failoverActions(situation: Situation): Action[] {
   const { state, wanted, nodes } = situation;
+  // A new cluster has nothing to switch.
   if (state.applied("addons") === undefined) return [];
   const applied = appliedFailover(situation);
   const actions: Action[] = [];
@@ -54,13 +56,17 @@ export function failoverActions(situation: Situation): Action[] {
 
 /** Lists the control plane nodes whose kubelet and controller manager may switch between their own API server and the load balancer. */
 export function serverMoveActions({ state, wanted: { spec }, kept }: Situation): Action[] {
+  // `kept` has the running hosts that stay. `state.applied` returns the parameters of a step's last success.
   const members = namesOf(kept, "control-plane");
   const hosts = spec.controlPlanes
     .filter((node) => {
       const before = state.applied(`${node.name}-use-load-balancer`);
       const after = failoverParameters(spec, node);
       if (!members.includes(node.name) || node.maintenance) return false;
+      // `FAILOVER_SERVER` is the address that the two components use. It is only set with `failover: fast`.
       if (before?.FAILOVER_SERVER !== after.FAILOVER_SERVER) return true;
+      // Neither component may reach an older API server. So they use their own during an upgrade, and while a control plane node is in
+      // maintenance and may miss one. They switch back after the upgrade, or when the list of the nodes in maintenance has changed.
       const previouslyInMaintenance = before?.IN_MAINTENANCE;
       const hasReturned =
         previouslyInMaintenance !== undefined &&
@@ -93,6 +99,7 @@ export function failoverWarnings(situation: Situation): Objection[] {
 /** The nodes move to a new endpoint one at a time. The first controller manager that has moved sees the other nodes as silent. */
 function moveWarnings({ state, wanted }: Situation): Objection[] {
   const { spec, kubeadm } = wanted;
+  // The endpoint stays, or a preview does not know the new one.
   if (establishedEndpoint(state) === kubeadm.endpoint || wanted.isUnknown(kubeadm.endpoint))
     return [];
   const { grace, toleration } = timersOf(spec);
@@ -131,6 +138,7 @@ function dnsWarnings(spec: Spec): Objection[] {
     return [
       { problem: `without CoreDNS the nodes get no DNS server of their own, so ${cost}`, fix },
     ];
+  // The built-in pod networks are known to keep DNS queries on their node.
   if (["flannel", "cilium"].includes(spec.network.cni.plugin)) return [];
   const problem = `if your pod network implements Services itself, it must follow \`trafficDistribution: PreferSameNode\`, or ${cost}`;
   return [{ problem, fix }];

@@ -24,7 +24,9 @@ export function firewallActions(situation: Situation): Action[] {
   );
 }
 
+/** Says how a host's firewall changes. The text is empty if nothing changes, and `groupBy` then leaves the host out. */
 function firewallChangeOf(entry: HostEntry, { state, wanted }: Situation): string {
+  // These are the parameters of the step's last success: the nftables `RULES`, and the addresses of the admitted `HOSTS`.
   const before = state.applied(`${entry.host.name}-firewall`);
   if (!hasFirewall(wanted.spec))
     return before === undefined ? "" : "remove it, which opens the inner ports to everybody";
@@ -43,6 +45,7 @@ function firewallChangeOf(entry: HostEntry, { state, wanted }: Situation): strin
 export function firewallWarnings({ state, wanted, added, replaced }: Situation): Objection[] {
   const [newcomer] = [...added, ...replaced];
   if (newcomer === undefined || !hasFirewall(wanted.spec)) return [];
+  // All hosts get the same list of addresses, so the parameters of any new host will do.
   const { HOSTS } = firewallParameters(newcomer, wanted);
   const outdatedHosts = hostsOf(wanted.spec).filter(({ name, maintenance }) => {
     const before = maintenance ? state.applied(`${name}-firewall`) : undefined;
@@ -59,6 +62,7 @@ export function firewallWarnings({ state, wanted, added, replaced }: Situation):
 
 /** Returns the addresses that `others` lacks. Both lists are separated by spaces. */
 function onlyIn(addresses = "", others = ""): string[] {
+  // An empty list splits into one empty text, which must not count as an address.
   const known = new Set(["", ...others.split(" ")]);
   return addresses.split(" ").filter((address) => !known.has(address));
 }

@@ -1,4 +1,8 @@
 // Writes the lines of a plan about what Kubernetes depends on: the load balancers, etcd, and the preparation of nodes.
+//
+// Each function compares the parameters of a step's last success (`state.applied`) with those that the step will get, for the running
+// hosts that stay (`kept`). `reasonsFor` names the changed parameters that restart a service. `isAlone` says whether a service runs on
+// only one host, so that the API is unavailable while it restarts (`apiAway`).
 import { specOfSeparateFormer } from "../../../config/facts/formerLoadBalancer";
 import { isKubernetesNode, loadBalancerHostsOf } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";
@@ -15,6 +19,7 @@ import { differences, formatList, ofHosts, summarizeChanges, type FlatSettings }
 /** Lists reloads and restarts of the load balancers, restarts of etcd's members, and changes of the guards against unhealthy members. */
 export function foundationActions(situation: Situation): Action[] {
   const { spec } = situation.wanted;
+  // During a move of the endpoint, the former load balancer may have hosts of its own, with the settings from before the move.
   const formerSpec = specOfSeparateFormer(spec);
   return [
     ...loadBalancerActions(situation, spec),
@@ -26,6 +31,7 @@ export function foundationActions(situation: Situation): Action[] {
 
 function loadBalancerActions({ state, wanted, kept, isAlone }: Situation, spec: Spec): Action[] {
   const balancer = balancerOf(spec);
+  // The user manages the load balancer, or there is none.
   if (balancer === undefined) return [];
   const replaced: string[] = [];
   const reloaded: string[] = [];
@@ -35,6 +41,7 @@ function loadBalancerActions({ state, wanted, kept, isAlone }: Situation, spec: 
     // The keys are left empty, because a change of keys has its own line.
     const keys = { caCertificate: "", hasOwnCa: wanted.hasOwnCa, droppedKeys: {} };
     const after = balancerParameters(balancer, spec, host, keys);
+    // Another kind, such as nginx for HAProxy, is another program. Any other change only needs a reload.
     if (before.KIND !== after.KIND) replaced.push(host.name);
     else if (reasonsFor("load-balancer", "configure-load-balancer", before, after).length > 0)
       reloaded.push(host.name);
@@ -75,6 +82,7 @@ function etcdMemberActions({ state, wanted: { spec }, kept, isAlone }: Situation
     ]);
   };
   const members = kept.filter(({ role }) => role === "etcd");
+  // Members with the same change share a line, and those without a change get none.
   return groupBy(members, changeOf).map(([why, entries]) => {
     const hosts = entries.map(({ host }) => host.name);
     const effects = { restarts: onHosts(hosts, ["etcd"]), apiAway: isAlone.etcd };
@@ -128,6 +136,7 @@ export function preparationActions({ state, wanted, kept }: Situation): Action[]
 /** Lists the restarts of etcd's members for a patch release that they must run before the next minor version. */
 export function intermediateEtcdActions({ state, wanted, kept, isAlone }: Situation): Action[] {
   const { spec } = wanted;
+  // `waiting` has the members that still need that release.
   const { release, waiting = [] } = intermediateEtcd(state, spec) ?? {};
   const hosts = waiting.filter((name) => kept.some(({ host }) => host.name === name));
   if (hosts.length === 0) return [];

@@ -47,7 +47,9 @@ export function hostActions(situation: Situation): Action[] {
   return [...removals(situation), ...replacements(situation), ...creations(situation)];
 }
 
+/** `erased` has the hosts that have left the stack file. `lost` has those that are given up without contact, as with `gone: true`. */
 function removals({ erased, lost, wanted: { spec } }: Situation): Action[] {
+  // A host that has never joined needs no drain.
   const isNode = ({ role, isMember }: (typeof erased)[number]): boolean =>
     isMember && (role === "worker" || role === "control-plane");
   const nodes = erased.filter(isNode).map(({ name }) => name);
@@ -61,6 +63,7 @@ function removals({ erased, lost, wanted: { spec } }: Situation): Action[] {
       interrupts: true,
     }),
     action("erase", `erase ${formatList(others)}`, others),
+    // The remark that no node is left comes only once: here, if the first line is left out.
     action("forget", lostHostsText(lost, spec) + (nodes.length === 0 ? noNodeLeft : ""), gone),
   ].filter(({ hosts }) => hosts.length > 0);
 }
@@ -71,6 +74,7 @@ function lostHostsText(lost: Situation["lost"], spec: Spec): string {
   const etcdRole = spec.etcd.topology === "stacked" ? "control-plane" : "etcd";
   const members = lost.filter(({ role }) => role === etcdRole);
   const names = (hosts: typeof lost): string => formatList(hosts.map(({ name }) => name));
+  // If only some of the lost hosts have such a part, the text names them: "the etcd member of cp3" in place of "its etcd member".
   const part = (noun: string, hosts: typeof lost): string => {
     const isPlural = hosts.length > 1;
     if (hosts.length < lost.length) return `the ${noun}${isPlural ? "s" : ""} of ${names(hosts)}`;
@@ -84,6 +88,7 @@ function lostHostsText(lost: Situation["lost"], spec: Spec): string {
   return parts.length === 0 ? removal : `${removal}: ${formatList(parts)}`;
 }
 
+/** `replaced` has the hosts whose entry describes another machine than before, and `kept` those that stay the same machine. */
 function replacements({ replaced, kept, wanted: { spec } }: Situation): Action[] {
   const names = replaced.map(({ host }) => host.name);
   if (names.length === 0) return [];
@@ -104,6 +109,7 @@ function creations({ added, exists, state, wanted: { spec } }: Situation): Actio
       ? []
       : [`the ${noun}${hostsOfRole.length > 1 ? "s" : ""} ${formatList(hostsOfRole)}`];
   });
+  // Until a smoke test (`verify`) has passed, the hosts of a takeover count as added.
   if (spec.adopt !== undefined && state.applied("verify") === undefined) {
     const turns = inTurn(hostEntriesOf(spec).map(({ host }) => host.name));
     const text = `take over the running cluster, and restart what differs from the stack file on ${turns}`;

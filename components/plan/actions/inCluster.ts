@@ -30,8 +30,10 @@ export function inClusterActions(situation: Situation): Action[] {
 }
 
 function networkActions({ state, wanted, nodes }: Situation): Action[] {
+  // The step `addons` installs kube-proxy, CoreDNS and the pod network. These are the parameters of its last success, if there was one.
   const before = state.applied("addons");
   if (before === undefined) return [];
+  // `wanted` serves twice: as the cluster's settings, and as the source of the pod network's manifest.
   const after = addonParameters(wanted, wanted, firstControlPlaneOf(wanted.spec));
   const { cni } = wanted.effective.network;
   const was = daemonSettings(before);
@@ -41,6 +43,7 @@ function networkActions({ state, wanted, nodes }: Situation): Action[] {
   const hasProxy = isEnabled("proxy") && !(cni.plugin === "cilium" && cni.replaceKubeProxy);
   const proxyChanges = differences(was.proxy, is.proxy);
   const dnsChanges = differences(was.dns, is.dns);
+  // The manifest is empty if the user installs the pod network.
   const hasNewNetwork =
     after.CNI_MANIFEST !== "" && reasonsFor("pod-network", "addons", before, after).length > 0;
   const actions: Action[] = [];
@@ -89,6 +92,7 @@ function encryptionActions({ state, wanted, kept, isAlone }: Situation): Action[
 
 function nodeMetadataActions({ state, wanted: { spec }, nodes }: Situation): Action[] {
   const before = metadataIn(state.applied("reconcile-members") ?? {});
+  // The Nodes' UIDs are not compared, so none are passed (`[]`).
   const after = metadataIn({
     NODES: metadataParameter(nodesOf(spec), []),
     CONTROL_PLANES: schedulingParameter(spec),
@@ -98,6 +102,7 @@ function nodeMetadataActions({ state, wanted: { spec }, nodes }: Situation): Act
   for (const name of nodes) {
     const was = before.get(name);
     const is = after.get(name);
+    // A node that the last run did not list gets no line.
     if (was === undefined || is === undefined || isDeepStrictEqual(was, is)) continue;
     const evicts = is.taints.some(
       (taint) => taint.endsWith(":NoExecute") && !was.taints.includes(taint),
@@ -125,6 +130,7 @@ function metadataIn({
   string,
   { labels: string; taints: string[]; isSchedulable: boolean }
 > {
+  // A line of CONTROL_PLANES is "cp1 schedulable" for a node that runs the users' pods. A line of NODES is "NAME UID LABELS TAINTS".
   const schedulable = new Set(CONTROL_PLANES.split("\n"));
   return new Map(
     NODES.split("\n").map((line) => {

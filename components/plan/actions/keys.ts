@@ -22,6 +22,7 @@ export function keyActions(situation: Situation): Action[] {
 
 function revocationActions({ wanted: { keys } }: Situation): Action[] {
   const { former, next } = keys;
+  // The user revokes credentials by raising this counter, the setting `keys.credentials`.
   if (next.credentials === former.credentials) return [];
   const text = former.sharesKubeconfig
     ? "revoke the join credential, and give the stack a kubeconfig that can be revoked; THE PRESENT KUBECONFIG STAYS VALID until you rotate the cluster's CA, because an earlier release has issued it"
@@ -31,12 +32,15 @@ function revocationActions({ wanted: { keys } }: Situation): Action[] {
 
 function keyChangeActions(situation: Situation): Action[] {
   const { former, next, hasEnded } = situation.wanted.keys;
+  // There is no new change, and the last one has reached all hosts.
   if (next.stage === former.stage && hasEnded) return [];
+  // `renewal` is the stage in which a CA last got a new certificate for its key.
   const extended = authorityNames.filter((name) => next.versions[name].renewal === next.stage);
   if (extended.length > 0) {
     const text = `install new certificates of ${keysInWords(extended)}, with the same keys`;
     return [restartAction(situation, text, extended, { touchesKubelets: true })];
   }
+  // `replacement` is the rotation. Its phases are `trust`, `switch` and `drop`, and `none` calls it off.
   const { replacement } = next;
   if (replacement === undefined) return [];
   const { keys, phase } = replacement;
@@ -44,6 +48,7 @@ function keyChangeActions(situation: Situation): Action[] {
   const changing = keys.filter(
     (key) => key !== "encryption" || phase === "trust" || phase === "switch",
   );
+  // Kubelets restart for another CA, and when another key begins to sign tokens, because their pods must get new tokens.
   const touchesKubelets = keys.includes("ca") || tokenParameters(next).NEW_TOKENS !== undefined;
   const erases = phase === "drop";
   return [restartAction(situation, phaseText(replacement), changing, { touchesKubelets, erases })];
@@ -55,6 +60,7 @@ function catchUpActions({ state, wanted, kept }: Situation): Action[] {
   if (next.stage !== former.stage || !hasEnded) return [];
   const outdatedNodes = kept.filter(({ host }) => {
     const before = state.applied(`${host.name}-update`);
+    // A node's update records the stage that the node has reached.
     return before !== undefined && Number(before.KEYS_STAGE ?? 0) < next.stage;
   });
   const hosts = outdatedNodes.map(({ host }) => host.name);
@@ -89,6 +95,7 @@ function restartAction(
     : controlPlaneServices;
   const members = wanted.spec.etcd.topology === "stacked" ? controlPlanes : namesOf(kept, "etcd");
   const etcd = keys.includes("etcd/ca") ? members : [];
+  // Of all keys, only the cluster's CA and the key of the service accounts (`sa`) concern the kubelets.
   const kubelets = touchesKubelets && keys.some((key) => key === "ca" || key === "sa") ? nodes : [];
   const furtherRestarts = [
     etcd.length > 0 && "etcd's members",
@@ -107,6 +114,7 @@ function restartAction(
         ...onHosts(kubelets, ["kubelet"]),
       ],
       mayRestart: onHosts(kubelets, ["kube-proxy", "pod-network"]),
+      // The API is unavailable while the only API server, or the only member of etcd, restarts.
       apiAway: isAlone.apiServer || (etcd.length > 0 && isAlone.etcd),
       erases,
     },

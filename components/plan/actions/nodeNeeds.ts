@@ -14,6 +14,7 @@ type Preparation = Applied<PrepareStep>;
 export function nodeNeedActions({ state, wanted, kept }: Situation): Action[] {
   const nodes = kept.filter(({ role }) => isKubernetesNode(role)).map(({ host }) => host);
   const groups = groupBy(nodes, (node) => {
+    // These are the parameters with which the node was last prepared. Nodes with an empty text get no line.
     const before = state.applied(`${node.name}-prepare`);
     return before ? changesOf(before, nodeNeedParameters(wanted.spec, node)).join("; ") : "";
   });
@@ -36,6 +37,7 @@ function changesOf(before: Preparation, after: Preparation): string[] {
   const untilBoot = " (kept until the next boot)";
   add("install", "package", onlyIn(after, before, "NODE_PACKAGES"));
   add("load", "kernel module", onlyIn(after, before, "NODE_MODULES"));
+  // The dropped sysctls are merged back in, so that only new and changed ones differ.
   add("set", "sysctl", differences(previousSysctls, { ...previousSysctls, ...sysctls }));
   add("stop managing", "package", onlyIn(before, after, "NODE_PACKAGES"), " (not uninstalled)");
   add("stop managing", "kernel module", onlyIn(before, after, "NODE_MODULES"), untilBoot);
@@ -53,6 +55,7 @@ function onlyIn(
   return namesOf(first).filter((name) => !namesOf(second).includes(name));
 }
 
+/** Parses lines such as `vm.max_map_count=262144`. */
 function sysctlsOf({ NODE_SYSCTLS = "" }: Preparation): FlatSettings {
   const lines = [...NODE_SYSCTLS.matchAll(/^(.+?)=(.*)$/gm)];
   return Object.fromEntries(lines.map(([, name = "", value = ""]) => [name, value]));

@@ -1,6 +1,9 @@
 // Writes the lines of a plan about upgrades of nodes, and about restarts for new settings. It compares the parameters with which each
 // node's step `update` last succeeded with the parameters that the step will get.
 // For example, another `KUBERNETES_VERSION` gives the line "take Kubernetes from 1.35.4 to 1.36.3 on …".
+//
+// Only the running hosts that stay (`kept`) are compared. A line lists the services that `restarts` for certain, and those that
+// `mayRestart`. It has `apiAway` if the API is unavailable meanwhile, because the cluster has only one API server (`isAlone.apiServer`).
 import { minor } from "semver";
 
 import { limitingPoolsOf } from "../../../config/facts/pools";
@@ -74,11 +77,13 @@ function orderText({ kept, wanted }: Situation, hosts: readonly string[]): strin
 function orderOfWorkers(spec: Spec, workers: readonly string[]): string {
   const { workersAtOnce } = spec.kubernetes.rollout;
   const changing = new Set(workers);
+  // These are the pools with a lower limit than `workersAtOnce`, and with more changing workers than that limit.
   const pools = limitingPoolsOf(spec)
     .map((pool) => ({ ...pool, count: pool.workers.filter((name) => changing.has(name)).length }))
     .filter(({ count, limit }) => count > limit);
   const [first] = pools;
   if (first === undefined) return inTurn(workers, workersAtOnce);
+  // If all these workers are in one pool, only that pool's limit counts.
   if (first.count === workers.length) return inTurn(workers, first.limit);
   const limits = pools.map(({ name, limit }) => `${limit} of the pool ${name}`);
   return `${formatList(workers)}, at most ${workersAtOnce} at a time, and only ${formatList(limits)}`;
@@ -86,6 +91,7 @@ function orderOfWorkers(spec: Spec, workers: readonly string[]): string {
 
 const drainNote = "; each node is drained";
 
+/** Words a change of the version: a patch release, an upgrade to the next minor version, or a rollback with or without a restore. */
 function versionText(situation: Situation, from: string, hosts: readonly string[]): string {
   const { version } = situation.wanted.spec.kubernetes;
   const span = `Kubernetes from ${from} to ${version} on`;
@@ -122,6 +128,7 @@ function upgrades(situation: Situation, updates: readonly Update[]): Action[] {
 
 /** Whether a worker's pool holds its kubelet at an older version than the cluster's, before this run or after it. */
 function isHeld({ before, after }: Update): boolean {
+  // Only such a worker gets `CLUSTER_VERSION`. Its `KUBERNETES_VERSION` is that of the kubelet.
   return "CLUSTER_VERSION" in before || "CLUSTER_VERSION" in after;
 }
 
@@ -137,6 +144,7 @@ function versionChanges(
   updates: readonly Update[],
   versionIn: (parameters: NodeUpdate) => string | undefined,
 ): VersionChange[] {
+  // The hosts are grouped by a text such as "1.35.4 1.36.3", which is split again below.
   const hostsByVersions = hostsByText(updates, ({ before, after }) => {
     const from = versionIn(before);
     const to = versionIn(after);
@@ -158,7 +166,8 @@ function heldUpgrades(situation: Situation, updates: readonly Update[]): Action[
   const withNewKubelet = new Set(kubeletChanges.flatMap(({ hosts }) => hosts));
 
   const toolActions = toolChanges.map(({ span, hosts, isMinor }) => {
-    // kubeadm converts the kubelet's files, as 1.34 does for containerd's socket. Later releases rely on that, so it cannot wait.
+    // A new minor version of kubeadm may convert the kubelet's files, as 1.34 does for containerd's socket. Later releases rely on that,
+    // so it cannot wait for the kubelet's own upgrade, and a kubelet that keeps its version may restart.
     const converted = isMinor ? hosts.filter((host) => !withNewKubelet.has(host)) : [];
     const note = "; that drains no node, but restarts a kubelet if kubeadm changes its files";
     const text = `take kubeadm, kubectl and kube-proxy ${span} on ${formatList(hosts)}${converted.length > 0 ? note : ""}`;
@@ -250,17 +259,19 @@ function restartActions(situation: Situation, updates: readonly Update[]): Actio
   });
 }
 
-/** Returns a function that lists the changed settings of one service. If the profile changes, it only counts them. */
+/** Returns a function that lists the changed settings of one service. If the setting `profile` changes, it only counts them. */
 function changesOf({ before, after }: Update): (service: NodeService) => string[] {
   const was = nodeSettings(before);
   const is = nodeSettings(after);
   const previousProfile = before.PROFILE ?? "default";
   const nextProfile = after.PROFILE ?? "default";
+  // Only a control plane node's update has the parameter KUBEADM_CONFIG.
   const step = "KUBEADM_CONFIG" in after ? "update-control-plane" : "update-worker";
-  // An earlier release has not recorded the limit, and `containerdChanges` covers that case.
+  // `OPEN_FILES` is containerd's limit of open files. If an earlier release has not recorded it, `containerdChanges` has the line.
   const limit = (openFiles: string | undefined): FlatSettings =>
     before.OPEN_FILES === undefined || openFiles === undefined ? {} : { openFiles };
   return (service) => {
+    // The first list compares the service's configuration, and the second names the step's other parameters that restart the service.
     const changes = [
       ...differences(was[service], is[service]),
       ...reasonsFor(service, step, before, after),
@@ -281,9 +292,11 @@ function changesOf({ before, after }: Update): (service: NodeService) => string[
 function possibleRestarts({ wanted, isAlone }: Situation, updates: readonly Update[]): Action[] {
   const isStacked = wanted.spec.etcd.topology === "stacked";
   const reasonsOf = ({ before, after }: Update): string => {
+    // These are the keys of kubeadm's ClusterConfiguration whose effect the plan does not know, such as `featureGates`.
     const was = otherSettings(kubeadmSettings(before));
     const is = otherSettings(kubeadmSettings(after));
     const reasons = [...differences(was, is)];
+    // A preview does not know these two settings if they come from resources that have yet to be created.
     if (wanted.secretFiles === undefined) reasons.push("secretFiles (not known yet)");
     if ("ETCD_CAS" in after && wanted.etcdCas === undefined)
       reasons.push("etcd's CAs (not known yet)");
@@ -309,7 +322,7 @@ function possibleRestarts({ wanted, isAlone }: Situation, updates: readonly Upda
 function renewals({ wanted }: Situation, updates: readonly Update[]): Action[] {
   const validityIn = (parameters: NodeUpdate): unknown =>
     kubeadmSettings(parameters)["certificateValidityPeriod"];
-  // Another validity period replaces the certificate from which CERTIFICATES_UNTIL comes.
+  // CERTIFICATES_UNTIL is the time of the next renewal, and only control plane nodes have it. Another validity period moves that time.
   const isDue = ({ before, after }: Update): boolean =>
     "CERTIFICATES_UNTIL" in before &&
     (Date.parse(before.CERTIFICATES_UNTIL ?? "") <= wanted.now.getTime() ||

@@ -16,11 +16,13 @@ interface PodChange {
 export function staticPodActions(situation: Situation): Action[] {
   const { state, wanted, kept, erased, isAlone } = situation;
   const { spec, secretFiles } = wanted;
+  // The parameter `PODS` has a line for each file of a pod, and a line of the kind `address` for a pod's virtual IP.
   const appliedTo = (host: string): PodLine[] =>
     readPodLines(state.applied(`${host}-static-pods`)?.PODS);
   const addressesOf = (host: string): string[] =>
     appliedTo(host).flatMap(({ kind, value }) => (kind === "address" ? value : []));
 
+  // `kept` has the running hosts that stay, and `erased` those that have left the stack file.
   const changes = kept
     .filter(({ role }) => role === "control-plane")
     .flatMap(({ host }) => {
@@ -37,6 +39,7 @@ export function staticPodActions(situation: Situation): Action[] {
     ...groupBy(changes, ({ text }) => text).map(([text, group]) => {
       const hosts = group.map(({ host }) => host);
       const kind = group[0]?.kind ?? "change";
+      // If a pod with a virtual IP stops, another control plane node takes the address over. With only one node, the API is unavailable.
       const movesVirtualIp =
         kind !== "create" && hosts.some((host) => addressesOf(host).length > 0);
       const also = movesVirtualIp && !isAlone.apiServer ? "; the virtual IP moves" : "";
@@ -61,6 +64,7 @@ function changesOf(
 ): PodChange[] {
   const names = new Set([...after, ...before].map(({ name }) => name));
   return [...names].flatMap((name): PodChange[] => {
+    // This maps the path of each of the pod's files to a text that changes with the file.
     const filesIn = (lines: readonly PodLine[]): Map<string, string> =>
       new Map(
         lines

@@ -39,6 +39,7 @@ export function publicPartOf(
   version: KeyVersion,
   { generated }: FormerKeys,
 ): string | undefined {
+  // A key that the user provides (`given`) has a Pulumi Output in place of the text if a preview does not know it.
   const text = version.given?.publicPart ?? generated(name, version);
   return typeof text === "string" ? text : undefined;
 }

@@ -19,6 +19,7 @@ export interface KeyChange extends Pick<FormerKeys, "hasEnded"> {
 export function keyChangeOf(former: FormerKeys, asked: AskedKeys): KeyChange {
   const refusals: Objection[] = [];
   let next = former.state;
+  // The three parts are a rotation, new certificates for CAs, and a revocation of credentials. Each returns the keys, or a list of refusals.
   for (const change of [withPhase, withRenewals, withCredentials]) {
     const outcome = change(next, former, asked);
     if (Array.isArray(outcome)) refusals.push(...outcome);
@@ -29,7 +30,12 @@ export function keyChangeOf(former: FormerKeys, asked: AskedKeys): KeyChange {
   return { former: former.state, next, hasEnded: former.hasEnded, refusals };
 }
 
-/** Applies `keys.credentials`. A higher number, like a new CA, gives the stack a kubeconfig of its own, which can be revoked. */
+/**
+ * Applies `keys.credentials`, a counter that the user raises to revoke the stack's kubeconfig and the join credential.
+ *
+ * In an old cluster, the stack shares its kubeconfig with the hosts' steps (`sharesKubeconfig`), so it cannot be revoked. A higher number
+ * or a new CA ends that sharing.
+ */
 function withCredentials(state: KeyState, _: FormerKeys, { spec }: AskedKeys): KeyOutcome {
   const credentials = spec.keys?.credentials ?? 1;
   if (credentials < state.credentials)

@@ -4,6 +4,8 @@
 //   none ⇄ trust ⇄ switch → drop
 //
 // The user names the phase in `keys.replace.phase`. The functions here return the next state of the keys, or the reasons for a refusal.
+// In that state, `replacement` is the last rotation, and `stage` counts the changes that hosts must follow. `former.hasEnded` says whether
+// the last change has reached all hosts.
 import type { GivenKey } from "../../../config/clusterConfig";
 import type { Objection } from "../../../config/common/failure";
 import {
@@ -31,6 +33,7 @@ export function withPhase(state: KeyState, former: FormerKeys, asked: AskedKeys)
   const { replacement } = state;
   const wanted = asked.spec.keys?.replace;
   const managed = replaceableKeys.filter((key) => isManaged(key, asked));
+  // Filtering the fixed list gives the keys a fixed order, so that two lists can be compared as texts below.
   const keys = replaceableKeys.filter((key) => (wanted?.only ?? managed).includes(key));
   const unmanaged = keys.filter((key) => !managed.includes(key));
   if (unmanaged.length > 0) {
@@ -39,6 +42,7 @@ export function withPhase(state: KeyState, former: FormerKeys, asked: AskedKeys)
     return [{ problem, fix }];
   }
 
+  // No rotation is in the phase `trust` or `switch`, so the stack file can only begin one.
   if (!isUnderWay(replacement)) {
     if (wanted === undefined) return state;
     // The stack file may keep the phase `drop` of a finished rotation.
@@ -49,7 +53,8 @@ export function withPhase(state: KeyState, former: FormerKeys, asked: AskedKeys)
     return beginRotation(state, keys, former, asked);
   }
 
-  // Without a list, a key that has become managed since the phase `trust` is left out.
+  // A rotation is under way, and keeps its keys. Only an explicit list is compared, because the default list may have grown since the phase
+  // `trust`, for example when the encryption of Secrets was turned on.
   if (wanted?.only !== undefined && keys.join() !== replacement.keys.join()) {
     const problem = `keys.replace.only: the rotation of ${keysInWords(replacement.keys)} is under way, and its list cannot change`;
     return [{ problem, fix: `set keys.replace.only to [${replacement.keys.join(", ")}]` }];
@@ -73,6 +78,7 @@ function beginRotation(
   former: FormerKeys,
   { given }: AskedKeys,
 ): KeyOutcome {
+  // These are the CAs and the key of the service accounts, which the user may provide in the secret `pki` (`given`).
   const names = ownKeyNames.filter((name) => keys.includes(name));
   const usedDigests = [
     ...state.dropped,
@@ -89,6 +95,7 @@ function beginRotation(
     }));
   }
   const stage = state.stage + 1;
+  // The generation becomes a part of the new key's resource names. The first keys have 1, and a stage never comes twice, so it is unique.
   const version = (key: GivenKey | undefined): KeyVersion => ({
     generation: stage + 1,
     ...(key && { given: key }),
@@ -99,6 +106,7 @@ function beginRotation(
     ...state,
     stage,
     replacement: { keys, phase: "trust", from: "none", next },
+    // The keys for Secrets are only counted. A new key is added now, and begins to encrypt (`writer`) in the phase `switch`.
     secretKeys: { added: keys.includes("encryption") ? added + 1 : added, writer },
   };
 }

@@ -20,13 +20,16 @@ import { certificateDigest, publicKeyDigest } from "./keyDigests";
 /** Compares the secret `pki` with the cluster's newest keys, accepts renewed certificates in it, and applies `keys.extensions`. */
 export function withRenewals(state: KeyState, former: FormerKeys, asked: AskedKeys): KeyOutcome {
   const { spec, given } = asked;
+  // The user raises the counter `keys.extensions` to get new certificates for the generated CAs.
   const extensions = spec.keys?.extensions ?? 0;
   if (extensions < state.extensions) return [loweredCounterRefusal("extensions", state.extensions)];
   const isExtended = extensions > state.extensions;
+  // Each change of keys has a number, its stage. A CA with a new certificate records the stage of this change.
   const renewal = former.state.stage + 1;
   const refusals: Objection[] = [];
   const versions = { ...state.versions };
   for (const name of ownKeyNames.filter((keyName) => isManaged(keyName, asked))) {
+    // During a rotation (`replacement`), the secret `pki` must have the new key.
     const newest = state.replacement?.next[name] ?? state.versions[name];
     const current = publicPartOf(name, newest, former);
     const key = given.get(name);
@@ -37,10 +40,12 @@ export function withRenewals(state: KeyState, former: FormerKeys, asked: AskedKe
     }
     // The service accounts' key has no certificate.
     if (name === "sa") continue;
+    // A generated CA gets a certificate with an extension. A CA of the user's gets one if the secret has another certificate for it.
     const getsCertificate = key === undefined ? isExtended : isRenewed(key, current);
     if (getsCertificate) versions[name] = { ...newest, renewal, ...(key && { given: key }) };
   }
   if (refusals.length > 0) return refusals;
+  // No CA gets a new certificate.
   if (ownKeyNames.every((name) => versions[name] === state.versions[name])) {
     if (!isExtended) return state;
     const problem = "keys.extensions only extends generated CAs, and all CAs are in the secret pki";
@@ -70,8 +75,10 @@ function mistakeIn(
     problem: `${pkiPathOf(`${name}.${ending}`)}: ${problem}`,
     fix,
   });
+  // `version.given` is set if the cluster's key has come from the secret, which must then keep it.
   if (key === undefined) return version.given && about("key", keyMistakes.removed);
   const { publicPart } = key;
+  // The public part is no text if a preview does not know it.
   if (typeof publicPart !== "string") return about("key", keyMistakes.unknown);
   if (current === undefined || publicKeyDigest(current) !== publicKeyDigest(publicPart)) {
     return about("key", version.given ? keyMistakes.changed : keyMistakes.added);
@@ -90,6 +97,8 @@ function mistakeIn(
  */
 function issuerOf(certificate: string): string {
   const { subject, raw } = new X509Certificate(certificate);
+  // The six bytes are the extension's OID, 2.5.29.14, and the tag of its value. The next byte is the value's length. If the certificate has
+  // no identifier, `indexOf` gives -1, so the offset is below 6.
   const offset = raw.indexOf("0603551d0e04", 0, "hex") + 6;
   return `${subject} ${offset < 6 ? "" : raw.toString("hex", offset, offset + 1 + raw.readUInt8(offset))}`;
 }

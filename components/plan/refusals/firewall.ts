@@ -9,7 +9,8 @@ import { formatList } from "../words";
 /** Refuses new rules that would cut off a host which the same run removes. */
 export function firewallRefusals({ state, wanted, kept, erased }: Situation): Objection[] {
   if (erased.length === 0 || !hasFirewall(wanted.spec)) return [];
-  // For each host that gets new rules, these are the addresses that it has admitted so far.
+  // For each host that stays (`kept`) and gets new rules, these are the addresses that it has admitted so far. A host admits those of its
+  // step `firewall`, and also keeps those of the last step `dismiss-hosts`, which ends a run, until that step runs again.
   const admittedLists = kept.flatMap((entry) => {
     const before = state.applied(`${entry.host.name}-firewall`);
     if (before?.RULES === firewallParameters(entry, configOfHost(wanted, entry)).RULES) return [];
@@ -18,6 +19,7 @@ export function firewallRefusals({ state, wanted, kept, erased }: Situation): Ob
   });
   const cutOff = erased.filter(({ machine }) => {
     const address = machine?.address;
+    // A host that has never joined has no recorded address, and the rules admit a trusted network without a list.
     if (address === undefined || isTrusted(address, wanted.spec)) return false;
     return admittedLists.some((listed) => !listed.includes(address));
   });

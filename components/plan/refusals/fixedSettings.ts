@@ -25,6 +25,7 @@ export function fixedSettingRefusals(situation: Situation): Objection[] {
     is.set(`network.cni.${key}`, after[key]);
   }
 
+  // A setting that the last run did not record, or whose value a preview does not know, cannot be compared.
   const changed = [...is].filter(
     ([key, value]) => was.has(key) && was.get(key) !== value && !wanted.isUnknown(value),
   );
@@ -44,6 +45,7 @@ export function fixedSettingRefusals(situation: Situation): Objection[] {
  */
 export function encryptionWarnings(situation: Situation): Objection[] {
   const [before, after] = ciliumSettings(situation);
+  // Only with the tunnel does a different encryption cut nodes off from each other. Without Cilium so far, nothing changes.
   if (after?.routing !== "tunnel" || (before ?? after).encryption === after.encryption) return [];
   return [
     {
@@ -61,6 +63,7 @@ function dualStackRefusals(
 ): Objection[] {
   const pods = "network.ipv6.podSubnet";
   const services = "network.ipv6.serviceSubnet";
+  // Without a pod subnet in `was`, the state has no settings to compare with.
   if (!was.has("network.podSubnet") || was.has(pods) === is.has(pods)) return [];
   return [
     is.has(pods)
@@ -77,6 +80,7 @@ function dualStackRefusals(
   ];
 }
 
+/** Parses lines such as `network.podSubnet=10.244.0.0/16`. */
 function settingsIn(lines = ""): Map<string, string> {
   return new Map(
     [...lines.matchAll(/^([^=\n]+)=(.*)$/gm)].map(([, key = "", value = ""]) => [key, value]),
@@ -87,6 +91,7 @@ function settingsIn(lines = ""): Map<string, string> {
 function installedNetwork({ state }: Situation): { plugin?: string; cilium?: string } {
   const { NETWORK_PLUGIN: plugin = "", CILIUM_SETTINGS: cilium = "" } =
     state.applied("check-members") ?? {};
+  // The manifest of a built-in pod network mentions the plugin's name.
   const manifest = state.applied("addons")?.CNI_MANIFEST ?? "";
   return isBuiltInPlugin(plugin) && manifest.includes(plugin) ? { plugin, cilium } : {};
 }
@@ -101,6 +106,7 @@ type CiliumSettings = Record<"version" | "routing" | "replaceKubeProxy" | "encry
 function ciliumSettings(situation: Situation): (CiliumSettings | undefined)[] {
   const { effective, cniManifest } = situation.wanted;
   const { CILIUM_SETTINGS } = networkCheckParameters(effective, cniManifest);
+  // Each text has four words, or is empty with another pod network.
   return [installedNetwork(situation).cilium, CILIUM_SETTINGS].map((words) => {
     const [version = "", routing = "", replaceKubeProxy = "", encryption = ""] =
       words?.split(" ") ?? [];
@@ -141,6 +147,7 @@ function ciliumVersionRefusals(situation: Situation): Objection[] {
 export function parentRefusals({ state }: Situation): Objection[] {
   const { unaliasedUrn: urn } = state.surroundings;
   if (urn === undefined) return [];
+  // In the URN of a component without a parent, its type stands alone between `::`. A parent's type would come before it, with a `$`.
   const hadParent = !urn.includes(`::${clusterType}::`);
   const alias = hadParent ? `"${urn}"` : "{ parent: pulumi.rootStackResource }";
   return [

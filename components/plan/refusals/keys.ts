@@ -8,6 +8,8 @@ import { formatList } from "../words";
 /** Each phase of a rotation must reach all hosts. In an upgrade, kubeadm would take the second CA out of the kubeconfigs. */
 export function keyRefusals({ state, wanted, restores }: Situation): Objection[] {
   const { spec, keys } = wanted;
+  // `former` and `next` are the keys before and after this run. Their `replacement` is the rotation, and is the same object unless the
+  // phase changes. A run is "in a phase" if it begins one, or finishes one that has not reached all hosts (`hasEnded`).
   const { former, next, hasEnded } = keys;
   const changesPhase = next.replacement !== former.replacement;
   const isInPhase = changesPhase || (!hasEnded && next.replacement !== undefined);
@@ -20,6 +22,7 @@ export function keyRefusals({ state, wanted, restores }: Situation): Objection[]
       fix: "bring each of them back and remove `maintenance: true`, or switch it off for good and set `gone: true`",
     });
   }
+  // This is the version of the last smoke test. `isUnderWay` is also true between two phases, until `drop`.
   const running = state.applied("verify")?.KUBERNETES_VERSION ?? spec.kubernetes.version;
   if ((isInPhase || isUnderWay(next.replacement)) && running !== spec.kubernetes.version) {
     refusals.push({

@@ -36,6 +36,7 @@ function groupsOf({ state, kept, wanted: { spec } }: Situation): WorkerGroup[] {
     const { name, pool } = worker;
     const running = state.applied(`${name}-update`)?.KUBERNETES_VERSION;
     if (running === undefined || !names.has(name)) return [];
+    // `specOfHost` gives a worker the `kubeletVersion` of its pool, if the pool has one.
     return [{ name, pool, running, wanted: specOfHost(spec, worker).kubernetes.version }];
   });
   const groups = groupBy(workers, ({ pool, running }) => `${running} ${pool ?? ""}`);
@@ -67,10 +68,12 @@ function skewRefusals(
   { hosts, running }: WorkerGroup,
 ): Objection[] {
   const { version } = spec.kubernetes;
+  // `kubeletSkew` is the number of minor versions by which Kubernetes lets a kubelet be older than the API server.
   const oldest = minor(version) - kubeletSkew;
   const present = spec.controlPlanes.flatMap(
     ({ name }) => state.applied(`${name}-update`)?.KUBERNETES_VERSION ?? [],
   );
+  // A larger jump is refused in versions.ts.
   const isMinorUpgrade =
     Math.max(...present.map((presentVersion) => minor(presentVersion))) === minor(version) - 1;
   if (!isMinorUpgrade || minor(running) >= oldest) return [];

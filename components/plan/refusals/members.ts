@@ -10,6 +10,7 @@ const restoreInstead =
 
 /** Compares the old and the new lists of hosts. A restore needs no running member, so it may replace them all. */
 export function memberRefusals(situation: Situation): Objection[] {
+  // With stacked etcd, both checks can find the same mistake, so only the first finding is reported.
   const [first] = [...noControlPlaneStays(situation), ...etcdLosesQuorum(situation)];
   return [...(first && !situation.isRestoring ? [first] : []), ...missingWorkers(situation)];
 }
@@ -22,6 +23,7 @@ function stayingAndLeaving(
   { state, wanted }: Situation,
   isWanted: (host: StackHost) => boolean,
 ): { staying: string[]; leaving: string[] } {
+  // These parameters of the steps' last successes have a line for each host, which begins with the host's name.
   const namesIn = (lines: string | undefined): string[] => lines?.match(/^\S+/gm) ?? [];
   const verified = namesIn(state.applied("verify")?.NODES);
   const established = [
@@ -41,6 +43,7 @@ function stayingAndLeaving(
 
 /** Advises how to replace the members of an etcd of this size without losing its quorum. */
 function safeReplacementAdvice(members: number): string {
+  // This many members can be missing at the same time.
   const spare = members - quorumOf(members);
   return spare > 0
     ? `replace or remove at most ${spare} of them in each run${members === 3 ? " (three members cannot become one)" : ""}`
@@ -78,6 +81,7 @@ function etcdLosesQuorum(situation: Situation): Objection[] {
   ];
 }
 
+/** A missing key `workers` is more likely a slip than the wish to erase all workers, so only an explicit empty list erases them. */
 function missingWorkers({ wanted, erased }: Situation): Objection[] {
   const workers = erased.filter(({ role, isMember }) => role === "worker" && isMember);
   if (wanted.listsWorkers || workers.length === 0) return [];

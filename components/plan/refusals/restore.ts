@@ -12,6 +12,7 @@ import { formatList } from "../words";
 /** Most edits can be made in the same run as a restore. This refuses the few that cannot. */
 export function restoreRefusals(situation: Situation): Objection[] {
   if (situation.wanted.spec.restore === undefined) return abandonedRestore(situation);
+  // `restores` is true until etcd's data have been replaced. After that, these checks have nothing left to protect.
   if (!situation.restores) return [];
   return [otherSource, minorUpgrade, removedQuorum, movedEtcd, newEncryption].flatMap((check) =>
     check(situation),
@@ -21,9 +22,11 @@ export function restoreRefusals(situation: Situation): Objection[] {
 /** Refuses to remove the section `restore` while its restore has begun and has not ended. */
 function abandonedRestore(situation: Situation): Objection[] {
   const { state, kept } = situation;
+  // A restore has begun when its snapshot was accepted. The steps that follow record the restore's id in `RESTORED`.
   const { RESTORE: id } = acceptedSource(state);
   const isRestored = (name: string): boolean => state.applied(`${name}-join`)?.RESTORED === id;
   const isVerified = state.applied("verify")?.RESTORED === id;
+  // The restore has ended if the smoke test has passed since, or if all control plane nodes have joined again.
   if (id === undefined || isVerified || namesOf(kept, "control-plane").every(isRestored)) return [];
   return [
     {
@@ -41,6 +44,7 @@ function otherSource(situation: Situation): Objection[] {
   const { spec } = situation.wanted;
   const { RESTORE, FROM, HOST_NAME } = acceptedSource(situation.state);
   const isSame = FROM === spec.restore?.from && HOST_NAME === restoredMember(spec);
+  // A restore's id is a digest of `restore.reason`, so another id means a new restore.
   if (RESTORE !== restoreId(spec.restore) || isSame) return [];
   return [
     {
@@ -94,6 +98,7 @@ function movedEtcd({ state, kept, wanted }: Situation): Objection[] {
   const stays = etcdMembersOf(spec).some(
     ({ address }) => knownAddresses.includes(address) || wanted.isUnknown(address),
   );
+  // If no control plane node survives, no API server knows the old addresses.
   if (knownAddresses.length === 0 || stays || namesOf(kept, "control-plane").length === 0)
     return [];
   return [
@@ -109,6 +114,7 @@ function newEncryption({ state, kept, wanted }: Situation): Objection[] {
   const survivors = namesOf(kept, "control-plane");
   const first = restoredMember(wanted.spec) ?? "";
   const lacksKey = (name: string): boolean => state.applied(`${name}-encrypt`) === undefined;
+  // The danger only exists if etcd is restored on a new control plane node, and none of the surviving nodes encrypts yet.
   const isNew = wanted.spec.etcd.topology === "stacked" && !survivors.includes(first);
   if (!wanted.encryptsSecrets || !isNew || survivors.length === 0 || !survivors.every(lacksKey))
     return [];

@@ -1,5 +1,8 @@
 // Refuses an older minor version of Kubernetes, unless the user has confirmed a rollback that can be completed. A host's version is that of
 // its last update that succeeded.
+//
+// The section `kubernetes.rollback` is the user's confirmation. `situation.rollback` says how this run rolls back: `in-turns` (node by
+// node), `in-place` (as a part of a restore), or `undefined` for not at all.
 import { compare, minor } from "semver";
 
 import type { Objection } from "../../../config/common/failure";
@@ -36,6 +39,7 @@ function olderVersion(situation: Situation): Objection[] {
   if (running === undefined || (situation.isRestoring && rollback === undefined)) return [];
   const finding = `control planes have Kubernetes ${running} already`;
   const stayAdvice = `set kubernetes.version to ${running} or later, and run \`pulumi up\``;
+  // The oldest version is the one with which the stack began, or the target of an earlier rollback. No rollback can go below it.
   if (minor(oldestVersion(situation.state) ?? running) >= minor(running)) {
     const problem = `${finding}, and cannot go back to an older minor version: only the last upgrade that this stack has made can be rolled back`;
     return [{ problem, fix: stayAdvice }];
@@ -57,7 +61,9 @@ function olderVersion(situation: Situation): Objection[] {
 function unfinishedRestore(situation: Situation): Objection[] {
   const { state, kept, wanted, isRestoring, restores } = situation;
   const { kubernetes, restore } = wanted.spec;
+  // The middle of a restore is when its smoke test is still to come (`isRestoring`), but etcd's data are replaced already (`!restores`).
   if (!kubernetes.rollback || !isRestoring || restores || !newerVersion(situation)) return [];
+  // If this restore has included the rollback from its beginning, it may go on.
   const isRolledBack = (name: string): boolean =>
     state.applied(`${name}-rollback-in-place`)?.RESTORED === restoreId(restore);
   if (namesOf(kept, "control-plane").some(isRolledBack)) return [];
@@ -72,6 +78,7 @@ function unfinishedRestore(situation: Situation): Objection[] {
 /** The first control plane node of the stack file checks the rollback and tries kube-proxy. A new node cannot, because it joins last. */
 function newFirstNode({ rollback, nodes, wanted }: Situation): Objection[] {
   const { name } = firstControlPlaneOf(wanted.spec);
+  // `nodes` has the running nodes that stay.
   if (rollback !== "in-turns" || nodes.includes(name)) return [];
   return [
     {
@@ -83,6 +90,7 @@ function newFirstNode({ rollback, nodes, wanted }: Situation): Objection[] {
 
 /** New keys must reach the control plane before the workers, and a rollback goes in the opposite order. */
 function newKeys({ rollback, wanted: { keys } }: Situation): Objection[] {
+  // Each change of keys raises the stage.
   if (rollback === undefined || keys.next.stage === keys.former.stage) return [];
   return [
     {
@@ -110,6 +118,7 @@ function newerAddons({ rollback, wanted }: Situation): Objection[] {
 
 /** Without the section `rollback`, a stacked etcd would get the older Kubernetes' etcd version. versions.ts checks an external etcd. */
 function olderEtcd({ state, kept, wanted: { spec }, isRestoring }: Situation): Objection[] {
+  // The last run had the section `rollback` if its step `check-members` got this parameter.
   const from = state.applied("check-members")?.ROLLBACK_FROM;
   const release = wantedEtcdRelease(spec);
   const isRemoved = from !== undefined && spec.kubernetes.rollback === undefined;

@@ -1,5 +1,6 @@
-// Refuses versions of Kubernetes and etcd that the members cannot change to. Only steps that have succeeded count here. The hosts check
-// for themselves what a failed step has upgraded, because otherwise a failed upgrade that was undone could never be given up.
+// Refuses versions of Kubernetes and etcd that the members cannot change to. The members' versions are those of their last steps that
+// succeeded. If the plan assumed that a failed step had upgraded its host, the user could never return to the previous version. So the
+// hosts check for themselves what a failed step has left.
 import { compare, lt, minor } from "semver";
 
 import type { Objection } from "../../../config/common/failure";
@@ -15,7 +16,8 @@ import { newerVersion } from "./rollback";
  */
 export function versionRefusals(situation: Situation): Objection[] {
   if (situation.isRestoring) return [];
-  // rollback.ts refuses an unconfirmed older version. The confirmation that it asks for also lets etcd keep its version.
+  // rollback.ts already refuses an older version without the section `rollback`. A second refusal, of an older etcd, would mislead, because
+  // that section also lets etcd keep its version.
   if (!situation.wanted.spec.kubernetes.rollback && newerVersion(situation)) return [];
   return [
     ...kubernetesRefusals(situation),
@@ -28,6 +30,7 @@ function kubernetesRefusals(situation: Situation): Objection[] {
   const { version } = situation.wanted.spec.kubernetes;
   const [lowest] = runningVersions(situation).kubernetes.sort(compare);
   if (lowest === undefined) return [];
+  // From 1.34 to 1.37, these are "the newest 1.35" and "the newest 1.36".
   const skippedVersions = Array.from(
     { length: Math.max(0, minor(version) - minor(lowest) - 1) },
     (_, i) => `the newest 1.${minor(lowest) + 1 + i}`,
@@ -66,6 +69,7 @@ function externalEtcdRefusals(situation: Situation): Objection[] {
   ];
 }
 
+/** Some upgrades of etcd need an intermediate patch release. If the user has a file of checksums, that file must cover the release. */
 function checksumRefusals({ state, wanted: { spec, hasChecksums } }: Situation): Objection[] {
   if (spec.etcd.topology !== "external") return [];
   const release = pendingIntermediate(state, spec);
