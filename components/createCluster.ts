@@ -67,7 +67,8 @@ export async function createCluster(
   const pki = createKeys(run);
   const hosts = await prepareHosts(run, pki);
 
-  // The load balancer gives the API its endpoint. While the endpoint moves, the former load balancer keeps working.
+  // The load balancer gives the API its endpoint. While the endpoint moves, the former load balancer keeps working. It gets a component of
+  // its own (`formerSpec`) if it has other hosts than the new load balancer.
   const shared = { spec, state, hosts, pki };
   const loadBalancer = new LoadBalancer(`${name}-load-balancer`, shared, { parent });
   const formerSpec = specOfSeparateFormer(spec);
@@ -96,7 +97,7 @@ export async function createCluster(
   const endpointPublished = publishEndpoint(cluster, [initialized, restored]);
   const membersChecked = checkMembers(cluster, [initialized, restored, endpointPublished]);
 
-  // Running nodes are updated, and new nodes join.
+  // Running nodes are updated, and new nodes join. `in-turns` is the rollback of a working cluster to the previous minor version.
   const { updates, keysPublished, controlPlanes, workers } =
     rollbackMode(state, spec) === "in-turns"
       ? await rollBackNodes(cluster, membersChecked)
@@ -106,6 +107,8 @@ export async function createCluster(
   // Members that have left the stack file are removed. A member of etcd goes only when no API server uses that member any more.
   const reconciled = reconcileMembers(cluster, members);
   const etcdReconciled = etcd?.reconcileMembers([keysPublished]);
+  // Three changes need all nodes to be updated: the end of a key rotation, the control plane nodes' own settings, and the API servers'
+  // verification of the kubelets' certificates.
   const keysChanged = endKeyChange(cluster, controlPlanes, reconciled);
   const ownSettingsApplied = applyOwnSettings(cluster, controlPlanes, keysChanged);
   const kubeletsVerified = verifyKubelets(cluster, updates, ownSettingsApplied);
@@ -128,6 +131,7 @@ export async function createCluster(
   const endpointLeft = leaveEndpoint(cluster, members, [...working, manifestsApplied]);
   checkRestoredPods(cluster, members, [...working, manifestsApplied]);
   const done = [...working, manifestsApplied, endpointLeft];
+  // Only now may the firewalls stop admitting the removed hosts.
   const dismissed = await dismissFormerHosts(members.hosts.machines, done);
   return endRun(run, pki, verified, [...done, ...dismissed]);
 }
@@ -155,22 +159,24 @@ async function updateAndJoinNodes(
   const keysPublished = publishKeys(cluster, updates.last);
   const controlPlanes = joinControlPlanes(cluster, keysPublished);
 
-  // A host runs one step at a time, so the network waits for the first node's join, which the next node needs sooner. In a restore
-  // the network waits for all joins, so that its failure leaves no control plane node behind.
+  // The pod network is installed from the first node, which runs one step at a time. So it waits for that node's join, which the next node
+  // needs sooner. In a restore it waits for all joins, so that its failure cannot keep a control plane node from returning.
   const awaited = cluster.spec.restore ? controlPlanes : [firstAvailable(controlPlanes)];
   const joins = awaited.map((node) => node.joined);
   const network = installClusterNetwork(cluster, joins);
+  // With `failover: fast`, the control plane nodes' kubelets now switch to the load balancer. Otherwise this returns `network`.
   const networkInstalled = useLoadBalancer(cluster, controlPlanes, network);
 
   const before = { membersChecked, readyForJoins: keysPublished, networkInstalled };
   return { updates, keysPublished, controlPlanes, workers: await joinWorkers(cluster, before) };
 }
 
-/** A rollback keeps the same rule with the reverse order: kube-proxy, then all kubelets, then the control plane's static pods. */
+/** A rollback also keeps everything from being newer than an API server. So it reverses the order: kube-proxy, kubelets, control plane. */
 async function rollBackNodes(
   cluster: Cluster,
   membersChecked: remote.Command,
 ): Promise<ChangedNodes> {
+  // This step also installs kube-proxy. The next one takes the control plane nodes' kubelets back, and the workers' updates follow.
   const network = installClusterNetwork(cluster, [membersChecked, ...cluster.hosts.prepared]);
   const kubeletsBack = rollBackKubelets(cluster, network);
   const before = { membersChecked, readyForJoins: kubeletsBack, networkInstalled: kubeletsBack };
@@ -203,9 +209,11 @@ async function joinWorkers(
   withoutWorkers: Cluster,
   before: BeforeWorkers,
 ): Promise<ClusterMembers> {
+  // In a restore, the workers are only checked and prepared now. In any other run, this returns the cluster as it is.
   const { cluster, membersChecked, joinsAfter } = await admitWorkers(withoutWorkers, before);
   const earlierWorkers = rolloutOrder(cluster.spec, cluster.spec.workers);
   const updates = new Map<string, remote.Command>();
+  // `inBatches` works like `map`, and saves memory in a preview. Its last argument picks the resource that each batch waits for.
   const nodes = await inBatches(
     cluster.spec.workers,
     (spec) => {

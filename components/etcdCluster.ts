@@ -64,7 +64,7 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
   /** The hosts, each with the join after which it is a healthy member. */
   readonly members: readonly EtcdMember[];
 
-  /** The id of the last restore; empty if there has been no restore. */
+  /** The id of the last restore; empty if there has been no restore. Steps have it as `RESTORED`, to run again after each restore. */
   private readonly restoreId: string;
   /** etcd's exact version. */
   private readonly version: string;
@@ -123,6 +123,7 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
     const members = this.members.map(({ host: { name, address, mode }, joined }) => {
       return { name, address, id: printedIdOf(joined), mode };
     });
+    // `forCluster` names the Command after the cluster, so that another member's host can take the step over.
     return runStep(first.forCluster, "reconcile-etcd-members", {
       parameters: {
         CLUSTER_ID: this.args.pki.clusterId,
@@ -145,6 +146,7 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
     return new EtcdPki(this.name, args, { parent: this });
   }
 
+  /** A stack that takes the cluster over after the loss of the state has a new CA for etcd, which the running members must get. */
   private replaceLostCa(): remote.Command | undefined {
     const { spec, state, pki, hosts, lostHosts, endpointReady } = this.args;
     return replaceEtcdCa({
@@ -164,6 +166,7 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
       "certificates-etcd",
       {
         ...this.pki.hostCertificates(host.name),
+        // With the list of the keys that rotations have dropped, a host refuses a run from an older state.
         ...this.args.pki.droppedKeys,
         BACKUP_SETTINGS: this.args.backupSettings,
       },
@@ -193,6 +196,7 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
     initialized: remote.Command,
   ): remote.Command | undefined {
     const { name, args } = this;
+    // Pulumi starts no step after a failure. So everything else that can fail must have ended before etcd is stopped.
     const after = [initialized, ...args.hosts.prepared, ...args.endpointReady];
     const options = { parent: this, after, state: args.state };
     const restore = prepareRestore(name, args.spec.restore, members, options);
@@ -204,6 +208,7 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
         MEMBERS: this.wantedMembers(),
         FROM: restore.from,
         RESTORE: this.restoreId,
+        // The snapshot may be older than the cluster's present keys.
         ...args.pki.restoredKeys(),
         ADOPTED: yesIf(args.pki.isAdopted),
       },
@@ -220,7 +225,7 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
       parameters: {
         CLUSTER_ID: this.args.pki.clusterId,
         ETCD_VERSION: this.version,
-        // The step creates a snapshot before this version changes.
+        // The step does not install Kubernetes. It takes a snapshot whenever this version is about to change.
         KUBERNETES_VERSION: this.args.spec.kubernetes.version,
         MEMBERS: this.wantedMembers(),
         INTERMEDIATE_ETCD: this.intermediate?.release,
@@ -271,7 +276,7 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
       parameters: this.memberParametersOf(host),
       parent: this,
       runsAgainFor: {
-        // Members get renewed certificates one after the other.
+        // The join runs again for renewed certificates, so that the members begin to use them one after the other.
         CERTIFICATES: this.pki
           .memberCertificates(host.name)
           .apply((certificates) => certificates.map((pem) => digestOf(pem)).join(" ")),

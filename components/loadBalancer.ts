@@ -80,6 +80,7 @@ export class LoadBalancer extends pulumi.ComponentResource {
   private configure(balancer: ManagedLoadBalancerSpec): remote.Command[] {
     const { spec, state, pki } = this.args;
     // New hosts come last, so that the others, including the host with the virtual IP, already know them when they start.
+    // The state knows the step `configure-load-balancer` as `<host>-configure`.
     const existingHosts = this.hosts.filter((host) => state.has(`${host.name}-configure`));
     const newHosts = this.hosts.filter((host) => !existingHosts.includes(host));
     const configured: remote.Command[] = [];

@@ -58,7 +58,7 @@ export class StackFileCluster extends pulumi.ComponentResource {
 
   /** `dependsOn` waits for this method before it looks for the component's resources. */
   protected override async initialize(): Promise<void> {
-    // `super` calls this method before the constructor has set any field.
+    // `super` calls this method before the constructor has set any field. The first `await` lets the constructor finish.
     await Promise.resolve();
     await this.created;
   }

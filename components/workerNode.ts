@@ -43,6 +43,7 @@ export class WorkerNode extends pulumi.ComponentResource implements JoinedNode {
     const { joined, uid } = joinCluster(
       cluster,
       { spec, host, secretsInstalled },
+      // The output of that step changes whenever it writes the credential. The join then runs again, and deletes the credential.
       { parent: this, dependsOn, credential: pulumi.unsecret(secretsInstalled.stdout) },
     );
     const updated = updateWorker(args, joined, this);
@@ -78,6 +79,7 @@ function updateWorker(
   parent: WorkerNode,
 ): remote.Command {
   const update = workerUpdate(cluster.settings, spec, cluster.pki.keys);
+  // The kubelet may restart, so `turns.take` puts the checks of the worker's applications, and a drain if necessary, around the step.
   return cluster.turns.take(host, "update", [joined, ...updatesAfter], (dependsOn) =>
     runStep(host, "update-worker", { ...update, parent, dependsOn }),
   );

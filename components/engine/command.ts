@@ -92,7 +92,10 @@ export function commandNameOf({ resourceName }: StepSite, step: Step, resource?:
   return `${resourceName}-${resource ?? steps[step].resources?.[0] ?? step}`;
 }
 
-/** The steps that {@link runStep} can run. The others have their own functions in hostCommands.ts and preparation.ts. */
+/**
+ * The steps that {@link runStep} can run: those whose script is installed on hosts (`roles`) or is short enough to be sent along, except
+ * those that a host starts by itself. The others have their own functions in hostCommands.ts and preparation.ts.
+ */
 type OrdinaryStep = Exclude<
   StepWith<{ roles: unknown } | { program: "short" }>,
   StepWith<{ isStartedOnHost: true }>
@@ -108,7 +111,7 @@ export function runStep<S extends OrdinaryStep>(
   const { roles } = steps[step];
   const { user } = target.host.login;
   const values = { ...parameters, ...runsAgainFor };
-  // A step with roles is installed on the hosts of these roles. Any other step sends its program after its parameters.
+  // The script of a step with `roles` is already installed on the hosts of these roles. Any other step sends its script after its parameters.
   return command(commandNameOf(site, step, resource), step, target, options, {
     create: roles ? installedStep(step, user) : standardInputStep(step, user),
     stdin: standardInput(step, target, values, { after: roles ? "" : programOf(step) }),
@@ -123,8 +126,11 @@ export function command(
   { secret, publicOutput, showsProgress, options, ...order }: StepOptions,
   { create, ...args }: { create?: string; delete?: string; stdin: pulumi.Output<string> },
 ): remote.Command {
+  // A Command without `create` is registered, but runs nothing now. The teardown is one, and so is each step of a host in maintenance.
   const connects = create !== undefined && !target.isOutOfReach;
   const hasDelete = args.delete !== undefined;
+  // These are the parameters that all steps may get: the name of their baseline, and a number that repeats them after an unfinished run.
+  // The Command `host-key` only reads a file, and has no definition as a step.
   const runValues =
     step === "host-key" ? {} : runParameters(step, target.host.name, target.repeats);
   const stdin = pulumi.concat(assignments(runValues), args.stdin);
@@ -137,7 +143,7 @@ export function command(
     }),
   };
   const merged = [
-    // The ledger's hook is first, so that it also knows of a step whose host does not answer.
+    // The ledger's hook comes before the hook that waits for SSH, so that a step whose host does not answer counts as begun and failed.
     connects ? hooksOption(order.parent, ({ ledger }) => ledger.inOrder()) : {},
     optionsOnHost(target, order, { name, step, connects, hasDelete }),
     outputOptions,
@@ -157,6 +163,7 @@ export function command(
     },
     merged,
   );
+  // The ledger later compares the Command's outputs with these inputs. A Command that ignores changes keeps old outputs, and is not compared.
   const ignoresChanges = merged.ignoreChanges?.some((input) => ["*", "stdin"].includes(input));
   ledgerOf(order.parent).watch(name, registered, ignoresChanges ? undefined : { create, stdin });
   return registered;
@@ -183,8 +190,10 @@ export function optionsOnHost(
     dependsOn: dependsOn.filter((resource) => resource !== undefined),
     ...(isOutOfReach && {
       ignoreChanges: ["*"],
+      // This hook refuses `pulumi up --replace`.
       ...hooksOption(parent, (hooks) => hooks.keep("maintenance")),
     }),
+    // These hooks wait for the SSH server, and retry or explain a failed connection.
     ...(connects &&
       hooksOption(parent, (hooks) => hooks.connection.of(name, { host, step }, hasDelete))),
   };
@@ -204,6 +213,7 @@ export function standardInput(
   values: object,
   { before = "", after = "" }: { before?: string; after?: pulumi.Input<string> } = {},
 ): pulumi.Output<string> {
+  // The claim is the only step whose definition has no HOST_NAME.
   const allValues = step === "claim" ? values : { ...values, HOST_NAME: target.host.name };
   return pulumi
     .all([pulumi.output(allValues), after])

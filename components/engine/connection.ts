@@ -20,6 +20,7 @@ export function connectionOf(
 ): types.input.remote.ConnectionArgs {
   const { bastion, sshPrivateKey, shortensKey } = config;
   const login = loginOf(config, hostName);
+  // `shortestKey` rewrites the key in its most compact format. Every Command stores a copy in the state.
   const privateKey = shortensKey === true ? sshPrivateKey?.apply(shortestKey) : sshPrivateKey;
   const connection = ({
     host,

@@ -138,6 +138,7 @@ function adviceIfHostStaysDown({ name, isLast = false, isRemoved = false }: SshH
  * @param error the plugin's message.
  */
 export function isRetryable(error: string): boolean {
+  // The plugin only says "after N failed attempts" if it could not connect or log in.
   return (
     /after \d+ failed attempts/.test(error) &&
     !/Process exited with status|unable to authenticate|too many authentication|key mismatch/i.test(
@@ -157,7 +158,7 @@ function agentFailure(error: string): { what: string; remedy: string } | undefin
 }
 
 function serverFailure(host: SshHost, error: string): { what: string; remedy: string } | undefined {
-  // The jump host's SSH server could not open the connection.
+  // "rejected: REASON" comes from the jump host's SSH server, if it could not open the connection to the host.
   const [, refusal] = /rejected: (.*)/.exec(error) ?? [];
   if (host.bastion !== undefined && refusal !== undefined) {
     return forwardingFailure(host, host.bastion, refusal);

@@ -51,6 +51,7 @@ export class ConnectionHooks {
    */
   of(name: string, command: StepOnHost, hasDelete: boolean): pulumi.ResourceHookBinding {
     this.commands.set(name, { ...command });
+    // Pulumi accepts each name of a hook only once. So both hooks are created for the first Command, and look each Command up by its name.
     this.before ??= [
       new pulumi.ResourceHook(`kubeadm-ha-contact-${this.cluster}`, async (args) => {
         const command = this.commands.get(args.name);

@@ -9,6 +9,7 @@ export function whenEngineEnds(engine: object, act: () => void): void {
   // gRPC's states TRANSIENT_FAILURE and SHUTDOWN.
   const closedStates = [3, 4];
   const timer = setInterval(() => {
+    // `true` makes an idle channel connect, and so find out that the engine is gone.
     if (!closedStates.includes(client.getChannel().getConnectivityState(true))) return;
     clearInterval(timer);
     act();

@@ -36,6 +36,7 @@ export function firstContact(
   server: Pick<SshLogin, "host" | "port">,
   contacts: RecentContacts,
 ): Promise<void> {
+  // The map has promises, so that steps that begin at the same time share one check, and a failure is reused like a success.
   const key = `${server.host}:${server.port}`;
   const known = contacts.get(key);
   if (known !== undefined) return known;
@@ -55,6 +56,7 @@ export async function untilItAnswers(
     const reply = await readGreeting(host, port, answer).catch((error: unknown) => error);
     if (typeof reply === "string" && reply.startsWith("SSH-")) return;
     if (attempt === attempts) {
+      // The text imitates the plugin's own error, so that `connectionFailure` recognizes it.
       throw new Error(`dial tcp ${host}:${port}: ${failureCause(reply)}`);
     }
     await pause(pauseMilliseconds);
@@ -73,6 +75,7 @@ async function readGreeting(host: string, port: number, limit: number): Promise<
   socket.setTimeout(limit, () =>
     socket.destroy(new Error(socket.connecting ? "i/o timeout" : "no greeting")),
   );
+  // Leaving the loop closes the socket.
   for await (const data of socket) return String(data);
   return "";
 }

@@ -67,6 +67,7 @@ export const inheritHooks: pulumi.ResourceTransformation = (args) => {
   const hooks = parent && hooksByResource.get(parent);
   if (hooks) hooksByResource.set(args.resource, hooks);
   hooks?.ledger.note(args);
+  // A transformation returns `undefined` to leave the resource's inputs and options as they are.
   return undefined;
 };
 

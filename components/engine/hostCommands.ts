@@ -22,7 +22,7 @@ export const hostKeyFile = "/etc/ssh/ssh_host_ed25519_key.pub";
 
 /** Registers a Command that prints a host's public key. It runs again after every change that may mean another machine. */
 export function readHostKey(name: string, target: StepTarget, order: StepOptions): remote.Command {
-  // The plugin can fail with "EOF" if a command ends before its standard input has been sent.
+  // The plugin can fail with "EOF" if a command ends before its standard input has been sent, so the first `cat` reads that input.
   const create = `cat >/dev/null && cat ${hostKeyFile}`;
   const script = { create, stdin: pulumi.output(machineInput(target)) };
   return command(name, "host-key", target, { ...order, publicOutput: true }, script);
@@ -34,6 +34,7 @@ export function runPreflight(
   { resource, parameters, runsAgainFor, ...options }: StepArgs<"preflight">,
 ): remote.Command {
   const { target } = site;
+  // `bash -s` reads three things: lines that continue as root, the parameters, and the compressed script of the checks.
   const before = withSudo(target.host.name, target.host.login.user);
   const texts = { before, after: packed(preflightProgram(parameters)) };
   return command(commandNameOf(site, "preflight", resource), "preflight", target, options, {

@@ -24,8 +24,10 @@ export const runWithoutTargetFix =
 export class Ledger {
   private readonly dependencies = new Map<pulumi.Resource, pulumi.ResourceOptions["dependsOn"]>();
   /** Each resource of this run, as its type and name. */
+  // A pair is needed, because resources of different types can have the same name.
   private readonly registered = new Set<string>();
   private readonly steps = new Map<string, remote.Command>();
+  /** For each step, a promise that resolves when Pulumi has finished the step or has left it out. */
   private readonly checks: Promise<void>[] = [];
   /** The steps that Pulumi has begun to run, by name. */
   private readonly begun = new Set<string>();
@@ -85,10 +87,11 @@ export class Ledger {
    *   nothing after a program has failed.
    */
   async close(): Promise<boolean> {
-    // This also waits for the steps that are registered in the meantime.
+    // The loop also sees the checks that are added while it waits. `Promise.all` would not.
     for (const check of this.checks) await check;
     const undone = [...this.undone.values()];
     if (undone.length === 0) return true;
+    // A step that has begun and is not done has failed. The others were left out.
     const failed = undone.filter((name) => this.begun.has(name));
     if (failed.length > 0) {
       throw runError(
@@ -116,9 +119,11 @@ export class Ledger {
   /** Searches a resource's direct and indirect dependencies for a step that is not done, and returns its name. */
   private async undoneBefore(resource: pulumi.Resource): Promise<string | undefined> {
     const reached = new Set([resource]);
+    // This is a breadth-first search: a loop over a Set also visits what is added during the loop.
     for (const next of reached) {
       const name = this.undone.get(next);
       if (name !== undefined) return name;
+      // `dependsOn` may be an Output, and may have one resource or a list.
       const { known } = await settle(pulumi.output(this.dependencies.get(next) ?? []));
       for (const earlier of [known?.value ?? []].flat()) reached.add(earlier);
     }

@@ -17,6 +17,7 @@ const mockedOutputs: Readonly<Record<string, object>> = {
   "tls:index/locallySignedCert:LocallySignedCert": certificate,
 };
 
+/** The summary that the mocked smoke test prints, from which the output `health` comes. */
 const nothingVerified = {
   nodes: 0,
   controlPlanes: 0,

@@ -13,7 +13,8 @@ const byRun = new WeakMap<object, Placeholders>();
 
 /**
  * Returns the placeholders of the calling run. One process may serve several runs, and one run's placeholder may be a real address in
- * another. The stack resource identifies a run. In kubeadm-ha's plugin and on mocks there is none, but each run has its own monitor.
+ * another. The stack resource identifies a run. In kubeadm-ha's plugin and on mocks there is none, so the run's monitor, which is the SDK's
+ * connection for registering resources, takes its place.
  */
 function placeholders(): Placeholders {
   const run = pulumi.runtime.getStackResource() ?? pulumi.runtime.getMonitor() ?? {};
@@ -40,6 +41,7 @@ export function placeholderWordFor(unknown: pulumi.Output<unknown>): string {
  * @param network the first two numbers of a /16 that the settings do not use.
  */
 export function placeholderAddressFor(unknown: pulumi.Output<unknown>, network: string): string {
+  // The last number runs from 1 to 250, so that no address ends in 0 or 255.
   const { size } = placeholders();
   return remember(`${network}.${Math.floor(size / 250)}.${(size % 250) + 1}`, unknown);
 }
@@ -87,6 +89,7 @@ export function withoutPlaceholders<T>(value: pulumi.Input<T>): pulumi.Output<T>
 export const hidePlaceholders: pulumi.ResourceTransformation = ({ props, opts }) => {
   if (!mayHavePlaceholders()) return undefined;
   const hidden = Object.entries(props).map(([key, value]: [string, unknown]) => {
+    // An Asset is a file to upload, and is passed on as it is.
     const isPlain = value === undefined || pulumi.asset.Asset.isInstance(value);
     return [key, isPlain ? value : withoutPlaceholders(value)] as const;
   });

@@ -1,5 +1,5 @@
-// Registers a host's step `prepare`, which installs packages, images and the scripts of all later steps. Its program is large, so it is
-// uploaded by SFTP if the host allows that, and otherwise sent on standard input.
+// Registers a host's step `prepare`, which installs packages, images and the scripts of all later steps. Its program, the one bash file
+// with all that, is large. So it is uploaded by SFTP if the host allows that, and otherwise sent on standard input.
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -48,14 +48,16 @@ export function runPreparation<S extends PrepareStep>(
   { parent, dependsOn }: Pick<StepOptions, "parent"> & { dependsOn: readonly pulumi.Resource[] },
 ): remote.Command {
   const name = `${host}-upload`;
+  // A host in maintenance is not contacted, so it keeps what the state has.
   const shouldUpload = target.isOutOfReach ? wasUploaded : acceptsUpload;
-  // A preview that does not know yet whether the host takes SFTP assumes an upload. With `apply`, that preview would lack the upload, and
-  // could not show which lines of the preparation's parameters change.
+  // `uploads` has the one upload, or is empty. A preview that does not know yet whether the host takes SFTP assumes an upload. That needs
+  // `settle`: `apply` is skipped for an unknown value, so the preview would lack the upload, and could not show the changed parameters.
   const uploads = pulumi.output(
     settle(pulumi.output(shouldUpload)).then(({ known }) =>
       known?.value !== false ? [upload(name, target, program, { parent, dependsOn: [claim] })] : [],
     ),
   );
+  // After an upload, standard input only has a short script that checks the file's digest and runs the file.
   const programText = uploads.apply(({ length }) =>
     length === 0
       ? withoutComments(program.text)

@@ -23,12 +23,12 @@ const firstFormatRefusal =
 /**
  * Reads a cluster's resources from the state, and gives the cluster's component its hooks.
  *
- * No resource of the cluster may be registered before. A hook that waited for the state would occupy one of the engine's parallel
- * operations, and once hooks occupy all of them, the engine never answers.
+ * No resource of the cluster may be registered before. Its hooks would have to wait for the state, and each would occupy one of the engine's
+ * parallel operations. Once hooks occupy all of them, the engine never answers the request for the state.
  *
  * @param name the name of the cluster's component.
- * @throws RunError for a state of a later release, and for a state of format 1, whose teardowns this run would delete, which erases the
- *   hosts. Pulumi deletes nothing after a program has failed.
+ * @throws RunError for a state of a later release, and for a state of kubeadm-ha 0.1.0 (format 1). This run would delete the teardowns of
+ *   such a state, and so erase the hosts. Pulumi deletes nothing after a program has failed.
  */
 export async function readState(name: string, component: pulumi.Resource): Promise<StackState> {
   const state = isMocked() ? {} : await askEngine(stackName());
@@ -42,6 +42,7 @@ export async function readState(name: string, component: pulumi.Resource): Promi
   const refusal = newerStateRefusal(allResources);
   if (refusal !== undefined) throw new pulumi.RunError(refusal);
   provideHooks(component, new ClusterHooks(name, new Set(Object.keys(state))));
+  // Only the types of resources that later runs read are kept, because resources of other types can have the same names.
   const clusterResources = allResources.filter(
     (resource) => isInCluster(resource.urn) && isRemembered(resource),
   );
@@ -105,13 +106,15 @@ async function unaliasedUrn(
   component: pulumi.Resource,
   urns: readonly string[],
 ): Promise<string | undefined> {
-  // A refused run leaves the new component in the state, so only a component with the cluster's id counts.
+  // A refused run leaves the new component in the state, so only a component with the cluster's id counts. A URN is
+  // `urn:pulumi:STACK::PROJECT::PARENT_TYPE$TYPE::NAME`. So the id's URN, without the last two types and with `name`, is the component's.
   const idSuffix = `$kubeadm-ha:index:ClusterPki$random:index/randomId:RandomId::${name}-id`;
   const previousUrns = urns
     .filter((urn) => urn.endsWith(clusterType + idSuffix))
     .map((urn) => `${urn.slice(0, -idSuffix.length)}::${name}`);
   const internals = component as PrivateResourceFields;
   if (previousUrns.length === 0 || mayPassAliasesOn(internals.__parentResource)) return undefined;
+  // Pulumi recognizes the cluster if its present URN, or one of its aliases, is in the state.
   const { known } = await settle(pulumi.all([component.urn, ...(internals.__aliases ?? [])]));
   const isFound = known?.value.some((urn) =>
     previousUrns.map(typesAndNameOf).includes(typesAndNameOf(urn)),
@@ -119,7 +122,10 @@ async function unaliasedUrn(
   return isFound === false ? previousUrns[0] : undefined;
 }
 
-/** Only the engine works out what the alias of an ancestor means for its descendants. */
+/**
+ * Whether an ancestor has aliases, or hides them (`__aliases` is `undefined`). Only the engine works out what the alias of an ancestor means
+ * for its descendants.
+ */
 function mayPassAliasesOn(ancestor: PrivateResourceFields | undefined): boolean {
   if (ancestor === undefined) return false;
   return ancestor.__aliases?.length !== 0 || mayPassAliasesOn(ancestor.__parentResource);

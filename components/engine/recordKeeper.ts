@@ -8,6 +8,7 @@ import { hooksOption } from "./hooks";
  */
 export abstract class RecordKeeper extends pulumi.ComponentResource {
   protected constructor(type: string, name: string, opts: pulumi.ComponentResourceOptions) {
+    // This hook refuses `pulumi up --replace`.
     const kept = hooksOption(opts.parent, (hooks) => hooks.keep("record"));
     super(type, name, {}, { ...opts, ...kept });
   }

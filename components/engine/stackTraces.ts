@@ -14,6 +14,7 @@ const framesKept = 3;
  */
 export function shortenStackTraces(): void {
   Error.stackTraceLimit = framesKept;
+  // Node.js's own formatter, or one that a library has installed, still writes the text. It only gets fewer frames.
   const format = Error.prepareStackTrace?.bind(Error);
   if (format === undefined) return;
   const isOutsidePackages = (frame: NodeJS.CallSite): boolean =>
