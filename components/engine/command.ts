@@ -111,7 +111,7 @@ export function runStep<S extends OrdinaryStep>(
   const { roles } = steps[step];
   const { user } = target.host.login;
   const values = { ...parameters, ...runsAgainFor };
-  // The script of a step with `roles` is already installed on the hosts of these roles. Any other step sends its script after its parameters.
+  // The script of a step with `roles` is installed on the hosts of these roles. Any other step sends its script after its parameters.
   return command(commandNameOf(site, step, resource), step, target, options, {
     create: roles ? installedStep(step, user) : standardInputStep(step, user),
     stdin: standardInput(step, target, values, { after: roles ? "" : programOf(step) }),
@@ -163,7 +163,7 @@ export function command(
     },
     merged,
   );
-  // The ledger later compares the Command's outputs with these inputs. A Command that ignores changes keeps old outputs, and is not compared.
+  // The ledger later compares the Command's outputs with these inputs. That would be wrong for a Command that ignores changes.
   const ignoresChanges = merged.ignoreChanges?.some((input) => ["*", "stdin"].includes(input));
   ledgerOf(order.parent).watch(name, registered, ignoresChanges ? undefined : { create, stdin });
   return registered;

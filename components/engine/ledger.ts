@@ -23,8 +23,7 @@ export const runWithoutTargetFix =
 /** Knows which steps of one cluster a run has done, and stops a run that would do harm without the others. */
 export class Ledger {
   private readonly dependencies = new Map<pulumi.Resource, pulumi.ResourceOptions["dependsOn"]>();
-  /** Each resource of this run, as its type and name. */
-  // A pair is needed, because resources of different types can have the same name.
+  /** Each resource of this run, as its type and name. Resources of different types can have the same name. */
   private readonly registered = new Set<string>();
   private readonly steps = new Map<string, remote.Command>();
   /** For each step, a promise that resolves when Pulumi has finished the step or has left it out. */

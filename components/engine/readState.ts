@@ -23,8 +23,8 @@ const firstFormatRefusal =
 /**
  * Reads a cluster's resources from the state, and gives the cluster's component its hooks.
  *
- * No resource of the cluster may be registered before. Its hooks would have to wait for the state, and each would occupy one of the engine's
- * parallel operations. Once hooks occupy all of them, the engine never answers the request for the state.
+ * No resource of the cluster may be registered before. Its hooks would have to wait for the state, and each would occupy one of the
+ * engine's parallel operations. Once hooks occupy all of them, the engine never answers the request for the state.
  *
  * @param name the name of the cluster's component.
  * @throws RunError for a state of a later release, and for a state of kubeadm-ha 0.1.0 (format 1). This run would delete the teardowns of
@@ -123,8 +123,8 @@ async function unaliasedUrn(
 }
 
 /**
- * Whether an ancestor has aliases, or hides them (`__aliases` is `undefined`). Only the engine works out what the alias of an ancestor means
- * for its descendants.
+ * Whether an ancestor has aliases, or hides them (`__aliases` is `undefined`). Only the engine works out what the alias of an ancestor
+ * means for its descendants.
  */
 function mayPassAliasesOn(ancestor: PrivateResourceFields | undefined): boolean {
   if (ancestor === undefined) return false;

@@ -122,7 +122,7 @@ export function endpointRefusals(situation: Situation): Objection[] {
 
 /** Returns the warnings of the last `leave-endpoint`, which searches the cluster for uses of the former endpoint. */
 function lastFindings({ state }: Situation): string[] {
-  // A step prints a warning as "warning WORD WORD PROBLEM", followed by a tab and the fix. The pattern takes the problem.
+  // A step prints a warning as "warning HOST: STEP: PROBLEM", followed by a tab and the fix. The pattern takes the problem.
   return [...state.printed("leave-endpoint").matchAll(/^warning \S+ \S+ (.+)\t/gm)].map(
     ([, text = ""]) => text,
   );

@@ -138,7 +138,7 @@ function dnsWarnings(spec: Spec): Objection[] {
     return [
       { problem: `without CoreDNS the nodes get no DNS server of their own, so ${cost}`, fix },
     ];
-  // The built-in pod networks are known to keep DNS queries on their node.
+  // With the built-in pod networks, Services are known to prefer the DNS server of the same node.
   if (["flannel", "cilium"].includes(spec.network.cni.plugin)) return [];
   const problem = `if your pod network implements Services itself, it must follow \`trafficDistribution: PreferSameNode\`, or ${cost}`;
   return [{ problem, fix }];

@@ -19,7 +19,7 @@ export interface KeyChange extends Pick<FormerKeys, "hasEnded"> {
 export function keyChangeOf(former: FormerKeys, asked: AskedKeys): KeyChange {
   const refusals: Objection[] = [];
   let next = former.state;
-  // The three parts are a rotation, new certificates for CAs, and a revocation of credentials. Each returns the keys, or a list of refusals.
+  // The three parts are a rotation, new certificates for CAs, and a revocation of credentials. Each returns the keys or its refusals.
   for (const change of [withPhase, withRenewals, withCredentials]) {
     const outcome = change(next, former, asked);
     if (Array.isArray(outcome)) refusals.push(...outcome);

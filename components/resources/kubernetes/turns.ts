@@ -4,9 +4,9 @@
 // Pulumi runs a Command again when its input changes, so each turn has a number as an input. For one step of one node, a run finds one
 // of three cases:
 //
-//   the plan has a turn                          the number grows, and both Commands run
+//   the plan has a turn                            the number grows, and both Commands run
 //   an earlier run began a turn, and then failed   only `end-turn` runs, with that turn's number (a leftover turn)
-//   the last turn has ended                      neither Command runs, not even if the user has edited the settings for turns
+//   the last turn has ended                        neither Command runs, not even if the user has edited the settings for turns
 import type { remote } from "@pulumi/command";
 import type * as pulumi from "@pulumi/pulumi";
 
