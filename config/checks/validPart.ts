@@ -31,9 +31,10 @@ export function validPartOf(input: unknown): Partial<Settings> {
   const values = isTree(input) ? { ...input } : {};
   const hosts: HostEntry[] = [];
   for (const { role, setting, key, entry } of hostLists) {
-    const value = values[setting];
-    const list = key === undefined ? value : isTree(value) ? value[key] : undefined;
-    if (!Array.isArray(list) || (key !== undefined && isUnknownKey(setting, key, value))) continue;
+    const section = values[setting];
+    const list = key === undefined ? section : isTree(section) ? section[key] : undefined;
+    if (!Array.isArray(list) || (key !== undefined && isUnknownKey(setting, key, section)))
+      continue;
     const parsed = Array.from(list as unknown[], (item) => entry.safeParse(item));
     const path = key === undefined ? setting : `${setting}.${key}`;
     hosts.push(
@@ -45,7 +46,7 @@ export function validPartOf(input: unknown): Partial<Settings> {
       parsed[i]?.success ? item : placeholder,
     );
     values[setting] =
-      key === undefined ? withPlaceholders : { ...(value as object), [key]: withPlaceholders };
+      key === undefined ? withPlaceholders : { ...(section as object), [key]: withPlaceholders };
   }
   const valid = Object.entries(specSchema.shape).flatMap(([setting, schema]) => {
     const parsed = schema.safeParse(values[setting]);
