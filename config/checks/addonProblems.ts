@@ -11,7 +11,9 @@ const maxFaultsShown = 5;
 
 /** Checks the manifests in the stack file's `addons`, and names the file and the line of each problem. Charts are checked elsewhere. */
 export function addonProblems({ addons }: Settings<"addons">): Problem[] {
+  // This map has the first appearance of each object in any add-on. An object may appear again, but only with the same contents.
   const seen = new Map<string, { readonly place: string; readonly object: ManifestObject }>();
+  // `addonsOf` keeps the entries' order and reads their files, so `addons[index]` is the entry that `addon` comes from.
   return addonsOf({ addons }).flatMap((addon, index) => {
     if (addons[index]?.chart !== undefined) return [];
     const { name, manifest } = addon;

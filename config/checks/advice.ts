@@ -44,7 +44,12 @@ function zoneAdvice(spec: Spec): readonly string[] {
   ];
 }
 
-/** Warns of each zone whose failure would leave fewer than `needed` hosts of a role. */
+/**
+ * Warns of each zone whose failure would leave fewer than `needed` hosts of a role.
+ *
+ * @param zonesNeeded the number of zones to recommend, as a word.
+ * @param total how many the role has in all. An existing etcd can have members that are not among `hosts`.
+ */
 function zoneFailureAdvice(
   role: string,
   hosts: readonly HostSpec[],
@@ -83,6 +88,8 @@ function poolAdvice(spec: Spec): readonly string[] {
 
 /** Warns of settings that users paste from kubeadm's files, and that do not do here what they seem to. */
 function kubeadmLeftoverAdvice({ name, kubernetes }: Spec): readonly string[] {
+  // `kubeadm config print init-defaults` prints placeholders, such as `clusterName: kubernetes`. Validation has refused every other value
+  // that differs from our setting, so a value that differs here is such a placeholder.
   const placeholder = (key: string, setting: string, value: unknown): readonly string[] =>
     [undefined, value].includes(kubernetes.cluster[key])
       ? []

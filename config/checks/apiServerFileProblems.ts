@@ -36,6 +36,7 @@ export function apiServerFileProblems(spec: Spec, secretFiles: ControlPlaneFiles
   const problems = spec.controlPlanes.flatMap((node) =>
     problemsOnNode(withProfile(specOfHost(spec, node)), secretFiles),
   );
+  // The nodes share most settings, so a problem is usually found once for each node. It is reported once.
   return [...new Map(problems.map((problem) => [JSON.stringify(problem), problem])).values()];
 }
 
@@ -47,8 +48,10 @@ function problemsOnNode(spec: Spec, secretFiles: ControlPlaneFiles): Problem[] {
     .join();
   const server: ApiServer = { version, args: new Map(argumentList), gates };
   const problems: Problem[] = [];
+  // `argument` is a flag that names a file, such as `authentication-config`, and `format` says what the API server demands of that file.
   for (const [argument, format] of Object.entries(apiServerFiles)) {
     const file = server.args.get(argument);
+    // The API server reads some files only if a second argument, `readWith`, is set too.
     if (!file || !server.args.get(format.readWith ?? argument)) continue;
     const excluded = [...server.args.keys()].filter((name) => format.excludes?.test(name));
     if (excluded.length > 0 && hasKnownFormats(version)) {
@@ -61,7 +64,9 @@ function problemsOnNode(spec: Spec, secretFiles: ControlPlaneFiles): Problem[] {
       Object.entries({ ...files, ...secretFiles }).find(
         ([candidate]) => file === `${controlPlaneFilesPath}/${candidate}`,
       ) ?? [];
+    // The text is unknown if the stack does not provide the file, or if the secret has not been decrypted.
     if (text === undefined || text === sealedValue) continue;
+    // The user can switch the check of a file off.
     if (allowUnknownKeys.includes(`kubernetes.files.${name}`)) continue;
     const isSecret = Object.hasOwn(secretFiles, name);
     for (const fault of faultsIn(text, format, server, isSecret)) {
@@ -74,12 +79,15 @@ function problemsOnNode(spec: Spec, secretFiles: ControlPlaneFiles): Problem[] {
   return problems;
 }
 
+/** Whether our descriptions cover this version. A later version may accept more, so only its files' syntax and `kind` are checked. */
 function hasKnownFormats(version: string): boolean {
   return minorOf(version) <= apiServerFilesKnownUpTo;
 }
 
+// Like Go's YAML library, this schema ignores unknown tags.
 const schema = yaml12.extend({ explicit: [...unknownTags] });
 
+/** Lists why the API server would refuse a file's text. A fault in the syntax or in the `kind` ends the check. */
 function faultsIn(
   text: string,
   format: ApiServerFile,
@@ -89,7 +97,7 @@ function faultsIn(
   const isStrict = minorOf(server.version) >= (format.strictFrom ?? Infinity);
   let content: Tree;
   try {
-    // Only the strict decoder refuses a key that is there twice.
+    // Only Kubernetes' strict decoder refuses a key that is there twice. js-yaml accepts such a key with `json: true`.
     content = asTree(loadYamlDocuments(firstDocument(text), { schema, json: !isStrict })[0]);
   } catch (error) {
     if (!(error instanceof YAMLException)) throw error;
@@ -97,11 +105,13 @@ function faultsIn(
     const place = line === undefined ? "" : ` in or before its line ${line + 1}`;
     return [`it is not valid YAML${place}: ${publicReason(error)}`];
   }
+  // A format without a `kind` only has to be YAML.
   if (format.kind === undefined) return [];
-  // Kubernetes finds these two fields in any spelling.
+  // Kubernetes finds these two fields in any mix of uppercase and lowercase.
   const [kind, apiVersion] = ["kind", "apiversion"].map(
     (name) => Object.entries(content).find(([key]) => key.toLowerCase() === name)?.[1],
   );
+  // Some files have an older or shorter form, which needs no `kind` and is not checked further.
   if (format.hasOtherForm?.({ ...content, kind, apiVersion })) return [];
   if (kind !== format.kind) return [`it needs \`kind: ${format.kind}\``];
   if (!hasKnownFormats(server.version)) return [];
@@ -128,11 +138,12 @@ function faultsIn(
 
 /** Cuts a text after its first YAML document. Kubernetes reads no further, so later documents may be anything. */
 function firstDocument(text: string): string {
+  // `start` is what may precede the first document: blank lines, comments, `%` directives and one `---`. The next `---` or `...` ends it.
   const [start = ""] = /^(?:[ \t]*(?:#.*)?\r?\n|%.*\r?\n)*(?:---(?=\s))?/.exec(text) ?? [];
   return start + (text.slice(start.length).split(/^(?:---|\.\.\.)(?=\s|$)/m)[0] ?? "");
 }
 
-/** The names that the server's version has. */
+/** Picks the names that exist in the server's version. `names` maps each name to the first minor version that has it. */
 function namesFor(names: FirstMinors = {}, { version }: ApiServer): string[] {
   return Object.keys(names).filter((name) => (names[name] ?? 0) <= minorOf(version));
 }
@@ -161,6 +172,7 @@ function fieldPathOf({ parent, name }: Field): string {
   return parent === "" ? name : `${parent}.${name}`;
 }
 
+/** Says why a strict API server would refuse a field: the field is too new for its version, or no version has it. */
 function unknownFieldFault(
   field: Field,
   { fields = {} }: ApiServerFile,
@@ -172,6 +184,8 @@ function unknownFieldFault(
   if (known.includes(name)) return undefined;
   if (Object.hasOwn(fields, name)) {
     const first = fields[name] ?? 0;
+    // One minor version before `first`, a field may be in alpha. It then passes if it is empty, or if its feature gate is on. The pattern
+    // matches `Gate=true`, `Gate=t`, `Gate=1` and `AllAlpha=true`.
     const gate = alphaGates[name];
     const isAlpha = gate !== undefined && minorOf(server.version) === first - 1;
     const isOn = new RegExp(`(${gate ?? ""}|AllAlpha) *= *(1|t)`, "i").test(server.gates);
@@ -185,6 +199,7 @@ function unknownFieldFault(
   return `it has an unknown field${shownName} ${parent === "" ? "at the top" : `in ${parent}`}; ${advice}`;
 }
 
+/** Says why a field's value would be refused: it is a URL without HTTPS, or an argument of the API server sets the same thing. */
 function valueFault(field: Field, format: ApiServerFile, { args }: ApiServer): string | undefined {
   const { value } = field;
   const path = fieldPathOf(field);

@@ -18,6 +18,7 @@ export function builtInAddonProblems(
   contents?: readonly AddonContents[],
 ): Problem[] {
   if (!settings.ingress?.enabled && !settings.localStorage?.enabled) return [];
+  // `shown.manifest` has an add-on's objects as a preview shows them: complete, but for the values of Secrets and large schemas.
   return (contents ?? addonsOf(settings).map(knownContents)).flatMap(({ shown }, index) =>
     (shown["manifest"] ?? [])
       .flatMap((object) => conflictOf(object, settings) ?? [])

@@ -9,7 +9,7 @@ import { readManifest } from "../sources/manifest";
 import { readLocalFile, whyUnreadable } from "../sources/readLocalFile";
 import type { Settings } from "./rules/rule";
 
-/** Checks the files that charts name. It needs neither Helm nor the network, because every command checks the stack file. */
+/** Checks that each chart's `valuesFile` is readable and names no secret. Every command runs this, so it needs no Helm and no network. */
 export function chartFileProblems(settings: Partial<Settings>): Problem[] {
   return chartsOf(settings).flatMap(({ path, chart: { valuesFile } }) => {
     if (valuesFile === undefined) return [];
@@ -24,9 +24,10 @@ export function chartFileProblems(settings: Partial<Settings>): Problem[] {
 
 /**
  * Checks that no object of a chart is also in another add-on with different contents, as `addonProblems` does for manifests.
+ * It also refuses a chart that competes with the setting `metricsServer`.
  *
- * @param addons all add-ons of the settings.
- * @param objects the objects of each add-on.
+ * @param addons all add-ons of the settings. An add-on with a `release` is a chart, and the others are plain manifests.
+ * @param objects the objects of each add-on, in the same order.
  */
 export function renderedChartProblems(
   { metricsServer }: Settings<"metricsServer">,
@@ -36,9 +37,11 @@ export function renderedChartProblems(
   const seen = new Map<string, { readonly index: number; readonly digest: string }>();
   const problems = addons.flatMap((addon, index) =>
     (objects[index] ?? []).flatMap(([version, kind, namespace, name, digest, traits]) => {
+      // A cluster-scoped object gets `true` in place of a namespace, so that it has the same key in add-ons with different namespaces.
       const key = [groupOf(version), kind, clusterScopedKinds.includes(kind) || namespace, name];
       const first = seen.get(key.join("/")) ?? { index, digest };
       seen.set(key.join("/"), first);
+      // The problem is reported at a chart: at this add-on if it is a chart, and otherwise at the add-on that had the object first.
       const path = `addons[${addon.release === undefined ? first.index : index}].chart`;
       if (addon.release !== undefined && metricsServer && traits?.takesMetricsApi) {
         const message = `this chart and metricsServer both provide the APIService ${name}; set metricsServer: false`;
@@ -64,6 +67,7 @@ export function renderedChartProblems(
 
 /** Whether `skipCrds` would leave an object out. It only skips the directories `crds/`, whose documents come before all templates. */
 function isInCrds(kind: string, name: string, { manifest, release }: Addon): boolean {
+  // Helm begins each document with a comment such as `# Source: shop/templates/web.yaml`. The text is cut at the first template.
   const [crds = ""] = manifest.split(/^# Source: [^/\n]*\/(?:charts\/[^/\n]+\/)*templates\//m, 1);
   const { objects } = readManifest(release === undefined ? "" : crds);
   return objects.some((object) => object.kind === kind && object.name === name);

@@ -13,7 +13,7 @@ export function withEmptySections(
   return fillEmptySections(values, [specSchema]) as Record<string, unknown>;
 }
 
-/** @param schemas the value's schemas: several if it is a union. */
+/** Walks a value and its schema together. @param schemas the value's schemas: several if it is a union, and none if it is unknown. */
 function fillEmptySections(value: unknown, schemas: readonly unknown[]): unknown {
   if (schemas.length === 0 || typeof value !== "object" || value === null) return value;
   const schemasBelow = (part: string | number): unknown[] =>
@@ -25,11 +25,14 @@ function fillEmptySections(value: unknown, schemas: readonly unknown[]): unknown
       const schema = schemas
         .map((candidate) => schemaKeysOf(candidate) ?? {})
         .find((keys) => Object.hasOwn(keys, key))?.[key] as z.ZodType | undefined;
+      // The schema does not list this key: it is a typo, which validation reports, or it belongs to a free-form map.
       if (schema === undefined) return [[key, inner]];
       // Pulumi passes an empty key directly below `config:` as an empty text.
       const empty =
         inner === null || inner === "" ? emptyValueOf(schemaVariantsOf(schema)[0]) : undefined;
+      // The key has a value, or is not a section.
       if (empty === undefined) return [[key, fillEmptySections(inner, schemasBelow(key))]];
+      // An empty section with a default is dropped, so that the default applies. Any other becomes `[]` or `{}`.
       const hasDefault = schema.safeParse(undefined).data !== undefined;
       return hasDefault ? [] : [[key, empty]];
     }),
@@ -39,6 +42,7 @@ function fillEmptySections(value: unknown, schemas: readonly unknown[]): unknown
 /** The empty list or object for a section's schema; `undefined` for the schema of a single value. */
 function emptyValueOf(schema: unknown): object | undefined {
   const { def } = schema as { def: { type: string; innerType?: unknown; in?: unknown } };
+  // zod keeps the wrapped schema in `innerType` for `.optional()` and `.default()`, and in `in` for a pipe or a transform.
   const inner = def.innerType ?? def.in;
   if (inner !== undefined) return emptyValueOf(inner);
   if (def.type === "array") return [];

@@ -10,11 +10,13 @@ export function withInvisibleNamed(problems: readonly Problem[], values: unknown
   const named = problems.map(
     (problem) => causes.find((cause) => isAt(problem.path, cause)) ?? problem,
   );
+  // Several problems can have the same cause, which is reported once.
   return [...new Set(named)];
 }
 
 /** Warns of invisible characters that pass validation, for example in a component's argument, which can be any text. */
 export function invisibleWarnings(values: unknown): string[] {
+  // A problem's message reads "WHAT; FIX", and a warning has its fix on a line of its own.
   return invisibleCharactersIn(values, "").map(
     ({ path, message }) => `${madeVisible(path)}: ${message.replace("; ", ".\n  fix: ")}`,
   );
@@ -22,7 +24,8 @@ export function invisibleWarnings(values: unknown): string[] {
 
 function invisibleCharactersIn(value: unknown, path: string): Problem[] {
   if (typeof value === "string") {
-    // Whole files, and texts in other alphabets, have such characters for good reasons.
+    // Only a value that is otherwise one line of printable ASCII is reported. Whole files, and texts in other alphabets, have such
+    // characters for good reasons.
     const character = invisibleIn(value);
     if (character === undefined || !/^[ -~]*$/.test(withoutInvisible(value))) return [];
     return [{ path, message: `its value has ${character}; ${retype}` }];

@@ -1,5 +1,5 @@
 // Finds mistakes in the text of `Pulumi.<stack>.yaml` that make Pulumi silently drop a setting, such as a key that is not indented below
-// `config:`. The program never gets such a setting, so the schema cannot report it.
+// `config:`. kubeadm-ha never gets such a setting, so the schema cannot report it.
 import type { Problem } from "../common/problem";
 import { specSchema } from "../schema/spec";
 import { invisibleIn, madeVisible, retype, withoutInvisible } from "../sources/invisibleCharacters";
@@ -7,7 +7,7 @@ import { secretKeys } from "../sources/stackFile";
 import { settingOf, type StackText } from "../sources/stackText";
 import { childSchemasOf, schemaKeysOf } from "./schemaTree";
 
-/** The keys directly below `config:` that this program reads. */
+/** The keys directly below `config:` that kubeadm-ha reads. */
 const settingNames: readonly string[] = [...Object.keys(specSchema.shape), ...secretKeys];
 
 /** The keys in column 0 that Pulumi reads. It ignores all others without a word. */
@@ -36,6 +36,7 @@ export function layoutWarnings(text: StackText): string[] {
   );
 }
 
+/** Reports a setting that is written in two ways, such as `workers` and `PROJECT:workers`. `settingOf` removes the project's prefix. */
 function duplicateProblems(text: StackText): Problem[] {
   return settingNames.flatMap((path) => {
     const keys = Object.keys(text.config).filter((key) => settingOf(key, text.project) === path);
@@ -62,9 +63,11 @@ function prefixProblems(text: StackText): Problem[] {
     const [prefix = "", name] = key.split(":");
     if (name === undefined || prefix === text.project) return [];
     const ignored = `Pulumi takes ${key} (${placeOf(key, text, "config")}) for a key of another project`;
+    // The prefix is the project's name in another spelling, as in `kubeadm_ha:protect`.
     if (normalized(prefix) === normalized(text.project)) {
       return [{ path: name, message: `${ignored}; write ${name} or ${text.project}:${name}` }];
     }
+    // Or the prefix is a section that has a key of this name, as in `backup:repository`. Any other key does belong to another project.
     const sections = settingNames.includes(prefix) ? childSchemasOf(specSchema, prefix) : [];
     if (!sections.some((section) => Object.hasOwn(schemaKeysOf(section) ?? {}, name))) return [];
     return [{ path: `${prefix}.${name}`, message: `${ignored}; write ${name} below ${prefix}:` }];
@@ -72,13 +75,14 @@ function prefixProblems(text: StackText): Problem[] {
 }
 
 /**
- * Reports keys that an invisible character hides from the program. As indentation, the character leaves a setting in column 0. After a
+ * Reports keys that an invisible character hides from kubeadm-ha. As indentation, the character leaves a setting in column 0. After a
  * colon, it makes the next word a part of the key, which Pulumi then takes for a key of another project.
  */
 function invisibleKeyProblems(text: StackText): Problem[] {
   const foreign = Object.keys(text.config).filter((key) => !settingOf(key, text.project));
   return [...ignoredKeys(text), ...foreign].flatMap((key) => {
     const character = invisibleIn(key);
+    // `path` is the setting that the user meant: the key without the character, the project's prefix, and anything after a colon.
     const [path = ""] = withoutInvisible(key).replace(`${text.project}:`, "").trim().split(":");
     if (character === undefined || ![...settingNames, "config"].includes(path)) return [];
     const line = text.lines.findIndex((lineText) => lineText.includes(key)) + 1;
@@ -87,7 +91,10 @@ function invisibleKeyProblems(text: StackText): Problem[] {
   });
 }
 
-/** The keys in column 0 that have no effect. A key with a YAML anchor is left out, because its aliases give it an effect. */
+/**
+ * The keys in column 0 that have no effect. A key that begins with `x-` is left out, because that marks it as the user's own. So is a key
+ * with a YAML anchor (`key: &name`), because its aliases give it an effect.
+ */
 function ignoredKeys(text: StackText): string[] {
   return Object.keys(text.top).filter(
     (key) =>
@@ -99,14 +106,16 @@ function ignoredKeys(text: StackText): string[] {
 
 type Level = "top" | "config";
 
+/** Says where a key is, for a message. A key that begins no line is taken to be in YAML's flow style, `{ key: value }`. */
 function placeOf(key: string, text: StackText, level: Level): string {
   const line = lineOf(key, text, level);
   return line === undefined ? "inside { }" : `line ${line + 1}`;
 }
 
-/** The index of the line that begins with a key. Sections may have a key of the same name, with more indentation. */
+/** The index of the line that begins with a key. Nested sections may have a key of the same name, so the least indented line counts. */
 function lineOf(key: string, { lines }: StackText, level: Level): number | undefined {
   const candidates = lines.flatMap((line, index) => {
+    // The pattern takes a line apart into its indentation, an optional quote, and the key before the colon.
     const [, indentation, , name] = /^( *)(["']?)([^ \t"']+)\2 *:(?:\s|$)/.exec(line) ?? [];
     const isHere = name === key && (indentation === "") === (level === "top");
     return isHere ? [{ index, depth: indentation?.length ?? 0 }] : [];

@@ -12,6 +12,7 @@ export function lineFinder({ lines, project }: StackText): (path: string) => num
   const lineCounter = new LineCounter();
   const config = parseDocument(lines.join("\n"), { lineCounter, uniqueKeys: false }).get("config");
   const lineByPath = new Map<string, number>();
+  // Records the line of `start`, which is a key or a list's item, and then the lines of everything in its value.
   const record = (path: string, start: unknown, value: unknown): void => {
     if (isNode(start) && start.range)
       lineByPath.set(path, lineCounter.linePos(start.range[0]).line);
@@ -24,6 +25,7 @@ export function lineFinder({ lines, project }: StackText): (path: string) => num
     if (setting !== undefined) record(setting, key, value);
   }
   return (path) => {
+    // `labels["a"]` is recorded as `labels.a`. The path then loses its last part until it is known: `workers[1].zone`, `workers[1]`, ...
     let rest = path.replace(/\["(.*?)"\]/g, ".$1");
     while (rest !== "" && !lineByPath.has(rest))
       rest = rest.slice(0, Math.max(0, rest.lastIndexOf("."), rest.lastIndexOf("[")));

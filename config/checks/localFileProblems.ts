@@ -62,7 +62,7 @@ function sshKeyProblems(
   { agent, privateKeyFile }: Spec["ssh"],
   secretKey: string | null | undefined,
 ): Problem[] {
-  // The agent is not checked here, because only commands that connect to a host need it.
+  // The agent is not checked here, because only commands that connect to a host need it. `null` is a secret whose value is not known.
   if (agent || secretKey === null) return [];
   if (secretKey !== undefined) {
     const fault = privateKeyFault(secretKey);
@@ -117,7 +117,8 @@ function checksumProblems({ etcd, kubernetes }: Settings<"etcd" | "kubernetes">)
   const text = readLocalFile(file);
   if (text === undefined) return unreadableProblems(path, file);
   if (Object.keys(parseChecksums(text, version)).length > 0) return [];
-  // This problem comes before the plan, which would ask for the confirmation of a rollback.
+  // A user who rolls Kubernetes back and forgets `rollback` gets this problem first, because the default etcd release goes back too. A
+  // file with checksums of etcd's next minor version is a sign of that.
   const mayGoBack = etcd.version === undefined && text.includes(`etcd-v3.${minor(version) + 1}.`);
   const rollbackHint = mayGoBack
     ? "; but if you are rolling an upgrade back, etcd keeps its release: add `rollback: { from: VERSION }` below `kubernetes`, with the version that you leave"

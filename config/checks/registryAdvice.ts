@@ -24,7 +24,7 @@ function aliasAdvice(
 ): string[] {
   const { host, username, mirrors } = entry;
   const urls = [...registries.flatMap((other) => other.mirrors ?? []), mirror.images ?? ""];
-  // A mirror gets its CA and its login from the entry with the name in its URL.
+  // An entry with such a name is right if it only supplies the CA and the login of a mirror, which finds its entry by the name in its URL.
   const isForMirror =
     mirrors === undefined && urls.some((url) => registryEntryFor(url, registries) === entry);
   if (!isDockerHubAlias(host) || isForMirror) return [];

@@ -23,7 +23,7 @@ export function schemaProblems(issue: z.core.$ZodIssue): Problem[] {
   return [{ path, message: issue.message }];
 }
 
-/** The value at an issue's path. If a union's kind is invalid, zod has the whole object as the input. */
+/** The value at an issue's path. If the key that selects a union's variant, such as `kind`, is invalid, zod's input is the whole object. */
 function valueOf(issue: z.core.$ZodIssue): unknown {
   if (issue.code !== "invalid_union" || issue.discriminator === undefined) return issue.input;
   return (issue.input as Record<string, unknown>)[issue.discriminator];
@@ -49,6 +49,7 @@ function knownKeys(path: readonly PropertyKey[], input: unknown): readonly strin
 /** Whether the input has the value of every literal in the schema, such as a union's `kind`. */
 function isKindOf(schema: unknown, input: unknown): boolean {
   return Object.entries(schemaKeysOf(schema) ?? {}).every(([key, value]) => {
+    // zod keeps the allowed values of a literal in the Set `values`. A key with any other schema does not tell variants apart.
     const literals = (value as { values?: unknown }).values;
     return (
       !(literals instanceof Set) ||

@@ -4,9 +4,10 @@ import type { Problem } from "../common/problem";
 import { settingOf } from "../sources/stackText";
 import { droppedTags, quoteAdvice, type DroppedTag, type StackTag } from "../sources/yamlTags";
 
-/** The tags in a stack file's text that Pulumi drops. */
+/** Finds the tags in a stack file's text that Pulumi drops, each with the path of its setting if it is in a setting of this project. */
 export function stackTagsIn(text: string, project: string): StackTag[] {
   return droppedTags(text).map((tag) => {
+    // For the keys `config`, `PROJECT:workers`, 0 and `name`, the setting is `workers`, 0 and `name`.
     const [top, key, ...below] = tag.keys;
     const name = top === "config" && key !== undefined && settingOf(String(key), project);
     return { ...tag, setting: name ? [name, ...below] : undefined };

@@ -1,3 +1,5 @@
+// Picks the valid sections out of a stack file that may have mistakes. The validation rules (rules/all.ts) run on these sections, so one
+// mistake does not hide the problems of the rest of the file.
 import type { z } from "zod";
 
 import { isTree } from "../common/tree";
@@ -6,10 +8,13 @@ import { controlPlane, host, worker } from "../schema/hosts";
 import { specSchema, type HostSpec } from "../schema/spec";
 import type { Settings } from "./rules/rule";
 
-/** This host takes the place of an invalid entry, so that its list keeps its length. */
+/**
+ * This host takes the place of an invalid entry. Dropping the entry would mislead the rules that count hosts: three control plane nodes
+ * with one typo would look like two, and the user would also be told that etcd needs an odd number of members.
+ */
 const placeholder = { name: "x", address: "192.0.2.1" };
 
-/** The lists of hosts in a stack file. A list is either a setting itself, or that setting's key `hosts`. */
+/** The lists of hosts in a stack file. A list without `key` is a setting itself (`workers`), and the others are nested (`etcd.hosts`). */
 const hostLists: readonly {
   readonly role: Role;
   readonly setting: keyof Settings;
@@ -24,15 +29,19 @@ const hostLists: readonly {
 ];
 
 /**
- * Returns the sections of a stack file that pass the schema, so that the rules can check them although other sections are invalid. A list
- * of hosts with an invalid entry counts as valid: a placeholder takes the entry's place.
+ * Returns the sections of a stack file that pass the schema, and leaves the others out. A list of hosts with an invalid entry counts as
+ * valid: a placeholder takes the entry's place.
+ *
+ * The result also has `hosts`, which is not a setting. It lists the valid entries of all roles, each with its path, and no placeholders.
  */
 export function validPartOf(input: unknown): Partial<Settings> {
   const values = isTree(input) ? { ...input } : {};
   const hosts: HostEntry[] = [];
+  // The first pass does two things with each list: it collects the valid entries in `hosts`, and puts placeholders into `values`.
   for (const { role, setting, key, entry } of hostLists) {
     const section = values[setting];
     const list = key === undefined ? section : isTree(section) ? section[key] : undefined;
+    // A list that is missing, is no list, or is not allowed here gives no hosts. Its section stays as it is, for the schema to judge.
     if (!Array.isArray(list) || (key !== undefined && isUnknownKey(setting, key, section)))
       continue;
     const parsed = Array.from(list as unknown[], (item) => entry.safeParse(item));
@@ -45,9 +54,11 @@ export function validPartOf(input: unknown): Partial<Settings> {
     const withPlaceholders = Array.from(list as unknown[], (item, i) =>
       parsed[i]?.success ? item : placeholder,
     );
+    // A nested list goes back into a copy of its section, so that the caller's input is not changed.
     values[setting] =
       key === undefined ? withPlaceholders : { ...(section as object), [key]: withPlaceholders };
   }
+  // The second pass parses each section alone, and keeps those that pass.
   const valid = Object.entries(specSchema.shape).flatMap(([setting, schema]) => {
     const parsed = schema.safeParse(values[setting]);
     return parsed.success ? [[setting, parsed.data] as const] : [];
@@ -55,7 +66,7 @@ export function validPartOf(input: unknown): Partial<Settings> {
   return { ...(Object.fromEntries(valid) as Partial<Settings>), hosts };
 }
 
-/** Whether a setting does not have this key, such as `hosts` with an existing load balancer. */
+/** Whether the schema refuses this key in the section. For example, `loadBalancer` cannot have `hosts` with `kind: existing`. */
 function isUnknownKey(setting: keyof Settings, key: string, value: unknown): boolean {
   const schema = (specSchema.shape as Record<string, z.ZodType>)[setting];
   const issues = schema?.safeParse(value).error?.issues ?? [];

@@ -16,7 +16,7 @@ export type Validation =
 /**
  * Validates the settings of a stack file against the schema and the rules, and reports all problems at once.
  *
- * @param settings the valid sections of the input.
+ * @param settings the valid sections of the input, which the rules check even if the schema refuses other sections.
  */
 export function validate(input: unknown, settings = validPartOf(input)): Validation {
   // `reportInput` adds the value to each issue, so a missing value can be told from one of the wrong type.
@@ -26,5 +26,7 @@ export function validate(input: unknown, settings = validPartOf(input)): Validat
     ...ruleProblems(settings),
   ];
   if (!parsed.success || problems.length > 0) return { ok: false, problems };
+  // Valid settings are completed, from the inside out: workers get their pools' settings, the settings for other programs are converted to
+  // the forms that those programs read, and in a rollback a stacked etcd is pinned to its present release.
   return { ok: true, spec: withEtcdKept(withReadFragments(withPoolsApplied(parsed.data))) };
 }

@@ -38,6 +38,10 @@ export function podNetworkWarnings({ kubernetes, network }: Spec): VersionWarnin
   return [{ problem, fix }];
 }
 
+/**
+ * Warns if the cluster runs `unknownMinor`, the minor version after the highest supported one. Also warns of an `allowUnknownMinor` that
+ * names any other version, as it does after an update of kubeadm-ha.
+ */
 function unknownMinorWarnings({
   kubernetes: { version, allowUnknownMinor = unknownMinor },
 }: Spec): VersionWarning[] {
@@ -63,6 +67,7 @@ function endOfLifeWarnings(spec: Spec, now: Date): VersionWarning[] {
   }
   for (const { pool, kubeletVersion } of heldPoolsOf(spec)) {
     const ofPool = endOfLifeText(kubeletVersion, now);
+    // A pool on the cluster's own minor version would only repeat the cluster's warning.
     if (ofPool === undefined || ofPool === ofCluster) continue;
     warnings.push({
       problem: `the pool ${pool} holds its kubelets at ${kubeletVersion}, and ${ofPool}`,
@@ -83,6 +88,7 @@ function endOfLifeText(version: string, now: Date): string | undefined {
     : `Kubernetes 1.${minor(version)} reached its end of life on ${known.endOfLife}, and gets no security fixes`;
 }
 
+/** Warns of a patch release of Kubernetes with a known serious bug. */
 function faultWarnings({ kubernetes: { version } }: Spec): VersionWarning[] {
   const fault = faultOf(version);
   if (fault === undefined) return [];
@@ -93,6 +99,7 @@ function faultWarnings({ kubernetes: { version } }: Spec): VersionWarning[] {
 /** Warns of `ipvs`, and of the settings that the next minor version would refuse. */
 function endingSettingWarnings({ kubernetes }: Spec): VersionWarning[] {
   const next = minor(kubernetes.version) + 1;
+  // The settings are valid for the present version, so whatever the rules refuse for the next version is something that it removes.
   const upgraded = { kubernetes: { ...kubernetes, version: `1.${next}.0` } };
   const refusedByNext = [
     ...kubernetesFragmentProblems(upgraded),

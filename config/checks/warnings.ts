@@ -19,6 +19,7 @@ import { validPartOf } from "./validPart";
 /** Collects all warnings about a valid stack file, each with its fix. */
 export function warningsOf(file: StackFile, spec: NamedSpec): string[] {
   const ofLayout = file.text === undefined ? [] : layoutWarnings(file.text);
+  // These warnings are about settings that undo a part of the hardened profile. Files that are still encrypted count as absent.
   const isUnread = file.unreadSecrets?.includes("secretFiles") === true;
   const weakened = weakenedControls(spec, isUnread ? {} : parseSecretFiles(file.secretFiles));
   return [
@@ -28,6 +29,7 @@ export function warningsOf(file: StackFile, spec: NamedSpec): string[] {
     ...hookWarnings(spec),
     ...sizeWarnings(file),
     ...adviceOf(spec),
+    // The rules take the input with its list of hosts, which `spec` lacks, so the input is read again.
     ...(spec.network.allowConflicts === true
       ? conflictWarnings(validPartOf(expandShortForms(file.values)))
       : []),

@@ -68,6 +68,7 @@ export function releaseProblems(settings: Settings<"addons" | "network">): Probl
     const first = charts.find(
       (other) => other.release === release && other.namespace === namespace,
     );
+    // The schema limits an explicit `release`, so a name that is too long is the default: the add-on's name.
     if (release.length > 53) {
       return [{ path, message: "is missing, and the add-on's name is too long for a release" }];
     }

@@ -151,7 +151,8 @@ const rules: readonly Rule[] = [
 /** Checks everything that the schema cannot express: mostly settings that do not fit together. */
 export function ruleProblems(settings: Partial<Settings>): Problem[] {
   const { allowConflicts = false, cni } = settings.network ?? {};
-  // The hint is for an adopted cluster, which has no pod network of ours.
+  // A conflict is a problem of the subnets that `network.allowConflicts` turns into a warning, such as an overlap. That is meant for an
+  // adopted cluster, whose subnets cannot change. Such a cluster has no pod network of ours, so only `plugin: none` gets the hint.
   const adoptionHint =
     cni?.plugin === "none" ? "; if the cluster runs already, set network.allowConflicts: true" : "";
   return rules

@@ -5,7 +5,7 @@ import { readKubernetes } from "../../schema/fragments/fragments";
 import { nameProblem, type NameList } from "../../schema/fragments/knownNames";
 import type { Settings } from "./rule";
 
-/** kubeadm's components with arguments of their own. */
+/** kubeadm's components with arguments: for each, the list of names that it knows, and its path below `kubernetes`. */
 const components: readonly (readonly [NameList, path: string])[] = [
   ["apiServer", "cluster.apiServer"],
   ["controllerManager", "cluster.controllerManager"],
@@ -15,7 +15,7 @@ const components: readonly (readonly [NameList, path: string])[] = [
 
 /** Checks that each component knows its arguments and feature gates. kubeadm passes any name on, and the component would not start. */
 export function argumentNameProblems({ kubernetes }: Settings<"kubernetes">): Problem[] {
-  // Reading drops the malformed arguments, which another rule reports.
+  // `readKubernetes` drops the malformed arguments, which another rule reports.
   const { settings } = readKubernetes(kubernetes);
   const context = { version: kubernetes.version, allowed: kubernetes.allowUnknownKeys ?? [] };
   const check = (list: NameList, parent: string, name: string): Problem[] => {
@@ -39,7 +39,7 @@ export function argumentNameProblems({ kubernetes }: Settings<"kubernetes">): Pr
     ...["kubelet.featureGates", "kubeProxy.featureGates"].flatMap((path) => {
       const gates = valueAt(settings, path);
       return Object.entries(asTree(gates)).flatMap(([gate, isOn]) =>
-        // A gate with a wrong value has been reported already.
+        // `readKubernetes` leaves `undefined` for a gate with a wrong value, which another rule reports.
         isOn === undefined ? [] : check("featureGates", path, gate),
       );
     }),

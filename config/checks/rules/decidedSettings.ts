@@ -75,6 +75,7 @@ export function decidedSettingProblems({ kubernetes }: Settings<"kubernetes">): 
     ...refuseUnless(
       kubernetes,
       "cluster.caCertificateValidityPeriod",
+      // These hours are ten years.
       isHours(87_600),
       "has no effect: Pulumi creates the CAs, which are valid for ten years; remove this setting",
     ),
@@ -111,7 +112,7 @@ export function controlPlaneEndpointProblems(
   settings: Settings<"kubernetes" | "endpoint" | "loadBalancer" | "controlPlanes">,
 ): Problem[] {
   const { kubernetes, loadBalancer } = settings;
-  // Another rule reports that there is no load balancer.
+  // A load balancer of ours without any host has no endpoint to compare with. Another rule reports that.
   if ("hosts" in loadBalancer && loadBalancerHostsOf(settings).length === 0) return [];
   const { host, port } = endpointOf(settings);
   const values = [`${host}:${port}`, ...(port === apiServerPort ? [host] : [])];
@@ -125,6 +126,7 @@ export function externalEtcdProblems({
   kubernetes,
   etcd,
 }: Settings<"kubernetes" | "etcd">): Problem[] {
+  // The user's value must be what kubeadm-ha would generate, but may list the endpoints in any order. Stacked etcd has no such value.
   const isGenerated = (value: unknown): boolean => {
     if (etcd.topology === "stacked" || !isTree(value)) return false;
     const { endpoints } = value;
@@ -144,7 +146,12 @@ function oneOf(values: readonly unknown[]): (value: unknown) => boolean {
   return (value) => values.includes(value);
 }
 
-/** Reports a key that is set to a value that is not allowed. */
+/**
+ * Reports a key that is set to a value that is not allowed. A placeholder from `kubeadm config print init-defaults`, such as
+ * `clusterName: kubernetes`, passes here, and gets a warning elsewhere.
+ *
+ * @param path the key's path below `kubernetes`.
+ */
 function refuseUnless(
   kubernetes: Settings["kubernetes"],
   path: string,

@@ -32,6 +32,7 @@ export function ipv6SizeProblems({
   if (ipv6 === undefined) return [];
   const { podSubnet, serviceSubnet } = ipv6;
   const problems: Problem[] = [];
+  // kubeadm lets a node's prefix be at most 16 bits longer than the pod subnet's. With a /64 for each node, the largest subnet is a /48.
   const largest = ipv6NodeMaskOf(kubernetes) - 16;
   if (new Netmask(podSubnet).bitmask < largest) {
     const message = `${podSubnet} is too large; kubeadm accepts at most a /${largest}`;
@@ -59,7 +60,10 @@ export function ipv6MtuProblems({ network: { ipv6, cni } }: Settings<"network">)
   return [{ path: "network.cni.mtu", message }];
 }
 
-/** The bytes that a pod network adds to a packet. flannel carries IPv6 in VXLAN over IPv6, and Cilium carries both families over IPv4. */
+/**
+ * The bytes that a pod network adds to a packet. flannel carries IPv6 in VXLAN over IPv6, which takes 70. Cilium carries both families over
+ * IPv4, where VXLAN takes 50, and it reserves 95 for WireGuard.
+ */
 function overheadOf(cni: CniSpec): number {
   if (cni.plugin !== "cilium") return 70;
   return (cni.routing === "tunnel" ? 50 : 0) + (cni.encryption === "wireguard" ? 95 : 0);

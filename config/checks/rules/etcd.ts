@@ -13,6 +13,7 @@ export function stackedEtcdCountProblems(
 ): Problem[] {
   const { length: count } = settings.controlPlanes;
   if (settings.etcd.topology !== "stacked" || count % 2 === 1) return [];
+  // A host with `gone: true` is about to leave the list, so the number is not checked while there is one.
   if (hasGoneHost(settings, "control-plane")) return [];
   const message = `${count} control planes with stacked etcd: an even number of etcd members tolerates no more failures than ${count - 1}; use 1, 3, 5 or 7`;
   return [{ path: "controlPlanes", message }];

@@ -35,7 +35,10 @@ export function timerProblems(
   return [{ path: "failover", message }];
 }
 
-/** The grace period must cover a whole Lease. It must also outlast a leader that has lost the API, and so sees no Lease renewed. */
+/**
+ * The shortest safe grace period, which must cover a whole Lease. It must also outlast a leading controller manager that has lost the API.
+ * That leader sees no Lease renewed until it exits after `renewDeadline`, and a kubelet's last renewal may be a quarter of a Lease older.
+ */
 function minGraceSeconds({ renewDeadline }: Timers, lease: number): number {
   return Math.max(lease, Math.floor(renewDeadline + lease / 4) + 1);
 }

@@ -17,11 +17,13 @@ export function formerLoadBalancerProblems(
   const problem = (key: string, message: string): Problem[] => [
     { path: `formerLoadBalancer.${key}`, message },
   ];
+  // The ports are checked by the rule for `loadBalancer`, and its problems are moved to this section.
   const portProblems = (loadBalancer: typeof former): Problem[] =>
     loadBalancerPortProblems({ loadBalancer, etcd: settings.etcd }).map((portProblem) => ({
       ...portProblem,
       path: portProblem.path.replace("loadBalancer", "formerLoadBalancer"),
     }));
+  // If both endpoints are on the same hosts, the present load balancer also serves the former port, and nothing else needs a check.
   if (present !== undefined && sharedFormerOf(settings) !== undefined)
     return portProblems({ ...present, port: former.port });
   if (former.hosts.length > 0 && former.onControlPlanes)
@@ -31,6 +33,7 @@ export function formerLoadBalancerProblems(
       "is missing; move the entries of the former load balancers here, or set onControlPlanes: true if they ran on the control planes";
     return problem("hosts", message);
   }
+  // The former virtual IP is free again if all its hosts are permanently lost.
   const isRunning = former.onControlPlanes || former.hosts.some(({ gone }) => !gone);
   if (isRunning && former.virtualIp !== undefined && former.virtualIp === present?.virtualIp) {
     const message = `${former.virtualIp} is also loadBalancer.virtualIp, and two groups of hosts cannot share an address; give loadBalancer another one`;

@@ -40,6 +40,7 @@ function ownersOfPorts(settings: PortSettings): Map<number, string> {
       port,
       port === apiServerPort ? "the API servers' port" : "a port of the cluster's own components",
     );
+  // While the cluster moves to a new endpoint on the same hosts, those hosts still serve the former endpoint's port.
   const former = sharedFormerOf(settings);
   if (former) owners.set(former.port, "formerLoadBalancer.port");
   if ("port" in loadBalancer) owners.set(loadBalancer.port, "loadBalancer.port");
@@ -49,9 +50,13 @@ function ownersOfPorts(settings: PortSettings): Map<number, string> {
   return owners;
 }
 
-/** On a node, the kernel gives the connections to a node port or a host port to a pod, and the load balancer would not see them. */
+/**
+ * Says what else takes a port if the load balancers run on the control plane nodes. On a node, the kernel gives the connections to a node
+ * port or a host port to a pod, and the load balancer would not see them.
+ */
 function ownerOnNodes(settings: PortSettings, port: number): string | undefined {
   if (managedLoadBalancerOf(settings)?.onControlPlanes !== true) return undefined;
+  // A port with a pool leads only to that pool's workers.
   const toAllNodes = portEntriesOf(settings).filter(({ entry }) => entry.pool === undefined);
   const target = toAllNodes.find(({ entry }) => entry.nodePort === port)?.entry;
   if (target) return `the nodePort of ${target.name} on the same machines`;
@@ -73,7 +78,7 @@ export function portSettingProblems(
     return [{ path: "ingress", message }];
   }
   const problems: Problem[] = [];
-  // The two ports of `ingress` have the same path.
+  // The two ports of `ingress` have the same path, so this map keeps one of them, and a problem is not reported twice.
   const entries = new Map(portEntriesOf(settings).map(({ path, entry }) => [path, entry]));
   for (const [path, { pool, check }] of entries) {
     if (pool !== undefined && !pools.some(({ name }) => name === pool))
@@ -81,6 +86,7 @@ export function portSettingProblems(
         path: `${path}.pool`,
         message: `there is no pool ${pool}; add it to \`pools\``,
       });
+    // The health check of the ports of `ingress` is not the user's setting, so it is not refused.
     if (check !== undefined && path !== "ingress" && loadBalancer.kind === "nginx") {
       const message = "nginx has no active health checks; remove this setting, or use haproxy";
       problems.push({ path: `${path}.check`, message });

@@ -20,6 +20,7 @@ export function containerdProblems({ containerd }: Settings<"containerd">): Prob
   const settingAt = (path: string): unknown => valueAt(converted.settings, path);
   const findings: [path: string, message: string][] = [];
 
+  // A key with the value `null` removes the value that kubeadm-ha generates, which here is `true`.
   const cgroup = "containerd.runtimes.runc.options.SystemdCgroup";
   if (settingAt(cgroup) === false || settingAt(cgroup) === null) {
     findings.push([
@@ -33,6 +34,7 @@ export function containerdProblems({ containerd }: Settings<"containerd">): Prob
       "is for an old runtime, and runc uses systemd already; remove it",
     ]);
   }
+  // kubeadm-ha generates `config_path`, so it is set unless the user removes it with `null` or an empty text.
   const mirrors = settingAt("registry.mirrors");
   const configPath = settingAt("registry.config_path");
   if (
@@ -45,6 +47,7 @@ export function containerdProblems({ containerd }: Settings<"containerd">): Prob
       "containerd refuses it together with registry.config_path; set registries or mirror.images instead";
     findings.push(["registry.mirrors", message]);
   }
+  // Only the runtime `runc` has a generated `runtime_type`.
   const runtimes = valueAt(containerd.settings, "containerd.runtimes");
   for (const [name, runtime] of Object.entries(asTree(runtimes))) {
     if (name !== "runc" && isTree(runtime) && !runtime["runtime_type"]) {

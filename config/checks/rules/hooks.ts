@@ -48,7 +48,8 @@ function findingsIn(script: string): ScriptFinding[] {
   if (error === undefined) {
     return [invisible, ...doubtsAbout(script)].filter((finding) => finding !== undefined);
   }
-  // YAML ends an unquoted value at ` #`. That needs no check: it leaves a quote or a bracket open, or bash would have seen a comment, too.
+  // The script does not parse. One cause is that YAML ends an unquoted value at ` #`, so the fix for a single line mentions that. Such a
+  // cut needs no check of its own: either it leaves a quote or a bracket open, or bash would have ignored the rest as a comment, too.
   const fix = script.trim().includes("\n")
     ? "correct the script"
     : "correct the command, and write it as a block after `run: |` if it has ` #`, where YAML ends a value without quotes";
@@ -56,7 +57,8 @@ function findingsIn(script: string): ScriptFinding[] {
     {
       what: `bash cannot parse it: ${error}`,
       fix: invisible === undefined ? fix : `${invisible.what}; ${invisible.fix}`,
-      // The bash 3.2 of macOS lacks syntax that the hosts know. A control plane node parses the script again before a node is updated.
+      // The bash 3.2 of macOS lacks syntax that the hosts know, so its complaint is only a warning. A control plane node parses the script
+      // again before a node is updated.
       isCertain: Number(bash(["-c", "echo $BASH_VERSINFO"]).stdout) >= 4,
     },
   ];
@@ -64,11 +66,11 @@ function findingsIn(script: string): ScriptFinding[] {
 
 /** What bash says of a script that it cannot parse; `undefined` if it can, or if this machine has no bash. */
 function syntaxError(script: string): string | undefined {
-  // Parsing alone does not run a `shopt` that switches these patterns on.
+  // `bash -n` only parses, so it does not run a `shopt -s extglob` in the script, and would refuse the patterns that follow.
   const options = script.includes("extglob") ? ["-O", "extglob"] : [];
   const { error, stderr } = bash([...options, "-n"], `${script}\n`);
   if (error !== undefined && !stderr) return undefined;
-  // The exit code does not tell: it is 0 after an error inside [[ ]].
+  // The exit code does not tell: it is 0 after an error inside [[ ]]. So the first message that is not a warning counts.
   const complaint = stderr.split("\n").find((line) => /^bash: (?!.*\bwarning: )/.test(line));
   return complaint?.replace(/^bash: /, "").replace(/\p{Cc}/gu, "?");
 }
@@ -82,12 +84,14 @@ function bash(args: readonly string[], input = ""): SpawnSyncReturns<string> {
 /**
  * Finds a character that looks like a space or like nothing, and that bash takes for a letter. Outside of quotes, comments and
  * here-documents it is certainly a mistake. To test for that, the character is replaced with `;;;`, which bash refuses only there.
+ *
+ * @param isParsed whether bash can parse the script as it is. If not, that test shows nothing.
  */
 function invisibleFinding(script: string, isParsed: boolean): ScriptFinding | undefined {
   const lines = script.split("\n");
   const findings = lines.flatMap((line, index): ScriptFinding[] => {
     const character = line.includes("\r") ? "a carriage return (U+000D)" : invisibleIn(line);
-    // Texts in other alphabets, and messages, have such characters for good reasons.
+    // Texts in other alphabets, comments and the messages of `echo` have such characters for good reasons.
     const isText =
       !/^[\t\r -~]*$/.test(withoutInvisible(line)) || /^\s*(#|echo [^;&|]*$)/.test(line);
     if (character === undefined || isText) return [];
@@ -103,10 +107,12 @@ function invisibleFinding(script: string, isParsed: boolean): ScriptFinding | un
 
 /** Finds valid scripts that pass when they should not. Indented lines are ignored, because they may be part of a condition. */
 function doubtsAbout(script: string): ScriptFinding[] {
+  // A line that ends with a backslash, `&&` or `|` is joined with the next line. Comments and blank lines are dropped.
   const lines = script
     .replace(/(\\|&&|\|)[ \t]*\n/g, "$1 ")
     .split("\n")
     .filter((line) => !/^\s*(#|$)/.test(line));
+  // These commands begin with `!`, and have no `&&` or `||` that acts on their result.
   const negated = lines.filter((line) => /^! /.test(line) && !/&&|\|\|/.test(line));
   const doubts: ScriptFinding[] = [];
   const doubt = (what: string, fix: string): void =>

@@ -6,7 +6,10 @@ import { firstSafeRelease } from "../../addons/traefikNginx";
 import type { Problem } from "../../common/problem";
 import type { Settings } from "./rule";
 
-/** The options of the provider for the class `nginx` that only change defaults of its annotations. */
+/**
+ * With `ingress.nginxClass`, Traefik also serves the Ingresses of ingress-nginx. These options of that provider only change the defaults of
+ * annotations, so they are allowed although {@link refusedArguments} refuses most options below `providers`.
+ */
 const nginxDefaults =
   /^providers\.kubernetesingressnginx\.(proxy|clientbody|global|customhttperrors|ipallowliststrategy|upstreamkeepalive)/;
 
@@ -74,6 +77,7 @@ export function traefikImageProblems({ ingress }: Settings<"ingress">): Problem[
   if (ingress?.enabled !== true) return [];
   const { image, nginxClass } = ingress;
   if (nginxClass === undefined || image === undefined) return [];
+  // The pattern finds the version in the tag of an image such as `traefik:v3.7.5-alpine@sha256:...`. An image without a version is refused.
   const release = coerce(/:(v?\d+\.\d+\.\d+)[^/:@]*(@|$)/.exec(image)?.[1]);
   if (release !== null && !lt(release, firstSafeRelease)) return [];
   const message = `with ingress.nginxClass, its tag must name Traefik ${firstSafeRelease} or later, because an older release serves an Ingress without its login if the login's Secret is missing`;

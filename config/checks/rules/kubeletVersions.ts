@@ -33,10 +33,13 @@ function skewProblem(kubelet: string, cluster: string): string | undefined {
 export function heldKubeletProblems(
   settings: Settings<"kubernetes" | "containerd" | "pools">,
 ): Problem[] {
+  // The kubelet's settings are checked twice: for the cluster's version, and for the pool's. Other rules report the first kind of problem.
   const reported = new Set(kubeletProblems(settings).map(({ path }) => path));
   return poolEntriesOf(settings).flatMap(({ pool: { name, kubeletVersion } }) => {
     if (kubeletVersion === undefined) return [];
+    // `kubeletVersionProblems` reports a version that is not allowed at all.
     if (skewProblem(kubeletVersion, settings.kubernetes.version) !== undefined) return [];
+    // `specOfHost` returns the settings with the pool's version as `kubernetes.version`.
     return kubeletProblems(specOfHost(settings, { kubeletVersion }))
       .filter(({ path }) => !reported.has(path))
       .map(({ path, message }) => ({

@@ -19,7 +19,7 @@ export function localEtcdProblems({
   etcd,
   kubernetes,
 }: Settings<"etcd" | "kubernetes">): Problem[] {
-  // An empty value would remove the external etcd from the API servers' settings.
+  // With an etcd that is not stacked, an empty `cluster.etcd:` is refused too: it would remove that etcd from the API servers' settings.
   const isEmpty = valueAt(kubernetes, "cluster.etcd") === null;
   const path = isEmpty ? "cluster.etcd" : "cluster.etcd.local";
   if (etcd.topology === "stacked") {

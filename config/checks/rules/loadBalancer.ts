@@ -50,6 +50,7 @@ export function loadBalancerPortProblems({
   loadBalancer,
   etcd,
 }: Settings<"loadBalancer" | "etcd">): Problem[] {
+  // Only a load balancer that kubeadm-ha installs has the key `hosts`.
   if (!("hosts" in loadBalancer)) return [];
   const { kind, port } = loadBalancer;
   const used = usedPorts({ loadBalancer, etcd });
@@ -77,6 +78,7 @@ export function loadBalancerHostProblems({ loadBalancer }: Settings<"loadBalance
   const hosts = managedLoadBalancerOf({ loadBalancer })?.hosts;
   if (hosts === undefined) return [];
   const hasHosts = hosts.length > 0;
+  // Exactly one of the two must be set.
   if (hasHosts !== loadBalancerOnControlPlanes({ loadBalancer })) return [];
   const message = hasHosts
     ? "cannot be used with loadBalancer.onControlPlanes: true; remove one of them"
@@ -95,7 +97,10 @@ export function missingLoadBalancerProblems({
   return [{ path: "loadBalancer.kind", message }];
 }
 
-/** Whether a host serves the API endpoint: as a load balancer, or as the control plane node of a cluster without one. */
+/**
+ * Whether a host serves the API endpoint: as a load balancer, or as the control plane node of a cluster without one. The hosts of
+ * `formerLoadBalancer` do not count, because they serve the endpoint that the cluster is leaving.
+ */
 function servesEndpoint(entry: HostEntry, loadBalancer: Settings["loadBalancer"]): boolean {
   if (loadBalancer.kind === "none") return entry.role === "control-plane";
   const balances = loadBalancerOfRole(entry.role, { loadBalancer }) !== undefined;

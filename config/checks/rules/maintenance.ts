@@ -18,6 +18,7 @@ function existingEtcdProblems({ hosts, etcd }: Settings<"hosts" | "etcd">): Prob
   const unavailable = hosts
     .filter(({ role, host }) => role !== "load-balancer" && isAtEndpoint(host, etcd))
     .filter(({ host }) => host.gone || host.maintenance);
+  // The problem is reported at the first node in maintenance. If all unavailable nodes are gone instead, this rule has nothing to say.
   const first = unavailable.find(({ host }) => host.maintenance);
   const { length } = etcd.endpoints;
   if (first === undefined || length - unavailable.length >= quorumOf(length)) return [];
@@ -31,6 +32,7 @@ export function maintenanceProblems(
   settings: Settings<"hosts" | "loadBalancer" | "etcd" | "controlPlanes">,
 ): Problem[] {
   const { hosts, controlPlanes, etcd } = settings;
+  // For each role, `needs` gives the number of hosts that must stay available, out of `count`.
   const lists = [
     {
       role: "load-balancer",

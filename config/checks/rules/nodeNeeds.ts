@@ -18,7 +18,7 @@ export function managedPackageProblems(settings: Settings<"nodes" | "pools">): P
   return sectionsOf(settings).flatMap(({ path, needs: { packages = [] } }) =>
     packages.flatMap((name, index) =>
       Object.entries(managedPackages)
-        // apt takes a plus at the end for the order to install the package.
+        // To apt, `kubelet+` means "install kubelet", so a plus at the end is ignored.
         .filter(([, names]) => names.includes(name.replace(/\++$/, "")))
         .map(([setting]) => ({
           path: `${path}.packages[${index}]`,
@@ -51,6 +51,7 @@ function conflictOf(
       return `${component} needs the value ${required}; remove this entry`;
   }
   const lowest = lowestSysctls[name];
+  // The comparison is negated so that a value that is not a number is refused too.
   if (lowest !== undefined && !(Number(value) >= lowest))
     return `kubeadm-ha raises this limit to ${lowest} for the pods; set at least that, or remove this entry`;
   const key = conntrackSysctlsOf(settings)[name];

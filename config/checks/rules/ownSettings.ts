@@ -44,7 +44,10 @@ export function ownSettingProblems(settings: SharedSettings & Settings<"hosts">)
   });
 }
 
-/** Checks each pool by the same rules. A worker in a pool is only blamed for what its own settings add to the pool's. */
+/**
+ * Checks each pool by the same rules. A worker in a pool is only blamed for what its own settings add to the pool's. `specOfHost(a, b)`
+ * merges `b` into the settings `a`, and here builds the base on which a pool's or a worker's settings are checked.
+ */
 export function poolSettingProblems(
   settings: SharedSettings & Settings<"hosts" | "pools">,
 ): Problem[] {
@@ -61,12 +64,16 @@ export function poolSettingProblems(
   ];
 }
 
+/** Checks an entry's settings for the kubelet and containerd. Its `cluster` is left out, because {@link clusterProblems} checks that. */
 function nodeProblems(shared: SharedSettings, path: string, entry: OwnSettings): Problem[] {
   if (!(entry.kubelet ?? entry.kubeletArguments ?? entry.containerdSettings)) return [];
   return addedProblems(nodeRules, shared, specOfHost(shared, { ...entry, cluster: {} }), path);
 }
 
-/** Checks an entry's own `cluster` without the shared lists, so that a message has the index of the entry's own list. */
+/**
+ * Checks the `cluster` of a control plane node's entry. It replaces the shared `cluster` here instead of being merged into it, so that an
+ * index in a message counts in the entry's own list.
+ */
 function clusterProblems(shared: SharedSettings, path: string, ownCluster: Tree): Problem[] {
   const foreign = foreignPaths(ownCluster, "").map(
     (foreignPath) => `${path}.cluster.${foreignPath}`,
@@ -86,6 +93,7 @@ function clusterProblems(shared: SharedSettings, path: string, ownCluster: Tree)
       message: `one control plane can only have ${ownComponentKeys.join(", ")} of ${Object.values(staticPods).join(", ")}; set anything else in kubernetes.cluster`,
     })),
     ...(setsEncryption ? [encryption] : []),
+    // A key that is refused as a whole gets no further problems about its contents.
     ...addedProblems(controlPlaneRules, shared, { ...shared, kubernetes }, path).filter(
       (problem) => !foreign.some((foreignPath) => problem.path.startsWith(foreignPath)),
     ),
@@ -97,6 +105,7 @@ function foreignPaths(tree: Tree, parent: string): string[] {
   return Object.entries(tree).flatMap(([key, value]) => {
     const path = parent + key;
     if (ownClusterPaths.includes(path)) return [];
+    // A key on the way to an allowed path, such as `apiServer` for `apiServer.extraArgs`, is entered. Any other key is refused.
     if (!ownClusterPaths.some((ownPath) => ownPath.startsWith(`${path}.`))) return [path];
     return isTree(value) ? foreignPaths(value, `${path}.`) : [];
   });
@@ -115,7 +124,7 @@ function addedProblems(
     .filter((problem) => !reported.some((earlier) => isDeepStrictEqual(earlier, problem)))
     .map(({ path, message }) => ({
       path: pathInEntry(entryPath, path) ?? path,
-      // `allowUnknownKeys` has the shared paths, which hold for all nodes.
+      // A message may advise to "add its path" to `allowUnknownKeys`. That list takes the shared setting's path, so the message names it.
       message: message.replace("add its path", () => `add ${path}`),
     }));
 }

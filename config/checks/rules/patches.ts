@@ -19,7 +19,7 @@ export function sharedPatchProblems({
  * Checks that patches name static pods that exist, and leave alone what other settings decide.
  *
  * @param parent the path of the section that has the patches.
- * @param earlier the patches that are applied before these.
+ * @param earlier the patches that are applied before these: for one node's patches, the shared patches.
  */
 export function patchProblems(
   parent: string,
@@ -28,6 +28,7 @@ export function patchProblems(
   earlier: Tree = {},
 ): Problem[] {
   const problemsOfPatch = (pod: string, patch: unknown): PatchProblem[] => {
+    // `component` is the pod's section in kubeadm's configuration, such as `apiServer` for `kube-apiserver`.
     const [, component] = Object.entries(staticPods).find(([name]) => name === pod) ?? [];
     if (component === undefined)
       return [["", `unknown key; known keys: ${Object.keys(staticPods).join(", ")}`]];
@@ -62,6 +63,7 @@ function podProblems(pod: string, patch: Tree): PatchProblem[] {
   };
   return [
     ...Object.entries(patch).flatMap(([key, value]): PatchProblem[] => {
+      // `apiVersion` and `kind` are allowed, and their values are checked below.
       if (key in fixed) return [];
       if (key !== "metadata" && key !== "spec")
         return [[`.${key}`, "unknown key; a patch is a part of a Pod, with metadata or spec"]];
@@ -94,11 +96,13 @@ function containerProblems(
     const path = `.spec.containers[${i}]`;
     const name = valueAt(container, "name");
     if (!name) return [[`${path}.name`, `is missing; the component's container is ${pod}`]];
+    // The component's own container has the pod's name.
     if (name === pod) {
       return Object.entries(refused)
         .filter(([key]) => valueAt(container, key) !== undefined)
         .map(([key, message]) => [`${path}.${key}`, message]);
     }
+    // Any other container is a sidecar. It needs an image, unless an earlier patch has added it.
     if (earlierContainers.includes(name) || valueAt(container, "image")) return [];
     return [[`${path}.name`, `must be ${pod}, or the container needs an image of its own`]];
   });

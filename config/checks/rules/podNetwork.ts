@@ -39,6 +39,7 @@ export function kubeProxyProblems({
   }
   if (cni.plugin !== "cilium") return [];
   const problems: Problem[] = [];
+  // kube-proxy is disabled and not replaced, or enabled and replaced. If the user has not set `disabled`, neither is the case.
   if (isDisabled === !cni.replaceKubeProxy) {
     const message = `contradicts network.cni.replaceKubeProxy, which is ${cni.replaceKubeProxy}; remove it, and set only that`;
     problems.push({ path, message });

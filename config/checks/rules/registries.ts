@@ -40,6 +40,7 @@ export function aptProblems({ mirror: { apt } }: Settings<"mirror">): Problem[] 
   const { suite, components } = apt;
   const isFlat = suite.endsWith("/");
   const hasComponents = components.length > 0;
+  // The two valid cases are a flat repository without components, and a suite with components.
   if (isFlat !== hasComponents) return [];
   const message = isFlat
     ? `must be left out: the suite ${suite} ends with a slash, so the repository is flat and has no components`

@@ -19,6 +19,7 @@ export function workerNameProblems(
   const certSANs = valueAt(kubernetes, "cluster.apiServer.certSANs");
   const usersNames = Array.isArray(certSANs) ? certSANs.map(String) : [];
   const apiNames = usersNames.map((name) => canonicalAddress(name).toLowerCase());
+  // Every API server's certificate has the names of the Service `kubernetes`, up to kubernetes.default.svc.cluster.local.
   const serviceName = /^kubernetes(\.default(\.svc(\..+)?)?)?$/;
   return settings.hosts
     .filter(({ role }) => role === "worker")

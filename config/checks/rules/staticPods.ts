@@ -1,5 +1,5 @@
-// Validation rules for the user's `staticPods`. They are checked as each control plane node gets them, with their placeholders filled
-// (config/facts/staticPods.ts).
+// Validation rules for the user's `staticPods`. Their texts can have placeholders, such as `{{host.address}}` and `{{values.NAME}}`
+// (config/facts/staticPods.ts). The pods are checked as each control plane node gets them, with all placeholders but the secrets filled.
 import { YAMLException } from "js-yaml";
 
 import type { Problem } from "../../common/problem";
@@ -28,6 +28,7 @@ type StaticPodSettings = Settings<"staticPods" | "hosts" | "loadBalancer">;
 const balancerFiles =
   /^\/etc\/(haproxy\/haproxy\.cfg|nginx\/nginx\.conf|keepalived\/keepalived\.conf)$/;
 
+/** Whether a name belongs to one of kubeadm's static pods, such as `etcd`, or has kubeadm-ha's prefix. */
 function isReserved(name: string): boolean {
   return Object.hasOwn(components, name) || name.startsWith("kubeadm-ha-");
 }
@@ -64,6 +65,7 @@ export function staticPodProblems(settings: StaticPodSettings): Problem[] {
       const unfilled = pods.flatMap(textsOf).flatMap((text) => placeholderProblems(host, ...text));
       return [
         ...unusedValueProblems(staticPods, host),
+        // A manifest with an unfilled placeholder is not parsed, because it is not yet the text that the node would get.
         ...(unfilled.length > 0 ? unfilled : manifestProblems(pods)),
       ];
     }),
@@ -113,6 +115,7 @@ function ownershipProblems(settings: StaticPodSettings, pod: StaticPodSpec, i: n
   if (owner !== undefined)
     add("virtualIp", `is already the address of ${owner}; choose a free address`);
 
+  // Several pods may share a file, if all give it the same text and mode.
   const files = staticPods.flatMap((entry) => entry.files);
   for (const [j, { path, text, mode }] of pod.files.entries()) {
     const firstAtPath = files.find((other) => other.path === path);
@@ -130,6 +133,7 @@ function ownershipProblems(settings: StaticPodSettings, pod: StaticPodSpec, i: n
   return problems;
 }
 
+/** Reports the placeholders that are left in a filled text. Secrets are filled later, and {@link staticPodSecretProblems} checks them. */
 function placeholderProblems(
   host: PodHost & { readonly path: string },
   path: string,

@@ -14,6 +14,7 @@ export function kubernetesVersionProblems({
   const minor = minorOf(version);
   const { lowest, highest } = supportedMinors;
   if (minor >= lowest && minor <= highest) return [];
+  // `unknownMinor` is the minor version after the highest supported one.
   if (minor === unknownMinor && minor === allowUnknownMinor) return [];
   const message =
     minor < lowest
@@ -30,7 +31,10 @@ export function tooNewMessage(version: string): string {
     : `${refusal}, because kubernetes.allowUnknownMinor only reaches 1.${unknownMinor}`;
 }
 
-/** Checks that `rollback.from` is the next minor version. So the section must go at the next upgrade, and confirms no later rollback. */
+/**
+ * Checks that `rollback.from` is one minor version above `kubernetes.version`. This forces the user to remove the section at the next
+ * upgrade, so a forgotten section cannot confirm a later rollback.
+ */
 export function rollbackProblems({
   kubernetes: { version, rollback },
 }: Settings<"kubernetes">): Problem[] {
@@ -41,6 +45,7 @@ export function rollbackProblems({
 
 /** Refuses kube-proxy's mode `ipvs` with a version in which kube-proxy no longer starts in that mode. */
 export function ipvsProblems({ kubernetes }: Settings<"kubernetes">): Problem[] {
+  // Kubernetes first disables the mode, which a feature gate can undo, and removes it some versions later.
   const hasGate = valueAt(kubernetes.kubeProxy, "featureGates.KubeProxyIPVS") === true;
   const end = hasGate ? ipvsEnd.removed : ipvsEnd.disabled;
   if (!usesIpvs(kubernetes) || minorOf(kubernetes.version) < end) return [];
