@@ -30,7 +30,7 @@ const metadata = { name, namespace, labels };
 /**
  * The objects of the setting `ingress`: Traefik on the host ports of each node that the load balancers forward to.
  *
- * @param hasNginxClass whether another add-on has the IngressClass of ingress-nginx.
+ * @param hasNginxClass whether another add-on has the IngressClass of ingress-nginx. If not, `nginxClass: instead` creates that class.
  */
 export function ingressObjects(spec: Spec, settings: IngressSpec, hasNginxClass = false): object[] {
   const gatewayClass = {
@@ -83,7 +83,7 @@ const ingressAccess = [
 /** Traefik's providers for the Gateway API and for the class `nginx` also watch ConfigMaps and Namespaces. */
 const namespaceAccess = { apiGroups: [""], resources: ["configmaps", "namespaces"], verbs: read };
 
-/** This class stays when the setting goes, because ingress-nginx needs it if the user goes back. */
+/** The annotation keeps this class when `ingress.nginxClass` is removed, because ingress-nginx needs the class if the user goes back. */
 const nginxIngressClass = {
   apiVersion: "networking.k8s.io/v1",
   kind: "IngressClass",
@@ -98,7 +98,8 @@ const gatewayAccess = [
 
 /**
  * Traefik's /ping succeeds before Traefik has read the cluster's routes, while clients would still get 404. So the health checks ask an
- * Ingress. Its middlewares answer by themselves, and the Service only exists because an Ingress needs a backend.
+ * Ingress. Its middlewares (traefik.ts) answer by themselves: `not-stopping` fails while Traefik shuts down, and `to-ping` otherwise
+ * answers with a redirect. The Service only exists because an Ingress needs a backend.
  */
 function healthRoute(): object[] {
   const healthMetadata = { ...metadata, name: healthIngress };
@@ -150,8 +151,10 @@ function daemonSet(spec: Spec, settings: IngressSpec): object {
           priorityClassName: "system-cluster-critical",
           nodeSelector: { "kubernetes.io/os": "linux", ...pool?.labels },
           ...(tolerations.length > 0 && { tolerations }),
+          // Traefik gets both phases of its shutdown, and five seconds to spare.
           terminationGracePeriodSeconds: stopSeconds.accepting + stopSeconds.finishing + 5,
           securityContext: {
+            // This lets Traefik listen on the ports 80 and 443 without root.
             sysctls: [{ name: "net.ipv4.ip_unprivileged_port_start", value: "0" }],
           },
           containers: [container(spec, settings)],
@@ -165,7 +168,10 @@ function daemonSet(spec: Spec, settings: IngressSpec): object {
   };
 }
 
-/** Traefik only reads a renewed certificate if its file is in the directory that Traefik watches. */
+/**
+ * The sources of the volume with Traefik's files. The default certificate shares that volume, because Traefik only reads a renewed
+ * certificate in the directory that it watches. Without a certificate, the ConfigMap's `certificate.yaml`, which names it, is left out.
+ */
 function configSources({ defaultCertificate }: IngressSpec): object[] {
   const files = (...keys: string[]): object[] => keys.map((key) => ({ key, path: key }));
   if (defaultCertificate === undefined)
@@ -189,7 +195,7 @@ function container(spec: Spec, settings: IngressSpec): object {
     name,
     image: settings.image ?? traefikImage,
     args: traefikArguments(spec, settings),
-    // With GOMEMLIMIT a little below the memory limit, Go collects its garbage before the pod reaches that limit.
+    // With GOMEMLIMIT at 88 % of the memory limit (1800 MiB of the default 2 GiB), Go collects garbage before the pod reaches that limit.
     env: [
       {
         name: "GOMEMLIMIT",

@@ -12,6 +12,7 @@ import { entryPoints, gatewayGroup } from "./traefik";
 /** The policies and their bindings. */
 export function ingressPolicies(settings: IngressSpec): object[] {
   const { className, isDefault, own: healthIngress, annotations, nginx } = ingressRulesOf(settings);
+  // The empty class stands for an Ingress that names no class.
   const classes = isDefault ? [className, ""] : [className];
   const policies = [
     ...annotationPolicy("ingresses", classes, healthIngress, annotations),
@@ -30,7 +31,9 @@ const celLiteral = (value: string | readonly string[]): string => JSON.stringify
 
 /**
  * Refuses Ingresses of these classes with forbidden annotations. An Ingress that is older than the policy may keep such annotations while
- * its routes stay the same. Otherwise its finalizers could not be removed.
+ * its routes stay the same. Otherwise every update would be refused, even the removal of a finalizer.
+ *
+ * @param healthIngress our own Ingress for the health check, as `namespace/name`, which is exempt.
  */
 function annotationPolicy(
   nameSuffix: string,
@@ -39,6 +42,7 @@ function annotationPolicy(
   annotations: readonly AnnotationRule[],
 ): object[] {
   const annotationsOf = (ingress: string): string => `${ingress}.metadata.?annotations.orValue({})`;
+  // An Ingress names its class in `spec.ingressClassName`, or in the older annotation.
   const classOf = (ingress: string): string =>
     `${ingress}.spec.?ingressClassName.orValue(${annotationsOf(ingress)}[?"kubernetes.io/ingress.class"].orValue(""))`;
   const hasSameRoutes = `oldObject != null && oldObject.spec == object.spec && ${classOf("oldObject")} == ${classOf("object")}`;
@@ -74,6 +78,7 @@ function annotationPolicy(
 
 /** The conditions of {@link AnnotationRule.onlyWith}, in CEL. */
 const onlyWithConditions = {
+  // The Ingress has a rule whose host is missing or a wildcard.
   "default-backend": "has(object.spec.defaultBackend)",
   "any-host":
     'object.spec.?rules.orValue([]).exists(rule, rule.?host.orValue("*").startsWith("*"))',
@@ -85,6 +90,7 @@ function validationOf({ key, value, unless, onlyWith, exempt, problem, fix }: An
   const keyMatches = `key.matches(${celLiteral(key)})`;
   const valueMatches = (pattern: string): string =>
     `variables.all[key].matches(${celLiteral(pattern)})`;
+  // This lists the new or changed annotations whose name matches `key`, and whose value matches `value` but not `unless`.
   const refusedKeys = `variables.changed.filter(key, ${keyMatches} && ${valueMatches(value)} && !${valueMatches(unless)})`;
   const waysToPass: string[] = [];
   if (exempt.length > 0) waysToPass.push(`request.namespace in ${celLiteral(exempt)}`);
@@ -132,6 +138,7 @@ function pathPolicy(
   keys: readonly string[],
   isPath: (value: string) => string,
 ): object[] {
+  // A value that is stored already passes, so that its object can still be updated.
   const isNew = "oldObject == null || oldObject.?data[?key] != object.?data[?key]";
   // No path is longer than this, even in base64. Searching a large bundle of CAs could exceed the API server's cost limit for CEL.
   const isShort = "size(object.data[key]) < 6000";
@@ -175,6 +182,7 @@ function secretPolicy(): object[] {
 
 /** The {@link pathPolicy} for ConfigMaps, from which Traefik reads the CA of a BackendTLSPolicy. */
 function configMapPolicy(): object[] {
+  // A ConfigMap's values are plain text. A path has only dots, small letters and digits before its first slash.
   return pathPolicy(
     "configmaps",
     ["ca.crt"],

@@ -41,6 +41,8 @@ export interface IngressRules {
   };
 }
 
+// `\A` and `\z` are the start and the end of a text. As a rule's `value`, `anything` matches every value that is not blank. As its
+// `unless`, `nothing` matches only the empty value, and so makes no exception.
 const anything = String.raw`\S`;
 const nothing = String.raw`\A\z`;
 
@@ -101,6 +103,7 @@ const nginxAnnotation = (names: string): string =>
 /** The rules for the class of ingress-nginx. Traefik's provider for that class honors logins and allow lists, under their usual names. */
 function nginxRules({ trustedNamespaces = [] }: IngressSpec): AnnotationRule[] {
   const rule = { value: anything, unless: nothing, exempt: [] };
+  // These annotations ask for a login or an allow list. Traefik honors them, but for the two cases with `onlyWith` below.
   const protection = nginxAnnotation("auth-(type|url)|(white|allow)list-source-range");
   const outranking = {
     exempt: trustedNamespaces,
@@ -152,6 +155,7 @@ function nginxRules({ trustedNamespaces = [] }: IngressSpec): AnnotationRule[] {
         "protects nothing beside ssl-passthrough, because Traefik then passes each connection on",
       fix: "replace ssl-passthrough with backend-protocol: HTTPS",
     },
+    // An alias with `*` is a wildcard, and an alias with `~` is a regular expression.
     { ...rule, ...outranking, key: nginxAnnotation("server-alias"), value: "[*~]" },
     {
       ...rule,
@@ -163,7 +167,10 @@ function nginxRules({ trustedNamespaces = [] }: IngressSpec): AnnotationRule[] {
   ];
 }
 
-/** A route's rank is the length of its rule, which is at least 9, unless these annotations change the rank or the rule's meaning. */
+/**
+ * When several routes match a request, Traefik takes the route with the highest rank. That is normally the length of the route's rule,
+ * which is at least 9. These annotations change the rank or the rule's meaning. `unless` has the harmless values, such as a priority to 9.
+ */
 const rankAnnotations = [
   { key: routerAnnotation("priority"), unless: String.raw`\A(-[0-9]+|[0-9])\z` },
   { key: routerAnnotation("pathmatcher"), unless: String.raw`\A(Path|PathPrefix)\z` },

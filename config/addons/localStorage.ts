@@ -55,14 +55,18 @@ export function localStorageObjects(spec: Spec, directory: string): object[] {
   ];
 }
 
-/** Fails while the volumes' own disk is not mounted. Only then is the marker file visible (components/scripts/host/local-volumes.sh). */
+/**
+ * The first lines of the helper pod's scripts, which get the volume's directory as `VOL_DIR`. They fail while the volumes' own disk is not
+ * mounted. The marker file lies under the mount point, so it is only visible then (components/scripts/host/local-volumes.sh).
+ */
 const requireDisk = `marker="\${VOL_DIR%/*}/.not-mounted"
 if [ -e "$marker" ]; then cat "$marker" >&2; exit 1; fi
 `;
 
 /**
- * A pod may run as any user, so only the directory above a volume can keep the host's other accounts out. That directory stays open if it
- * has other contents, which those accounts may need. The preflight then warns.
+ * Creates a volume's directory, writable for all, because a pod may run as any user. So only the parent directory can keep the host's other
+ * accounts out, and the script closes it. The parent stays open if it has anything but volumes (`pvc-*`), because those accounts may need
+ * that. The preflight then warns.
  */
 const setupScript = `set -e
 ${requireDisk}mkdir -p -m 0777 "\${VOL_DIR:?}"
@@ -73,6 +77,7 @@ done
 chmod o-rwx .
 `;
 
+/** The files of the provisioner's ConfigMap. The helper pod runs `setup` to create a volume, and `teardown` to delete it. */
 function configFiles(directory: string): Record<string, string> {
   const helperPod = {
     apiVersion: "v1",

@@ -50,7 +50,7 @@ export function traefikResources({ resources }: IngressSpec): {
   };
 }
 
-/** An amount of `ingress.resources` in cores, or in MiB. */
+/** Converts a quantity of `ingress.resources` into cores or MiB: `500m` is 0.5, `100Mi` is 100, and `2Gi` is 2048. */
 export function coresOrMibOf(amount: string): number {
   if (amount.endsWith("m")) return parseFloat(amount) / 1000;
   return parseFloat(amount) * (amount.endsWith("Gi") ? 1024 : 1);
@@ -58,6 +58,7 @@ export function coresOrMibOf(amount: string): number {
 
 /** Traefik's command line. The user's arguments replace those of the same name. */
 export function traefikArguments(spec: Spec, settings: IngressSpec): string[] {
+  // Traefik publishes this address in the status of Ingresses and Gateways, in a field that depends on whether it is a name or an IP.
   const host = managedLoadBalancerOf(spec)?.virtualIp ?? endpointOf(spec).host;
   const addressField = isIP(host) === 0 ? "hostname" : "ip";
   // Traefik ignores the case of an argument's name, so the map's keys are in lowercase.
@@ -80,7 +81,9 @@ export function traefikArguments(spec: Spec, settings: IngressSpec): string[] {
   for (const name of ["web", "websecure"])
     add(`entrypoints.${name}.`, {
       asdefault: true,
+      // The load balancers pass the client's address on with the PROXY protocol, which Traefik only believes from these sources.
       "proxyprotocol.trustedips": balancerSources(spec).join(","),
+      // `@file` refers to a definition in `traefikFiles`.
       "http.middlewares": "next-pod@file",
       "transport.respondingtimeouts.readtimeout": requestTime,
       ...(proxies && { "forwardedheaders.trustedips": proxies }),
@@ -105,7 +108,7 @@ export function traefikArguments(spec: Spec, settings: IngressSpec): string[] {
     });
   if (settings.nginxClass !== undefined)
     add("providers.kubernetesingressnginx.", nginxProviderOptions(settings, host));
-  // The names of Services would tell everybody who reaches this port what runs in the cluster.
+  // Metrics have no label for the Service, because those names would tell everybody who reaches this port what runs in the cluster.
   if (spec.monitoring !== undefined)
     add("metrics.prometheus.", { entrypoint: "health", addserviceslabels: false });
   add("", settings.extraArgs ?? {});
@@ -115,6 +118,7 @@ export function traefikArguments(spec: Spec, settings: IngressSpec): string[] {
 /** The addresses from which the load balancers' connections arrive. */
 function balancerSources(spec: Spec): string[] {
   const { cni, podSubnet } = spec.network;
+  // While the cluster moves to other load balancers, the former ones still forward connections.
   const specs = [spec, specOfSeparateFormer(spec) ?? spec];
   const hosts = specs.flatMap((settings) => loadBalancerHostsOf(settings));
   const sources = new Set(hosts.map(({ address }) => address));
@@ -130,9 +134,12 @@ function balancerSources(spec: Spec): string[] {
  */
 export function traefikFiles(): Record<"middlewares.yaml" | "certificate.yaml", string> {
   const middlewares = {
-    // Traefik only tries again while no pod has got any part of the request.
+    // This retries a request on another pod, but only while no pod has got any part of it.
     "next-pod": { retry: { attempts: 10 } },
+    // An Ingress can ask for this redirect with an annotation.
     "https-only": { redirectScheme: { scheme: "https", permanent: true } },
+    // The health check (ingress.ts) uses the next two. The first passes only while Traefik's own /ping succeeds, which fails in a shutdown.
+    // The second then answers with a redirect, so the check needs no backend.
     "not-stopping": {
       forwardAuth: {
         address: `http://127.0.0.1:${entryPoints.health}/ping`,
@@ -142,12 +149,12 @@ export function traefikFiles(): Record<"middlewares.yaml" | "certificate.yaml", 
     },
     "to-ping": { redirectRegex: { regex: "^.*$", replacement: "/ping" } },
   };
-  // A busy connection of HTTP/2 is never idle, so only a ping shows that its pod has died. A Service must ask for this transport, because
-  // gRPC servers by default close a connection that gets frequent pings.
+  // A busy connection of HTTP/2 is never idle, so only a ping shows that its pod has died. The transport `ping-pods` sends pings. A Service
+  // must ask for it with an annotation, because gRPC servers by default close a connection that gets frequent pings.
   const forwardingTimeouts = { ...deadPodTimeouts, readIdleTimeout: "2s", pingTimeout: "2s" };
   const serversTransports = {
     "ping-pods": { forwardingTimeouts, maxIdleConnsPerHost: 200 },
-    // For a backend whose certificate no CA has issued, or that does not name the pod's address.
+    // This transport is for a backend whose certificate no CA has issued, or does not name the pod's address.
     "any-certificate": {
       forwardingTimeouts: deadPodTimeouts,
       maxIdleConnsPerHost: 200,

@@ -1,9 +1,10 @@
 // With `ingress.nginxClass`, Traefik also serves the Ingresses that were written for ingress-nginx. This file has the options of Traefik's
 // provider for them, and says for each annotation how Traefik's behavior differs (docs/start/ingress-nginx.md).
 //
-// The class `nginx` has that provider beside the provider of our own class, whose annotations are released. Snippets stay off: Traefik
-// implements a part of nginx's directives, and nobody could tell from an Ingress which part. The plan checks annotations against the list
-// in this file, so it still names an annotation that a newer Traefik has learned.
+// A provider is the part of Traefik that turns Kubernetes objects into routes. The class `nginx` gets a second provider, because users
+// already rely on the annotations of our own class's provider. Snippets stay off: Traefik implements a part of nginx's directives, and
+// nobody could tell from an Ingress which part. The plan reports every annotation that this file does not list as ignored, even if a newer
+// Traefik has learned it.
 import { idleSecondsOf } from "../facts/forwardedPorts";
 import type { IngressSpec } from "../schema/spec";
 
@@ -34,11 +35,12 @@ export function nginxProviderOptions(
     proxyreadtimeout: idleSecondsOf(settings),
     proxysendtimeout: idleSecondsOf(settings),
     upstreamkeepalivetimeout: 2,
-    // The provider's three tries would replace the ten of the middleware next-pod, and can all meet a pod that has just gone.
+    // The provider's three tries would replace the ten of our retry middleware (traefik.ts), and can all meet a pod that has just gone.
     proxynextupstream: "off",
     disablesvcexternalname: true,
     // Strict validation would skip an Ingress with a dot in a path, and a shorter path without that Ingress's login would get the requests.
     strictvalidatepathtype: false,
+    // With `nginxClass: beside`, ingress-nginx still runs, and writes the Ingresses' status itself.
     ...(settings.nginxClass === "instead" && { publishstatusaddress: published }),
   };
 }
