@@ -1,9 +1,15 @@
 // Finds and rewrites the "actions" in a Helm chart's templates, which is Go's word for the parts between `{{` and `}}`. Other files of this
 // directory use that to see whether a chart really calls a function such as `lookup`, or only has the word in a comment or in plain text.
 
-/** A quoted text. An escaped quote does not begin one, so that an action can also be read inside a quoted YAML value. */
+/**
+ * Matches an escaped character, a text in double quotes, or a text in backticks. An escaped quote does not begin a text, so that an action
+ * can also be read inside a quoted YAML value.
+ */
 const quoted = /\\.|"(?:\\.|[^"\\\n])*"|`[^`]*`/.source;
+// A template's comment is written `{{/* ... */}}`. As in any action, `{{- ` and ` -}}` may stand for the braces.
 const comment = /\{\{(?:-\s)?\/\*[^]*?\*\/(?:\s-)?\}\}/.source;
+// This matches a comment, without groups, or an action, with three: its opening braces, its text, and its closing braces. A `}}` inside
+// quotes does not end the action.
 const actionPattern = new RegExp(
   `${comment}|(\\{\\{(?:-\\s)?)((?:${quoted}|[^\\\\"\`])*?)((?:\\s-)?\\}\\})`,
   "g",
@@ -22,6 +28,7 @@ export function tokensOf(text: string): string[] {
 
 /** Whether an action of one of the templates has a word that matches. */
 export function usesWord(templates: Iterable<string>, word: RegExp): boolean {
+  // The first test of `word`, on the whole text, only saves parsing a template that cannot match. A quoted text is not a word.
   const isWord = (token: string): boolean => /^[\w$.]/.test(token) && word.test(token);
   return [...templates].some(
     (text) =>
@@ -38,8 +45,10 @@ export function withActions(template: string, rewrite: (text: string) => string)
     close: string,
     at: number,
   ): string => {
+    // A template's comment has no text.
     if (text === undefined) return wholeAction;
     const isInComment = /^\s*#/.test(template.slice(template.lastIndexOf("\n", at) + 1, at));
+    // Even after a `#`, an action counts if it steers the template, assigns something, or may print further lines.
     const onlyWrites = !/^\s*(if|else|with|range|template)\b|=|\b(set|n?indent)\b/.test(text);
     return isInComment && onlyWrites ? wholeAction : open + rewrite(text) + close;
   };

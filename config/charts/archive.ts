@@ -81,7 +81,7 @@ function cachedOrDownloaded(helm: Helm, chart: ChartSpec, logins: RegistryLogins
   return bytes;
 }
 
-/** A damaged archive has no files. */
+/** Reads an archive's files into memory, with those of its packed subcharts. A damaged archive has no files. */
 function unpack(helm: Helm, file: string): ReadonlyMap<string, string> {
   const chunks = new Map<string, Buffer[]>();
   try {
@@ -92,6 +92,7 @@ function unpack(helm: Helm, file: string): ReadonlyMap<string, string> {
       onReadEntry: (entry) => {
         if (entry.type === "Directory") return;
         const fileChunks: Buffer[] = [];
+        // Every path begins with a directory that has the chart's name, which is dropped.
         chunks.set(entry.path.replace(/^[^/]*\//, ""), fileChunks);
         entry.on("data", (chunk: Buffer) => fileChunks.push(chunk));
       },
@@ -101,6 +102,7 @@ function unpack(helm: Helm, file: string): ReadonlyMap<string, string> {
   }
   const entries = [...chunks].flatMap(([path, fileChunks]): [string, string][] => {
     const bytes = Buffer.concat(fileChunks);
+    // Only a .tgz directly in a `charts/` directory is a subchart. It is written to a file, because `list` reads from a file here.
     if (!/^(charts\/[^/]+\/)*charts\/[^/]+\.tgz$/.test(path)) return [[path, bytes.toString()]];
     const inner = unpack(helm, helm.write("subchart.tgz", bytes));
     return [...inner].map(([name, text]) => [`${path}/${name}`, text]);
@@ -110,6 +112,7 @@ function unpack(helm: Helm, file: string): ReadonlyMap<string, string> {
 
 function versionIn(files: Archive["files"]): string | undefined {
   try {
+    // The failsafe schema reads every value as text, so the version 1.10 does not become the number 1.1.
     const chart = loadYaml(files.get("Chart.yaml") ?? "", { schema: FAILSAFE_SCHEMA, json: true });
     const version = valueAt(chart, "version");
     return typeof version === "string" ? version : undefined;

@@ -41,14 +41,17 @@ export function cachedRendering<T>(
   render: () => T,
 ): T {
   const inputsDigest = sha256(JSON.stringify([digestOfRenderingCode(), inputs]));
+  // With this N, scrypt needs 32 MiB, which Node's default `maxmem` does not allow.
   const cost = { N: 2 ** 15, maxmem: 2 ** 26 };
   const key =
     secrets.length === 0
       ? inputsDigest
       : crypto.scryptSync(JSON.stringify(secrets), inputsDigest, 32, cost);
+  // The file is named after a digest of its key, so the same inputs find it, and the name does not reveal the key.
   const file = join(chartCache(), "rendered", sha256(key).toString("hex"));
   const cached = ignoringErrors(() => JSON.parse(decrypted(fs.readFileSync(file), key)) as T);
   if (cached !== undefined) {
+    // The time of modification records the last use, by which unused files are deleted below.
     ignoringErrors(() => fs.utimesSync(file, new Date(), new Date()));
     return cached;
   }

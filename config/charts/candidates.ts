@@ -37,6 +37,7 @@ export function candidatesOf(
   subject: ChartWithValues,
 ): (sources: readonly string[]) => ValueGuess[][] {
   const { files } = subject.archive;
+  // `actions` has the `{{ }}` actions of each template, split into tokens. `comparisons` has them all as plain texts again.
   const actions = new Map(
     [...files]
       .filter(([path]) => /(^|\/)templates\//.test(path))
@@ -58,6 +59,7 @@ export function candidatesOf(
       const isGlobal = ownPath.startsWith("global.");
       const pathFrom = (depth: number): string =>
         [...(isGlobal ? [] : keys.slice(depth)), ownPath].join(".");
+      // The user's values win over the top chart's defaults, and those over a subchart's.
       const valuesByPrecedence = [
         ...usersValues.map((values) => valueAt(values, pathFrom(0))),
         ...defaults.map((values, depth) => valueAt(values, pathFrom(depth))),
@@ -80,7 +82,10 @@ interface RankedGuess {
   readonly rank: number;
 }
 
-/** Orders the guesses, and combines them into the sets that are each tried in one rendering. */
+/**
+ * Orders the guesses, and combines them into the sets that are each tried in one rendering. The number of trials is limited, so only the
+ * eight likeliest secrets come first, and the others come last. Turning a switch off is tried after the chart's other choices.
+ */
 function setsToTry(guesses: readonly RankedGuess[]): ValueGuess[][] {
   const ranked = guesses.toSorted((a, b) => a.rank - b.rank);
   const secrets = uniqueOfKind(ranked, "secret");
@@ -119,6 +124,7 @@ function guessesFor(
     return usualNames.switch.test(path) ? [{ kind: "choice", value: false }] : [];
   if (present === undefined || present === null || present === "") {
     if (usualNames.name.test(path)) return [{ kind: "name" }];
+    // An empty value is worth filling if its name suggests a secret, or if it is in the very action that generates something.
     return distance === 0 || usualNames.secret.test(path) ? [{ kind: "secret" }] : [];
   }
   if (typeof present !== "string" || !usualNames.choice.test(path)) return [];
@@ -169,6 +175,7 @@ function mentionsIn(
   };
   const generates = (actions: Actions): boolean =>
     withHelpers(actions).some((body) => body.flat().some((word) => generators.test(word)));
+  // Distances are counted within one template or helper, so those that generate nothing give no mentions.
   return withHelpers(template)
     .filter(generates)
     .flatMap((actions) => {
@@ -179,7 +186,7 @@ function mentionsIn(
         const distance = Math.min(
           ...generatorIndexes.map((generatorIndex) => Math.abs(generatorIndex - index)),
         );
-        // A condition is often a helper of its own.
+        // An `if` often asks a helper, as in `if include "createSecret" .`, so the values that this helper reads count for the `if`.
         const words = tokens[0] === "if" && distance > 0 ? withHelpers([tokens]).flat(2) : tokens;
         return words
           .flatMap((word) => valuePathsOf(word, knownPaths))
@@ -188,7 +195,10 @@ function mentionsIn(
     });
 }
 
-/** The values that a word may name: by the full path, by a quoted path as in Bitnami's helpers, or by a path's end as inside `with`. */
+/**
+ * The values that a word may name. `auth.password` can be written in full (`.Values.auth.password`), in quotes as in Bitnami's helpers
+ * (`"auth.password"`), or by its end as inside `with` (`.password`, `$auth.password`). The last two are looked up in `knownPaths`.
+ */
 function valuePathsOf(word: string, knownPaths: readonly string[]): string[] {
   const [, full] = /^[\w$.]*\.Values\.([\w.]+)$/.exec(word) ?? [];
   if (full !== undefined) return [full];

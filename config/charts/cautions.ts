@@ -16,19 +16,22 @@ const helmAdvice = "or install the chart with Helm itself";
 /**
  * Returns the warnings for a chart, each with its fix. A chart that uses none of the three features is not rendered again.
  *
- * @param shown the chart's rendering with stand-ins for its secrets, which is known to be the same each time.
+ * @param shown the rendering that users see: it has stand-ins for the chart's secrets, and is known to be the same each time.
  */
 export function cautionsOf(subject: ChartWithValues, shown: Rendering): string[] {
   const templates = templatesOf(subject);
   const asksForUpgrade = usesWord(templates, /\bIs(Upgrade|Install)\b/);
   // Here and below, a string in place of a rendering is Helm's error.
   const upgraded = asksForUpgrade ? renderUpgrade(subject) : shown;
+  // The further checks only render an upgrade if that can differ from an installation, and works without the cluster.
   const isUpgrade = asksForUpgrade && typeof upgraded !== "string";
 
   const cautions: string[] = [];
+  // The pattern matches the function `lookup`, but not a value or a variable such as `.Values.lookup`.
   if (usesWord(templates, /(?<![\w$.])lookup\b/)) {
     cautions.push(...lookupCautions(subject, shown, isUpgrade ? [false, true] : [false]));
   }
+  // For a chart that does not ask for an upgrade, `upgraded` is `shown` itself, and this adds nothing.
   cautions.push(
     ...upgradeCautions(
       "is always rendered as for an installation",
@@ -109,6 +112,8 @@ function lookupCautions(
   shown: Rendering,
   modes: readonly boolean[],
 ): string[] {
+  // `foreign` has the calls for objects that are not the chart's own. `kept` has what the chart would take over from its own Secrets and
+  // ConfigMaps in the cluster. `gap` says why the search is incomplete.
   const { foreign, kept, gap } = lookupsOf(subject, shown, modes);
   const sentences = foreign.flatMap((lookup) => effectsOfLookup(lookup, subject, shown));
   if (kept.length > 0) {
@@ -141,6 +146,7 @@ function effectsOfLookup(
     return [`${looks} change ${abbreviatedList([...new Set(titles)], 8).join(", ")}.`];
   // The template has rendered no object, so only its text shows what it could add.
   const text = archive.files.get(file) ?? "";
+  // A template that is not a hook counts as `install`. Events that an action computes (`{{`) are unknown, and count as running.
   const [, events = "install"] = /helm\.sh\/hook"?: (.*)/.exec(text) ?? [];
   const runningEvents = entry.chart.uninstallHooks
     ? /install|upgrade|delete|\{\{/

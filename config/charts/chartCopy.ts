@@ -48,7 +48,7 @@ export class ChartCopy {
 
   /** Adds or replaces a file. @param path as in {@link Archive.files}. */
   write(path: string, text: string): void {
-    // Helm would try to unpack a directory whose name ends with .tgz.
+    // Helm would try to unpack a directory whose name ends with .tgz. Joining with "/" first keeps a path with `..` inside the copy.
     const file = join(this.directory, join("/", path.replaceAll(".tgz/", "/")));
     mkdirSync(dirname(file), { recursive: true });
     writeFileSync(file, text);

@@ -46,6 +46,7 @@ export function changesBetween(
   return parts.flatMap((part) => {
     const objectsBefore = objectsIn(before[part]);
     const objectsAfter = objectsIn(after[part]);
+    // The merged map has each object of either rendering once.
     return [...new Map([...objectsAfter, ...objectsBefore])].flatMap(
       ([key, { kind, name, source }]): Change[] => {
         const valueBefore = objectsBefore.get(key)?.value;

@@ -81,22 +81,23 @@ export function titleOf({ objects }: ChartDocument): string {
   return objects.map(({ kind, name }) => `the ${kind} ${name}`).join(" and ");
 }
 
-/** @param runningEvents matches the events whose hooks run. */
+/** Splits Helm's output before each line that begins with `---`. @param runningEvents matches the events whose hooks run. */
 function documentsIn(printed: string, runningEvents: RegExp): ChartDocument[] {
   let source = "";
   return printed.split(/(?<=\n)(?=---)/).flatMap((chunk) => {
     const text = withName(chunk);
-    // Of a file in crds/, only the first document has this comment.
+    // Helm names a document's file in a comment. Of a file in crds/, only the first document has it, and the others keep that source.
     source = /^---\n# Source: [^/\n]*\/(.*)/.exec(text)?.[1] ?? source;
     const { objects, faults } = readManifest(text);
     if (objects.length + faults.length === 0) return [];
-    // The faults of a hook that never runs do not matter.
+    // A document without objects has only faults here. It is dropped if it is a hook that never runs. Any other counts as `install`.
     const [, events = "install"] = /^ +"?helm\.sh\/hook"?: (.*)/m.exec(text) ?? [];
     if (objects.length === 0 && !runningEvents.test(events)) return [];
     return {
       source,
       objects,
       faults: faults.map(({ message }) => message),
+      // The text gets `---` at its start and a line break at its end if it lacks them, so that documents can be joined.
       text: text.replace(/^(?!---)/, "---\n").replace(/(?<!\n)$/, "\n"),
     };
   });
@@ -105,7 +106,9 @@ function documentsIn(printed: string, runningEvents: RegExp): ChartDocument[] {
 /** Gives a hook that has only a `generateName` a fixed name, by which a later run finds the object that the hook has left behind. */
 function withName(text: string): string {
   if (!text.includes("generateName") || !text.includes("helm.sh/hook")) return text;
+  // An object without a name cannot be read, so a document that has objects needs no name.
   if (readManifest(text).objects.length > 0) return text;
+  // `generateName: migrate-` becomes `name: migrate-hook`. The prefix is cut at 58 characters, so that the name fits the limit of 63.
   const prefix = /^([^#\n]*)generateName("?: *["']?)([a-z0-9.-]{1,58})[a-z0-9.-]*/m;
   return text.replace(prefix, "$1name$2$3hook");
 }

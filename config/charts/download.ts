@@ -54,6 +54,8 @@ export function downloadChart(
   };
   const directory = mkdtempSync(helm.path("download-"));
   const pull = ["pull", "--version", version, "--destination", directory];
+  // The login never appears in an argument. For an OCI registry it is in a file of Docker's format. A classic repository is first added
+  // under the name `source`, with the password on standard input.
   if (repository.startsWith("oci:")) {
     const server = host === "docker.io" ? dockerHub : (repository.split("/")[2] ?? "");
     const logins = JSON.stringify({ auths: auth === undefined ? {} : { [server]: { auth } } });
@@ -72,6 +74,7 @@ export function downloadChart(
     );
     run([...pull, `source/${name}`]);
   }
+  // The archive is the only file in this new directory.
   return readFileSync(join(directory, readdirSync(directory)[0] ?? ""));
 }
 

@@ -37,10 +37,11 @@ const maxTemplates = 12;
 
 /**
  * Searches a chart for calls of `lookup`. A helper may have no access to the chart's context, so the probe can only report by failing.
- * Helm's error names the template, in which the probe is then silenced, and the next rendering finds the next template.
+ * Helm's error names the template. The probe is then silenced in that template, so the next rendering gets as far as the next call.
  *
- * A result that one template hands to another is only reported for the first.
+ * If one template hands the result of a call to another template, only the first template is reported.
  *
+ * @param shown the chart's ordinary rendering, which tells which Secrets and ConfigMaps are the chart's own.
  * @param modes the values of `.Release.IsUpgrade` to try, because an upgrade can take other branches.
  */
 export function lookupsOf(
@@ -57,7 +58,7 @@ export function lookupsOf(
   const foreign: Lookup[] = [];
   const kept: Change[] = [];
   for (const isUpgrade of modes) {
-    // First the probe finds nothing, as on a new cluster. A rendering that fails is a string: Helm's error.
+    // First the chart's own objects are not found, as on a new cluster. A rendering that fails is a string: Helm's error.
     let withNothingFound = render(isUpgrade, false);
     while (typeof withNothingFound === "string") {
       const lookup = lookupIn(withNothingFound);
@@ -87,7 +88,7 @@ export function lookupsOf(
 
 /** Turns `lookup A B C D` into `list A B C D | include PROBE | fromJson`. */
 function redirectToProbe(action: string): string {
-  // Helm's error only names the outermost template if all calls on the way are `include`.
+  // Helm's error only names the outermost template if all calls on the way are `include`, so `template "a" .` becomes `include "a" (.)`.
   const [, name, context] = /^\s*template\s+("[^"]*")(.*)$/s.exec(action) ?? [];
   const text = name === undefined ? action : `include ${name} (${context?.trim() || '""'})`;
   const ending = ` | include \`${probe}\` | fromJson `;
@@ -108,7 +109,12 @@ function redirectToProbe(action: string): string {
   return result + ending.repeat(openCallDepths.length);
 }
 
-/** The probe's template. @param findsOwn whether it returns the chart's own objects, or an empty result as on a new cluster. */
+/**
+ * The probe's template. It gets the arguments of `lookup` as a list, and looks them up in a table of the chart's own objects. If they are
+ * not there, it fails with its name and the arguments in base64, which {@link lookupIn} decodes.
+ *
+ * @param findsOwn whether it returns the chart's own objects, or an empty result as on a new cluster.
+ */
 function probeText(ownByArguments: Readonly<Record<string, unknown>>, findsOwn: boolean): string {
   const table = Buffer.from(JSON.stringify(ownByArguments)).toString("base64");
   return `{{ define "${probe}" }}
@@ -162,6 +168,7 @@ function silenceProbeIn(
   const text = withActions(files.get(file) ?? "", redirectToProbe);
   // Helm renders no file whose name begins with an underscore: templates/a.yaml becomes templates/_kubeadm-ha.lookup.a.yaml.
   const helperPathOf = (path: string): string => path.replace(/[^/]*$/, `_${probe}.$&`);
+  // `include` knows a file by the chart's name and the file's path.
   const name = `${String(valueAt(yamlIn(files.get("Chart.yaml")), "name"))}/${helperPathOf(source)}`;
   copy.write(helperPathOf(file), text);
   copy.write(file, `{{ tpl \`{{ define "${probe}" }}{}{{ end }}{{ include "${name}" . }}\` . }}`);

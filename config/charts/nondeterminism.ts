@@ -32,6 +32,7 @@ type ChangingObject = Omit<Change, "verb">;
 export function awaitNextSecond(subject: ChartWithValues): void {
   const clock = /(?<![\w$.])(now|ago|date\w*|htmlDate\w*|durationRound)\b/;
   if (!usesWord(templatesOf(subject), clock)) return;
+  // Nothing ever wakes this wait, so it is a synchronous sleep.
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1001 - (Date.now() % 1000));
 }
 
@@ -51,7 +52,10 @@ export function nondeterminismMessage(
   return `renders differently each time, so every run would change ${describeObjects(changing)}; ${adviceFor(changing, subject)}`;
 }
 
-/** Searches greedily for values that make the chart deterministic: a guess is kept if it leaves fewer fields changing. */
+/**
+ * Searches greedily for values that make the chart deterministic: a guess is kept if it leaves fewer fields changing. A guess is a set of
+ * values that are tried together, such as a certificate and its key.
+ */
 function adviceFor(changing: readonly ChangingObject[], subject: ChartWithValues): string {
   const guessesForTemplates = candidatesOf(subject);
   const guessesFor = (objects: readonly ChangingObject[]): ValueGuess[][] =>
@@ -82,7 +86,7 @@ function adviceFor(changing: readonly ChangingObject[], subject: ChartWithValues
         : "";
     return `${partialAdvice}no value was found that stops this: look for one in \`helm show values\`, such as a password or an existing Secret, or install the chart with Helm itself`;
   }
-  // An existing Secret, or another of the chart's ways to get a certificate, may suit the user better.
+  // The chart is deterministic now. But an existing Secret, or another of the chart's ways to get a certificate, may suit the user better.
   const alternatives = guessesFor(changing)
     .filter(([setting]) => setting?.kind === "name" || typeof setting?.value === "string")
     .filter((guess) => !tried.has(describeValues(guess)))
@@ -97,6 +101,7 @@ function changingWith(
   subject: ChartWithValues,
 ): ChangingObject[] | undefined {
   const { helm, entry, archive, call } = subject;
+  // A guessed secret is tried with `standIn`, a fixed text, and the name of an existing Secret with any name.
   const values = settings.reduce(
     (merged, { path, kind, value }) =>
       withValue(
@@ -106,10 +111,12 @@ function changingWith(
       ),
     call.values,
   );
+  // The chart's schema may refuse that text where it would accept a real secret.
   const skipsSchema = call.skipsSchema === true || settings.some(({ kind }) => kind === "secret");
   const render = (zone: string): Rendering | string =>
     renderWithHelm(helm, entry, archive, { ...call, values, skipsSchema, zone });
   const first = render(firstZone);
+  // A string is Helm's error. A chart without objects would be deterministic, but useless.
   if (typeof first === "string" || first.objects.length === 0) return undefined;
   const documents = Object.values(first).flat();
   // An object's name must not depend on a secret, because names cannot be hidden.
@@ -132,6 +139,7 @@ function changingBetween(first: Rendering, second: Rendering): ChangingObject[] 
   }));
 }
 
+/** Counts the fields that still change. An object counts at least once, even if no field can be named. */
 function countFields(changing: readonly ChangingObject[]): number {
   return changing.reduce((sum, { fields }) => sum + Math.max(fields.length, 1), 0);
 }

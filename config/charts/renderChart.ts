@@ -54,12 +54,14 @@ export function renderChart(
   const subject = { helm, entry, archive, call: { ...renderer.call, zone: firstZone } };
   awaitNextSecond(subject);
   const secondShown = renderer.shown(secondZone);
+  // Uninstall hooks that never run are replaced with the same outlines in every rendering, so a random name in them refuses no chart.
   const skippedHooks =
     entry.chart.uninstallHooks === true ? {} : skippedHooksOf(firstShown, secondShown);
   const shown = { ...firstShown, ...skippedHooks };
   const refusal = nondeterminismMessage(shown, { ...secondShown, ...skippedHooks }, subject);
   if (refusal !== undefined) throw new ChartFault(refusal, "values");
   const visible = { shown: addonOf(entry, shown), cautions: cautionsOf(subject, shown) };
+  // Without real secrets, the hosts get the same rendering that users see.
   if (renderer.realValues === undefined) return { applied: visible.shown, ...visible };
 
   // The real secrets may neither change a name, nor make the chart render differently each time.
@@ -113,6 +115,7 @@ class ChartRenderer {
   shown(zone: string): Rendering {
     const result = this.render({ zone });
     if (typeof result !== "string") return requireApplicable(result);
+    // Helm has failed. If it succeeds with the real secrets, the stand-ins are the cause, and the message says so.
     const onlyStandInsFail =
       this.realValues !== undefined && typeof this.render({ values: this.realValues }) !== "string";
     if (!onlyStandInsFail) throw new ChartFault(`cannot be rendered: ${result}`);
@@ -124,6 +127,7 @@ class ChartRenderer {
   applied(zone: string): Rendering {
     const result = this.render({ values: this.realValues, skipsSchema: false, zone });
     if (typeof result !== "string" && faultsOf(result).length === 0) return result;
+    // This error cannot be shown. With stand-ins, the chart's schema may give a similar error that can.
     const withStandIns = this.render({ skipsSchema: false });
     const hint =
       typeof withStandIns === "string" ? `; with ${standIn} as each secret, ${withStandIns}` : "";
@@ -176,6 +180,7 @@ function identityOf({ objects }: ChartDocument): unknown {
   return objects.map(({ group, kind, namespace, name }) => [group, kind, namespace, name]);
 }
 
+/** Packs a rendering as an add-on. @param secrets the real secret values that the rendering contains. */
 function addonOf(
   { addon, release, namespace, chart }: ChartEntry,
   rendering: Rendering,

@@ -70,7 +70,8 @@ function renderAll(
 ): Problem[] {
   const { cni } = spec.network;
   const network = cni.plugin === "manifest" ? readLocalFile(cni.file) : undefined;
-  // The pod network and the add-ons, in the order in which they are applied.
+  // This list has the pod network, under an empty name, and then the add-ons, in the order in which they are applied. `contents` gets the
+  // objects and APIs of each in the same order.
   const manifests: Addon[] = [{ name: "", manifest: network ?? "" }, ...addonsOf(spec)];
   const contents: AddonContents[] = [];
   const helm = new Helm();
@@ -78,6 +79,7 @@ function renderAll(
     const helmProblems = catchChartFault(entries[0]?.path ?? "", () => helm.requireVersion());
     if (helmProblems.length > 0) return helmProblems;
     const problems = manifests.flatMap((addon) => {
+      // A plain manifest has no entry and is not rendered, but later charts must see the APIs of its CRDs.
       const entry = entries.find((chartEntry) => (chartEntry.addon ?? "") === addon.name);
       const apis = [...stableApis, ...contents.flatMap((earlier) => earlier.apis)];
       const cluster = { kubernetes: spec.kubernetes.version, apis };
@@ -87,6 +89,7 @@ function renderAll(
         contents.push(chart?.contents ?? knownContents(addon));
       });
     });
+    // The remaining checks compare add-ons, so `slice(1)` leaves the pod network out.
     const addons = manifests.slice(1).map((addon) => rendered.get(addon.name)?.shown ?? addon);
     const objects = contents.slice(1).map((addonContents) => addonContents.objects);
     if (problems.length > 0) return problems;
@@ -113,6 +116,7 @@ function knownChart(
     return bytes && ociDigestOf(bytes);
   });
   const usedSecrets = secretNamesIn(chart.values).flatMap((name) => secrets?.[name] ?? []);
+  // The entry's path, such as `addons[2].chart`, is left out, so that reordering the add-ons does not by itself render a chart again.
   const inputs = [helm.version, { ...entry, path: undefined }, fileDigests, cluster];
   const known = cachedRendering(inputs, usedSecrets, () => {
     const archive = archiveOf(helm, chart, { registries, passwords });
@@ -125,6 +129,7 @@ function knownChart(
       contents: readContents(rest.applied, shownToCache),
     };
   });
+  // A cached `shown` overrides this default.
   return { shown: known.applied, ...known };
 }
 

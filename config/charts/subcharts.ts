@@ -44,6 +44,7 @@ export function yamlIn(text: string | undefined): unknown {
   }
 }
 
+/** Finds a subchart's directory in the archive. `key` is its alias or its name, and the parent's dependencies map an alias to the name. */
 function subchartDirectoryOf(key: string, parent: string, files: Archive["files"]): string {
   const read = (file: string, path: string): unknown => valueAt(yamlIn(files.get(file)), path);
   const dependency = ["Chart.yaml", "requirements.yaml"]

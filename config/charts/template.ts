@@ -43,12 +43,14 @@ export function renderWithHelm(
     runHelmTemplate(helm, entry, archive.path, { ...call, ...overrides });
   const installed = run({ includesCrds: entry.chart.skipCrds !== true });
   if (installed.error !== undefined) return installed.error;
-  // Some charts have their upgrade hooks only in an upgrade. Others refuse an upgrade in which `lookup` does not find their Secret.
-  // Searching packed subcharts, too, could change the revision of an installed release. The plan warns of their hooks instead.
+  // Some charts have their upgrade hooks only in an upgrade, so a chart that asks for `.Release.IsUpgrade` is also rendered as an upgrade.
+  // Packed subcharts are not searched: finding more hooks would change the revision of releases that are installed already. The plan warns
+  // of their hooks instead.
   const asksForUpgrade = [...archive.files].some(
     ([path, text]) => !path.includes(".tgz/") && /\bIs(Upgrade|Install)\b/.test(text),
   );
   const upgraded = asksForUpgrade ? run({ isUpgrade: true }) : installed;
+  // Some charts refuse an upgrade in which `lookup` does not find their Secret. Their hooks then come from the installation.
   return renderingOf(
     installed.stdout,
     (upgraded.error === undefined ? upgraded : installed).stdout,
@@ -94,6 +96,7 @@ export function valuesFileOf({ chart: { valuesFile } }: ChartEntry): string {
 
 /** The outermost template that an error of Helm names, by its path in the chart. */
 export function failedTemplateIn(error: string): string | undefined {
+  // In `shop/charts/db/templates/secret.yaml:12:3`, the path is what follows the chart's name, up to the colon.
   return /[^\s(/]+\/((?:charts\/[^/]+\/)*templates\/[^:]+):/.exec(error)?.[1];
 }
 
