@@ -46,6 +46,7 @@ export function ciliumManifest(cilium: CiliumSpec, spec: Spec): string {
     objects.find(({ kind }) => kind === "ConfigMap")?.data ?? {},
     configurationOf(cilium, spec),
   );
+  // Cilium reads its ConfigMap only at its start. The pods get a digest of it as an annotation, so that a change replaces them.
   const annotated = { metadata: { annotations: configurationAnnotation(JSON.stringify(data)) } };
   const workload = (object: ChartObject, image: string): Tree =>
     merge(object, {
@@ -110,6 +111,7 @@ function containersOf(object: ChartObject, image: string, spec: Spec): Tree {
         ...container.env.map((variable) =>
           variable.name in endpoint ? { ...variable, value: endpoint[variable.name] } : variable,
         ),
+        // With `failover: fast`, these variables make the client give up a dead connection to the API sooner.
         ...clientEnvironmentOf(spec),
       ],
     }),
@@ -128,6 +130,7 @@ function containersOf(object: ChartObject, image: string, spec: Spec): Tree {
 function placementOf(operator: ChartObject, spec: Spec): Tree {
   const chartTolerations = operator.spec?.template.spec.tolerations ?? [];
   const tolerations = [...chartTolerations, ...ownTaintTolerations(spec)];
+  // With one control plane node, a new pod has no second node to start on, so the old pod must be allowed to stop first.
   const singleReplica = { replicas: 1, strategy: { rollingUpdate: { maxUnavailable: "100%" } } };
   return {
     spec: {

@@ -47,7 +47,10 @@ export const networkDaemons: readonly NetworkDaemon[] = [
   },
 ];
 
-/** Lists the pod networks that must not run beside the network in `manifest`. The manifest is empty if the stack file has no network. */
+/**
+ * Lists the pod networks that must not run beside the network in `manifest`, one per line, for the step `check-members`. The manifest is
+ * empty if the stack file has no network.
+ */
 export function otherNetworks(manifest: string): string {
   return podNetworkLines(
     networkDaemons

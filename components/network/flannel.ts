@@ -9,8 +9,9 @@ const labels = { app: "flannel", tier: "node" };
 const flanneld = "/opt/bin/flanneld";
 
 /**
- * Starts flannel with the Node's IPv6 address. A pod only gets that address in the list `IPV4,IPV6`, so a shell cuts it out. By itself,
- * flannel would choose any address of the interface, even a link-local one.
+ * The command that starts flannel with the Node's IPv6 address. A pod only gets that address in `HOST_IPS`, as `IPV4,IPV6`, so a shell cuts
+ * it out. `$0` is flanneld, and `$@` has the container's `args`. By itself, flannel would choose any address of the interface, even a
+ * link-local one.
  */
 const withNodeIpv6 = ["sh", "-c", 'exec "$0" --public-ipv6="${HOST_IPS#*,}" "$@"', flanneld];
 
@@ -100,10 +101,12 @@ function rbacObjects(): object[] {
 }
 
 /**
- * A patch of `nodes/status` can change the labels, annotations and addresses of any Node. With flannel's token, a worker could then pose as
- * a control plane node, and attract its pods. Tokens name their node unless the feature gate ServiceAccountTokenPodNodeInfo is off.
+ * Builds an admission policy that limits what flannel's right to patch `nodes/status` allows. Such a patch can change the labels,
+ * annotations and addresses of any Node. With flannel's token, a worker could then pose as a control plane node, and attract its pods.
  */
 function nodePolicy(): object[] {
+  // This CEL expression is the optional list with the token's node. A token lacks it if the feature gate ServiceAccountTokenPodNodeInfo is
+  // off, and then passes the first validation.
   const nodeOfToken = 'request.userInfo.?extra[?"authentication.kubernetes.io/node-name"]';
   const isSame = (field: string): string =>
     `object.metadata.?${field} == oldObject.metadata.?${field}`;

@@ -3,14 +3,17 @@
  * file says: the user may have installed one, or the host may have had one before. Routes have no names, so they are in
  * `network-routes.sh`.
  *
- * A reset of a node removes `links` to `addressFolders`. Only a teardown removes `folders` and what follows.
+ * A reset of a node removes `links`, `filterPrefixes`, `pins`, `runFolder` and `addressFolders`. Only a teardown removes the rest.
  */
 export interface Footprint {
   /** The network's interfaces, as extended regular expressions for the whole name. */
   readonly links: readonly string[];
   /** The prefixes of its tc filters on the host's own interfaces. */
   readonly filterPrefixes?: readonly string[];
-  /** Patterns of its BPF pins, in the order of removal: first the pins that attach programs, then the maps that the programs need. */
+  /**
+   * Patterns of its BPF pins, the files below /sys/fs/bpf that keep programs and maps alive. They are in the order of removal: first the
+   * pins that attach programs, then the maps that the programs need.
+   */
   readonly pins?: readonly string[];
   /** Its directory below /run, which exists from its start until the next boot. Other file systems may be mounted there. */
   readonly runFolder: string;

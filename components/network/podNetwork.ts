@@ -120,6 +120,7 @@ const plugins: { readonly [P in Plugin]: PluginRecord<P> } = {
 
 /** Returns the pod network of a stack file. */
 export function podNetworkOf(spec: Spec): PodNetwork {
+  // The generic function lets TypeScript see that the plugin's record and its settings belong together.
   const networkOf = <P extends Plugin>(plugin: P, cni: SettingsByPlugin[P]): PodNetwork =>
     plugins[plugin].network(cni, spec);
   return networkOf(spec.network.cni.plugin, spec.network.cni);

@@ -7,7 +7,7 @@ import type { Addon } from "../../../config/sources/addons";
 import type { AddonSummary } from "../../state/addonSummaries";
 import { removedReleases } from "./due";
 
-/** What decides which add-ons the step applies. */
+/** What decides which add-ons the step applies. The step also applies those that a failed run has touched, which only the cluster knows. */
 export interface DeliveryFacts {
   /** The summaries of the wanted add-ons, in the same order as the add-ons. */
   readonly wanted: readonly AddonSummary[];
@@ -30,21 +30,24 @@ export function deliveryOf(
   { wanted, former, due, isMetricsDue, formerMetrics }: DeliveryFacts,
 ): string {
   const lines = addons.map(({ manifest, ...addon }, index) => {
+    // An add-on with `bootstrap: true` is only installed if it is missing, and then left to another owner, such as a GitOps program.
     const before = addon.bootstrap && former.find(({ name }) => name === addon.name);
     return {
       addon,
       digest: wanted[index]?.digest,
       isDue: due.some(({ name }) => name === addon.name),
-      // A bootstrap passes to another owner, who also gets the objects that only the add-on's previous manifest has.
+      // That owner also gets the objects and hooks that only the add-on's previous manifest has, so they are not pruned.
       formerObjects: before
         ? [before.objects, ...Object.values(before.release?.hooks ?? {})].flat()
         : [],
       packed: gzipSync(manifest).toString("base64"),
     };
   });
+  // These are the removed charts whose uninstall hooks are to run, each as "NAMESPACE RELEASE".
   const uninstalls = removedReleases(former, wanted).flatMap(({ namespace, release }) =>
     release?.uninstallHooks ? `${namespace ?? ""} ${release.name}` : [],
   );
+  // The cluster records a "mark" of what was last applied. If it has none for metrics-server, the step assumes this one.
   const formerMetricsMark = sha256Of(formerMetrics);
   return [{ isMetricsDue, formerMetricsMark, uninstalls }, ...lines]
     .map((line) => JSON.stringify(line))

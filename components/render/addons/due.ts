@@ -1,4 +1,5 @@
-// Decides which add-ons a run applies and which charts it uninstalls, for the run and for the plan.
+// Decides which add-ons a run applies and which charts it uninstalls, for the run and for the plan. A "bootstrap" is an add-on with
+// `bootstrap: true`: it is installed once, and then left to another owner, such as a GitOps program.
 import type { Spec } from "../../../config/schema/spec";
 import { appliedAddons, type AddonSummary } from "../../state/addonSummaries";
 import { restoreId } from "../../state/restoreProgress";
@@ -32,8 +33,10 @@ export function mustApplyManifests(
   spec: Spec,
   wanted: readonly AddonSummary[],
 ): boolean {
+  // `before` has the parameters with which the step last ran.
   const before = state.applied("apply-manifests");
   if (before === undefined) return spec.metricsServer || wanted.length > 0;
+  // metrics-server's manifest depends on its keys, so it is not rendered here. Only whether it is switched on is compared.
   const { ADDONS, MAY_DELETE } = manifestParameters(spec, wanted, () => "");
   return (
     before.ADDONS !== ADDONS ||
@@ -58,6 +61,7 @@ export function removedReleases(
   const stays = (chart: AddonSummary): boolean =>
     isAmong(wanted, chart) ||
     wanted.some((addon) => addon.bootstrap && addon.name === chart.name) ||
+    // The chart has moved if its release's name appears in a namespace in which the last run did not have it.
     wanted.some(
       (addon) => addon.release?.name === chart.release?.name && !isAmong(previous, addon),
     );
@@ -69,10 +73,12 @@ export function removedReleases(
 function reasonForAll(state: StackState, spec: Spec): DueAddons["allBecause"] {
   const before = state.applied("apply-manifests");
   if (before === undefined) return undefined;
+  // The stack file asks for a restore that the step has not seen yet. Without a restore, the id is empty.
   if (![before.RESTORED, ""].includes(restoreId(spec.restore))) return "restore";
   // An upgrade replaces kubeadm's own objects, which an add-on may have patched.
   if (before.KUBERNETES_VERSION !== spec.kubernetes.version) return "upgrade";
-  // In a state up to format 12, a failed run has left no trace of how far it got.
+  // Older versions of kubeadm-ha (state formats up to 12) kept the manifests in the state (`inState`), and a failed run left no trace of
+  // how far it got. The last run has failed to apply a change if it began with other add-ons than the last run that ended.
   const { begun, ended } = state.runs;
   const hasFailed = begun?.asked[addonsPart] !== ended?.asked[addonsPart];
   return hasFailed && appliedAddons(state).inState.length > 0 ? "failure" : undefined;

@@ -121,6 +121,7 @@ function deployment(replicas: number, certificate: string): object {
     spec: {
       replicas,
       selector: { matchLabels: labels },
+      // With two replicas, one stays available during an update. A single replica stays until its successor is ready.
       strategy: { rollingUpdate: { maxSurge: 1, maxUnavailable: replicas - 1 } },
       template: {
         // This annotation restarts the pods. After a restore they may have an old certificate, and the kubelet takes a minute to update it.

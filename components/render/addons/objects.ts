@@ -24,6 +24,7 @@ const certificateKeys = ["tls.crt", "tls.key", "caBundle", "kubeadm-ha/certifica
 /** The setting `ingress` creates a GatewayClass. That is a custom resource without data, and its CRD need not be in any add-on. */
 const gatewayClass = { kind: "GatewayClass", group: "gateway.networking.k8s.io" };
 
+/** The built-in kinds whose deletion can destroy data. */
 const dataKinds = [
   "PersistentVolumeClaim",
   "PersistentVolume",
@@ -48,6 +49,8 @@ export function manifestObjects(
     },
     ...addons,
   ];
+  // A listed object is a tuple whose sixth element has its traits. A CRD's traits say which kind it defines, and whether that kind has
+  // namespaces.
   const definedKinds = sources.flatMap(({ objects }) =>
     objects.flatMap(([, , , , , traits]) => traits?.defines ?? []),
   );
@@ -82,8 +85,8 @@ export interface PruningFacts {
  * Predicts what `components/scripts/addons/prune.sh` does with an object that has left the manifests. The cluster may still keep an object
  * that is called `deleted` here: if it existed before its add-on, or if it owns a volume.
  *
- * @returns `kept` if the object stays for its resource policy, or until `addonsMayDelete` has its title; `needed` for a Namespace or a CRD
- * that stays because a wanted object needs it.
+ * @returns `kept` if the object stays until `addonsMayDelete` has its title; `needed` if the object is still wanted, or is the Namespace or
+ * the CRD of a wanted object.
  */
 export function pruningOf(
   object: AppliedObject,
@@ -91,13 +94,17 @@ export function pruningOf(
 ): "deleted" | "kept" | "needed" {
   const isNeeded = (outer: AppliedObject): boolean =>
     wanted.some((other) => other.title === outer.title || holds(outer, other));
+  // `isKept` stands for the annotation `helm.sh/resource-policy: keep`.
   const isRetained = ({ isKept, title }: AppliedObject): boolean =>
     isKept === true && !mayDelete.includes(title);
   if (isNeeded(object)) return "needed";
   if (isRetained(object)) return "kept";
+  // A Namespace or a CRD stays if a retained object would be deleted with it.
   if (applied.some((inner) => holds(object, inner) && isRetained(inner))) return "kept";
+  // Built-in kinds without data are always pruned, and so is the GatewayClass of the setting `ingress`.
   if (!isCustom(object) && !dataKinds.includes(object.kind)) return "deleted";
   if (isSameKind(object, gatewayClass) && object.name === "traefik") return "deleted";
+  // What is left may hold data. It only goes if the user allows that, or if its Namespace or its CRD goes.
   const isDeletedWith = (outer: AppliedObject): boolean =>
     holds(outer, object) && pruningOf(outer, { applied, wanted, mayDelete }) === "deleted";
   return mayDelete.includes(object.title) || applied.some(isDeletedWith) ? "deleted" : "kept";

@@ -14,6 +14,7 @@ const groups = 3;
  * @param position the member's position in the stack file, from 0.
  */
 export function backupCalendar(intervalHours: number, position: number): string {
+  // `interval` and `first` are in minutes. `first` is the time of the day's first snapshot: 0, 1/3 or 2/3 of the interval after midnight.
   const interval = intervalHours * 60;
   const first = ((position % groups) * interval) / groups;
   const hours: number[] = [];

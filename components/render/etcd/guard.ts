@@ -11,6 +11,7 @@ export function etcdGuard(spec: Spec, etcd: ExternalEtcdSpec, node: HostAddress)
   const { caFile, certFile, keyFile } = externalEtcdFiles;
   return guardProgram("guard", etcd.hosts, {
     GUARD: "etcd",
+    // The guard resets the connections of this user's processes. The API server runs as root.
     CLIENT_USER: "root",
     PORT: String(etcdPorts.clients),
     // This path needs a leader and a linearizable read. An alarm concerns all members, so it is no reason to prefer one.
@@ -19,8 +20,11 @@ export function etcdGuard(spec: Spec, etcd: ExternalEtcdSpec, node: HostAddress)
     TLS_OPTIONS: `--cacert ${caFile} --cert ${certFile} --key ${keyFile}`,
     // A longer election timeout shows that the user expects slower answers.
     TIMEOUT: String(Math.ceil(etcd.electionTimeoutMs / 1000)),
+    // A member is taken out after this many failed checks in a row.
     FALL: "2",
+    // A command can name a member in this file, to keep it out for a while.
     HOLD_FILE: "/run/kubeadm-ha/held-etcd-member",
+    // With the last four settings, the guard also takes this node's API server out if it has lost etcd while other API servers work.
     OWN_NAME: node.name,
     OWN_ADDRESS: node.address,
     ENDPOINT: endpointText(spec),

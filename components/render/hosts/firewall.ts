@@ -21,7 +21,7 @@ export function firewallParameters(
 ): Values<"configure-firewall"> {
   const { spec } = settings;
   const trustedNetworkOf = trustedNetworkFinder(spec);
-  // Hosts in a trusted network are left out, so that such a host can come and go without a change of the others.
+  // Hosts in a trusted network are admitted anyway. They are left out, so that they can come and go without a change of the other hosts.
   const addresses = hostsOf(spec)
     .flatMap(addressesOf)
     .filter((address) => trustedNetworkOf(address) === undefined);
@@ -31,19 +31,24 @@ export function firewallParameters(
   };
 }
 
-/** Builds the parameters with which a preflight checks that the other hosts' firewalls will admit its host. */
+/**
+ * Builds the parameters with which a preflight checks that the other hosts' firewalls will admit its host. The preflight checks the
+ * address from which its host sends to each of `FIREWALL_PEERS`.
+ */
 export function firewallCheckParameters(
   spec: Spec,
 ): Pick<Values<"preflight">, "FIREWALL" | "FIREWALL_PEERS" | "TRUSTED_NETWORKS"> {
   if (spec.firewall === undefined) return {};
   if (!spec.firewall.enabled) return { FIREWALL: "declined" };
   const trustedNetworkOf = trustedNetworkFinder(spec);
+  // The hosts are grouped by their trusted network. A host outside of these networks is a group of its own.
   const groups = new Map<Netmask | string, string[]>();
   for (const { address } of hostsOf(spec)) {
     const key = trustedNetworkOf(address) ?? address;
     // Two hosts stand for all hosts of a trusted network. One would not do, because it may be the host that checks.
     groups.set(key, [...(groups.get(key) ?? []), address].slice(0, 2));
   }
+  // Only the IPv4 networks are passed on: an IPv6 network has a colon.
   const networks = spec.firewall.trustedNetworks?.filter((network) => !network.includes(":"));
   return {
     FIREWALL: "enabled",
@@ -69,6 +74,7 @@ function trustedNetworkFinder({ firewall }: Spec): (address: string) => Netmask 
   return (address) =>
     networks.find(
       (network) =>
+        // Only an IPv6 address has a colon. An address is compared with the networks of its own family.
         network.base.includes(":") === address.includes(":") && network.contains(address),
     );
 }

@@ -25,7 +25,7 @@ interface FirewallNeeds {
   readonly hasVrrp: boolean;
 }
 
-/** The firewalls that a preflight reports, each with the commands or the words that say what to allow. */
+/** The firewalls that a preflight reports. Each has the words for the finding, and a function that says what to allow. */
 const firewalls: Readonly<Record<string, readonly [string, (needs: FirewallNeeds) => string[]]>> = {
   ufw: ["the firewall ufw is active", ufwCommands],
   firewalld: ["the firewall firewalld is active", firewalldCommands],
@@ -58,6 +58,7 @@ export function firewallAdvice(
 }
 
 function needsOf(name: string, role: Role, spec: Spec): FirewallNeeds {
+  // `inner` and `overlay` are the TCP and the UDP ports between the cluster's hosts, and `forwarded` the ports of applications.
   const { api, forwarded, inner, overlay, metrics } = rolePortsOf(role, spec);
   const tcp = (ports: readonly number[]): string[] => ports.map((port) => `${port}/tcp`);
   const open = tcp([...api, ...forwarded]);
@@ -85,6 +86,7 @@ function needsOf(name: string, role: Role, spec: Spec): FirewallNeeds {
 function ufwCommands({ open, limited, podSubnets, hasVrrp }: FirewallNeeds): string[] {
   const commands = [
     ...open.map((port) => `ufw allow ${port}`),
+    // In the printed loop, `$port` is a text such as 6443/tcp. `${port%/*}` is its number, and `${port#*/}` its protocol.
     ...forEachPair(limited, "ufw allow from $from to any port ${port%/*} proto ${port#*/}"),
     ...podSubnets.flatMap((subnet) => [
       `ufw allow from ${subnet}`,
@@ -93,8 +95,8 @@ function ufwCommands({ open, limited, podSubnets, hasVrrp }: FirewallNeeds): str
     ]),
   ];
   if (!hasVrrp) return commands;
-  // Before 0.36.2, ufw's commands cannot name VRRP. So sed deletes any earlier copy of the rule, and adds it after a line that ufw
-  // requires.
+  // Before 0.36.2, ufw's commands cannot name VRRP, the IP protocol 112. So sed deletes any earlier copy of the rule, and adds it after a
+  // line that ufw requires.
   const rule = "-A ufw-before-input -p 112 -j ACCEPT";
   const edit = `sed -i -e '/^${rule}/d' -e '/^:ufw-not-local /a ${rule}' /etc/ufw/before.rules`;
   return [...commands, edit, "ufw reload"];

@@ -10,7 +10,7 @@ const table = "inet kubeadm-ha-firewall";
 
 /**
  * Builds a host's nftables table for the setting `firewall`. Its policy accepts, and its rules only drop packets for the cluster's own
- * ports. The step adds the hosts' addresses to the sets `hosts_ip` and `hosts_ip6`.
+ * ports. The step adds the hosts' addresses to the sets `hosts_ip` and `hosts_ip6`, and gives those of leaving hosts a timeout.
  *
  * The chain runs before DNAT, because afterwards a packet for a node port or a host port has a pod's address. Cilium does not track its
  * tunnel's packets, so the rules drop every packet that is not accepted, and not only those of new connections.
@@ -29,9 +29,11 @@ export function firewallRules(role: Role, spec: Spec, sshPort: number): string {
     (family) => `set hosts_${family} { typeof ${family} saddr; flags timeout; }`,
   );
   const rules = [
-    // Only nodes track connections. On other hosts, a full table of connections would drop packets of SSH too.
+    // Packets of open connections pass. Only nodes track connections: on other hosts, a full table of connections would drop packets of SSH
+    // too. Those hosts accept every TCP packet that does not open a connection.
     isNode ? "ct state established,related accept" : "tcp flags & (syn | ack) != syn accept",
     "iif lo accept",
+    // Packets that the host only forwards pass.
     "fib daddr type != local accept",
     "ip saddr @hosts_ip accept",
     "ip6 saddr @hosts_ip6 accept",
@@ -48,6 +50,7 @@ export function firewallRules(role: Role, spec: Spec, sshPort: number): string {
   };
 
   admit("trusted", trustedNetworks);
+  // Pods are admitted by their interfaces if the pod network has such, and otherwise by their addresses.
   if (isNode) rules.push(...podInterfaces.map((name) => `iifname "${name}" accept`));
   if (podInterfaces.length === 0) {
     const podSubnets = familiesOf(spec.network).map(({ podSubnet }) => podSubnet);
@@ -56,9 +59,11 @@ export function firewallRules(role: Role, spec: Spec, sshPort: number): string {
   if (spec.monitoring !== undefined)
     admit("scrapers", spec.monitoring.scrapers, `tcp dport ${listOf([...metrics, ...api])} `);
 
+  // The API is open to all, unless `apiFrom` limits it. The ports that are forwarded to applications are always open.
   if (api.length > 0 && apiFrom !== undefined) admit("api", apiFrom, `tcp dport ${listOf(api)} `);
   const open = apiFrom === undefined ? [...api, ...forwarded] : forwarded;
   if (open.length > 0) rules.push(`tcp dport ${listOf(open)} accept`);
+  // Whoever has not been admitted above cannot reach the cluster's other ports, or the pod network's tunnels (`overlay`).
   const closed = [...listening, ...api, ...inner, ...metrics];
   // The user's own settings can open kube-proxy's metrics without `monitoring`.
   if (isNode) closed.push(metricsPorts.kubeProxy);
@@ -72,6 +77,7 @@ export function firewallRules(role: Role, spec: Spec, sshPort: number): string {
     admit("node_ports", nodePortsFrom, toNodePorts);
     rules.push(`${toNodePorts}drop`);
   }
+  // The first `table` line creates the table if it is missing, so that `delete` cannot fail. nft applies the whole text at once.
   return `# Written by kubeadm-ha.
 table ${table}
 delete table ${table}

@@ -11,7 +11,9 @@ export const metricsRulesFile = "/etc/kubeadm-ha-metrics.nft";
 export const ownMetricsDirectory = "/run/kubeadm-ha-metrics";
 
 /**
- * Builds nftables rules that let only the readers reach metrics that have no password. `firewallRules` says why the set has `typeof`.
+ * Builds nftables rules that let only the readers reach metrics that have no password. The set has `typeof`, because the nft of older
+ * kube-proxy images crashes at a set with `type`.
+ *
  * etcd serves its metrics over plain HTTP, because over HTTPS, Prometheus would need a client certificate with full access to etcd.
  *
  * @param ports the ports at which the host serves such metrics.
@@ -19,6 +21,7 @@ export const ownMetricsDirectory = "/run/kubeadm-ha-metrics";
  */
 export function metricsRules(ports: readonly number[], readers: readonly string[]): string {
   const toMetrics = `tcp dport { ${ports.join(", ")} }`;
+  // The first `table` line creates the table if it is missing, so that `delete` cannot fail.
   return `# Written by kubeadm-ha.
 table ${metricsTable}
 delete table ${metricsTable}
@@ -48,7 +51,7 @@ export interface ExporterSettings {
 
 /**
  * Builds the systemd unit of Prometheus' node exporter, with few collectors. The unit of Debian's package is left to the user. After a
- * boot, this unit loads the rules before anything serves metrics.
+ * boot, this unit loads the rules before anything serves metrics. The `+` runs those commands as root.
  */
 export function exporterUnit({ address, services }: ExporterSettings): string {
   const flags = [

@@ -34,7 +34,7 @@ const rolePackages: Readonly<Record<Role, readonly string[]>> = {
 };
 const balancerPackages = ["ca-certificates", "curl", "iproute2", "openssl", "socat"];
 
-/** The packages that a host needs only with some settings. */
+/** The packages that a host needs only with some settings. The "rules" below are those of nftables. */
 const optionalPackages = {
   repository: ["restic"],
   nginx: ["libnginx-mod-stream"],

@@ -79,6 +79,7 @@ function balancerPorts(role: Role, spec: Spec): Ports {
   );
   return {
     listening: [port, healthPort, ...forwarded],
+    // While the cluster moves to a new endpoint on the same hosts, the former endpoint's port also leads to the API.
     api: [port, sharedFormerOf(spec)?.port ?? port],
     forwarded,
   };

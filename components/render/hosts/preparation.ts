@@ -88,6 +88,7 @@ export function prepareParameters<T>(context: HostToPrepare<T>): PrepareParamete
         inputs: {
           ...base,
           ...nodeParameters(role, host, config.spec),
+          // Only a node that is taken over from an existing cluster (`ADOPT`) gets its address.
           ADDRESS: base.ADOPT === undefined ? undefined : host.address,
           IPV6_ADDRESS: ipv6AddressOf(host),
           ...nodeNeedParameters(config.spec, host),
@@ -125,6 +126,7 @@ export function defaultMirror(spec: Spec): string {
 }
 
 function nodeParameters(role: "control-plane" | "worker", host: HostSpec, spec: Spec) {
+  // `nodeSpec` has the node's own settings merged in, and its kubelet's version as `kubernetes.version`.
   const nodeSpec = specOfHost(spec, host);
   const { version, cluster } = spec.kubernetes;
   const images = role === "control-plane" ? controlPlaneImages(spec) : workerImages;
@@ -135,6 +137,7 @@ function nodeParameters(role: "control-plane" | "worker", host: HostSpec, spec: 
     ...nodeServiceParameters(spec),
     ...lowestVersionParameter(nodeSpec),
     REGISTRY_MIRROR: defaultMirror(spec),
+    // The script uses this as a regular expression, to pick from the images that kubeadm lists.
     KUBEADM_IMAGES: images.join("|"),
     KUBEADM_CONFIG: imagesConfiguration(version, cluster),
     IMAGES: [...podNetworkOf(spec).images, ...staticPodImagesOf(staticPodsOf(spec, host))].join(
@@ -218,6 +221,9 @@ export function proxyExceptions(spec: Spec): string[] {
 /** Lists the entries for /etc/hosts: the endpoint's name, the former endpoint's name during a move, and each node. */
 function hostsFileEntries(spec: Spec): HostAddress[] {
   const former = spec.formerLoadBalancer;
+  // During a move of the endpoint, a former load balancer of ours is in one of two places. On other hosts, `formerOnOtherHosts` has the
+  // whole settings as they were before the move. On the present load balancer's hosts, `formerOnSameHosts` has its section. If the user
+  // runs it, both are `undefined`, and its name gets no entry.
   const formerOnOtherHosts = specOfSeparateFormer(spec);
   const formerOnSameHosts = sharedFormerOf(spec);
   const present = endpointEntries(spec, endpointOf(spec).host, managedLoadBalancerOf(spec));

@@ -60,6 +60,7 @@ export function registryFiles(settings: Registries): RegistryFile[] {
   for (const { host } of registries) files.push(hostsFile(host, hostsToml(host, settings)));
   if (coversDefaultMirror(settings)) {
     const tables = hostTables(defaultMirrorApis(mirror.images), settings);
+    // containerd reads the directory `_default` for every registry that has none of its own.
     files.push(hostsFile("_default", { host: tables }));
   }
   return [...files, ...kubeletLoginFiles(settings)];
@@ -91,10 +92,11 @@ export function fileLines(files: readonly RegistryFile[]): string {
 
 /** Builds the parameter `SERVERS` of `check-registries`: a line for each mirror with TLS, and for each registry with a CA or a login. */
 export function serverLines(settings: Registries): string {
+  // The step tests each of these servers from a node.
   const { registries, mirror, cas } = settings;
   const mirrors = [
     ...registries.flatMap(({ mirrors = [] }) => mirrors.map(registryApiOf)),
-    // A mirror with a path has two possible API roots, and it is not known here which one it serves.
+    // A mirror with a path has two possible API roots, and it is not known here which one it serves. Only the last one is tested.
     ...(coversDefaultMirror(settings) ? defaultMirrorApis(mirror.images).slice(-1) : []),
   ].filter((api) => api.startsWith("https:"));
   const isMirror = (entry: RegistrySpec): boolean =>
@@ -102,10 +104,12 @@ export function serverLines(settings: Registries): string {
   const origins = registries
     .filter((entry) => (entry.caFile ?? entry.username) !== undefined && !isMirror(entry))
     .map(({ host }) => `${originOf(host)}/v2`);
-  // A line is "HOST API_ROOT alone|mirrors LOGIN CA". The login and the CA are in base64, or "-".
+  // A line is "HOST API_ROOT alone|mirrors LOGIN CA". The login and the CA are in base64, or "-". `alone` marks a registry that is no
+  // mirror and has none.
   const lines = [...mirrors, ...origins].map((api) => {
     const entry = registryEntryFor(api, registries);
     const host = entry?.host ?? comparableHostOf(api);
+    // For example, https://harbor.example.org/v2/library becomes https://harbor.example.org/v2.
     const rootWithoutProject = api.replace(/^(https:\/\/.+?\/v2)\/.*$/, "$1");
     const isAlone = entry && !mirrors.includes(api) && isAskedAlone(entry, settings);
     const login = entry?.username === undefined ? "-" : encodedLogin(entry, settings);
@@ -138,6 +142,7 @@ function hostsToml(host: string, settings: Registries): object {
 }
 
 function hostTables(apis: readonly string[], settings: Registries): object {
+  // `override_path` tells containerd that the URL is the API's root already, so that it adds no `/v2`.
   const common = { capabilities: ["pull", "resolve"], override_path: true };
   return Object.fromEntries(apis.map((api) => [api, { ...common, ...accessTo(api, settings) }]));
 }

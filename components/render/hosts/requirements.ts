@@ -35,7 +35,7 @@ const minimums: Readonly<Record<Role, Minimum>> = {
   worker: { cpus: 1, memoryMib: 700, diskMib: 4096 },
 };
 
-/** Builds the parameters of the preflight that are the same for every host of a role. */
+/** Builds the parameters of the preflight that are the same for every host of a role. components/steps/host.ts explains each of them. */
 export function preflightParameters(
   role: Role,
   spec: Spec,
@@ -85,8 +85,8 @@ export function startsOnCgroupV1({ kubernetes }: Spec): boolean {
 }
 
 /**
- * Says how a node checks that it reaches the API's endpoint. Before the installation no host has the virtual IP, so a route to it is
- * enough.
+ * Says how a node checks that it reaches the API's endpoint. `REACH` is an address and a port to connect to. A `peer` line in `SUSPECTED`
+ * is an address that only needs a route. That must do for the virtual IP, because no host has it before the installation.
  *
  * The routes to other hosts are compared when all preflights have passed (conflicts.ts). As parameters they would make all preflights
  * run again for each new host.

@@ -6,7 +6,7 @@ import { yamlDocuments } from "../../text/yaml";
  * The group in the join credential's certificate. It is not kubeadm's bootstrap-token group, so bootstrap tokens still work when the join
  * credential is revoked (docs/develop/design.md#keys).
  *
- * @param credentials the setting `keys.credentials`.
+ * @param credentials the setting `keys.credentials`: the number of the current certificates, from 1. The first group has no number.
  */
 export function joinGroup(credentials: number): string {
   return credentials === 1 ? "kubeadm-ha:joiners" : `kubeadm-ha:joiners:${credentials}`;
@@ -28,8 +28,8 @@ export function joinRbac(credentials = 1): string {
 }
 
 /**
- * Builds the bindings that each `check-members` applies. The first join credential is left out: its bindings were created with the
- * cluster, and a user who has deleted them has revoked it.
+ * Builds the bindings that the step `check-members` applies each time. Those of the first join credential are left out: they were created
+ * with the cluster, and a user who has deleted them has revoked that credential.
  */
 export function accessRbac(credentials: number): string {
   const name = "kubeadm-ha:admins";
@@ -42,6 +42,7 @@ export function accessRbac(credentials: number): string {
 type BindingKind = "RoleBinding" | "ClusterRoleBinding";
 
 function joinBindings(credentials: number): object[] {
+  // A binding is named after the last part of its role, without the number. So a new number replaces the group in the same binding.
   const bindingTo = (kind: BindingKind, role: string): object =>
     binding(kind, `kubeadm-ha:joiners:${role.replace(/^.*:/, "")}`, role, joinGroup(credentials));
   return [

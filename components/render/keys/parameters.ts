@@ -11,6 +11,8 @@ export function keysParameters({ stage }: KeyState): ValuesOf<typeof keysStage> 
 
 /** Sets `NEW_TOKENS` if another key has begun to sign tokens. The kubelet must restart then, or it would not give its pods new tokens. */
 export function tokenParameters(keys: KeyState): ValuesOf<typeof newTokens> {
+  // A rotation has the phases `trust`, `switch` and `drop`. The signing key changes in `switch`, and changes back if the user returns from
+  // there to `trust`. `sa` is the key that signs the tokens of service accounts.
   const { phase, from, keys: replaced } = keys.replacement ?? {};
   const hasSwitched = phase === "switch" || (phase === "trust" && from === "switch");
   const renewsTokens = hasSwitched && replaced?.includes("sa") === true;
@@ -22,6 +24,7 @@ export function accessParameters({
   credentials,
   sharesKubeconfig,
 }: KeyState): ValuesOf<typeof credentialAccess> {
+  // A stack from before version 0.8.0 has one certificate for its kubeconfig and for the hosts' steps, which cannot be revoked.
   if (sharesKubeconfig) return {};
   return { CREDENTIALS: String(credentials), ACCESS_RBAC: accessRbac(credentials) };
 }

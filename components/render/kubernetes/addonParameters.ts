@@ -27,6 +27,7 @@ export function addonParameters(
   const chart = charts?.network;
   return {
     CNI_MANIFEST: podNetworkOf(spec).manifest(cniManifest) ?? "",
+    // The chart's release and hooks go here. Its manifest is left out, because it is in CNI_MANIFEST already.
     CNI_CHART: chart && JSON.stringify({ ...chart.applied, manifest: undefined }),
     KUBEADM_CONFIG: initConfiguration(kubeadm, host),
     KUBE_PROXY_CONFIG: yamlDocument(kubeProxyConfiguration(kubeadm)),

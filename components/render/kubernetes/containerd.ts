@@ -120,7 +120,8 @@ function split(table: unknown, keys: readonly string[]): [Tree, Tree] {
 /** Builds a `hosts.toml` that pulls the images of all registries from a mirror, which has them under their original paths. */
 export function registryMirror(url: string): string {
   const capabilities = ["pull", "resolve"];
-  // containerd adds `/v2` to a path that does not end with it.
+  // containerd adds `/v2` to a path that does not end with it, which suits a URL without a path. Any other path may be a prefix of the
+  // images' names (`/v2/PATH`) or the place of a whole registry (`/PATH/v2`). So both are listed, and `override_path` keeps them unchanged.
   const isPlain = splitUrl(url)[1] === "" || url.endsWith("/v2");
   const tables = isPlain
     ? [[url, { capabilities }] as const]

@@ -18,7 +18,7 @@ export function encryptionKeyOf(random: string): string {
 }
 
 /**
- * Builds the configuration. Unencrypted Secrets stay readable, because a backup may be older than the key.
+ * Builds the configuration. With the provider `identity`, unencrypted Secrets stay readable, because a backup may be older than the key.
  *
  * @param keys all keys that the cluster has had, the oldest first, in base64.
  * @param writer the index of the key that encrypts new Secrets. It is moved to the front, because an API server writes with the first key.
@@ -40,6 +40,7 @@ export function encryptionConfiguration(keys: readonly string[], writer = keys.l
  * Returns the keys in such a configuration, the oldest first and separated by spaces, as the secret `pki` has them; `undefined` for none.
  */
 export function encryptionKeysIn(configuration: string): string | undefined {
+  // The keys are called kubeadm-ha, kubeadm-ha-2 and so on. They are sorted by that number, because the writing key was moved to the front.
   const entries = configuration.matchAll(/- name: kubeadm-ha(?:-(\d+))?\n *secret: (\S+)/g);
   const sorted = [...entries].sort(([, a = "1"], [, b = "1"]) => Number(a) - Number(b));
   return sorted.length === 0 ? undefined : sorted.map(([, , key]) => key).join(" ");

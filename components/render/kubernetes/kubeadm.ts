@@ -19,6 +19,7 @@ export function initConfiguration(cluster: KubeadmCluster, node: HostAddress): s
       kind: "InitConfiguration",
       localAPIEndpoint: localApiEndpoint(node),
       nodeRegistration: nodeRegistration(cluster, node),
+      // Nodes join with a client certificate, so kubeadm need not create a token.
       bootstrapTokens: [],
       ...patches(cluster),
       // kubeadm waits four minutes for a control plane, but only after its first request, which fails after one minute by default.
@@ -146,7 +147,7 @@ function nodeRegistration(cluster: KubeadmCluster, node: HostAddress): Record<st
 /**
  * Returns the user's list, and one check of kubeadm that would fail. kubeadm-ha has its own checks in place of these.
  *
- * - With stacked etcd, kubeadm wants /var/lib/etcd empty. But `init` has created the data, and a new file system contains lost+found.
+ * - With stacked etcd, kubeadm wants /var/lib/etcd empty. But our step `init` has created the data, and a new file system has lost+found.
  * - With external etcd, kubeadm reads each member's version. If one member were down, no control plane node could join.
  */
 function ignoredPreflightErrors(cluster: KubeadmCluster): readonly string[] {

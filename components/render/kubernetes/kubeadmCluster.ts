@@ -82,6 +82,7 @@ export function kubeadmCluster(spec: NamedSpec): KubeadmCluster {
     certificateValidityHours: kubernetes.certificates.validityHours,
     ...(spec.etcd.topology !== "stacked" && { etcdEndpoints: etcdEndpointsOf(spec.etcd) }),
     isMonitored: spec.monitoring !== undefined,
+    // A rotation of keys includes the CA unless `only` leaves it out. The old CA stays in the file until the last phase, `drop`.
     ...(replace &&
       replace.phase !== "drop" &&
       (replace.only?.includes("ca") ?? true) && { hasTwoCas: true }),
@@ -124,12 +125,14 @@ export function clusterConfiguration(cluster: KubeadmCluster): Tree {
         certificateValidityPeriod: `${certificateValidityHours}h0m0s`,
       }),
     },
+    // This is the user's part, with one more argument while the CA is rotated.
     cluster.hasTwoCas ? withSignerFile(cluster) : cluster.fragments.cluster,
   );
+  // The sections below are built after the merge, because they add to the user's lists of arguments and names, which a merge would replace.
   const { apiServer } = configuration;
   return withControlPlaneFilesVolume({
     ...configuration,
-    // These two are set again, because the user's fragment can have kubeadm's placeholders for them.
+    // These two are set again, because the user may have pasted kubeadm's placeholders for them, such as `clusterName: kubernetes`.
     clusterName: cluster.clusterName,
     kubernetesVersion: `v${cluster.kubernetesVersion}`,
     ...(cluster.isMonitored && readableComponents(cluster, configuration)),
@@ -185,8 +188,8 @@ function withSignerFile({ api, fragments: { cluster } }: KubeadmCluster): Tree {
 }
 
 /**
- * Lets the members of a stacked etcd only join: `init` creates the first one's data
- * (docs/develop/design.md#etcd-never-starts-a-second-cluster).
+ * Builds the section `etcd` for stacked etcd. With the cluster state `existing`, a member can only join, and never start a second cluster.
+ * Our step `init` creates the first member's data (docs/develop/design.md#etcd-never-starts-a-second-cluster).
  */
 function stackedEtcd({ api, isMonitored }: KubeadmCluster, configuration: Tree): Tree {
   const etcd = isTree(configuration["etcd"]) ? configuration["etcd"] : {};
@@ -198,7 +201,7 @@ function stackedEtcd({ api, isMonitored }: KubeadmCluster, configuration: Tree):
   return { ...etcd, local: { ...local, extraArgs } };
 }
 
-/** Adds default arguments to the user's arguments of a component. The user's value wins. */
+/** Adds default arguments to the user's arguments of a component. The user's value wins. v1beta3 has a map, and v1beta4 a list. */
 function withArguments(
   api: KubeadmApi,
   userArguments: unknown,

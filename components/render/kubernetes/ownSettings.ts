@@ -15,7 +15,8 @@ const patchesPath = "/var/lib/kubeadm-ha/patches";
 export type Patches = Readonly<Record<string, unknown>>;
 
 /**
- * Returns the kubeadm settings from which one control plane node renders its manifests. Never upload them: other nodes would get them.
+ * Returns the kubeadm settings from which one control plane node renders its manifests. They must never be uploaded to kubeadm's ConfigMap,
+ * from which other nodes would get them.
  *
  * @param spec the settings without the profile's values, so that the node's own arguments can override the profile too.
  */
@@ -30,7 +31,8 @@ export function kubeletPatch({ kubelet }: Entry): Patches {
 }
 
 /**
- * Builds the patches of a control plane node's static pods. The shared patches get 0 in their names, so the node's own, with 1, come later.
+ * Builds the patches of a control plane node's static pods. A shared patch is called, for example, `etcd0+strategic.json`. The node's own
+ * patch is `etcd1+strategic.json`, and so is applied later.
  */
 export function podPatches(shared: Tree = {}, own: Tree = {}): Patches {
   return Object.fromEntries(
@@ -53,7 +55,10 @@ export function firstPatches(spec: Spec, { name }: HostAddress): Patches {
   };
 }
 
-/** Builds the parameters with which a control plane node's update renders its manifests and its kubelet's configuration. */
+/**
+ * Builds the parameters with which a control plane node's update renders its manifests and its kubelet's configuration. `OWN_CONFIG` is
+ * kubeadm's configuration for this node alone, and is left out if the shared configuration will do.
+ */
 export function ownParameters(
   shared: KubeadmCluster,
   spec: Spec,

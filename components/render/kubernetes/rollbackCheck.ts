@@ -4,17 +4,22 @@ import type { Spec } from "../../../config/schema/spec";
 import type { StackState } from "../../state/state";
 import type { Values } from "../../steps/steps";
 
-/** Builds the parameters of the step `check-rollback`, for the run and for `kubeadm-ha plan --live`. */
+/**
+ * Builds the parameters of the step `check-rollback`, which checks that the cluster can go back to the previous minor version of
+ * Kubernetes. The run and `kubeadm-ha plan --live` both use them.
+ */
 export function rollbackCheckParameters(state: StackState, spec: Spec): Values<"check-rollback"> {
   const { version, rollback } = spec.kubernetes;
   const inMaintenance = nodesOf(spec).flatMap(({ name, maintenance }) => (maintenance ? name : []));
+  // These are the hosts that the run rolls back or removes. They come from the state, because a leaving host is not in the stack file.
   const reachable = state.hosts
     .map(({ name }) => name)
     .filter((name) => !inMaintenance.includes(name));
   return {
     KUBERNETES_VERSION: version,
     API_SERVERS: spec.controlPlanes.map(({ address }) => address).join(" "),
-    // The check takes every other built-in kind for lost. So an API that kubeadm-ha does not know stops the run instead of passing.
+    // These are the kinds that the older version serves. The check assumes that objects of any other built-in kind would be lost, so an API
+    // that kubeadm-ha does not know stops the run instead of passing.
     SERVED_KINDS: servedKinds(version).join(" "),
     OWN_NODES: reachable.sort().join(" "),
     ACCEPTED: rollback?.accept.join(" "),

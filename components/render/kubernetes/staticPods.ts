@@ -17,6 +17,7 @@ export function podLines(spec: Spec, host: HostAddress, secrets: ControlPlaneFil
   return staticPodsOf(spec, host)
     .flatMap(({ name, virtualIp, manifest, files }) => {
       const pod = parsePodManifest(manifest.text);
+      // A container's name is NAMESPACE/POD-NODE/CONTAINER, because the kubelet appends the node's name to a static pod's name.
       const containers = podListIn(pod, "containers").map(
         (container) => `container ${fullNameOf(pod)}-${host.name}/${String(container["name"])}`,
       );

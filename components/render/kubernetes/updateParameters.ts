@@ -47,12 +47,14 @@ export interface ControlPlaneUpdate<T> {
     T,
     "CLUSTER_ID" | "CERTIFICATES_UNTIL" | "KUBECONFIG_USER"
   >;
+  /** Values that the script does not read. A change of one makes the step run again. */
   readonly runsAgainFor: Partial<Record<TriggerName<"update-control-plane">, T | string>>;
 }
 
 /** The inputs of a worker's update. */
 export interface WorkerUpdate {
   readonly parameters: BuiltParameters<"update-worker">;
+  /** Values that the script does not read. A change of one makes the step run again. */
   readonly runsAgainFor: Partial<Record<TriggerName<"update-worker">, string>>;
 }
 
@@ -63,6 +65,7 @@ export function controlPlaneUpdate<T>(
   keys: KeyState,
   values: ControlPlaneValues<T>,
 ): ControlPlaneUpdate<T> {
+  // `spec` is the stack file as it is written, and `effective` also has the values that `profile` and `failover` add.
   const { containerd } = specOfHost(effective, node);
   return {
     parameters: {
@@ -76,8 +79,10 @@ export function controlPlaneUpdate<T>(
       ETCD_TOPOLOGY: spec.etcd.topology,
       ...nodeUpdateParameters(effective, node),
       ...keysParameters(keys),
+      // This takes `spec`, so that the node's own arguments can override the profile's.
       ...ownParameters(kubeadm, spec, node),
       FAILOVER_SERVER: failoverServerOf(spec, node),
+      // Kubelets only get their serving certificates later in the run, so an API server that does not verify them yet must not begin now.
       VERIFY_KUBELETS: kubeadm.verifiesKubelets ? "later" : undefined,
     },
     runsAgainFor: {
@@ -107,7 +112,7 @@ export function workerUpdate(
       ...keysParameters(keys),
       ...tokenParameters(keys),
     },
-    // The script needs none of these: the kubelets' shared settings are in the cluster, and the preparation has brought containerd's.
+    // The script reads none of these: the kubelets' shared settings are in the cluster, and the step `prepare` has delivered containerd's.
     runsAgainFor: {
       KUBELET_CONFIG: yamlDocument(
         kubeletConfiguration(kubeadm.fragments.kubelet, kubeadm.verifiesKubelets),

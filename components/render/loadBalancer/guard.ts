@@ -19,8 +19,9 @@ export function apiGuard(spec: Spec, { kind }: ManagedLoadBalancerSpec): string 
     HEALTH_PATH: apiHealthCheck(etcd.topology).path,
     TLS_OPTIONS: `--cacert ${haproxyCaFile}`,
     // HAProxy waits longer with stacked etcd, to outlast an election. The guard need not, because it cuts nothing while all servers are
-    // slow.
+    // slow. The timeout is in seconds.
     TIMEOUT: "1",
+    // A server is taken out after this many failed checks in a row.
     FALL: "3",
   });
 }
@@ -33,7 +34,7 @@ export function nodeGuard(spec: Spec, { kind }: ManagedLoadBalancerSpec): string
   return guardProgram("node-guard", nodes, {
     CLIENT_USER: users[kind],
     PORTS: [...new Set(ports.map(({ nodePort }) => nodePort))].join(" "),
-    // The final checks take three more seconds.
+    // A node is suspect after this many seconds without an answer. The guard's final checks take three more seconds.
     SILENT_SECONDS: "6",
   });
 }

@@ -122,7 +122,7 @@ ${metricsBinds(settings.metrics, options.metricsAddress)}
 ${forwarded.map((port) => portSection(port, settings.check)).join("")}`;
 }
 
-/** Each forwarded port has its own limit, so the API's share stays free however busy they are. */
+/** Builds the global limit: 8192 connections for the API, plus the limit of each forwarded port. Busy ports cannot take the API's share. */
 function connectionLimit(forwarded: readonly ForwardedPort[]): string {
   const limit = `  maxconn ${forwarded.reduce((sum, port) => sum + port.maxConnections, 8192)}`;
   if (forwarded.length === 0) return limit;
@@ -131,7 +131,7 @@ function connectionLimit(forwarded: readonly ForwardedPort[]): string {
   no strict-limits`;
 }
 
-/** Unlike an API server, a node that is marked as down keeps its connections, so that it can finish their requests. */
+/** Builds the section of a forwarded port. Unlike an API server, a node that is marked as down keeps its connections, to finish them. */
 function portSection(
   forwarded: ForwardedPort,
   { intervalMs, fall, rise }: HaproxySettings["check"],
@@ -148,7 +148,7 @@ function portSection(
     `timeout client ${idleSecondsOf(forwarded)}s`,
     `timeout server ${idleSecondsOf(forwarded)}s`,
     "balance roundrobin",
-    // Several nodes may be out of service at once. They then refuse connections, and still pass a check on another port.
+    // Several nodes may be out of service at once. They refuse connections, but pass a check on another port, so all may have to be tried.
     `retries ${Math.max(10, nodes.length)}`,
     "option dontlog-normal",
   ];
@@ -163,10 +163,12 @@ function portSection(
 function clientRules(clients: ClientLimits, maxConnections: number): string[] {
   const { connections, exempt, silentSeconds } = clients;
   return [
+    // The table counts the open connections of each source address. An exempt source is accepted before it is counted.
     `stick-table type ip size ${2 * maxConnections} expire 10s store conn_cur`,
     ...exempt.map((network) => `tcp-request connection accept if { src ${network} }`),
     "tcp-request connection track-sc0 src",
     `tcp-request connection reject if { sc0_conn_cur gt ${connections} }`,
+    // A connection that has sent nothing after this delay is closed.
     `tcp-request inspect-delay ${silentSeconds}s`,
     "tcp-request content accept if { req.len gt 0 }",
     "tcp-request content reject",
@@ -174,6 +176,8 @@ function clientRules(clients: ClientLimits, maxConnections: number): string[] {
 }
 
 /**
+ * Returns the path and the timeout of the API servers' health check.
+ *
  * With external or existing etcd, every API server uses all members, so a problem of etcd is no reason to prefer another API server.
  * With stacked etcd, each API server uses only the member on its host, so the check includes etcd; its timeout is long enough for the
  * election of a new leader.

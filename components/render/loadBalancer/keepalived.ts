@@ -28,7 +28,8 @@ export interface KeepalivedSettings {
  */
 export function keepalivedConfig(settings: KeepalivedSettings): string {
   const { routerId, advertIntervalMs, virtualIp, own, peers, position } = settings;
-  // Each host gets another priority. If the virtual IP's host fails, the host with the highest priority takes over.
+  // Each host gets another priority: 250, 240, 230 and so on. With more than 20 hosts the steps shrink, so that all stay above 50. If the
+  // virtual IP's host fails, the host with the highest priority takes over.
   const priority = 250 - position * Math.min(10, Math.floor(200 / (peers.length + 1)));
   return `${header}
 global_defs {
@@ -77,8 +78,9 @@ ${formerAddress(settings)}  track_script {
 }
 
 /**
- * The former virtual IP is left out of the advertisements. keepalived drops advertisements with another list of addresses, so peers
- * disagree while they get a new list one after the other. This way that only happens in the first run of a move.
+ * Builds the block for the former virtual IP, which the hosts keep while the cluster moves to a new one. `excluded` leaves it out of the
+ * advertisements. keepalived drops an advertisement with another list of addresses, so peers disagree while they get a new list one after
+ * the other. This way the list changes only in the first run of a move, and not again when the former address goes.
  */
 function formerAddress({ virtualIp, formerVirtualIp = virtualIp }: KeepalivedSettings): string {
   if (formerVirtualIp === virtualIp) return "";

@@ -25,7 +25,8 @@ export interface BalancerNetwork {
  * Builds a script that succeeds if HAProxy or nginx answers on its host. It does not need the API servers behind the load balancer,
  * because there are none before the cluster is initialized.
  *
- * If the connection is refused, it retries for half a second, in which the service may restart. It waits for an answer for 2 s.
+ * The script calls itself with the argument `once` for each attempt, so that `timeout` can end the attempt after 2 s (exit code 124), which
+ * fails the check. If the connection is refused, it retries for half a second, in which the service may restart.
  *
  * @param surroundings only given if another load balancer can take the virtual IP. The script then also checks the host's network.
  */
@@ -35,6 +36,7 @@ export function loadBalancerCheck(
 ): string {
   const isHaproxy = loadBalancer.kind === "haproxy";
   const port = isHaproxy ? loadBalancer.metrics.port : nginxHealthPort;
+  // HAProxy answers `ok` to an HTTP request. nginx sends `ok` as soon as the connection is open.
   const request = isHaproxy ? "  printf 'GET /healthz HTTP/1.0\\r\\n\\r\\n' >&3\n" : "";
   return `#!/bin/bash
 # Written by kubeadm-ha. Succeeds if the load balancer on this host answers.
@@ -57,13 +59,16 @@ exit 1
 }
 
 /**
- * Builds the function `check_network`, which fails if the host is cut off while its peers are not (docs/develop/design.md#the-virtual-ip).
+ * Builds the shell function `check_network`, which ends the script (docs/develop/design.md#the-virtual-ip). It fails in two cases: the host
+ * has the virtual IP and is cut off from the API servers while a peer is not, or the host has lost its own address. The first test runs in
+ * the background while the second loops.
  *
  * A standby that loses its own address no longer hears the master, and keepalived's `track_src_ip` does not notice that (keepalived#1847).
  * So each run of the check looks for the address four times in its second, and fails before the standby has missed three advertisements.
  * With an `advertIntervalMs` below 150, the standby can still have the virtual IP for a moment.
  */
 function networkCheck({ virtualIp, port, own, peers, apiServers }: BalancerNetwork): string {
+  // curl expands `{a,b}` in a URL into one request for each address.
   const hosts = (addresses: readonly string[]): string => `{${addresses.toSorted().join()}}`;
   return `
 has_address() {

@@ -21,7 +21,8 @@ export function nginxConfig(
   backends: readonly HostAddress[],
   forwarded: readonly ForwardedPort[] = [],
 ): string {
-  // nginx counts both sides of a connection, and a single worker may get all of them.
+  // The API gets 8192 connections, and each forwarded port its own limit. That limit is doubled, because nginx counts both sides of a
+  // connection. Each worker gets the whole sum, because a single worker may get all connections.
   const connections = forwarded.reduce((sum, { maxConnections }) => sum + 2 * maxConnections, 8192);
   const servers = backends.map(
     ({ name, address }) =>
@@ -76,13 +77,14 @@ ${forwarded.map(portBlocks).join("")}}
 `;
 }
 
+/** Builds the upstream and the server of a forwarded port. The zone with the key `$server_port` counts all connections of that port. */
 function portBlocks(forwarded: ForwardedPort): string {
   const { name, port, nodePort, nodes, proxyProtocol, maxConnections, clients } = forwarded;
   const servers = nodes.map(
     (node) =>
       `    server ${node.address}:${nodePort} max_fails=1 fail_timeout=3s; # node ${node.name}`,
   );
-  // nginx accepts no upstream without a server.
+  // nginx accepts no upstream without a server, so a port without nodes gets a dummy that is marked as down.
   return `
   limit_conn_zone $server_port zone=connections-${name}:512k;
 ${clients ? clientZone(name, clients) : ""}

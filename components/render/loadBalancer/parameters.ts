@@ -30,6 +30,7 @@ export function balancerOf(spec: Spec): ManagedLoadBalancerSpec | undefined {
 /** What a load balancer needs of the cluster's keys. `T` is a Pulumi input, or in the plan a string. */
 export interface BalancerKeys<T> {
   readonly caCertificate: T;
+  /** Whether the user has provided the cluster's CA. */
   readonly hasOwnCa: boolean;
   readonly droppedKeys: ValuesOf<typeof droppedKeys>;
 }
@@ -60,7 +61,8 @@ export function balancerParameters<T>(
 }
 
 /**
- * Returns the addresses for the health check of the network. Without a second load balancer, giving the virtual IP up would help nobody.
+ * Returns the addresses with which a load balancer's health check finds out that its host is cut off, and gives the virtual IP up. There
+ * are none without a second load balancer, because that would then help nobody.
  */
 function surroundingsOf(
   { virtualIp, port }: ManagedLoadBalancerSpec,
@@ -90,6 +92,7 @@ function keepalivedOf(
   return keepalivedConfig({
     ...vrrp,
     virtualIp,
+    // While the cluster moves to a new endpoint on the same hosts, they keep the former virtual IP, too.
     formerVirtualIp: sharedFormerOf(spec)?.virtualIp,
     own,
     peers: hosts.filter(({ name }) => name !== own.name),

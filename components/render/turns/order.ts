@@ -15,9 +15,12 @@ export function rolloutOrder(
   const { workersAtOnce } = spec.kubernetes.rollout;
   const controlPlanes = new Set(spec.controlPlanes.map(({ name }) => name));
   const lastControlPlane = nodes.findLastIndex(({ name }) => controlPlanes.has(name));
+  // In a pool with a limit of its own, a worker also waits for an earlier worker of that pool.
   const predecessorInPool = turnsInPools(spec, nodes);
   return new Map(
     nodes.map(({ name }, i) => {
+      // A control plane node waits for the node before it, and the first for none. A worker waits for the node `workersAtOnce` places
+      // before it, or for the last control plane node if that is later.
       const previous =
         nodes[controlPlanes.has(name) ? i - 1 : Math.max(lastControlPlane, i - workersAtOnce)];
       return [

@@ -12,6 +12,7 @@ export function servedPortsParameter(spec: Spec, name: string): { readonly SERVE
   const lines = forwardedPortsOf(spec).flatMap(({ nodes, nodePort }) => {
     const servingNode = nodes.find((node) => node.name === name);
     const peers = nodes.filter((node) => node !== servingNode).slice(0, mostPeers);
+    // A node that serves a port alone keeps serving it, because no other node could take its connections.
     if (servingNode === undefined || peers.length === 0) return [];
     return [servingNode.address, nodePort, ...peers.map((peer) => peer.address)].join(" ");
   });
