@@ -169,7 +169,8 @@ function nginxRules({ trustedNamespaces = [] }: IngressSpec): AnnotationRule[] {
 
 /**
  * When several routes match a request, Traefik takes the route with the highest rank. That is normally the length of the route's rule,
- * which is at least 9. These annotations change the rank or the rule's meaning. `unless` has the harmless values, such as a priority to 9.
+ * which is at least 9. These annotations change the rank or the rule's meaning. `unless` has the harmless values, such as a priority
+ * of at most 9.
  */
 const rankAnnotations = [
   { key: routerAnnotation("priority"), unless: String.raw`\A(-[0-9]+|[0-9])\z` },

@@ -50,7 +50,7 @@ export function firewallRules(role: Role, spec: Spec, sshPort: number): string {
   };
 
   admit("trusted", trustedNetworks);
-  // Pods are admitted by their interfaces if the pod network has such, and otherwise by their addresses.
+  // A node admits pods by the interfaces through which their packets arrive. If those are not known, every host admits the pod subnets.
   if (isNode) rules.push(...podInterfaces.map((name) => `iifname "${name}" accept`));
   if (podInterfaces.length === 0) {
     const podSubnets = familiesOf(spec.network).map(({ podSubnet }) => podSubnet);

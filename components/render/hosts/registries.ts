@@ -104,8 +104,8 @@ export function serverLines(settings: Registries): string {
   const origins = registries
     .filter((entry) => (entry.caFile ?? entry.username) !== undefined && !isMirror(entry))
     .map(({ host }) => `${originOf(host)}/v2`);
-  // A line is "HOST API_ROOT alone|mirrors LOGIN CA". The login and the CA are in base64, or "-". `alone` marks a registry that is no
-  // mirror and has none.
+  // A line is "HOST API_ROOT alone|mirrors LOGIN CA". The login and the CA are in base64, or "-". `alone` marks a registry that is
+  // not a mirror, and for whose images containerd asks no other host.
   const lines = [...mirrors, ...origins].map((api) => {
     const entry = registryEntryFor(api, registries);
     const host = entry?.host ?? comparableHostOf(api);

@@ -32,6 +32,7 @@ export interface BalancerKeys<T> {
   readonly caCertificate: T;
   /** Whether the user has provided the cluster's CA. */
   readonly hasOwnCa: boolean;
+  /** The parameter with the digests of the keys that a rotation has dropped. */
   readonly droppedKeys: ValuesOf<typeof droppedKeys>;
 }
 
