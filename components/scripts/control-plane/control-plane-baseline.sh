@@ -9,6 +9,8 @@
 control_plane_to_baseline() {
   local name file
   for name in $(static_pods); do settings_to_baseline "$MANIFESTS/$name.yaml"; done
+  # WANTED_FILES has the files of the stack file, and USED_FILES the copies that the static pods read. The entry `copy` records that the
+  # first path must equal the second.
   for file in "$WANTED_FILES"/*; do
     name=$USED_FILES/${file##*/}
     [[ -f $name ]] || continue
@@ -16,6 +18,8 @@ control_plane_to_baseline() {
     to_baseline copy "$name" "$file"
   done
   while read -r file name; do
+    # A key in kubeadm's directory is written again from our own copy, unless somebody has changed that copy. With an empty DRAFT,
+    # write_file adds no entry of its own to the baseline.
     if is_as_installed "$file"; then
       DRAFT='' write_file "$name" "$(mode_of_copy "$name")" <"$file" || true
     fi
@@ -36,6 +40,7 @@ undo_manifest_edits() {
   local name file edited=() readers=()
   for name in $(static_pods); do
     file=$MANIFESTS/$name.yaml
+    # UPDATED_TEXTS has the baseline's copies, under their whole paths. A pod that a step has stopped on purpose is no manual change.
     [[ -f $UPDATED_TEXTS$file && ! -f $STOPPED_MANIFESTS/$name.yaml ]] || continue
     if ! diff_from "$UPDATED_TEXTS$file" "$file" &>/dev/null; then
       edited+=("$name")
@@ -44,8 +49,10 @@ undo_manifest_edits() {
       readers+=("$name")
     fi
   done
+  # Reading the cluster's record shows whether any API server answers at the endpoint.
   if ((${#edited[@]} == 0)) || works kube-apiserver || wait_until 30 "the API" cluster_record clusterId; then return; fi
   note "the API does not answer: undoing manual changes of ${edited[*]}"
+  # RENDERED is the directory from which new manifests are installed. Here it gets the baseline's manifests.
   rm -rf "$RENDERED"
   run_logged cp -r "$UPDATED_TEXTS$MANIFESTS" "$RENDERED"
   run_logged cp -a "$WANTED_FILES" "$RENDERED/files"

@@ -14,6 +14,7 @@ ADMITTED_BEFORE=no
 
 # remember_control_plane: sets the two variables above. Call it before the change.
 remember_control_plane() {
+  # PATIENCE is the time limit of each wait, in seconds. A check sets REFUSAL if admission has refused the test pods.
   works kube-apiserver && PATIENCE=30 control_plane_acts || ACTED_BEFORE=no
   [[ -n $REFUSAL ]] || ADMITTED_BEFORE=yes
 }
@@ -25,6 +26,7 @@ prove_control_plane() {
   for _ in first second; do
     if ! wait_for_static_pods; then
       FAILED=$(failing_static_pod)
+      # If no pod fails any more, the pod has recovered at the last moment, and the test goes on.
       [[ -z $FAILED ]] || fault "$(last_error "$FAILED")" || return 1
     fi
     begin=$SECONDS before=$(static_containers)
@@ -36,6 +38,7 @@ prove_control_plane() {
       [[ ! -f $CHOSEN_SERVER ]] || wait_until 30 "the kubelet's access" admits_kubelet ||
         fault "the kubelet cannot use it: $(admits_kubelet 2>&1 | tail -n 1 | cut -c 1-400)" || return 1
     fi
+    # hold_since waits until ten seconds have passed. FAILED then is the first pod that no longer has the container that it had before.
     hold_since "$begin"
     FAILED=$(grep -vxF "$(static_containers | awk 'NF > 1')" <<<"$before" | awk '{ print $1; exit }') || true
     [[ -n $FAILED ]] || return 0
@@ -51,6 +54,8 @@ admits_kubelet() {
 # control_plane_acts: checks through this host's API server that a pod is created and placed, and that the kubelet is reached.
 control_plane_acts() {
   local result=0
+  # If admission refuses the test pods, and did not accept them before the change either, leave_out_pods skips the check of pods.
+  # prove_controllers sets FAILED itself; a kubelet that is not reached is blamed on the API server.
   { through_api_server "$ADDRESS" prove_controllers '' "$HOST_NAME" || { [[ $ADMITTED_BEFORE == no ]] && leave_out_pods; }; } &&
     FAILED=kube-apiserver && through_api_server "$ADDRESS" prove_kubelets "$HOST_NAME" || result=1
   remove_probes

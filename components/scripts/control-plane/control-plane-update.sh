@@ -16,6 +16,7 @@ make_member_ready() {
   local node
   IS_MEMBER=no
   undo_kubelet_edits
+  # This hardens the node's files, or undoes that, as the setting `profile` says.
   follow_profile
   if ! has_joined; then
     leave_to_join "not a member yet"
@@ -25,17 +26,18 @@ make_member_ready() {
   renew_kubelet_certificate
   start_node
   revive_with_new_etcd_ca
+  # FORMER_MANIFESTS only exists now if an earlier update was interrupted while it replaced static pods.
   if [[ -d $FORMER_MANIFESTS ]]; then restore_api; else undo_manifest_edits; fi
   node=$(kube get node "$HOST_NAME" --ignore-not-found -o name)
   if [[ -z $node ]]; then
     leave_to_join "its Node was deleted: \`join\` lets it join again"
     return
   fi
-  # New files or certificates come with the join credential, and no join follows that would delete it.
+  # The step `certificates` leaves the join credential here whenever it runs, and for a member no join follows that would delete it.
   rm -f "$JOIN_CONF"
   # The static pods cannot restart without etcd.
   return_to_etcd
-  # The node may have been in maintenance during a restore.
+  # A restore while the node was in maintenance may have given its Node another pod range.
   follow_pod_range
   if was_adopted; then add_missing_keys; fi
   IS_MEMBER=yes
@@ -46,7 +48,8 @@ has_joined() {
   is_set_up && { joined_before || is_complete_control_plane; }
 }
 
-# leave_to_join WHY: notes why the host is left to the step `join`, which will also write this step's baseline (lib/baseline.sh).
+# leave_to_join WHY: notes why the host is left to the step `join`. Without BASELINE, this step saves no record of its files for
+# `kubeadm-ha drift` (lib/baseline.sh): `join` does that.
 leave_to_join() {
   note "$1"
   unset BASELINE
@@ -56,6 +59,7 @@ leave_to_join() {
 # does not work.
 restore_api() {
   local failed
+  # Reading the cluster's record shows whether any API server answers at the endpoint.
   if wait_until 60 "the API" cluster_record clusterId; then return; fi
   if ! wait_for_static_pods; then
     failed=$(failing_static_pod)
@@ -77,8 +81,8 @@ upload_config() {
   run_logged kubeadm init phase upload-config "$1" --config "$SETTINGS_FILE" --kubeconfig "$ADMIN_CONF"
 }
 
-# update_node_and_record: updates the kubelet and containerd. The kubelet gets its settings from the ConfigMap kubelet-config. If it does
-# not work with them, the ConfigMap is set back, so that no other node gets them.
+# update_node_and_record: updates the kubelet and containerd. The kubelet gets its settings from the ConfigMap kubelet-config. If the update
+# fails, the ConfigMap gets its previous data (FORMER_RECORD) back, so that no other node gets the new settings.
 update_node_and_record() {
   release_for_new_kubelet
   FORMER_RECORD=$(kube -n kube-system get configmap kubelet-config -o json | jq '{ data }')
@@ -97,7 +101,9 @@ release_for_new_kubelet() {
   version=$(kubelet_version)
   [[ ${version%.*} != "${KUBERNETES_VERSION%.*}" && $version == 1.3[01].* ]] || return 0
   others=$(other_control_planes)
+  # The only control plane node has no other member that could keep etcd available.
   [[ -n $others ]] || return 0
   find_stacked_etcd "$ADDRESS"
+  # This waits until etcd can do without the member, and hands its leadership over (etcd/etcdctl.sh).
   release_member can_restart
 }

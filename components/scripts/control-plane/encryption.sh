@@ -6,7 +6,8 @@
 ENCRYPTION_FILE=kubeadm-ha-encryption.yaml
 ONLY_READING='# until all API servers have the key'
 
-# encrypts: succeeds if this host has been allowed to write with the key.
+# encrypts: succeeds if this host has been allowed to write with the key, which a configuration without that line shows. The file exists
+# twice: the wanted text is in WANTED_FILES, and the API server reads the copy in USED_FILES.
 encrypts() {
   local file
   for file in {"$WANTED_FILES","$USED_FILES"}/"$ENCRYPTION_FILE"; do
@@ -21,6 +22,7 @@ encryption_for_this_host() {
   if encrypts || ! is_set_up; then
     printf '%s\n' "$1"
   else
+    # The first provider is the one that writes, so `identity` is inserted before `secretbox`, which has the key.
     printf '%s\n' "$1" | sed -E "s/^( *)- secretbox:/\1- identity: {} $ONLY_READING\n&/"
   fi
 }
@@ -30,6 +32,7 @@ encryption_for_this_host() {
 refuse_other_encryption_key() {
   local used
   used=$(grep -s '^ *secret: ' "$USED_FILES/$ENCRYPTION_FILE") || return 0
+  # grep looks for a `secret:` line in use that is not a line of the new configuration.
   ! grep -qvxF "$1" <<<"$used" || die "the stack lacks the key with which this cluster encrypts its Secrets; nothing was changed" \
     "Pulumi's state is older than the cluster: import a newer one (kubeadm-ha/docs/operate/backups.md#pulumis-state), and keep $USED_FILES/$ENCRYPTION_FILE"
 }

@@ -15,6 +15,7 @@
 is_complete_control_plane() {
   api_answers "$ADDRESS:6443" /readyz || return 1
   [[ $ETCD_TOPOLOGY == stacked ]] || return 0
+  # etcd_members asks the member at the address HEALTHY_MEMBER.
   HEALTHY_MEMBER=$ADDRESS
   local id
   id=$(etcd_members 2>>"$LOG" | pick etcd id name="$HOST_NAME" status=started learner=false) && [[ -n $id ]]
@@ -92,15 +93,17 @@ return_to_etcd() {
   local id entry
   [[ $ETCD_TOPOLOGY == stacked ]] || return 0
   find_stacked_etcd
+  # find_stacked_etcd has chosen the member to ask. `entry` is `voter`, `learner`, or empty if etcd does not list this host.
   id=$(member_ids "$ADDRESS")
   entry=$(own_entry "$id")
   [[ -n $entry ]] || refuse_other_peer_url
+  # A voter stays a member if it serves, or if it still has its data, which the marker COMPLETE_DATA shows.
   if [[ $entry == voter ]] && { [[ -f $COMPLETE_DATA ]] || serves "$ADDRESS"; }; then
     # An interrupted run may have left the static pods stopped.
     if compgen -G "$STOPPED_MANIFESTS/*.yaml" >/dev/null; then start_static_pods etcd kube-apiserver; fi
     return
   fi
-  # A learner that runs only needs time to get the data.
+  # A learner that runs only needs time to get the data. In every other case, the member starts anew.
   if [[ $entry != learner ]] || ! tcp_open "$ADDRESS" 2379; then
     join_etcd_again
     id=$(member_ids "$ADDRESS")
@@ -115,6 +118,7 @@ return_to_etcd() {
 # refuse_other_peer_url: ends the step if this host's etcd member serves, although etcd lists no member with its address. In a cluster that
 # is being adopted, the member may have another URL, for example after a restore by hand. It must not be taken for a removed member.
 refuse_other_peer_url() {
+  # Without the baseline `update`, no update has ever succeeded on this host, so the adoption is still under way.
   if was_adopted && [[ ! -d $BASELINES/update ]] && serves "$ADDRESS"; then
     die "etcd does not know this host's member as https://$ADDRESS:2380; the member was not changed" \
       "run \`etcdctl member update ID --peer-urls=https://$ADDRESS:2380\` (kubeadm-ha/docs/operate/etcd.md), then $RUN_AGAIN"
@@ -131,8 +135,9 @@ join_etcd_again() {
   run_or_die "etcd accepts no new member" "see that all its members are healthy" \
     etcdctl_at "$HEALTHY_MEMBER" member add "$HOST_NAME" --peer-urls="https://$ADDRESS:2380" --learner
   id=$(member_ids "$ADDRESS")
-  # The image is set too, because during an upgrade the other members may already have the next version. The baseline's copy of the manifest
-  # gets the image as well, or undo_manifest_edits could return to the older version.
+  # The stopped manifest gets the present list of members. It also gets the wanted image, because during an upgrade the other members may
+  # already have the next version. `image` is sed's command for that, or empty in a step without KUBERNETES_VERSION. The baseline's copy of
+  # the manifest gets the image as well, or undo_manifest_edits could return to the older version.
   image=${KUBERNETES_VERSION:+s|image: .*etcd:.*|image: $(kubeadm_images | grep /etcd:)|}
   sed -i -e "s|\(--initial-cluster=\).*|\1$(initial_cluster)|" -e "$image" "$STOPPED_MANIFESTS/etcd.yaml"
   [[ -z $image || ! -f $copy ]] || sed -i "$image" "$copy"

@@ -67,6 +67,7 @@ renew_kubelet_certificate() {
   refuse_wrong_clock
   note "a new certificate for the kubelet"
   kubeconfig=$(kubeadm kubeconfig user --client-name "system:node:$HOST_NAME" --org system:nodes 2>>"$LOG")
+  # The kubelet keeps its certificate and its key in one file.
   kubectl --kubeconfig /dev/stdin config view --raw -o json <<<"$kubeconfig" |
     jq -r '.users[0].user | (."client-certificate-data", ."client-key-data") | @base64d' >"$KUBELET_CERTIFICATE"
   run_logged systemctl restart kubelet
@@ -93,7 +94,8 @@ renew_certificates() {
   write_if_changed "$RENEWING" 0600 "$names"
   note "renewing certificates: ${names//$'\n'/ }"
   for name in $names; do run_logged kubeadm certs renew "$name" "${@:2}"; done
-  # kubeadm leaves only the signing CA in a kubeconfig.
+  # SIGNER_CERTIFICATE exists while the CA is rotated. The kubeconfigs must then trust both CAs, but kubeadm leaves only the signing CA
+  # there.
   if [[ -f $SIGNER_CERTIFICATE ]]; then trust_in_kubeconfigs; fi
 }
 
@@ -115,6 +117,7 @@ loopback_certificate_ends() {
   local server
   needs_restarts || return 1
   server=$(own_api_server)
+  # The API server shows its loopback certificate to a client that asks for this server name.
   [[ $(timeout 10 openssl s_client -connect "${server#https://}" -servername apiserver-loopback-client </dev/null 2>/dev/null |
     openssl x509 -noout -checkend $(($(as_number "$1") * 24 * 3600)) 2>>"$LOG") == *"will expire"* ]]
 }
@@ -124,13 +127,16 @@ loopback_certificate_ends() {
 # restarted.
 restart_with_renewed_certificates() {
   local name names='' stale
+  # The user's static pods may read admin.conf too, as kube-vip does.
   restart_pods_older_than /etc/kubernetes/admin.conf
   [[ ! -f $RENEWING ]] || names=$(<"$RENEWING")
   stale=$(stale_components)
   for name in kube-controller-manager kube-scheduler; do
     [[ " $* " != *" $name "* ]] || continue
+    # A certificate is named after its kubeconfig: kube-scheduler has scheduler.conf.
     if [[ $names == *"${name#kube-}.conf"* || $stale == *"$name"* ]]; then end_containers "$name"; fi
   done
+  # If a login user has a copy of admin.conf, KUBECONFIG_USER_FILE names that user, and the copy is renewed too.
   if [[ $names == *admin.conf* && -s $KUBECONFIG_USER_FILE ]]; then
     KUBECONFIG_USER=$(<"$KUBECONFIG_USER_FILE")
     login_user_kubeconfig

@@ -6,7 +6,8 @@ SETTINGS_FILE=$STATE/kubeadm-settings.yaml
 # This file adds the node's own settings and the patches. It is only for the manifests, and never goes into kubeadm's ConfigMap.
 OWN_SETTINGS_FILE=$STATE/kubeadm-own-settings.yaml
 
-# render_manifests: writes kubeadm's configuration and the patches, and lets kubeadm render the manifests into RENDERED.
+# render_manifests: writes kubeadm's configuration and the patches, and lets kubeadm render the manifests into the directory RENDERED.
+# KUBEADM_CONFIG is the configuration of all nodes. OWN_CONFIG, if it is not empty, is the same with this node's own settings and patches.
 render_manifests() {
   local settings=$SETTINGS_FILE
   write_if_changed "$SETTINGS_FILE" 0600 "$KUBEADM_CONFIG"
@@ -25,6 +26,8 @@ render_manifests() {
   # Up to 1.31, kubeadm writes the manifests into new subdirectories.
   find "$RENDERED" -mindepth 2 -name '*.yaml' -exec mv -t "$RENDERED" {} +
   if [[ -f $RENDERED/etcd.yaml ]]; then keep_initial_cluster; fi
+  # VERIFY_KUBELETS is `later` in the ordinary update if kubelets request serving certificates, and `now` in a second update at the run's
+  # end.
   if [[ $VERIFY_KUBELETS == later ]]; then postpone_verification; fi
 }
 
@@ -32,6 +35,8 @@ render_manifests() {
 # serving certificates later in the run. It prints the time, which makes this step run once more when all nodes are updated.
 postpone_verification() {
   verifies_kubelets "$RENDERED" || return 0
+  # An API server that verifies kubelets already keeps doing so. UPDATED_TEXTS has the manifest of the last update, in case somebody has
+  # edited the present one.
   if verifies_kubelets "$MANIFESTS" || verifies_kubelets "$UPDATED_TEXTS$MANIFESTS"; then return; fi
   note "the API server will verify kubelets when all have their certificates"
   sed -i '/^ *- --kubelet-certificate-authority=/d' "$RENDERED/kube-apiserver.yaml"

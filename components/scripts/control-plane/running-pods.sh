@@ -12,6 +12,7 @@ pod_in() {
 # about to.
 user_pod_parts() {
   local list
+  # POD_TRACES lists what may be on this host, and WANTED_PODS what the stack file wants (user-pods.sh).
   for list in "$POD_TRACES" "$WANTED_PODS"; do parts_in "$list" "$1" "$(pods_in "$list")"; done
 }
 
@@ -20,6 +21,7 @@ our_pod_names() {
   local pod
   printf 'kube-system/%s\n' kube-apiserver kube-controller-manager kube-scheduler
   if [[ ! -f $STATE/existing-etcd && (-f $MANIFESTS/etcd.yaml || -f $STOPPED_MANIFESTS/etcd.yaml) ]]; then echo kube-system/etcd; fi
+  # A container is listed as NAMESPACE/POD-HOST/CONTAINER, because the kubelet appends the host's name to a static pod's name.
   for pod in $(user_pod_parts container); do echo "${pod%"-$HOST_NAME"/*}"; done
 }
 
@@ -73,6 +75,8 @@ runs_as_written() {
 # compared, and if a name has a `$`, no argument is compared.
 compare_container() {
   local found wanted_image image arguments
+  # jq prints both images, and the names of the arguments that only one side has. $a has the manifest's arguments, $b those of the running
+  # process, and $expanded the names of the arguments with a `$`.
   # shellcheck disable=SC2016 # These variables are jq's.
   found=$(jq -rs --arg name "$1" '
     def flag: split("=")[0];
@@ -97,6 +101,7 @@ compare_container() {
 is_same_image() {
   local digests
   [[ ${1##*:} != "${2##*:}" && $1$2 != *sha256:* ]] || return 0
+  # The third column is the digest. A digest that is listed twice belongs to both names.
   digests=$(ctr -n k8s.io images ls "name==$1" "name==$2" | awk 'NR > 1 { print $3 }')
   [[ -n $(uniq -d <<<"$digests") ]]
 }

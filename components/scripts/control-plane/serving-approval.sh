@@ -22,7 +22,8 @@ answer_request() {
   # The record is empty between `init` and `check-members`.
   members=$(cluster_record members 2>>"$LOG") && [[ -n $members ]] || return 1
   name=$(jq -r '.metadata.name | @uri' <<<"$1") || return 1
-  # Both writes carry the resourceVersion that was checked, so the API refuses them if the request has changed or was answered meanwhile.
+  # vouch_for prints its objection, which goes into the annotation OBJECTION_KEY unless the annotation has that text already. Both writes
+  # carry the resourceVersion that was checked, so the API refuses them if the request has changed or was answered meanwhile.
   if objection=$(vouch_for "$1" "$members"); then
     jq --arg key "$OBJECTION_KEY" 'del(.metadata.annotations[$key]) | .status.conditions = [{type: "Approved", status: "True",
       reason: "KubeadmHaMember", message: "It has only the name and the address that kubeadm-ha has recorded for this node."}]' <<<"$1" |
@@ -35,9 +36,11 @@ answer_request() {
   fi
 }
 
-# vouch_for REQUEST MEMBERS: succeeds if the request may be approved, and otherwise prints why not.
+# vouch_for REQUEST MEMBERS: succeeds if the request may be approved, and otherwise prints why not. Each check has the form
+# `CONDITION || print_objection WHY || return 1`, which works because print_objection always fails.
 vouch_for() {
   local node address ipv6 pem
+  # A kubelet is the user system:node:NAME in the group system:nodes.
   node=$(jq -r '.spec | select(any(.groups[]?; . == "system:nodes")).username | capture("\\Asystem:node:(?<name>[a-z0-9.-]+)\\z").name' <<<"$1")
   [[ -n $node ]] || print_objection "it does not come from a kubelet" || return 1
   address=$(recorded_address "$node" "$2")
@@ -68,12 +71,14 @@ names_only() {
   local structure asked name address ipv6='' addresses names
   structure=$(openssl asn1parse <<<"$4" 2>>"$LOG") || return 1
   asked=$(grep -a -A 1 ':X509v3 Subject Alternative Name' <<<"$structure") || return 1
+  # Exactly one list of names gives two lines: the extension's name, and its bytes as `[HEX DUMP]:…`.
   [[ $(wc -l <<<"$asked") == 2 ]] || return 1
   name=$(der 82 "$(printf %s "$1" | od -An -v -tx1 | tr -d ' \n' | tr a-f A-F)")
   # shellcheck disable=SC2086 # the four numbers of the address
   address=$(der 87 "$(printf %02X ${2//./ })")
   [[ -z $3 ]] || ipv6=$(der 87 "$(ipv6_digits "$3")")
-  # A kubelet sorts its addresses as texts, so either family can come first.
+  # The loops encode each allowed list, and succeed if one equals the request's. A kubelet sorts its addresses as texts, so either family
+  # can come first.
   for addresses in "$address$ipv6" "$ipv6$address" "$address" "$ipv6" ''; do
     for names in "$name$addresses" "$addresses"; do
       [[ -z $names || ${asked##*'[HEX DUMP]:'} != "$(der 30 "$names")" ]] || return 0
@@ -104,6 +109,7 @@ approve_waiting_requests() {
 warn_of_objections() {
   local found
   approves_kubelets || return 0
+  # The warning quotes the objections for at most three kubelets, in printable characters only.
   found=$(waiting_requests 2>>"$LOG" | jq -rs --arg key "$OBJECTION_KEY" 'map(select(.metadata.annotations[$key])) | unique_by(.spec.username)[:3]
     | map("\(.metadata.name) of \(.spec.username): \(.metadata.annotations[$key])") | join("; ") | gsub("[^ -~]"; " ")[:1000]') ||
     not_checked "whether requests for serving certificates are waiting" "\`kubectl get csr\` shows them"

@@ -26,6 +26,7 @@ return_to_former_manifests() {
   wait_for_static_pods ||
     die "$failed does not work, neither with the new settings nor with the previous ones: $said" \
       "see /var/log/pods/kube-system_$failed-$HOST_NAME*; the next control planes were not changed"
+  # etcd has kept its new manifest, and works with it. The baseline gets that manifest, or a later update would take it for a manual change.
   if [[ -f $FORMER_MANIFESTS/etcd.yaml && $failed != etcd ]]; then keep_proved "$MANIFESTS/etcd.yaml"; fi
   end_work "$FORMER_MANIFESTS"
   die "$failed does not work with the new settings: $said" \
@@ -40,7 +41,8 @@ replace_with_former_manifests() {
   for name in $(static_pods); do
     if [[ -f $FORMER_MANIFESTS/$name.yaml && ($name != etcd || $1 == etcd) ]]; then names+=("$name"); fi
   done
-  # If a rollback of the Kubernetes version fails here, the controller manager that returns is newer than the other nodes' API servers.
+  # If a rollback of the Kubernetes version fails here, the controller manager that returns is newer than the other nodes' API servers. With
+  # `failover: fast` (CHOSEN_SERVER exists) it would reach them through the load balancer, so it is pointed at this node's own.
   former=$(sed -n 's/^ *image: .*kube-controller-manager:v//p' "$FORMER_MANIFESTS/kube-controller-manager.yaml" 2>/dev/null) || true
   if [[ -f $CHOSEN_SERVER ]] && later_minor "$former" "$KUBERNETES_VERSION"; then keep_controller_manager_home; fi
   without_kubelet replace_static_pods "$FORMER_MANIFESTS" "${names[@]}"
@@ -71,6 +73,8 @@ failing_static_pod() {
 # last_error NAME: prints the last error that a static pod has logged since it got its manifest, or else why the kubelet cannot start it.
 last_error() {
   local logs line
+  # These are the three newest log files. Each line has three columns of containerd in front. An error is a line of klog (E0104 …, F0104 …),
+  # a line of etcd's JSON, or one that begins with `error` or `panic`.
   mapfile -t logs < <(find /var/log/pods -path "*/kube-system_$1-$HOST_NAME""_*/$1/*.log" -newer "$MANIFESTS/$1.yaml" -printf '%T@ %p\n' \
     2>>"$LOG" | sort -n | cut -d ' ' -f 2- | tail -n 3)
   line=$({ ((${#logs[@]} == 0)) || cat "${logs[@]}"; } | cut -d ' ' -f 4- | grep -E '^(Error|error|panic|[EF][0-9]{4} )|"level":"(error|fatal|panic)"' |

@@ -92,11 +92,13 @@ without_kubelet() {
   systemctl stop "$unit.timer" >>"$LOG" 2>&1 || true
   systemd-run --quiet --collect --unit="$unit" --on-active=3min systemctl start kubelet >>"$LOG" 2>&1 || true
   run_logged systemctl stop kubelet
+  # With `failover: fast`, which either condition shows, a silent node soon counts as dead. So a background job renews the node's Lease.
   if [[ -f $CHOSEN_SERVER || -n ${FAILOVER_SERVER:-} ]]; then
     stand_in_for_kubelet &>/dev/null &
     stand_in=$!
   fi
   "$@"
+  # With `failover: fast`, a controller manager must not run on if the command has ended the only API server that it reaches.
   end_blind_controller_manager
   start_kubelet start
   [[ -z $stand_in ]] || kill "$stand_in" 2>/dev/null || true
@@ -137,6 +139,7 @@ running_containers() {
   containers=$(ctr -n k8s.io containers ls -q \
     "$label.pod.namespace\"==$namespace,${pod:+$label.pod.name\"==$pod,}$label.container.name\"==$name" 2>>"$LOG") || return 1
   tasks=$(running_tasks) || return 1
+  # This keeps the containers that have a running task.
   [[ -z $tasks ]] || grep -xF "$tasks" <<<"$containers" || true
 }
 

@@ -17,6 +17,7 @@ keep_former_pods() {
   [[ -f $FORMER_PODS/traces ]] || write_if_changed "$FORMER_PODS/traces" 0600 "$(<"$POD_TRACES")"
   if api_answers "${ENDPOINT:?}" /readyz; then touch "$FORMER_PODS/served"; fi
   printf '%s\n' "$1" >>"$FORMER_PODS/names"
+  # POD_TRACES lists the files that these pods have now, and WANTED_PODS those that they will get (user-pods.sh).
   for path in $(parts_in "$POD_TRACES" file "$1") $(parts_in "$WANTED_PODS" file "$1"); do
     if grep -qsxF "$path" "$FORMER_PODS/paths"; then continue; fi
     [[ ! -f $path ]] || copy_below "$FORMER_PODS/files" "$path"
@@ -29,10 +30,12 @@ return_to_former_pods() {
   note "rolling back to the previous static pods"
   without_kubelet replace_user_pods "$(<"$FORMER_PODS/names")" write_former_pod_files
   write_if_changed "$POD_TRACES" 0600 "$(<"$FORMER_PODS/traces")"
+  # This only gives the endpoint time to return. The caller reports the failure that has led here.
   endpoint_still_answers || true
   end_work "$FORMER_PODS"
 }
 
+# write_former_pod_files: puts each copy back, and deletes the files that did not exist before.
 write_former_pod_files() {
   local path copy mode
   for path in $(<"$FORMER_PODS/paths"); do
@@ -97,6 +100,7 @@ start_user_pods() {
 # needs these rights to bring the endpoint up, but some releases of kubeadm create them through that endpoint. Our binding has another name
 # than kubeadm's, because kubeadm fails if its own binding appears while it creates it.
 with_early_rights() {
+  # The loop tries to create the binding until that succeeds or kubeadm has ended. `wait` then returns kubeadm's exit code.
   "$@" &
   while kill -0 $! 2>/dev/null; do
     if kubectl --kubeconfig /etc/kubernetes/super-admin.conf --server "https://${ADDRESS:?}:6443" --request-timeout=5s \

@@ -1,5 +1,6 @@
 # Installs and ends the user's static pods on a control plane node (the setting staticPods). Such a pod may hold a virtual IP, as kube-vip
-# does, which the node must give up when the pod ends.
+# does, which the node must give up when the pod ends. `kubeadm reset` kills containers, which leaves the address on the interface, so every
+# reset ends the pods first. The address is a setting, because deleting whatever the endpoint resolves to could take a host's own address.
 # Uses cluster/cluster.sh (cluster_record), control-plane/static-pods.sh (end_containers, running_containers, without_kubelet).
 # Uses lib/baseline.sh (access_of), lib/commands.sh (attempt, run_logged, run_or_die), lib/files.sh (set_access, write_if_changed).
 # Uses lib/lib.sh (note), lib/ports.sh (has_address), lib/wait.sh (wait_until).
@@ -33,6 +34,7 @@ wanted_pod_files() {
 
 # stale_pod_files: prints `NAME PATH` for each file that no pod has any more.
 stale_pod_files() {
+  # awk first collects the wanted paths, and then prints the other paths of POD_TRACES.
   [[ ! -f $POD_TRACES ]] ||
     awk '$2 != "file" { next } FILENAME == ARGV[1] { wanted[$3]; next } !($3 in wanted) { print $1, $3 }' "$WANTED_PODS" "$POD_TRACES"
 }
@@ -58,9 +60,11 @@ install_user_pods() {
   [[ -f $WANTED_PODS ]] || return 0
   changed=$(changed_user_pods)
   keep_pod_originals
+  # During the change, POD_TRACES lists both the old and the new parts. The last line of this function leaves only the new ones.
   write_if_changed "$POD_TRACES" 0600 "$(cat "$POD_TRACES" "$WANTED_PODS" 2>/dev/null | cut -d ' ' -f 1-3 | sort -u || true)"
   if [[ -n $changed ]]; then
     note "new files for the static pods ${changed//$'\n'/ }"
+    # Running pods must end before their files change. Pods that have no manifest yet only need their files.
     if has_manifest "$changed"; then without_kubelet replace_user_pods "$changed" write_pod_files; else write_pod_files; fi
   fi
   for path in $(manifests_of "$(pods_in "$WANTED_PODS")"); do [[ ! -f $path ]] || set_access 0600 "$path"; done
@@ -90,6 +94,7 @@ keep_pod_originals() {
   local path text
   while read -r _ path _ _ text; do
     [[ -f $path && $path != "$MANIFESTS"/* ]] || continue
+    # A file is not the host's own if it has the wanted text, or if an earlier run has written it for a pod.
     if cmp -s "$path" <(base64 -d <<<"$text") || grep -qxF "$path" <<<"$(parts_in "$POD_TRACES" file "$(pods_in "$POD_TRACES")")"; then
       continue
     fi
@@ -201,6 +206,7 @@ restart_pods_older_than() {
   local name container id ended=no
   for name in $(pods_in "$POD_TRACES"); do
     # shellcheck disable=SC2046 # a list of paths without spaces
+    # /dev/null keeps grep from reading its standard input if the pod has no manifest.
     grep -qsF "$1" /dev/null $(manifests_of "$name") || continue
     for container in $(parts_in "$POD_TRACES" container "$name"); do
       id=$(running_containers "$container")

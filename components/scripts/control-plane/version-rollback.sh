@@ -19,20 +19,23 @@
 # which the workers need next.
 roll_back_kubelet() {
   local recorded version
-  # The update that follows writes the baseline (lib/baseline.sh).
+  # Without BASELINE, this step saves no record of its files for `kubeadm-ha drift`. The update that follows does that (lib/baseline.sh).
   unset BASELINE
   make_member_ready
   [[ $IS_MEMBER == yes ]] || return 0
   render_manifests
-  # etcd restarts much later, but a lost voter is best repaired before any node has gone back.
+  # etcd 3.6 can forget voting members when it restarts (etcd/voters.sh). Its restart comes much later, but that is best repaired before any
+  # node has gone back.
   if [[ $ETCD_TOPOLOGY == stacked ]] && can_lose_voters; then
     find_stacked_etcd
     secure_checkpoint
     refuse_lost_voters
   fi
+  # kubeadm's ConfigMap is written again by the older kubeadm, but keeps its version, which the API servers still have.
   recorded=$(recorded_version)
   record_settings "$recorded"
   reissue_kubelet_client
+  # With `failover: fast`, the controller manager must not reach the older API servers through the load balancer.
   keep_controller_manager_home
   version=$(kubelet_version)
   # A kubelet needs its own API server for the smoke test. If that server is down, the update takes the kubelet back, after the static pods.
@@ -41,6 +44,7 @@ roll_back_kubelet() {
     # A component that does not work may be the reason for the rollback, so this only gives the pods time to start again.
     wait_for_static_pods || note "$(failing_static_pod) does not work"
   elif later_minor "$recorded" "$KUBERNETES_VERSION"; then
+    # The kubelet stays as it is for now, but the workers need the kubelet's ConfigMap in the older form.
     upload_config kubelet
   fi
   delete_rendered_files
@@ -52,6 +56,7 @@ roll_back_in_place() {
   # The update that follows writes the baseline.
   unset BASELINE
   is_set_up && joined_before || return 0
+  # The downloaded packages are deleted last, so without them an earlier run has finished this work.
   if ! has_downloads "$KUBELET_PACKAGES" && grep -qs "kube-apiserver:v$KUBERNETES_VERSION$" "$MANIFESTS/kube-apiserver.yaml"; then
     note "has Kubernetes $KUBERNETES_VERSION already"
     return
@@ -71,13 +76,14 @@ replace_control_plane() {
   local name running=()
   for name in $(static_pods); do
     if [[ -f $STOPPED_MANIFESTS/$name.yaml ]]; then
+      # write_file fails if the text is unchanged, which is no error.
       write_file "$STOPPED_MANIFESTS/$name.yaml" 0600 <"$RENDERED/$name.yaml" || true
     elif [[ $name == etcd ]]; then
       continue
     else
       running+=("$name")
     fi
-    # No update may return to the manifests of the newer version.
+    # This deletes the baseline's copy, so that no update can return to a manifest of the newer version.
     rm -f "$UPDATED_TEXTS$MANIFESTS/$name.yaml"
   done
   end_work "$FORMER_MANIFESTS"

@@ -14,6 +14,7 @@ main() {
     exec "$library/scripts/run" teardown
   fi
   if [[ -f $state/marker ]]; then
+    # The host has our marker file but no scripts. That is only an error if the marker names this cluster.
     grep -qx "cluster=$CLUSTER_ID" "$state/marker" || return 0
     printf '%s\n' "$HOST_NAME: teardown: $library/scripts is missing" \
       "  fix: copy it from another $ROLE, or run \`pulumi up\` with this host in the stack file; then remove the host again" >&2
@@ -25,5 +26,6 @@ main() {
   rm -rf "$state" "$library" /run/kubeadm-ha /var/log/kubeadm-ha
 }
 
+# This script arrives on standard input, which main must not read.
 main </dev/null
 exit

@@ -5,10 +5,11 @@
 : "${FORMAT:?}"
 marker=/var/lib/kubeadm-ha/marker
 
+# The check passes unless this host's format is newer than the caller's. Only digits may enter the arithmetic.
 ((FORMAT > ${1//[^0-9]/})) || exit 0
 # Another cluster's steps leave the host alone anyway, and its deletions must succeed.
 [[ -z ${2:-} ]] || grep -qxE "cluster=(released-)?$2" "$marker" || exit 0
-# The rest of the caller's program is still arriving on standard input.
+# The rest of the caller's script is still arriving on standard input, and is read so that the sender can finish.
 cat >/dev/null
 name=$(sed -n 's/^name=//p' "$marker")
 printf '%s\n' "${name:-$(uname -n)}: a newer kubeadm-ha has prepared this host (format $FORMAT, not $1); nothing was changed" \

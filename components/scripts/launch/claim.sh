@@ -7,6 +7,7 @@ set -euo pipefail
 
 main() {
   local state=/var/lib/kubeadm-ha
+  # Only a host whose marker file names this cluster is changed.
   grep -qsx "cluster=$CLUSTER_ID" "$state/marker" || return 0
   case $1 in
     claim) [[ -f $state/claim ]] || : >"$state/claim" ;;
@@ -15,5 +16,6 @@ main() {
   sync "$state"
 }
 
+# This script arrives on standard input, which main must not read.
 main "$1" </dev/null
 exit

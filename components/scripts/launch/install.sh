@@ -2,7 +2,8 @@
 # each as `script NAME <<…`, and are unpacked below /run. The step installs them later, once it knows that the host is ours
 # (install_scripts).
 set -euo pipefail
-# After `kubeadm-ha release`, the installed `run` only prints a refusal (hand-over.sh). Only an adoption with another cluster id goes on.
+# After `kubeadm-ha release`, the marker file has `cluster=released-ID`, and the installed `run` only prints a refusal (hand-over.sh), so
+# this line hands over to it. In an adoption (ADOPT is set), the pattern includes our cluster id, so a stack with another id goes on.
 ! grep -qs "^cluster=released-${ADOPT:+$CLUSTER_ID\$}" /var/lib/kubeadm-ha/marker || exec /usr/local/lib/kubeadm-ha/scripts/run prepare
 # The login user's umask may be stricter.
 umask 022

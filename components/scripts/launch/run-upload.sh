@@ -1,8 +1,10 @@
-# Pulumi uploads the program that prepares a host into the login user's home. This script checks that file's digest and runs it as root.
-# After a success, the file moves to /usr/local/lib/kubeadm-ha, where later preparations find it.
+# Pulumi uploads the script that prepares a host (the "program") into the login user's home, as PROGRAM_FILE. This short script checks that
+# file's digest and runs it as root. After a success, the file moves to /usr/local/lib/kubeadm-ha, where later preparations find it.
+# PROGRAM_UPLOAD is the name of the upload's resource.
 : "${HOST_NAME:?}" "${PROGRAM_FILE:?}" "${PROGRAM_DIGEST:?}" "${PROGRAM_UPLOAD:?}"
 set -euo pipefail
-# After `kubeadm-ha release`, the installed `run` only prints a refusal (hand-over.sh). Only an adoption with another cluster id goes on.
+# After `kubeadm-ha release`, the marker file has `cluster=released-ID`, and the installed `run` only prints a refusal (hand-over.sh), so
+# this line hands over to it. In an adoption (ADOPT is set), the pattern includes our cluster id, so a stack with another id goes on.
 ! grep -qs "^cluster=released-${ADOPT:+$CLUSTER_ID\$}" /var/lib/kubeadm-ha/marker || exec /usr/local/lib/kubeadm-ha/scripts/run prepare
 export LC_ALL=C
 UPLOADED_PROGRAM=$PWD/$PROGRAM_FILE
@@ -13,6 +15,7 @@ read_program() {
   PROGRAM_TEXT=$(cat -- "$1" 2>/dev/null) && [[ $(printf '%s\n' "$PROGRAM_TEXT" | sha256sum) == "$PROGRAM_DIGEST  -" ]]
 }
 
+# This script arrives on standard input. bash reads the whole block before it runs it, and nothing in the block can read that input.
 {
   if ! read_program "$UPLOADED_PROGRAM" && ! read_program "$KEPT_PROGRAM"; then
     printf '%s\n' "$HOST_NAME: prepare: its program, $UPLOADED_PROGRAM, is missing or damaged; nothing was changed" \

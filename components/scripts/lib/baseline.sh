@@ -30,6 +30,7 @@ drop_from_baseline() {
 
 # written_to_baseline PATH: adds a file that a step has written, unless the file only holds the steps' own bookkeeping.
 written_to_baseline() {
+  # STATE is kubeadm-ha's own directory. Of its files only the first branch's count: keys, and settings that come from the stack file.
   case $1 in
     "$PKI"/* | "$STATE"/files/* | "$STATE"/scheduled/* | "$STATE"/admin.conf | "$STATE"/*.env) ;;
     "$STATE"/* | /run/*) return 0 ;;
@@ -62,6 +63,7 @@ save_baseline() {
     fi
     [[ -z $kind ]] || printf '%s\t%s\t%s\n' "$kind" "$name" "$value"
   done <<<"$list" >"$DRAFT/list"
+  # The new directory is flushed beside the old one, and then takes its place by a rename.
   if ! diff -rq "$DRAFT" "$BASELINES/$1" &>/dev/null; then
     rm -rf "$new" "$BASELINES/.old"
     install -d -m 0700 "$BASELINES"
@@ -90,6 +92,7 @@ access_of() {
 
 # is_public ACCESS: succeeds if everybody may read a file with this mode.
 is_public() {
+  # The mode's last digit is for all users, and 4 is the right to read.
   [[ ${1%% *} == *[4-7] ]]
 }
 

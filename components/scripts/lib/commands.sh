@@ -37,11 +37,13 @@ unmask() {
 run_or_die() {
   local what=$1 advice=$2 lines said cause
   shift 2
+  # The log's length so far tells where this command's output begins.
   lines=$(wc -l <"$LOG")
   if "$@" >>"$LOG" 2>&1; then return; fi
   what=${what:-"\`$(cut -c 1-120 <<<"$*")\` failed"}
   said=$(tail -n "+$((lines + 1))" "$LOG" | error_lines | cut -c 1-400 | sed 's/^/    /')
   if [[ $said =~ "database space exceeded"|NOSPACE ]]; then advice=$ETCD_IS_FULL; fi
+  # package_advice prints a cause if it recognizes an error of the package manager.
   cause=$(tail -n "+$((lines + 1))" "$LOG" | package_advice)
   [[ -z $cause ]] || advice="$cause${advice:+. If that was not the reason: $advice}"
   die "$what:
@@ -52,6 +54,9 @@ $said" "${advice:+$advice; }the whole output is in $LOG on the host"
 # then the end of the output, then the lines around the errors. kubeadm's table of system features and the package manager's noise are left
 # out.
 error_lines() {
+  # sed removes colors, empty lines, that table and the noise. In awk, take(i) chooses line i while fewer than 15 are chosen. The order is:
+  # the last line, the errors from the last one backward, the last 3 lines (15 without errors), and up to four lines on each side of an
+  # error.
   sed -E 's/\x1b\[[0-9;]*[A-Za-z]//g; /^$|^(OS|KERNEL_VERSION|(CGROUPS|CONFIG)_\w+): /d' | sed -E "/$PACKAGE_NOISE/d" |
     awk -v package_error="^[ \t]*($PACKAGE_ERROR)" '
     function take(i) { if (i in line && !(i in taken) && count++ < 15) taken[i] }

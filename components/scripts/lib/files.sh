@@ -17,6 +17,7 @@ write_file() {
     rm -f "$temporary"
     return 1
   fi
+  # Without a command, "${@:3}" expands to nothing, which succeeds.
   if ! { sync -d "$temporary" && "${@:3}" && mv -f "$temporary" "$path"; }; then
     rm -f "$temporary"
     die "cannot write $path"

@@ -3,7 +3,8 @@
 # work, so markers only change after a flush.
 # Uses lib/files.sh (write_file), lib/lib.sh (die).
 
-# Each of these directories may have its own disk. A plain `sync` would also wait for the pods' volumes, and for a dead NFS server.
+# Each of these directories may have its own disk. A plain `sync` would also wait for the pods' volumes, and for a dead NFS server. With
+# this list, only a volume that shares a file system with one of the directories can delay a step.
 WRITTEN_DIRECTORIES=(/boot /etc{,/kubernetes} /opt/{cni,etcd} /usr "$LIBRARY" /var/lib/{dpkg,etcd,kubelet} "$STATE")
 
 # flush_to_disk [DIRECTORY...]: flushes the file systems of these directories, each only once. Default: WRITTEN_DIRECTORIES.
@@ -21,12 +22,14 @@ flush_to_disk() {
 
 # mark_done MARKER TEXT: writes a marker that says that work is done, unless the marker has this text already.
 mark_done() {
+  # write_file calls flush_to_disk just before it replaces the marker, and fails if the text is unchanged.
   write_file "$1" 0600 flush_to_disk <<<"$2" || true
 }
 
 # end_work MARKER...: flushes, and then removes markers of unfinished work (unfinished-work.sh) or copies that were kept for a rollback.
 end_work() {
   local marker
+  # The loop only looks for a marker that exists, because otherwise no flush is needed. Then one flush serves for all.
   for marker; do
     [[ -e $marker ]] || continue
     flush_to_disk

@@ -15,7 +15,8 @@ PKI=$STATE/pki
 export LC_ALL=C
 
 # run_step STEP: takes the host's lock and opens the step's log, unless WITHOUT_LOCK is `yes`, and runs main. main gets no standard input,
-# which may contain the rest of this program. A step that holds the host's lock only succeeds when its work is on the disk.
+# on which the rest of this script may still be arriving. A step that holds the host's lock only succeeds when its work is on the disk:
+# take_lock sets FLUSH_AT_END. A step with the parameter BASELINE also records what it writes, for `kubeadm-ha drift` (baseline.sh).
 run_step() {
   STEP=$1
   trap 'unexpected "$LINENO" "$BASH_COMMAND"' ERR
@@ -87,6 +88,7 @@ die() {
     fi
   } >&2
   logger --size 16KiB -t kubeadm-ha -- "${STEP:-step}: failed: $1" || true
+  # A `die` in a subshell only ends that subshell, so only the step's own process runs AFTER_FAILURE.
   [[ -z ${AFTER_FAILURE:-} || $BASHPID != "$$" ]] || "$AFTER_FAILURE" >>"$LOG" 2>&1 || true
   exit 1
 }
@@ -94,6 +96,7 @@ die() {
 # full_file_systems: prints a line for each file system that steps or their programs write to, and that has less than a MiB or no
 # inode left.
 full_file_systems() {
+  # awk skips the heading and repeated mount points. A file system without a fixed number of inodes reports 0 as its total.
   timeout 5 df -k --output=target,avail,itotal,iavail / /boot /run /tmp /var{,/log,/log/kubeadm-ha} \
     /var/lib/{kubeadm-ha,kubelet,containerd,etcd} 2>/dev/null | awk '
     NR == 1 || seen[$1]++ { next }
@@ -107,8 +110,8 @@ unexpected() {
   local line start place="in ${FUNCNAME[1]}"
   line=$(as_number "$1")
   [[ ${BASH_SOURCE[1]:-} != *.sh ]] || place="at ${BASH_SOURCE[1]##*/}:$line"
-  # A program that is joined from several files notes `LINE FILE` before each of them (components/programs/bundle.ts). A compact program
-  # has lost its line numbers, so there the function's name must do.
+  # If several files were joined into one script, FILE_STARTS has `LINE FILE` for each of them (components/programs/bundle.ts), and the last
+  # file that begins before the line is the right one. A script that was compacted has no such list, so there the function's name must do.
   for start in "${FILE_STARTS[@]}"; do
     ((line <= $(as_number "${start% *}"))) || place="at ${start#* }:$((line - $(as_number "${start% *}")))"
   done

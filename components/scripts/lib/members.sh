@@ -24,6 +24,7 @@ replaced_members() {
   local -A identities=()
   index_by_name identities member identity "$1"
   pick member 'name identity' <<<"$MEMBERS" | while read -r name identity; do
+    # A member that is not recorded yet is compared with itself, and so does not count as replaced.
     [[ ${identities[$name]-$identity} == "$identity" ]] || printf '%s\n' "$name"
   done
 }

@@ -29,10 +29,12 @@ declare -gA LAYOUTS=(
 # A kubelet can store any text in the status of its Node and of its pods, and in its Node's annotations. Such a text only enters a list
 # through one of these functions of jq, so that it cannot begin another column or another line. jsonpath cannot do that.
 # shellcheck disable=SC2016 # These variables are jq's.
+# as_line turns control characters (codes below 32) into spaces. as_word turns them and spaces into question marks.
 JQ_COLUMNS='def without_codes_below($lowest; $replacement): tostring | explode | map(if . < $lowest then $replacement else . end) | implode;
   def as_word: without_codes_below(33; "?" | explode[0]); def as_line: without_codes_below(32; " " | explode[0]);'
 
-# The awk programs below begin with these functions. Values are compared as texts, because an id such as 1e5 looks like a number.
+# The awk programs below begin with these functions. column(name) gives a column's number, or 0 for `line`, and value(number) its text.
+# Values are compared as texts, because an id such as 1e5 looks like a number.
 # shellcheck disable=SC2016 # These variables are awk's.
 COLUMN_FUNCTIONS='
   BEGIN { has_rest = sub(/\.\.\.$/, "", layout); count = split(layout, names); for (i = 1; i <= count; i++) number[names[i]] = i }
@@ -50,6 +52,8 @@ COLUMN_FUNCTIONS='
 # pick LAYOUT 'COLUMN...' [COLUMN=VALUE | COLUMN!=VALUE]... < LINES: prints these columns of the lines that meet all conditions. The
 # column `line` is the whole line. Empty lines are left out.
 pick() {
+  # BEGIN turns the names of the printed columns into numbers, and splits each condition into a column, an operator and a value. `ARGC = 1`
+  # keeps awk from taking the conditions for files.
   awk -v layout="${LAYOUTS[$1]}" -v columns="$2" "$COLUMN_FUNCTIONS"'
     BEGIN {
       shown = split(columns, at)
@@ -78,6 +82,7 @@ except() {
 
 # filter_by_words 1|0 LAYOUT COLUMN WORDS < LINES: keeps (1) or drops (0) the lines that have one of the words in this column.
 filter_by_words() {
+  # awk first reads the words, and then the lines from standard input.
   awk -v keep="$1" -v layout="${LAYOUTS[$2]}" -v tested="$3" "$COLUMN_FUNCTIONS"'
     BEGIN { tested = column(tested) }
     NR == FNR { for (i = 1; i <= NF; i++) words[$i]; next }

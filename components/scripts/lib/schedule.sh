@@ -11,6 +11,7 @@ SCHEDULED=$STATE/scheduled
 schedule() {
   local name=kubeadm-ha-$1
   write_if_changed "$SCHEDULED/$1" 0600 "$3"
+  # write_file fails if the text is unchanged, which is no error.
   write_file "$UNITS/$name.service" 0644 <<EOF || true
 # Written by kubeadm-ha.
 [Unit]
@@ -61,6 +62,7 @@ await_synchronized_clock() {
   local seconds uptime
   read -r seconds _ </proc/uptime
   uptime=$(as_number "${seconds%.*}")
+  # systemd sets INVOCATION_ID for the services that it starts.
   [[ -n ${INVOCATION_ID:-} ]] && ((uptime < 300)) || return 0
   wait_until $((300 - uptime)) "the clock's synchronization" has_settled_clock || note "the clock is still not synchronized; continuing"
 }

@@ -21,6 +21,7 @@ waited() {
 # awaiting TEXT: tells the user what the step waits for, if SHOWS_PROGRESS is set: on standard error, and at most every ten seconds. The
 # subshell survives a connection that has broken.
 awaiting() {
+  # The same text is not repeated. The default of -7 lets the first message appear three seconds after the step's start.
   [[ -n ${SHOWS_PROGRESS:-} && $1 != "${AWAITED:-}" ]] && ((SECONDS >= ${AWAITED_AT:--7} + 10)) || return 0
   AWAITED=$1 AWAITED_AT=$SECONDS
   (print_text "waiting for ${1:0:600}" >&2) || true

@@ -12,7 +12,8 @@ first_lines() {
   awk -v most="${2:-10}" 'NF && ++count <= most; END { if (count > most) print "    and " count - most " more" }' <<<"$1"
 }
 
-# in_one_line TEXT [COUNT]: joins the first COUNT lines, by default five, with semicolons.
+# in_one_line TEXT [COUNT]: joins the first COUNT lines, by default five, with semicolons. After a line that ends in a colon, a space is
+# enough.
 in_one_line() {
   first_lines "$1" "${2:-5}" | awk '{ sub(/^ +/, ""); printf "%s%s", glue, $0; glue = /:$/ ? " " : "; " }'
 }

@@ -5,6 +5,7 @@
 # curl_api PATH CURL-OPTION...: sends a request with the kubeconfig that `kube` uses. curl gets the key through a pipe, or from the
 # kubelet's file.
 curl_api() {
+  # Only control plane nodes set ADMIN_CONF. A worker uses its kubelet's kubeconfig. The match below finds the server's URL.
   local file=${ADMIN_CONF:-/etc/kubernetes/kubelet.conf} text request
   [[ -f $file ]] && text=$(<"$file") && [[ $text =~ \ server:\ ([^[:space:]]+) ]] || return 1
   # The API server would indent its answers for the user agent `curl`.
@@ -30,6 +31,7 @@ api_get() {
 
 # patch_node NODE PATCH: applies a merge patch. If curl fails, kubectl repeats the request, but does not wait for an API server.
 patch_node() {
+  # FINAL_ERRORS is the pattern of errors that `kube` does not retry, and `.` matches them all.
   quick_request "/api/v1/nodes/$1?fieldManager=kubectl-patch" -X PATCH -H 'Content-Type: application/merge-patch+json' --data-raw "$2" >/dev/null ||
     FINAL_ERRORS=. kube patch node "$1" --type merge -p "$2"
 }

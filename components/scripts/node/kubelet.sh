@@ -11,6 +11,7 @@ KUBEADM_FLAGS_FILE=/var/lib/kubelet/kubeadm-flags.env
 # neither.
 write_kubelet_arguments() {
   local file=$KUBELET_ARGUMENTS_FILE
+  # KUBELET_ARGUMENTS has the user's arguments, and CLIENT_ENVIRONMENT the variables that `failover: fast` sets.
   [[ -n $KUBELET_ARGUMENTS$CLIENT_ENVIRONMENT ]] || is_ours "$file" || return 0
   keep_original "$file"
   write_if_changed "$file" 0644 "# Written by kubeadm-ha.
@@ -57,6 +58,7 @@ remove_old_kubelet_flag() {
 
 # announce_cri_socket: annotates the Node with containerd's socket, where kubeadm up to 1.33 reads it. 1.34 uses a file instead.
 announce_cri_socket() {
+  # The file shows that kubeadm 1.34 or later has set this node up, so the annotation is only missing after a rollback to an older version.
   [[ -f /var/lib/kubelet/instance-config.yaml ]] && older "${CLUSTER_VERSION:-$KUBERNETES_VERSION}" 1.34.0 || return 0
   run_logged kube annotate node "$HOST_NAME" --overwrite kubeadm.alpha.kubernetes.io/cri-socket=unix:///run/containerd/containerd.sock
 }

@@ -21,6 +21,7 @@ lease_moved() {
 # after a failure.
 renews_lease() {
   local seconds
+  # LEASE is `RENEWAL-TIME SECONDS`. The default duration is 40 s.
   [[ -n $2 ]] && seconds=$(as_number "${2#* }") || return 1
   wait_until $((seconds / 2 + (seconds < 40 ? 7 : 0))) "$1 to renew its lease" lease_moved "$1" "$2"
 }
@@ -75,5 +76,6 @@ can_end_pods() {
   local ready lease
   { ready=$(readiness_of "$1") && lease=$(lease_of "$1"); } ||
     die "the API does not say whether $1 runs, so it was not drained" "see that the API answers, then $RUN_AGAIN"
+  # The readiness Unknown means that Kubernetes has given the kubelet up, and an empty one that there is no Node.
   [[ $ready == True || $ready == False ]] && kubelet_runs "$1" "$lease" && wait_until 60 "$1 to be Ready" node_ready "$1"
 }

@@ -45,6 +45,7 @@ undo_kubelet_edits() {
   local file edited=()
   # An interrupted update has newer files than the baseline.
   [[ ! -d $FORMER_NODE_FILES ]] || return 0
+  # A node without its credentials has to join again, which writes these files anew.
   for file in "${KUBELET_CREDENTIALS[@]}"; do [[ -e $file ]] || return 0; done
   for file in "$KUBELET_CONFIG_FILE" "$KUBELET_ARGUMENTS_FILE"; do
     [[ ! -f $UPDATED_TEXTS$file ]] || cmp -s "$UPDATED_TEXTS$file" "$file" || edited+=("$file")
@@ -52,5 +53,6 @@ undo_kubelet_edits() {
   ((${#edited[@]} > 0)) || return 0
   note "undoing manual changes of ${edited[*]}"
   keep_node_files
+  # An empty DRAFT keeps write_file from adding the file to the new baseline, which kubelet_to_baseline does later.
   for file in "${edited[@]}"; do DRAFT='' write_file "$file" 0600 <"$UPDATED_TEXTS$file" || true; done
 }

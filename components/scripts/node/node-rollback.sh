@@ -18,8 +18,10 @@ keep_node_files() {
   local file
   rm -rf "$FORMER_NODE_FILES.new"
   install -d -m 0700 "$FORMER_NODE_FILES.new"
+  # The file must exist to get a copy, because a file without a copy never counts as changed.
   run_logged touch "$KUBELET_ARGUMENTS_FILE"
-  # A file without a copy never counts as changed. With an empty copy, containerd's first limit of open files does cause a restart.
+  # For the same reason, containerd's drop-in for the limit of open files is created empty if the limit is too low. Its first text then
+  # counts as a change, and restarts containerd.
   [[ -e $CONTAINERD_LIMITS ]] || allows_open_files || run_logged install -D -m 0644 /dev/null "$CONTAINERD_LIMITS"
   for file in $(node_files); do [[ ! -f $file ]] || run_logged cp -p "$file" "$FORMER_NODE_FILES.new"; done
   run_logged sync "$FORMER_NODE_FILES.new"/*

@@ -38,7 +38,8 @@ prove_kubelet() {
   local lease patience=180
   watch_services
   lease=$(own_lease)
-  # With `failover: fast`, the change must be taken back before Kubernetes evicts the node's pods.
+  # With `failover: fast`, which this variable in the kubelet's environment shows, the change must be taken back before Kubernetes evicts
+  # the node's pods. An upgrade, or an API that does not answer, keeps the long wait.
   if [[ $lease != unknown && ${UPGRADE:-no} == no ]] && grep -qs ^HTTP2_PING_TIMEOUT_SECONDS= "$KUBELET_ARGUMENTS_FILE"; then patience=15; fi
   services_stay_up "$1" || return 1
   # A new kubelet may restart all containers, as the kubelet 1.31 does. On a control plane node these include the API server.
@@ -53,6 +54,7 @@ has_kept_pods() {
   # Only a pod that the kubelet has ended has a reason. That may also be the pod's own deadline.
   ended=$(among own-pod uid "$(pick own-pod uid phase=Running <<<"$PODS_BEFORE")" <<<"$PODS_NOW" |
     pick own-pod 'name reason' phase=Failed reason!= reason!=DeadlineExceeded | sed -n 1p)
+  # In an emergency, nobody has moved the pods that the new kubelet rejects, so their end is no fault. The record of the turn says so.
   [[ -z $ended || $(read_turn "$HOST_NAME" 2>>"$LOG") == *'"emergency":true'* ]] || fault "the kubelet has ended a pod that ran before: $ended"
 }
 
@@ -64,6 +66,7 @@ prove_node() {
   has_no_pressure || return 1
   prove_room_and_pod || result=1
   services_stay_up "$STAYS_UP_SECONDS" && has_kept_pods && has_no_pressure && ((result == 0)) || return 1
+  # NODE_CONDITIONS only has a line for Ready if the node is not Ready. Without a pod network, it cannot become Ready.
   [[ $NODE_CONDITIONS != *Ready=* ]] || ! has_pod_network || becomes_ready
 }
 
@@ -82,6 +85,7 @@ has_pod_network() {
   [[ $(ls /etc/cni/net.d 2>>"$LOG") =~ \.(conf|json) ]]
 }
 
+# prove_room_and_pod: starts a test pod if the node has room. A full node only fails if the change has made it full.
 prove_room_and_pod() {
   local room
   # The kubelet would end one of the user's pods to make room for a static one.
@@ -140,14 +144,18 @@ start_new_pod() {
 
 # check_new_pod true|false: starts the test pod, and checks that an API server gets its logs. With `true`, it also checks the pod's network.
 check_new_pod() {
+  # NEW_POD_ADDRESS stays empty until the API shows a running test pod.
   local refusal
   start_new_pod limits "$1"
   wait_until 120 "a new pod" new_pod_runs_or_is_refused || true
+  # If a LimitRange refuses the pod's limits, a second pod leaves its resources to that LimitRange.
   if [[ -z $NEW_POD_ADDRESS && $(mirror_refusal) =~ $LIMIT_RANGE_REFUSES ]]; then
     start_new_pod defaults "$1"
     wait_until 60 "a new pod" new_pod_runs || true
   fi
   if [[ -z $NEW_POD_ADDRESS ]]; then
+    # If admission keeps the pod out of the API, a running process must do as the sign that it has started, and the other checks are
+    # skipped.
     refusal=$(mirror_refusal "$ADMISSION_REFUSES|failed calling webhook") && wait_until 120 "a new pod" new_pod_has_process ||
       fault "a new pod does not start: $(kubelet_error "$NODE_PROBE")" || return 1
     note "not checked: a new pod's network, and whether an API server reaches the kubelet: $refusal"
@@ -180,6 +188,7 @@ mirror_refusal() {
   # The kubelet writes a long error over several lines, and only the first has its level and the date.
   line=$(journalctl -u kubelet --since "@$WATCHED_SINCE" -n 2000 -o cat --no-pager 2>>"$LOG" |
     awk '{ printf "%s%s", /^[IWEF][0-9][0-9][0-9][0-9] / ? "\n" : " ", $0 }' | grep -E "Failed creating a mirror pod.*$NODE_PROBE-" | tail -n 1) || return 1
+  # The error is quoted in the kubelet's line, so its \n and \" are unescaped.
   line=${line//\\n/ }
   refusal_in "${line//\\\"/\"}" "${1:-}"
 }
@@ -194,6 +203,7 @@ pod_process() {
   [[ -n $1 ]] || return 0
   containers=$(ctr -n k8s.io containers ls -q "labels.\"io.kubernetes.pod.name\"==$1" 2>>"$LOG") || return 1
   tasks=$(ctr -n k8s.io tasks ls 2>>"$LOG") || return 1
+  # awk first reads the pod's containers, and then prints the process id of the first one that has a running task.
   awk 'NR == FNR { own[$1]; next } $1 in own && $3 == "RUNNING" { print $2; exit }' <(echo "$containers") - <<<"$tasks"
 }
 
@@ -207,6 +217,7 @@ probe_logs() {
 # refuses ADDRESS: succeeds if a connection is answered at all. A test pod listens on no port, so a refusal shows that packets get there and
 # back.
 refuses() {
+  # Port 9 is that of the discard protocol.
   ! is_silent "$1" 9
 }
 
@@ -245,6 +256,7 @@ bad_conditions() {
 
 # kubelet_error [ABOUT]: prints why the kubelet has ended, or else its last error. Errors that contain the text are preferred.
 kubelet_error() {
+  # klog begins an error with E and the date, as in E0104, and a fatal error with F.
   last_line kubelet "${1:+^E.*$1|}command failed|Failed to start |^panic|^F[0-9]{4} " '^E[0-9]{4} '
 }
 

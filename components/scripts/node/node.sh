@@ -54,10 +54,14 @@ joined_before() {
 # check that would keep requests away from such a server.
 UNREADY='orbidden|authorized|credentials|unable to handle|was refused|reset by|EOF|GOAWAY|handshake'
 
-# retry_api COMMAND...: repeats the command while it fails because an API server is not ready, for up to 20 s from its first failure.
+# retry_api COMMAND...: repeats the command while it fails because an API server is not ready, for up to 20 s from its first failure. A
+# starting API server refuses all requests until it has loaded its RBAC roles. Waiting for /readyz is not enough, because a server can
+# restart a moment later. The group system:masters needs no roles, but a credential with that group could never be revoked.
 retry_api() {
   local begin='' input='' said
+  # If the last argument is `-`, as in `-f -`, the standard input is kept for each attempt.
   [[ ${!#} != - ]] || input=$(cat)
+  # The command's output passes through, by way of descriptor 3, and `said` only gets its errors.
   until { said=$("$@" 2>&1 >&3 <<<"$input"); } 3>&1; do
     begin=${begin:-$SECONDS}
     # A caller may set FINAL_ERRORS to a pattern of errors that must not be retried.
@@ -103,8 +107,9 @@ remember_images() {
   LISTED_IMAGES=$(kubeadm_images) || LISTED_IMAGES=''
 }
 
-# reset_kubeadm: undoes a kubeadm run on this host without contacting the cluster. Without the administrator's kubeconfig
-# `kubeadm reset` removes no etcd member and does not wait for one.
+# reset_kubeadm: undoes a kubeadm run on this host without contacting the cluster. Without the administrator's kubeconfig `kubeadm reset`
+# removes no etcd member and does not wait for one. `within SECONDS LEFTOVER COMMAND` gives a part a time limit, and adds the text to
+# LEFTOVERS if the time runs out.
 reset_kubeadm() {
   stop_kubelet_in_time stop
   unmount_volumes

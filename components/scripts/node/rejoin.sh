@@ -7,6 +7,7 @@
 # rejoin_worker JOIN-CONFIGURATION: lets kubeadm write the kubelet's files and start the kubelet. kubeadm needs the join credential for
 # that.
 rejoin_worker() {
+  # write_file fails if the text is unchanged, which is no error.
   write_file "$KUBEADM_PKI/ca.crt" 0644 <"$PKI/ca.crt" || true
   write_if_changed "$STATE/kubeadm-join.yaml" 0600 "$1"
   # kubeadm refuses the name of a Node that is Ready, and this Node stays Ready for most of a minute after its kubelet has stopped.
@@ -26,8 +27,10 @@ replace_kubelet_in_place() {
   if has_downloads "$KUBELET_PACKAGES"; then install_downloads "$KUBELET_PACKAGES"; fi
   hold_packages kubelet kubectl
   write_kubelet_arguments
+  # A failed upgrade may have left systemd with a kept copy of the previous kubelet. That copy and the kept settings are given up here.
   run_installed_kubelet
   "$1" "$2"
+  # The baseline gets the new files, or the next update would take them for manual changes.
   keep_proved "$KUBELET_CONFIG_FILE" "$KUBELET_ARGUMENTS_FILE"
   forget_former_node
   end_work "$KUBELET_PACKAGES"

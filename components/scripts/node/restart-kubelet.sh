@@ -32,6 +32,7 @@ change_kubelet() {
   remember_pods
   "$3" || die "the node does not work with $1: $why"$'\n'"    nor with its previous settings, which it has back: $FAULT" \
     "see journalctl -u kubelet -u containerd on this host, then $RUN_AGAIN; the next nodes were not changed"
+  # The node works again, so it is uncordoned before the step ends.
   return_this_node
   die "the node does not work with $1: $why" "$2, then $RUN_AGAIN; this node has its previous settings back, and the next ones were not changed"
 }
@@ -43,12 +44,14 @@ remember_access() {
 
 # restart_with_new_access WHAT FIX: restarts the kubelet after a change of those files. The checks use the kubelet's own credential.
 restart_with_new_access() {
+  # `kube` takes its kubeconfig from ADMIN_CONF, also in the functions that this one calls.
   local ADMIN_CONF=$KUBELET_CONF
   note "restarting the kubelet with $1"
   change_kubelet "$1" "$2" restart_kubelet return_former_access
 }
 
 return_former_access() {
+  # An empty DRAFT keeps these files out of the step's baseline (lib/baseline.sh).
   DRAFT='' write_if_changed "$KUBELET_CONF" 0600 "$FORMER_KUBECONFIG"
   [[ -z $FORMER_CAS ]] || DRAFT='' write_if_changed "$KUBEADM_PKI/ca.crt" "$(stat -c %a "$KUBEADM_PKI/ca.crt")" "$FORMER_CAS"
 }

@@ -6,7 +6,8 @@ SIGNING_REQUESTS=/apis/certificates.k8s.io/v1/certificatesigningrequests
 SERVING_REQUESTS="$SIGNING_REQUESTS?fieldSelector=spec.signerName%3Dkubernetes.io/kubelet-serving"
 # This annotation says why a request was not approved (serving-approval.sh).
 OBJECTION_KEY=kubeadm-ha/not-approved
-# This jq filter selects the requests that nobody has answered. A kubelet gives up a request after 15 minutes, and makes another.
+# This jq filter selects the requests that nobody has answered, and for which a kubelet may still wait. A kubelet gives up a request after
+# 15 minutes, and makes another. 960 seconds are those 15 minutes and one more.
 STILL_WAITING='select((.status.conditions // []) == [] and now - (.metadata.creationTimestamp | fromdate) < 960)'
 
 # waiting_requests: prints a line of JSON for each request that nobody has answered.
@@ -16,7 +17,10 @@ waiting_requests() {
 
 # missing_certificate NODE: prints an addition for the error "the kubelet is not reached", if that kubelet still waits for its certificate.
 missing_certificate() {
+  # Without this setting, kubelets sign their serving certificates themselves, and request none. All nodes are taken to have this host's
+  # setting.
   grep -qs '^serverTLSBootstrap: true' "$KUBELET_CONFIG_FILE" || return 0
+  # jq describes the node's newest waiting request, and prints nothing if there is none.
   waiting_requests 2>>"$LOG" | jq -rs --arg user "system:node:$1" --arg key "$OBJECTION_KEY" '
     map(select(.spec.username == $user)) | max_by(.metadata.creationTimestamp) | values
     | "; its request for a serving certificate, \(.metadata.name), is not approved: \(.metadata.annotations[$key] // "no approver has answered")"' ||

@@ -9,6 +9,7 @@
 
 clean_node() {
   local ours=(/etc/kubernetes /var/lib/{kubelet,cni/results} /var/log/{pods,containers})
+  # USERS_ETCD exists if the user runs etcd, whose data may lie on this node.
   [[ -f $USERS_ETCD ]] || ours+=(/var/lib/etcd)
   ours+=("${NETWORK_FOLDERS[@]}")
   stop_kubelet_in_time disable --now
@@ -38,6 +39,7 @@ clean_node() {
 # would only kill it after 90 s.
 stop_kubelet_in_time() {
   within 20 '' attempt systemctl "$@" kubelet
+  # `within` sets TIMED_OUT. Its empty LEFTOVER means that running out of time is not worth a report.
   [[ $TIMED_OUT == no ]] || within 10 "the kubelet, which does not stop" kill_unit kubelet
 }
 
@@ -98,6 +100,7 @@ remove_cni_configuration() {
     [[ ! -e $folder/$file ]] || attempt mv -f "$folder/$file" "$folder/${file%.cilium_bak}"
     kept+=(! -name "${file%.cilium_bak}")
   done <"$originals"
+  # The marker file was written by the preparation, so a file that has changed since then is the pod network's.
   attempt find "$folder" -mindepth 1 -cnewer "$MARKER" "${kept[@]}" -delete
   # On an adopted node, the pod network is older than the preparation. Its files begin with a low number.
   if was_adopted; then attempt find "$folder" -maxdepth 1 -regex '.*/[01].-.*' -delete; fi

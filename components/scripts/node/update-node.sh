@@ -29,20 +29,25 @@ start_node() {
 return_unharmed_node() {
   # The load balancers' health checks show whether such a node still serves.
   open_served_ports
+  # The copies of the previous files only exist while a change is half done. RETURNED is the filter that uncordons the Node in the record of
+  # its turn.
   [[ -d $FORMER_NODE_FILES || -d ${FORMER_MANIFESTS:-} ]] || patch_turn "$HOST_NAME" "$RETURNED"
 }
 
 update_node() {
   local version
   version=$(kubelet_version)
+  # begin_upgrade sets UPGRADE if the kubelet's package changes, and GOES_BACK if it changes to an older minor version.
   UPGRADE=no GOES_BACK=no
   # Kubernetes requires that a node is drained before it gets another minor version.
   if changes_containerd || [[ ${version%.*} != "${KUBERNETES_VERSION%.*}" ]]; then
     drain_this_node
     close_served_ports
   fi
+  # FORMER_KUBELET_UNIT exists if a failed upgrade has left the previous kubelet running.
   if [[ $version != "$KUBERNETES_VERSION" || -f $FORMER_KUBELET_UNIT ]] || has_other_packages; then begin_upgrade "$version"; fi
   write_node_settings
+  # Nothing restarts unless a program or a file has changed, in this run or in an interrupted one.
   if [[ $UPGRADE == yes || $INTERRUPTED == yes ]] || changes_containerd ||
     differs_from_former "$KUBELET_CONFIG_FILE" "$KUBELET_ARGUMENTS_FILE" "$CONTAINERD_TOML" "$CONTAINERD_LIMITS"; then
     change_node
@@ -77,6 +82,7 @@ write_node_settings() {
   INTERRUPTED=no
   if [[ -d $FORMER_NODE_FILES ]]; then INTERRUPTED=yes; else keep_node_files; fi
   write_kubelet_arguments
+  # limit_open_files succeeds if it has changed containerd's drop-in.
   if limit_open_files || [[ $INTERRUPTED == yes ]]; then run_logged systemctl daemon-reload; fi
   # This file belongs to the baseline of the preparation (lib/baseline.sh), and not to the update's.
   [[ ! -f $WANTED_CONTAINERD_TOML ]] || DRAFT='' write_if_changed "$CONTAINERD_TOML" 0644 "$(<"$WANTED_CONTAINERD_TOML")"
@@ -85,6 +91,7 @@ write_node_settings() {
     # Our own steps do the work of the skipped phases. kubeadm's preflight would create a Job, and newer releases have a phase that replaces
     # CoreDNS.
     if [[ $(kubeadm upgrade node --help) == *$'\naddon '* ]]; then skipped+=,addon; fi
+    # CLIENT_ENVIRONMENT is only set with `failover: fast`. The kubelet's server is then noted, and put back after kubeadm.
     [[ -z $CLIENT_ENVIRONMENT ]] || server=$(server_in "$KUBELET_CONF")
     run_logged kubeadm upgrade node --skip-phases="$skipped" "${patches[@]}"
     # kubeadm points a control plane node's kubelet at its own API server, which a kubelet of another version may restart.
@@ -101,6 +108,7 @@ write_node_settings() {
 # change_node: restarts the services with the new settings, and takes the change back if the node fails its smoke test.
 change_node() {
   local advice="kubernetes.kubelet, kubernetes.kubeletArguments or containerd.settings" what="the new settings"
+  # undo_update sets IS_SET_BACK when the node has its previous files back. change_kubelet then calls restart_node a second time.
   WITH_CONTAINERD=no IS_SET_BACK=no
   if [[ -f $WANTED_CONTAINERD_TOML ]] || changes_containerd || differs_from_former "$CONTAINERD_TOML" "$CONTAINERD_LIMITS"; then
     WITH_CONTAINERD=yes
@@ -127,8 +135,12 @@ restart_node() {
   [[ $IS_SET_BACK == no ]] || end_work "$FORMER_NODE_FILES"
 }
 
+# restart_and_prove: restarts the services, and runs the smoke test. If the kubelet refuses its checkpoints, it deletes them and tries
+# again.
 restart_and_prove() {
+  # The new package of containerd is installed here, unless the update is being undone.
   [[ $IS_SET_BACK == yes ]] || ! changes_containerd || use_containerd new || return 1
+  # An older kubelet cannot read the checkpoints of a later minor version.
   [[ $GOES_BACK == no ]] || delete_checkpoints /var/lib/kubelet/*_state
   if restart_services && prove_node; then return; fi
   [[ $FAULT =~ $CHECKPOINT_ERROR ]] || return 1
@@ -144,6 +156,7 @@ restart_and_prove() {
 }
 
 restart_services() {
+  # The smoke test only quotes errors that are logged from now on.
   printf -v WATCHED_SINCE '%(%s)T' -1
   if [[ $WITH_CONTAINERD == yes ]]; then
     restart_containerd
@@ -151,7 +164,8 @@ restart_services() {
     wait_until 30 containerd has_cri || fault "containerd does not serve the kubelet: $(containerd_error)" || return 1
     wait_until 120 "containerd to load its containers" has_loaded_containers || true
   fi
-  # The kubelet may still renew its Lease at the default pace, while the controller managers already have the short timers.
+  # With `failover: fast`, the node must not look dead during the restart. The kubelet may still renew its Lease at the default pace, while
+  # the controller managers already have the short timers.
   [[ -z $CLIENT_ENVIRONMENT ]] || renew_own_lease
   restart_kubelet "$TEST_POD_SECONDS"
 }

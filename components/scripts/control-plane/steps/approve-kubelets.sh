@@ -10,6 +10,7 @@ export WITHOUT_LOCK=yes
 main() {
   # systemd ends this step at each shutdown, which is no failure.
   trap 'exit 0' TERM
+  # The step ends after an hour, and its timer starts it again.
   while ((SECONDS < 3600)); do
     # Before the cluster exists, and while its API is unavailable, there is nothing to do.
     watch_requests 2>>"$LOG" | answer_requests || true
@@ -17,7 +18,8 @@ main() {
   done
 }
 
-# watch_requests: prints the waiting requests, and for half a minute each new one.
+# watch_requests: prints the waiting requests, and for half a minute each new one. A watch begins with an event ADDED for each object that
+# exists. STILL_WAITING is a jq filter that drops the answered requests (node/serving-requests.sh).
 watch_requests() {
   curl_api "$SERVING_REQUESTS&watch=true&timeoutSeconds=30" -N --connect-timeout 3 -m 40 |
     TZ=UTC jq -c --unbuffered "select(.type == \"ADDED\").object | $STILL_WAITING"

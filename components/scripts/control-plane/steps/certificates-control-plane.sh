@@ -13,11 +13,15 @@
 
 main() {
   local encryption
+  # FILES is a JSON object with the text for each file name. One of the files may be the configuration that encrypts Secrets.
   encryption=$(jq -r --arg name "$ENCRYPTION_FILE" '.[$name] // ""' <<<"$FILES")
+  # The three refusals catch a Pulumi state that is older than the cluster, before any key is overwritten.
   refuse_other_encryption_key "$encryption"
   refuse_replaced_etcd_ca "$ETCD_CA_CERTIFICATE"
   refuse_dropped_keys "$DROPPED_KEYS" "$CA_CERTIFICATE" "$FRONT_PROXY_CA_CERTIFICATE" "$ETCD_CA_CERTIFICATE" "$SERVICE_ACCOUNT_PUBLIC_KEY"
+  # A running API server may at first only read with a new encryption key (encryption.sh).
   encryption=${encryption:+$(encryption_for_this_host "$encryption")}
+  # ETCD_ENDPOINTS is only given for an etcd that the user runs. The new credential is tried there before it replaces the present one.
   [[ -z $ETCD_ENDPOINTS ]] || try_etcd_access "$ETCD_CA_CERTIFICATE" "$ETCD_CLIENT_CERTIFICATE" "$ETCD_CLIENT_KEY"
   install -d -m 0700 "$PKI" "$PKI/etcd"
   write_cluster_ca "$CA_CERTIFICATE"
@@ -39,10 +43,12 @@ main() {
   [[ -z $encryption ]] || DRAFT='' write_if_changed "$WANTED_FILES/$ENCRYPTION_FILE" 0600 "$encryption"
   wait_for_clock "$PKI/ca.crt"
   wait_for_clock "$PKI/etcd/client.crt"
+  # The key of etcd's CA is only given for stacked etcd. With any other etcd, a running API server gets the new client files at once.
   [[ -n $ETCD_CA_KEY ]] || use_etcd_access
 }
 
-# write_replacement_files: writes or removes the files that only exist while the cluster's CA is rotated.
+# write_replacement_files: writes or removes the files that only exist while the cluster's CA is rotated. CA_CERTIFICATE then has two
+# certificates, and signer.crt gets the first, whose CA signs. NEXT_CA has the new CA for as long as the old one still signs.
 write_replacement_files() {
   local signer=''
   if (($(grep -c 'BEGIN CERTIFICATE' <<<"$CA_CERTIFICATE") > 1)); then signer=$(openssl x509 <<<"$CA_CERTIFICATE"); fi

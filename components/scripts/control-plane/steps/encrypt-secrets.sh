@@ -9,6 +9,7 @@ main() {
   secrets=$(kube get secrets --all-namespaces --no-headers)
   [[ -n $secrets ]] || return 0
   note "encrypting $(wc -l <<<"$secrets") Secrets"
+  # Each row, which begins with the namespace and the name, becomes an object that only identifies its Secret.
   secrets=$(jq -Rc '[splits(" +")] | {apiVersion: "v1", kind: "Secret", metadata: {namespace: .[0], name: .[1]}}' <<<"$secrets")
   if errors=$(kube patch --type merge -p '{}' -o name -f - <<<"$secrets" 2>&1 >/dev/null); then return; fi
   # A Secret may have been deleted meanwhile.

@@ -1,18 +1,22 @@
-# Lets this node's API server write Secrets with the generated key (encryption.sh). The step runs on one control plane node after the other,
-# once all API servers can read with that key.
+# Lets this node's API server encrypt the Secrets that it writes. The step runs on one control plane node after the other, once all API
+# servers can read with the generated key. Until now, the encryption configuration has had the provider `identity` in front of that key, so
+# the server has written plain text. The step deletes that line, which it finds by the comment in ONLY_READING (encryption.sh).
+# The configuration, ENCRYPTION_FILE, exists twice: the wanted text is in WANTED_FILES, and the API server reads the copy in USED_FILES.
 # Uses cluster/cluster.sh (other_control_planes, require_api_server).
 # Uses control-plane/static-pod-rollback.sh (failing_static_pod, wait_for_static_pods).
 # Uses control-plane/static-pods.sh (end_containers, without_kubelet), lib/files.sh (write_if_changed), lib/lib.sh (die, note).
 # Uses node/update-node.sh (return_unharmed_node).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${ETCD_TOPOLOGY:?}"
 
+# If the step fails, `die` calls this function, which uncordons the node.
 # shellcheck disable=SC2034 # die reads it.
 AFTER_FAILURE=return_unharmed_node
 
 main() {
   local others
+  # If neither copy has the line, this server encrypts already.
   grep -qsF "$ONLY_READING" {"$WANTED_FILES","$USED_FILES"}/"$ENCRYPTION_FILE" || return 0
-  # A host whose Node was deleted has had no update, and is about to join again.
+  # A host whose Node was deleted has had no update, so its API server does not use the file, and needs no restart before it joins again.
   if ! grep -qsF "$ENCRYPTION_FILE" "$MANIFESTS/kube-apiserver.yaml"; then
     allow_writing
     return
@@ -20,6 +24,7 @@ main() {
   others=$(other_control_planes)
   [[ -z $others ]] || require_api_server "$others"
   note "restarting the API server, which now encrypts Secrets"
+  # The kubelet is stopped meanwhile, or it could start the API server again before the file has changed.
   without_kubelet end_api_server_and_allow_writing
   wait_for_static_pods || die "$(failing_static_pod) does not work after the API server's restart" \
     "see /var/log/pods on this host, then $RUN_AGAIN; the next control planes were not changed"
@@ -31,7 +36,7 @@ end_api_server_and_allow_writing() {
   allow_writing
 }
 
-# allow_writing: removes the provider that only reads from both copies of the configuration.
+# allow_writing: deletes the line with the provider `identity`, in both copies of the configuration.
 allow_writing() {
   local text file
   text=$(grep -vF "$ONLY_READING" "$WANTED_FILES/$ENCRYPTION_FILE")

@@ -15,6 +15,7 @@ KUBEADM_ENDED=$STATE/kubeadm-init-ended
 # The version of the kubeadm that has created the cluster's roles in this run. It goes into the cluster's record, so that the first update
 # does not create the roles again (update_kubeadm_rbac).
 RBAC_VERSION=''
+# Part of the fix if the endpoint does not answer, and the user's static pods, such as kube-vip, may be what serves it.
 OF_USER_PODS="if staticPods serve the endpoint, see their output in /var/log/pods on this host, and correct them"
 
 main() {
@@ -27,6 +28,7 @@ main() {
   [[ $BALANCER == existing ]] || wait_until 60 "the load balancer" tcp_open "${ENDPOINT%:*}" "${ENDPOINT##*:}" ||
     die "the load balancer at $ENDPOINT does not accept connections from this host" \
       "check that $ENDPOINT leads to the load balancer and that no firewall is in between"
+  # If anything answers at the endpoint, the only way on is to continue an initialization that was interrupted on this host.
   if endpoint_answers --insecure; then
     endpoint_answers --cacert "$PKI/ca.crt" ||
       die "something that is not this cluster answers at $ENDPOINT; nothing was changed" "choose another endpoint for this stack"
@@ -93,6 +95,8 @@ initialize_cluster() {
   # host would come back with a second cluster.
   run_logged systemctl disable --no-reload kubelet
   note "kubeadm init"
+  # `helpers` are functions that wrap the command: each runs the rest of its arguments. with_early_rights lets a pod such as kube-vip use
+  # the API during `kubeadm init`. HAIRPIN is the advice that a host must reach itself through the load balancer (cluster.sh).
   local advice='' helpers=(with_one_reconnection)
   if [[ $BALANCER == existing ]]; then advice="if it got no answer from $ENDPOINT: $HAIRPIN"; fi
   if has_user_pods; then advice="if it got no answer from $ENDPOINT: $OF_USER_PODS" helpers=(with_early_rights "${helpers[@]}"); fi
@@ -119,10 +123,12 @@ create_etcd_data() {
   local unit=kubeadm-ha-create-etcd url=https://$ADDRESS:2380
   # An interrupted run may have left the unit running.
   systemctl stop "$unit" 2>>"$LOG" || true
+  # With the type `notify`, systemd-run returns when etcd is ready, and so has written its data. No client can reach its private network.
   run_logged systemd-run --collect --unit="$unit" --service-type=notify --property=PrivateNetwork=yes --property=RuntimeMaxSec=60 \
     "$LIBRARY/etcd" --data-dir="$ETCD_DATA" --name="$HOST_NAME" --initial-advertise-peer-urls="$url" --initial-cluster="$HOST_NAME=$url" \
     --heartbeat-interval=10 --election-timeout=100
   run_logged systemctl stop "$unit"
+  # This marker says that the data belong to a member that has joined.
   : >"$COMPLETE_DATA"
 }
 
@@ -136,6 +142,7 @@ complete_cluster() {
   install_user_pods
   wait_until 180 "the API through the load balancer" api_answers "$ENDPOINT" /readyz ||
     die "the API server runs but does not answer through the load balancer at $ENDPOINT" "$advice"
+  # This deletes the role binding that with_early_rights has created.
   end_early_rights
   # kubeadm creates a bootstrap token whatever its configuration says; joins here do not need one.
   run_logged kube -n kube-system delete secrets --field-selector type=bootstrap.kubernetes.io/token --ignore-not-found

@@ -14,6 +14,7 @@
 # This directory has the manifest in `former/` and in `new/` until the new manifest works.
 INTERMEDIATE=$STATE/intermediate-etcd
 
+# If the step fails, `die` calls this function, which uncordons the node.
 # shellcheck disable=SC2034 # die reads it.
 AFTER_FAILURE=return_unharmed_node
 
@@ -37,6 +38,7 @@ main() {
     return
   fi
   wait_for_static_pods || return_to_former_etcd
+  # The baseline gets the new manifest, or a later update would take it for a manual change.
   keep_proved "$MANIFESTS/etcd.yaml"
   end_work "$INTERMEDIATE"
 }
@@ -56,8 +58,10 @@ replace_etcd_image() {
   if [[ -n $others ]]; then
     require_api_server "$others"
     find_stacked_etcd "$ADDRESS"
+    # This waits until etcd can do without the member, and hands its leadership over (etcd/etcdctl.sh).
     release_member can_restart
   fi
+  # This deletes the copies that an interrupted run may have left.
   end_work "$INTERMEDIATE"
   for name in former new; do
     install -d -m 0700 "$INTERMEDIATE/$name"

@@ -3,11 +3,13 @@
 # Uses keys/key-files.sh (trusting), lib/commands.sh (error_lines), lib/lib.sh (die, note).
 : "${HOST_NAME:?}" "${PERSON:?}" "${PERSON_GROUPS?}" "${VALID_SECONDS:?}" "${KUBEADM_CONFIG:?}"
 
+# The step changes nothing on the host, so it need not wait for the host's lock.
 export WITHOUT_LOCK=yes
 
 main() {
   local said
   [[ -f $PKI/ca.key ]] || die "this host does not have the cluster's CA yet" "run \`pulumi up\`"
+  # The kubeconfig goes to standard output, by way of descriptor 3, and `said` only gets the errors.
   { said=$(issue 2>&1 >&3); } 3>&1 || die "kubeadm issues no certificate: $(error_lines <<<"$said")" "check kubeadm on this host"
   note "issued a certificate for the user $PERSON with the groups ${PERSON_GROUPS:-(none)}, valid for $VALID_SECONDS s"
 }
@@ -17,6 +19,7 @@ main() {
 issue() {
   local folder=$PKI
   if [[ -f $NEXT_CA/ca.key ]]; then folder=$NEXT_CA; fi
+  # The configuration gets a line `certificatesDir`, which tells kubeadm where the CA is. `trusting` puts our CAs into the kubeconfig.
   kubeadm kubeconfig user "--client-name=$PERSON" "--org=$PERSON_GROUPS" "--validity-period=${VALID_SECONDS}s" --config /dev/stdin \
     <<<"${KUBEADM_CONFIG/kind: ClusterConfiguration/kind: ClusterConfiguration$'\n'certificatesDir: $folder}" | trusting "$PKI/ca.crt"
 }

@@ -13,17 +13,20 @@
 # the cluster's lock from working on this host.
 export WITHOUT_LOCK=yes
 HOLDER="the renewal of certificates by the timer on $HOST_NAME"
+# This becomes `unfinished` if the lock's previous holder has not finished its work.
 UNFINISHED=''
 
 main() {
   [[ -f /etc/kubernetes/admin.conf ]] || return 0
   await_synchronized_clock
   is_due_within 30 || [[ -n $(stale_components) ]] || return 0
-  # The next attempt is in a week, so a certificate that ends before that cannot wait.
+  # The step waits up to 15 minutes for the lock. The next attempt is in a week, so a certificate that ends within eight days is renewed
+  # even without the lock.
   if ! wait_until 900 "the cluster's lock" may_renew && ! is_due_within 8; then
     note "another operation is under way, or has left a control plane down; the certificates are renewed next week"
     return
   fi
+  # If the step fails from here on, `die` gives the cluster's lock up. take_lock takes the host's lock.
   # shellcheck disable=SC2034 # die reads it.
   AFTER_FAILURE=unlock
   take_lock
@@ -45,12 +48,15 @@ is_due_within() {
 # holder.
 may_renew() {
   local former
+  # The lock is taken for 300 s. LOCK_STATE becomes `taken`, `held` by somebody else, or `unavailable`. `former` is the holder of the Lease
+  # that was there before, which an operation only leaves behind if it has not finished.
   IFS=$'\t' read -r LOCK_STATE former _ <<<"$(take_cluster_lock "$HOLDER" 300)"
   [[ $LOCK_STATE != taken || ${former:-$HOLDER} == "$HOLDER" ]] || UNFINISHED=unfinished
   if [[ $LOCK_STATE == taken && -n $UNFINISHED ]] && ! others_serve; then
     unlock
     LOCK_STATE=held
   fi
+  # If the lock is held, this pauses and fails, so that wait_until tries again.
   [[ $LOCK_STATE != held ]] || { sleep 10 && false; }
 }
 

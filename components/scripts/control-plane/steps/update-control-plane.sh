@@ -24,6 +24,7 @@
 : "${CONTAINERD_PACKAGE:?}" "${OPEN_FILES:?}" "${VERIFY_KUBELETS:=}" "${PROFILE:=}" "${PATCHES:=}" "${OWN_CONFIG:=}" "${KEYS_STAGE:=}"
 : "${ROLLBACK:=}" "${SERVED_PORTS:=}" "${CLIENT_ENVIRONMENT:=}" "${FAILOVER_SERVER:=}"
 
+# If the step fails, `die` calls this function, which uncordons the node unless its change is half done.
 # shellcheck disable=SC2034 # die reads it.
 AFTER_FAILURE=return_unharmed_node
 
@@ -37,9 +38,11 @@ main() {
 
 update_control_plane() {
   local version limit
-  # A run gives this step once more to turn the verification of kubelets on. If SETTINGS_FILE exists, that was interrupted, and must go on.
+  # At its end, a run repeats this step with VERIFY_KUBELETS=now, to make the API server verify the kubelets' certificates. If the server
+  # does that already, nothing is left to do, unless SETTINGS_FILE shows that an update was interrupted.
   if [[ $VERIFY_KUBELETS == now && ! -f $SETTINGS_FILE ]] && verifies_kubelets "$MANIFESTS"; then
     note "the API server verifies kubelets already"
+    # Without BASELINE, the step keeps the last update's record for `kubeadm-ha drift`, and does not replace it with an empty one.
     unset BASELINE
     return
   fi
@@ -47,6 +50,7 @@ update_control_plane() {
   [[ $IS_MEMBER == yes ]] || return 0
   render_manifests
   update_kubeadm_rbac
+  # KEYS_STAGE is only given once the cluster's keys have been changed.
   if [[ -n $KEYS_STAGE ]]; then
     follow_keys
   elif [[ -d $BASELINES/update ]]; then
@@ -56,8 +60,8 @@ update_control_plane() {
   add_certificate_names "$SETTINGS_FILE"
   remove_former_kubeconfig
   [[ -z $KUBECONFIG_USER ]] || login_user_kubeconfig
-  # An upgrade renews all certificates, as kubeadm's own does. kubeadm gets the settings as a file, because its ConfigMap does not
-  # have a changed validity yet.
+  # Certificates that end before `limit` are renewed. An upgrade renews all, as kubeadm's own does: 1e12 seconds is later than any end.
+  # kubeadm gets the settings as a file, because its ConfigMap does not have a changed validity yet.
   version=$(kubelet_version)
   if [[ $version == "$KUBERNETES_VERSION" ]]; then limit=$(date -d "$CERTIFICATES_UNTIL" +%s); fi
   renew_certificates "${limit:-1e12}" --config "$SETTINGS_FILE"
@@ -67,6 +71,8 @@ update_control_plane() {
   # Nodes that join later read the settings from kubeadm's ConfigMap.
   upload_config kubeadm
   if [[ $version != "$KUBERNETES_VERSION" ]]; then
+    # The new kubelet must not reach an older API server, so it gets this node's own. With `failover: fast`, it gets the server that was
+    # chosen for this update instead.
     use_own_api_server
     return_to_chosen_server kubelet
   fi
@@ -96,15 +102,18 @@ update_static_pods() {
   done
   run_logged cp -a "$WANTED_FILES" "$RENDERED/files"
   if ((${#changed[@]} > 0)); then
+    # `server` is empty without `failover: fast`. If the controller manager is to use another server, it must restart too.
     server=$(server_for_update)
     [[ -z $server || " ${changed[*]} " == *" kube-controller-manager "* ]] || uses_server controller-manager "$server" ||
       changed+=(kube-controller-manager)
+    # This notes what works before the change, so that the smoke test demands no more afterwards.
     remember_control_plane
     prepare_restart "${changed[@]}"
     note "restarting with new settings: ${changed[*]}"
     keep_former_manifests "${changed[@]}"
     without_kubelet replace_and_redirect "$server" "${changed[@]}"
     RESTARTED=("${changed[@]}")
+    # These markers have asked for the restart, because etcd's CA or the cluster's keys have changed.
     end_work "$NEW_ETCD_CA" "$NEW_KEYS"
   else
     install_files "$WANTED_FILES"
@@ -114,6 +123,7 @@ update_static_pods() {
   prove_control_plane || return_to_former_manifests "${FAILED:?}" "$FAULT"
   keep_proved_manifests
   end_work "$FORMER_MANIFESTS"
+  # After a rotation of the CA, the controller manager no longer needs a separate file with the signing CA.
   [[ -f $PKI/signer.crt ]] || rm -f "$SIGNER_CERTIFICATE"
 }
 
@@ -141,6 +151,7 @@ prepare_restart() {
   require_api_server "$others"
   if [[ " $* " == *" etcd "* ]]; then
     find_stacked_etcd "$ADDRESS"
+    # This waits until etcd can do without the member, and hands its leadership over (etcd/etcdctl.sh).
     release_member can_restart
   fi
 }

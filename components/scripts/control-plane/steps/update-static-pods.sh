@@ -7,6 +7,7 @@
 # Uses node/update-node.sh (return_unharmed_node).
 : "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${ENDPOINT:?}" "${PODS?}"
 
+# If the step fails, `die` calls this function, which uncordons the node.
 # shellcheck disable=SC2034 # die reads it.
 AFTER_FAILURE=return_unharmed_node
 
@@ -24,7 +25,8 @@ main() {
   changed=$(changed_user_pods)
   [[ -z $changed ]] || keep_former_pods "$changed"
   install_user_pods
-  # The smoke test also runs after an interrupted run, which has replaced the pods and not seen them work.
+  # keep_former_pods has copied the previous files into FORMER_PODS. The copies also exist after an interrupted run, which has replaced the
+  # pods and not seen them work, so the smoke test runs then too. If the test fails, it sets FAULT to the reason.
   [[ -d $FORMER_PODS ]] || return 0
   user_pods_work "$(<"$FORMER_PODS/names")" || undo "$FAULT"
   endpoint_still_answers || undo "the API does not answer at $ENDPOINT with the new static pods"
@@ -44,6 +46,7 @@ user_pods_to_baseline() {
   while read -r _ path mode secrecy text; do
     sum=$(base64 -d <<<"$text" | sha256sum)
     to_baseline wanted_file "$path" "${mode#0} root:root ${sum%% *}"
+    # The text is kept so that `drift` can show a difference, which it must not do for a secret.
     [[ $secrecy == secret ]] || text_to_baseline "$path" < <(base64 -d <<<"$text")
   done < <(wanted_pod_files)
 }

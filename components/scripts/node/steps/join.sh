@@ -26,7 +26,9 @@ main() {
   if is_member; then
     note "already a member"
     [[ $ROLE == worker ]] || mark_control_plane
+    # After a restore, the Node may have another pod range than this host uses.
     follow_pod_range
+    # A join that was interrupted near its end has not recorded its files yet.
     joined_before || save_joined_node
   else
     # Without the API, kubeadm would wait without a message.
@@ -34,6 +36,7 @@ main() {
     join_cluster $SECONDS
     save_joined_node
   fi
+  # This marker says that etcd's data on this host belong to a member that has joined.
   [[ $ETCD_TOPOLOGY != stacked || $ROLE == worker ]] || : >"$COMPLETE_DATA"
   mark_done "$JOINED_FILE" "$CLUSTER_ID"
   rm -f "$JOIN_CONF"
@@ -48,6 +51,7 @@ main() {
 # worker that has joined later. That worker's kubelet is newer than the API servers, so kubeadm would refuse it, and its update needs a
 # Node.
 rejoin_with_wanted_kubelet() {
+  # This only concerns a member that has the join credential, and for which the preparation has downloaded another kubelet.
   is_set_up && joined_before && [[ -f $JOIN_CONF ]] && has_downloads "$KUBELET_PACKAGES" || return 0
   [[ $(own_node_uid 2>&1 || true) == *NotFound* ]] || return 0
   note "joining again in place, with the wanted kubelet"
@@ -86,10 +90,13 @@ is_member() {
   is_set_up || return 1
   reach_api 30 /healthz
   if answer=$(own_node_uid 2>&1); then
+    # The Node exists. Only a control plane node whose join was interrupted can still be incomplete.
     joined_before || [[ $ROLE == worker ]] || is_complete_control_plane
   elif joined_before && [[ $answer != *NotFound* ]] && ! { [[ $ROLE == worker ]] && kubelet_certificate_expired; }; then
+    # The request has failed for another reason than a missing Node or a worker's expired credential.
     die "this host is a member, but its kubelet's credential does not get its Node: ${answer%%$'\n'*}" "$(repair_advice "$HOST_NAME")"
   else
+    # The Node is gone, the worker's credential has expired, or the host has never completed a join.
     return 1
   fi
 }
@@ -133,10 +140,12 @@ join_cluster() {
   note "kubeadm join"
   if said=$(kubeadm_join 2>&1); then
     note "kubeadm join has ended"
+  # UNREADY matches the errors of an API server that is starting or stopping (node.sh).
   elif ((SECONDS - $(as_number "$1") < 60)) && [[ $said =~ $UNREADY|refused|'"Ready" already exists' ]]; then
     sleep 1
     join_cluster "$1"
   else
+    # kubeadm_join has already written a whole error message, which the trap would follow with a second one.
     trap - ERR
     printf '%s\n' "$said" >&2
     exit 1

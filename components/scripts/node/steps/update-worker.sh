@@ -7,14 +7,18 @@
 : "${PROFILE:=}" "${PATCHES:=}" "${KEYS_STAGE:=}" "${NEW_TOKENS:=}" "${CLUSTER_VERSION:=}" "${SERVED_PORTS:=}"
 : "${CLIENT_ENVIRONMENT:=}"
 
+# If the step fails, `die` calls this function, which uncordons the node unless its change is half done.
 # shellcheck disable=SC2034 # die reads it.
 AFTER_FAILURE=return_unharmed_node
 
 main() {
   undo_kubelet_edits
+  # This hardens the node's files, or undoes that, as PROFILE says.
   follow_profile
   start_node
   require_own_node
+  # KEYS_STAGE counts the changes of the cluster's keys, and is empty before the first. With NEW_TOKENS, the kubelet restarts once for this
+  # stage, so that its pods get tokens of the new key.
   [[ -z $KEYS_STAGE ]] || follow_kubelet_keys "${NEW_TOKENS:+$KEYS_STAGE}"
   write_patches "$PATCHES"
   update_node
