@@ -4,19 +4,23 @@
 # Uses lib/records.sh (pick), lib/versions.sh (minor_of), network/cilium.sh (cilium_daemon).
 # Uses network/pod-networks.sh (is_left_to_user, network_daemons), node/node.sh (kube).
 
+# check_network: runs these checks. NETWORK_PLUGIN is the stack file's choice. With `manifest`, `chart` or `none`, kubeadm-ha does not know
+# which files the network has.
 check_network() {
   refuse_other_networks
   [[ $NETWORK_PLUGIN != cilium ]] || check_cilium
   [[ $NETWORK_PLUGIN =~ ^(manifest|chart|none)$ ]] || refuse_unknown_network
 }
 
-# refuse_other_networks: ends the step if a network of OTHER_NETWORKS is installed. If the stack file has no pod network, a network that
-# lacks our annotation was installed by the user, and may stay.
+# refuse_other_networks: ends the step if a network of OTHER_NETWORKS is installed. That list has the known networks that the stack file has
+# not chosen, each with its DaemonSet and the advice for its removal.
 refuse_other_networks() {
   local name namespace daemon removal found
   while read -r name namespace daemon removal; do
     found=$(kube -n "$namespace" get daemonset "$daemon" --ignore-not-found -o 'jsonpath={.metadata.name} {.spec.template.metadata.annotations}')
+    # If the stack file has no pod network, only a network with our annotation is refused. The user has installed any other.
     [[ -n $found && ($NETWORK_PLUGIN != none || $found == *kubeadm-ha/configuration*) ]] || continue
+    # For some networks, kubeadm-ha always leaves the user's own installation alone (network/pod-networks.sh).
     ! is_left_to_user "$namespace/$daemon" || continue
     [[ $NETWORK_PLUGIN != none ]] || ! network_came_with_cluster || continue
     refuse_network "$name is the cluster's pod network, and the stack file has another one, or none" "$name" "$removal"

@@ -11,6 +11,7 @@ POD_SECURITY_HELP="make the pods meet the Pod Security Standard restricted, or g
 # configuration.
 check_pod_security() {
   local recorded problems=''
+  # EXEMPT_NAMESPACES is only given with the hardened profile. `ignored` asks the setting kubernetes.ignorePreflightErrors.
   if [[ -z $EXEMPT_NAMESPACES ]] || ignored PodSecurity; then return; fi
   recorded=$(recorded_settings)
   [[ $recorded != *"$USED_FILES/hardened-admission.yaml"* ]] || return 0
@@ -39,13 +40,15 @@ find_refused_pods() {
   done
 }
 
-# add_refused_pods NAMESPACE: labels the namespace in a dry run, and adds each warning of the API to `problems`. A warning names one pod for
-# all that fail for the same reasons.
+# add_refused_pods NAMESPACE: labels the namespace in a dry run, and adds each warning of the API to `problems`. With the dry run,
+# kubeadm-ha needs no copy of the Pod Security Standards. A warning names one pod for all that fail for the same reasons.
 add_refused_pods() {
   local said line labels=("$ENFORCING_LABEL=restricted")
-  # The API server looks at the pods only if the labels change what it enforces. It takes a version that does not exist yet for the newest.
+  # ONLY_POD_SECURITY marks the check after a restore, when the level is enforced already. The API server looks at the pods only if the
+  # labels change what it enforces, so that check also names a version. The server takes a version that does not exist yet for the newest.
   [[ -z $ONLY_POD_SECURITY ]] || labels+=("$ENFORCING_LABEL-version=v1.999" --overwrite)
   if ! said=$(kube label namespace "$1" --dry-run=server "${labels[@]}" 2>&1); then
+    # A namespace that was deleted meanwhile is no error. Any other failure is a warning after a restore, and otherwise ends the step.
     if [[ -n $ONLY_POD_SECURITY && $said != *NotFound* ]]; then
       not_checked "the pods of the namespace $1: $(tail -n 1 <<<"$said")" \
         "\`kubectl label namespace $1 --dry-run=server ${labels[*]}\` names those that Pod Security refuses"

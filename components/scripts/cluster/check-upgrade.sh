@@ -6,11 +6,12 @@
 # Uses lib/lib.sh (as_number, die, not_checked, note), lib/records.sh (among, index_by_name, pick).
 # Uses lib/versions.sh (later_minor, lowest_etcd_before, minor_of, older), node/node.sh (api_answers, kube, kubeadm_images, node_versions).
 
-# check_upgrade: ends the step if the cluster cannot be upgraded to KUBERNETES_VERSION. MEMBERS must be as the stack file has them.
+# check_upgrade: ends the step if the cluster cannot be upgraded to KUBERNETES_VERSION. MEMBERS must list the hosts as the stack file has
+# them (lib/members.sh), where a host in maintenance has the identity `-`. So `identity!=-` selects the hosts that the run works on.
 check_upgrade() {
   local recorded kubelets lowest minor problems
   recorded=$(recorded_version)
-  # The preflights only know the kubelets, which an upgrade changes last.
+  # A rollback is recognized by kubeadm's ConfigMap, because the preflights only know the kubelets, which an upgrade changes last.
   if later_minor "$recorded" "$KUBERNETES_VERSION"; then
     begin_rollback "$recorded"
     return
@@ -20,8 +21,8 @@ check_upgrade() {
     return
   fi
   kubelets=$(kubelet_versions)
-  # An interrupted upgrade goes on without checks, because an unhealthy node may be waiting for it. This host knows of such an upgrade,
-  # because an upgrade changes this host first.
+  # Nothing is left to check if all control plane nodes' kubelets have the version. An interrupted upgrade goes on without checks too,
+  # because an unhealthy node may be waiting for it. This host knows of such an upgrade, because an upgrade changes this host first.
   if [[ -z $kubelets || $kubelets == "$KUBERNETES_VERSION" ]] || was_interrupted; then return; fi
   require_kubelet_versions
   lowest=$(head -n 1 <<<"$kubelets")
@@ -35,6 +36,7 @@ check_upgrade() {
   problems=$(
     unhealthy_nodes
     if [[ $ETCD_TOPOLOGY == stacked ]]; then stacked_etcd_problems; fi
+    # These three checks only concern a new minor version.
     if (($(minor_of "$lowest") < minor)); then
       control_planes_left_behind
       workers_left_behind
@@ -43,6 +45,7 @@ check_upgrade() {
   )
   [[ -z $problems ]] || die "these prevent the upgrade from Kubernetes $lowest to $KUBERNETES_VERSION:
 $problems" "solve them, then $RUN_AGAIN; no node was upgraded"
+  # Before a new minor version, etcd may have to save a checkpoint (etcd/etcd-upgrade.sh).
   if [[ $ETCD_TOPOLOGY == stacked ]]; then make_etcd_ready_for "$(etcd_release)"; fi
 }
 
@@ -98,8 +101,8 @@ etcd_release_in() {
   sed -nE 's|.*/etcd:v?([0-9]+\.[0-9]+\.[0-9]+).*|\1|p' | sed -n 1p
 }
 
-# was_interrupted: succeeds if the upgrade to this version was interrupted on this host. An interrupted change of settings has left
-# manifests with the old version.
+# was_interrupted: succeeds if the upgrade to this version was interrupted on this host. An interrupted update leaves the previous manifests
+# in FORMER_MANIFESTS, and the wanted ones in RENDERED. After a mere change of settings, those have the old version.
 was_interrupted() {
   [[ -d $FORMER_MANIFESTS ]] && grep -qs "kube-apiserver:v$KUBERNETES_VERSION$" "$RENDERED/kube-apiserver.yaml"
 }
@@ -226,6 +229,8 @@ etcd_release_problem() {
 # removed_apis: reports APIs that the new version lacks, if clients have used them since an API server started.
 removed_apis() {
   local address minor resource version
+  # Each API server has a metric for each deprecated API that was requested. sed turns such a line into `MINOR RESOURCE GROUP/VERSION`,
+  # where MINOR is the release that removes the API.
   for address in $(pick member address role=control-plane identity!=- <<<"$MEMBERS"); do
     ! api_answers "$address:6443" /readyz || kube --server="https://$address:6443" get --raw /metrics
   done |

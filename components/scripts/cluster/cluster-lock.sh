@@ -33,6 +33,7 @@ lease_holds() {
   local renewed seconds age
   renewed=$(lease_field renewTime) seconds=$(lease_field leaseDurationSeconds | as_number)
   age=$(($(date +%s) - $(date -d "${renewed:-@0}" +%s)))
+  # `#-` removes the sign of a negative age.
   ((${age#-} < ${seconds:-0}))
 }
 
@@ -55,6 +56,7 @@ END
 #   unavailable REASON         the API does not answer, or does not store the Lease
 take_cluster_lock() {
   local LEASE said _
+  # If another caller writes the Lease between the read and the write, the API refuses the write, and the next attempt reads again.
   for _ in 1 2 3; do
     read_cluster_lock || { said=$LEASE && break; }
     if [[ $(lease_field holderIdentity) != "$1" ]] && lease_holds; then
@@ -83,6 +85,7 @@ end_cluster_lock() {
     read_cluster_lock || return 1
     [[ $(lease_field holderIdentity) == "$1" ]] || return 0
     if [[ -n ${2:-} ]]; then
+      # A Lease that was renewed in 1970 (@0) has expired, but still names its holder.
       write_cluster_lock "$1" 1 @0
     else
       ask_own_api delete --raw "$LEASES/kubeadm-ha" -f - <<<"{\"preconditions\":{\"resourceVersion\":\"$(lease_field resourceVersion)\"}}"

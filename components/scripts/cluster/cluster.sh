@@ -51,6 +51,7 @@ create_cluster_record() {
 record_adopted_cluster() {
   local id
   id=$(recorded_id)
+  # is_former_id recognizes the id that this cluster had under 0.1.0.
   [[ -z $id ]] || is_former_id "$id" || return 0
   run_logged kube apply -f - <<<"${JOIN_RBAC:?}"
   create_cluster_record "$(kubeadm version -o short)" --from-literal=adopted=yes
@@ -91,6 +92,7 @@ set_apart() {
 unconfirmed_members() {
   local names
   names=$(cluster_record unconfirmed) || return 1
+  # A Go template prints `<no value>` for a field that does not exist.
   printf '%s' "${names#<no value>}"
 }
 
@@ -146,6 +148,7 @@ is_of_this_cluster() {
     -o 'jsonpath={range .clusters[*]}{.cluster.certificate-authority-data};{end}' 2>>"$LOG") || true
   [[ $authorities != "$(base64 -w0 "$PKI/ca.crt");" ]] || return 0
   # The CA may have got another certificate, or a second CA beside it.
+  # The pattern matches a kubeconfig with exactly one cluster.
   if [[ $authorities =~ ^[^\;]+\;$ ]] && shares_key "$PKI/ca.crt" < <(base64 -d <<<"${authorities%;}"); then return; fi
   note "$1 has other clusters: left as it is"
   return 1

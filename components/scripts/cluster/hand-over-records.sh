@@ -29,9 +29,11 @@ remove_cluster_records() {
   local record
   check_own_cluster
   remove_our_roles
+  # PROBE is the label of the smoke test's objects. The `-` behind each annotation tells kubectl to remove it.
   run_logged kube -n kube-system delete daemonsets,services,networkpolicies -l "app=$PROBE" --wait=false
   run_logged kube annotate nodes --all kubeadm-ha/{labels,taints,control-plane,leaving,pool,turn}-
   record=$(kube -n kube-system get configmap kubeadm-ha --ignore-not-found -o json)
+  # Each field `objects.NAME` of the record lists the objects that kubeadm-ha has applied for the add-ons or the pod network.
   jq -r '.data | to_entries[] | select(.key | startswith("objects.")).value' <<<"$record" | disown_objects
   run_logged kube -n kube-system delete secrets -l "$ADDON_LABEL"
   run_logged kube -n kube-system delete configmap kubeadm-ha --ignore-not-found

@@ -5,13 +5,16 @@
 # Uses control-plane/serving-approval.sh (approves_kubelets), lib/ports.sh (tcp_open), network/pod-paths.sh (reach_pods, runs_flannel).
 # Uses node/node.sh (embedded).
 
-# read_lists READING FILTER PATH...: fetches these lists of the API, and prints what jq's FILTER makes of all their items.
+# read_lists READING FILTER PATH...: fetches these lists of the API, and prints what jq's FILTER makes of all their items. The function only
+# starts the requests, and adds its filter to READINGS. read_together then runs one jq for all the filters.
 read_lists() {
   local input
+  # Outside of read_together, READINGS is not set, and the function calls itself through read_together.
   [[ -v READINGS ]] || {
     read_together read_lists "$@"
     return
   }
+  # The answers arrive on a new file descriptor, which jq will read into a variable with the reading's name.
   exec {input}< <(fetch_lists "${@:3}")
   READ_INPUTS+=(--slurpfile "$1" "/dev/fd/$input")
   READINGS+=", (\$$1 | reading(\"$1\"; $2))"
@@ -24,6 +27,8 @@ read_together() {
   [[ -f $ADMIN_CONF ]] || return 0
   READ_CERTIFICATE=$(embedded certificate "$ADMIN_CONF") READ_KEY=$(embedded key "$ADMIN_CONF")
   "$@"
+  # `age` turns a time into the seconds since then. `reading` gets what fetch_lists has printed: for "slow" it names the reading, for
+  # nothing it prints nothing, and otherwise it gives the items of all lists to the filter, whose errors it drops.
   TZ=UTC jq -nrc "${READ_INPUTS[@]}" 'def age: if . then now - (.[:19] + "Z" | fromdate) | floor else null end;
     def reading($name; filter): if . == ["slow"] then {slow: [$name]} else select(. != []) | (try [[.[].items[]] | filter] catch [])[] end;
     '"$READINGS" 2>>"$LOG" || true
@@ -33,6 +38,7 @@ read_together() {
 # requests share one connection. The API server would indent its answers for the user agent `curl`.
 fetch_lists() {
   local found status=0
+  # Each path gets the server's URL in front. `timeout` exits with 124 when the time is up.
   found=$(timeout "${READ_SECONDS:-2}" curl -q -gsf -A kubeadm-ha --fail-early --compressed --cacert "$PKI/ca.crt" --cert <(echo "$READ_CERTIFICATE") \
     --key <(echo "$READ_KEY") "${@/#/${SERVER:-https://$ADDRESS:6443}}" || exit) || status=$?
   case $status in
@@ -48,6 +54,8 @@ fetch_lists() {
 read_nodes() {
   local server found nodes
   server=$(sed -n 's/^ *server: //p' "$ADMIN_CONF" 2>>"$LOG") || true
+  # The first line of `found` is the reading, in which `closedBy` says what keeps new pods off a node. Each further line is `NODE ADDRESS`
+  # for reach_pods.
   found=$(SERVER=$server read_lists nodes "$VERSION_OF_NODE"'{nodes: map({
     name: .metadata.name,
     version: kubelet_version,
@@ -73,6 +81,7 @@ read_nodes() {
 # read_what_waits NODES-READING: prints the pods and the volume claims that wait for a silent node, a node whose condition Ready is Unknown.
 read_what_waits() {
   read_stuck_pods "$1"
+  # A local claim is one whose volume has a node affinity that names exactly one host.
   read_lists localClaims '{localClaims: map(select(.status.phase == "Bound").spec | {name: "\(.claimRef.namespace)/\(.claimRef.name)",
     node: (.nodeAffinity.required.nodeSelectorTerms | select(length == 1)[0].matchExpressions[]?
       | select(.key == "kubernetes.io/hostname" and .operator == "In").values | select(length == 1)[0])})}' '/api/v1/persistentvolumes?resourceVersion=0'
@@ -98,6 +107,8 @@ read_system_pods() {
   local lists=('kube-system/pods?labelSelector='{'tier%3Dcontrol-plane','k8s-app+in+(kube-dns,kube-proxy)'}
     "${NETWORK_POD_LISTS[@]}" "$@")
   lists=("${lists[@]/#//api/v1/namespaces/}")
+  # $all has a pod's containers, with the init containers that have not succeeded, and $one is the container with the most restarts. `app`
+  # is kube-dns, the name of a DaemonSet, or a component of the control plane. `ranFor` is the length of the previous run.
   # shellcheck disable=SC2016 # These variables are jq's.
   read_lists pods "$JQ_COLUMNS"'{pods: map(select(.metadata.deletionTimestamp == null and .status.phase != "Failed" and .status.phase != "Succeeded")
     | [(.status.initContainerStatuses[]? | select(.state.terminated.exitCode != 0)), .status.containerStatuses[]?] as $all
@@ -159,6 +170,8 @@ read_kubelet_starts() {
 # certificate expires, and again every 15 minutes.
 read_unapproved() {
   approves_kubelets || return 0
+  # Only the requests of the last 20 minutes count. A kubelet is listed if its newest request has no certificate, and one of its requests
+  # has waited for more than two minutes.
   read_lists unapprovedKubelets '{unapprovedKubelets: (map({user: .spec.username, age: (.metadata.creationTimestamp | age), issued: (.status.certificate != null)}
     | select(.age < 1200)) | group_by(.user) | map(select((min_by(.age).issued | not) and any(.[]; .age > 120 and (.issued | not)))[0].user
     | ltrimstr("system:node:")))}' "$SERVING_REQUESTS"
@@ -169,6 +182,7 @@ read_unapproved() {
 # standard error, which is not buffered, so the answers so far survive the time limit.
 read_kubelets() {
   local client=/etc/kubernetes/pki/apiserver-kubelet-client seconds=${READ_SECONDS:-2}
+  # curl makes a request for each name in the braces, and prints `URL/STATUS`. Split at the slashes, field 7 is the node, and 10 the status.
   { timeout $((seconds + 1)) curl -s --no-progress-meter -m "$seconds" --parallel --parallel-max 32 --cacert "$PKI/ca.crt" --cert "$client.crt" --key "$client.key" \
     -w '%{stderr}%{url_effective}/%{http_code}\n' "https://$ADDRESS:6443/api/v1/nodes/{$(xargs <<<"$1" | tr ' ' ,)}/proxy/healthz" >/dev/null || true; } 2>&1 |
     awk -F / 'NF == 10 { all = all comma "\"" $7 "\":" $10 + 0; comma = "," } END { if (all) print "{\"kubelets\":{" all "}}" }'

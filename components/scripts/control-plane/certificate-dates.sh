@@ -8,6 +8,7 @@ future_certificates() {
   local name file ca
   # One call of openssl for all certificates shows whether they must be read one by one.
   [[ -n $(certificate_dates | awk -v now="$EPOCHSECONDS" '$1 > now') ]] || return 0
+  # Each line of KUBEADM_CERTIFICATES (keys/control-plane-keys.sh) has a certificate's name, its file, and its CA.
   while read -r name file ca; do
     if [[ -f $KUBEADM_PKI/$ca.key ]] && begins_after "/etc/kubernetes/$file" "$EPOCHSECONDS"; then echo "$name"; fi
   done <<<"$KUBEADM_CERTIFICATES"
@@ -28,6 +29,7 @@ refuse_wrong_clock() {
     [[ -n $time ]] && ((time > EPOCHSECONDS + day || time < EPOCHSECONDS - day)) || return 0
     problem="differs by more than a day from the API servers' clocks"
   fi
+  # If NTP has synchronized this host's clock, the wrong time is not this host's, and the step goes on.
   [[ $(clock_state) == *NTPSynchronized=yes* ]] || die "this host's clock $problem: it shows $(date -u '+%F %R') UTC; no certificate was renewed" \
     "correct the clock that is wrong (\`kubeadm-ha status\` names it), for example with \`timedatectl set-ntp true\`, then try again"
 }
@@ -37,6 +39,7 @@ refuse_wrong_clock() {
 api_time() {
   local server i
   server=$(server_in /etc/kubernetes/admin.conf)
+  # The time is in each answer's header Date, and the second of three sorted times is the median.
   for ((i = 0; i < 3; i++)); do curl -sk -m 2 -o /dev/null -D - "https://$server/livez" || true; done |
     sed -n 's/^date: \([^\r]*\).*/\1/Ip' | epoch_seconds | sort -n | sed -n 2p || true
 }
@@ -47,6 +50,7 @@ stale_components() {
   local name file started
   for name in controller-manager scheduler; do
     file=/etc/kubernetes/$name.conf
+    # The container of a component is found by its argument --kubeconfig.
     started=$(grep -lsF -- "\"--kubeconfig=$file\"" /run/containerd/io.containerd.runtime.v2.task/k8s.io/*/config.json) || continue
     started=${started%%$'\n'*}
     if [[ $file -nt $started ]] && was_issued_after "$file" "$(stat -c %Y "$started")"; then echo "kube-$name"; fi
@@ -59,6 +63,7 @@ stale_components() {
 was_issued_after() {
   local begin end since
   read -r begin end < <(validity_of "$1") && since=$(as_number "$2") || return 1
+  # The first test is the one for a file from the future. The other two compute the time of issue from the start, and from the end.
   (($(stat -c %Y "$1") <= EPOCHSECONDS && ($(as_number "$begin") + 300 >= since || $(as_number "${end:-0}") - 365 * 24 * 3600 >= since)))
 }
 

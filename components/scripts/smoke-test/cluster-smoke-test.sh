@@ -28,9 +28,11 @@ ANSWER=/run/kubeadm-ha/answer
 require_cluster_works() {
   if [[ $POD_NETWORK == none ]]; then
     note "no pod network is configured: pods are placed, and not started"
+    # Without a pod network, only the controller manager, the scheduler and the kubelets are checked.
     { { prove_controllers '' || leave_out_pods; } && prove_kubelets "$1"; } || cluster_fails
   else
     prove_cluster "$1" || cluster_fails
+    # POD_NETWORK is `enforcing` if the network enforces NetworkPolicy.
     [[ $POD_NETWORK != enforcing ]] || prove_policy "$1" || cluster_fails
   fi
   remove_probes
@@ -72,17 +74,22 @@ cluster_fault() {
 
 # prove_cluster NAMES [NODE]: runs all checks but that of NetworkPolicy. With NODE, only that node gets a test pod.
 prove_cluster() {
+  # PREVENTED collects the checks that are left out because of a user's policy.
   PREVENTED=()
   remove_probes
   create_probe_service || return 1
   # Each kubelet connects to the new Service, which shows that Services work from every node.
   { prove_controllers "$PROBE_SERVICE_ADDRESS" "${2:-}" && prove_pods "$1"; } || leave_out_pods || return 1
   prove_kubelets "$1" || return 1
+  # Without test pods, none of the remaining checks can run.
   [[ -z ${PREVENTED[pods]:-} ]] || return 0
+  # `unless_blocked CHECK WHAT PATTERN COMMAND` leaves a failed check out if a user's NetworkPolicy may explain the failure. The pattern
+  # chooses the policies: BLOCKING those that can block the test pods, and `dns` those that select CoreDNS.
   let_probes_through && find_own_probe &&
     unless_blocked podNetwork "whether pods reach each other" "$BLOCKING" prove_pod_network "$1" &&
     unless_blocked dns "the cluster's DNS" "$BLOCKING|dns" prove_dns || return 1
   [[ -z ${DUAL_STACK:-} ]] || prove_ipv6 "$1" || return 1
+  # PROBES_TRY is empty if admission has only accepted test pods whose kubelets do not connect to the Service.
   if [[ -n $PROBES_TRY ]]; then
     unless_blocked services "whether every node reaches a Service" dns prove_services "$1"
   else
@@ -101,13 +108,14 @@ leave_out_pods() {
 # write_fault WHAT: fails after the API has refused to write WHAT, with the text of ANSWER as the fault.
 write_fault() {
   local advice="see what the API server logs: /var/log/pods/kube-system_kube-apiserver-*"
+  # admission_fault succeeds if admission has refused the write, and has then set FAULT itself.
   ! admission_fault "$1" "$(<"$ANSWER")" || return 1
   if [[ $(<"$ANSWER") =~ "database space exceeded"|NOSPACE ]]; then advice=$ETCD_IS_FULL; fi
   cluster_fault "the API does not accept a write: $(tail -n 1 "$ANSWER" | cut -c 1-400)" "$advice"
 }
 
-# drop_down_nodes: takes the lines out of BEHIND that begin with the name of a node that is down. Kubernetes needs most of a minute to
-# notice such a node, so the API is asked at most every five seconds.
+# drop_down_nodes: takes the lines out of BEHIND, the list of nodes that a check still waits for, that begin with the name of a node that is
+# down. Kubernetes needs most of a minute to notice such a node, so the API is asked at most every five seconds.
 drop_down_nodes() {
   [[ -n $BEHIND ]] || return 0
   ((SECONDS < ${DOWN_UNTIL:-0})) || DOWN_NODES=$(nodes_down || true) DOWN_UNTIL=$((SECONDS + 5))

@@ -22,6 +22,7 @@ nodes_have_ipv6() {
 
 # prove_ipv6 NAMES: checks that pods reach each other and a Service by IPv6, unless a user's policy blocks that.
 prove_ipv6() {
+  # BLOCKING selects the user's policies that can block the test pods, and `dns` those that select CoreDNS (user-policies.sh).
   unless_blocked ipv6PodNetwork "whether pods reach each other by IPv6" "$BLOCKING" prove_ipv6_pods "$1" || return 1
   if [[ -n $PROBE_SERVICE_IPV6 ]]; then
     unless_blocked ipv6Service "whether a Service answers by IPv6" "$BLOCKING|dns" prove_ipv6_service
@@ -34,6 +35,7 @@ prove_ipv6() {
 # prove_ipv6_pods NAMES: checks that the test pods of these nodes have an IPv6 address, and pings them there.
 prove_ipv6_pods() {
   local pods without
+  # `pods` gets a line `NODE ADDRESS` for each test pod, with `-` if the pod has no IPv6 address.
   pods=$(proof_kube -n kube-system get pods -l "run=$PROBE_RUN" -o json |
     jq -r '.items[] | "\(.spec.nodeName) \([.status.podIPs[]?.ip | select(contains(":"))][0] // "-")"') ||
     cluster_fault "not checked: the test pods' IPv6 addresses, because the API does not answer" "$RUN_AGAIN" || return 1
@@ -53,5 +55,6 @@ prove_ipv6_service() {
 }
 
 resolves_by_ipv6() {
+  # IN_POD runs the command in the network of this node's test pod. The last argument is the DNS server to ask.
   [[ $("${IN_POD[@]}" host -t AAAA -W 2 "$PROBE_SERVICE.svc.$DNS_DOMAIN." "$PROBE_SERVICE_IPV6") == *" has IPv6 address "* ]]
 }

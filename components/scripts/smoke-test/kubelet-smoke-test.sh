@@ -6,6 +6,7 @@
 # prove_kubelets NAMES: checks that an API server reaches the kubelets of these nodes. Nodes that are down are left out.
 prove_kubelets() {
   local node why
+  # If the wait fails, BEHIND has the nodes that were not reached. The first is asked once more, to get its error.
   all_pass "an API server to reach the kubelets" kubelet_answers "$1" && return
   node=${BEHIND%%$'\n'*}
   why="$(kubelet_answers "$node" 2>&1 | tail -n 1 | cut -c 1-400 || true)$(missing_certificate "$node")"
@@ -21,6 +22,7 @@ kubelet_answers() {
 # reaches its kubelet (node/node-smoke-test.sh).
 allow_node_proofs() {
   local rules
+  # A node's test pod is a static pod, so it is named NODE_PROBE-NODE. The Role names the pods of all recorded members.
   rules=$(cluster_record members | pick member name | jq -Rn --arg pod "$NODE_PROBE" --argjson labels "{$PROBE_LABELS}" '
     "rbac.authorization.k8s.io" as $group | "kubeadm-ha:probe" as $name
     | ({kind: "Role", rules: [{apiGroups: [""], resources: ["pods/log"], verbs: ["get"],

@@ -7,6 +7,7 @@
 # dns_service: prints the Service of the cluster's DNS, if kube-system has one. kubeadm's Service is at DNS_ADDRESS, but other installers
 # choose another address and name. The kubelets' clusterDNS does not tell, because it may be a cache on the node.
 dns_service() {
+  # Among the Services with port 53 and an address, jq prefers the one at DNS_ADDRESS, then the usual names, then the usual labels.
   kube -n kube-system get services -o json | jq -c --arg address "$DNS_ADDRESS" '
     [.items[] | select(any(.spec.ports[]?; .port == 53) and (.spec.clusterIP // "None") != "None")]
     | first((.[] | select(.spec.clusterIP == $address)), (("kube-dns", "coredns") as $name | .[] | select(.metadata.name == $name)),
@@ -19,8 +20,10 @@ dns_service() {
 create_probe_service() {
   local dns created families='{}' second=''
   [[ -z ${DUAL_STACK:-} ]] || families='{"ipFamilyPolicy": "RequireDualStack"}' second=' {.spec.clusterIPs[1]}'
+  # write_fault turns the error in the file ANSWER into FAULT, and always fails. It sets REFUSAL if admission is the reason.
   dns=$(dns_service 2>"$ANSWER") || write_fault "a new Service" || return 1
   [[ -z $dns ]] || DNS_ADDRESS=$(jq -r .spec.clusterIP <<<"$dns")
+  # These values apply if no new Service can be created.
   PROBE_SERVICE=kubernetes.default PROBE_SERVICE_ADDRESS=$DNS_ADDRESS PROBE_SERVICE_IPV6=''
   [[ $(jq '.spec.selector | length' <<<"$dns" | as_number) -gt 0 ]] || return 0
   if created=$(jq --arg app "$PROBE" --argjson labels "$(probe_labels)" --argjson families "$families" '{apiVersion, kind,
@@ -58,6 +61,7 @@ running_probes() {
 reach_probes() {
   local node address
   all_pass "the pod network" answers_full_size "$1" && return
+  # BEHIND has the lines that have failed. The first one gets a ping of the default size, 56 bytes.
   read -r node address <<<"$BEHIND"
   if pings "$address" 56 >>"$LOG" 2>&1; then
     cluster_fault "full-size packets do not get from $HOST_NAME to the pod $address on $node and back; small ones do" \
@@ -72,6 +76,7 @@ reach_probes() {
 restart_command() {
   local i daemon selector
   for i in "${!NETWORK_DAEMONS[@]}"; do
+    # The two arrays have, for each known network, NAMESPACE/DAEMONSET and a path that ends in `labelSelector=SELECTOR`.
     daemon=${NETWORK_DAEMONS[i]} selector=${NETWORK_POD_LISTS[i]#*=}
     [[ -n $(kube -n "${daemon%/*}" get daemonset "${daemon#*/}" --ignore-not-found -o name 2>>"$LOG" || true) ]] || continue
     printf ': %s' "\`kubectl -n ${daemon%/*} delete pod -l ${selector//%3D/=} --field-selector spec.nodeName=$1\`"
@@ -86,6 +91,7 @@ answers_full_size() {
   [[ $2 != *:* ]] || headers=48
   route=$("${IN_POD[@]}" ip -json route get "$2") || return 1
   mtu=$(jq -r '[.. | .mtu? | values][0] // empty' <<<"$route")
+  # The result is capped at 65535 bytes, the size of the largest IP packet.
   [[ -n $mtu ]] || mtu=$("${IN_POD[@]}" ip -json link show "$(jq -r '.[0].dev' <<<"$route")" | jq '[.[0].mtu, 65535] | min') || return 1
   pings "$2" $(($(as_number "$mtu") - headers))
 }

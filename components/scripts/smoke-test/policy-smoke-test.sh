@@ -10,21 +10,23 @@
 # shellcheck disable=SC2016 # The variable in the rules is jq's.
 prove_policy() {
   local pods allowing
+  # PREVENTED has the earlier checks that a user's policy has prevented. Without test pods, one warning covers this check too.
   [[ -z ${PREVENTED[pods]:-} ]] || return 0
   if [[ -n ${PREVENTED[podNetwork]:-}${PREVENTED[dns]:-} ]]; then
     leave_out networkPolicy "whether a NetworkPolicy is enforced, because the test pods are blocked without it" "see the other warnings"
     return
   fi
   pods=$(among test-pod node "$1" <<<"$PROBES" | among test-pod state 'running ready' | pick test-pod 'node address')
-  # A host always reaches its own pods.
+  # A host always reaches its own pods. So this node is left out if it has no test pod to send from, which an empty IN_POD shows.
   ((${#IN_POD[@]} > 0)) || pods=$(except host name "$HOST_NAME" <<<"$pods")
   # The pods may still send to each other. Otherwise this node's egress rules would hide whether the other nodes' ingress rules work.
   if ! apply_probe_policy '{egress: [{to: [{podSelector: $pods}]}]}'; then
+    # REFUSAL is set if admission has refused the policy. That skips the check, and any other error fails it.
     [[ -n $REFUSAL ]] || return 1
     leave_out networkPolicy "whether a NetworkPolicy is enforced, because $FAULT" "$REFUSAL_FIX"
     return
   fi
-  # What one of the user's policies allows, ours cannot block.
+  # What one of the user's policies allows, ours cannot block. The check may then fail at every run, so it gets a shorter wait.
   allowing=$(policies_with allows)
   [[ -z $allowing ]] || local PATIENCE=40
   if ! all_pass "a NetworkPolicy to block" is_cut_off "$pods"; then

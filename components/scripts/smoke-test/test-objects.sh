@@ -1,5 +1,5 @@
 # Prints the objects of the smoke test's pods ("probes"), and recognizes the errors with which admission refuses them. `kubeadm-ha adopt`
-# brings this file to hosts that have no other script, so it needs neither jq nor lib.sh.
+# sends this file to hosts that have no other script, so it uses neither jq nor lib.sh.
 
 # The name of the DaemonSet, and the label `app` of everything that the cluster's smoke test creates.
 PROBE=kubeadm-ha-verify
@@ -23,6 +23,7 @@ ADMISSION_REFUSES+="|(exceeded|failed|insufficient) quota|violates PodSecurity|$
 # probes never begin: the pod serves nothing, and only has them for policies that demand them.
 probe_pod() {
   local limits='{"cpu": "200m", "memory": "64Mi", "ephemeral-storage": "16Mi"}' resources='{}'
+  # The delay is one year.
   local never='"tcpSocket": {"port": 9}, "initialDelaySeconds": 31536000' readiness
   case $2 in
     limits) resources='{"limits": '$limits', "requests": {"cpu": "0", "memory": "0", "ephemeral-storage": "0"}}' ;;
@@ -56,6 +57,7 @@ probe_daemon() {
 refusal_in() {
   local said
   said=$(sed '/^Warning: /d' <<<"$1" | tr -s '\t\n ' ' ')
+  # The message is kept from the first match to its end.
   [[ $said =~ (${2:-$ADMISSION_REFUSES}).* ]] || return 1
   said=${BASH_REMATCH[0]% }
   # This is the only refusal that does not say where it comes from.

@@ -15,6 +15,8 @@ FULL=''
 prove_controllers() {
   local size
   FORMER_REFUSAL=''
+  # The forms are each size of PROBE_SIZES (test-objects.sh), first with the address and then without. Only a refusal by admission leads to
+  # the next form. FORMER_REFUSAL keeps the reason against the pods with an address.
   for PROBES_TRY in ${1:+"$1"} ''; do
     for size in $PROBE_SIZES; do
       create_probes "$size" "${2:-}" && break 2
@@ -22,6 +24,7 @@ prove_controllers() {
       [[ -z $PROBES_TRY ]] || FORMER_REFUSAL=$REFUSAL
     done
   done
+  # If REFUSAL is still set, admission has refused every form.
   [[ -z $REFUSAL ]] || return 1
   FAILED=kube-scheduler
   wait_until "$PATIENCE" "the scheduler" probes_are_placed ||
@@ -33,6 +36,7 @@ prove_controllers() {
 create_probes() {
   # shellcheck disable=SC2034 # retry_api reads it, and would otherwise repeat each refused form for 20 s.
   local pod FINAL_ERRORS=$ADMISSION_REFUSES
+  # PROBE_RUN is a label that tells these pods from those of an earlier test.
   PROBE_RUN=$(date +%s%N) FAILED=kube-apiserver REFUSAL='' PROBES=''
   pod=$(probe_pod "$(sandbox_image)" "$1" "$PROBES_TRY" | jq --arg node "$2" 'if $node == "" then . else
     .affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms =
@@ -43,6 +47,7 @@ create_probes() {
   } >>"$LOG" 2>"$ANSWER" || write_fault "the test pods" || return 1
   wait_until "$PATIENCE" "the controller manager" probes_exist_or_are_refused || true
   [[ -z $PROBES ]] || return 0
+  # No pod exists. admission_fault succeeds, and sets FAULT, if admission is the reason. Otherwise the controller manager is.
   ! admission_fault "the test pods" "$(failed_creation "kube-system/$PROBE")" || return 1
   FAILED=kube-controller-manager
   cluster_fault "the controller manager creates no pod for a new DaemonSet" \
@@ -60,6 +65,7 @@ remove_probes() {
 # read_probes: sets PROBES to a line `node state address pod obstacle` for each test pod. The address is `-` until the pod has one. The
 # state is `waiting` for the scheduler, `full` if the node has no room, `stuck`, `running` or `ready`.
 read_probes() {
+  # The node comes from the pod's affinity, because a DaemonSet's pod has that before it is scheduled. $is has the conditions by type.
   PROBES=$(proof_kube -n kube-system get pods -l "run=$PROBE_RUN" -o json | jq -r "$JQ_COLUMNS"'.items[]
     | (.status.conditions // [] | map({key: .type, value: .}) | from_entries) as $is
     | [.spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchFields[0].values[0],

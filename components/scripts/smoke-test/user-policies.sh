@@ -65,6 +65,9 @@ failed_creation() {
 # `denies` if the policy has such rules. Cilium's kinds exist only with Cilium.
 read_network_policies() {
   local kind
+  # In jq, `selects` says whether a policy selects a pod of kube-system with these labels and this service account. Cilium's selectors also
+  # see the three labels added there, and may have `k8s:` or `any:` in front of a key. An empty rule allows everything in a NetworkPolicy,
+  # and nothing in Cilium's kinds.
   NETWORK_POLICIES=$(for kind in networkpolicies.networking.k8s.io cilium{,clusterwide}networkpolicies.cilium.io; do
     kube -n kube-system get "$kind" -o json 2>>"$LOG" || true
   done | jq -r --arg own "$PROBE" --argjson test "$(probe_labels "$PROBE_RUN")" '
@@ -90,10 +93,13 @@ policies_with() {
 # let_probes_through: if the user's policies select the test pods, as a default deny does, adds a policy that allows these pods everything.
 # It sets BLOCKING to the word that marks the policies which can still block them.
 let_probes_through() {
+  # Once our policy allows everything, only rules that deny can block the test pods.
   BLOCKING=denies
   read_network_policies
   [[ -n $(policies_with test) ]] || return 0
   apply_probe_policy '{ingress: [{}], egress: [{}]}' && return
+  # Our policy was not created, so every policy that selects the test pods can block them. That is only a failure if admission is not the
+  # reason.
   BLOCKING="test"
   [[ -n $REFUSAL ]]
 }

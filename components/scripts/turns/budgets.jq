@@ -4,10 +4,11 @@
 # These functions take a pod. The API asks no budget for a Pending pod.
 def budgets: . as $pod | $cluster.budgets[.namespace][]? | select(.selector | selects($pod.labels // {}));
 def blocking_budgets: budgets | select(.allowed == 0).name;
+# Whether the budget can refuse this pod's eviction. It cannot for a Pending pod, or for a pod that is not Ready if it lets such pods go.
 def is_subject_to($budget): .pending or ($budget.evictsUnready and (.ready | not)) | not;
 
 # The next two functions take an application (`assess` in judgement.jq), and get the pods that the drain evicts. Each yields obstacles {why,
-# fix}. The API evicts no pod that has several budgets.
+# fix}. The API evicts no pod that has several budgets. A budget is `managed` if it has an owner, such as an operator, that may change it.
 def overlapping_budgets($pods): $pods[] | select(.pending | not) | [budgets] as $budgets
   | select(($budgets | length) > 1 and any($budgets[]; .managed | not))
   | {why: "\(.name) has the PodDisruptionBudgets \($budgets | map(.name) | join(" and ")), and Kubernetes evicts no pod that has several",
@@ -19,9 +20,11 @@ def overlapping_budgets($pods): $pods[] | select(.pending | not) | [budgets] as 
 # budget must allow all pinned pods to be down at once.
 def exhausted_budgets($pods): .id as $id | .pinned as $pinned | ($cluster.owners[$id].replicas | values) as $replicas
   | ([$pods[] | budgets | select(.managed | not)] | unique_by(.name)[]) as $budget | select(any($pods[]; is_subject_to($budget)))
+  # $needed is how many pods must be down at once. Below, $sick has the pods that the budget misses already, and that will not recover.
   | ([1, ($pinned | map(select(.ready and (tolerates_cordon | not))) | length)] | max) as $needed
   | select($budget.allowed < $needed and all($cluster.ofApplication[$id][]; .labels as $labels | $budget.selector | selects($labels // {})))
   | [$cluster.ofApplication[$id][] | select(is_sick and (is_subject_to($budget) or (.uid | IN($pods[].uid) | not)))] as $sick
+  # The budget is an obstacle if the pods that remain without the sick and the needed ones are fewer than it demands.
   | ([$budget.expected, $replicas] | max) as $expected | select($expected - ($sick | length) - $needed < $budget.desired)
   | "the PodDisruptionBudget \($budget.name) needs \($budget.desired) of \($expected) pods Ready" as $needs
   | if $expected <= $budget.desired then {why: "\($needs), so it never allows an eviction", fix: "add a replica, or relax or delete the PodDisruptionBudget"}

@@ -8,8 +8,9 @@
 DRAIN_SETTING=kubernetes.rollout.drainSeconds
 
 # evict_pods NODE CHOOSER: evicts pods until none is left, and retries each refusal. After DRAIN_SECONDS it fails, and sets FAULT. CHOOSER
-# is a function that sets CHOSEN to a line for each remaining pod: `evict`, `ending` or `held`, its namespace, name and UID, and why it is
-# still there.
+# is a function that is called in each round, and sets CHOSEN to a line `STATE NAMESPACE NAME UID WHY` for each remaining pod. The state is
+# `evict` for a pod to evict now, `ending` for one that is terminating, or `held` for one that must stay for now, such as an application's
+# last Ready pod. WHY says why the pod is still there.
 evict_pods() {
   local begin=$SECONDS state namespace name uid why left='' CHOSEN
   while :; do
@@ -23,6 +24,7 @@ evict_pods() {
     else
       left=${left:-$'    the API does not list the pods\n'}
     fi
+    # When the time is up, `fault` stores the text in FAULT and fails, so the function returns 1.
     ((SECONDS - begin < DRAIN_SECONDS)) || fault "$1 could not be drained in $DRAIN_SECONDS s:"$'\n'"$(first_lines "${left%$'\n'}")" || return 1
     awaiting "the drain of $1: $(in_one_line "$left")"
     sleep 1
@@ -33,6 +35,7 @@ evict_pods() {
 # name.
 evict() {
   local said request='{"apiVersion":"policy/v1","kind":"Eviction","metadata":{"name":"'$2'"},"deleteOptions":{"preconditions":{"uid":"'$3'"}}}'
+  # FINAL_ERRORS is the pattern of errors that `kube` does not retry, and `.` matches them all. evict_pods has its own retries.
   if said=$(FINAL_ERRORS=. kube create --raw "/api/v1/namespaces/$1/pods/$2/eviction" -f - <<<"$request" 2>&1); then
     note "evicted $1/$2"
     printf 'is ending'
@@ -73,11 +76,13 @@ is_drained() {
   [[ $(read_turn "$HOST_NAME" 2>>"$LOG") == *'"drained":true'* ]]
 }
 
-# drain_this_node: lets a node drain itself, unless its turn (turn.sh) has already drained it. That is needed because a node that is set
-# back or restored has no turn, and because only the node may know that a change needs a drain.
+# drain_this_node: lets a node drain itself, unless a control plane node has already drained it in its turn (turn.sh). That is needed
+# because a rollback or a restore gives a node no turn, and because only the node may know that a change needs a drain.
 drain_this_node() {
   local interrupted UIDS=null
   if is_drained; then return; fi
+  # A turn that only expected a restart has recorded, as `undrainable`, the applications that a drain would interrupt. If there are any, the
+  # node is uncordoned, and the step ends.
   interrupted=$(read_turn "$HOST_NAME" | jq -r '.undrainable // [] | join(", ")') ||
     cannot_check "whether $HOST_NAME can be drained" "see that the API answers"
   if [[ -n $interrupted ]]; then
@@ -86,6 +91,7 @@ drain_this_node() {
       "give each a Ready pod on another node, repair its other pods, and let its PodDisruptionBudget allow an eviction; or add them to kubernetes.rollout.mayInterrupt; then $RUN_AGAIN"
   fi
   cordon_node "$HOST_NAME" drain "${CALLER:-pulumi up}"
+  # A kubelet that does not work cannot end pods, so a drain would never finish. The caller goes on without one, and may repair the kubelet.
   can_end_pods "$HOST_NAME" || return 0
   note "draining $HOST_NAME"
   if ! evict_pods "$HOST_NAME" choose_own_pods; then
@@ -95,13 +101,15 @@ drain_this_node() {
   await_detached_volumes "$HOST_NAME"
 }
 
-# choose_own_pods: is the CHOOSER for such a drain. It keeps to the pods that it saw first, in the caller's UIDS, because a pod that
-# tolerates the cordon may return for ever. This drain may undo a failed change, so it does not wait for a pod that is stuck in Terminating.
+# choose_own_pods: is the CHOOSER for such a drain. It chooses all unfinished pods but static pods and those of DaemonSets. Its first call
+# notes their UIDs in the caller's UIDS, and later calls ignore new pods, because a pod that tolerates the cordon may return forever.
 choose_own_pods() {
   local pods
   pods=$(kube get pods -A --field-selector "spec.nodeName=$HOST_NAME" -o json | jq -ec '[.items[]
     | select(.status.phase != "Succeeded" and .status.phase != "Failed" and all(.metadata.ownerReferences[]?; .kind != "DaemonSet" and .kind != "Node"))
     | .metadata + {grace: .spec.terminationGracePeriodSeconds} | {namespace, name, uid, grace, deletionTimestamp}]') || return 1
+  # A pod that is already 300 s past its grace period (deletionTimestamp) at the first call counts as stuck, and is not awaited, because
+  # this drain may be undoing a failed change.
   [[ $UIDS != null ]] || UIDS=$(TZ=UTC jq -c 'map(select(.deletionTimestamp | . == null or now - fromdate <= 300).uid)' <<<"$pods")
   CHOSEN=$(jq -r --argjson uids "$UIDS" '.[] | select(.uid | IN($uids[]))
     | "\(if .deletionTimestamp then "ending" else "evict" end) \(.namespace) \(.name) \(.uid) has \(.grace) s to end"' <<<"$pods")

@@ -31,14 +31,17 @@ def may_interrupt: $rules.emergency or (short_name | IN($rules.mayInterrupt[]?))
 def is_application_id: test("^[a-z0-9][a-z0-9-]*/[A-Za-z%][\\w%.~!*'()-]*/[\\w%.~!*'()-]+\\z");
 def is_count: type == "number" and . >= 0 and . < 1e6;
 
-# These functions take a pod.
+# These functions take a pod. A terminating pod of a Deployment "is replaced": its successor is created without waiting for its end.
 def is_recreated: .role == "replica" or .role == "daemon";
 def is_replaced: .ending and (.application | test("/(Deployment|ReplicaSet)[.]apps/"));
 def has_old_token($turn): $turn.kind == "pods" and .tokenSince != null and .tokenSince < $turn.podsBefore;
+# Whether the turn of a busy node takes this pod down. For an unplanned drain, every other turn counts as a drain.
 def is_disrupted_by_other_turn($turn; $busy): .uid as $uid | $busy[.node // ""].turn
   | . != null and ($turn.unplanned or is_drain or any(.disturbs[]?; . == $uid));
 
-# The drain does not await a pod that was stuck in Terminating before. That pod blocks the turn, unless the user has waived its application.
+# Whether the turn evicts this pod. A drain evicts all pods that are not bound to the node, and a restart only those that the new kubelet
+# would reject. The drain does not await a pod that was stuck in Terminating before. That pod blocks the turn, unless the user allows an
+# interruption of its application (mayInterrupt).
 def must_leave($turn):
   if $turn.evicts then .uid | IN($turn.evicts[])
   elif $turn.kind == "pods" then has_old_token($turn) and is_recreated
@@ -67,8 +70,8 @@ def is_replicated($turn): if .role != "daemon" then .role == "replica" and repli
 # The promise that a pod stays Ready holds for an application with several replicas, unless the user has waived the promise.
 def is_guarded($turn): .replicated and (.id | (may_interrupt or IN($turn.unguarded[]?)) | not);
 
-# A drain leaves a DaemonSet's pod running. A pod of the class system-node-critical, such as kube-proxy or the pod network, only serves its
-# node.
+# A drain leaves a DaemonSet's pod running, so the pod is only lost in a reboot, a removal or an eviction. A pod with the priority
+# 2000001000 (system-node-critical), such as kube-proxy or the pod network, only serves its own node, and does not count.
 def loses_daemon($turn): ($turn.reboots or $turn.kind == "remove" or .leaving != []) and .affected[0].priority != 2000001000;
 
 # An application is at risk if its last Ready pods are among the affected pods. To be safe, another pod must serve that no other turn
@@ -88,6 +91,7 @@ def shared_claims($pods): . as $pod | .claims[] | . as $claim | $cluster.exclusi
 
 # The canary is the pod that moves first, while the other Ready pods on these nodes keep serving, or null. It is never the only pod that
 # serves.
+# Pods that do not serve yet are preferred, and then pods that must leave anyway.
 def canary($turn; $targets): .ready as $ready | if .role == "replica" and .atRisk and .guarded and ($ready | length) > 1 and ($turn.dead | not)
   then ($ready | map(select(is_serving)) | length) as $serving
     | first(($ready | sort_by(is_serving, (.evicted | not))[]
@@ -105,6 +109,7 @@ def evictions($turn): if $turn.dead then [] else [.leaving[], .canary | values |
 #   ends      the evicted pods would not return
 
 # A StatefulSet with the policy OrderedReady creates no pod while one with a lower ordinal is missing or not Ready.
+# $last is the evicted pod with the highest ordinal. The obstacle is the first pod below it that is missing or does not serve.
 def ordinal_obstacle($turn; $busy): .id as $id | ($cluster.owners[$id].firstOrdinal | values) as $first
   | (evictions($turn) | map(.name | capture("^(?<prefix>.*-)(?<ordinal>[0-9]+)$") | .ordinal |= tonumber) | max_by(.ordinal) | values) as $last
   | ($cluster.ofApplication[$id] | INDEX(.name)) as $pods
@@ -112,10 +117,12 @@ def ordinal_obstacle($turn; $busy): .id as $id | ($cluster.owners[$id].firstOrdi
   | {why: "\($last.prefix)\($last.ordinal) would not be created again while \(.) is not Ready", ends: true,
     fix: "repair the StatefulSet's pod that is not Ready (kubectl describe pod)", mayClear: ($busy != {} or ($pods[.] | . != null and is_starting))};
 
+# Says in words why a pod of the application on another node does not count, for the message below.
 def unreliable_pod: (.ready | map(.uid)) as $own | $cluster.ofApplication[.id][] | select(.uid | IN($own[]) | not)
   | if keeps_crashing then "\(.name) keeps crashing" elif is_ready and (is_serving | not) then "\(.name) has not stayed Ready yet" else empty end;
 
-# An affected pod that has just crashed may crash again, and then leaves nothing to protect.
+# The obstacle that the application would lose its last Ready pod. Waiting may help if another node has a turn, or a pod elsewhere is
+# starting. It may also help if an affected pod has just crashed: that pod may crash again, and then leaves nothing to protect.
 def outage_obstacle($turn; $busy): select(.guarded and has_outage) | .ready as $ready | "all its Ready pods are on \($turn.nodes | join(", "))" as $all_here
   | {why: (if $turn.dead then "\($all_here), whose kubelet does not run, so they cannot be moved"
       elif ($ready | length) == 1 then "\($ready[0].name) is its last Ready pod\(first("; \(unreliable_pod)", ""))"
@@ -130,6 +137,8 @@ def obstacle($turn; $busy): first(
   (select(.guarded and $turn.kind != "remove").stranded[] | {why: "\(.name) would end and could start on no node: \(
     first(.rejection // empty, "\(.node) no longer has \(missing_labels($cluster.nodes[.node]))", "no node suits it any more"))"}),
   ordinal_obstacle($turn; $busy), outage_obstacle($turn; $busy), null);
+# An obstacle is excused if the user allows the interruption, or if the stack has no other node for pods (`alone`) and the drain has yet to
+# begin.
 def is_excused($turn): .obstacle != null and ((.id | may_interrupt) or ($rules.alone and $turn.unguarded == null));
 
 # Why the drain would never end, or null. An emergency tries all the same, and a drain that has begun shows its refusals itself.
@@ -142,8 +151,9 @@ def drain_obstacle($turn; $busy): if $rules.emergency or $turn.dead or $turn.ung
 # The obstacle that stops the turn, or null. An obstacle that waiting does not remove comes first.
 def blocker($turn; $busy): [(select(.excused | not).obstacle), drain_obstacle($turn; $busy) | values] | first((.[] | select(.mayClear | not)), .[0]);
 
-# Makes an application from those of its pods that a turn affects. Each field may use the fields above it. $targets are the nodes that may
-# take pods.
+# Makes an application from those of its pods that a turn affects. $targets are the nodes that may take pods. Each field may use the fields
+# above it. `affected` has these pods, `ready` those that are Ready, and `leaving` those that have yet to be evicted. The function that
+# computes each other field explains it.
 def assess($turn; $busy; $targets):
   {id: .[0].application, role: .[0].role, affected: ., ready: map(select(is_ready)), leaving: map(select(.evicted and (.ending | not)))}
   | . + {replicated: is_replicated($turn), atRisk: is_at_risk($turn; $busy), pinned: pinned_pods($targets)}
@@ -161,6 +171,15 @@ def awaits_successor: .canary.uid as $canary
 def to_evict: if holds_pods | not then .leaving elif .canary and (awaits_successor | not) then [.canary] else [] end;
 
 def pause($why_single): {effect: "pauses", why: (.obstacle.why // if .replicated then "you allow that" else $why_single end)};
+# What the turn does to the application. The first case that fits counts:
+# - blocks: the turn cannot begin.
+# - ends: pods go, and do not come back.
+# - stays: a pod with an old key is left running.
+# - restarts: pods are created again, and may stay on the node.
+# - pauses: the application has no Ready pod for a while.
+# - returns: pods wait until the node takes them again.
+# - moves: pods go to other nodes.
+# - none: the application needs no mention.
 def effect($turn; $stays_schedulable):
   if .blocker then {effect: "blocks"} + (.blocker | {why, fix, mayClear})
   elif .obstacle.ends then {effect: "ends", why: .obstacle.why}

@@ -8,14 +8,17 @@
 check_volumes() {
   local found kept lost
   if ! wait_until 60 "the API" survey nodes pods volumes; then
+    # If all leaving nodes are lost already, no data can be saved any more, so a failed check is only a warning.
     [[ $1 == "$2" ]] || cannot_check "which volumes the leaving nodes have, so none has left" "see that the API answers"
     not_checked "which volumes the lost machines had" "\`kubectl describe pv\` shows each volume's node affinity"
     return
   fi
+  # Each line is `lost CLAIM (the volume VOLUME on NODES)` if the data are given up or gone, and otherwise begins with `kept`.
   found=$(ask_survey 'volumes_only_on($leaving)[] | "\(if is_written_off($lost) then "lost" else "kept" end) \(.claim) \(
     "(the volume \(.volume) on \(.nodes | join(", ")))")"' --argjson leaving "$(json_list "$1")" --argjson lost "$(json_list "$2")")
   kept=$(sed -n 's/^kept //p' <<<"$found")
   lost=$(sed -n 's/^lost //p' <<<"$found")
+  # The advice has a command for each node in those lines, and a list of their claims.
   [[ -z $kept ]] || die "no remaining node could use the data of these claims, so no node was drained:
 $(first_lines "    ${kept//$'\n'/$'\n'    }")" "put the node back into the stack file, and run \`pulumi up\`, which creates any new nodes. Then run\
  $(sed 's/.* on //; s/[,)].*//' <<<"$kept" | sort -u | sed 's/.*/`kubeadm-ha volumes empty &`/' | paste -sd , | sed 's/,/ and /g'), and remove the node again.\

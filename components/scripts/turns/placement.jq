@@ -14,7 +14,7 @@ def missing_labels($node): (.wants.selector // empty | to_entries[] | select($no
   (.wants.terms // empty | select(matches($node) | not)
     | "the labels that its node affinity requires (\([.[] | .matchExpressions[]?, .matchFields[]? | .key] | unique | join(", ")))");
 
-# Does the node suit this pod, once the node is Ready and uncordoned?
+# Does the node suit this pod, once the node is Ready and uncordoned? Kubernetes' own taints are ignored, because they go with such states.
 def suits($node): all(.wants.volumes[]?; .terms | matches($node)) and [missing_labels($node)] == []
   and all(untolerated_taints($node); .effect == "PreferNoSchedule" or (.key | startswith("node.kubernetes.io/")));
 
@@ -24,6 +24,7 @@ def can_start_on($node): $node.ready and suits($node) and (($node.cordoned | not
 # The nodes that are worth checking for this pod. Most volumes with an affinity name their hosts, which saves checking all other nodes.
 def candidates($nodes): (.wants.volumes[0].terms // []) as $terms | "kubernetes.io/hostname" as $key
   | [$terms[].matchExpressions[0] | select(.key == $key and .operator == "In").values] as $named
+  # All nodes are candidates unless every term of the first volume's affinity begins with a list of hosts.
   | if $terms == [] or ($named | length) < ($terms | length) then $nodes[]
     else ($named | add | map({(.): true}) | add) as $hosts | $nodes[] | select($hosts[.labels[$key] // ""]) end;
 def can_move_to($nodes): . as $pod | any(candidates($nodes); . as $node | $pod | can_start_on($node));
@@ -32,11 +33,13 @@ def can_move_to($nodes): . as $pod | any(candidates($nodes); . as $node | $pod |
 def amount: tostring | first((capture("^(?<number>[0-9.]+(?:[eE][-+]?[0-9]+)?)(?<unit>[a-zA-Z]*)$") | (.number | tonumber) * ({"": 1, n: 1e-9, u: 1e-6,
   m: 1e-3, k: 1e3, M: 1e6, G: 1e9, T: 1e12, P: 1e15, Ki: 1024, Mi: 1048576, Gi: 1073741824, Ti: 1099511627776, Pi: 1125899906842624}[.unit] // 0)), 0);
 
-# How much of a resource this pod requests. A request of the whole pod takes the place of its containers' requests.
+# How much of a resource this pod requests: the sum of its containers' requests, or its largest init container's request if that is more. A
+# request of the whole pod takes the place of both.
 def requested($resource): if $resource == "pods" then 1 else (.overhead[$resource] // 0 | amount) + ((.podRequests[$resource] | values | amount)
   // ([([.requests[][$resource] | values | amount] | add // 0), (.initRequests[][$resource] | values | amount)] | max)) end;
 
-# Takes a node's capacity, and gives what is left for pods under a KubeletConfiguration.
+# Takes a node's capacity, and gives what is left for pods under a KubeletConfiguration. `unreserved` subtracts both reservations and the
+# threshold for evictions, which may be a percentage. `cpuset_size` counts the CPUs in a list such as 0-1,4. The defaults are the kubelet's.
 def allocatable($kubelet): . as $capacity
   | def unreserved($resource; $signal): ($capacity[$resource] | amount) as $all | $all - ([$kubelet.kubeReserved[$resource], $kubelet.systemReserved[$resource],
       (($kubelet.evictionHard // {"memory.available": "100Mi", "nodefs.available": "10%"})[$signal] | strings
@@ -47,13 +50,13 @@ def allocatable($kubelet): . as $capacity
     memory: (unreserved("memory"; "memory.available") - ([$capacity | to_entries[] | select(.key | startswith("hugepages-")).value | amount] | add // 0)),
     "ephemeral-storage": unreserved("ephemeral-storage"; "nodefs.available")};
 
-# Takes a node, and gives the resources of which it would have less than today. A kubelet that reserves more than the node has exits, and
-# rejects nothing. The node's smoke test needs room for one pod.
+# Takes a node, and gives the resources of which it would have less than today. The factor 0.9999 ignores differences from rounding. A
+# kubelet that reserves more than the node has exits, and rejects nothing. The node's smoke test needs room for one pod.
 def shrunk_room($kubelet): .allocatable as $today | .capacity | allocatable($kubelet)
   | select(all(.[]; . >= 0)) // {} | with_entries(select(.value < ($today[.key] | amount) * 0.9999)) | if .pods then .pods -= 1 else . end;
 
-# Takes a node's pods, and gives {UID: scarce resource} for those without room. The pods that cannot be moved stay first, and then the
-# oldest.
+# Takes a node's pods, and gives {UID: scarce resource} for those without room. The room is handed out to one pod after the other: first to
+# the pods that cannot be moved, and then to the oldest. `left` is what remains, and -1e-6 allows for errors of rounding.
 def crowded_out($room): if $room == {} then {} else
   reduce (sort_by((is_node_bound | not), .created)[] | select(.ending | not)) as $pod ({left: $room, out: {}};
     (.left | with_entries(.key as $resource | .value -= ($pod | requested($resource)))) as $left

@@ -2,21 +2,24 @@
 # records how many Ready pods each application had, and its end waits until `behind` finds none with fewer. These functions need
 # judgement.jq.
 
-# For each application with a Ready pod on this node, how many Ready pods it has. The record of a turn that has not ended may have a higher
-# count, from before that turn.
+# For each application with a Ready pod on this node, how many Ready pods it has. A DaemonSet counts with its one pod here. The record of a
+# turn that has not ended may have a higher count, from before that turn, and the higher count is kept.
 def ready_counts($name): [$cluster.records[] | select(is_recent).ready | objects] as $earlier
   | ($cluster.nodes[$name].turn | recorded_counts) + ([$cluster.onNode[$name][]? | select(is_serving and is_recreated)
     | .application as $id | {($id): (if .role == "daemon" then 1
       else [([$cluster.ofApplication[$id][] | select(is_serving)] | length), ($earlier[][$id] | select(is_count))] | max end)}] | add);
 
-# A pod is stuck if it cannot start after this node's turn, and waiting does not change that. A pod that is ending may have a successor
-# already.
+# A pod is stuck if it cannot start after this node's turn, and waiting does not change that. There are three cases:
+# - It is on another node that is dead, and no successor has been created for it.
+# - It is on this node, which is being removed.
+# - The scheduler cannot place it, and this node is still cordoned, or no node takes the pod.
 def is_stuck($node): . as $pod | (is_ready | not) and (
   (.node != $node.name and is_on_dead_node and (is_replaced | not))
   or ($node.turn.kind == "remove" and .node == $node.name and (.ending | not))
   or (.unschedulable and ($node.cordoned or (any($cluster.nodes[]; . as $other | $pod | can_start_on($other)) | not))));
 
-# The applications of a node's turn that have fewer Ready pods than before. The pods that became stuck in this turn were Ready before.
+# The applications of a node's turn that have fewer Ready pods than before. `before` is the recorded count, less the pods that have become
+# stuck since the turn began, which were Ready then. For a DaemonSet, only its pod on this node counts, if it still has one.
 def behind($name): $cluster.nodes[$name] as $node | $node.turn | recorded_counts | to_entries[]
   | select((.key | is_application_id and (may_interrupt | not)) and (.value | is_count))
   | .key as $id | ($id | contains("/DaemonSet.")) as $daemon

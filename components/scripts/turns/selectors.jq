@@ -6,6 +6,7 @@ def holds($labels): $labels[.key] as $value | .operator as $operator
     elif $operator == "NotIn" then $value == null or (.values | index([$value])) == null
     elif $operator == "Exists" then $value != null
     elif $operator == "DoesNotExist" then $value == null
+    # Gt and Lt compare numbers, and do not hold if either side is no number.
     else [$value, .values[0] | tonumber?] | length == 2 and if $operator == "Gt" then .[0] > .[1] else .[0] < .[1] end end;
 
 # Does a label selector select these labels? An empty selector selects everything, and a missing selector nothing.

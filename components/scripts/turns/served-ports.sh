@@ -5,7 +5,8 @@
 # Uses lib/commands.sh (attempt, run_logged), lib/files.sh (write_if_changed), lib/flush.sh (end_work), lib/lib.sh (note).
 # Uses lib/ports.sh (tcp_open), lib/wait.sh (wait_until).
 
-# These rules exist while the ports are closed. The drop-in loads them again after a reboot, before any pod starts.
+# These rules exist while the ports are closed. The drop-in loads them again after a reboot, before any pod starts, so that no connection
+# arrives before the node has passed its smoke test.
 CLOSED_PORTS=$STATE/closed-ports.nft
 CLOSED_PORTS_UNIT=/etc/systemd/system/kubelet.service.d/kubeadm-ha-ports.conf
 # How long the step waits for open connections. Browsers keep idle connections for minutes, so a busy node always needs this time.
@@ -47,6 +48,7 @@ ports_served_elsewhere() {
 # refuse_connections PORTS: loads the rules that reset new connections. They match a connection's original destination, because a node port
 # or a host port is translated before they run.
 refuse_connections() {
+  # An empty DRAFT keeps these temporary files out of the step's baseline (lib/baseline.sh).
   local hook chains='' DRAFT=''
   for hook in input forward output; do
     chains+="  chain $hook {
@@ -55,6 +57,7 @@ refuse_connections() {
   }
 "
   done
+  # The file creates the table before it deletes it, so that loading works whether or not the table exists.
   write_if_changed "$CLOSED_PORTS" 0600 "table ip kubeadm-ha-ports
 delete table ip kubeadm-ha-ports
 table ip kubeadm-ha-ports {

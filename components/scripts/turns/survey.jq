@@ -5,6 +5,7 @@ def node_entry($turn): {node: {name: .metadata.name, labels: (.metadata.labels /
   ready: any(.status.conditions[]?; .type == "Ready" and .status == "True"), capacity: .status.capacity, allocatable: .status.allocatable,
   minor: (first(.status.nodeInfo.kubeletVersion // "" | split(".")[1] | tonumber? | numbers) // 0), attached: [.status.volumesAttached[]?.name], $turn}};
 
+# The owner that controls a pod. A pod without one counts as its own owner.
 def controller: first(.metadata.ownerReferences[]? | select(.controller)) // {kind: "Pod", apiVersion: "v1", name: .metadata.name};
 
 # An application is named NAMESPACE/KIND.GROUP/NAME after the owner of its pods, such as shop/Deployment.apps/web. A Deployment's
@@ -31,7 +32,11 @@ def neighbor_rules: {avoids: .affinity.podAntiAffinity.requiredDuringSchedulingI
   spreads: [.topologySpreadConstraints[]? | select(.whenUnsatisfiable == "DoNotSchedule")],
   ports: [.containers[].ports[]? | select(.hostPort) | "\(.hostPort)/\(.protocol)"]} | with_entries(select(.value | length > 0));
 
-# Makes the entry of a pod. The pods of the smoke test, whose name is $probe, are left out.
+# Makes the entry of a pod. The pods of the smoke test, whose name is $probe, are left out. Some fields need a word:
+# - `changed` is when the pod last became Ready or unready, and `sandbox` when its sandbox was last created or lost.
+# - `queued` says that the scheduler has not looked at the pod yet.
+# - `probed` says that a container has a readiness or startup probe.
+# - `scratch` names the ephemeral volumes, and `wants` has what the pod requires of a node.
 def pod_entry($probe): .metadata as $meta | .spec as $spec | select($meta.labels["app.kubernetes.io/name"] != $probe or $meta.namespace != "kube-system")
   | controller as $owner | (first(.status.conditions[]? | select(.type == "Ready")) // {}) as $ready
   | {pod: {namespace: $meta.namespace, name: $meta.name, uid: $meta.uid, labels: $meta.labels, node: $spec.nodeName,
@@ -50,7 +55,8 @@ def pod_entry($probe): .metadata as $meta | .spec as $spec | select($meta.labels
     wants: {selector: $spec.nodeSelector, terms: $spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms,
       tolerations: ($spec.tolerations // [])}}};
 
-# A volume is `exclusive` if only one node can attach it. For a CSI driver's volume, only the Node says whether it is attached at all.
+# Makes up to two entries for a bound volume: `volume` if it has a node affinity, and `exclusive` if only one node can attach it. For a CSI
+# driver's volume, only the Node says whether it is attached at all, under the name in `attachment`.
 def volume_entry: select(.status.phase == "Bound") | .metadata.name as $name | .spec | "\(.claimRef.namespace)/\(.claimRef.name)" as $claim
   | (.nodeAffinity.required | values | {volume: {$name, $claim, terms: .nodeSelectorTerms}}),
     (select(.accessModes == ["ReadWriteOnce"] and (.nfs or .hostPath | not))
@@ -60,11 +66,13 @@ def volume_entry: select(.status.phase == "Bound") | .metadata.name as $name | .
 def owner_entry($kind): {owner: {key: "\(.metadata.namespace)/\($kind).apps/\(.metadata.name)", value: (.spec | {replicas, minReady: .minReadySeconds,
   node: .template.spec.nodeName, firstOrdinal: (if .podManagementPolicy == "OrderedReady" then .ordinals.start // 0 else null end)})}};
 
+# A budget is `managed` if it has an owner, such as an operator. `evictsUnready` says that it lets pods go that are not Ready.
 def budget_entry: (.status.desiredHealthy // 0) as $desired | {budget: {namespace: .metadata.namespace, name: .metadata.name, selector: .spec.selector,
   managed: (.metadata.ownerReferences != null), allowed: .status.disruptionsAllowed, $desired, expected: .status.expectedPods,
   evictsUnready: (.spec.unhealthyPodEvictionPolicy == "AlwaysAllow" or ($desired > 0 and .status.currentHealthy >= $desired))}};
 
-# `indexed_cluster` makes $cluster from an array of all entries.
+# `indexed_cluster` makes $cluster from an array of all entries. Each pod gets its volumes as `wants.volumes`. `records` has the Nodes'
+# records of turns. `onNode` and `ofApplication` both have all pods, and a pod without a node is under the name "".
 def grouped(key): group_by(key) | map({key: (.[0] | key), value: .}) | from_entries;
 def indexed_cluster: ([.[].volume | values] | INDEX(.claim)) as $volumes
   | [.[].pod | values | if .claims == [] then . else .wants.volumes = [$volumes["\(.namespace)/\(.claims[])"] | values] end] as $pods

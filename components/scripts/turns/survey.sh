@@ -40,7 +40,7 @@ survey_budgets() {
   survey_list /apis/policy/v1/poddisruptionbudgets? budget_entry
 }
 
-# survey_list PATH FILTER: prints what a filter of survey.jq makes of each item.
+# survey_list PATH FILTER: prints what a filter of survey.jq makes of each item. PATH ends in `?` or `&`, because a query is appended.
 survey_list() {
   pages_of "$1" | jq -c --arg probe "$PROBE" "$TURN_OF_NODE $JQ_SURVEY .items[]? | $2"
 }
@@ -51,13 +51,15 @@ pages_of() {
   while :; do
     page=$(api_get "$1limit=500${next:+&continue=$next}") || return 1
     printf '%s\n' "$page"
+    # Only the page's beginning is searched, so that no item's text is taken for the token.
     head=${page:0:4096}
     [[ ${head%%\"items\"*} =~ \"continue\":\ *\"([^\"]+) ]] || return 0
     next=${BASH_REMATCH[1]//+/%2B}
   done
 }
 
-# ask_survey FILTER [JQ-OPTION...]: runs a filter that has the functions of the .jq files, the survey as $cluster, and RULES as $rules.
+# ask_survey FILTER [JQ-OPTION...]: runs a filter that has the functions of the .jq files, the survey as $cluster, and RULES as $rules. Each
+# variable JQ_NAME has the text of NAME.jq. The files that read $cluster come after its definition.
 ask_survey() {
   TZ=UTC jq -nrc "${@:2}" --argjson rules "${RULES:-null}" \
     "$JQ_SURVEY $JQ_SELECTORS $JQ_PLACEMENT ([inputs] | indexed_cluster) as \$cluster | $JQ_HEALTH $JQ_BUDGETS $JQ_JUDGEMENT $JQ_RECOVERY $1" <<<"${SURVEY[*]}"

@@ -14,8 +14,9 @@
 # Uses turns/served-ports.sh (open_served_ports).
 TURN=kubeadm-ha/turn
 
-# The jq function `turn` reads the record of a Node. Earlier releases had an annotation for a removal, and another one for a conversion. If
-# the user has uncordoned the Node, the turn counts as `returned`.
+# The jq function `turn` reads the record of a Node. `well_typed` drops the fields that are unknown or have another type. Earlier releases
+# had an annotation for a removal, and another one for a conversion, which count if there is no record. If the user has uncordoned the Node,
+# the turn counts as `returned`.
 # shellcheck disable=SC2016 # These variables are jq's.
 TURN_OF_NODE='
   def well_typed: with_entries(select((.value | type) == {kind: "string", by: "string", since: "number", cordon: "boolean", ready: "object",
@@ -41,6 +42,7 @@ read_turn() {
 change_turn() {
   local said='' begin=$SECONDS
   until said=$(patch_turn "$@" 2>&1); do
+    # A Node that is gone needs no record.
     [[ $said != *'(NotFound)'*'nodes "'* ]] || return 0
     ((SECONDS - begin < 180)) || die "the API refuses a change of the Node $1: $(last_words "$said")" \
       "repair what refuses it, such as an admission webhook, then $RUN_AGAIN"
@@ -62,6 +64,7 @@ patch_turn() {
 
 # cordon_node NODE KIND CALLER: begins a turn of this kind, or continues one that has begun. A node that the user has cordoned stays so.
 cordon_node() {
+  # The record keeps its `by` and `since` if it has them. `cordon` is true if the turn has cordoned the Node, or is about to.
   # shellcheck disable=SC2016 # These variables are jq's.
   change_turn "$1" '{by: $by, since: (now | floor)} + . + {kind: $kind, cordon: (.cordon or ($cordoned | not))}' --arg kind "$2" --arg by "$3"
 }
@@ -81,6 +84,7 @@ close_turn() {
 
 return_this_node() {
   open_served_ports
+  # A cordon of an earlier release is first entered in the record, so that return_node takes it back.
   if [[ -f $CORDONED ]]; then
     change_turn "$HOST_NAME" '. + {cordon: true}'
     rm "$CORDONED"

@@ -13,9 +13,10 @@
 # This lock makes sure that turns which begin at the same time are checked one after the other.
 TURNS_LOCK=/run/kubeadm-ha/turns-lock
 
-# Some pods get a head start of so many seconds in a drain. Single replicas stay while a pod leaves whose budget allows no eviction, because
-# one of them may be the operator that moves that pod. They must not stay for ever: Longhorn's budget, for example, waits for the pods that
-# use its volumes. Replicas also stay while pods of a higher priority leave, which may preempt the other replicas.
+# For so many seconds at the start of a drain, some pods are held back:
+# - Single replicas wait for the pods whose budget allows no eviction, because such a replica may be the operator that moves those pods.
+# They must not wait forever: Longhorn's budget, for example, waits for the pods that use its volumes.
+# - Other replicas wait for the pods of a higher priority, which may preempt the replicas on other nodes.
 HEAD_START_SECONDS=30
 
 # rule NAME DEFAULT: prints a field of RULES, or the default.
@@ -58,22 +59,26 @@ pods_before() {
 begin_turn() {
   local node=$1 kind=$2 turn ready VERDICT
   TURN_BEGUN=no
+  # In an emergency, a restart is not checked at all. The record tells the node's smoke test that the kubelet may end pods.
   if [[ $kind == restart ]] && is_emergency; then
     attempt patch_turn "$node" '. + {kind: "restart", by: $by, since: (now | floor), emergency: true}' --arg by "$CALLER"
     TURN_BEGUN=yes
     return
   fi
   ready=${3-$(readiness_of "$node")} || cannot_check "what $node runs, so it was not touched" "see that the API answers"
+  # There is no turn for a node without a Node, and none for the restart of a node that is not Ready.
   [[ -n $ready ]] && [[ $ready == True || $kind != restart ]] || return 0
   if ! is_emergency; then
     parse_user_commands "${BEFORE_NODE:-}" beforeNode "$node"
     parse_user_commands "${AFTER_NODE:-}" afterNode "$node"
   fi
   turn=$(describe_turn "$kind" "$node")
+  # A kubelet that does not work cannot end pods. A removal then needs no turn. Any other turn gets the field `dead`, and moves nothing.
   if [[ $kind != restart ]] && ! can_end_pods "$node"; then
     [[ $kind != remove ]] || return 0
     turn=${turn%\}}',"dead":true}'
   elif [[ -n ${BEFORE_NODE:-} ]] && ! is_emergency && ! is_resumed "$node" "$kind"; then
+    # The applications are checked before the user's commands run, and again below, because the commands may take long.
     await_clearance "$turn"
     run_user_commands "$BEFORE_NODE" beforeNode "$node" "$kind"
   fi
@@ -85,6 +90,7 @@ begin_turn() {
     return
   fi
   warn_of_pauses "$node"
+  # A drain or a removal always evicts. Other kinds only do if the plan in VERDICT (judge_turn) has pods to move.
   [[ $kind != drain && $kind != remove && $VERDICT != *'"moves":true'* ]] || move_pods "$node" "$turn"
   [[ $kind != drain ]] || change_turn "$node" '. + {drained: true}'
 }
@@ -95,8 +101,9 @@ is_resumed() {
   read_turn "$1" | jq -e --arg kind "$2" --arg by "$CALLER" '.cordon and .kind == $kind and .by == $by' >/dev/null
 }
 
-# await_clearance TURN [COMMAND...]: sets VERDICT, and ends the step if an application blocks the turn. It waits if the end of another turn
-# or a pod that is starting may change that. The command runs once the turn is clear, before any other turn is checked.
+# await_clearance TURN [COMMAND...]: sets VERDICT to the turn's plan in JSON, and ends the step if an application blocks the turn. It waits
+# if the end of another turn or a pod that is starting may change that. The command runs once the turn is clear, before any other turn is
+# checked.
 await_clearance() {
   local begin=$SECONDS limit state blocked waivable fixes others before='' reasons
   limit=$((DRAIN_SECONDS + $(rule readySeconds 600 | as_number)))
@@ -105,10 +112,12 @@ await_clearance() {
     exec 8>"$TURNS_LOCK"
     flock 8
     judge_turn "$1"
+    # This splits the lines of judge_turn into variables. VERDICT only keeps the line with the plan.
     { read -r state && read -r blocked && read -r waivable && read -r fixes && read -r others && read -r VERDICT && reasons=$(cat); } <<<"$VERDICT"
     if [[ $state == clear ]]; then "${@:2}"; fi
     exec 8>&-
     [[ $state != clear ]] || return 0
+    # The time limit starts again whenever the list of other turns changes.
     [[ $others == "$before" ]] || begin=$SECONDS before=$others
     ((SECONDS - begin < limit)) || state=stop
     [[ $state == wait ]] ||
@@ -126,6 +135,8 @@ interruption_advice() {
 
 # judge_turn TURN: sets VERDICT to these lines, in this order: the word clear, wait or stop; the applications that block; those of them that
 # have no fix of their own; the fixes of the others; the other turns; a JSON object with the turn's plan; and a line for each reason.
+# The plan has these fields: `moves` says whether pods must be evicted, and `cordons` whether the Node is cordoned. `unguarded` has the
+# applications that may be interrupted, `pauses` the texts for a warning, and `record` the Node's record (turn-record.sh).
 judge_turn() {
   wait_until 60 "the API" survey nodes pods volumes owners budgets ||
     cannot_check "which applications run on the nodes, so none was touched" "see that the API answers"
@@ -161,6 +172,7 @@ warn_of_pauses() {
 
 # move_pods NODE TURN: evicts the pods. It uncordons the node if they do not leave, or if the step is ended meanwhile.
 move_pods() {
+  # choose_pods reads and updates MOVING_TURN and NAMESPACES. If the step is ended, `die` calls the function in AFTER_FAILURE.
   local MOVING_TURN NAMESPACES='' MOVED_NODE=$1 AFTER_FAILURE=return_moved_node HEAD_START_ENDS=$((SECONDS + HEAD_START_SECONDS))
   MOVING_TURN=$(jq -c --argjson verdict "$VERDICT" '. + {unguarded: $verdict.unguarded}' <<<"$2")
   note "draining $1"
@@ -178,11 +190,14 @@ return_moved_node() {
   patch_turn "$MOVED_NODE" "$RETURNED"
 }
 
-# choose_pods: is the CHOOSER of a turn for evict_pods (drain.sh). It keeps to the pods that it sees first, because a pod that tolerates the
-# cordon may return for ever.
+# choose_pods: is the CHOOSER of a turn for evict_pods (drain.sh), and sets CHOSEN to a line for each remaining pod. It keeps to the pods
+# that it sees first, because a pod that tolerates the cordon may return forever.
 choose_pods() {
   local answer
   survey nodes pods || return 1
+  # jq prints three things: the turn, which remembers those pods (`evicts`) and the applications that go first (`first`); the namespaces
+  # that the next survey must read; and the lines for CHOSEN. $early is 1 during HEAD_START_SECONDS. A pod is `held` if it must stay for
+  # now.
   answer=$(ask_survey 'judge($turn) as $all | ($turn.first // [$all[] | select(.budgets != []).id]) as $first
     | ($early == 1 and any($all[]; .awaits != [] and (.id | IN($first[])))) as $others_first
     | (if $early == 1 then $all | preempting_priority else null end) as $preempting
@@ -213,6 +228,7 @@ await_applications() {
   local begin=$SECONDS limit LAGGING=''
   limit=$(rule readySeconds 600 | as_number)
   until find_behind "$1" 2>>"$LOG" && [[ -z $LAGGING ]]; do
+    # If the time is up and no application is known to lag, it is the API that has not answered.
     [[ -n $LAGGING ]] || ((SECONDS - begin < limit)) || cannot_check "whether the applications of $1 are Ready again" "see that the API answers"
     ((SECONDS - begin < limit)) || die "$limit s after the turn of $1, these applications are not as Ready as before:
 $(first_lines "    ${LAGGING//$'\n'/$'\n'    }")" "\`kubectl describe pod\` shows why, and a pod that keeps crashing does not count; repair them, or raise\
@@ -227,7 +243,7 @@ $(first_lines "    ${LAGGING//$'\n'/$'\n'    }")" "\`kubectl describe pod\` show
 # find_behind NODE: sets LAGGING to a line for each application that has fewer Ready pods than before the turn.
 find_behind() {
   local found id counts before ready stuck replicas wanted lines=()
-  # Only a pod that does not start needs the volumes.
+  # The volumes and the owners are read only once. Only a pod that does not start needs the volumes, so the first call does without them.
   [[ -z $LAGGING || -v 'SURVEY[volumes]' ]] || survey volumes || return 1
   [[ -v 'SURVEY[owners]' ]] || survey owners || return 1
   survey nodes pods || return 1
@@ -235,6 +251,7 @@ find_behind() {
   while read -ra counts; do
     ((${#counts[@]} > 0)) || continue
     id=${counts[0]} before=$(as_number "${counts[1]}") ready=$(as_number "${counts[2]}") stuck=$(as_number "${counts[3]}")
+    # An application that was scaled down meanwhile need not reach its earlier count, and nobody waits for pods that cannot start (`stuck`).
     replicas=$(wanted_replicas "$id" | as_number) && [[ $replicas == [0-9]* ]] || replicas=$before
     wanted=$((replicas - stuck < before ? replicas - stuck : before))
     ((ready < wanted)) || continue

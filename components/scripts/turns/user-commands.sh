@@ -10,6 +10,7 @@ parse_user_commands() {
   mapfile -t commands <<<"$1"
   for command in "${commands[@]}"; do
     script=$(jq -r .run <<<"$command") extglob=+O
+    # `bash -n` runs no `shopt`, so a command that mentions extglob is parsed with that option on (-O).
     [[ $script != *extglob* ]] || extglob=-O
     # The exit code does not tell: it is 0 after an error inside [[ ]].
     complaint=$(LC_ALL=C bash --norc "$extglob" extglob -n <<<"$script" 2>&1 | sed -n '/warning: /d; s/^bash: //p' | tr -cd '\n -~') || true
@@ -34,17 +35,17 @@ repeat_user_command() {
   limit=$(jq -r .timeoutSeconds <<<"$1" | as_number)
   note "running the command $name of $2 for $3"
   while :; do
-    # For `timeout`, 0 would be no limit.
+    # For `timeout`, 0 would be no limit, so an attempt gets at least a second.
     left=$((limit - (SECONDS - begin)))
     # The command runs in the background, so that a signal ends this step at once. `timeout` leads a process group of its own, and passes
-    # the signal on.
+    # the signal on. `9>&-` keeps the command from inheriting the step's lock.
     NODE=$3 DISTURBANCE=$4 KUBECONFIG=$ADMIN_CONF timeout -k 5 $((left > 0 ? left : 1)) \
       bash -e -o pipefail <(jq -r .run <<<"$1") >"$output" 2>&1 9>&- &
     trap 'kill $!' EXIT
     status=0
     wait $! || status=$?
     trap - EXIT
-    # The last attempt may have had no time to say anything.
+    # The last attempt may have run out of time (exit code 124) before it could say anything. Then the previous attempt's output is kept.
     [[ $status == 124 && -n $said ]] || said="it ends with exit code $status$(tail -n 3 "$output" | cut -c 1-300 | sed 's/^/\n    /' | tr -s '\n')"
     rm -f "$output"
     ((status != 0)) || return 0

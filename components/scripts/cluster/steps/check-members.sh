@@ -16,6 +16,7 @@
 : "${ETCD_ENDPOINTS:=}" "${ETCD_PREFIX:=}" "${ROLLBACK_FROM:=}"
 
 main() {
+  # After a restore, the step runs once more with this parameter, only to warn of pods that Pod Security would refuse.
   if [[ -n $ONLY_POD_SECURITY ]]; then
     warn_of_pods_after_restore
     return
@@ -31,6 +32,10 @@ main() {
   check_network
   check_pod_security
   recorded=$(cluster_record members)
+  # From here on, MEMBERS has the recorded line for each host in maintenance, and `in_stack_file` keeps the list as it was given.
+  # - `replaced` names the members whose machine is not the recorded one, and STAYING names the other wanted members.
+  # - `removed` has the recorded lines of the members that have left the stack file.
+  # - `superseded` names those removed members whose address a wanted member has now.
   local in_stack_file=$MEMBERS replaced removed superseded name
   MEMBERS=$(wanted_members "$recorded")
   replaced=$(replaced_members "$recorded")
@@ -40,6 +45,7 @@ main() {
   refuse_changed_ipv6 "$recorded"
   # An external etcd's members are checked on its own hosts (check-etcd-members).
   if [[ $ETCD_TOPOLOGY == stacked ]]; then
+    # If no machine is replaced, etcd's members can leave one after the other, which needs fewer healthy members than all at once.
     # shellcheck disable=SC2034 # refuse_majority_loss reads it
     [[ -n $replaced ]] || local IN_TURN=yes
     # shellcheck disable=SC2046 # a list of addresses
@@ -47,7 +53,8 @@ main() {
   elif [[ -n $ETCD_ENDPOINTS ]]; then
     check_existing_etcd "$recorded" "$replaced"$'\n'"$(pick member name <<<"$removed")"
   fi
-  # A machine that only has another address keeps its disks.
+  # `lost` names the machines whose local volumes are gone, of which check_volumes warns. A machine that only has another address keeps its
+  # disks.
   local lost=$superseded
   for name in $replaced; do is_same_machine "$name" "$recorded" || lost+=$'\n'$name; done
   [[ -z $lost ]] || check_volumes "$lost" "$lost"
@@ -61,7 +68,8 @@ main() {
   MEMBERS=$wanted
   snapshot_before_second_member "$recorded"
   record_members "$recorded"
-  # A worker that a restored snapshot lacks runs its smoke test before the step `verify` would give it the rights for that.
+  # In a rollback with a restore, a worker that the snapshot lacks runs its smoke test before the step `verify` would give it the rights for
+  # that, so they are granted here.
   [[ -z $ROLLBACK_FROM ]] || allow_node_proofs
   confirm_members "$recorded" "$in_stack_file"
   # The time makes later steps run again after each check, because a run that failed may have removed members that are wanted again.
@@ -79,6 +87,7 @@ check_existing_etcd() {
   local leaving
   leaving=$(among member name "$2" <<<"$1")
   [[ -n $leaving ]] || return 0
+  # The last argument says that these nodes leave for good, and do not just pause.
   require_existing_majority "$(pick member name <<<"$leaving" | paste -sd ' ')" "$(pick member address <<<"$leaving" | paste -sd ' ')" no
 }
 
@@ -136,12 +145,14 @@ remove_old_machine() {
   local name=$1 address role unconfirmed
   address=$(recorded_address "$name" "$2")
   role=$(pick member role name="$name" <<<"$2")
-  # If the machine was replaced after a restored snapshot was taken, the lease is renewed by the new machine.
+  # An unconfirmed member is only known from a restored snapshot. If its machine was replaced after the snapshot was taken, the new machine
+  # renews the lease, so a running kubelet is no reason to refuse.
   unconfirmed=$(unconfirmed_members)
   grep -qxF "$name" <<<"$unconfirmed" || refuse_running_machine "$name" "$2"
   note "$name was replaced: removing what the old machine left in the cluster"
   if [[ $role == control-plane && $ETCD_TOPOLOGY == stacked ]]; then
-    # After a restore, the only member may be the new one at this address.
+    # After a restore, the only etcd member may be the new one at this address. So any member is asked first, and a member at another
+    # address is only needed if there is something to remove.
     find_stacked_etcd
     if [[ -n $(leaving_ids "$STAYING" "$address") ]]; then
       find_stacked_etcd "$address"
@@ -156,6 +167,7 @@ is_same_machine() {
   local before now
   before=$(pick member identity name="$1" <<<"$2")
   now=$(pick member identity name="$1" <<<"$MEMBERS")
+  # The machine id and the generation must be equal, and the id must be known.
   [[ ${now%%/*} != unknown && ${now%%/*}/${now##*/} == "${before%%/*}/${before##*/}" ]]
 }
 
@@ -175,8 +187,11 @@ refuse_running_machine() {
   local lease renewed holds
   lease=$(lease_of "$1")
   read -r renewed holds <<<"$lease"
+  # A lease counts as ended long ago after one and a half times its duration.
   [[ -n $renewed ]] && (($(date +%s) - $(date -d "$renewed" +%s) < $(as_number "${holds:-0}") * 3 / 2)) || return 0
   if kubelet_runs "$1" "$lease"; then
+    # All three cases end the step, each with its own advice: the name has left the stack file, only the address differs, or the machine
+    # does.
     [[ -n $(pick member name name="$1" <<<"$MEMBERS") ]] ||
       die "$1 still runs, and the stack file now has another machine at its address" "switch $1 off, then $RUN_AGAIN"
     ! is_same_machine "$1" "$2" || die "$1 is a member with another address than in the stack file" \
@@ -192,6 +207,7 @@ snapshot_before_second_member() {
   local had wanted
   had=$(pick member name role=control-plane <<<"$1" | wc -l)
   wanted=$(pick member name role=control-plane <<<"$MEMBERS" | wc -l)
+  # BACKUP_SETTINGS_FILE is missing if backups are disabled.
   [[ $ETCD_TOPOLOGY == stacked && -s $BACKUP_SETTINGS_FILE ]] && ((had == 1 && wanted > 1)) || return 0
   find_stacked_etcd
   snapshot_before "a second member joins"

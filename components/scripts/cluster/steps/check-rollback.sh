@@ -5,6 +5,7 @@
 # Uses lib/words.sh (first_lines, in_one_line), node/node.sh (api_answers, kube, node_versions).
 : "${HOST_NAME:?}" "${KUBERNETES_VERSION:?}" "${API_SERVERS:?}" "${SERVED_KINDS:?}" "${OWN_NODES:?}" "${ACCEPTED:=}" "${ONLY_LIST:=}"
 
+# The step changes nothing, so it need not wait for the host's lock.
 export WITHOUT_LOCK=yes
 # shellcheck disable=SC2034 # kube reads it.
 ADMIN_CONF=$STATE/admin.conf
@@ -14,6 +15,7 @@ BUILT_IN_OBJECTS='^(IPAddress/|ServiceCIDR/kubernetes$|ClusterTrustBundle/kubern
 main() {
   local findings
   require_control_plane
+  # ACCEPTED has the words of kubernetes.rollback.accept. A finding no longer blocks if they name it (Kind/namespace/name) or its kind.
   findings=$({ unserved_objects && newer_kubelets && restarted_workloads; } | jq -cs --arg accepted "$ACCEPTED" '
     map(if .effect == "blocks" and any(.name, (.name | split("/")[0]); IN($accepted | splits(" "))) then .effect = "accepted" else . end)') ||
     cannot_check "what the rollback would lose; nothing was changed" "see that the API answers (\`kubeadm-ha status\`)"
@@ -29,6 +31,7 @@ require_control_plane() {
     wait_until 60 "$name" is_renewed kube-system "$name" || die "no $name works, and this rollback needs one; nothing was changed" "$way"
   done
   image=$(kube -n kube-system get daemonset kube-proxy --ignore-not-found -o 'jsonpath={.spec.template.spec.containers[0].image}')
+  # The kubelet only matters if the cluster has a kube-proxy that has yet to go back.
   [[ -z $image || $image == *":v$KUBERNETES_VERSION" ]] || wait_until 60 "the kubelet" is_renewed kube-node-lease "$HOST_NAME" ||
     die "the rollback begins on this node, whose kubelet or API server does not work; nothing was changed" \
       "move the entry of a control plane node that works to the top of controlPlanes; or $way"
@@ -99,15 +102,18 @@ newer_api_server() {
 # and extensions, such as metrics-server, do not depend on the version, and need not answer.
 unserved_resources() {
   local apis api
+  # The API server labels the APIServices of its built-in APIs with `onstart`. `apis` has all group versions but those of the others.
   apis=$({ kube "$1" get --raw /apis/apiregistration.k8s.io/v1/apiservices && kube "$1" get --raw /apis; } | jq -rs '
     [.[0].items[] | select(.metadata.labels["kube-aggregator.kubernetes.io/automanaged"] != "onstart").spec | "\(.group)/\(.version)"] as $others
     | [.[1].groups[].versions[].groupVersion] - $others | .[]') || return 1
+  # Of the resources that can be listed, this keeps one version for each KIND.GROUP.
   for api in $apis; do kube "$1" get --raw "/apis/$api" || return 1; done | jq -rs --arg served "$SERVED_KINDS" '
     [.[] | .groupVersion as $api | .resources[] | select(.verbs | index("list")) | {kind: "\(.kind).\($api | split("/")[0])", path: "\($api)/\(.name)"}]
     | unique_by(.kind)[] | select(.kind | IN($served | splits(" ")) | not).path'
 }
 
-# newer_kubelets: finds the Nodes that the run does not reach, because they are in maintenance, or are not the stack's.
+# newer_kubelets: prints a finding for each Node whose kubelet is too new, and that the run does not reach. OWN_NODES names the nodes that
+# it does reach: those of the stack that are not in maintenance.
 newer_kubelets() {
   local name version
   node_versions | while read -r name version; do
@@ -124,6 +130,7 @@ newer_kubelets() {
 # template, so 1.33 does not recognize the revisions that 1.34 has written.
 restarted_workloads() {
   [[ $KUBERNETES_VERSION == 1.33.* ]] || return 0
+  # jq takes each workload's newest revision, and selects it if its template lacks that field, `creationTimestamp`.
   kube get --raw /apis/apps/v1/controllerrevisions | jq -r '[.items[]
       | {revision, template: .data.spec.template, owner: (.metadata | [.ownerReferences[0].kind, .namespace, .ownerReferences[0].name] | join("/"))}]
     | group_by(.owner)[] | max_by(.revision) | select(.template.metadata // {} | has("creationTimestamp") | not).owner

@@ -17,9 +17,11 @@ main() {
 }
 
 look_for_work() {
+  # The host is busy if a step holds its lock, if it is about to reboot, or if a fault of `kubeadm-ha drill` has yet to end.
   if { [[ -e $LOCK ]] && ! flock --nonblock --shared "$LOCK" true; } || [[ -e $REBOOTING ]] ||
     systemctl is-active -q kubeadm-ha-end-drill.timer; then echo busy; fi
   [[ ! -e $IN_MAINTENANCE ]] || printf 'out\t%s\tkubeadm-ha maintenance\n' "$HOST_NAME"
+  # Only a control plane node has this credential. It also reports the Nodes whose turn has not ended (turns/turn-record.sh).
   [[ -f $LEASE_CREDENTIAL ]] || return 0
   ask_own_api get --raw /api/v1/nodes |
     jq -r "$TURN_OF_NODE"' .items[] | select(turn | . and .kind != "returned") | ["out", .metadata.name, turn.by] | @tsv' 2>/dev/null || true

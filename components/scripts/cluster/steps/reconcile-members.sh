@@ -1,6 +1,8 @@
 # Gives the Nodes the labels and taints of the stack file, and drains and removes the nodes that have left it, with their stacked etcd
 # members. The step runs after the joins, on one control plane node, and prints warnings. NODES has a line `name uid labels taints` for each
 # wanted node, CONTROL_PLANES has `name scheduling`, and POOLS `name limit workers…`. NODES_IN_MAINTENANCE and LOST_HOSTS have names.
+# In NODES, `-` stands for no labels, no taints, or in the column `uid` for a node that has not joined. `kubeadm-ha repair` sets
+# ONLY_METADATA, with which the step removes no node.
 # Uses cluster/cluster.sh (cluster_record, find_stacked_etcd, node_states, nodes_down, set_apart, unconfirmed_members).
 # Uses cluster/cluster.sh (write_cluster_record), etcd/etcdctl.sh (remove_members_at), lib/commands.sh (repair_advice, run_logged).
 # Uses lib/lib.sh (as_number, die, note), lib/members.sh (removed_members), lib/records.sh (among, except, index_by_name, pick).
@@ -11,6 +13,7 @@
 : "${WORKERS_AT_ONCE:=}" "${NODES_IN_MAINTENANCE:=}" "${POOLS:=}" "${LOST_HOSTS:=}" "${RULES:=}" "${BEFORE_NODE:=}" "${AFTER_NODE:=}"
 : "${ONLY_METADATA:=}"
 
+# The functions of turns/turn.sh record CALLER as the command that drains a node, and with SHOWS_PROGRESS print what they wait for.
 # shellcheck disable=SC2034 # turn.sh reads them.
 CALLER='pulumi up' SHOWS_PROGRESS=yes
 # This annotation has a worker's pool and that pool's limit, as `POOL LIMIT`. It is needed when the stack file no longer has the worker.
@@ -30,7 +33,8 @@ main() {
     apply_metadata "$name" label "${labels#-}"
     apply_metadata "$name" taint "${taints#-}"
     [[ -z ${scheduling_of[$name]:-} ]] || set_scheduling "$name" "${scheduling_of[$name]}" "$labels"
-    # An interrupted run may have left this node cordoned (turns/turn.sh), and the stack file has been set back since.
+    # An interrupted run may have left this node cordoned, for a change that has been taken out of the stack file since. Such a turn is
+    # closed here if `pulumi up` has begun it, unless this is a repair, or the node is in maintenance.
     [[ -n $ONLY_METADATA || ${ANNOTATIONS["$name $TURN"]:-} != *'"by":"pulumi up"'* || " $NODES_IN_MAINTENANCE " == *" $name "* ]] ||
       close_turn "$name"
   done < <(joined_nodes | pick node-metadata 'name labels taints')
@@ -68,6 +72,7 @@ record_pools() {
   for worker in $(joined_nodes | pick node-metadata name); do
     wanted=${pool_of[$worker]:-}
     [[ $wanted != "${ANNOTATIONS["$worker $IN_POOL"]:-}" ]] || continue
+    # kubectl sets an annotation with KEY=VALUE, and removes it with KEY-.
     if [[ -n $wanted ]]; then wanted="=$wanted"; else wanted=-; fi
     run_logged kube annotate node "$worker" --overwrite "$IN_POOL$wanted"
   done
@@ -77,6 +82,7 @@ record_pools() {
 # record, and stays.
 remove_unwanted_nodes() {
   local recorded removed names
+  # LEAVING has the nodes that are cordoned for their removal, and still exist.
   declare -gA LEAVING=()
   recorded=$(cluster_record members)
   removed=$(removed_members "$recorded" "$(pick node-metadata name <<<"$NODES")")
@@ -85,6 +91,7 @@ remove_unwanted_nodes() {
   # UNGATED names the nodes whose applications and volumes cannot block their removal: lost hosts, and nodes of a restored snapshot, which
   # may have left long ago.
   UNGATED="$LOST_HOSTS $(unconfirmed_members | xargs)"
+  # The layout `host` also serves for a list that only has names.
   check_volumes "$names" "$(among host name "$UNGATED" <<<"$names")"
   trap let_leaving_stay EXIT
   cordon_leaving "$(except host name "$UNGATED" <<<"$names" | among host name "$REGISTERED")"
@@ -130,7 +137,8 @@ next_batch() {
   index_by_name limit_of pool limit "$POOLS"
   while read -r name; do
     ((size < $(as_number "$1"))) || continue
-    # A kubelet can write its Node's annotations, so only a name and a number may get into the arithmetic.
+    # The annotation is `POOL LIMIT`, where the limit `-` means none. A kubelet can write its Node's annotations, so only a name and a
+    # number may get into the arithmetic.
     if [[ ${ANNOTATIONS["$name $IN_POOL"]:-} =~ ^([a-z0-9-]+)\ ([1-9][0-9]{0,2}|-)$ ]]; then
       pool=${BASH_REMATCH[1]}
       limit=${limit_of[$pool]:-${BASH_REMATCH[2]}}
@@ -161,6 +169,7 @@ remove_together() {
 # emergency.
 empty_node() {
   local TURN_BEGUN
+  # The function runs in a subshell, so these rules only apply to this node. begin_turn sets TURN_BEGUN.
   [[ " $UNGATED " != *" $1 "* ]] || RULES='{"emergency":true}'
   begin_turn "$1" remove
   [[ $TURN_BEGUN == no ]] || end_turn "$1" remove
@@ -206,8 +215,10 @@ read_annotations() {
 # would fail. For labels kubectl does not fail.
 still_needed() {
   local present
+  # This function runs in a pipeline, so `exec` only replaces that subshell.
   [[ $2 == taint ]] || exec cat
   present=$(kube get node "$1" -o 'jsonpath={range .spec.taints[*]}{.key}:{.effect}{"\n"}{end}') || return 1
+  # A removal ends in `-`. awk first reads the Node's taints, and then keeps each argument that is no removal, or removes one of those.
   awk 'NR == FNR { present[$0 "-"] = 1; next } !/-$/ || $0 in present' <(printf '%s\n' "$present") -
 }
 
@@ -256,8 +267,9 @@ spread_coredns() {
   local nodes joined pod list=(kube -n kube-system get pods -l "k8s-app=kube-dns,!$NODE_DNS_LABEL")
   nodes=$("${list[@]}" -o 'jsonpath={range .items[*]}{.spec.nodeName}{"\n"}{end}' | sed '/^$/d')
   mapfile -t joined < <(joined_nodes | pick node-metadata name)
+  # Nothing is to do unless several pods are placed, all on one node, and the cluster has several nodes.
   [[ $(wc -l <<<"$nodes") -gt 1 && $(sort -u <<<"$nodes" | wc -l) -eq 1 && ${#joined[@]} -gt 1 ]] || return 0
-  # Nodes that have just joined are not Ready yet.
+  # Nodes that have just joined are not Ready yet, so the step waits unless another node can take the pod already.
   grep -qvxF -e "$nodes" -e '' <<<"$(ready_untainted_nodes)" ||
     wait_until 60 "the nodes" kube wait --for=condition=Ready --timeout=10s "${joined[@]/#/node/}" || true
   note "spreading CoreDNS over the nodes"

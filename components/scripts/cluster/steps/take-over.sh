@@ -13,6 +13,7 @@ main() {
   { is_set_up && joined_before; } || die "this host is no member of a cluster, so there is nothing to take over" \
     "put a control plane of the running cluster first in controlPlanes; for a new cluster, remove the section adopt and use another stack"
   refuse_other_keys
+  # RESTORE_FOLLOWS is given if the stack had this cluster before its state was lost, and the stack file asks for a restore.
   if [[ -n $RESTORE_FOLLOWS ]]; then
     note "this cluster is ours already, and is about to be restored: its API need not answer"
     return
@@ -21,11 +22,13 @@ main() {
     die "the Kubernetes API does not answer this stack's administrator: $(tail -n 1 "$LOG" | cut -c 1-300)" \
       "check the endpoint, and that the ClusterRoleBinding kubeadm:cluster-admins exists, then $RUN_AGAIN; the cluster was not changed"
   id=$(recorded_id)
+  # The cluster may have no record, ours, or ours with the id that kubeadm-ha 0.1.0 has given it (is_former_id).
   [[ -z $id || $id == "$CLUSTER_ID" ]] || is_former_id "$id" ||
     die "another stack of kubeadm-ha has this cluster (id $id); the cluster was not changed" \
       "go on with that stack, or run \`kubeadm-ha release\` there first"
   [[ -z $CREDENTIALS ]] || refuse_revoked_credentials "$CREDENTIALS"
   [[ $ETCD_TOPOLOGY != stacked ]] || snapshot_first "$id"
+  # ETCD_ENDPOINTS is only given for an etcd that the user runs.
   if [[ -n $ETCD_ENDPOINTS ]] && was_adopted; then save_existing_etcd "$BEFORE_ADOPTION/etcd.db"; fi
   record_adopted_cluster
 }
@@ -34,6 +37,7 @@ main() {
 # keys would break the cluster.
 refuse_other_keys() {
   local ours used key
+  # key_copies prints each key's path in our directory and in kubeadm's. Only the CAs' keys and the service accounts' key are compared.
   while read -r ours used; do
     [[ $used =~ (ca|sa)\.key$ ]] || continue
     key=$(openssl pkey -pubout -in "$ours") || cannot_check "whether the stack has the cluster's keys" "see why openssl cannot read $ours"

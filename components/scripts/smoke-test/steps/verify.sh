@@ -2,6 +2,9 @@
 # (cluster-smoke-test.sh). Nodes that are down or in maintenance are left out: if this run had to change such a node, it has already failed.
 # The step prints a small summary in JSON, and warnings.
 # NODES has a line `name address role uid mode` for each wanted node, and ETCD_MEMBERS `id name mode` for each member of an external etcd.
+# The mode is `maintenance` for a host in maintenance, and the uid is `-` for a node that has never joined.
+# If a node is down, or a policy of the user's prevents a check, the step only warns. A failure would block the cleanup of removed hosts,
+# and the policy's correction. A setting that skips the check would be a second edit, and would stay in the file after the policy is gone.
 # Uses cluster/cluster.sh (find_stacked_etcd, node_states, nodes_down).
 # Uses control-plane/serving-approval.sh (approve_waiting_requests, warn_of_objections).
 # Uses etcd/etcdctl.sh (etcd_members, etcdctl_at, peer_urls), lib/commands.sh (cannot_check, repair_advice, run_logged).
@@ -17,8 +20,10 @@
 
 main() {
   local names control_planes away
+  # The add-ons are applied after this step, and may repair a webhook of theirs that does not answer, so such a webhook is no failure.
   # shellcheck disable=SC2034 # user-policies.sh reads it.
   ADDONS_FOLLOW=yes
+  # `away` has the URLs under which etcd knows the hosts in maintenance.
   away=$(pick joined-node address mode=maintenance <<<"$NODES" | peer_urls)
   NODES=$(pick joined-node line uid!=- <<<"$NODES")
   names=$(pick joined-node name <<<"$NODES")
@@ -29,12 +34,14 @@ main() {
   [[ -z $DUAL_STACK ]] || verify_ipv6_nodes "$(without_left_out "$names")"
   approve_waiting_requests
   if [[ $POD_NETWORK != none ]]; then
+    # Of the built-in pod networks, only Cilium is `enforcing`: it enforces NetworkPolicy.
     [[ $POD_NETWORK != enforcing ]] || verify_cilium
     verify_nodes_ready "$names"
     verify_daemons
   fi
   require_cluster_works "$(pick joined-node name mode!=maintenance <<<"$NODES")"
   verify_kubelet_clients "$control_planes"
+  # This lets each node read the logs of its own test pod, for the smoke tests of later updates.
   allow_node_proofs
   # An external etcd was verified on its own hosts (reconcile-etcd-members), and by each API server that is ready. For an etcd that the user
   # runs, only the API servers' readiness counts.
@@ -49,8 +56,10 @@ main() {
 # summarize NODES CONTROL-PLANES ETCD-MEMBERS: prints the summary with these three counts, and the warnings.
 summarize() {
   local unavailable down cordoned network=true prevented=''
+  # PREVENTED has the checks of the smoke test that a user's policy has prevented.
   [[ $POD_NETWORK != none && -z ${PREVENTED[pods]:-}${PREVENTED[podNetwork]:-} ]] || network=false
   ((${#PREVENTED[@]} == 0)) || prevented=',"notChecked":'$(prevented_checks | jq -Rnc '[inputs]')
+  # ETCD_MEMBERS only has a name for a member that was not verified.
   unavailable=$({ left_out && pick etcd-report name name!= <<<"$ETCD_MEMBERS"; } | sort -u)
   printf '{"nodes":%d,"controlPlanes":%d,"etcdMembers":%d,"podNetwork":%s,"verifiedAt":"%s","unavailable":%s%s}\n' "$@" "$network" \
     "$(date -u +%FT%TZ)" \
@@ -131,8 +140,8 @@ verify_api_servers() {
 # balancer may have chosen the same API server for the whole smoke test.
 verify_kubelet_clients() {
   local name address
-  # All API servers are asked at once. Only those that do not answer get the check that waits and explains. Both leave out a node that is
-  # down.
+  # none_is_behind asks all API servers at once, and leaves those that fail in BEHIND. Only these get the check that waits and explains.
+  # Both leave out a node that is down.
   BEHIND=$(except host name "$(in_maintenance)" <<<"$1" | pick host 'name address')
   ! none_is_behind own_kubelet_answers 2>>"$LOG" || return 0
   while read -r name address; do
@@ -158,6 +167,7 @@ wait_in_api() {
 require_admitted_daemons() {
   local daemon said
   for daemon in $(network_daemons); do
+    # An event with a refusal may be old, so it only counts if the DaemonSet still lacks pods.
     said=$(refusal_in "$(failed_creation "$daemon")") || continue
     daemon_complete "$daemon" 2>>"$LOG" || die "admission refuses the pods of $daemon: $said" \
       "let that policy leave out the namespace ${daemon%/*} with \`kubectl edit\`, and do the same in its add-on if it has one, then $RUN_AGAIN"
@@ -197,6 +207,7 @@ $(pod_states "$daemon")" \
 # as a full disk.
 pod_states() {
   local columns=':.metadata.name'
+  # A DaemonSet's pod names its node in its affinity, even before it is scheduled.
   columns+=',:.spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchFields[0].values[0]'
   columns+=',:.status.phase,:.status.reason,:.status.containerStatuses[*].state.waiting.reason,:.status.message'
   columns+=',:.status.conditions[?(@.reason=="Unschedulable")].message'

@@ -4,10 +4,12 @@
 # Uses lib/lib.sh (not_checked), lib/wait.sh (wait_until), node/leases.sh (readiness_of), turns/turn.sh (act_for_node, begin_turn).
 : "${HOST_NAME:?}" "${NODE:?}" "${KIND:?}" "${CALLER:?}" "${DRAIN_SECONDS:?}" "${RULES:=}" "${KUBELET:=}" "${REBOOTS:=}" "${BEFORE_NODE:=}" "${AFTER_NODE:=}"
 
+# The step gets a lock for NODE only, so that the turns of several nodes can run on this host at once.
 act_for_node "$NODE"
 
 main() {
   local readiness
+  # The kind is `none` if the plan has no turn for this node.
   [[ $KIND != none ]] || return 0
   if ! wait_until 30 "the API" read_readiness; then
     not_checked "what the turn of $NODE does to its pods, because the API does not answer" "look after the applications on $NODE when the API is back"

@@ -4,12 +4,15 @@
 # Uses node/leases.sh (readiness_of), turns/turn-record.sh (close_turn), turns/turn.sh (act_for_node, end_turn).
 : "${HOST_NAME:?}" "${NODE:?}" "${KIND:?}" "${CALLER:?}" "${TURN_BEGUN:?}" "${RULES:=}" "${AFTER_NODE:=}"
 
+# The step gets a lock for NODE only, so that the turns of several nodes can run on this host at once.
 act_for_node "$NODE"
 
 main() {
+  # The kind is `none` if the plan has no turn for this node.
   [[ $KIND != none ]] || return 0
   if [[ $TURN_BEGUN == yes ]]; then
     end_turn "$NODE" "$KIND"
+  # This only tests whether the API answers. Without the API, the step does nothing.
   elif readiness_of "$NODE" >>"$LOG" 2>&1; then
     close_turn "$NODE"
   fi

@@ -12,9 +12,11 @@ main() {
   [[ $QUESTION != '{"turns":[]}' ]] || lists=(nodes)
   { survey "${lists[@]}" && before=$(pods_before); } ||
     die "the Kubernetes API does not list the cluster's pods" "see \`kubeadm-ha status\`, repair the cluster, then try again"
-  # The question is too long for an argument in a large cluster.
+  # The question is too long for an argument in a large cluster, so it becomes an entry of the survey, which jq reads from standard input.
+  # Nodes that are about to join are added as Ready nodes, because they can take pods.
   # shellcheck disable=SC2034 # ask_survey reads it.
   SURVEY['question']=$(jq -c '{question: .}, (.joining[]? | {node: (. + {ready: true, cordoned: false})})' <<<"$QUESTION")
+  # `judge` and `volumes_only_on` are in judgement.jq. An obstacle that waiting may remove is shown as `waits`.
   # shellcheck disable=SC2016 # These variables are jq's.
   ask_survey '$cluster.question as $question | ($question.leaving // []) as $leaving | ($question.lost // []) as $lost | {
     turns: [$question.turns[] | . as $turn | {nodes, kind, applications: [
