@@ -11,8 +11,10 @@ RESTART_DUE=kubeadm-ha/restart
 # controller manager and the scheduler if their server has changed.
 move_control_plane() {
   local name own=(kubelet controller-manager scheduler)
+  # MOVING lists the components that have got another server, and have yet to restart (servers.sh).
   : >>"$MOVING"
-  # With `failover: fast`, two of the components use the load balancer.
+  # With `failover: fast`, CHOSEN_SERVER has the server of the kubelet and the controller manager. If that is the load balancer, both get
+  # the new endpoint, and only the scheduler uses this node's API server.
   if [[ -f $CHOSEN_SERVER ]] && ! contains "$CHOSEN_SERVER" "$ADDRESS:6443"; then
     record_server "$ENDPOINT"
     for name in kubelet controller-manager; do uses_server "$name" "$ENDPOINT" || move_component "$name" "$ENDPOINT"; done

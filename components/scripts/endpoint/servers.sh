@@ -24,6 +24,7 @@ set_server() {
 uses_endpoint() {
   local file=/etc/kubernetes/kubelet.conf
   is_set_up && joined_before || return 0
+  # A control plane node's kubelet may use the node's own API server, so admin.conf shows whether the node has moved.
   [[ $ROLE == worker ]] || file=/etc/kubernetes/admin.conf
   [[ ! -f $MOVING && -f $file && $(server_in "$file") == "$ENDPOINT" ]]
 }
@@ -44,6 +45,7 @@ move_component() {
 # move_node FUNCTION: points the kubeconfigs at the endpoint, and restarts the components whose kubeconfig has changed. On a control plane
 # node, FUNCTION changes the kubeconfigs. It is an argument because workers do not have its script.
 move_node() {
+  # This keeps the kubelet's kubeconfig, so that the move can be taken back if the kubelet does not work afterwards.
   remember_access
   if [[ $ROLE != worker ]]; then
     "$1"
@@ -55,7 +57,8 @@ move_node() {
 }
 
 restart_moved_kubelet() {
-  # Such a kubelet did not work before either. A restore, the node's update or its join repairs it.
+  # A kubelet with an expired certificate, or without its own API server, did not work before the move either, so it restarts without a
+  # smoke test. A restore, the node's update or its join repairs it.
   if kubelet_certificate_expired || { [[ $ROLE == control-plane ]] && ! trusted_api_answers "$ADDRESS:6443"; }; then
     start_kubelet restart
   else

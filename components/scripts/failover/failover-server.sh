@@ -13,14 +13,16 @@ CHOSEN_SERVER=$STATE/failover-server
 # With NAMES, only those nodes count.
 allowed_server() {
   local older
+  # jq prints whether any other node's kubelet has an older minor version. A version that cannot be read counts as older.
   older=$(kube get nodes -l node-role.kubernetes.io/control-plane -o json |
     jq -r --arg own "$HOST_NAME" --arg names "${2:-}" --argjson minor "$(minor_of "$KUBERNETES_VERSION")" "$VERSION_OF_NODE"'
       any(.items[] | select(.metadata.name | . != $own and ($names == "" or IN($names | splits(" ")))); (first(kubelet_version | split(".")[1] | tonumber?) // 0) < $minor)') || return 1
   if [[ $older == false ]]; then printf %s "$1"; else printf %s "$ADDRESS:6443"; fi
 }
 
-# server_for_update: prints the server for the components of KUBERNETES_VERSION, or nothing for a node without `failover: fast`. A node
-# that loses the setting keeps its server until no controller manager has the short timers any more.
+# server_for_update: prints the server for the components of KUBERNETES_VERSION, or nothing for a node without `failover: fast`. With that
+# setting, FAILOVER_SERVER is the load balancer. A node that loses the setting keeps its server for now, because other controller managers
+# may still have the short timers. The step use-load-balancer moves it after the last update.
 server_for_update() {
   local server=$FAILOVER_SERVER
   [[ -n $server || ! -f $CHOSEN_SERVER ]] || server=$(<"$CHOSEN_SERVER")
@@ -33,11 +35,13 @@ uses_server() {
 }
 
 record_server() {
+  # An empty DRAFT, here and below, keeps the file out of the step's baseline (lib/baseline.sh).
   DRAFT='' write_if_changed "$CHOSEN_SERVER" 0600 "$1"
 }
 
 # replace_and_redirect SERVER NAME...: replaces these static pods. The kubelet is stopped for that, which is a chance to give the kubelet
-# and the controller manager another server. The kubelet only moves to its own API server later, when that server works again.
+# and the controller manager another server, if SERVER is not empty. The kubelet only moves to its own API server later, when that server
+# works again.
 replace_and_redirect() {
   if [[ -n $1 ]]; then
     record_server "$1"
@@ -48,7 +52,7 @@ replace_and_redirect() {
 }
 
 # keep_controller_manager_home: points the controller manager at this node's API server, before other API servers go back to an older
-# version.
+# version. In a rollback the kubelets go back first, so only the controller managers have to move.
 keep_controller_manager_home() {
   [[ -f $CHOSEN_SERVER ]] && ! contains "$CHOSEN_SERVER" "$ADDRESS:6443" || return 0
   DRAFT='' set_server /etc/kubernetes/controller-manager.conf "$ADDRESS:6443"
@@ -69,7 +73,8 @@ end_blind_controller_manager() {
   wait_until 2 "another API server" trusted_api_answers "$(<"$CHOSEN_SERVER")" || end_containers kube-controller-manager
 }
 
-# stand_in_for_kubelet: renews this node's Lease for as long as the step keeps the kubelet stopped.
+# stand_in_for_kubelet: renews this node's Lease for as long as the step keeps the kubelet stopped, because static pods may take longer to
+# end than the grace period after which the node counts as dead. It runs in the background, and ends with the step.
 stand_in_for_kubelet() {
   while kill -0 $$ && ! systemctl is-active -q kubelet; do
     renew_own_lease

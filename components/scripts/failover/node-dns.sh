@@ -2,6 +2,8 @@
 # the environment of kube-proxy. The step `addons` calls this file. kubeadm replaces its objects whole, so each run sets our fields again.
 # These fields have their own field manager, so applying an empty object removes them.
 # shellcheck disable=SC2016 # These variables are jq's.
+# With `failover: fast`, CLIENT_ENVIRONMENT has the variables for the API's clients, a line each, and NODE_DNS is set if the nodes also get
+# their own CoreDNS.
 # Uses lib/commands.sh (run_logged), lib/lib.sh (die, warn), node/node.sh (kube), smoke-test/network-smoke-test.sh (dns_service).
 
 NODE_DNS_NAME=coredns-on-node
@@ -24,6 +26,7 @@ take_failover_back() {
   local unwanted
   [[ -z $NODE_DNS ]] || return 0
   read_failover_objects
+  # Of the objects with fields of ours, the Service always loses them, and kube-proxy only if `failover: fast` is off altogether.
   unwanted=$(jq -c --arg manager "$FAILOVER_MANAGER" --arg environment "$CLIENT_ENVIRONMENT" --arg daemon "$NODE_DNS_NAME" '.items[]?
     | select(any(.metadata.managedFields[]?; .manager == $manager) and .metadata.name != $daemon and (.kind == "Service" or $environment == ""))
     | {apiVersion, kind, metadata: (.metadata | {name, namespace})}' <<<"$FAILOVER_OBJECTS")
@@ -57,6 +60,7 @@ apply_node_dns() {
   obstacle=$(node_dns_obstacle "$deployment")
   [[ -z $obstacle ]] || die "the nodes cannot get a DNS server of their own, because $obstacle" \
     "change that (kubeadm-ha/docs/configure/failover.md#dns-on-each-node), or remove \`failover\` from the stack file; then $RUN_AGAIN"
+  # The copy loses its rules of placement, so that it runs on every node. A variable that the user has set wins over ours.
   apply_failover_fields "$(jq -c --arg name "$NODE_DNS_NAME" --arg key "$NODE_DNS_LABEL" --argjson env "$1" '.spec.template
     | .metadata = {labels: (.metadata.labels + {($key): "on-node"})}
     | .spec |= (del(.affinity, .topologySpreadConstraints, .priority) + {nodeSelector: {"kubernetes.io/os": "linux"},

@@ -1,6 +1,9 @@
 # A small service on a load balancer that forwards ports to the nodes. It closes the connections to a node that has died, so that their
-# clients connect again and get another node (docs/develop/design.md#the-guards). Like guard.sh, this is a program of its own without `set
-# -e`, because it must outlive every failed command.
+# clients connect again and get another node (docs/develop/design.md#the-guards). It blocks nothing, because HAProxy and nginx both pass
+# over a dead node by themselves. HAProxy's own options would not do: `tcp-ut` would also end an upload whose application reads nothing for
+# ten seconds, and `shutdown-sessions` would end the requests that a stopping Traefik still answers.
+# Like guard.sh, this is a program of its own without `set -e`, because it must outlive every failed command. SERVERS has a line
+# `NAME ADDRESS` for each node, and the load balancer runs as CLIENT_USER.
 # Uses guard/close-connections.sh (close_connections).
 : "${CLIENT_USER:?}" "${SERVERS:?}" "${PORTS:?}" "${SILENT_SECONDS:?}"
 
@@ -15,6 +18,7 @@ CLIENT_UID=$(id -u "$CLIENT_USER") || exit
 main() {
   local pause
   while true; do
+    # The pause runs beside the checks, so a quick round takes one second in all.
     sleep 1 &
     pause=$!
     ask_nodes
@@ -31,6 +35,7 @@ ask_nodes() {
     if [[ $answered == *$'\n'"$address:"* || $answered != *$'\n'127.0.0.1:* ]]; then
       HEARD[$address]=$SECONDS
     elif ((SECONDS - ${heard//[^0-9]/} >= ${SILENT_SECONDS//[^0-9]/})); then
+      # The time starts again, so a node that stays silent is only examined every SILENT_SECONDS.
       HEARD[$address]=$SECONDS
       close_if_dead "$address" &
     fi

@@ -7,8 +7,10 @@ CLIENT_AUTHORITIES=extension-apiserver-authentication
 
 # publish_client_authorities: leaves only those CAs in the ConfigMap that the API servers have now.
 publish_client_authorities() {
+  # FINAL_ERRORS keeps `kube` from retrying a refusal by admission.
   local said='' action=read refusal what FINAL_ERRORS=$ADMISSION_REFUSES
   # A webhook may not answer for a while after the API servers have restarted.
+  # An attempt also succeeds at a refusal, which waiting would not change. Only an empty `said` means that the ConfigMap is right.
   if wait_until 120 "the ConfigMap of the clients' CAs" client_authorities_answered && [[ -z $said ]]; then return; fi
   refusal=$(refusal_in "$said" "$ADMISSION_REFUSES|failed calling webhook") ||
     die "cannot $action the ConfigMap $CLIENT_AUTHORITIES in kube-system: $said" "see what \`kubeadm-ha status\` reports, then $RUN_AGAIN"
@@ -31,6 +33,7 @@ client_authorities_answered() {
     action=create
     said=$(kube -n kube-system create configmap "$CLIENT_AUTHORITIES" "--from-file=client-ca-file=$clients" 2>&1) && said=''
   else
+    # This text is the error if the next line fails.
     action=update said="the CAs on this host cannot be read"
     patch=$(client_authorities_patch "$clients" "$(authority_file requestheader-client-ca-file front-proxy-ca.crt)" <<<"$found") || return 1
     said=''
@@ -43,6 +46,7 @@ client_authorities_answered() {
 # files, or nothing if it has them. A front proxy's CA is only replaced, never added, because it must not be there without the names that it
 # may certify.
 client_authorities_patch() {
+  # jq compares the sets of certificates, whatever their order and their white space.
   jq -c --rawfile clients "$1" --rawfile proxy "$2" '
     def certificates: [scan("-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----") + "\n"];
     def digest: certificates | map(gsub("\\s"; "")) | unique;

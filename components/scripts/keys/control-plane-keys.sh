@@ -26,6 +26,7 @@ follow_keys() {
   install_keys
   trust_in_kubeconfigs
   names=$(certificates_of_other_cas)
+  # renew_certificates renews whatever the file RENEWING names (control-plane/kubeadm-certificates.sh).
   [[ -z $names ]] || echo "$names" >>"$RENEWING"
 }
 
@@ -35,6 +36,7 @@ install_keys() {
   while read -r original copy; do
     if cmp -s "$original" "$copy" || ! is_as_installed "$original"; then continue; fi
     note "installing ${copy#"$KUBEADM_PKI"/}"
+    # The restart is noted before the key changes, so that an interruption cannot lose it.
     readers_of "$copy" >>"$NEW_KEYS"
     sync -d "$NEW_KEYS"
     DRAFT='' write_file "$copy" "$(mode_of_copy "$copy")" <"$original" || true

@@ -7,6 +7,7 @@ DROPPED_KEYS_FILE=$STATE/dropped-keys
 
 # key_digests < PEM: prints the digest of each certificate's key and of each public key, a line each.
 key_digests() {
+  # awk pipes each PEM block into its own openssl. A certificate first has its public key taken out.
   awk -v digest='openssl pkey -pubin -outform DER | sha256sum | cut -c 1-64' '
     /^-----BEGIN/ { command = (/CERTIFICATE/ ? "openssl x509 -noout -pubkey | " : "") digest }
     /^-----BEGIN/, /^-----END/ { print | command }

@@ -29,6 +29,7 @@ trust_in_kubeconfigs() {
     text=$(trusting "$KUBEADM_PKI/ca.crt" <"$file")
     ! contains "$file" "$text" || continue
     [[ $file != "$KUBELET_CONF" ]] || : >"$KUBELET_RESTART"
+    # An empty DRAFT keeps the file out of the step's baseline (lib/baseline.sh).
     DRAFT='' write_if_changed "$file" 0600 "$text"
   done
 }

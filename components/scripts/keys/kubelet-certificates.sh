@@ -13,6 +13,8 @@ TOKENS_STAGE=$STATE/tokens-stage
 # follow_kubelet_keys STAGE: updates the kubelet's files, and restarts it if anything has changed. If STAGE is not empty, the kubelet also
 # restarts once for that stage, because its pods need new tokens.
 follow_kubelet_keys() {
+  # remember_access keeps the present files, to which the node returns if the kubelet fails. Each change below first creates the marker
+  # KUBELET_RESTART, so that the restart also follows after an interruption. An empty DRAFT keeps a file out of the step's baseline.
   remember_access
   [[ -z $1 ]] || contains "$TOKENS_STAGE" "$1" || : >"$KUBELET_RESTART"
   cmp -s "$PKI/ca.crt" "$KUBEADM_PKI/ca.crt" || : >"$KUBELET_RESTART"
@@ -44,6 +46,7 @@ request_client_certificate() {
       "see that a controller manager leads, and that the ClusterRoleBinding kubeadm:node-autoapprove-certificate-rotation exists, then $RUN_AGAIN"
   is_signed_by "$PKI/ca.crt" <<<"$certificate" || die "the controller manager has signed the kubelet's request $name with another CA" \
     "remove your own cluster-signing arguments of the controller manager, then $RUN_AGAIN"
+  # As the kubelet does it, the certificate and its key go into a file with the date, and a link to that file is replaced in one step.
   printf -v file '%s/kubelet-client-%(%F-%H-%M-%S)T.pem' "${KUBELET_CERTIFICATE%/*}" -1
   DRAFT='' write_if_changed "$file" 0600 "$certificate"$'\n'"$key"
   ln -sfn "$file" "$KUBELET_CERTIFICATE.new"

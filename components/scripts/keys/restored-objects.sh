@@ -3,13 +3,15 @@
 # they start. Kubernetes or the restore creates all these objects again.
 # Uses backup/restore.sh (disarm_former_alarm), lib/commands.sh (run_logged), lib/lib.sh (die, note), lib/wait.sh (wait_until).
 
-# The data is changed through a private etcd. It has its sockets in this directory, which only root can enter.
+# The data is changed through a private etcd, because restored pods would keep the snapshot's CAs before the controller manager corrects
+# them. That etcd has its sockets in this directory, which only root can enter.
 PRIVATE_ETCD=/run/kubeadm-ha/private-etcd
 
 # delete_outdated_objects ETCD-PROGRAM CAS HAS-REVOKED PROXY-CAS: works on the data of a stopped member. The program must be the etcd that
 # will run with the data, because a newer etcd would make the data unreadable for it. CAS and PROXY-CAS are the certificates of the
 # cluster's and the front proxy's CAs, if the keys have ever changed. HAS-REVOKED is not empty if credentials were revoked.
 delete_outdated_objects() (
+  # The body is a subshell, which keeps the `cd` and the trap to itself. `pattern` matches the keys to delete, and at first none.
   local keys key pattern='^$'
   [[ -n $2$3 ]] || return 0
   rm -rf "$PRIVATE_ETCD"
@@ -23,6 +25,7 @@ delete_outdated_objects() (
     die "etcd does not start with the restored data" "$LOG on this host shows why"
   disarm_former_alarm private_etcdctl
   keys=$(private_etcdctl get '' --prefix --keys-only)
+  # With HAS-REVOKED ($3), our role bindings go. With CAS ($2), each of the two kinds of ConfigMaps goes unless it has the present CAs.
   [[ -z $3 ]] || pattern+='|rolebindings/(kube-system/)?kubeadm-ha:(admins|joiners:.*)$'
   [[ -z $2 ]] || has_these_cas "$keys" extension-apiserver-authentication "$2"$'\n'"$4" ||
     pattern+='|/configmaps/kube-system/extension-apiserver-authentication$'

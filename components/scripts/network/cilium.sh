@@ -24,6 +24,8 @@ wait_for_cilium() {
 fewer_agents_behind() {
   local spared behind
   spared=$("$1") || return 1
+  # The status only counts once the controller has seen the present spec. The result is the larger of two numbers: the agents that are
+  # outdated, and those that are not ready.
   behind=$(cilium_daemon | jq --argjson spared "$(sort -u <<<"$spared" | grep -c .)" '
     select(.status.observedGeneration >= .metadata.generation) | .status
     | [0, .desiredNumberScheduled - $spared - (.updatedNumberScheduled // 0, .numberReady)] | max' | as_number) || return 1

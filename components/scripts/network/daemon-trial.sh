@@ -16,14 +16,17 @@ try_on_this_node() {
     die "the manifest of $1 cannot be read: $(tail -n 1 "$ANSWER")" "correct $2 in the stack file, then $RUN_AGAIN"
   # After an interrupted run the cluster has the new settings, and the file has the previous ones.
   if [[ -f $file ]]; then former=$(<"$file"); else former=$(installed_settings "$objects"); fi
+  # At the first installation there is no DaemonSet, and so nothing that a trial could protect.
   [[ $former == *'"kind":"DaemonSet"'* ]] || return 0
   write_if_changed "$file" 0600 "$former"
+  # With the strategy OnDelete, Kubernetes replaces no pod by itself, so only the pods that are deleted here get the new settings.
   apply_settings "$(jq -c 'if .kind == "DaemonSet" then .spec.updateStrategy = {type: "OnDelete"} else . end' <<<"$objects")"
   now=$(installed_settings "$objects")
   if [[ $(parts_for_pods <<<"$now") != "$(parts_for_pods <<<"$former")" ]]; then
     note "trying the new settings of $1 on this node"
     # If the network does not work now, it need not work after the trial: the change may be its repair, and one repaired node is not enough.
     PATIENCE=30 prove_cluster "$HOST_NAME" "$HOST_NAME" || worked=no
+    # `left_out` has the checks that the user's policies prevented even before the change.
     left_out=$(prevented_checks)
     if ! { restart_daemons "$now" && { [[ $worked == no ]] || passes_same_checks "$left_out"; }; }; then
       give_up_daemons "$1" "$2" "$former" "$file"
@@ -72,6 +75,7 @@ parts_for_pods() {
 # restart_daemons OBJECTS: replaces the DaemonSets' pods on this node, and succeeds if the new pods stay up.
 restart_daemons() {
   end_daemons "$1" || fault "its pods were not checked, because the API does not list them" || return 1
+  # The wait also ends when a pod has crashed, so daemons_run must confirm the start. It checks again after hold_since, ten seconds later.
   wait_until "$PATIENCE" "the new pods" daemons_have_started "$1" && daemons_run "$1" || fault "$(daemon_error "$1")" || return 1
   hold_since "$SECONDS"
   daemons_run "$1" || fault "$(daemon_error "$1")"
@@ -136,6 +140,7 @@ daemon_error() {
 # give_up_daemons NAME SETTING PREVIOUS-OBJECTS FILE: puts the previous objects back, deletes the file that kept them, and ends the step.
 give_up_daemons() {
   local why=$FAULT
+  # A fault that comes from restart_daemons already describes the pod.
   [[ $why == "the pod "* || $why == "its "* ]] || why+=$'\n    '$(daemon_error "$3")
   note "$why; rolling back to the previous settings"
   remove_probes

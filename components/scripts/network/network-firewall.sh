@@ -1,13 +1,14 @@
 # Removes the firewall rules of Kubernetes and of pod networks from a node, for its teardown. Chains, IP sets and tables are deleted by
-# name. The rules of other programs are never saved and restored, because iptables may not understand the rules of another version, and
-# would restore them with another meaning.
+# name; the arrays NETWORK_* have the names of all known pod networks (pod-networks.sh). The rules of other programs are never saved and
+# restored, because iptables may not understand the rules of another version, and would restore them with another meaning. The teardown does
+# not run a pod network's own cleanup, because its image may be gone, or may be another image with the same name.
 # Uses lib/commands.sh (attempt), network/pod-networks.sh (any_of).
 
 # remove_chains: cleans every table of both back ends of iptables. Pods bring their own iptables, which may have chosen another back end
 # than the host's.
 remove_chains() {
   local program table prefixes=(KUBE- "${NETWORK_CHAIN_PREFIXES[@]}")
-  # The CNI plugins share their chains among all networks of a host, such as Podman's.
+  # The CNI plugins share their chains among all networks of a host, such as Podman's. So these chains only go if no network is left.
   compgen -G '/etc/cni/net.d/*' >/dev/null || prefixes+=(CNI-)
   for program in ip{,6}tables-{nft,legacy}; do
     for table in $("$program-save" 2>>"$LOG" | sed -n 's/^\*//p' || true); do
@@ -21,6 +22,7 @@ remove_chains() {
 clean_table() {
   local saved chains rules rule
   saved=$("$1-save" -t "$2" 2>>"$LOG") || return 0
+  # In the saved text, `:NAME` declares a chain, and `-A NAME` adds a rule to it. `rules` only has rules of other chains.
   chains=$(sed -nE "s/^:($3\S*) .*/\1/p" <<<"$saved")
   rules=$(grep -vE "^-A $3" <<<"$saved" |
     grep -E "^-A .*( -[jg] $3[^ \"]*$| --comment \"?$(any_of "${NETWORK_COMMENT_PREFIXES[@]}"))" || true)
@@ -46,6 +48,7 @@ change_table() {
 remove_unused_hooks() {
   local saved chain
   saved=$("$1-save" -t "$2" 2>>"$LOG") || return 0
+  # If the table has nothing but chains that accept everything, restoring an empty table without --noflush deletes it.
   if ! grep -qvE '^(# (Generated|Completed|Warning: iptables-legacy)|\*|COMMIT$|:\S+ ACCEPT )' <<<"$saved"; then
     printf '*%s\nCOMMIT\n' "$2" | attempt "$1-restore"
     return
@@ -59,6 +62,9 @@ remove_unused_hooks() {
 # remove_sets: destroys the IP sets, except those that a rule still uses, which the kernel keeps. Nodes do not have the program ipset, which
 # the pods brought along, so Perl sends ipset's two netlink requests: see linux/netfilter/ipset/ip_set.h.
 remove_sets() {
+  # The socket is AF_NETLINK (16), SOCK_RAW (3), NETLINK_NETFILTER (12). The 6 in `6 << 8` is the subsystem of IP sets, and "\6" the version
+  # of its protocol. The first request lists the sets' names, each at byte 32 of its message. Then each set with one of the prefixes gets a
+  # request that destroys it.
   # shellcheck disable=SC2016 # These variables are Perl's.
   attempt perl -e '
     my ($LIST, $DESTROY, $REQUEST, $DUMP, $PROTOCOL, $NAME, $FLAGS, $ONLY_NAMES) = (7, 3, 1, 0x300, 1, 2, 0x4006, 2);

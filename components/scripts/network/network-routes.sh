@@ -20,10 +20,10 @@ remove_flannel_routes() {
   [[ -z $network ]] || attempt ip -6 route flush root "$network"
 }
 
-# remove_cilium_routes FAMILY
+# remove_cilium_routes FAMILY: undoes Cilium's changes to the routing rules, and deletes its routes.
 remove_cilium_routes() {
   restore_local_rule "$1"
-  # Cilium's proxy has these two tables.
+  # Cilium's proxy has the tables 2004 and 2005, behind rules with the priorities 9 and 10.
   remove_routing_rules "$1" '^(9|10):.* fwmark .* lookup 200[45]\>'
   # With native routing, Cilium's routes to other nodes' pods have the protocol `kernel`. The kernel itself makes no route with a gateway.
   delete_routes "$1" kernel ' via '
@@ -33,7 +33,7 @@ remove_cilium_routes() {
 # host without that rule is cut off, so Cilium's rule is only deleted when another exists. A host with VRFs has its own at a later priority.
 restore_local_rule() {
   ip "$1" -details rule show 2>>"$LOG" | grep -E '^100:\sfrom all lookup local proto kernel' >/dev/null || return 0
-  # systemd-networkd deletes the rules of other protocols.
+  # The new rule has the protocol `kernel`, because systemd-networkd deletes the rules of other protocols.
   has_own_local_rule "$1" || attempt ip "$1" rule add priority 0 table local protocol kernel
   ! has_own_local_rule "$1" || attempt ip "$1" rule delete priority 100 table local protocol kernel
 }
@@ -42,7 +42,7 @@ has_own_local_rule() {
   ip "$1" rule show | grep -v '^100:' | grep -E ':\sfrom all lookup local\s*$' >/dev/null
 }
 
-# remove_calico_routes FAMILY
+# remove_calico_routes FAMILY: deletes the routes of Calico's own protocol, 80, and those of its routing daemon, BIRD.
 remove_calico_routes() {
   local protocol protocols=(80) block
   # Calico's BIRD has ended with its pod. A BIRD that still runs is the host's, and the host may depend on its routes.

@@ -26,6 +26,7 @@ is_left_to_user() {
   [[ " ${NETWORK_DAEMONS_LEFT_TO_USER[*]} " == *" $1 "* ]] || return 1
   annotations=$(kube -n "${1%/*}" get daemonset "${1#*/}" --ignore-not-found -o 'jsonpath={.spec.template.metadata.annotations}') ||
     die "the API does not answer for the DaemonSet $1" "$RUN_AGAIN"
+  # The DaemonSets that kubeadm-ha has installed have this annotation.
   [[ $annotations != *kubeadm-ha/configuration* ]]
 }
 
@@ -73,6 +74,7 @@ remove_links() {
 # program without its maps drops all packets, so the pins stay if a filter cannot be removed.
 remove_programs() {
   local link pattern
+  # The pod network's own interfaces are skipped, because remove_links deletes them with their filters.
   for link in $(link_names | grep -vxE "$(any_of "${NETWORK_LINKS[@]}")" || true); do
     remove_filters "$link" 2>>"$LOG" || {
       note "a filter of $link cannot be removed: the pod network's BPF programs stay until the next boot"
@@ -88,6 +90,7 @@ remove_programs() {
 # remove_filters INTERFACE: deletes the pod network's tc filters. The filters of other programs stay.
 remove_filters() {
   local side filter removed=no
+  # sed turns each of the network's filters into the words that identify it for `tc filter delete`.
   for side in ingress egress; do
     while read -ra filter; do
       tc filter delete dev "$1" "$side" "${filter[@]}" bpf || return 1
@@ -95,5 +98,6 @@ remove_filters() {
     done < <(tc filter show dev "$1" "$side" |
       sed -nE "s/^filter (protocol \S+ pref \S+) bpf (chain \S+ handle \S+) $(any_of "${NETWORK_FILTER_PREFIXES[@]}").*/\1 \2/p" || true)
   done
+  # The qdisc clsact holds the filters. It only goes if it had filters of the pod network, and has no others.
   [[ $removed == no || -n $(tc filter show dev "$1" ingress)$(tc filter show dev "$1" egress) ]] || attempt tc qdisc delete dev "$1" clsact
 }

@@ -15,6 +15,8 @@ read_pod_paths() {
   local found=''
   ! runs_flannel || return 0
   if [[ -d /run/cilium ]]; then
+    # jq prints the word `targets`, and then the lines for reach_pods. Any other output is a report that the API was slow, which is passed
+    # on.
     # shellcheck disable=SC2016 # This variable is jq's.
     found=$(read_lists podsReached "$JQ_COLUMNS"'"targets", (.[] | (.spec.health | .ipv4, .ipv6 | values) as $health | [.metadata.name, $health,
       (.spec.addresses[]? | select(.type == "CiliumInternalIP").ip | select(contains(":") == ($health | contains(":"))))]
@@ -31,6 +33,8 @@ read_pod_paths() {
 # has a line for each family, and counts as reached if both answer.
 reach_pods() {
   local node first second address='([0-9.]+|[0-9a-f]+:[0-9a-f:]+)'
+  # Each background job prints `NODE ADDRESS true|false`. awk joins these into {"podsReached": {NODE: true|false}}, and adds
+  # `reachedOnlyByIpv4` for the nodes that only fail by IPv6.
   {
     while read -r node first second _; do
       [[ $node != "$HOST_NAME" && $first =~ ^$address$ && $second =~ ^($address)?$ ]] || continue
@@ -53,6 +57,8 @@ reach_pods() {
 # port at the second address, where a refusal is an answer, too. Without a route of the pod network it sends nothing, because the packets
 # would leave the cluster.
 reaches() {
+  # Each of the two attempts gets a third of READ_SECONDS, rounded up. `route` matches a route that begins with an address, unlike
+  # `default`.
   local seconds=$(((${READ_SECONDS:-2} + 2) / 3)) said family=-4 route=$'\n''([1-9]|[0-9a-f]+:)'
   [[ $1 != *:* ]] || family=-6
   [[ $'\n'$(ip "$family" route show match "$1" 2>>"$LOG") =~ $route ]] || return 1

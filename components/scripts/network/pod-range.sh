@@ -11,7 +11,7 @@ FLANNEL_SUBNET_FILE=/run/flannel/subnet.env
 POD_ADDRESSES=/var/lib/cni/networks/cbr0
 
 # follow_pod_range: restarts flannel and the pods if the ranges differ. The bridge is deleted last, so the next run continues an interrupted
-# one.
+# one. read_gateway sets `range`, `gateway` and `range6`, such as 10.244.3.0/24 and 10.244.3.1/24, and the IPv6 range with dual stack.
 follow_pod_range() {
   local range gateway bridge range6=''
   [[ -f $FLANNEL_CNI_FILE && -f $FLANNEL_SUBNET_FILE ]] || return 0
@@ -25,6 +25,7 @@ follow_pod_range() {
     fi
   fi
   bridge=$(bridge_address)
+  # Nothing is to do if flannel's file has the Node's range, and the bridge has it too, or does not exist yet.
   if flannel_has "$gateway" && { [[ -z $bridge ]] || { [[ $bridge == "$gateway" ]] && bridge_has_ipv6; }; }; then return; fi
   note "the Node has another pod range than this host: restarting the pods, with the gateway $gateway"
   # A flannel that is starting writes its file shortly after its annotations.

@@ -11,7 +11,8 @@ main() {
   if trusted_api_answers "$ADDRESS:6443"; then
     add_certificate_names "$settings"
   else
-    # The API server does not run, perhaps because a restore follows. It reads the certificate when it starts.
+    # The API server does not run, perhaps because a restore follows. So the certificate is issued without the wait in
+    # add_certificate_names, and the server reads it when it starts. A new certificate has all names, so the loop issues at most one.
     read -ra names <<<"$CERTIFICATE_NAMES"
     for name in "${names[@]}"; do certificate_has "$name" || issue_component_certificate apiserver "$settings"; done
   fi

@@ -26,9 +26,15 @@ main() {
 # ConfigMaps. A pod only reads its variables when it starts, so it also counts if it is older than the ConfigMap that has the new endpoint.
 # shellcheck disable=SC2016 # These variables are jq's.
 bound_workloads() {
+  # `pattern` matches the previous host:port, but not as a part of a longer name or port. `mentions` searches all strings in a value for it.
   local down mentions='def mentions: any(.. | strings | gsub("[\\[\\]]"; ""); test($pattern));' pattern="(?<![\\w.-])${FORMER_ENDPOINT//./\\.}(?!\\d)"
+  # FORMER_PATTERN is empty if there is nothing to search for.
   [[ -n $FORMER_PATTERN ]] || return 0
   down=$(nodes_down) || return 1
+  # The last jq first gets one object with all ConfigMaps (their short values, and when each has last changed), and then the pods.
+  # - `variable` finds the value that a container has for a variable. The last definition wins, and `env` comes after `envFrom`.
+  # - `is_bound` says whether a container has the previous endpoint, or has the new one from a ConfigMap that is newer than the pod.
+  # - `installs_cni` recognizes the pods of a pod network.
   {
     pages_of /api/v1/configmaps? | jq -c --arg pattern "$pattern" "$mentions"' .items[] | {key: "\(.metadata.namespace)/\(.metadata.name)",
       value: {data: (.data // {} | map_values(select(length < 256))), mentions: (.data | mentions), changed: ([.metadata.managedFields[]?.time] | max)}}' |
@@ -50,6 +56,7 @@ bound_workloads() {
 
 # wait_for_new_pods NAMESPACE/DAEMONSET: waits until all its pods are replaced. The time limit starts again with each new pod.
 wait_for_new_pods() {
+  # `left` is the number of old pods, and begins higher than any real number.
   local left=1000000
   while ((left > 0)); do
     wait_until 180 "new pods of ${1#*/}" has_fewer_old_pods "$1" ||
@@ -63,6 +70,7 @@ wait_for_new_pods() {
 has_fewer_old_pods() {
   local now down
   down=$(nodes_down) || return 1
+  # The status only counts once the controller has seen the present spec. With the strategy OnDelete, Kubernetes replaces no pod.
   now=$(kube -n "${1%/*}" get daemonset "${1#*/}" -o json | jq -e 'select(.status.observedGeneration >= .metadata.generation)
     | if .spec.updateStrategy.type == "OnDelete" then 0 else .status.desiredNumberScheduled - (.status.updatedNumberScheduled // 0) end' | as_number) || return 1
   [[ -n $now ]] || return 1

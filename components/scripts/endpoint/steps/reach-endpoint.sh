@@ -5,6 +5,7 @@
 : "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${ROLE:?}" "${ADDRESS:?}" "${ENDPOINT:?}"
 
 main() {
+  # A node that has moved already, or has not joined yet, needs no check.
   if uses_endpoint; then return; fi
   if [[ $ROLE == control-plane ]] && ! wait_until 10 "this host's API server" trusted_api_answers "$ADDRESS:6443"; then
     # A restore may follow. Otherwise the other nodes check the endpoint before this node moves.

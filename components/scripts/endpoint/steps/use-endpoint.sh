@@ -5,11 +5,13 @@
 # Uses node/update-node.sh (return_unharmed_node).
 : "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${ROLE:?}" "${ADDRESS:?}" "${ENDPOINT:?}"
 
+# If the step fails, `die` calls this function, which uncordons the node.
 # shellcheck disable=SC2034 # die reads it.
 AFTER_FAILURE=return_unharmed_node
 
 main() {
   if uses_endpoint; then return; fi
   note "moving to $ENDPOINT"
+  # move_node only calls move_control_plane on a control plane node.
   move_node move_control_plane
 }

@@ -16,6 +16,7 @@ main() {
   case $ACTION in
     check)
       refuse_living_node
+      # STUCK_POD selects the pods of StatefulSets, and the pods with a volume (cluster/readings.sh).
       kube get pods -A --field-selector "spec.nodeName=$NODE" -o json | jq -r "$STUCK_POD"'.items[] | stuck_pod | .name'
       ;;
     begin)
@@ -33,6 +34,7 @@ refuse_living_node() {
   local ready fix="switch the machine off first, or repair it with \`kubeadm-ha repair $NODE\`"
   ready=$(readiness_of "$NODE")
   [[ -n $ready ]] || die "the cluster has no Node $NODE; nothing was changed" "see \`kubectl get nodes\`"
+  # 10250 is the kubelet's port. Even a refused connection shows that the machine runs.
   if ping -n -q -c 1 -W 2 "$NODE_ADDRESS" &>/dev/null || ! is_silent "$NODE_ADDRESS" 10250; then
     die "$NODE answers at $NODE_ADDRESS, so its pods may still run; nothing was changed" "$fix"
   fi

@@ -6,15 +6,19 @@
 # Uses lib/wait.sh (wait_until), node/update-node.sh (return_unharmed_node).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${KUBERNETES_VERSION:?}" "${CONTROL_PLANES:?}" "${FAILOVER_SERVER:=}"
 
+# If the step fails, `die` calls this function, which uncordons the node.
 # shellcheck disable=SC2034 # die reads it.
 AFTER_FAILURE=return_unharmed_node
 
 main() {
+  # The file CHOSEN_SERVER exists while the node has `failover: fast`. Without the setting and the file, there is nothing to take back.
   [[ -n $FAILOVER_SERVER || -f $CHOSEN_SERVER ]] || return 0
+  # allowed_server chooses this node's own API server instead while another control plane node has an older version.
   NEW_SERVER=$(allowed_server "${FAILOVER_SERVER:-$ADDRESS:6443}" "$CONTROL_PLANES")
   wait_until 60 "the API at $NEW_SERVER" trusted_api_answers "$NEW_SERVER" ||
     die "the Kubernetes API does not answer this host at $NEW_SERVER; its kubelet was not changed" "see \`kubeadm-ha status\`, then $RUN_AGAIN"
   record_server "$NEW_SERVER"
+  # move_node calls the function below, and then restarts the kubelet if its server has changed.
   ROLE=control-plane move_node move_to_new_server
   [[ -n $FAILOVER_SERVER ]] || end_work "$CHOSEN_SERVER"
 }
@@ -22,5 +26,6 @@ main() {
 move_to_new_server() {
   local name
   for name in kubelet controller-manager; do uses_server "$name" "$NEW_SERVER" || move_component "$name" "$NEW_SERVER"; done
+  # move_component has written the name into MOVING, in this run or in an interrupted one.
   if grep -qsx controller-manager "$MOVING"; then end_containers kube-controller-manager; fi
 }

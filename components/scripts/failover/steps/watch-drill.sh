@@ -7,6 +7,8 @@
 # - `report` waits until the single replica is back, and prints each attempt of the clients: `KIND BEGIN END ok|failed`, in milliseconds.
 # - `end` ends the clients, and deletes the test pods.
 # INGRESS is the `host:port` of the ingress, and INGRESS_CONNECTIONS says how many open connections it gets.
+# The fault of such a drill must end by itself, so no drill switches a machine off. The clients are programs of the host in the network
+# namespace of a test pod, so a drill needs no image beside those that every node has.
 # Uses lib/lib.sh (as_number, die), lib/wait.sh (wait_until), node/node-smoke-test.sh (pod_process), node/node.sh (kube).
 # Uses smoke-test/network-smoke-test.sh (dns_service), smoke-test/test-objects.sh (probe_labels, probe_pod).
 # Uses turns/survey.sh (ask_survey, survey).
@@ -40,10 +42,12 @@ begin_watch() {
   create_drill_objects
   wait_until 120 "the test pods" kube -n kube-system wait --for=condition=Ready --timeout=10s pods -l "$DRILL" ||
     die "the test pods do not start, so no fault was caused" "see whether $NODE and $HOST_NAME have room for small pods: \`kubectl describe node\`"
+  # The pod `stays` runs on this node, and lends the clients its network.
   pid=$(pod_process "$DRILL-stays")
   read -r pair single <<<"$(kube -n kube-system get services "$DRILL-pair" "$DRILL-single" -o 'jsonpath={.items[*].spec.clusterIP}')"
   dns=$(dns_service | jq -r .spec.clusterIP)
   IN_POD=(nsenter --target "$pid" --net)
+  # `pair` is tried four times, because each connection only reaches one of its two pods.
   wait_until 60 "the test pods' Services" all_connect "$pair" "$pair" "$pair" "$pair" "$single" ||
     die "a test pod does not reach the other test pods, so no fault was caused" "see \`kubeadm-ha status --probe\`"
   : >"$ATTEMPTS"
@@ -102,6 +106,7 @@ client_goes_on() {
 
 # record_attempt KIND BEGIN RESULT: adds a line to ATTEMPTS. BEGIN is a value of EPOCHREALTIME.
 record_attempt() {
+  # Without its dot and its last three digits, such a time is in milliseconds.
   local begin=${2/./} end=${EPOCHREALTIME/./}
   [[ ! -f $ATTEMPTS ]] || echo "$1 ${begin%???} ${end%???} $3" >>"$ATTEMPTS"
 }
@@ -131,6 +136,8 @@ use_open_connection() {
     [[ -n $connection ]] || exec {connection}<>"/dev/tcp/${INGRESS/://}" || continue
     begin=$EPOCHREALTIME line=first
     printf 'HEAD / HTTP/1.1\r\nHost: drill.invalid\r\n\r\n' >&"$connection"
+    # The answer ends with an empty line. `read` exits with more than 128 when its second is over, and with less if the connection is
+    # closed.
     while [[ $line != $'\r' && -n $connection ]] && client_goes_on; do
       if IFS= read -r -t 1 -u "$connection" line; then continue; elif (($? <= 128)); then
         exec {connection}>&-
@@ -147,7 +154,7 @@ report_attempts() {
   cat "$ATTEMPTS"
 }
 
-# replica_is_back: succeeds after a dozen successes in a row that follow an outage.
+# replica_is_back: succeeds after a dozen successes in a row that follow an outage, which takes at least five failed attempts.
 replica_is_back() {
   sleep 1
   awk '$1 == "replica" { if ($4 == "ok") row++; else { row = 0; failures++ } } END { exit !(failures >= 5 && row >= 12) }' "$ATTEMPTS"

@@ -1,7 +1,10 @@
 # Ends a phase of a key rotation, once all hosts have the phase's keys. The step restarts the pod network and the pods that kubeadm-ha has
 # installed, if they depend on an old key, and records the phase for `kubeadm-ha status`.
-# A pod network copies a token and the CA into its plugin's kubeconfig on each host, and may keep them for hours or for good. No pod would
-# start after the next phase, so this step waits until the network's pods are new.
+# A pod network copies a token and the CA into its plugin's kubeconfig on each host, and may keep them for hours or for good: Calico may
+# renew the token only after 6 to 12 hours, and a kubelet gives pods new tokens only after hours or a restart. No pod would start after the
+# next phase, so this step waits until the network's pods are new.
+# The phases are `trust` (both keys are accepted), `switch` (the new key signs) and `drop` (the old key goes). REPLACED names the keys that
+# are rotated. PODS_DEPEND_ON is the key whose old version running pods may still use: `ca`, `sa` (service accounts), or empty.
 # Uses cluster/cluster.sh (cluster_record, write_cluster_record), lib/commands.sh (run_logged), lib/lib.sh (die, not_checked, note, warn).
 # Uses lib/wait.sh (wait_until), lib/words.sh (in_one_line), network/pod-networks.sh (network_daemons), node/node.sh (kube).
 # Uses turns/survey.sh (ask_survey, survey), turns/turn.sh (pods_before).
@@ -11,6 +14,7 @@ main() {
   local networks='' network before
   if [[ $PODS_DEPEND_ON == sa && $PHASE == switch ]]; then warn_of_token_secrets; fi
   [[ -z $PODS_DEPEND_ON ]] || networks=$(cni_daemons)
+  # A step that runs again for the same phase restarts nothing. pods_before then prints the time that the first run has recorded.
   if ! is_recorded; then restart_and_record "$networks"; fi
   [[ -n $networks ]] || return 0
   before=$(pods_before)
@@ -25,6 +29,7 @@ cni_daemons() {
 
 # require_new_pods NAMESPACE/DAEMONSET TIME: waits until none of its pods is older than TIME. The time limit starts again with each new pod.
 require_new_pods() {
+  # `left` is the number of old pods, and begins higher than any real number.
   local left=1000000 old=''
   while ((left > 0)); do
     wait_until 180 "new pods of ${1#*/}" has_fewer_old_keys "$1" "$2" ||
@@ -81,6 +86,7 @@ warn_of_cut_off_pods() {
 # require_new_pods and to the step `verify`, which knows the nodes in maintenance.
 restart_workloads() {
   local workloads workload
+  # `workloads` gets a line `NAMESPACE KIND/NAME` for each. The loops skip the lines that lack a word, which come from empty lists.
   workloads=$({ network_daemons && echo "$1"; } | sort -u | sed 's|/| daemonset/|')$'\n'$(own_workloads | sed 's/^/kube-system /')
   note "restarting the pod network and the cluster's own pods"
   while read -r -a workload; do
@@ -99,6 +105,7 @@ restart_workloads() {
 own_workloads() {
   kube -n kube-system get deployments -o json | jq -r --arg owner "$OWNER_ANNOTATION" '.items[].metadata
     | select(.name == "coredns" or (.annotations[$owner] | IN("metrics-server", "pod-network"))) | "deployment/\(.name)"'
+  # The file CHOSEN_SERVER exists with `failover: fast`, which may put a CoreDNS pod on each node.
   [[ ! -f $CHOSEN_SERVER ]] || kube -n kube-system get daemonset "$NODE_DNS_NAME" --ignore-not-found -o name
 }
 

@@ -4,11 +4,14 @@
 # Uses node/update-node.sh (return_unharmed_node).
 : "${HOST_NAME:?}" "${KEYS_STAGE:=}" "${NEW_TOKENS:=}"
 
+# If the step fails, `die` calls this function, which uncordons the node.
 # shellcheck disable=SC2034 # die reads it.
 AFTER_FAILURE=return_unharmed_node
 
 main() {
+  # KEYS_STAGE counts the changes of keys. With NEW_TOKENS, the kubelet restarts once for this stage, so that its pods get new tokens.
   follow_kubelet_keys "${NEW_TOKENS:+$KEYS_STAGE}"
-  # A control plane node that has joined during a rotation got kubeconfigs with only one CA.
+  # A control plane node that has joined during a rotation got kubeconfigs with only one CA. They have both now, so the login user, whom
+  # KUBECONFIG_USER_FILE names, gets a new copy of admin.conf.
   if [[ -s $KUBECONFIG_USER_FILE ]]; then KUBECONFIG_USER=$(<"$KUBECONFIG_USER_FILE") login_user_kubeconfig; fi
 }

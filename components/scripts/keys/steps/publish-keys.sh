@@ -32,6 +32,7 @@ root_ca_refusal() {
 # `behind`. More certificates are fine, because the user's own file may have them. The controller manager skips a namespace that is being
 # deleted.
 has_reached_namespaces() {
+  # jq gets the namespaces and the ConfigMaps, and compares the certificates' Base64 without white space.
   behind=$({ kube get namespaces -o json && kube get configmaps -A --field-selector metadata.name=kube-root-ca.crt -o json; } |
     jq -ers --rawfile cas "$PKI/ca.crt" '
       [$cas | gsub("\\s"; "") | scan("-----BEGINCERTIFICATE-----([^-]+)")[]] as $wanted

@@ -1,5 +1,7 @@
 # Gives the pod network, kube-proxy and CoreDNS the version and the settings of the stack file. The step also gives kubelets the rights to
 # drain their own nodes and run their smoke tests. It runs on one control plane node, after all control plane nodes are updated.
+# CNI_MANIFEST has the pod network's objects, and is empty if the user installs the network. DNS_ADDRESS, POD_NETWORK_HELP and DUAL_STACK
+# are for the smoke test in daemon-trial.sh. CLIENT_ENVIRONMENT and NODE_DNS are for failover/node-dns.sh.
 # Uses addons/charts.sh (install_with, placed_objects, release_objects).
 # Uses addons/manifests.sh (apply_manifest, objects_in, record_objects, recorded_objects, with_owner), addons/prune.sh (prune_objects).
 # Uses cluster/cluster.sh (cluster_record, nodes_down, write_cluster_record), failover/node-dns.sh (apply_failover, take_failover_back).
@@ -17,6 +19,8 @@ main() {
   run_logged kube apply -f - <<<"$DRAIN_RBAC"
   allow_node_proofs
   remember_images
+  # What `failover: fast` adds to kube-proxy and CoreDNS is removed before their updates if it is no longer wanted, and otherwise set again
+  # after them.
   take_failover_back
   update_kube_proxy
   update_coredns
@@ -30,6 +34,7 @@ main() {
 ignore_nodes_that_are_down() {
   local down daemons daemon
   down=$(nodes_down)
+  # grep counts the nodes, and fails if there is none.
   down=$(grep -c . <<<"$down") || return 0
   daemons=$(network_daemons)
   for daemon in $daemons; do
@@ -38,13 +43,15 @@ ignore_nodes_that_are_down() {
   done
 }
 
+# install_pod_network: applies the network's objects as an add-on named pod-network, and deletes those that it no longer has. CNI_CHART is
+# only given if they come from a Helm chart.
 install_pod_network() {
   local chart=${CNI_CHART:-'{}'} objects release recorded adopts=no
   objects=$(objects_in "the pod network" "$CNI_MANIFEST") || exit
   objects=$(placed_objects "$chart" <<<"$objects")
   release=$(release_objects "the pod network" "$chart") || exit
   recorded=$(recorded_objects pod-network)
-  # Earlier releases of kubeadm-ha have neither recorded nor marked what they applied.
+  # Earlier releases of kubeadm-ha have neither recorded nor marked what they applied. With ADOPTS, such objects get our mark too.
   [[ -n $recorded ]] || adopts=yes
   objects=$(ADOPTS=$adopts with_owner pod-network "$objects")
   record_objects pod-network "$objects"$'\n'"$release"
@@ -58,8 +65,8 @@ apply_pod_network() {
 }
 
 # update_kube_proxy: does nothing in a cluster whose pod network replaces kube-proxy. It only acts if the digest of the settings differs
-# from the one in the cluster's record. kubeadm replaces the whole DaemonSet, and without the annotation of its last restart, kube-proxy
-# would restart again.
+# from the one in the cluster's record. Otherwise kube-proxy would restart needlessly, because kubeadm replaces the whole DaemonSet, and so
+# removes the annotation of its last restart.
 update_kube_proxy() {
   local installed wanted manifest
   installed=$(kube -n kube-system get daemonset kube-proxy --ignore-not-found -o name)
@@ -70,6 +77,7 @@ update_kube_proxy() {
   [[ -f $FORMER_KUBE_PROXY_CONFIG ]] || write_if_changed "$FORMER_KUBE_PROXY_CONFIG" 0600 "$(kube_proxy_config)"
   manifest=$(kube_proxy_manifest 2>"$ANSWER") ||
     die "kubeadm rejects the settings of kube-proxy: $(tail -n 2 "$ANSWER")" "correct kubernetes.kubeProxy in the stack file, then $RUN_AGAIN"
+  # The new settings are first tried on this node alone. The step ends if they break its network.
   try_on_this_node kube-proxy kubernetes.kubeProxy "$manifest"
   install_addon kube-proxy
   # kube-proxy reads its configuration only when it starts.
@@ -118,6 +126,7 @@ COREFILE_PROTECTION=$'# kubeadm-ha removes this line and the following dns:// wh
 
 # protect_corefile: inserts that text, unless the Corefile has a directive that no such default has, or really is the default of 1.30.
 protect_corefile() {
+  # $usual matches a line that a default Corefile may have. $default is the default of 1.30, with single spaces between its words.
   # shellcheck disable=SC2016 # these are variables of jq
   edit_corefile '
     ("^\\s*(#|[{}]|$|(\\.:53|errors|health|lameduck|ready|kubernetes|pods|upstream|fallthrough|ttl|prometheus|forward|proxy" +
