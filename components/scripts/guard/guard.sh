@@ -1,8 +1,9 @@
 # A guard is a small service that keeps one client program away from sick servers, for example an API server from a hanging etcd member.
 # Each second it checks the servers' health. A server that fails FALL times in a row is "out": nftables resets the client's connections to
 # it, and the client uses the other servers by itself (docs/develop/design.md#the-guards).
-# This is a program of its own, without the shared scripts. `guardProgram` in bundle.ts puts the settings in front of it. It has no `set
-# -e`, because it must outlive every failed command.
+# This is a program of its own, without the shared scripts. It has no `set -e`, because it must outlive every failed command. `guardProgram`
+# in bundle.ts puts the settings in front of it. SERVERS has a line `NAME ADDRESS` for each server, and the client runs as CLIENT_USER. Only
+# the guard of etcd gets OWN_NAME and OWN_ADDRESS, with which it also watches this host's API server.
 # Uses guard/close-connections.sh (close_connections).
 : "${GUARD:?}" "${CLIENT_USER:?}" "${SERVERS:?}" "${PORT:?}" "${HEALTH_PATH:?}" "${TLS_OPTIONS:?}" "${TIMEOUT:?}" "${FALL:?}"
 : "${HOLD_FILE:=}" "${OWN_NAME:=}" "${OWN_ADDRESS:=}" "${ENDPOINT:=}" "${API_CA:=}"
@@ -21,6 +22,7 @@ CLIENT_UID=$(id -u "$CLIENT_USER") || exit
 main() {
   local pause
   while true; do
+    # The pause runs beside the round, so a quick round takes one second in all.
     sleep 1 &
     pause=$!
     play_round
@@ -35,6 +37,7 @@ play_round() {
   apply_hold
   judge_servers
   [[ -z $OWN_NAME ]] || judge_own_api_server
+  # If no server was out before and none is now, there are no rules to renew.
   [[ $before != "  " || ${#OUT[@]} != 0 ]] || return 0
   load_rules
   for name in "${!OUT[@]}"; do
@@ -57,6 +60,7 @@ ask_servers() {
     for name in _1 _2 _3; do add_request "$name" "https://$ENDPOINT/readyz" --cacert "$API_CA"; done
   fi
   ANSWERS=()
+  # `status` is curl's exit code: 7 if it cannot connect, and 28 for a timeout. `connected` is 0 if the timeout came before a connection.
   while read -r name status code connected; do
     case "$status $code $connected" in
       "0 200 "*) ANSWERS[$name]=healthy ;;
@@ -75,8 +79,8 @@ add_request() {
   requests+=(--write-out "$1 %{exitcode} %{http_code} %{num_connects}\n" "$2")
 }
 
-# apply_hold: keeps a server out that a command has named in HOLD_FILE, as `NAME SECONDS`, until the host's uptime has reached those
-# seconds.
+# apply_hold: keeps a server out that a kubeadm-ha command has named in HOLD_FILE, as `NAME SECONDS`, until the host's uptime has reached
+# those seconds.
 apply_hold() {
   local name deadline uptime
   [[ -n $HOLD_FILE ]] && read -r name deadline 2>/dev/null <"$HOLD_FILE" || return 0
@@ -99,6 +103,7 @@ judge_servers() {
     for name in "${NAMES[@]}"; do take_back "$name"; done
     return
   fi
+  # `has_server` says whether the client has a healthy server that is not out.
   for name in "${NAMES[@]}"; do
     if [[ ${ANSWERS[$name]:-} == healthy && -z ${OUT[$name]:-} ]]; then has_server=yes; fi
   done
@@ -116,6 +121,7 @@ judge_servers() {
 # judge_own_api_server: takes this host's API server out if it has lost etcd while other API servers work. The load balancers' health check
 # leaves an external etcd out, so only this host can see that.
 judge_own_api_server() {
+  # _1, _2 and _3 are the three requests to the endpoint (ask_servers).
   local others=" ${ANSWERS[_1]:-} ${ANSWERS[_2]:-} ${ANSWERS[_3]:-} "
   if ! any_healthy && [[ $others == *" healthy "* && ${ANSWERS[$OWN_NAME]:-} == @(unhealthy|silent|unreachable) ]]; then
     count_failure "$OWN_NAME" no-etcd
@@ -136,11 +142,13 @@ take_back() {
   unset 'OUT[$1]' 'FAILURES[$1]' 'RECOVERING[$1]'
 }
 
-# load_rules: replaces the table in one transaction. Its addresses expire unless a later round renews them, so a guard that has died blocks
-# nothing. The set has `typeof` for the same reason as those of the firewall (components/render/hosts/firewallRules.ts).
+# load_rules: replaces the table in one transaction. The table only exists while a server is out, and `kubeadm-ha status` reads the reasons
+# from its comments. Its addresses expire unless a later round renews them, so a guard that has died blocks nothing. The set has `typeof`
+# for the same reason as those of the firewall (components/render/hosts/firewallRules.ts).
 load_rules() {
   local name
   {
+    # The table is created before it is deleted, because it may not exist. The `exit` only ends this side of the pipe.
     printf '%s\n' "table $TABLE" "delete table $TABLE"
     [[ ${#OUT[@]} != 0 ]] || exit 0
     echo "table $TABLE {
