@@ -5,6 +5,7 @@
 # - The manifests are kept for `kubeadm-ha drift`. They are PACKED by gzip and base64, and may have secrets.
 # Uses addons/manifests.sh (without_secrets), lib/commands.sh (run_logged), lib/lib.sh (die), node/node.sh (kube).
 
+# A run delivers its manifests to this file, from which apply-manifests reads them.
 DELIVERY_FILE=/run/kubeadm-ha/addons
 MARKS_SECRET=kubeadm-ha-addons
 ADDON_LABEL=kubeadm-ha/addon
@@ -24,6 +25,8 @@ write_marks() {
 
 # store_manifest NAME PACKED: stores the add-on's manifest in as many Secrets as it needs, and deletes the parts that are left over.
 store_manifest() {
+  # The number of parts is the length of PACKED divided by PART_CHARACTERS, rounded up. Each part has this number as a label, so the parts
+  # that are left over from a longer manifest are those with another number.
   local count=$(((${#2} + PART_CHARACTERS - 1) / PART_CHARACTERS))
   fold -w "$PART_CHARACTERS" <<<"$2" | jq -cRn --arg name "$1" --arg key "$ADDON_LABEL" --arg count "$count" '[inputs] | to_entries[]
     | {apiVersion: "v1", kind: "Secret", type: "kubeadm-ha/manifest", data: {manifest: .value},
@@ -40,6 +43,7 @@ stored_manifest() {
 # forget_manifests NAME...: deletes the stored manifests of all add-ons except these.
 forget_manifests() {
   local IFS=,
+  # IFS joins the names with commas, as in `notin (a,b)`. Without names, the selector matches every stored manifest.
   run_logged kube -n kube-system delete secrets --field-selector type=kubeadm-ha/manifest -l "$ADDON_LABEL${*:+ notin ($*)}" --wait=false
 }
 
@@ -48,7 +52,8 @@ unpacked() {
   base64 -d | gzip -d
 }
 
-# write_secrets < OBJECTS: applies the Secrets. The API's error may quote them, so only known phrases of the error reach the file ANSWER.
+# write_secrets < OBJECTS: applies the Secrets. If that fails, the file $ANSWER has the reason for until_written. The API's error may quote
+# the Secrets, so the file only gets known phrases of the error.
 write_secrets() {
   local said
   said=$(kube -n kube-system apply --server-side --force-conflicts --field-manager=kubeadm-ha -f - 2>&1) && return
@@ -62,6 +67,7 @@ until_written() {
   until "$@"; do
     said=$(<"$ANSWER")
     [[ $said != *"database space exceeded"* ]] || die "the record of the add-ons cannot be written" "$ETCD_IS_FULL"
+    # NOT_YET matches the errors that may go away, and APPLY_SECONDS is how long to wait for that (both in manifests.sh).
     [[ $said =~ $NOT_YET && $((SECONDS - begin)) -lt $APPLY_SECONDS ]] ||
       die "the add-ons were applied, but their record cannot be written: ${said%%;*}" \
         "see that no webhook or policy refuses Secrets in kube-system, then $RUN_AGAIN"

@@ -17,6 +17,7 @@ refuse_other_classes() {
 # refuse_foreign RESOURCE JQ-CONDITION WHAT FIX: ends the step if an object that is not ours meets the condition.
 refuse_foreign() {
   local found
+  # `owner` (OBJECT_FUNCTIONS in manifests.sh) reads the annotation that kubeadm-ha puts on the objects that it creates.
   found=$(kube get "$1" -o json | jq -r "$OBJECT_FUNCTIONS"'
     def is_ours: owner or .metadata.labels["app.kubernetes.io/managed-by"] == "kubeadm-ha";
     [.items[] | select((is_ours | not) and ('"$2"')) | "\(.kind) \(.metadata.name)"] | join(", ")')

@@ -1,7 +1,7 @@
 # Installs a Helm chart without Helm, for the step apply-manifests. The chart arrives rendered; this file runs its hooks around the apply,
 # and keeps the record of its release. In the arguments, ADDON is the add-on's JSON (config/sources/addons.ts), OBJECTS are JSON lines, WHAT
-# names the add-on in messages, and OWNER is explained in manifests.sh. ADDON and OBJECTS may have secrets, so no program gets them as an
-# argument.
+# names the add-on in messages, and OWNER says whose objects they are, such as `addons` or `pod-network` (manifests.sh). ADDON and OBJECTS
+# may have secrets, so no program gets them as an argument.
 #
 # The record is a Secret in the release's namespace, which is written when the last hook has succeeded. So it is missing after a first
 # installation that has failed, it goes with its namespace, and a restore takes it back to the time of the objects.
@@ -32,8 +32,8 @@ placed_objects() {
     | if $addon.namespace and (.metadata.namespace // "") == "" then .metadata.namespace = $addon.namespace else . end'
 }
 
-# release_objects WHAT ADDON: prints a chart's record, and the hooks that have or may have run. They are not pruned while the chart has
-# them.
+# release_objects WHAT ADDON: prints the objects that a chart has besides its manifest: its record, and all hooks but the uninstall hooks.
+# Callers count these objects as wanted, so that they are not pruned while the chart has them.
 release_objects() {
   may_be_chart "$2" || return 0
   addon_objects "$1" "$2" '([.release.hooks // {} | del(.["pre-delete", "post-delete"])[]] | join("\n---\n"))' && release_record "$2"
@@ -47,6 +47,7 @@ may_be_chart() {
 # release_record ADDON: prints the Secret that records the chart's release, or nothing if the add-on is no chart.
 release_record() {
   may_be_chart "$1" || return 0
+  # The data are the revision, which identifies this rendering of the chart, and the uninstall hooks, if the chart keeps any.
   jq -c --arg prefix "$RECORD_PREFIX" --slurpfile hooks <(uninstall_data "$1") 'select(.release) | {apiVersion: "v1", kind: "Secret",
     type: "kubeadm-ha/release", metadata: {name: ($prefix + .release.name), namespace}, data: ({revision: (.release.revision | @base64)} + $hooks[0])}' <<<"$1"
 }
@@ -56,7 +57,8 @@ time_limit() {
   jq -r ".timeoutSeconds // $TIMEOUT_SECONDS" <<<"$1"
 }
 
-# has_secrets ADDON: prints `yes` if the chart has secret values, and else `no`, for HAS_SECRETS. It also takes a list of add-ons.
+# has_secrets ADDON: prints `yes` if the chart has secret values, and else `no`. It also takes a list of add-ons. Callers keep the answer
+# in HAS_SECRETS, with which manifests.sh censors the API's errors.
 has_secrets() {
   jq -r 'if [.] | flatten | any(.release.secrets[0]) then "yes" else "no" end' <<<"$1"
 }
@@ -67,18 +69,21 @@ release_change() {
   local record change revisions
   record=$(release_record "$1") || return 1
   [[ -n $record ]] || return 0
+  # jq compares the data of the cluster's record with the wanted data. The revision TAKING_OVER is left by an interrupted takeover.
   change=$(jq -c 'del(.data)' <<<"$record" | kube get --ignore-not-found -o json -f - |
     jq -rn --arg taking "$TAKING_OVER" --slurpfile wanted <(printf %s "$record") '[inputs | .items[]? // . | select(.kind == "Secret").data][0]
     | if . == null then "install" elif .revision == ($taking | @base64) then "takeover"
       elif .revision != $wanted[0].data.revision then "upgrade" elif . != $wanted[0].data then "record" else empty end') || return 1
+  # Without our record the chart is only new if Helm has no release of that name either.
   [[ $change != install ]] || revisions=$(helm_revisions "$1") || return 1
   if [[ -n ${revisions:-} ]]; then echo takeover; else echo "$change"; fi
 }
 
 # install_with OWNER WHAT ADDON OBJECTS COMMAND...: runs the command, which applies the objects, and waits for them if the add-on asks for
-# that. The hooks of a chart that is new or has changed run before and after it. A caller that ends takeovers later names its own
-# function in AFTER_TAKEOVER.
+# that. The hooks of a chart that is new or has changed run before and after it. A takeover ends with end_takeover, unless the caller has
+# named another function in AFTER_TAKEOVER, which gets the same arguments.
 install_with() {
+  # The functions called here read HAS_SECRETS and LIMIT. In a takeover, `helms` has the objects that Helm has installed.
   local HAS_SECRETS LIMIT change event waits record helms=''
   HAS_SECRETS=$(has_secrets "$3")
   LIMIT=$(time_limit "$3")
@@ -86,6 +91,7 @@ install_with() {
   record=$(release_record "$3")
   ((${#record} <= MOST_HOOK_BYTES)) || die "the uninstall hooks of $2 are too large for a Secret" "remove its \`uninstallHooks\`, then $RUN_AGAIN"
   change=$(release_change "$3") || die "the record of $2 cannot be read" "$RUN_AGAIN when the API answers"
+  # The event chooses the hooks: `install`, `upgrade` (also for a takeover), or none if at most the record changes.
   event=${change/takeover/upgrade} event=${event#record}
   [[ $change != takeover ]] || helms=$(helm_objects "$2" "$3") || exit
   [[ $change != install && $change != takeover ]] || prepare_release "$@"
@@ -113,6 +119,7 @@ prepare_release() {
 # run_hooks OWNER WHAT ADDON EVENT: runs the hooks of an event such as pre-install. As with Helm, each hook ends before the next begins, and
 # the hooks that have succeeded are only deleted after the last hook, which may need their ServiceAccount.
 run_hooks() {
+  # wait_for_hook sets `problem`. After a failure, the problem moves into the title, and `problem` takes the advice.
   local objects hooks hook title problem='' succeeded=()
   objects=$(addon_objects "$2" "$3" ".release.hooks[\"$4\"]") || exit
   [[ -n $objects ]] || return 0
@@ -149,6 +156,7 @@ wait_for_hook() {
   local STATES='' runs
   runs=$(jq "$HOOK_FUNCTIONS runs" <<<"$1")
   [[ $runs == true ]] || return 0
+  # A hook whose pod Pod Security refuses would never end, so that ends the step at once.
   SAW_VIOLATION=no warn_of_refused_pods "$1" die
   if ! wait_until "$LIMIT" "a hook" has_ended "$1"; then
     problem="has not ended after $LIMIT s"
@@ -157,6 +165,7 @@ wait_for_hook() {
   fi
 }
 
+# has_ended OBJECT: succeeds if the hook has ended, has failed or is gone. read_states sets STATES; its 0 excuses no node that is down.
 has_ended() {
   read_states "$1" 0 && [[ $STATES != waiting* && $STATES != ready* ]] && return
   sleep 1
@@ -174,6 +183,7 @@ hook_advice() {
 # the hook runs, so that a run can be repeated, and an object that holds data always stays.
 delete_hook() {
   local entry found
+  # `entry` is the hook as `KIND GROUP NAMESPACE NAME`, or empty if the hook stays. DATA_KINDS are the kinds that hold data (prune.sh).
   entry=$(jq -r --arg policy "$2" --arg data "$DATA_KINDS" "$OBJECT_FUNCTIONS$HOOK_FUNCTIONS"'
     select(.kind | IN($data | splits(" ")) | not) | select(has_policy($policy) or (runs and $policy == "before-hook-creation")) | entry' <<<"$1")
   [[ -n $entry ]] || return 0

@@ -3,16 +3,19 @@
 # `kubectl apply` accepts, and these are applied on the client.
 # Uses addons/manifests.sh (installed_objects), node/node.sh (kube).
 
-# The server refuses a list with a key twice, a null in a custom resource, and a change that does not fit a field which it has not got from
-# the manifest, such as the default of `rollingUpdate` beside the strategy `Recreate`.
+# This pattern matches the errors after which the client is tried. The server refuses a list with a key twice, and a null in a custom
+# resource. It also refuses a change that conflicts with a default: a Deployment cannot change to the strategy `Recreate` while it has the
+# `rollingUpdate` that the server has filled in.
 REFUSED_ON_SERVER='is invalid|failed to create typed patch object'
 LAST_APPLIED=kubectl.kubernetes.io/last-applied-configuration
 
-# These jq functions work with an object's managedFields:
-# - `fields_of` takes an object, and merges the fields that these managers own.
-# - `names` takes the key of a list item in managedFields, and is true if it stands for this item.
-# - `only` reduces a value to such fields. A list item of which only the name is ours stays whole: somebody has changed that variable's
-#   value.
+# These jq functions work with managedFields, in which an object lists the fields of each manager as a tree. There `f:NAME` is a field,
+# `k:{"name":"X"}` is the list item with that key, `v:"X"` is the list item with that value, and `.` is the enclosing item itself.
+# - `is_of` takes an entry of managedFields, and is true if one of these managers has it for the object itself, and not for its status.
+# - `fields_of` takes an object, and merges the trees of these managers.
+# - `names` takes a `k:` or `v:` key, and is true if that key stands for this list item.
+# - `only` reduces a value to the fields of such a tree. A list item of which only the name is in the tree stays whole: it is an
+#   environment variable of ours whose value somebody has changed.
 # shellcheck disable=SC2016 # These variables are jq's.
 FIELD_FUNCTIONS='
   def is_of($managers): (.manager | IN($managers[])) and (.subresource | not);
@@ -30,21 +33,25 @@ field_manager() {
 }
 
 # apply_fields MANAGER < OBJECTS: applies all objects on the server, and tries the refused objects one by one. Its errors may quote objects.
+# Here and below, `{ said=$(… 2>&1 >&3); } 3>&1` captures only the errors of a command, and lets its output through.
 apply_fields() {
   local objects said named others object status=0
   objects=$(cat)
   remove_former_keys "$1" "$objects" || return 1
   { said=$(apply_on_server "$1" "$objects" 2>&1 >&3) || status=1; } 3>&1
   if [[ $status == 1 && $said =~ $REFUSED_ON_SERVER ]]; then
-    # The client copies an object into an annotation, which is no place for a Secret's values.
+    # `named` gets the objects whose names are in the errors, as `"NAME" is invalid` or `NAMESPACE/NAME; `. Secrets are left out, because
+    # the client copies an object into an annotation, which is no place for a Secret's values.
     named=$(jq -c --rawfile said <(printf %s "$said") 'select(.kind != "Secret")
       | .metadata.name as $name | select($said | contains("\"\($name)\" is invalid") or contains("/\($name); "))' <<<"$objects")
   fi
+  # Without such objects there is nothing to try again, so the first result stands.
   if [[ -z ${named:-} ]]; then
     [[ -z $said ]] || printf '%s\n' "$said" >&2
     return "$status"
   fi
   status=0
+  # The other objects are applied again, because the first exit code does not tell whether one of them has failed too.
   others=$(jq -c --slurpfile named <(printf %s "$named") 'select(IN($named[]) | not)' <<<"$objects")
   [[ -z $others ]] || apply_on_server "$1" "$others" || status=1
   while read -r object; do apply_either_way "$1" "$object" </dev/null || status=1; done <<<"$named"
@@ -67,6 +74,7 @@ apply_either_way() {
   if [[ $said =~ $REFUSED_ON_SERVER ]]; then
     if { answer=$(apply_on_client "$1" "$2" 2>&1 >&3); } 3>&1; then
       grep '^Warning: ' <<<"$answer" >&2 || true
+      # The client's change may have removed what the server refused, so the hand-over to the server is tried at once.
       apply_on_server "$1" "$2" 2>/dev/null || true
       return 0
     fi
@@ -81,12 +89,14 @@ apply_either_way() {
 # object without the annotation first gets one with the manager's fields. `kubectl replace` would also remove what controllers have set.
 apply_on_client() {
   local former
+  # `former` is the installed object, reduced to its name and the manager's fields. It is empty if the object is new or has the annotation.
   former=$(installed_objects "$2" . | jq -c --arg manager "$1" --arg key "$LAST_APPLIED" "$FIELD_FUNCTIONS"'
     select(.metadata.annotations[$key] | not) | fields_of([$manager]) as $fields
     | (if $fields == {} then {} else only($fields) end) * {apiVersion, kind, metadata: (.metadata | {name, namespace} | del(.[] | nulls))}') ||
     return 1
   [[ -z $former ]] || kube apply set-last-applied --create-annotation -f - <<<"$former" >/dev/null || return 1
   ! kube apply "--field-manager=$1" -f - <<<"$2" || return 0
+  # The apply has failed, so the annotation that was just added is removed again.
   [[ -z $former ]] || kube annotate "$LAST_APPLIED-" -f - <<<"$former" >/dev/null
   return 1
 }
@@ -98,6 +108,8 @@ remove_former_keys() {
   [[ $2 == *'"Secret"'* ]] || return 0
   secrets=$(jq -c 'select(.kind == "Secret" and .apiVersion == "v1")' <<<"$2") || return 1
   [[ -n $secrets ]] || return 0
+  # For each installed Secret, `$new` is its manifest, and `$gone` has the keys that this manager once set in `stringData` and that the
+  # manifest lacks now. `changed` gets the Secrets that still have such a key, without those keys.
   changed=$(installed_objects "$secrets" . | jq -c --arg manager "$1" --slurpfile wanted <(printf %s "$secrets") \
     "$OBJECT_FUNCTIONS$FIELD_FUNCTIONS"'INDEX($wanted[]; entry)[entry] as $new
     | ([fields_of([$manager])["f:stringData"] // {} | keys[][2:]] - ($new.data + $new.stringData + {} | keys)) as $gone

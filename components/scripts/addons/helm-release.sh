@@ -1,16 +1,20 @@
-# Takes over a release that Helm has installed, when the stack file gets a chart with the same name and namespace. charts.sh calls this, and
-# explains the arguments. The objects only become ours when the upgrade has succeeded. So a user who gives up after a failure, and deletes
-# the chart's entry, loses none of them.
+# Takes over a release that Helm has installed, when the stack file gets a chart with the same name and namespace. charts.sh calls
+# take_fields before it applies the chart, and end_takeover afterwards. The objects only become ours in end_takeover. So a user who gives up
+# after a failure, and deletes the chart's entry, loses none of them.
+# In the arguments, ADDON is the add-on's JSON, WHAT names it in messages, and OWNER is the value of our annotation on its objects, such as
+# `addons`. OBJECTS are the chart's objects now, and HELMS-OBJECTS are the objects that Helm has installed, both as JSON lines.
 # Uses addons/charts.sh (has_secrets, placed_objects, release_objects, release_record), addons/fields.sh (field_manager).
 # Uses addons/manifests.sh (apply_manifest, installed_objects, manifest_fails, objects_in, record_objects, without_fields).
 # Uses lib/commands.sh (run_logged), lib/lib.sh (die, warn), node/node.sh (kube).
 
-# During a takeover, the objects have this owner. It is also the revision in our record while Helm's Secrets are put aside.
+# During a takeover, the objects have this owner, which no run prunes. It is also the revision in our record of the release (charts.sh)
+# while end_takeover relabels Helm's Secrets, so that the next run resumes a takeover that was interrupted there.
 TAKING_OVER=helm
 
 # helm_revisions ADDON: prints the status and the content of Helm's last deployed revision and of later ones, which may have created
 # objects before they failed. It prints nothing for a release that is uninstalled.
 helm_revisions() {
+  # Helm keeps a Secret for each revision. Its labels have `version` and `status`, and its data have the content in `release`.
   kube -n "$(jq -r .namespace <<<"$1")" get secrets -l "owner=helm,name=$(jq -r .release.name <<<"$1")" -o json | jq -r '
     [.items[] | select(.type == "helm.sh/release.v1") | .metadata.labels + .data] | sort_by(.version | tonumber)
     | select(.[-1].status != "uninstalled") | .[(map(.status == "deployed") | indices(true)[-1] // 0):][] | "\(.status) \(.release)"'
@@ -24,6 +28,7 @@ helm_objects() {
     "wait for Helm, or end that state with \`helm rollback\`, then $RUN_AGAIN"
   while read -r _ content; do
     [[ -n $content ]] || continue
+    # The content is compressed JSON, in Base64 twice: once by Helm, and once as the data of a Secret.
     manifest=$(base64 -d <<<"$content" | base64 -d | gzip -dcf | jq -r '.manifest // ""' 2>/dev/null) ||
       die "Helm's release of $1 is damaged" "see what \`helm history\` says, and delete the Secret of that revision, then $RUN_AGAIN"
     [[ $manifest != *apiVersion* ]] || objects_in "Helm's release of $1" "$manifest" | placed_objects "$2" || exit
@@ -31,13 +36,17 @@ helm_objects() {
 }
 
 # take_fields OWNER WHAT ADDON OBJECTS HELMS-OBJECTS: gives Helm's fields to our field manager, so that the apply removes the fields that
-# the chart no longer has. Hooks and the objects of crds/ lack Helm's annotation, and are recognized by their field manager. A Secret that
-# leaves the chart is not taken while the chart names it: it has the password that Helm has generated, and is now the `existingSecret`.
+# the chart no longer has.
 take_fields() {
   local hooks leaving
   hooks=$(release_objects "$2" "$3") || exit
+  # `leaving` gets Helm's objects, except for each Secret whose name occurs in the new objects. If the chart has dropped such a Secret, it
+  # has the password that Helm has generated, and is now the `existingSecret`. So it must not become ours, and then be pruned.
   leaving=$(jq -cn --slurpfile wanted <(printf %s "$4$hooks") 'INDEX($wanted[] | select(.kind != "CustomResourceDefinition") | .. | strings; .)
     as $named | inputs | select(.kind == "Secret" and $named[.metadata.name] | not)' <<<"$5")
+  # The filter selects the objects whose annotations name this release. Hooks and the objects of crds/ lack those annotations, and are
+  # selected if Helm owns fields in them. `$helm` has Helm's field managers: `helm`, and whoever has written Helm's annotation. Their
+  # entries in managedFields and ours are merged into one entry of ours. An object without an owner gets TAKING_OVER.
   # shellcheck disable=SC2016 # These variables are jq's.
   edit_objects "$1" "$2" "$3" "$4"$'\n'"$hooks"$'\n'"$leaving" '
     (.metadata.annotations | [.["meta.helm.sh/release-name", "meta.helm.sh/release-namespace"] | values]) as $release
@@ -58,6 +67,7 @@ end_takeover() {
   record_objects "$1" "$5"
   # shellcheck disable=SC2016 # These variables are jq's.
   edit_objects "$1" "$2" "$3" "$4"$'\n'"$hooks"$'\n'"$5" 'select(owner == $taking) | .metadata.annotations[$key] = $owner'
+  # Our record first says TAKING_OVER, and only gets its real revision when Helm's Secrets have their new label.
   apply_manifest "$1" "the record of $2" "$(release_record "$3" | jq -c --arg taking "$TAKING_OVER" '.data = {revision: ($taking | @base64)}')"
   run_logged kube -n "$namespace" label secrets -l "owner=helm,name=$name" --overwrite owner=kubeadm-ha
   warn "$2 has taken over Helm's release $name, which Helm no longer lists" \
@@ -66,7 +76,8 @@ end_takeover() {
 }
 
 # edit_objects OWNER WHAT ADDON OBJECTS JQ-FILTER: passes each of these objects, as the cluster has it, through the filter, and writes it
-# back if it has changed. A controller may write the same object meanwhile, so this tries several times.
+# back if it has changed. A controller may write the same object meanwhile, so this tries several times. The filter may use $owner, its
+# field manager $manager, the name $key of the owner's annotation, $taking, $addon, and the jq functions of manifests.sh and fields.sh.
 edit_objects() {
   local manager edited said tries
   manager=$(field_manager "$1")
@@ -79,5 +90,6 @@ edit_objects() {
     ! said=$(kube replace --validate=false "--field-manager=$manager" -f - <<<"$edited" 2>&1 >>"$LOG") || return 0
     [[ $said == *"has been modified"* ]] || break
   done
+  # This ends the step. without_fields censors the error, which may quote a secret value.
   manifest_fails "$2" "$(without_fields "$edited" "$said")" "$edited"
 }

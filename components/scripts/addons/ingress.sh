@@ -1,15 +1,28 @@
 # Applies the built-in add-on `ingress`, which is Traefik, and checks that Traefik can serve the cluster's Ingresses as they ask for.
-# apply-manifests and `kubeadm-ha status` use this. INGRESS_RULES is `IngressRules` of config/addons/ingressRules.ts, in JSON.
-# The default class also serves Ingresses without a class, because the Ingresses of add-ons are created before the class exists.
+# apply-manifests and `kubeadm-ha status` use this. Traefik silently ignores many annotations of other controllers, such as an allow list,
+# and would serve such an Ingress to everybody. So rules say which annotations are refused.
+#
+# INGRESS_RULES is JSON (`IngressRules` in config/addons/ingressRules.ts), which the jq programs call `$wanted`. Its fields are:
+# - `className`: Traefik's IngressClass. With `isDefault`, Traefik also serves the Ingresses without a class.
+# - `own`: our health check's Ingress, as NAMESPACE/NAME, to which no rule applies.
+# - `annotations`: the rules. A rule refuses an annotation whose name matches `key`, and whose value matches `value` and not `unless`,
+#   except in the namespaces `exempt`. `onlyWith` limits the rule to Ingresses with a feature. `problem` and `fix` go into the message.
+# - `nginx`: only there if Traefik also serves the class of ingress-nginx. It has that `className`, and its own `annotations`. With
+#   `needsClass`, ingress-nginx must have installed the IngressClass; otherwise our add-on creates it, with this `controller`.
 # Uses addons/manifests.sh (apply_manifest), cluster/cluster.sh (nodes_down), cluster/readings.sh (read_lists).
 # Uses lib/commands.sh (run_logged), lib/lib.sh (die), lib/words.sh (last_words), node/node.sh (kube).
 
-# This jq program takes a list of all Ingresses and IngressClasses, and gives a list of sentences, one for each of these faults in turn:
-# 1. Another IngressClass is a default too.
-# 2. The class for nginx's Ingresses is missing, or names another controller.
-# 3. An Ingress without a class would no longer be served.
-# 4. An Ingress that Traefik serves has an annotation that a rule refuses.
-# An admission policy is not enough for this, because it never looks at the objects that exist already.
+# This jq program takes one list of all Ingresses and IngressClasses, and gives a list of sentences about faults. An admission policy is not
+# enough for this, because it never looks at the objects that exist already. Only an IngressClass has `spec.controller`, and only an Ingress
+# has a namespace. After `$classes`, the list has four expressions:
+# 1. Traefik is to be the default, and another IngressClass is a default too.
+# 2. The class of ingress-nginx is needed, and is missing.
+# 3. Our add-on is to create that class, but it exists with another controller.
+# 4. Each Ingress is checked. `$has` says which features of `onlyWith` it has: a default backend, a missing or wildcard host, passthrough.
+#    - `if`: It has no class, and Traefik is not to be the default. That is a fault if Traefik's class is the default until now.
+#    - `else`: `$served` gets the rules for its class: Traefik's, nginx's, or none for another controller's class. Each annotation that
+#      one of these rules refuses is a fault.
+# At the end, gsub replaces all but printable ASCII, because the sentences quote texts from the cluster.
 # shellcheck disable=SC2016 # These variables are jq's.
 INGRESS_FAULTS='($ENV.INGRESS_RULES | fromjson) as $wanted
   | map(select(.spec.controller) | {name: .metadata.name, controller: .spec.controller, isOurs: (.spec.controller == "traefik.io/ingress-controller"),
@@ -41,11 +54,13 @@ GATEWAY_RESOURCES='backendtlspolicies gatewayclasses gateways grpcroutes httprou
 # bring or correct Ingresses and CRDs.
 apply_ingress() {
   refuse_unsafe_ingresses
+  # The add-on only has a GatewayClass with the setting ingress.gatewayApi.
   [[ $1 != *'"kind":"GatewayClass"'* ]] || require_gateway_api
   apply_manifest addons "the add-on kubeadm-ha.ingress" "$1"
   unblock_traefik_rollout
 }
 
+# refuse_unsafe_ingresses: ends the step with the first twenty faults, if there are any. The assignment exports INGRESS_RULES to jq.
 refuse_unsafe_ingresses() {
   local faults
   faults=$(kube get ingressclasses,ingresses -A -o json | INGRESS_RULES=$INGRESS_RULES jq -r ".items | $INGRESS_FAULTS"'
@@ -54,14 +69,19 @@ refuse_unsafe_ingresses() {
 $faults" "correct or delete them (kubeadm-ha/docs/start/first-application.md#refused-annotations), then $RUN_AGAIN"
 }
 
-# read_unsafe_ingresses: prints the same faults as JSON, for `kubeadm-ha status` (readings.sh).
+# read_unsafe_ingresses: prints the same faults as JSON, for `kubeadm-ha status`. `read_lists NAME FILTER PATH...` fetches these lists of
+# the API, and runs the jq filter on one list of all their items. With resourceVersion=0, the API server answers from its cache.
 read_unsafe_ingresses() {
   INGRESS_RULES=$INGRESS_RULES read_lists unsafeIngresses "$INGRESS_FAULTS | {unsafeIngresses: .}" \
     /apis/networking.k8s.io/v1/{ingressclasses,ingresses}'?resourceVersion=0'
 }
 
-# read_ingress_certificates DEFAULT-SECRET: prints as JSON the first certificate of the default Secret, and of each Secret that an Ingress
-# of Traefik's classes names. The private keys stay on this host.
+# read_ingress_certificates DEFAULT-SECRET: prints the certificates that Traefik serves, so that `kubeadm-ha status` can warn of their
+# expiry. The output is {ingressCertificates: [{secret: "NAMESPACE/NAME", certificate: PEM}]}. The private keys stay on this host.
+# The filter gets all Ingresses and TLS Secrets:
+# - `$served` is the set of the default Secret, and of the Secrets that an Ingress with one of Traefik's classes, or with no class, names.
+# - Of each such Secret it takes the first certificate in tls.crt: the text from BEGIN to the first END. A Secret without one is left out.
+#   The rest of the chain is not needed, so only the first 16,000 characters of Base64 are decoded, which are 12 KB.
 read_ingress_certificates() {
   # shellcheck disable=SC2016 # These variables are jq's.
   INGRESS_RULES=$INGRESS_RULES DEFAULT_CERTIFICATE=$1 read_lists ingressCertificates '($ENV.INGRESS_RULES | fromjson) as $wanted
@@ -89,10 +109,12 @@ refuse_crashing_traefik() {
     "correct ingress.extraArgs, ingress.resources or ingress.image, then $RUN_AGAIN"
 }
 
+# traefik_generation: prints the number of the DaemonSet's newest template. Each pod has its number in the label pod-template-generation.
 traefik_generation() {
   kube -n kube-system get daemonset traefik -o json | jq -r '.metadata.annotations["deprecated.daemonset.template.generation"]'
 }
 
+# require_gateway_api: ends the step unless each of GATEWAY_RESOURCES has a CRD that serves v1. jq subtracts those CRDs from the list.
 require_gateway_api() {
   local resources missing
   read -ra resources <<<"$GATEWAY_RESOURCES"
@@ -103,8 +125,9 @@ require_gateway_api() {
     "install its standard-install.yaml (kubeadm-ha/docs/start/first-application.md#the-gateway-api), or set ingress.gatewayApi: false, then $RUN_AGAIN"
 }
 
-# unblock_traefik_rollout: deletes Traefik's pods on nodes that are down; such a node gets a new pod when it returns. The DaemonSet allows
-# one unavailable pod, and such a pod would use that up forever. A higher limit could stop all pods that serve.
+# unblock_traefik_rollout: if any pod of Traefik still has an older template, deletes Traefik's pods on the nodes that are down. A rollout
+# allows one unavailable pod, and a pod on such a node would use that up forever. A higher limit could stop all pods that serve.
+# The node gets a new pod when it returns.
 unblock_traefik_rollout() {
   local down node generation outdated
   down=$(nodes_down)

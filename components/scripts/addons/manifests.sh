@@ -19,8 +19,9 @@ SAW_VIOLATION=no
 # Whether the objects come from a chart with secret values, which may be in any field but their names (charts.sh).
 HAS_SECRETS=no
 
-# In these jq functions, `entry` gives an object's line `KIND GROUP NAMESPACE NAME` (the layout `object`). Before an object exists, it is
-# not known whether its kind has namespaces, so `entry` assumes `default`, and only `installed_entry` gives `-`.
+# In these jq functions, `entry` and `installed_entry` give an object's line in the record, `KIND GROUP NAMESPACE NAME`, with `-` for the
+# core group. For an object without a namespace, `installed_entry` gives `-`. `entry` is for manifests, and assumes `default`, because a
+# manifest does not tell whether a kind has namespaces. `owner` gives the annotation's value, or null.
 # shellcheck disable=SC2016 # These variables are jq's.
 OBJECT_FUNCTIONS='
   def entry($namespace): "\(.kind) \(.apiVersion | split("/") | if length > 1 then .[0] else "-" end) \($namespace) \(.metadata.name)";
@@ -40,6 +41,7 @@ parse_manifest() {
 # kubectl's errors may quote the manifest, so they are cut at the first quote.
 objects_in() {
   local said
+  # The redirections put only the errors into `said`, and let the objects through to standard output.
   if ! { said=$({ parse_manifest "$2" |
     jq -c '.items[]? // . | del(.metadata | .uid, .resourceVersion, .managedFields, .creationTimestamp, .generation)' >&3; } 2>&1); } 3>&1; then
     die "the manifest of $1 cannot be read: $(head -n 1 <<<"${said%%[\"\'\`\{]*}")" "correct it, then $RUN_AGAIN"
@@ -48,6 +50,7 @@ objects_in() {
 
 # recorded_objects OWNER: prints `KIND GROUP NAMESPACE NAME` for each object in the owner's record.
 recorded_objects() {
+  # kubectl prints `<no value>` for a key that the ConfigMap lacks.
   cluster_record "objects.$1" | sed '/^<no value>$/d'
 }
 
@@ -71,13 +74,16 @@ installed_objects() {
   names=$(jq -c '{apiVersion, kind, metadata: (.metadata | {name, namespace} | del(.[] | nulls))}' <<<"$1") || return 1
   if ! { said=$({ kube get --ignore-not-found --show-managed-fields -o json -f - <<<"$names" |
     jq -c '.items[]? // . | select(.kind != "List") | '"$filter" >&3; } 2>&1); } 3>&1; then
+    # kubectl has failed. The function only fails too if there is an error besides noise and unknown kinds, which grep then prints.
     ! grep -vE "$KUBECTL_NOISE|no matches for kind" <<<"$said" >&2
   fi
 }
 
-# with_owner OWNER OBJECTS: prints the objects, with the owner's annotation on each that is new or has it already. The other objects existed
-# before, so they are only changed, and never pruned. An object that moves from an add-on to another owner changes hands, but an add-on
-# that patches the pod network takes nothing. With ADOPTS=yes, an object that only kubeadm-ha can have created gets the annotation too.
+# with_owner OWNER OBJECTS: prints the objects, and decides for each whether it gets the owner's annotation, and so may be pruned later:
+# - It does if it is new, if it has this owner already, or if it has the owner `addons`, from which another owner may take it.
+# - With ADOPTS=yes it also does if only kubeadm-ha can have created it (`was_ours`): kubeadm-ha is among its field managers, and the others
+#   are the controller manager and kubectl's edits.
+# - Every other object existed before, so it is only changed. For example, an add-on that patches the pod network takes nothing.
 with_owner() {
   local installed
   installed=$(installed_objects "$2") || return 1
@@ -93,11 +99,13 @@ with_owner() {
 # apply_manifest OWNER WHAT OBJECTS: applies the objects in three parts: what others need, Secrets, and the rest. A part that fails does not
 # hold up the next part, which may bring or repair the webhook that the failed part waits for.
 apply_manifest() {
+  # `waiting` has the parts that are still to be applied. `heard` collects the warnings of the parts that have succeeded.
   local begin=$SECONDS waiting='first secrets rest' failed part errors said heard=''
   while true; do
     failed='' errors=''
     for part in $waiting; do
       if said=$(apply_part "$1" "$part" "$3" 2>&1 >>"$LOG"); then
+        # Warnings may quote secrets. So a chart with secret values only passes on this phrase, and the part with Secrets nothing.
         [[ $HAS_SECRETS == no ]] || said=$(grep -o 'would violate PodSecurity' <<<"$said") || true
         [[ $part == secrets ]] || heard+=$said$'\n'
         continue
@@ -135,6 +143,7 @@ pass_on_warnings() {
 # apply_part OWNER first|secrets|rest OBJECTS: applies one part of the objects. `first` is Namespaces, CRDs and ServiceAccounts.
 apply_part() {
   local objects
+  # jq selects the objects of this part, and puts the Namespaces in front, because ServiceAccounts need them.
   objects=$(jq -cn --arg part "$2" '[inputs | select($part == (if .kind | IN("Namespace", "CustomResourceDefinition", "ServiceAccount")
     then "first" elif .kind == "Secret" then "secrets" else "rest" end))]
     | (.[] | select(.kind == "Namespace")), (.[] | select(.kind != "Namespace"))' <<<"$3") || return 1
@@ -154,6 +163,8 @@ without_secrets() {
 # without_fields OBJECTS ERRORS: censors the errors for a chart with secret values. It prints the objects that they name, and known phrases.
 without_fields() {
   local named known
+  # An object counts as named if the errors have its name in quotes, and its kind in any case. The kind's last letter is dropped, so that
+  # a plural such as `networkpolicies` matches too.
   named=$(jq -r --rawfile errors <(printf %s "$2") '"\"\(.metadata.name)\"" as $name | select($errors | contains($name))
     | .kind as $kind | select($errors | test("\\b\($kind[:-1])"; "i"))
     | "\($kind) \($name)\(if $errors | contains("\($name) is invalid") then " is invalid" else "" end)"' <<<"$1" | head -n 5) || true
@@ -180,6 +191,7 @@ manifest_fails() {
     *immutable* | *"cannot change roleRef"* | *"updates to "*" are forbidden"*) advice=$(immutable_advice "$2" "$3") ;;
     *'namespaces "'*'" not found'*) advice="add the Namespace to a manifest" ;;
   esac
+  # sed keeps the first ten lines, and shortens a long line to its first 250 and its last 145 characters.
   die "$1 cannot be applied:
 $(grep -vE "$KUBECTL_NOISE" <<<"$2" | sed -nE 's/^(.{250}).{6,}(.{145})$/\1 ... \2/; 1,10s/^/    /p')" "$advice, then $RUN_AGAIN"
 }

@@ -10,6 +10,7 @@ METRICS_SECONDS=300
 # API, and our changes could not be removed again from somebody else's objects.
 refuse_other_metrics_server() {
   local other
+  # `owner` (OBJECT_FUNCTIONS in manifests.sh) reads the annotation that kubeadm-ha puts on the objects that it creates.
   other=$(installed_objects "$(jq -c 'select(.kind | IN("APIService", "Deployment"))' <<<"$1")" |
     jq -r "$OBJECT_FUNCTIONS"' select(owner | not) | "\(.kind) \(.metadata.name)"' | paste -sd ,)
   [[ -z $other ]] || die "the cluster has another metrics-server (${other//,/, }); nothing was changed" \
@@ -38,16 +39,19 @@ serves_metrics() {
     | .observedGeneration == $wanted and .updatedReplicas == .replicas and .availableReplicas > 0' && [[ -n $(nodes_with_metrics) ]]
 }
 
+# nodes_with_metrics: prints the nodes that /apis/metrics.k8s.io/v1beta1/nodes lists.
 nodes_with_metrics() {
   kube get --raw "/apis/${METRICS_API#*.}/${METRICS_API%%.*}/nodes" | jq -r '.items[].metadata.name'
 }
 
 # has_metrics_of NAMES: succeeds if all these nodes have metrics, and sets the caller's `lacking` to the nodes without.
 has_metrics_of() {
+  # `except host name LIST` drops the lines whose name is in the list.
   lacking=$(except host name "$(nodes_with_metrics || true)" <<<"$1")
   [[ -z $lacking ]]
 }
 
+# metrics_server_state: prints hints for the error message: the APIService's conditions, why the pods wait, and their last two errors.
 metrics_server_state() {
   local columns=':.metadata.name,:.status.phase,:.status.containerStatuses[*].state.waiting.message'
   columns+=',:.status.conditions[?(@.reason=="Unschedulable")].message'

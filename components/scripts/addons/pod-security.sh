@@ -10,10 +10,13 @@ warn_of_refused_pods() {
   local trials said verdicts namespace titles reason
   trials=$(trial_pods "$1")
   [[ -n $trials ]] || return 0
-  # Here "forbidden" is an answer, and no reason to ask again.
+  # kube retries the errors that match UNREADY, such as "Forbidden" from a starting API server. Here that error is the answer, so it is
+  # taken out of the pattern.
   said=$(jq -c .pod <<<"$trials" | UNREADY=${UNREADY/orbidden|/} kube create --dry-run=server -o name -f - 2>&1) || true
+  # HAS_SECRETS is `yes` for a chart with secret values, which the output may quote.
   [[ $HAS_SECRETS == yes ]] || printf '%s\n' "$said" >>"$LOG"
   # jq matches kubectl's output with the trial pods, and prints `NAMESPACE TITLES REASON`, with tabs, for the pods that were not created.
+  # A namespace has at most two lines: one for the pods that Pod Security has refused, and one with an empty REASON for the other pods.
   verdicts=$(jq -rn --rawfile said <(printf %s "$said") '($said | split("\n")) as $lines
     | [inputs | .pod.metadata as {$name, $namespace} | select($lines | any(. == "pod/\($name)") | not)
       | {title, $namespace, reason: (first($lines[] | select(contains("\"\($name)\"")) | capture("violates PodSecurity (?<why>.*)").why) // "")}]
@@ -31,7 +34,8 @@ warn_of_refused_pods() {
   done <<<"$verdicts"
 }
 
-# trial_pods OBJECTS: prints a line in JSON for each workload, with its `title` and a `pod` like those that its controller creates.
+# trial_pods OBJECTS: prints a line in JSON for each workload, with its `title` and a `pod` like those that its controller creates. A
+# CronJob has its template inside jobTemplate. A StatefulSet's pod also gets a volume for each claim template, as from its controller.
 trial_pods() {
   jq -cn '[inputs | select(.apiVersion | IN("v1", "apps/v1", "batch/v1"))
       | select(.kind | IN("DaemonSet", "Deployment", "ReplicaSet", "ReplicationController", "StatefulSet", "Job", "CronJob"))]

@@ -1,5 +1,7 @@
-# Deletes the objects that have left an owner's manifests (manifests.sh), after the apply. An object whose deletion would lose data only
-# goes if the user has named it in `addonsMayDelete`, which arrives as MAY_DELETE. The functions pass objects around in three forms:
+# Deletes the objects that have left an owner's manifests, after the apply. An OWNER is `addons`, `pod-network` or `metrics-server`. The
+# cluster's record lists each owner's objects, and an annotation marks the objects that the owner has created (manifests.sh).
+# An object whose deletion would lose data only goes if the user has named it in `addonsMayDelete`, which arrives as MAY_DELETE, with one
+# name a line. The functions pass objects around in three forms:
 # - An ENTRY is a line of the record, such as `Deployment apps shop web`: kind, API group, namespace and name, with `-` for none.
 # - A TITLE is how messages and MAY_DELETE name an object, such as `PersistentVolumeClaim/shop/data`.
 # - FOUND is a line of find_object, which describes the object as the cluster has it.
@@ -22,14 +24,21 @@ PRUNE_SECONDS=120
 # The owners of owners are only followed this far, because they may form a circle.
 OWNER_LEVELS=5
 
-# prune_objects OWNER OBJECTS [PATTERN]: prunes the entries of the record that are not among these objects, or only the entries that match
-# the pattern. The last entry goes first, so that a custom resource goes while its controller still runs. With any pattern, the pre-delete
-# hooks of all charts that leave come before. Their post-delete hooks still find the release's record and its Namespace.
+# prune_objects OWNER OBJECTS [PATTERN]: prunes the entries of the record that are not among these objects, or only those of them that match
+# the pattern. The last entry goes first, so that a custom resource goes while its controller still runs. The order is:
+# 1. the pre-delete hooks of all charts that leave, whatever the pattern is, because the hooks may need any of their chart's objects;
+# 2. the ordinary objects;
+# 3. the post-delete hooks, which are stored in the Secret that records a chart's release, and need that Secret and its Namespace;
+# 4. those Secrets (`records`), and the objects with data.
 prune_objects() {
   local recorded leaving records entry rest
-  # The functions below share these variables. DONE has the entries that leave the record. RETAINED has the entries that their policy keeps,
-  # and STAYING the entries that stay for their data. The rest is for warnings: KEPT has the titles of STAYING, UNTOLD what MAY_DELETE
-  # lacks, and FOREIGN the titles of objects that we did not create.
+  # The functions below share these variables:
+  # - WANTED: the entries that the manifests still have.
+  # - DEPENDENTS and GOING: the output of data_with_owners and of going_with_contents.
+  # - DONE: the entries that leave the record.
+  # - RETAINED: the entries that stay for their resource policy. STAYING: the entries that stay for their data.
+  # - For the warnings, KEPT has the titles of STAYING, UNTOLD the titles that MAY_DELETE lacks, and FOREIGN the titles of objects that we
+  #   did not create.
   local OWNER=$1 WANTED DEPENDENTS GOING DONE='' STAYING='' RETAINED='' KEPT='' UNTOLD='' FOREIGN=''
   WANTED=$(object_lines "$2")
   recorded=$(recorded_objects "$OWNER")
@@ -59,11 +68,12 @@ without_lines() {
 }
 
 # data_with_owners: prints a line for each object with data: its title, and the UIDs of the objects with which Kubernetes deletes it.
-# These are its owners, and theirs. A pod's own volume is not meant to last, so the pod's owners do not count.
+# These are its ownerReferences, and theirs. A pod's own volume is not meant to last, so the pod's owners do not count.
 data_with_owners() {
   local data level owners='' depth
   data=$(kube get "${DATA_KINDS// /,}" -A -o json | jq -c '.items[] | {kind, metadata}') || return 1
   level=$data
+  # Each round fetches the objects that the last round's ownerReferences name, and adds them to `owners`.
   for ((depth = 0; depth < OWNER_LEVELS; depth++)); do
     level=$(jq -cn '[inputs.metadata | .namespace as $namespace | .ownerReferences[]? | select(.kind != "Pod")
       | {apiVersion, kind, metadata: {name, $namespace}}] | unique[]' <<<"$level") || return 1
@@ -71,6 +81,7 @@ data_with_owners() {
     level=$(installed_objects "$level") || return 1
     owners+=$level$'\n'
   done
+  # `uids` follows the references through those objects, at most `$left` levels up.
   jq -rn --argjson levels "$OWNER_LEVELS" --slurpfile owners <(printf %s "$owners") 'INDEX($owners[].metadata; .uid) as $index
     | def uids($left): .ownerReferences[]?.uid | ., (select($left > 0) | $index[.] | uids($left - 1));
     inputs | "\([.kind, .metadata.namespace, .metadata.name | values] | join("/")) \([.metadata | uids($levels)] | join(" "))"' <<<"$data"
@@ -85,7 +96,9 @@ going_with_contents() {
     grep -qxF -- "$kind/$name" <<<"${MAY_DELETE:-}" || continue
     found=$(find_object "$entry" </dev/null) || exit
     read -r _ owner _ _ kind group namespace name <<<"$found"
+    # It is not deleted if it is not ours, is still wanted, or contains an object that is wanted or that its resource policy keeps.
     if [[ $owner != "$OWNER" ]] || is_wanted "$kind" "$group" "$namespace" "$name" || holds "$WANTED" "$kind" "$name"; then continue; fi
+    # `retained` takes a request for each entry, so it is computed only once, and only if it is needed.
     [[ -v retained ]] || retained=$(retained_among "$1" </dev/null) || exit
     ! holds "$retained" "$kind" "$name" || continue
     if [[ $kind == Namespace ]]; then echo "$kind/$name"; else echo "$(kind_defined_by "$name").${name#*.}"; fi
@@ -125,9 +138,12 @@ is_custom_group() {
 # untold_data TITLE UID NAMESPACE: prints the titles that MAY_DELETE lacks before this object may be deleted.
 untold_data() {
   local type=${1%%/*}
+  # The permission to delete a Namespace covers everything in it.
   ! grep -qxF "Namespace/$3" <<<"$GOING" || return 0
   {
+    # The object itself needs a permission if it has data or is a custom resource, whose type has a dot, unless its CRD goes too.
     if [[ " $DATA_KINDS " == *" $type "* || ($type == *.* && $1 != "$TRAEFIK_CLASS") ]] && ! grep -qxF "$type" <<<"$GOING"; then echo "$1"; fi
+    # So does each object with data that Kubernetes would delete together with this object.
     awk -v uid="$2" 'index($0, uid) { print $1 }' <<<"$DEPENDENTS"
   } | without_lines "${MAY_DELETE:-}"
 }
@@ -140,8 +156,10 @@ prune_object() {
   read -r uid owner waits _ kind group namespace name <<<"$found"
   title=$(titles_of <<<"$kind $group $namespace $name")
   if [[ -z $found ]] || is_wanted "$kind" "$group" "$namespace" "$name"; then
+    # The object is gone, or a manifest has it under another spelling. Only the entry leaves the record.
     :
   elif [[ $owner != "$OWNER" ]]; then
+    # The object is not this owner's, so it stays. Only an object without any owner gets a warning.
     [[ $owner != - ]] || FOREIGN+=", $title"
   elif holds "$WANTED" "$kind" "$name"; then
     warn "kept $title: it has left its manifest, but objects that need it have not" "put it back, or remove these, too"
@@ -156,6 +174,7 @@ prune_object() {
     return
   else
     untold=$(untold_data "$title" "$uid" "$namespace")
+    # A Namespace or a CRD also stays if an object in it has stayed for its data.
     if [[ -n $untold ]] || holds "$STAYING" "$kind" "$name"; then
       KEPT+=", $title" UNTOLD+=$untold$'\n' STAYING+="$kind $group $namespace $name"$'\n'
       return
@@ -169,11 +188,13 @@ prune_object() {
 on_object() {
   local kind group namespace name
   read -r kind group namespace name <<<"$2"
+  # kubectl takes `KIND.GROUP`. The core group, `-`, is written `KIND.v1.`, so that no kind of another group can match.
   kube -n "$namespace" "$1" --ignore-not-found "${@:3}" -- "$kind.${group/#-/v1.}" "$name"
 }
 
-# find_object ENTRY: prints `UID OWNER WAITS KEEPS ENTRY`, or nothing if the object or its kind does not exist. WAITS is true if the
-# deletion takes time, and KEEPS if the resource policy is `keep`.
+# find_object ENTRY: prints `UID OWNER WAITS KEEPS ENTRY`, or nothing if the object or its kind does not exist. OWNER is `-` unless the
+# annotation is a plain word. WAITS is true if the deletion takes time, and KEEPS if the resource policy is `keep`.
+# kubectl's error goes to the file $ANSWER. An unknown kind or an impossible name counts as missing, and any other error ends the step.
 find_object() {
   on_object get "$1" -o json 2>"$ANSWER" | jq -r "$OBJECT_FUNCTIONS"'
     "\(.metadata.uid) \(owner // "" | capture("^(?<word>[a-z-]+)$").word // "-") \(.metadata.finalizers != null or .kind == "Namespace") "
@@ -202,6 +223,7 @@ held_by() {
   case $2 in
     Namespace) pick object line namespace="$3" <<<"$1" ;;
     CustomResourceDefinition)
+      # A CRD's name is PLURAL.GROUP. If no entry has that group, the API need not be asked for the kind.
       [[ $1 == *" ${3#*.} "* ]] || return 0
       kind=$(kind_defined_by "$3") || exit
       pick object line kind="$kind" group="${3#*.}" <<<"$1"

@@ -11,13 +11,14 @@ MOST_HOOK_BYTES=1390000
 uninstall_data() {
   local event addon
   for event in pre-delete post-delete; do
+    # Secret values are not stored. The word "hidden" stands in for them, so that has_secrets still gives `yes`.
     addon=$(jq -c --arg event "$event" 'select(.release | .uninstallHooks and .hooks[$event])
       | {namespace, timeoutSeconds, release: (.release | {hooks: {($event): .hooks[$event]}, secrets: [.secrets[0] | values | "hidden"]})}' <<<"$1")
     [[ -z $addon ]] || gzip -n <<<"$addon" | base64 -w0 | jq -Rc --arg event "$event" '{($event): .}'
   done | jq -cs 'add // {}'
 }
 
-# records_among < ENTRIES: prints the entries (prune.sh) that are records of releases.
+# records_among < ENTRIES: prints those lines `KIND GROUP NAMESPACE NAME` that are the Secrets which record releases.
 records_among() {
   grep "^Secret - [^ ]* $RECORD_PREFIX" || true
 }
@@ -25,6 +26,7 @@ records_among() {
 # run_uninstall_hooks OWNER LEAVING-ENTRIES EVENT: runs the hooks of the releases that the plan has named, for which UNINSTALLS has a line
 # `NAMESPACE RELEASE`. Hooks that have succeeded leave the record, because the objects that they need may be gone in a later run.
 run_uninstall_hooks() {
+  # run_hooks reads HAS_SECRETS and LIMIT. RUN_AGAIN ends the advice in every error, and here also says how to skip the hooks.
   local namespace name addon HAS_SECRETS LIMIT again=$RUN_AGAIN RUN_AGAIN
   while read -r _ _ namespace name; do
     grep -qxF "$namespace ${name#"$RECORD_PREFIX"}" <<<"${UNINSTALLS:-}" || continue

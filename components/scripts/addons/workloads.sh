@@ -11,6 +11,7 @@ wait_for_workloads() {
   workloads=$(jq -c 'select("\(.apiVersion) \(.kind)" | IN("apps/v1 Deployment", "apps/v1 StatefulSet", "apps/v1 DaemonSet", "batch/v1 Job",
     "v1 Pod", "apiregistration.k8s.io/v1 APIService"))' <<<"$2")
   [[ -n $workloads ]] || return 0
+  # A workload whose pods Pod Security refuses would never get ready, so that ends the step at once.
   SAW_VIOLATION=no warn_of_refused_pods "$workloads" die
   down=$(nodes_down | wc -l)
   wait_until "$3" "the workloads of $1" have_settled "$workloads" "$down" "$1" ||
@@ -22,7 +23,8 @@ wait_for_workloads() {
     die "$1 is not ready, because this has failed: $failed" "\`kubectl logs\` shows why; correct that, delete what has failed, then $RUN_AGAIN"
 }
 
-# have_settled OBJECTS NODES-DOWN WHAT: sets STATES, and succeeds if a workload has failed, or if there is none left to wait for.
+# have_settled OBJECTS NODES-DOWN WHAT: sets STATES, and succeeds if a workload has failed, or if there is none left to wait for. For the
+# ingress it also succeeds if a pod of Traefik keeps crashing, which it then names in CRASHING.
 have_settled() {
   read_states "$1" "$2" && { grep -q '^failed ' <<<"$STATES" || ! grep -q '^waiting ' <<<"$STATES"; } && return
   if [[ $3 == "the add-on kubeadm-ha.ingress" ]] && CRASHING=$(crashing_traefik); then return; fi
@@ -37,8 +39,9 @@ titles_in_state() {
 }
 
 # read_states OBJECTS NODES-DOWN: sets STATES to a line `STATE KIND/NAMESPACE/NAME` for each object that exists. STATE is `waiting`,
-# `ready`, `ended` or `failed`, by the rules of `kubectl rollout status`. A DaemonSet that tolerates every taint still wants pods on the
-# nodes that are down, so that many pods are excused.
+# `ready`, `ended` or `failed`, by the rules of `kubectl rollout status`. A paused Deployment and a suspended Job count as ready.
+# A DaemonSet that tolerates every taint still wants pods on the nodes that are down, so it may lack NODES-DOWN pods (`excused`).
+# With the strategy OnDelete (`is_manual`), Kubernetes replaces no pod by itself, so old pods count too.
 read_states() {
   local names found
   names=$(jq -c '{apiVersion, kind, metadata: (.metadata | {name, namespace} | del(.[] | nulls))}' <<<"$1") || return 1

@@ -1,9 +1,11 @@
 # Applies and prunes metrics-server and the user's add-ons, on a control plane node. It comes late in a run, so that a broken add-on holds
 # up no change of the cluster itself.
-# - ADDONS is a JSON list of `AddonSummary` (components/state/addonSummaries.ts). The manifests arrive in DELIVERY_FILE (`deliveryOf`).
-# - MAY_DELETE has a line for each object with data that may be pruned.
+# - ADDONS is a JSON list with each add-on's name, digest and object names (`AddonSummary` in components/state/addonSummaries.ts).
+# - The manifests are no parameter. The run has put them into DELIVERY_FILE before this step (`deliveryOf`).
+# - METRICS_SERVER is the manifest of metrics-server, or empty if it is turned off.
+# - MAY_DELETE has a line for each object with data that may be pruned (prune.sh). INGRESS_RULES is for ingress.sh.
 # - An add-on is due, which means that this run applies it, if the run asks for that, or if its mark differs. The mark is the digest that
-#   the cluster has recorded for the add-on (applied-addons.sh).
+#   the cluster has recorded for the add-on (applied-addons.sh), or `stale` while a run may be changing its objects.
 # - A bootstrap is an add-on that is installed once, and then belongs to another tool. It counts as a whole: creating each missing object
 #   would bring back the objects that its new owner has deleted on purpose.
 # Uses addons/applied-addons.sh (addon_marks, forget_manifests, store_manifest, unpacked, until_written, write_marks).
@@ -23,6 +25,10 @@ METRICS_MARK=metrics.server
 STUB='def stub: . as [$apiVersion, $kind, $namespace, $name] | {$apiVersion, $kind, metadata: {$name, $namespace}};'
 
 main() {
+  # The functions below share main's variables. These have objects, as JSON lines:
+  # - `metrics`: the objects of metrics-server. It is empty if metrics-server is turned off, or is not due.
+  # - `all`: the objects of the due add-ons. `objects` has the same by the add-on's name.
+  # - `wanted`: the names of all add-ons' objects. `owned` has those of the `ordinary` add-ons, and `handed` those of the bootstraps.
   local metrics='' metrics_mark name all wanted='' owned='' handed='' UNINSTALLS former_metrics
   local -a names=() ordinary=() due=() takeovers=()
   local -A addons=() digests=() packed=() stubs=() asked=() objects=() marks=()
@@ -39,17 +45,22 @@ main() {
   hand_over_objects "$handed" "$owned"
   # The webhook of an add-on that was removed because it is broken could refuse all that follows.
   prune_objects addons "$wanted" '^(Validating|Mutating)(WebhookConfiguration|AdmissionPolicyBinding) '
+  # metrics-server is skipped if it is turned on and not due. If it is turned off, this call removes it.
   [[ -z $metrics && -n $METRICS_SERVER ]] || install_metrics_server "$metrics"
   record_objects addons "$owned"
+  # With HAS_SECRETS=yes, the API's answers are kept out of logs and messages, because they may quote a chart's secret values.
   HAS_SECRETS=$(has_secrets "$ADDONS") create_namespaces "$all"
   for name in "${due[@]}"; do
+    # The mark `installing` makes the next run finish an interrupted bootstrap. `stale` only ends that state: no other mark of a bootstrap
+    # counts. These writes may fail, as in mark_as_stale.
     ! is_bootstrap "$name" || mark "$name" installing || true
+    # install_with runs a chart's hooks around apply_addon. If the chart takes over a release of Helm, it calls AFTER_TAKEOVER at its end.
     AFTER_TAKEOVER=postpone_takeover install_with addons "the add-on $name" "${addons[$name]}" "${objects[$name]}" apply_addon "$name"
     ! is_bootstrap "$name" || mark "$name" stale || true
   done
   prune_objects addons "$wanted"
   HAS_SECRETS=$(has_secrets "$ADDONS") warn_of_refused_pods "$all"
-  # An add-on may have brought the pod network.
+  # The check of metrics-server comes this late, because its pods need the pod network, which an add-on may have installed.
   [[ -z $metrics ]] || prove_metrics
   end_takeovers
   complete_record "$metrics_mark"
@@ -61,6 +72,7 @@ read_delivery() {
   local lines=() line fields name
   [[ ! -f $DELIVERY_FILE ]] || mapfile -t lines <"$DELIVERY_FILE"
   rm -f "$DELIVERY_FILE"
+  # The first line is about the run as a whole, and each further line is one add-on.
   for line in "${lines[@]:1}"; do
     mapfile -t fields < <(jq -rc '.addon.name, .addon, .digest, .isDue' <<<"$line")
     name=${fields[0]}
@@ -68,8 +80,10 @@ read_delivery() {
     addons[$name]=${fields[1]} digests[$name]=${fields[2]} asked[$name]=${fields[3]}
     packed[$name]=$(jq -r .packed <<<"$line")
     stubs[$name]=$(jq -c --arg name "$name" "$STUB"' .[] | select(.name == $name).objects[] | stub' <<<"$ADDONS")
+    # formerObjects are the objects of a bootstrap's previous manifest, which pass to its new owner too.
     handed+=$(jq -c "$STUB"' .formerObjects[] | stub' <<<"$line")$'\n'
   done
+  # The file must exist, and have the same digests as ADDONS. Otherwise it is left over from another run.
   [[ -n ${lines[0]:-} && $(for name in "${names[@]}"; do echo "${digests[$name]}"; done) == "$(jq -r '.[].digest' <<<"$ADDONS")" ]] ||
     die "the manifests of this run have not arrived on the host; no add-on was changed" "$RUN_AGAIN"
   asked[$METRICS_MARK]=$(jq .isMetricsDue <<<"${lines[0]}")
@@ -88,6 +102,7 @@ read_marks() {
   done <<<"$lines"
   # An add-on without a mark may be one that a failed run has touched under another name.
   [[ $may_be_renamed == no ]] || for name in "${names[@]}"; do : "${marks[$name]:=stale}"; done
+  # A cluster that has no mark for metrics-server yet gets the digest of the last run's manifest.
   : "${marks[$METRICS_MARK]:=$former_metrics}"
 }
 
@@ -104,12 +119,13 @@ sort_addon() {
   wanted+=$own
   if is_bootstrap "$1"; then
     handed+=$own
+    # A bootstrap is only due if its installation was interrupted, or has never happened.
     [[ ${marks[$1]:-} == installing ]] || is_missing "$what" "${stubs[$1]}" || return 0
   else
     owned+=$own
     ordinary+=("$1")
     if ! is_due "$1" "${digests[$1]}"; then
-      # Applying metrics-server undoes what an add-on has set in its objects.
+      # Applying metrics-server undoes what an add-on has set in its objects. So those objects of an unchanged add-on are applied again.
       [[ -n $(of_metrics_server <<<"${stubs[$1]}") ]] || return 0
       only=of_metrics_server
     fi
@@ -131,6 +147,7 @@ is_bootstrap() {
 # created for it. Without workloads, all its objects count, except for Namespaces and CRDs, which other add-ons may share.
 is_missing() {
   local telling found
+  # jq builds these three lists in this order, and takes the first that is not empty: workloads, unshared objects, all objects.
   telling=$(jq -cs '[map(select(.kind | IN("Deployment", "StatefulSet", "DaemonSet"))),
     map(select(.kind | IN("Namespace", "CustomResourceDefinition") | not)), .] | map(select(. != []))[0][]?' <<<"$2")
   [[ -n $telling ]] || return 1
@@ -149,6 +166,7 @@ mark_as_stale() {
   local name
   for name in "${!marks[@]}"; do [[ " $METRICS_MARK ${names[*]} " == *" $name "* ]] || marks[$name]=stale; done
   for name in "${due[@]}"; do is_bootstrap "$name" || marks[$name]=stale; done
+  # A metrics-server that is turned on and not due keeps its digest.
   if [[ -z $metrics && -n $METRICS_SERVER ]]; then mark "$METRICS_MARK" "$metrics_mark"; else mark "$METRICS_MARK" stale; fi || true
 }
 
@@ -158,6 +176,8 @@ postpone_takeover() {
   takeovers+=("$@")
 }
 
+# end_takeovers: ends the postponed takeovers, of which each has five arguments in `takeovers`. That adds Helm's objects to the record, so
+# the bootstraps' objects are taken out again, and the objects that the charts no longer have are pruned.
 end_takeovers() {
   local at
   ((${#takeovers[@]} > 0)) || return 0
@@ -166,7 +186,8 @@ end_takeovers() {
   prune_objects addons "$wanted"
 }
 
-# hand_over_objects OBJECTS OWNED: takes the objects of the bootstraps out of the record, so that no run prunes them.
+# hand_over_objects HANDED OWNED: takes the objects of the bootstraps out of the record, so that no run prunes them. An object that an
+# ordinary add-on has too stays in the record.
 hand_over_objects() {
   local leaving recorded rest
   leaving=$(object_lines "$1" | without_lines "$(object_lines "$2")")
@@ -204,8 +225,10 @@ create_namespaces() {
   existing=$(kube get namespaces -o 'jsonpath={range .items[*]}{.metadata.name}{"\n"}{end}')
   missing=$(jq -c --rawfile existing <(printf %s "$existing") \
     'select(.kind == "Namespace" and (.metadata.name | IN($existing | split("\n")[]) | not))' <<<"$1")
+  # `attempt` logs the command's output, which must not happen with secret values. The part `first` includes Namespaces.
   if [[ $HAS_SECRETS == no ]]; then attempt apply_part addons first "$missing"; else apply_part addons first "$missing" &>/dev/null || true; fi
   existing+=$'\n'$(jq -r .metadata.name <<<"$missing")
+  # The loop creates each due add-on's `namespace` that is still missing.
   for name in $(jq -r '[.[] | select(.name | IN($ARGS.positional[])).namespace | values] | unique[]' --args "${due[@]}" <<<"$ADDONS" |
     without_lines "$existing"); do
     attempt kube create namespace "$name"

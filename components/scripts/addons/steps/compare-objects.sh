@@ -1,5 +1,5 @@
-# Asks the API server, in a dry run, what applying the manifests again would change, for `kubeadm-ha drift`. The step brings its own
-# program, so it also works with the scripts of an earlier release.
+# Asks the API server, in a dry run, what applying the manifests again would change, for `kubeadm-ha drift`. The command sends this script
+# with all that it uses, so the step also works on a host that has the scripts of an earlier release.
 # APPLIED_MANIFESTS is a JSON list. Each item has a `manager`, perhaps a `namespace`, and either a `manifest` or the name of the `addon`
 # whose manifest the cluster keeps. The step prints these lines, with a tab after the first word (cli/commands/drift/objectAnswer.ts):
 # - `unknown POSITION` for each manifest that the cluster has lost;
@@ -8,6 +8,7 @@
 # Uses node/node.sh (kube).
 : "${HOST_NAME:?}" "${APPLIED_MANIFESTS:?}"
 
+# The step changes nothing, so it does not take the host's lock. kube does not retry the errors that match FINAL_ERRORS.
 export WITHOUT_LOCK=yes FINAL_ERRORS='is invalid|denied'
 
 # In these jq functions, `among` looks an object up in an index of installed objects, and `answer` gives the object's line of output.
@@ -17,6 +18,7 @@ ANSWER_FUNCTIONS=$OBJECT_FUNCTIONS'
   def answer($more): "object\t\({$source, apiVersion, kind, name: .metadata.name, namespace: .metadata.namespace} + $more)";'
 
 main() {
+  # SOURCE is a manifest's position in APPLIED_MANIFESTS, and MANAGER its field manager. The functions below read both.
   local SOURCE MANAGER source manifest objects
   require_answer
   for SOURCE in $(jq 'keys[]' <<<"$APPLIED_MANIFESTS"); do
@@ -24,6 +26,7 @@ main() {
     MANAGER=$(jq -r .manager <<<"$source")
     manifest=$(jq -r '.manifest // ""' <<<"$source")
     if [[ -z $manifest ]] && ! manifest=$(stored_manifest "$(jq -r .addon <<<"$source")"); then
+      # The manifest only counts as lost if the API still answers.
       require_answer
       printf 'unknown\t%s\n' "$SOURCE"
       continue
@@ -52,6 +55,7 @@ lasting_objects() {
 # that object is found. The API's error may quote the object, and is not printed.
 compare_objects() {
   local said half reason=failed
+  # The redirections put only the errors into `said`, and let the answers through to standard output.
   if { said=$(dry_run_answers "$1" 2>&1 >&3); } 3>&1; then return; fi
   require_answer
   half=$(($(wc -l <<<"$1") / 2))
@@ -76,6 +80,7 @@ dry_run_answers() {
   local live existing applied='' side=(--server-side --force-conflicts)
   [[ -z ${2:-} ]] || side=()
   live=$(installed_objects "$1" 'select(.metadata.deletionTimestamp | not)') || return 1
+  # `existing` gets the manifests of the objects that exist, each with the owner's annotation as the cluster has it.
   existing=$(jq -cn --argjson source "$SOURCE" --arg key "$OWNER_ANNOTATION" --slurpfile live <(printf %s "$live") "$ANSWER_FUNCTIONS"'
     INDEX($live[]; installed_entry) as $index | inputs | (among($index) | values | owner) as $owner
     | if $owner then .metadata.annotations[$key] = $owner else del(.metadata.annotations[$key]) end' <<<"$1") || return 1
@@ -83,6 +88,7 @@ dry_run_answers() {
     applied=$(kube apply "${side[@]}" "--field-manager=$MANAGER" --dry-run=server --validate=false \
       --show-managed-fields -o json -f - <<<"$existing" | jq -c '.items[]? // .') || return 1
   fi
+  # jq compares each live object with the result of the dry run, without managedFields and without the copy that a client-side apply keeps.
   jq -rn --argjson source "$SOURCE" --slurpfile live <(printf %s "$live") --slurpfile applied <(printf %s "$applied") "$ANSWER_FUNCTIONS"'
     INDEX($live[]; installed_entry) as $before | INDEX($applied[]; installed_entry) as $after
     | def without_copy: del(.metadata.annotations["'"$LAST_APPLIED"'"]) | del(.metadata.annotations | select(. == {}));
