@@ -4,8 +4,10 @@
 
 # fit_adopted_node: gives an adopted node the files and kubelet flags that it would have if kubeadm-ha had prepared and joined it.
 fit_adopted_node() {
+  # ADOPT is only set for a host that the stack file lists under `adopt`. Below, DRAFT='' keeps a file out of this step's baseline.
   [[ -n ${ADOPT:-} ]] && was_adopted && joined_before || return 0
-  # containerd's present settings are recorded as ours, because the stack file replaces them. An empty config.toml means the same as none.
+  # OUR_KEYS lists the settings of containerd that a run may drop (containerd.sh). The present settings go there, because the stack file
+  # replaces them. An empty config.toml means the same as none.
   if [[ ! -f $OUR_KEYS ]]; then
     [[ -f $CONTAINERD_TOML ]] || install -D -m 0644 /dev/null "$CONTAINERD_TOML"
     DRAFT='' write_if_changed "$OUR_KEYS" 0600 "$(toml_keys <"$CONTAINERD_TOML")"
@@ -13,7 +15,8 @@ fit_adopted_node() {
   # The user may have had these two flags in /etc/default/kubelet, which kubernetes.kubeletArguments replaces.
   add_kubeadm_flag node-ip "$ADDRESS${IPV6_ADDRESS:+,$IPV6_ADDRESS}"
   add_kubeadm_flag hostname-override "$HOST_NAME"
-  # The first format of kubeadm-ha (first-format.sh) commented swap out of /etc/fstab, which today's teardown would not undo.
+  # The first format of kubeadm-ha (first-format.sh) commented swap out of /etc/fstab, which today's teardown would not undo. So swap is
+  # turned off in today's way, and the lines come back.
   if grep -qs '^#kubeadm-ha# ' /etc/fstab; then
     DRAFT='' turn_swap_off
     DRAFT='' write_if_changed /etc/fstab 0644 "$(sed 's/^#kubeadm-ha# //' /etc/fstab)"
@@ -25,5 +28,6 @@ add_kubeadm_flag() {
   local text
   text=$(<"$KUBEADM_FLAGS_FILE")
   [[ $text != *"--$1="* ]] || return 0
+  # sed puts the flag after the opening quote, and removes the space that is left before the closing quote if there was no other flag.
   DRAFT='' write_if_changed "$KUBEADM_FLAGS_FILE" 0644 "$(sed -E "s/^KUBELET_KUBEADM_ARGS=\"/&--$1=$2 /; s/ \"$/\"/" <<<"$text")"
 }

@@ -2,13 +2,15 @@
 # ADOPT is the digest of the host's settings that `kubeadm-ha adopt` has written into the stack file. It is empty for other hosts.
 # Uses inspection/etcd-service.sh (find_etcd_service), inspection/settings-digest.sh (settings_digest), lib/lib.sh (owner).
 
-# is_unowned: succeeds if no stack owns this host. It fails for the stack that has released the host, which may still have its ADOPT and
-# must not take the host back.
+# is_unowned: succeeds if no stack owns this host: it has no marker, another cluster has released it, or it has format 1. `owner` prints
+# `CLUSTER NAME ROLE` from the marker, and a release turns CLUSTER into `released-CLUSTER`. The stack that has released the host may still
+# have its ADOPT, and must not take the host back, so for that stack this fails.
 is_unowned() {
   [[ $(owner) =~ ^(released-|$) && $(owner) != "released-$CLUSTER_ID "* ]] || has_first_format
 }
 
-# has_first_format: succeeds if this host belongs to this cluster, and still has the files of format 1 (commit 07d14c2).
+# has_first_format: succeeds if this host belongs to this cluster, and still has the files of format 1, the layout of commit 07d14c2. Such
+# a host is taken over like a host of another installer.
 has_first_format() {
   local owner
   owner=$(owner)

@@ -17,9 +17,11 @@ adopt_host() {
       write_if_changed "$JOINED_FILE" 0600 "$CLUSTER_ID"
       ;;
   esac
-  # Without this file, a member that is down for a moment would count as one with half of its data, and join etcd again.
+  # COMPLETE_DATA is the file that says that an etcd member has joined. Without it, a member that is down for a moment would count as
+  # having only part of its data, and would join etcd again.
   if [[ $ROLE == control-plane && -f $MANIFESTS/etcd.yaml ]] && [[ -d ${COMPLETE_DATA%/*} ]]; then : >"$COMPLETE_DATA"; fi
-  # The nodes of a released cluster may know the endpoint's name only from the former stack's `hostsEntries`.
+  # The nodes of a released cluster may know the endpoint's name only from the former stack's `hostsEntries`. If this stack has none, it
+  # would remove those lines from /etc/hosts, so they become the user's.
   if [[ -z $HOSTS_ENTRIES && $(owner) == released-* ]]; then disown_hosts_entries; fi
   if has_first_format; then convert_first_format; fi
 }

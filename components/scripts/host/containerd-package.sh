@@ -23,7 +23,8 @@ present_containerd() {
 # prepare_containerd_change PRESENT-PACKAGE: downloads the wanted package if it differs. A node that has not joined yet runs no pods, so
 # the package is installed there at once.
 prepare_containerd_change() {
-  # An interrupted update has installed the wanted package, and may still need the way back.
+  # Old downloads are deleted, unless an interrupted update has installed the wanted package, and may still need the way back.
+  # FORMER_NODE_FILES has the copies for a rollback, and exists until an update has succeeded.
   [[ $1 == "$CONTAINERD_PACKAGE" && -d $FORMER_NODE_FILES && -e $RUNTIME_DOWNLOADS/for-$1 ]] || rm -rf "$RUNTIME_DOWNLOADS"
   [[ $1 != "$CONTAINERD_PACKAGE" ]] || return 0
   drop_from_baseline package "$1"
@@ -56,9 +57,11 @@ changes_containerd() {
 # use_containerd new|former: installs the downloads, or sets FAULT and fails. Containers keep running, and the caller restarts containerd.
 use_containerd() {
   local text
+  # `fault` sets FAULT and always fails, so the function returns there.
   replace_with_downloads "$RUNTIME_DOWNLOADS/$1" >>"$LOG" 2>&1 ||
     fault "the package cannot be installed: $(tail -n 40 "$LOG" | error_lines | tail -n 3 | cut -c 1-300 | paste -sd ' ')" || return 1
-  # If somebody purged the replaced package later, that would disable the service, and might delete the configuration.
+  # The replaced package is purged now, and the configuration and the service are restored after that. If somebody purged the package
+  # later, that would disable the service, and might delete the configuration. DRAFT='' keeps the file out of this step's baseline.
   text=$(cat "$CONTAINERD_TOML" 2>>"$LOG") || true
   purge_removed containerd containerd.io
   [[ -z $text ]] || DRAFT='' write_if_changed "$CONTAINERD_TOML" 0644 "$text"

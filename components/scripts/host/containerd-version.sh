@@ -23,7 +23,8 @@ config_version() {
   esac
 }
 
-# config_in_version VERSION: prints the wanted configuration in that version. Version 4 only moves settings that we do not write.
+# config_in_version VERSION: prints the wanted configuration in that version. The step's parameters have it in version 2
+# (CONTAINERD_CONFIG) and in version 3 (CONTAINERD_2_CONFIG, for containerd 2). Version 4 only moves settings that we do not write.
 config_in_version() {
   if [[ $1 == 2 ]]; then printf '%s\n' "$CONTAINERD_CONFIG"; else printf '%s\n' "${CONTAINERD_2_CONFIG/version = 3/version = $1}"; fi
 }
@@ -42,6 +43,7 @@ follow_containerd_version() {
   for file in "$CONTAINERD_TOML" "${CONFIG_VERSIONS%/*}/baselines/prepare/texts$CONTAINERD_TOML"; do
     folder=$(versions_of "$file") || continue
     cmp -s "$folder/$version.toml" "$file" ||
+      # `cp -p` only gives the new file the old file's mode and owner.
       { cp -p "$file" "$file.new" && cat "$folder/$version.toml" >"$file.new" && sync -d "$file.new" && mv -f "$file.new" "$file"; }
   done
 }
@@ -64,7 +66,8 @@ toml_settings() {
   toml_lines | sed -E "s/'/\"/g; s/\s*([][,])\s*/\1/g" | LC_ALL=C sort
 }
 
-# toml_lines < TOML: prints `table.key=value` for each setting. `imports` is left out if it names only the drop-ins.
+# toml_lines < TOML: prints `table.key=value` for each setting. `imports` is left out if it names only the drop-ins. awk's four lines split
+# a line into a key without quotes (\047 is the single quote) and a value, remember a [table], skip that `imports`, and print a setting.
 toml_lines() {
   awk '{ key = $0; sub(/[=#].*/, "", key); gsub(/[ \t\r"\047]/, "", key); value = $0; sub(/^[^=]*= */, "", value) }
     key ~ /^\[/ { gsub(/[][]/, "", key); table = key "."; next }

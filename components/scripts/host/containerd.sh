@@ -6,6 +6,7 @@
 # Uses lib/files.sh (is_ours, keep_original, write_file, write_if_changed), lib/flush.sh (end_work), lib/lib.sh (die).
 # Uses lib/wait.sh (wait_until), node/node-smoke-test.sh (containerd_error), node/node.sh (joined_before, kubeadm_images).
 
+# This file has the last configuration that worked, until containerd runs with the new one.
 FORMER_CONFIG=$STATE/containerd-former.toml
 # On a node that has joined, a new configuration waits in this file until the node's update (update-node.sh).
 WANTED_CONTAINERD_TOML=$STATE/containerd-wanted.toml
@@ -26,6 +27,7 @@ write_registry_mirror() {
 # new configuration, the previous one is put back, and the step ends.
 configure_containerd() {
   local config=$CONTAINERD_TOML restart=$STATE/containerd-restart versions text said changed=no
+  # The marker `restart` exists until containerd is known to run with its files. `changed` says whether containerd must restart now.
   versions=$(keep_config_versions)
   text=$(<"$versions/$(config_version).toml")
   said=$(drop_in_problem "$text")
@@ -36,6 +38,8 @@ configure_containerd() {
   to_baseline containerd_keys "$config"
   to_baseline drop_ins "$DROP_INS"
   rm -f "$WANTED_CONTAINERD_TOML"
+  # A member with a working containerd keeps its present settings for now. All nodes are prepared at once, and the new settings wait for
+  # this node's turn.
   if joined_before && ! has_settings "$versions"/?.toml && [[ -f $config ]] && has_cri; then
     write_if_changed "$WANTED_CONTAINERD_TOML" 0600 "$text"
     text=$(<"$config")
@@ -43,10 +47,14 @@ configure_containerd() {
   # An interrupted run may have changed the configuration without restarting containerd.
   if [[ -f $restart ]]; then changed=yes; fi
   run_logged touch "$restart"
+  # Other settings need a restart, unless they wait for the update.
   [[ -f $WANTED_CONTAINERD_TOML ]] || has_settings "$versions"/?.toml || changed=yes
+  # The new keys are recorded before the file has them, so that the run after an interruption does not take them for the user's.
   if [[ $changed == yes ]]; then keys_in_all_versions >>"$OUR_KEYS"; fi
+  # write_file calls keep_former_config just before it replaces the file, and fails if the text is the same.
   write_file "$config" 0644 keep_former_config "$config" <<<"$text" || true
   configure_containerd_start
+  # A member gets a new limit of open files in its update. DRAFT='' keeps that file out of this step's baseline.
   if ! joined_before && DRAFT='' limit_open_files; then changed=yes; fi
   # All hosts are prepared at once, so an adopted node only restarts containerd in its update, together with the new configuration.
   if configure_containerd_service && [[ -z ${ADOPT:-} || ! -f $WANTED_CONTAINERD_TOML ]]; then changed=yes; fi
@@ -73,8 +81,9 @@ configure_containerd() {
 # versions of the configuration in use stay, because the node may have to return to it.
 keep_config_versions() {
   local sandbox root folder used version text
+  # The sandbox image is the pause image, which kubeadm names unless the parameter SANDBOX_IMAGE does.
   sandbox=${SANDBOX_IMAGE:-$(kubeadm_images | sed -n '\|/pause:|p')}
-  # If the host's configuration sets `root`, that is kept, because its images and containers are there.
+  # If the host's configuration sets `root`, that is kept, because its images and containers are there. sed stops at the first [table].
   root=$(sed -nE '/^\s*\[/q; s/^\s*(root\s*=)/\1/p' "$CONTAINERD_TOML" 2>>"$LOG") || true
   folder=$CONFIG_VERSIONS/$(sha256sum <<<"$root$sandbox$CONTAINERD_CONFIG$CONTAINERD_2_CONFIG" | cut -c 1-16)
   for version in 2 3 4; do

@@ -23,12 +23,13 @@ convert_first_format() {
 convert_node_files() {
   # The settings must be in one of the two files at every boot.
   [[ ! -f /etc/sysctl.d/90-kubeadm-ha.conf ]] || mv -f /etc/sysctl.d/90-kubeadm-ha.conf "$SYSCTLS"
-  # With an empty list, settings that somebody has added to containerd's configuration are refused instead of dropped.
+  # OUR_KEYS lists the settings of containerd that a run may drop. With an empty list, settings that somebody has added are refused.
   [[ -f $OUR_KEYS ]] || install -m 0600 /dev/null "$OUR_KEYS"
   # The API server has its own copy of this certificate.
   rm -f "$PKI"/apiserver-etcd-client.{crt,key}
 }
 
+# rename_etcd_client: renames etcd's client certificate and its key from health.* to client.*, in our directory and in etcd's.
 rename_etcd_client() {
   local file
   for file in {"$PKI/etcd","$ETCD_PKI"}/health.{key,crt}; do

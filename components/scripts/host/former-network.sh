@@ -2,6 +2,8 @@
 # ports, and its rules would drop or redirect packets. components/programs/networkVariables.ts appends the variables FORMER_* to this file.
 # Uses host/steps/preflight.sh (finding).
 
+# check_former_network: reports a few examples of what is left: up to three interfaces (FORMER_LINKS), a file for each pattern of
+# FORMER_PATHS, and one iptables chain (FORMER_CHAINS). A reboot removes those. The files in /etc/cni/net.d have to be deleted.
 check_former_network() {
   local found configured pattern
   found=$(

@@ -15,10 +15,12 @@ leave_host() {
   # The exporter stays, because its unit loads the rules that protect the ports with metrics, which stay open.
   rm -f "$OWN_METRICS/kubeadm-ha.prom"
   run_logged systemctl daemon-reload
-  # This deletes etcdctl before remove_our_state deletes its keys. remove_etcd_records does nothing once either is gone.
+  # What stays in $LIBRARY is `run`, which now refuses all steps, and the checks that keepalived and the guards still run.
+  # etcdctl goes here, before remove_our_state deletes its keys. A repeated release skips remove_etcd_records once either is gone.
   find -H "$LIBRARY" -mindepth 1 ! -path "$SCRIPTS" ! -path "$SCRIPTS/run" ! -path "$LIBRARY/check-load-balancer" \
     ! -path "$LIBRARY/guard-*" -delete
   remove_our_state
+  # The step's own log is deleted next, so nothing may write to it again.
   LOG=/dev/null
   # The directory of the API server's audit log stays.
   rm -rf "$LOG_DIRECTORY"/*.log /run/kubeadm-ha
@@ -39,7 +41,8 @@ keep_inotify_limits() {
   write_if_changed "$SYSCTLS" 0644 "$text"
 }
 
-# remove_our_node_units: removes the units and lines that are ours. The drop-ins stay, because they make the services wait for their disks.
+# remove_our_node_units: removes our units, and the lines of our drop-ins that call our scripts. The rest of the drop-ins stays, because it
+# makes the services wait for their disks. CNI_MODES names the units of `profile: hardened` (hardened-files.sh).
 remove_our_node_units() {
   local file text
   for file in "$KUBELET_MOUNTS" "$CONTAINERD_UNIT"/kubeadm-ha-{start,guard}.conf; do
@@ -55,6 +58,7 @@ remove_our_node_units() {
 remove_our_state() {
   local path kept=("$MARKER" "$BEFORE_ADOPTION" "$STATE"/{snapshots,replaced-etcd-data}) except=()
   if grep -qsF "$STATE/proxy.env" /etc/systemd/system/containerd.service.d/kubeadm-ha.conf; then kept+=("$STATE/proxy.env"); fi
+  # A CA stays if HAProxy or the API's guard checks the API servers with it.
   for path in "$PKI"/*; do
     if grep -qsF -e "ca-file $path" -e "--cacert $path" /etc/haproxy/haproxy.cfg "$LIBRARY/guard-api"; then kept+=("$path"); fi
   done

@@ -32,7 +32,8 @@ harden_files() {
 }
 
 # watch_cni_files: installs a path unit that corrects the modes in /etc/cni/net.d, where the pod network writes whenever its pod starts.
-# Files that are older than our marker are left alone: they are not ours, and after a chmod the teardown would think that they are.
+# Files that are older than the host's marker are left alone: they are not ours, and after a chmod the teardown would think that they are.
+# write_file fails if a file is unchanged, hence `|| true`.
 watch_cni_files() {
   write_file "$UNITS/$CNI_MODES.service" 0644 <<UNIT || true
 # Written by kubeadm-ha.
@@ -69,6 +70,7 @@ unharden_files() {
   rm -f "$UNITS/$CNI_MODES".{path,service}
   attempt systemctl daemon-reload
   for file in $(<"$HARDENED_FILES"); do forget_mode 0644 "$file"; done
+  # The file USERS_ETCD says that the user runs etcd, and so owns its directory and its account.
   if [[ -n ${ETCD_DATA:-} && ! -f $USERS_ETCD ]]; then
     [[ ! -d $ETCD_DATA ]] || attempt chown 0:0 "$ETCD_DATA"
     remove_etcd_user

@@ -10,6 +10,7 @@ read_time() {
 # awk turns the output of df into JSON, with 0 where a file system does not count inodes.
 read_disks() {
   local root
+  # containerd's directory is the setting `root`, which can only stand before the first [table] of its configuration.
   root=$(sed -nE '/^\s*\[/q; s/^\s*root\s*=\s*.([^"'\'']+).*/\1/p' /etc/containerd/config.toml 2>>"$LOG") || true
   { timeout "${READ_SECONDS:-2}" df -k --output=used,avail,itotal,iavail,target /var/lib/{etcd,kubelet} "${root:-/var/lib/containerd}" \
     /run/containerd /var/log/pods ${VOLUMES_DIRECTORY:+"$VOLUMES_DIRECTORY"} 2>>"$LOG" || true; } | awk '
@@ -32,6 +33,7 @@ keepalived_in_fault() {
 
 # read_certificate_dates: prints the dates of the kubelet's certificate, and the latest start and the earliest expiry of all others.
 read_certificate_dates() {
+  # awk gets `BEGIN EXPIRY IS-KUBELET` for each certificate.
   certificate_dates | awk '
     $3 { print "{\"kubeletCertificate\":{\"begins\":" $1 ",\"expires\":" $2 "}}"; next }
     !count++ { begin = $1; end = $2 }
@@ -50,6 +52,8 @@ first_expiry() {
 # `kubeadm-ha status`.
 certificate_dates() {
   local encoded
+  # The block prints the certificates in PEM; `awk 1` ends each file with a line break. sed reduces openssl's text to three lines for each:
+  # its two dates, and @1 or @0, which `date` reads as the times 1 and 0. paste joins the three.
   {
     find /etc/kubernetes/pki /etc/etcd/pki -name '*.crt' -exec awk 1 {} + || true
     for encoded in $(sed -n 's/^ *client-certificate-data: //p' /etc/kubernetes/{admin,controller-manager,scheduler}.conf || true); do

@@ -4,7 +4,7 @@
 # write_hosts_entries TEXT: keeps the lines in one marked block. An empty text removes the block.
 write_hosts_entries() {
   write_block /etc/hosts "$1"
-  # With this setting cloud-init writes /etc/hosts at each boot, from a template.
+  # With this setting, which cloud-init names in the file's header, cloud-init writes /etc/hosts at each boot from HOSTS_TEMPLATE.
   if grep -q manage_etc_hosts /etc/hosts; then write_block "$HOSTS_TEMPLATE" "$1"; fi
 }
 

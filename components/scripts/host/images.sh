@@ -14,6 +14,8 @@ pull_images() {
 # fetch_image IMAGE: pulls the image and flushes it to the disk, or ends the step.
 fetch_image() {
   local from="its registry" more=''
+  # The message names the mirror if there is one, and SEE_GAPS adds how to list all that the mirror lacks. The baseline of the step
+  # configure-registries only lists a file if the setting `registries` is used.
   [[ -z ${REGISTRY_MIRROR:-} ]] || from="the mirror (mirror.images)" more=$SEE_GAPS
   if grep -qs file "$BASELINES/registries/list"; then from="its registry or its mirror (registries)" more=$SEE_GAPS; fi
   run_or_die "the image $1 cannot be pulled" "check that $from answers and has the whole image, then $RUN_AGAIN$more" pull_image "$1"
@@ -42,11 +44,14 @@ pull_with() {
 # where `ps` shows it. So this function fetches a token, and gives it to ctr in a temporary copy of the registry's hosts.toml.
 pull_with_token() {
   local registry=${1%%/*} path=${1#*/} copy=/run/kubeadm-ha/certs.d folder login ca hosts service token code=0
+  # KUBELET_LOGINS is the kubelet's file of logins. It is only used if the setting `registries` has written it.
   is_of_registries "$KUBELET_LOGINS" || return 1
   login=$(jq -er --arg registry "$registry" '.auths[$registry].auth' "$KUBELET_LOGINS") || return 1
+  # containerd's directory for `host:5000` is called `host_5000_`.
   folder=$CERTS_D/$(sed -E 's/:(.*)/_\1_/' <<<"$registry")
   hosts=$(<"$folder/hosts.toml")
   ca=$(cat "$folder/kubeadm-ha-ca.crt" 2>/dev/null) || true
+  # The first request learns the address of the token service, and the second gets the token. ask_registry leaves each response in a global.
   ask_registry "$(sed -nE 's/^server = "(.*)"$/\1/p' <<<"$hosts")/v2/" "$ca"
   service=$(token_service)
   [[ $service == https://* ]] || return 1
@@ -59,6 +64,7 @@ pull_with_token() {
   return "$code"
 }
 
+# wanted_images: prints the images of kubeadm that this role runs (KUBEADM_IMAGES is a pattern of names), and the step's further images.
 wanted_images() {
   kubeadm_images | grep -E "/($KUBEADM_IMAGES):"
   [[ -z ${SANDBOX_IMAGE:-} ]] || printf '%s\n' "$SANDBOX_IMAGE"

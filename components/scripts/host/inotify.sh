@@ -9,6 +9,7 @@ raise_inotify_limits() {
   for limit in "${INOTIFY_LIMITS[@]}"; do
     now=$(sysctl -n "${limit%=*}")
     wanted=${limit#*=}
+    # Only digits enter the arithmetic, which would run a command in any other text.
     ((${now//[^0-9]/} + 0 >= ${wanted//[^0-9]/})) || sysctl -w "$limit"
   done
 }

@@ -12,9 +12,10 @@ IPV6_ORIGINALS=$STATE/ipv6-originals
 forward_ipv6() {
   local key settings=()
   [[ -n $IPV6_ADDRESS ]] && ! was_adopted || return 0
+  # DRAFT='' keeps the file out of the step's baseline.
   [[ -f $IPV6_ORIGINALS ]] || DRAFT='' write_if_changed "$IPV6_ORIGINALS" 0600 "$(ipv6_originals)"
   for key in $(grep -o '^.*\.accept_ra' "$IPV6_ORIGINALS" || true); do
-    # The interface may be gone, or a program may have taken the advertisements over since.
+    # An interface is skipped if it is gone, or if a program has taken its advertisements over since, and has set accept_ra to 0.
     [[ $(sysctl -n "$key" 2>>"$LOG" || true) != [12] ]] || settings+=("$key=2")
   done
   settings+=(net.ipv6.conf.{all,default}.forwarding=1)
@@ -34,6 +35,7 @@ ipv6_originals() {
   for name in $(ipv6_uplinks); do
     # In a key, a slash stands for the dot in a name such as eth0.100.
     key=net.ipv6.conf.${name//.//}
+    # The kernel accepts advertisements on an interface with forwarding=0 and accept_ra=1.
     [[ $(sysctl -n "$key".{forwarding,accept_ra} | xargs) != "0 1" ]] || printf '%s\n' "$key".{forwarding=0,accept_ra=1}
   done
 }
@@ -47,12 +49,13 @@ ipv6_uplinks() {
   } | awk '{ print $2 }' | sort -u
 }
 
-# restore_ipv6: restores the previous sysctls. Forwarding ends before accept_ra is set back, so the host keeps its default route.
+# restore_ipv6: restores the previous sysctls. Forwarding ends before accept_ra is restored, so the host keeps its default route.
 restore_ipv6() {
   local setting
   rm -f "$IPV6_SYSCTLS"
   [[ -f $IPV6_ORIGINALS ]] || return 0
   while read -r setting; do
+    # An accept_ra that no longer has our value, 2, was changed by somebody else, and stays.
     [[ $setting != *.accept_ra=* || $(sysctl -n "${setting%=*}" 2>>"$LOG" || true) == 2 ]] || continue
     attempt sysctl -w "$setting"
   done <"$IPV6_ORIGINALS"

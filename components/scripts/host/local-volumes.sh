@@ -2,7 +2,8 @@
 # accounts out. The preflight, the preparation and `kubeadm-ha status` use this file, and the kubelet's service loads it alone.
 # Uses lib/lib.sh (warn).
 
-# The provisioner's scripts know this name, too (config/addons/localStorage.ts).
+# This is the name of the file that only shows while the volumes' disk is missing. The provisioner's scripts know the name too
+# (config/addons/localStorage.ts).
 DISK_IS_MISSING=.not-mounted
 
 # mark_below_disk DIRECTORY: if the directory is on its own disk, writes the file .not-mounted underneath the mount, where it only shows
@@ -15,10 +16,11 @@ mark_below_disk() {
   until [[ $(systemctl show -P LoadState "$(systemd-escape --path --suffix=mount "${disk:-/}")") == loaded || -z $disk ]]; do disk=${disk%/*}; done
   [[ $(realpath -m /var/lib/kubelet)/ != "$disk"/* ]] || return 0
   text="Written by kubeadm-ha: $disk is not mounted. To keep volumes on this disk instead, take $disk out of /etc/fstab, and delete this file."
+  # The disk is only unmounted in a private mount namespace, so the host and its pods keep it.
   # shellcheck disable=SC2016 # The inner shell expands these variables.
   unshare --mount bash -ec 'while mountpoint -q "$1"; do umount --lazy --no-mtab --internal-only "$1"; done; mkdir -p "${2%/*}"; echo "$3" >"$2"' \
     - "$disk" "$directory/$DISK_IS_MISSING" "$text" || return 1
-  # A directory that is mounted on itself hides nothing.
+  # If the file shows although the disk is mounted, the directory is mounted on itself. The file would then be a false alarm.
   ! mountpoint -q "$disk" || rm -f "$directory/$DISK_IS_MISSING"
 }
 

@@ -17,6 +17,7 @@ fit_networkd() {
   if [[ $ROLE != load-balancer ]]; then keep_networkd_from_pods; fi
   for file in $(networkd_files); do keep_addresses "$file"; done
   networkd_has_former_settings || return 0
+  # is-active succeeds if any of these services runs, which means that the host serves a cluster.
   systemctl is-active -q kubelet haproxy nginx keepalived || restart_networkd
 }
 
@@ -55,6 +56,7 @@ KeepConfiguration=static"
 
 # write_networkd_file PATH TEXT: writes the file. If that is a change, it records that the running networkd is outdated.
 write_networkd_file() {
+  # write_file calls remember_networkd just before it replaces the file, and fails if the text is the same.
   write_file "$1" 0644 remember_networkd <<<"# Written by kubeadm-ha.
 $2" || true
 }

@@ -17,6 +17,8 @@ CNI_PACKAGE=kubernetes-cni
 # On a worker that is held back, only the kubelet is older than the cluster. kubeadm must have the cluster's version to join it and to read
 # its ConfigMaps, and kubectl may be only one minor version older. That kubectl is installed at once, because the kubelet stays as it is.
 install_kubernetes() {
+  # KUBERNETES_VERSION is this node's kubelet. CLUSTER_VERSION is only given to a worker that is held back. `own` has the versions that the
+  # node must have in the end, and `wanted` what is installed now. There a name without a version accepts the installed version.
   local tools=${CLUSTER_VERSION:-$KUBERNETES_VERSION} runtime wanted package
   local own=("kubelet=$KUBERNETES_VERSION" "kubeadm=$tools" "kubectl=$tools")
   runtime=$(present_containerd)
@@ -30,6 +32,7 @@ install_kubernetes() {
     unhold_packages "${KUBERNETES_PACKAGES[@]}"
   fi
   # shellcheck disable=SC2086 # a list of names
+  # PACKAGES are the distribution's packages for this role. SERVICES must not start when their packages are installed.
   install_without_start "$SERVICES" $PACKAGES "${wanted[@]}"
   prepare_containerd_change "$runtime"
   refuse_old_containerd

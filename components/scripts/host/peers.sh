@@ -31,14 +31,16 @@ identities() {
     uuid=$(tr -d ' \n' 2>/dev/null </sys/class/dmi/id/product_uuid) || true
   fi
   case ${uuid,,} in
+    # These values are placeholders of firmware, which identify no machine.
     "" | 03000200-0400-0500-0006-000700080009 | *00000000-0000-0000-0000* | *ffffffff-ffff-ffff*) ;;
     *) printf 'product_uuid %s\n' "$(digest <<<"${uuid,,}")" ;;
   esac
   printf 'hostname %s\n' "$(uname -n)"
 }
 
-# routes: prints `no-route NETWORK` for each network that this host blocks. Unless its first default route uses the interface of its own
-# address, it also prints `route NETWORK` for each route. A prepared host prints nothing: it was checked earlier, and has routes to pods.
+# routes: prints `no-route NETWORK` for each network that this host blocks, and `route NETWORK` for each network that it has a route to.
+# The second kind is left out (`all`) if the first default route uses the interface of the host's own address, and so leads to every peer.
+# A prepared host, which has the marker, prints nothing: it was checked earlier, and has routes to pods.
 routes() {
   [[ ! -f $MARKER ]] || return 0
   ip -4 route show | awk -v interface="$(own_interface)" '

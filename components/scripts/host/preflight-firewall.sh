@@ -2,8 +2,8 @@
 # The part of the preflight that concerns firewalls: the host's own firewall, the setting `firewall`, and a public host that has neither.
 # Uses host/steps/preflight.sh (finding), lib/lib.sh (not_checked, warn).
 
-# report_firewall: prints `firewall KIND` if a new host has a firewall of its own, which may already allow the ports. The program then says
-# what to allow (components/render/hosts/firewallAdvice.ts).
+# report_firewall: prints `firewall KIND` if a new host, which has no marker yet, has a firewall of its own. That may already allow the
+# ports, so the Pulumi program only says what to allow (components/render/hosts/firewallAdvice.ts).
 report_firewall() {
   local kind
   if [[ $(ufw status 2>/dev/null) == "Status: active"* ]]; then
@@ -13,6 +13,7 @@ report_firewall() {
   elif refuses_the_rest; then
     kind=rules
   else
+    # FIREWALL is only empty if the stack file has no section `firewall`, so that the user has not decided yet.
     [[ -n $FIREWALL ]] || warn_of_public_address
     return 0
   fi
@@ -30,6 +31,8 @@ refuses_the_rest() {
     grep -qE '^-(P INPUT|A INPUT -j) (DROP|REJECT)' <<<"$rules"
     return
   fi
+  # `checked` is set from a chain's hook to its closing brace: for input, and on a node (POD_SUBNET) for forward too. In such a chain, awk
+  # looks for the policy `drop`, or for a rule that has nothing but a counter before `reject` or `drop`.
   awk -v pods="$POD_SUBNET" '
     /^table / { table = $2 " " $3 }
     / hook input / || (pods != "" && / hook forward / && table !~ /^ip6? filter$/) { checked = 1; if (/policy drop/) found = 1 }
@@ -39,7 +42,7 @@ refuses_the_rest() {
 }
 
 # warn_of_public_address: warns if the host has a public address. IPv4 addresses are public unless they are private, shared, link-local or
-# reserved for tests (RFC 6890).
+# reserved for tests (RFC 6890). IPv6 addresses are public if they are in 2000::/3.
 warn_of_public_address() {
   local address
   address=$(ip -oneline address show scope global | awk '

@@ -27,6 +27,7 @@ warn_of_ipv6() {
   local subnet route
   ! has_its_role || return 0
   for subnet in $IPV6_POD_SUBNET $IPV6_SERVICE_SUBNET; do
+    # awk takes the first route inside the network, except for a route to all Services, which the warning below asks for.
     route=$(ip -6 route show root "$subnet" | awk -v services="$IPV6_SERVICE_SUBNET" '$1 != services && !found++')
     [[ -z $route ]] || warn "the cluster's network $subnet hides one that this host has a route to: ${route% }" \
       "choose other networks in network.ipv6 before you use the cluster: they cannot change later"

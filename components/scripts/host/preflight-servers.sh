@@ -13,10 +13,12 @@ check_virtual_ip() {
 # - The address may only change if kubelet.conf is gone, because the host is then set up again.
 check_control_plane() {
   local endpoint address
+  # Only a control plane node gets ENDPOINT. It is set up if it has the stack's kubeconfig, and has joined or has run `kubeadm init`.
   [[ -n $ENDPOINT && -f $STATE/admin.conf && (-f $STATE/joined || -f $STATE/kubeadm-init-ended) ]] || return 0
   endpoint=$(sed -n 's|^ *server: https://||p' "$STATE/admin.conf")
   [[ $endpoint == "$ENDPOINT" || -n $ENDPOINT_MOVES ]] || grep -qsx " *server: https://$ENDPOINT" /etc/kubernetes/admin.conf ||
     finding "has the endpoint $endpoint, which cannot change to $ENDPOINT without formerLoadBalancer (kubeadm-ha/docs/operate/endpoint.md); set endpoint (kind existing: loadBalancer.endpoint) to ${endpoint%:*}, and loadBalancer.port to ${endpoint#*:}"
+  # Without a stacked etcd there is no such manifest, and no address to compare.
   address=$(sed -n 's|.*--initial-advertise-peer-urls=https://\(.*\):.*|\1|p' /etc/kubernetes/manifests/etcd.yaml 2>/dev/null) || return 0
   [[ $address == "$ADDRESS" || ! -e /etc/kubernetes/kubelet.conf ]] ||
     finding "has the address $address in etcd, and $ADDRESS in the stack file; revert \`address\`, or follow kubeadm-ha/docs/operate/endpoint.md#changing-ip-addresses, which keeps etcd's data and the snapshots"

@@ -5,6 +5,7 @@
 # existing cluster cannot change its networks.
 warn_of_networks() {
   local subnet route
+  # A host that already has its role in the cluster has routes to pods, which are no conflict.
   ! has_its_role || return 0
   for subnet in $POD_SUBNET $SERVICE_SUBNET; do
     # A host without a default route may have one to all Services (docs/start/topologies.md).
@@ -17,6 +18,7 @@ warn_of_networks() {
 # warn_of_name_servers: warns of a loopback name server. In CoreDNS's pod that address is CoreDNS itself, which exits when it sees the loop.
 warn_of_name_servers() {
   local file=$POD_RESOLV_CONF
+  # Only a new node is checked: it has no marker, and gets POD_RESOLV_CONF, the file from which the kubelet takes the pods' name servers.
   if [[ -f $MARKER || -z $file ]]; then return; fi
   [[ -e $file ]] || file=/etc/resolv.conf
   ! grep -qsE '^nameserver\s+(127\.|::1)' "$file" || warn "$file names a name server on this host itself, which pods cannot ask" \
@@ -40,6 +42,7 @@ warn_of_containerd() {
   local file=/etc/containerd/config.toml keys
   [[ -n $CONTAINERD_PACKAGE && -f $file ]] && ! has_its_role || return 0
   ! is_as_packaged $file "$CONTAINERD_PACKAGE" || return 0
+  # grep prints each [table] and each key, except for `root`, which is kept, and `version`. If it finds none, nothing is lost.
   keys=$(grep -oP '^\s*\K(\[.*\]|(?!(root|version)\b)\w+(?=\s*=))' $file | paste -sd ' ' | cut -c 1-600) || return 0
   warn "$file is replaced, and these settings end: $keys" \
     "put those that you need into containerd.settings or /etc/containerd/conf.d (kubeadm-ha/docs/configure/containerd.md); the file is kept as $file.before-kubeadm-ha"

@@ -6,6 +6,7 @@
 # Uses lib/lib.sh (die, owner), lib/proxy.sh (use_proxy), lib/wait.sh (waited), os/debian-repositories.sh (trust_mirror).
 
 prepare_base() {
+  # The functions called here read these parameters of the step; components/steps/host.ts describes them.
   : "${HOST_NAME:?}" "${ROLE:?}" "${CLUSTER_ID:?}" "${HOSTS_ENTRIES?}" "${PROXY_EXCEPTIONS:?}"
   : "${APT_SOURCE?}" "${APT_KEY?}" "${ADOPT:=}" "${SERVICE_UPDATES:=}" "${HAS_FIREWALL:=}"
   refuse_another_owner

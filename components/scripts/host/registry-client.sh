@@ -13,6 +13,7 @@ ask_registry() {
   if [[ $host == *[!0-9.]* ]]; then options+=(-servername "$host" -verify_hostname "$host"); else options+=(-verify_ip "$host"); fi
   [[ -z $2 ]] || options+=(-CAfile /dev/fd/3 -CApath /etc/ssl/certs)
   ANSWER=$(
+    # The subshell keeps the proxy's password out of the step's environment. The response is cut at 256 KiB.
     add_proxy_options "$host" "$port"
     printf '%s\r\n' "GET ${1#"https://$server"} HTTP/1.1" "Host: $server" "User-Agent: kubeadm-ha" "Connection: close" ${3:+"Authorization: $3"} \
       "${@:4}" "" | timeout 15 openssl s_client "${options[@]}" 3<<<"$2" 2>&1 | head -c 262144 | tr -d '\0\r' || true
@@ -25,10 +26,12 @@ add_proxy_options() {
   local exceptions exception password
   IFS=', ' read -ra exceptions <<<"${no_proxy:-}"
   for exception in "${exceptions[@]}"; do
+    # An exception such as `*.example.com:443` covers that domain and all names below it. A lone `*` covers every host.
     exception=${exception#\*}
     exception=${exception%":$2"}
     if [[ .$1 == *".${exception#.}" || ,$no_proxy, == *,\*,* ]] || is_in_range "$1" "$exception"; then return; fi
   done
+  # The address is [http://][USER:PASSWORD@]HOST:PORT. Group 3 is the user, 4 the password in percent-encoding, and 5 the proxy.
   [[ ${https_proxy:-} =~ ^(http://)?(([^:]*):(.*)@)?([^@/]+)/?$ ]] || return 0
   options+=(-proxy "${BASH_REMATCH[5]}")
   [[ -n ${BASH_REMATCH[2]} ]] || return 0
@@ -41,13 +44,15 @@ add_proxy_options() {
 is_in_range() {
   local four='([0-9]+)\.([0-9]+)\.([0-9]+)\.([0-9]+)' i difference=0
   [[ "$1 $2" =~ ^$four\ $four/([0-9]+)$ ]] || return 1
+  # `difference` gets the 32 bits in which the two addresses differ. The host is in the network if none of them is in the prefix.
   for i in 1 2 3 4; do
     difference=$((difference << 8 | 10#$(as_number "${BASH_REMATCH[i]}") ^ 10#$(as_number "${BASH_REMATCH[i + 4]}")))
   done
   ((difference >> (32 - 10#$(as_number "${BASH_REMATCH[9]}")) == 0))
 }
 
-# token_service: prints the URL at which the registry of the last ANSWER gives out tokens; nothing if it has none.
+# token_service: prints the URL at which the registry of the last ANSWER gives out tokens; nothing if it has none. The registry names it
+# in a header such as `WWW-Authenticate: Bearer realm="https://auth.example.com/token",service="registry.example.com"`.
 token_service() {
   local challenge realm service=''
   challenge=$(grep -im 1 '^www-authenticate: *bearer ' <<<"$ANSWER") || return 0
@@ -60,5 +65,6 @@ token_service() {
 
 # token_in_answer: prints the token of the last ANSWER, which may have come in chunks; nothing if it has none.
 token_in_answer() {
+  # The first sed drops the headers and the lines with the chunks' sizes, and the second takes `token` or `access_token` from the JSON.
   sed -E '1,/^$/d; /^[0-9a-fA-F]{1,6}$/d' <<<"$ANSWER" | tr -d '\n' | sed -nE 's/.*"(access_)?token" *: *"([A-Za-z0-9._~+\/=-]+)".*/\2/p'
 }

@@ -11,9 +11,9 @@ CLUSTER_SERVICES=$STATE/services
 # reserve_service_updates [system]: lists the cluster's services, and exempts them from automatic updates, which reach all hosts within an
 # hour. With the argument `system`, automatic updates stay allowed.
 reserve_service_updates() {
-  # With DHCP, a restart of systemd-networkd takes the host's address away until the server has answered.
+  # systemd-networkd is listed because, with DHCP, its restart takes the host's address away until the server has answered.
   local service services=(systemd-networkd)
-  # An update of nftables restarts its service where that runs, which drops the rules of kube-proxy and keepalived.
+  # nftables is listed because its update restarts its service where that runs, which drops the rules of kube-proxy and keepalived.
   case $ROLE in
     etcd) services+=(etcd) ;;
     load-balancer) services+=(nftables) ;;
@@ -34,6 +34,7 @@ outdated_services() {
   while read -r service; do
     pid=$(main_pid_of "$service") || return 1
     [[ $pid == [1-9]* ]] || continue
+    # The pattern matches executable memory that is mapped from a system file which has been deleted, as an update does.
     if grep -qsE '^\S+ ..x. .* /(usr|lib|lib64|bin|sbin|opt)/.* \(deleted\)$' "/proc/$pid/maps" ||
       { [[ $service == systemd-networkd ]] && networkd_has_former_settings; }; then
       printf '%s\n' "$service"
@@ -47,7 +48,7 @@ find_outdated_services() {
     die "systemd does not say which services run" "try \`systemctl status\` on this host, then $RUN_AGAIN"
 }
 
-# find_held_updates: sets HELD_UPDATES to the list of exempted_updates, or ends the step.
+# find_held_updates: sets HELD_UPDATES to the updates that automatic updates hold back, or ends the step if apt takes more than 120 s.
 find_held_updates() {
   HELD_UPDATES=$(exempted_updates 120) ||
     die "apt does not say which updates there are" "try \`apt-get upgrade --simulate\` on this host, then $RUN_AGAIN"

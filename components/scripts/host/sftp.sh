@@ -12,6 +12,8 @@ announce_sftp() {
 # is_plain_session: succeeds if the parent processes show a session of OpenSSH with its usual configuration file, and no forced command.
 is_plain_session() {
   local pid=$PPID found=no
+  # The loop walks up the parents, until it has passed the processes of sshd. sshd sets SSH_ORIGINAL_COMMAND for a forced command, and its
+  # option -f names another configuration file.
   while ((pid > 1)); do
     ! grep -qz ^SSH_ORIGINAL_COMMAND= "/proc/$pid/environ" || return 1
     case $(tr '\0' ' ' <"/proc/$pid/cmdline") in

@@ -17,6 +17,7 @@ allow_shutdown_delay() {
   if lasts_at_least "$own" "$delay"; then
     delay=$own
   elif [[ $file == *.d/* && ${file##*/} > ${SHUTDOWN_DELAY##*/} ]]; then
+    # That file sorts after ours, so its lower limit would win.
     die "$file limits the delay of a shutdown to $own, and the kubelet's grace period needs $delay seconds" \
       "raise or remove InhibitDelayMaxSec in that file, or shorten the grace period in the stack file, then $RUN_AGAIN"
   fi
@@ -29,6 +30,7 @@ InhibitDelayMaxSec=$delay" || true
 
 # own_shutdown_delay: prints `FILE LIMIT` for the host's own InhibitDelayMaxSec, ignoring our file and the kubelet's; or prints nothing.
 own_shutdown_delay() {
+  # cat-config prints the files in the order in which logind reads them, each after a line `# PATH`. The last setting wins.
   systemd-analyze cat-config systemd/logind.conf 2>>"$LOG" | awk -v ours="$SHUTDOWN_DELAY" -v kubelets="$KUBELET_SHUTDOWN_DELAY" '
     /^# \/[^ ]*\.conf$/ { file = $2 }
     file != ours && file != kubelets && sub(/^[ \t]*InhibitDelayMaxSec[ \t]*=/, "") { last = file " " $0 }
@@ -37,6 +39,7 @@ own_shutdown_delay() {
 
 # lasts_at_least TIMESPAN SECONDS: succeeds if the time span, in systemd's notation such as `2min`, is at least that many seconds.
 lasts_at_least() {
+  # The second line of the output has the time span in microseconds.
   systemd-analyze timespan -- "$1" 2>/dev/null | awk -v seconds="$2" 'NR == 2 { lasts = $2 >= seconds * 1e6 } END { exit !lasts }'
 }
 

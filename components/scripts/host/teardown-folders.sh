@@ -9,7 +9,7 @@ FOLDERS=()
 mounts_below() {
   local path
   awk '{ print $2 }' /proc/self/mounts | sort -r | while read -r path; do
-    # The table has a space as \040.
+    # The table has a space as \040, and printf's %b wants \0040.
     printf -v path %b "${path//\\/\\0}"
     [[ $path != "$1"* ]] || printf '%s\0' "$path"
   done
@@ -41,6 +41,7 @@ empty() {
 empty_around_mounts() {
   local entry mount mounts kind
   mapfile -d '' mounts < <(mounts_below "$1/")
+  # The patterns also match hidden entries. An entry that is a mount point is skipped, and the `parent` of a mount point is entered.
   for entry in "$1"/{*,.[!.]*,..?*}; do
     kind=plain
     for mount in "${mounts[@]}"; do
@@ -56,6 +57,7 @@ empty_around_mounts() {
 empty_in_time() {
   local folder
   for folder; do
+    # `within` gives a command up after so many seconds, and then sets TIMED_OUT.
     within 60 "the files in $folder" touch_file_system "$folder"
     [[ $TIMED_OUT == yes ]] || within 600 "the files in $folder" empty "$folder"
   done

@@ -13,12 +13,14 @@ REPORTED_LEFTOVERS=/run/kubeadm-ha/leftovers
 # A limit on a whole part, and not on single programs, also covers the shell's own tests of files, which hang at a dead mount too.
 #
 # `timeout` would wait for a process in uninterruptible sleep. Here the part runs in a subshell that nobody waits for, and that holds
-# neither the lock nor the SSH connection's output. So of its variables only FOLDERS and LEFTOVERS come back, and parts cannot be nested.
-# A condition or `||` around this function would switch `set -e` off in the part.
+# neither the host's lock (descriptor 9) nor the SSH connection's output. So of its variables only two come back: LEFTOVERS, and FOLDERS,
+# the directories to remove at the end (teardown-folders.sh). Parts cannot be nested.
+# Do not call this function in a condition or before `||`, which would switch `set -e` off in the part.
 within() {
   local limit pipe part output status=0
   limit=$(as_number "$1")
-  # One fault blocks several parts, so they share a minute, and then get ten seconds each. Longer limits are for work that may be slow.
+  # One fault blocks several parts, so the parts with a limit of up to 60 s share one minute of waiting, but each gets at least 10 s. For
+  # example, after 45 lost seconds a limit of 60 becomes 15. A longer limit is for work that may be slow, and is never shortened.
   if ((limit <= 60 && limit > 10 && limit > 60 - LOST_SECONDS)); then limit=$((LOST_SECONDS < 50 ? 60 - LOST_SECONDS : 10)); fi
   # The part prints its output, a NUL, its two arrays as assignments, and another NUL. So `read` succeeds if the part has succeeded, ends
   # with 1 if the part has failed, and with more than 128 after the time limit.
@@ -37,6 +39,7 @@ within() {
       eval "$output"
       ;;
     1)
+      # A part that has called `die` has its message in the output.
       [[ -n $output ]] || die "\`${*:3:3}\` has ended without a message"
       printf %s "$output" >&2
       exit 1

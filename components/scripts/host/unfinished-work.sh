@@ -6,7 +6,7 @@
 # - the marker, which may be a pattern, and is in $STATE unless it begins with a slash;
 # - what finishes the work: see how_to_finish;
 # - `reset` if the work is about files that `kubeadm reset` deletes, so that it ends with them, and else `-`;
-# - what the marker means.
+# - what the marker means. There "not proved" and "on trial" say that a change has not passed its smoke test yet.
 UNFINISHED_WORK="\
 maintenance                maintenance -     its maintenance has not ended
 repair                     repair      -     a repair has not ended

@@ -1,4 +1,5 @@
-# Causes a fault on this host for `kubeadm-ha drill`. The fault ends by itself, even if the command is killed. ACTION is one of these:
+# Causes a fault on this host for `kubeadm-ha drill`, which tests that the cluster survives it. The fault ends by itself, even if the
+# command is killed. ACTION is one of these:
 # - `kill`: the static pod or service TARGET is killed. The kubelet or systemd starts it again.
 # - `stop`: the service TARGET is stopped for DURATION seconds.
 # - `isolate`: this host and its PEERS (addresses, separated by commas) do not reach each other for DURATION seconds. TARGET is
@@ -7,7 +8,7 @@
 # Uses control-plane/static-pods.sh (end_tasks, running_containers), lib/lib.sh (die).
 : "${HOST_NAME:?}" "${ACTION:?}" "${TARGET?}" "${DURATION:?}" "${PEERS?}"
 
-# With the lock this step might wait for another one, and the fault would begin minutes later.
+# The step does not take the host's lock: it might have to wait for another step, and the fault would begin minutes later.
 export WITHOUT_LOCK=yes
 
 main() {

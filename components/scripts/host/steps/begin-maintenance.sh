@@ -4,7 +4,8 @@
 # 2. It installs the operating system's updates: all (PACKAGES=yes), or those that automatic updates hold back (PACKAGES=held).
 # 3. If a reboot is needed, or wanted (REBOOT=yes), it prints `rebooting` and reboots. Otherwise it restarts the outdated services.
 # MEMBERS has a line `NAME ADDRESS` for each host with an etcd member, and is empty if this host has none. VIRTUAL_IP is empty if no other
-# load balancer can take the address over.
+# load balancer can take the address over, and PORT is the API's port there. ETCD_ENDPOINTS and ETCD_PREFIX describe an etcd that the user
+# runs. DRAIN_SECONDS is for drain_this_node, and SERVED_PORTS for close_served_ports.
 # Uses cluster/cluster.sh (other_control_planes, require_api_server), control-plane/static-pods.sh (end_containers).
 # Uses control-plane/user-pods.sh (end_all_user_pods), etcd/etcdctl.sh (find_healthy_member, release_member).
 # Uses etcd/existing-members.sh (require_existing_majority), host/maintenance.sh (going_down).
@@ -15,11 +16,12 @@
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${ROLE:?}" "${PACKAGES:?}" "${REBOOT:?}" "${DRAIN_SECONDS:?}" "${MEMBERS?}" "${VIRTUAL_IP?}"
 : "${PORT:?}" "${ETCD_ENDPOINTS:=}" "${ETCD_PREFIX:=}" "${SERVED_PORTS:=}"
 
+# The shared functions end their advice with RUN_AGAIN, and record CALLER as the command that has cordoned the node.
 RUN_AGAIN=$RUN_MAINTENANCE_AGAIN
 CALLER='kubeadm-ha maintenance'
 
 main() {
-  # This step flushes earlier, because a flush at its end could last until the reboot cuts the connection.
+  # run_step would flush the disks at the end, which could last until the reboot cuts the connection. So this step flushes earlier.
   FLUSH_AT_END=no
   # The step of an interrupted call may have begun the reboot while this one waited for the lock.
   ! going_down || return 0
@@ -60,10 +62,12 @@ release_host() {
   if [[ $ROLE == control-plane ]]; then
     others=$(other_control_planes)
     [[ -z $others ]] || require_api_server "$others"
+    # An etcd that the user runs may have a member on this host, so the other members must keep quorum.
     [[ -z $ETCD_ENDPOINTS ]] || require_existing_majority "$HOST_NAME" "$ADDRESS" yes
   fi
   # With one or two members, etcd has no quorum without this host in any case.
   (($(awk NF <<<"$MEMBERS" | wc -l) > 2)) || return 0
+  # The functions of etcdctl.sh look for members in ETCD_HOSTS. release_member waits until the others have quorum, and lets one lead.
   ETCD_HOSTS=$MEMBERS
   wait_until 120 "another etcd member" find_healthy_member "$ADDRESS" ||
     die "no other etcd member serves" "bring the others back, then $RUN_AGAIN; nothing was restarted"
@@ -90,5 +94,6 @@ reboot_host() {
   run_logged systemd-run --quiet --collect --on-active=3s --timer-property=AccuracySec=100ms \
     bash -c 'until systemctl reboot; do sleep 5; done'
   : >"$REBOOTING"
+  # This prints `rebooting`.
   going_down
 }

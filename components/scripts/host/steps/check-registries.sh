@@ -5,6 +5,7 @@
 # Uses host/registry-client.sh (ask_registry, token_in_answer, token_service), lib/lib.sh (as_number, die, warn), lib/proxy.sh (use_proxy).
 : "${HOST_NAME:?}" "${SERVERS?}" "${PROXY_EXCEPTIONS:?}"
 
+# The step changes nothing, so it does not take the host's lock.
 export WITHOUT_LOCK=yes
 
 main() {
@@ -17,10 +18,12 @@ main() {
   done <<<"$SERVERS"
 }
 
-# The functions below read main's variables name, api, company, login and ca.
+# The functions below read main's variables name, api, company, login and ca. Each request sets STATUS to its HTTP status, which is empty if
+# no server has answered, and ANSWER to the whole response or to openssl's error.
 
 check_without_login() {
   is_answered "$api/" || return 0
+  # A 401 that names a token service proves nothing, because public registries give tokens to anonymous users too.
   if [[ $company == mirrors && $STATUS == 401 && -z $(token_service) ]]; then
     warn "the registry $name asks for a login, and has none" "unless pods bring their own, give it an entry with a username in registries"
   fi
@@ -54,6 +57,7 @@ is_answered() {
       "set caFile in the entry for $name in registries to the certificate of its CA, and check the names and dates of the registry's own certificate"
   fi
   reason=${STATUS:+status $STATUS}
+  # Without a status, the reason is the sixth field of openssl's first error, such as `Connection refused`.
   [[ -n $reason ]] || reason=$(sed -nE '1 { s/^[0-9A-F]+:error:[^:]*:[^:]*:[^:]*:([^:]*).*/\1/; p }' <<<"$ANSWER" | cut -c 1-200)
   warn "the registry $name was not checked, because ${1%%\?*} does not answer as one: ${reason:-no answer in 15 s}" \
     "check its address in registries, and that this host reaches it"
@@ -72,6 +76,7 @@ refuse_login() {
 warn_of_unused_login() {
   local version
   version=$(containerd --version 2>/dev/null | grep -oE '[0-9]+\.[0-9]+' | head -n 1) || true
+  # 201 stands for the version 2.1.
   if [[ -n $version ]] && (($(as_number "${version%.*}") * 100 + $(as_number "${version#*.}") >= 201)); then return; fi
   if [[ $company == mirrors ]]; then
     warn "the registry $name only takes tokens, and is a mirror or has one: containerd before 2.1 pulls from it without the login" \

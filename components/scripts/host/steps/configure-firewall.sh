@@ -11,6 +11,8 @@ GRACE=2m
 main() {
   local wanted leaving
   wanted=$(admissions)
+  # `leaving` gets the admissions that the present files have, and that are no longer wanted. They are kept in a second file,
+  # FIREWALL_LEAVING, which the rules include. DRAFT='' keeps that file out of the step's baseline.
   leaving=$(grep -hs '^add element ' "$FIREWALL_RULES" "$FIREWALL_LEAVING" | grep -vxFf <(echo "$wanted") | sort -u) || true
   run_or_die "nftables rejects the firewall's rules; nothing was changed" "use a kernel with nftables' modules nft_ct and nft_fib_inet" \
     nft --check -f - <<<"$RULES$wanted"
@@ -19,6 +21,7 @@ main() {
   write_if_changed "$FIREWALL_RULES" 0644 "$RULES$wanted
 include \"${FIREWALL_LEAVING%.nft}*.nft\""
   if [[ -z $leaving || -n $DISMISS ]]; then rm -f "$FIREWALL_LEAVING"; fi
+  # With DISMISS these hosts are in no file any more. They are loaded once more below, as `{ ADDRESS timeout 2m }`, and then expire.
   [[ -z $DISMISS ]] || leaving=${leaving// \}/ timeout $GRACE \}}
 
   write_unit "$FIREWALL_UNIT" < <(firewall_unit)

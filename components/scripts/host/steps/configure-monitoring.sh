@@ -3,6 +3,7 @@
 # Uses host/nftables.sh (keep_loaded), lib/baseline.sh (service_to_baseline, to_baseline), lib/commands.sh (run_logged, run_or_die).
 # Uses lib/files.sh (write_if_changed), lib/lib.sh (die), lib/reload.sh (reload_if_needed, write_unit), lib/schedule.sh (schedule).
 # Uses lib/wait.sh (wait_until), os/packages.sh (installed_by_us).
+# METRICS_RULES is the text of the nftables rules, and EXPORTER_UNIT the text of the exporter's unit. monitoring.sh names their files.
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${EXPORTER_PORT:?}" "${METRICS_RULES:?}" "${EXPORTER_UNIT:?}"
 
 main() {
@@ -11,9 +12,11 @@ main() {
   run_or_die "nftables rejects the rules for metrics" "" nft -f "$METRICS_RULES_FILE"
   to_baseline nftables "inet kubeadm-ha-metrics"
   keep_loaded "$METRICS_RULES_FILE"
+  # A timer runs the step write-metrics every two minutes, with these parameters. Its first run begins at once.
   schedule write-metrics '*:0/2' "HOST_NAME=$HOST_NAME
 ADDRESS=$ADDRESS"
   run_logged systemctl start --no-block kubeadm-ha-write-metrics
+  # The exporter is only restarted if write_unit has changed its unit.
   write_unit "$EXPORTER_UNIT_FILE" "$EXPORTER" <<<"${EXPORTER_UNIT%$'\n'}"
   reload_if_needed "$EXPORTER" systemctl restart "$EXPORTER"
   systemctl is-enabled -q "$EXPORTER" || run_logged systemctl enable "$EXPORTER"

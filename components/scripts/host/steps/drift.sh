@@ -11,6 +11,7 @@
 # Uses node/node.sh (mode_of_copy), os/debian.sh (installed_version, is_held, missing_packages).
 : "${HOST_NAME:?}" "${CLUSTER_ID:?}"
 
+# The step changes nothing, so it does not take the host's lock as others do. wait_for_quiet takes it in shared mode.
 export WITHOUT_LOCK=yes
 
 main() {
@@ -25,6 +26,7 @@ main() {
   for list in "$BASELINES"/*/list; do
     [[ -f $list ]] || continue
     name=${list%/list}
+    # This directory has the baseline's copies of the files that are not secret, each under its own path.
     TEXTS=$name/texts
     printf 'baseline\t%s\n' "${name##*/}"
     while IFS=$'\t' read -r kind name value; do
@@ -39,6 +41,7 @@ main() {
 wait_for_quiet() {
   local later="try again when that has ended"
   wait_until 60 "the boot" has_booted || die "the host is still starting" "$later; \`systemctl list-jobs\` shows what it waits for"
+  # This timer exists while `kubeadm-ha drill` has caused a fault here on purpose.
   ! systemctl is-active -q kubeadm-ha-end-drill.timer || die "a drill is under way" "$later"
   [[ -e $LOCK ]] || return 0
   exec 9<"$LOCK"
@@ -118,6 +121,7 @@ compare_folder() {
   [[ $(digest_of "$1") == "$2" ]] || differs file "$1" unchanged changed
 }
 
+# compare_containerd_keys PATH: reports if config.toml has keys that are neither in the baseline's text nor recorded as ours.
 compare_containerd_keys() {
   [[ ! -f $1 || -z $(CONTAINERD_CONFIG=$(<"$TEXTS$1") lost_settings) ]] || echo added-settings
 }

@@ -1,5 +1,6 @@
-# Hands this host over to plain kubeadm, for `kubeadm-ha release`, and restarts nothing. It brings its own program, because it removes
-# the installed scripts. The command runs each ACTION on all its hosts before the next begins (docs/develop/design.md#releasing-a-cluster):
+# Hands this host over to plain kubeadm, for `kubeadm-ha release`, and restarts nothing. This step removes the scripts that are installed on
+# the host, so the command sends it along with all the functions that it uses.
+# The command runs each ACTION on all its hosts before the next begins (docs/develop/design.md#releasing-a-cluster):
 # - `check` and `check-cluster` change nothing;
 # - `hold` makes `pulumi destroy` fail;
 # - `mark` gives the host another owner, so that a teardown leaves it alone, and every other step refuses it;
@@ -8,19 +9,25 @@
 # Uses host/adoptee.sh (is_unowned), host/adoption.sh (was_adopted), host/hand-over-files.sh (leave_host), host/maintenance.sh (step_runs).
 # Uses host/unfinished-work.sh (how_to_finish, unfinished_work), lib/files.sh (write_if_changed), lib/flush.sh (mark_done).
 # Uses lib/lib.sh (die, owner), lib/schedule.sh (unschedule), node/node-rollback.sh (differs_from_former, node_files).
+# ADDRESS is for remove_etcd_records. With APT_SOURCE and KUBERNETES_REPOSITORY, leave_host gives the host its own source of Kubernetes'
+# packages. ADOPT is only set for a host that the stack file lists under `adopt`.
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${ROLE:?}" "${CLUSTER_ID:?}" "${ACTION:?}" "${APT_SOURCE?}" "${KUBERNETES_REPOSITORY?}" "${ADOPT:=}"
 
+# The advice in error messages ends with these words.
 RUN_AGAIN="run \`kubeadm-ha release\` again"
 
+# is_released: succeeds if the action `mark` has run here. `owner` prints `CLUSTER NAME ROLE` from the host's marker.
 is_released() {
   [[ $(owner) == "released-$CLUSTER_ID $HOST_NAME $ROLE" ]]
 }
 
-# was_not_reached: succeeds if a takeover has failed before it changed this host.
+# was_not_reached: succeeds if a takeover has failed before it changed this host. Such a host has nothing of ours to hand over.
 was_not_reached() {
   [[ -n $ADOPT ]] && is_unowned
 }
 
+# A step normally takes the host's lock and writes a log. A check must not hold the lock, because it looks whether another step does. And
+# a host that was not reached must get no files of ours.
 if [[ $ACTION == check* ]] || was_not_reached; then export WITHOUT_LOCK=yes; fi
 
 main() {
@@ -37,6 +44,7 @@ main() {
     hold) is_released || hold_claim ;;
     mark) mark_released ;;
     clean-*)
+      # `;;&` goes on to the action's own branch below.
       is_released || die "this host is not marked as released" "$RUN_AGAIN"
       ;;&
     clean-cluster) remove_cluster_records ;;
@@ -46,11 +54,14 @@ main() {
 }
 
 # refuse_work_under_way: ends the step if something runs here, or a run has left work half done, because only our files say how to finish
-# it. In a key rotation, for example, kubeadm could neither drop the old keys nor give a new node the controller manager's signing file.
+# it. In a rotation of the CA, for example, kubeadm could neither drop the old keys nor give a new node signer.crt, the extra file with
+# which the controller manager signs meanwhile.
 refuse_work_under_way() {
   local file finisher meaning
   ! step_runs || die "a run of Pulumi, a backup or another command is at work here" "wait until it has ended, then $RUN_AGAIN"
+  # This timer exists while `kubeadm-ha drill` has caused a fault here on purpose, and ends that fault.
   ! systemctl is-active -q kubeadm-ha-end-drill.timer || die "a drill is under way" "wait until it has ended, then $RUN_AGAIN"
+  # unfinished_work prints a line for each marker file of unfinished work, with the command that finishes the work, and what the file means.
   while read -r file finisher _ meaning; do
     [[ -z $file ]] || has_former_settings "$file" ||
       die "work is unfinished here: $meaning ($file)" "$(how_to_finish "$finisher"), then $RUN_AGAIN"
@@ -64,9 +75,11 @@ has_former_settings() {
   was_adopted || return 1
   case ${1##*/} in
     former-kubelet)
+      # This directory has the node's files from before an update. If they equal the present files, the update has left no change.
       mapfile -t files < <(node_files)
       ! differs_from_former "${files[@]}"
       ;;
+    # This file says that the API server has yet to read a new CA of etcd. Without the baseline `update`, no update has succeeded here.
     new-etcd-ca) [[ ! -e $BASELINES/update ]] ;;
     *) return 1 ;;
   esac

@@ -24,7 +24,7 @@
 : "${READ_SECONDS:=}" "${INGRESS_RULES:=}" "${DEFAULT_CERTIFICATE:=}" "${ETCD_ENDPOINTS:=}" "${VOLUMES_DIRECTORY:=}"
 READ_SECONDS=${READ_SECONDS:-2}
 
-# API_SECONDS and ETCDCTL_SECONDS are the time limits of the shared functions.
+# The step changes nothing, so it does not take the host's lock. API_SECONDS and ETCDCTL_SECONDS are the shared functions' time limits.
 export WITHOUT_LOCK=yes API_SECONDS=$READ_SECONDS ETCDCTL_SECONDS=$READ_SECONDS
 
 main() {
@@ -84,7 +84,7 @@ slow() {
   printf '{"slow":["%s"]}\n' "$1"
 }
 
-# changes: reports whether a run, a backup, a maintenance or a drill is under way on this host.
+# changes: reports whether a run, a backup, a maintenance or a deliberate fault of `kubeadm-ha drill` is under way on this host.
 changes() {
   if step_runs || [[ -e $IN_MAINTENANCE ]] || systemctl is-active -q kubeadm-ha-end-drill.timer; then
     printf '{"changing":true}\n'
@@ -130,6 +130,8 @@ for_part() {
   [[ " $PARTS " != *" $1 "* ]] || "${@:2}"
 }
 
+# load_balancer: reports whether this host's load balancer answers, whether keepalived runs, has the virtual IP or is in the state FAULT,
+# and which servers HAProxy sees as down. `down` is null if HAProxy gives no statistics. `timeout` exits with 124 after its time limit.
 load_balancer() {
   local answers=false keepalived=false virtual_ip=false down='[]' fault=''
   if timeout "$READ_SECONDS" "$LIBRARY/check-load-balancer" once 2>>"$LOG"; then
@@ -193,11 +195,12 @@ guard_readings() {
 # connection or a certificate is refused, so its exit code does not tell a slow member from a member that is down.
 etcd_member() {
   local said
+  # The redirections put only the errors into `said`. A member is slow if neither TLS nor the connection has been refused.
   { said=$(member_status 2>&1 >&3) && return; } 3>&1
   if [[ $said != *@(x509:|tls:)* ]] && ! connection_fails "$ADDRESS" 2379; then slow etcd; fi
 }
 
-# connection_fails HOST PORT: succeeds if a connection fails before the time limit.
+# connection_fails HOST PORT: succeeds if a connection fails before the time limit, after which tcp_open exits with 124.
 connection_fails() {
   tcp_open "$1" "$2" && return 1
   (($? != 124))
@@ -221,6 +224,8 @@ etcd_disk() {
   local file=$ETCD_DATA/.kubeadm-ha-probe-$BASHPID probe said took least=$((READ_SECONDS * 1000)) _
   [[ -d $ETCD_DATA/member ]] && { exec {probe}>"$file"; } 2>/dev/null || return 0
   rm -f "$file"
+  # `least` is the fastest write so far, in milliseconds, and begins as the time limit. awk takes the seconds from dd's summary. A write
+  # that has timed out (124) has no summary, and counts as `least`. One fast write, or an error, ends the test without a report.
   for _ in 1 2 3 4 5; do
     said=$(timeout "$READ_SECONDS" dd if=/dev/zero "of=/dev/fd/$probe" bs=2300 count=1 conv=notrunc oflag=dsync 2>&1) || (($? == 124)) || return 0
     took=$(awk -v all="$least" '/^2300 bytes/ { all = $(NF - 3) * 1000 } END { printf "%d", all }' <<<"$said" | as_number)
@@ -231,12 +236,14 @@ etcd_disk() {
   printf '{"slowEtcdDisk":%d}\n' "$least"
 }
 
+# etcd_voters: reports the members that this host's etcd would not count as voters after its next start (voters.sh).
 etcd_voters() {
   local lost
   lost=$(lost_voters) || return 0
   [[ -z $lost ]] || printf '{"lostVoters":%s}\n' "$(json_list "$lost")"
 }
 
+# backups: reports the time of the newest backup, and the time of each member's last backup. backup_records prints `MEMBER TIME …` lines.
 backups() {
   local records newest
   records=$(backup_records "$ADDRESS" 2>>"$LOG") || return 0

@@ -3,7 +3,9 @@
 # - REBOOT is `needed`, `always`, or `ask`. With `ask`, the host remembers that `--reboot always` has to reboot it.
 # - PACKAGES=yes counts all updates of the operating system, and the packages whose installation was interrupted. PACKAGES=held only counts
 #   the updates that automatic updates hold back.
-# - ROUND tells the calls for different sets of hosts apart.
+# - ROUND is a digest of the names of all hosts in this call. A reboot that a call for other hosts has asked for does not count as asked.
+# In the output, `begun` says that this host's maintenance was interrupted, and `asked` that a `--reboot always` has not finished with it.
+# `reboot`, `updates` and `restarts` are the work to do. The files IN_MAINTENANCE and REBOOT_ASKED are described in host/maintenance.sh.
 # Uses host/maintenance.sh (json_list), host/service-updates.sh (find_held_updates, find_outdated_services).
 # Uses os/debian-updates.sh (pending_updates, reboot_needed, refresh_package_lists, unfinished_updates).
 : "${HOST_NAME:?}" "${PACKAGES:?}" "${REBOOT:?}" "${ROUND:=}"
@@ -29,7 +31,7 @@ main() {
   fi
   find_outdated_services
   [[ ! -e $IN_MAINTENANCE ]] || begun=true
-  # Reboots that were interrupted long ago are not continued: the next call is for other updates.
+  # A request for a reboot that is older than a week is not continued: the next call is for other updates.
   if [[ -n $(find "$REBOOT_ASKED" -mtime -7 2>/dev/null || true) ]] || grep -qsx reboot=yes "$IN_MAINTENANCE"; then asked=true; fi
   [[ -z $ROUND || ! -s $REBOOT_ASKED || $(<"$REBOOT_ASKED") == "$ROUND" ]] || asked=false
   if reboot_needed || [[ $REBOOT != needed && -e $REBOOT_ASKED ]]; then reboot=true; fi

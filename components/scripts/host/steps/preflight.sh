@@ -9,6 +9,7 @@
 # Uses host/preflight-warnings.sh (warn_of_clock, warn_of_containerd, warn_of_name_servers, warn_of_networks), host/sftp.sh (announce_sftp).
 # Uses lib/lib.sh (as_number, not_checked, owner), lib/versions.sh (minor_of, older).
 # Uses os/debian.sh (distributions_containerd, installed_version, is_installed, is_supported_system, removal_command, supported_systems).
+# components/steps/host.ts describes the parameters. Some are only read by the files above, which have further checks.
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${ROLE:?}" "${CLUSTER_ID:?}" "${PORTS:?}"
 : "${MINIMUM_CPUS:?}" "${MINIMUM_MEMORY_MIB:?}" "${MINIMUM_DISK_MIB:?}"
 : "${CGROUP_V1:?}" "${REACH?}" "${SUSPECTED?}" "${VIRTUAL_IP?}" "${ENDPOINT?}"
@@ -22,10 +23,11 @@
 export WITHOUT_LOCK=yes
 FINDINGS=()
 LATE_WARNING=''
-# A preflight that fails must not end with status 1, which means that sudo has refused.
+# The exit code 1 would mean that sudo has refused, so a preflight that fails exits with 3.
 trap 'code=$?; ((code != 1)) || exit 3' EXIT
 
-# A host is only sent the functions that its parameters do not rule out (components/programs/preflightText.ts).
+# components/programs/preflightText.ts removes the checks that a host's parameters rule out, before it sends this script. It recognizes
+# the lines `[[ -z $NAME ]] || check` and `[[ $NAME == word ]] || check`, so keep that form.
 main() {
   check_system
   check_resources
@@ -129,6 +131,7 @@ check_address() {
     finding "has no interface with the address $ADDRESS; it has $(hostname -I); set \`address\` to one of these, and ssh.host to the one for SSH"
     return
   fi
+  # NETWORK_CARD_FOR is the name of the pod network, if that cannot send from the loopback interface.
   [[ -z $NETWORK_CARD_FOR || $interface != lo ]] ||
     finding "has the address $ADDRESS on its loopback interface, from which $NETWORK_CARD_FOR cannot send; use the address of a network card, or another pod network: network.cni"
   [[ -z $VIRTUAL_IP ]] || check_virtual_ip "$interface"
@@ -138,7 +141,8 @@ check_address() {
 check_owner() {
   local cluster name role path others=()
   if is_adoptee; then
-    # The cluster may still have the former stack's record, which would stop the takeover halfway.
+    # `kubeadm-ha release` turns the claim into a directory, and removes it at its end. While it is there, the cluster may still have the
+    # former stack's record, which would stop the takeover halfway.
     [[ ! -d $STATE/claim ]] ||
       finding "is not completely released; run \`kubeadm-ha release\` in its previous stack again; if that is gone, remove the directory $STATE/claim and the ConfigMap kube-system/kubeadm-ha"
     return
@@ -148,6 +152,7 @@ check_owner() {
     return
   fi
   if [[ ! -f $MARKER ]]; then
+    # POD_FILES are the files of the user's own static pods, which a new host may have already.
     for path in $POD_FILES; do others+=(! -path "$path"); done
     if has_files /etc/kubernetes "${others[@]}" \( -name '*.conf' -o -name '*.yaml' -o -name ca.crt \); then
       finding "already has a Kubernetes that kubeadm-ha did not install; take its cluster over with \`kubeadm-ha adopt\`, or remove it first: kubeadm reset --cleanup-tmp-dir, and delete what that leaves in /etc/kubernetes. Your static pods belong in the setting staticPods"
@@ -197,6 +202,7 @@ check_swap() {
   esac
   local listed=no device
   ! grep -qsE '^[^#]\S*\s+\S+\s+swap\s' /etc/fstab || listed=yes
+  # awk finds the first swap that is zram, or that is a file while /etc/fstab lists no swap.
   device=$(awk -v listed="$listed" \
     'NR > 1 && ($1 ~ "^/dev/zram" || ($2 == "file" && listed == "no")) { print $1; exit }' /proc/swaps 2>/dev/null) || true
   [[ -z $device ]] ||
@@ -230,7 +236,8 @@ check_memory_cgroup() {
     finding "has no memory cgroup, which the kubelet needs; add cgroup_enable=memory to the kernel's command line (Raspberry Pi: /boot/firmware/cmdline.txt) and reboot"
 }
 
-# Checks what the pod network needs of the kernel. BTF describes the kernel's types to BPF programs.
+# Checks what the pod network needs of the kernel. Each word of KERNEL_NEEDS is a lowest version, a module, or `btf`, which describes the
+# kernel's types to BPF programs.
 check_kernel() {
   local need release fix="install another kernel and reboot, or change network.cni"
   for need in $KERNEL_NEEDS; do

@@ -9,6 +9,7 @@
 # Uses lib/files.sh (write_if_changed), lib/schedule.sh (schedule, unschedule).
 # Uses load-balancer/teardown-load-balancer.sh (give_up_load_balancer), node/kubelet.sh (write_kubelet_arguments).
 # Uses node/node.sh (joined_before, remember_images), os/debian-repositories.sh (record_containerd_source).
+# Most parameters are read by the files above. components/steps/host.ts describes them.
 : "${KUBERNETES_VERSION:?}" "${KUBERNETES_REPOSITORY?}" "${PACKAGES:?}" "${SERVICES?}" "${CONTAINERD_PACKAGE:?}"
 : "${CONTAINERD_CONFIG:?}" "${CONTAINERD_2_CONFIG:?}" "${OPEN_FILES:?}" "${LOWEST_CONTAINERD:=}"
 : "${REGISTRY_MIRROR?}" "${IMAGES?}" "${KUBEADM_IMAGES:?}" "${KUBEADM_CONFIG:?}" "${KUBELET_ARGUMENTS?}"
@@ -37,7 +38,8 @@ main() {
   provide_node_needs
   remember_images
   record_containerd_source
-  # A member's kubelet gets new arguments when it is this node's turn to be updated (update-node.sh), whose baseline has them.
+  # A member's kubelet gets new arguments in this node's update (update-node.sh). That step's baseline has the file, so DRAFT='' keeps it
+  # out of this step's baseline.
   joined_before || DRAFT='' write_kubelet_arguments
   unmask kubelet.service
   run_logged systemctl enable --no-reload kubelet
@@ -45,7 +47,7 @@ main() {
   write_registry_mirror
   # This reloads systemd, also for the changes of the kubelet's unit.
   configure_containerd
-  # When a wrong clock is corrected, the certificates that it has dated may stop being valid.
+  # The timer also fires when the clock is set: after a wrong clock is corrected, the certificates that it has dated may be invalid.
   if [[ $ROLE == control-plane ]]; then schedule renew-certificates "$(weekly)" "HOST_NAME=$HOST_NAME" oneshot OnClockChange=true; fi
   schedule_approvals
   pull_images
@@ -80,6 +82,7 @@ schedule_approvals() {
 weekly() {
   local days=(Mon Tue Wed Thu Fri Sat Sun) sum=0 i code
   for ((i = 0; i < ${#HOST_NAME}; i++)); do
+    # A leading quote makes printf give the character's code.
     printf -v code %d "'${HOST_NAME:i:1}"
     sum=$((sum + code))
   done

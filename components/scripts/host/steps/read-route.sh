@@ -1,5 +1,6 @@
 # Finds out whether this host can get the packages and images that a run needs, for `kubeadm-ha plan --live` and `kubeadm-ha upgrade`
-# (cli/shared/gaps/). It changes nothing, and brings its own program, so it also works on a host that no run has prepared.
+# (cli/shared/gaps/). It changes nothing, and is sent with all the functions that it uses, so it also works on a host that no run has
+# prepared.
 # QUESTION is one of the following, and ITEMS has a line for each thing that is asked about:
 # - `host`: ITEMS are packages. Prints the `architecture`, the version of `containerd`, each image and etcd release that the host `has`, and
 #   what try_installation says of the packages. SOURCES has apt's entries for Kubernetes, unless APT_SOURCE has a mirror's entry.
@@ -14,6 +15,7 @@
 : "${HOST_NAME:?}" "${QUESTION:?}" "${ITEMS?}" "${PROXY_EXCEPTIONS:?}"
 : "${APT_SOURCE:=}" "${APT_KEY:=}" "${SOURCES:=}" "${CONTAINERD_PACKAGE:=}"
 
+# The step does not take the host's lock, and writes no log.
 export WITHOUT_LOCK=yes
 
 main() {
@@ -39,6 +41,8 @@ describe_stock() {
   } 2>/dev/null | sed 's/^/has /'
 }
 
+# try_packages: simulates the installation of ITEMS, or prints `unchecked REASON`. Nothing is tried if all packages are installed and there
+# is no mirror. A change of containerd's package gets a second simulation, which may remove the packages that match the pattern.
 try_packages() {
   local runtime=''
   [[ -n $ITEMS ]] || return 0
@@ -80,6 +84,7 @@ answer_of() {
   elif command -v openssl >/dev/null; then
     ask_registry "$2" "$ca" "$authorization" "$header"
   fi
+  # If there is a proxy and no HTTP response has come, the proxy may be of a kind that only curl can use. No login is sent without TLS.
   if [[ -n ${https_proxy:-}${http_proxy:-} && $'\n'$ANSWER != *$'\nHTTP/1.'* ]]; then
     [[ $2 == https://* ]] || authorization=''
     ANSWER=$(ask_with_curl "$2" "$ca" "$header" ${authorization:+"Authorization: $authorization"} 2>&1 | head -c 262144 | tr -d '\0\r' || true)
@@ -92,6 +97,7 @@ ask_with_curl() {
   local ca=$SCRATCH/.ca-$BASHPID
   command -v curl >/dev/null || { echo "curl is not installed, and the proxy may need it" && return; }
   printf %s "$2" >"$ca"
+  # The headers and the URL reach curl as configuration files (-K), so that `ps` shows no login.
   printf 'header = "%s"\n' "${@:3}" |
     curl -qsSig --http1.1 --raw --suppress-connect-headers -m 15 ${2:+--cacert "$ca" --capath /etc/ssl/certs} -K - -K <(printf 'url = "%s"\n' "$1")
 }
@@ -102,6 +108,7 @@ ask_without_tls() {
   server=${server%%/*}
   target=${1#"http://$server"} address=$server
   [[ $address == *:* ]] || address+=:80
+  # This fills `options` for openssl: nothing without a proxy, else `-proxy ADDRESS`, and with a login also `-proxy_user USER …`.
   https_proxy=${http_proxy:-} add_proxy_options "${address%:*}" "${address##*:}"
   ((${#options[@]} == 0)) || target=$1 address=${options[1]}
   ((${#options[@]} < 3)) || headers+=("Proxy-Authorization: Basic $(printf %s "${options[3]}:$PROXY_PASSWORD" | base64 -w 0)")

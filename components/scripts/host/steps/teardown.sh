@@ -9,7 +9,7 @@
 # Uses os/debian-updates.sh (allow_automatic_updates), os/debian.sh (is_installed, remove_packages), os/packages.sh (installed_by_us).
 : "${HOST_NAME:?}" "${ROLE:?}" "${CLUSTER_ID:?}" "${LOGIN_USER:?}"
 
-# A step that still runs here would undo the teardown, so take_lock ends it.
+# A step that still runs here would undo the teardown. With TAKE_OVER, the teardown ends the step that holds the host's lock.
 export TAKE_OVER=yes
 
 main() {
@@ -20,7 +20,7 @@ main() {
   within 60 '' flush_to_disk
 }
 
-# tear_down: does the work. Each part that may hang runs with a time limit, by `within` (teardown-limits.sh).
+# tear_down: does the work. `within SECONDS WHAT COMMAND...` gives up a part that hangs, and adds WHAT to LEFTOVERS (teardown-limits.sh).
 tear_down() {
   if [[ ! -f $MARKER ]]; then
     note "nothing of ours here"
@@ -42,7 +42,8 @@ tear_down() {
   within 60 "the settings for the network and for updates" remove_host_settings
   # An interrupted preparation of an earlier release may have left etcd's image mounted.
   within 15 "the mounts below $STATE" unmount_below "$STATE/"
-  # A package's script would wait for a service that does not stop, and the next teardown needs the programs.
+  # If something had to stay, so do the packages: a package's script would wait for a service that does not stop, and the next teardown
+  # needs the programs.
   if [[ -n $(unreported_leftovers) ]]; then
     LEFTOVERS+=("the packages")
   else
@@ -50,6 +51,7 @@ tear_down() {
     within 60 "the user of Prometheus" clean_prometheus
   fi
   within 60 "empty directories" remove_folders
+  # This ends the step if there are leftovers that no earlier teardown has reported.
   report_leftovers
   remove_repository_keys
   if ((${#LEFTOVERS[@]} == 0)); then note "clean"; else note "ended, and has left: $(printf '%s; ' "${LEFTOVERS[@]}")"; fi
@@ -95,5 +97,6 @@ clean_prometheus() {
   attempt systemctl unmask --runtime prometheus-node-exporter
   if is_installed 'prometheus*'; then return; fi
   attempt userdel prometheus
+  # remove_folders later removes the directories in FOLDERS that are empty.
   FOLDERS+=(/var/{lib,log}/prometheus)
 }

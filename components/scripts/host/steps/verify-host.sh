@@ -22,6 +22,7 @@ main() {
   fi
   if [[ $ROLE == control-plane || $ROLE == worker ]]; then
     require 180 "its node is not Ready" "kubectl describe node $HOST_NAME, and journalctl -u kubelet on this host" node_reports
+    # This is the node's smoke test: the kubelet stays up for TEST_POD_SECONDS, and runs a test pod. A failure leaves its reason in FAULT.
     { prove_kubelet "$TEST_POD_SECONDS" && prove_node; } ||
       die "not healthy after its maintenance: $FAULT" "journalctl -u kubelet on this host; then $RUN_MAINTENANCE_AGAIN"
   fi

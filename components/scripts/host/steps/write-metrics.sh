@@ -10,7 +10,7 @@
 # Uses os/debian-updates.sh (exempted_updates, reboot_needed).
 : "${HOST_NAME:?}" "${ADDRESS:?}"
 
-# Metrics are also written while another step runs.
+# The step does not take the host's lock, so that metrics are also written while another step runs. The other two are time limits.
 export WITHOUT_LOCK=yes ETCDCTL_SECONDS=5 READ_SECONDS=5
 
 main() {
@@ -76,7 +76,8 @@ pod_metrics() {
 }
 
 # node_metrics < READINGS: turns the JSON about nodes and pods into metrics of pressure, reachability and unscheduled pods. A node that is
-# not Ready is left out, because it has an alert of its own.
+# not Ready is left out, because it has an alert of its own. `podsReached` says for each node whether this host reaches its pods.
+# `unplacedPods` are the pods that the scheduler cannot place. They only count if every Ready node has `closedBy`: a cordon or a taint.
 node_metrics() {
   jq -rs 'def gauge(name; help): "# HELP kubeadm_ha_\(name) \(help)\n# TYPE kubeadm_ha_\(name) gauge";
     add | select(.nodes) | .podsReached as $reached | (.nodes | map(select(.ready))) as $ready |
