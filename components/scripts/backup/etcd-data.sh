@@ -15,11 +15,14 @@ inspect_etcd_data() {
   local databases database from result state revision=0 origin
   databases=$(member_databases)
   [[ -n $databases ]] || echo "$HOST_NAME member empty 0"
+  # The first database counts as the member's. The loop only goes on to older databases while it meets restored data that are unchanged.
   for database in $databases; do
     from=$database
     [[ $database != "${databases%%$'\n'*}" ]] || from=member
     result=$(inspect_database "$database" "$1")
     read -r state revision <<<"$result"
+    # A restore leaves the file RESTORED_FROM with the line `FIRST-REVISION SOURCE-REVISION`. `origin` gets the source's revision if the
+    # data still have their first revision.
     origin=$(sed -n "s/^$revision //p" "${database%/snap/db}/$RESTORED_FROM" 2>/dev/null || true)
     # Restored data without any later write are only as new as their source. The data that they have replaced may be newer.
     revision=${origin:-$revision}
@@ -29,8 +32,9 @@ inspect_etcd_data() {
   inspect_snapshots "$revision"
 }
 
-# member_databases: prints the member's database, and then the databases that were put aside, the latest first. It prints nothing for a
-# member that is set up and has lost its data, because what was put aside before its last start may be months old.
+# member_databases: prints the member's database, and then the databases that restores have put aside, the latest first. It prints nothing
+# for a member that is set up (an external one has ETCD_MEMBER, a stacked one its manifest) and has lost its data, because what was put
+# aside before its last start may be months old.
 member_databases() {
   if has_data; then
     echo "$MEMBER_DATABASE"
@@ -40,7 +44,8 @@ member_databases() {
   databases_aside
 }
 
-# inspect_database FILE ADDRESS: prints the database's state and revision. ADDRESS belongs to the member that may have the file open.
+# inspect_database FILE ADDRESS: prints the database's state and revision. ADDRESS belongs to the member that may have the file open. The
+# body is a subshell, so that the trap and the lock end with it.
 inspect_database() (
   local file=$1 revision
   trap 'rm -f "$DATABASE_COPY"{,.part}' EXIT
@@ -49,7 +54,8 @@ inspect_database() (
     return
   fi
   exec 8<"$file"
-  # The shared lock keeps an etcd that restarts again and again from writing to the file during the check.
+  # The shared lock keeps an etcd that restarts again and again from writing to the file during the check. If etcd has the lock, a copy is
+  # checked. Without etcdutl (can_restore), or without that copy, the state stays unchecked.
   flock -ns 8 || file=$DATABASE_COPY
   if ! can_restore || { [[ $file != "$1" ]] && ! copy_open_database "$1" "$2"; }; then
     echo unchecked 0
@@ -89,5 +95,7 @@ inspect_snapshots() {
 # newest_etcd_data < LINES: prints the line of the newest data that are not known to be damaged, or nothing. Among equally new data, it
 # prefers checked data, and then a member's data.
 newest_etcd_data() {
+  # sort takes the highest revision first, then `intact` before `unchecked`, then `member` before a snapshot's name or a path. Damaged data
+  # have the revision 0.
   pick etcd-data line revision!=0 | sort -s -k 4,4nr -k 3,3 -k 2,2r | sed -n 1p
 }

@@ -15,7 +15,7 @@ has_repository() {
 open_repository() {
   local said code=0
   install -d -m 0700 /run/kubeadm-ha
-  # If a local repository's file system is not mounted, the backups would fill etcd's disk.
+  # If a local repository's file system is not mounted, the backups would fill etcd's disk. stat prints the mount point, or an error.
   if [[ ${1:-} == create && $RESTIC_REPOSITORY == /* && $(timeout 10 stat -c %m "$RESTIC_REPOSITORY" 2>&1) == @(/|/var|/var/lib|stat:*) ]]; then
     die "the backup repository $RESTIC_REPOSITORY is not on a mounted file system" \
       "mount it on all etcd members, and create the directory there"
@@ -28,10 +28,10 @@ open_repository() {
     die "this host's restic is too old for the backup repository $RESTIC_REPOSITORY, which a newer restic has created" \
       "install a current release of restic (https://restic.net) as /usr/local/bin/restic on this host; the repository's format 2 needs 0.14 or later"
   # The status is 124 if `timeout` has ended restic, and 125 for the same on Ubuntu 26.04. It is 137 if restic had to be killed, as on a
-  # file system that does not answer.
+  # file system that does not answer. If restic was still retrying, the store has answered, and its error is reported at the end.
   if [[ $code == @(124|125|137) && $said != *'bucket does not exist'* ]]; then
     [[ $said == *'retrying after'* ]] || die "the backup repository $RESTIC_REPOSITORY does not answer" "$REPOSITORY_HELP"
-  # `init` fails if there is a repository.
+  # Any other error may mean that there is no repository yet. Trying `init` is safe, because it fails if there is one.
   elif [[ ${1:-} == create && $said != *'wrong password'* ]] && said+=$'\n'$(restic_within 60 init 2>&1); then
     note "created the backup repository"
     return
@@ -100,6 +100,7 @@ for_url() {
 
 # run_restic ARGUMENTS...: runs restic, and retries while another member has locked the repository to delete old snapshots.
 run_restic() {
+  # One call may take an hour, and the retries end after five minutes.
   local begin=$SECONDS errors=/run/kubeadm-ha/restic-errors.$STEP
   until restic_within 3600 --quiet "$@" 2>"$errors"; do
     if ! grep -q 'already locked' "$errors" || ((SECONDS - begin >= 300)); then
@@ -136,8 +137,10 @@ forget_old_copies() {
 # not do: if this host's clock has jumped ahead, restic counts back from the new copy, and would delete all good copies.
 days_to_keep() {
   local dates days=0
+  # `dates` gets the days on which this cluster has copies, the newest first and without future days. A name begins with YYYYMMDD.
   mapfile -t dates < <(pick copy name owner=own <<<"$COPIES" | grep -oE '^[0-9]{8}' |
     awk -v today="$(date -u +%Y%m%d)" '$0 <= today' | sort -ru)
+  # With more such days than are wanted, the period reaches back to the first day that must go. Otherwise it covers the oldest day.
   if ((${#dates[@]} > REPOSITORY_DAYS)); then
     days=$(days_since "${dates[REPOSITORY_DAYS]}")
   elif ((${#dates[@]} > 0)); then
@@ -169,6 +172,7 @@ send_file() {
 read_copies() {
   local list=/run/kubeadm-ha/restic-list.$$
   run_or_die "the backup repository cannot be read" "$REPOSITORY_HELP" restic_to "$list" snapshots --no-lock --json "${@/#/--tag=}"
+  # Each of restic's snapshots has one path, /NAME, and the tags KIND, bytes-SIZE and cluster-ID (send_file). Other clusters' are left out.
   COPIES=$(jq -r --arg own "cluster-$(cluster_id)" '.[] | (.tags | map(select(startswith("cluster-")))[0]) as $cluster
     | select($cluster == null or $cluster == $own)
     | select(.paths[0] | test("\\A(/[\\w-][\\w.-]*)+\\z"))

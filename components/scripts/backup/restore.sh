@@ -36,6 +36,8 @@ require_etcdutl() {
 # this host, or `latest` for the newest one on this host and in the repository. A path may also lead to a member's database.
 get_snapshot() {
   local name=$1 new=$2
+  # For a name or `latest`, the first block looks on this host, and reads the repository's list if that finds nothing. `name` becomes a
+  # path if this host has the snapshot. A name that is still no path is then downloaded.
   REPOSITORY_HELP+="; to do without it, set restore.from to a snapshot on this host (\`kubeadm-ha backup list\`)"
   rm -f "$new"
   if [[ $name != /* ]]; then
@@ -75,7 +77,7 @@ passes_checksum() {
   is_whole "$2"
 }
 
-# has_whole_pages FILE: succeeds for a member's database. A snapshot has 32 more bytes, which are its checksum.
+# has_whole_pages FILE: succeeds for a member's database, which consists of pages of 4096 bytes. A snapshot has 32 more bytes, its checksum.
 has_whole_pages() {
   (($(stat -Lc %s "$1") % 4096 == 0))
 }
@@ -145,11 +147,12 @@ put_data_aside() {
     cp -al "$old" "$new" 2>>"$LOG" || copy_data "$old" "$new" || die "etcd's old data cannot be copied to $REPLACED_DATA" \
       "make room there, or move $old away yourself"
     name=$REPLACED_DATA/$(date -u +%Y%m%dT%H%M%SZ)
-    # The order of the names tells which data are the latest, even if the clock has been set back.
+    # The order of the names tells which data are the latest. So if the clock has gone back, the name is the last name with a `+` added.
     last=$(find "$REPLACED_DATA" -mindepth 1 -maxdepth 1 -name '[0-9]*' | sort | tail -n 1)
     [[ $name > $last ]] || name=$last+
     mv -T "$new" "$name"
     sync "$REPLACED_DATA"
+    # The old directory is renamed before it is deleted, so that an interruption cannot leave etcd with half of its data.
     mv -T "$old" "$moved"
   fi
   rm -rf "$moved"
@@ -195,15 +198,18 @@ restore_data() {
   rm -rf "$new"
   unpack_snapshot "$1" "$new" "$HOST_NAME" "$ADDRESS:2380"
   write_if_changed "$HIGHEST_REVISION" 0600 "$NEW_REVISION"
+  # This file marks the data as those of a member that has joined (etcdctl.sh).
   : >"$new/member/${COMPLETE_DATA##*/}"
   mv -T "$new/member" "$ETCD_DATA/member"
   rm -rf "$new"
 }
 
-# replace_data: gives a stopped etcd the restored data. If FROM is `member` or its database, they are made from the data that were
-# put aside last. A second run keeps them: if the restored etcd is full, the user makes room in it, and the next run continues.
+# replace_data: gives a stopped etcd the restored data. It reads the step's parameters RESTORE, the restore's id, and FROM. If FROM is
+# `member` or its database, the data are made from the data that were put aside last.
+# A second run keeps them: if the restored etcd is full, the user makes room in it, and the next run continues.
 replace_data() {
   local source
+  # The inode and the time tell whether the fetched snapshot is still the same file.
   source="$RESTORE $FROM $(stat -c '%i %Y' "$FETCHED_SNAPSHOT" 2>>"$LOG" || true)"
   if [[ -e $ETCD_DATA/member && $(cat "$RESTORED_DATA" 2>>"$LOG") == "$source" ]]; then return; fi
   put_data_aside

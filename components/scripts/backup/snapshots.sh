@@ -53,6 +53,7 @@ snapshot_file() {
 # oldest_first < NAMES: sorts snapshots by their revisions, which only grow, also in a restore. The dates may come from wrong clocks, so
 # they only decide between snapshots of the same data, and a date in the future comes first.
 oldest_first() {
+  # awk puts two keys for sort in front of each name: the revision, and 0 for a date more than five minutes ahead, or else 1.
   awk -v now="$(date -u -d '5 minutes' +%Y%m%dT%H%M%SZ)" '
     NF { print (match($0, /-r[0-9]+\.db$/) ? substr($0, RSTART + 2, RLENGTH - 5) : 0), ($0 < now), $0 }' | sort -k 1,1n -k 2 | cut -d ' ' -f 3-
 }
@@ -60,6 +61,7 @@ oldest_first() {
 # backup_records ADDRESS: prints what etcd has recorded of each member's last backup: the host, the time in seconds since 1970, and the
 # snapshot's name. The member at this address also answers without quorum.
 backup_records() {
+  # etcdctl prints each key, kubeadm-ha/backup/HOST, in one line, and its value, `TIME NAME`, in the next.
   etcdctl_at "$1" get kubeadm-ha/backup/ --prefix --consistency=s |
     awk 'sub(/^kubeadm-ha\/backup\//, "") { host = $0; next } host ~ /^[a-z0-9.-]+$/ && $1 ~ /^[1-9][0-9]*$/ { print host, $1, $2 }'
 }
@@ -83,6 +85,7 @@ create_snapshot() {
     rm -f "$new"
     die "the new snapshot of etcd is damaged; it was deleted, and the older ones were kept" "check the disk and etcd's log on $HOST_NAME"
   elif ! can_restore; then
+    # Without etcdutl the file's revision cannot be read, so the name gets the member's present revision.
     revision=$(member_revision "$1" || echo 0)
   elif ! revision=$(snapshot_revision "$new"); then
     mv -f "$new" "$SNAPSHOTS/unchecked.db"
@@ -137,7 +140,8 @@ snapshot_revision() {
   cat "$1" 2>>"$LOG" >/dev/null || return 1
   mib=$(($(stat -Lc %s "$1") / 1024 / 1024))
   {
-    # An error may quote a value, which may be a Secret.
+    # The limits are 1 GiB more than the file's size, and two minutes plus a second for each 8 MiB. The errors go to the log, and are cut
+    # where they quote a value, which may be a Secret.
     (ulimit -d $(((1024 + mib) * 1024)) && exec timeout $((120 + mib / 8)) "$LIBRARY/etcdutl" snapshot status "$1" -w json) 2>&1 >&3 |
       sed -nE '1,20 { s/ value: .*//; p }' | cut -c 1-300 >>"$LOG"
   } 3>&1 | grep -oP '"revision":\K\d+'
@@ -148,8 +152,9 @@ member_revision() {
   etcdctl_at "$1" endpoint status -w fields 2>>"$LOG" | status_field Revision | grep .
 }
 
-# delete_old_snapshots: keeps at most SNAPSHOTS_KEPT snapshots, and at most SNAPSHOTS_MIB. The new SNAPSHOT always stays. Snapshots with a
-# higher revision date from before a rollback of etcd by hand. awk lists them first for deletion, because they would otherwise stay forever.
+# delete_old_snapshots: keeps at most SNAPSHOTS_KEPT snapshots, and at most SNAPSHOTS_MIB; both come from the backups' settings file.
+# `names` has the snapshots in the order of their deletion, without the new SNAPSHOT, which always stays. Snapshots with a higher revision
+# than the new one date from before a rollback of etcd by hand. awk lists them first, because they would otherwise stay forever.
 delete_old_snapshots() {
   local names
   mapfile -t names < <(snapshot_names | awk -v new="$SNAPSHOT" '

@@ -8,6 +8,8 @@ snapshot_before_version() {
   # shellcheck disable=SC2153 # SNAPSHOTS is the directory, and SNAPSHOT the newest file
   local folder=$SNAPSHOTS/before-${KUBERNETES_VERSION%.*}
   snapshot_before "the change to Kubernetes $KUBERNETES_VERSION"
+  # The snapshot is only kept if the running version is known, backups are enabled (so that SNAPSHOT is set), this attempt has kept none
+  # yet, and the minor version rises.
   [[ -n $1 && -n ${SNAPSHOT:-} && ! -e $folder/taken ]] && later_minor "$KUBERNETES_VERSION" "$1" || return 0
   install -d -m 0700 "$folder"
   run_logged ln -f "$SNAPSHOTS/$SNAPSHOT" "$folder/"
@@ -19,6 +21,7 @@ snapshot_before_version() {
 settle_upgrade_snapshots() {
   local version folder
   compgen -G "$SNAPSHOTS/before-1.*" >/dev/null || return 0
+  # An etcd host has no API server, and reads the version of Kubernetes from our record in etcd.
   if [[ $(owner) == *" etcd" ]]; then
     version=$(etcd_record version)
   else
@@ -29,6 +32,7 @@ settle_upgrade_snapshots() {
     if later_minor "$version" "${folder##*/before-}"; then
       rm -rf "$folder"
     elif later_minor "${folder##*/before-}" "$version"; then
+      # The cluster does not run this version, so the upgrade was given up.
       end_work "$folder/taken"
     fi
   done

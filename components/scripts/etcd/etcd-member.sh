@@ -1,5 +1,6 @@
 # What the steps on the hosts of an external etcd share: our record in etcd (the keys below kubeadm-ha/), the member's certificates, and its
-# systemd service. The functions that also suit a stacked etcd are in etcdctl.sh.
+# systemd service. The functions that also suit a stacked etcd are in etcdctl.sh. There find_healthy_member looks among ETCD_HOSTS, and sets
+# HEALTHY_MEMBER, the address that later requests go to.
 # Uses etcd/etcdctl.sh (etcd_members, etcd_record, etcdctl_at, find_healthy_member, has_data), etcd/former-etcd.sh (refuse_former_etcd).
 # Uses lib/commands.sh (cannot_check, run_logged, run_or_die), lib/files.sh (write_if_changed), lib/lib.sh (die), lib/records.sh (pick).
 # Uses lib/reload.sh (need_reload, write_unit), lib/wait.sh (wait_until).
@@ -90,6 +91,7 @@ member_id() {
 # member are worthless once etcd has removed it.
 refuse_unknown_data() {
   refuse_former_etcd
+  # The data are ours if they belong to our member, or to an initialization of this cluster that was interrupted.
   ! has_data || [[ -n $(member_id) || $(cat "$ETCD_INITIALIZING" 2>/dev/null) == "$CLUSTER_ID" ]] ||
     die "$ETCD_DATA already holds etcd data that this stack did not write; nothing was changed" \
       "move them away if nobody needs them, then $RUN_AGAIN"
@@ -99,7 +101,7 @@ refuse_unknown_data() {
 install_certificates() {
   local name
   install -d -m 0755 /etc/etcd "$ETCD_PKI"
-  # etcd reads its CAs only when it starts. A member that is older than its settings file is restarted.
+  # etcd reads its CAs only when it starts. So a new CA touches the settings file: join-etcd restarts a member that is older than that file.
   if [[ -f $ETCD_SETTINGS && -f $ETCD_PKI/ca.crt ]] && ! cmp -s "$PKI/etcd/ca.crt" "$ETCD_PKI/ca.crt"; then touch "$ETCD_SETTINGS"; fi
   # Each key is directly followed by its certificate, so that the two do not match for as short a time as possible.
   for name in ca.crt server.key server.crt peer.key peer.crt; do install_file "$name" etcd; done

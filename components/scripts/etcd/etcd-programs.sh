@@ -18,6 +18,7 @@ install_etcd_programs() {
   if [[ -e $name ]]; then
     run_logged install -C -m 0755 "$name" "$LIBRARY/etcdutl"
   elif ! can_restore; then
+    # What is there cannot restore, so it is of no use.
     rm -f "$LIBRARY/etcdutl"
   fi
   rm -rf "$folder"
@@ -42,6 +43,7 @@ unpack_etcd() {
 find_own_etcd() {
   local image minor
   OWN_ETCD=$LIBRARY/etcd
+  # The stopped member's manifest names its image. Without a manifest, or with an image of the same minor version, our copy will do.
   image=$(sed -n 's/^ *image: //p' "$STOPPED_MANIFESTS/etcd.yaml" 2>>"$LOG") || return 0
   minor=$("$OWN_ETCD" --version | grep -oP '^etcd Version: \K\d+\.\d+\.')
   [[ $image != *:?(v)"$minor"* ]] || return 0

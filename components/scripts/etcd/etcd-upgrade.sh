@@ -33,14 +33,16 @@ release_before_upgrade() {
 # (docs/develop/design.md#etcd-between-minor-versions).
 make_etcd_ready_for() {
   [[ $1 == 3.[67].* ]] || return 0
+  # The two words are the newest version that runs, and the wanted release.
   case "$(running_versions | tail -n 1) $1" in
     3.5.*\ 3.6.*) reach_first_checkpoint ;;
     3.6.*\ 3.7.*) reach_new_checkpoints "$1" ;;
   esac
 }
 
-# reach_first_checkpoint: fills a young cluster's log to 10,000 entries. etcd 3.6 takes the entry with the cluster's first version for a
-# downgrade. The checkpoint that it then saves may lie between two joins, and so lack a voter.
+# reach_first_checkpoint: fills a young cluster's log to a little more than 10,000 entries, after which etcd saves its first checkpoint.
+# Without one, etcd 3.6 replays the entry with the cluster's first version, and takes it for a downgrade. The checkpoint that it then saves
+# may lie between two joins, and so lack a voter.
 reach_first_checkpoint() {
   local index begin=$SECONDS
   index=$(etcdctl_at "$HEALTHY_MEMBER" endpoint status -w fields | status_field RaftIndex | as_number)
@@ -56,6 +58,7 @@ reach_first_checkpoint() {
 # reach_new_checkpoints RELEASE: makes each member save a new checkpoint, because etcd 3.7 exits at a log entry that 3.5 has written.
 # Nothing is written if every member has saved three checkpoints since its start.
 reach_new_checkpoints() {
+  # `before` gets each member's number of checkpoints. `is_recent` says that some member has saved fewer than three.
   local address count is_recent=no begin=$SECONDS
   local -A before=()
   for address in $(answering_members); do
@@ -77,6 +80,7 @@ reach_new_checkpoints() {
  started; no etcd member was upgraded"
   wait_until 20 "etcd's HTTP API" write_empty_entries 1 ||
     die "etcd $1 may be unable to read etcd's log, and etcd's HTTP API accepts no write: $(tail -n 1 "$LOG" | cut -c 1-300)" "$advice"
+  # Entries are written until each member's number has grown.
   for address in "${!before[@]}"; do
     until count=$(checkpoints_of "$address") && ((${count:-0} > $(as_number "${before[$address]}"))); do
       ((SECONDS - begin < 600)) ||
@@ -93,7 +97,7 @@ checkpoints_of() {
 }
 
 # write_empty_entries COUNT: deletes a key that does not exist, which changes neither data nor the revision. This uses etcd's HTTP API,
-# because etcdctl would have to start once for each entry.
+# because etcdctl would have to start once for each entry. curl turns `[1-COUNT]` in the URL into that many requests.
 write_empty_entries() {
   timeout 60 curl --fail --no-progress-meter --parallel --parallel-max 4 --max-time 10 --cacert "$PKI/etcd/ca.crt" \
     --cert "$PKI/etcd/client.crt" --key "$PKI/etcd/client.key" --data "{\"key\":\"$(printf kubeadm-ha/nothing | base64)\"}" \

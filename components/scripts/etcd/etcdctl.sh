@@ -124,8 +124,10 @@ refuse_majority_loss() {
   local names advice
   if (($# == 0)) || majority_without "$@"; then return; fi
   ((VOTERS > 0)) || die "the etcd member at $HEALTHY_MEMBER stopped answering" "$RUN_AGAIN"
+  # With IN_TURN it is enough that at least one voter stays, and that all serve now.
   if [[ -n ${IN_TURN:-} ]] && ((VOTERS > $#)) && all_serve; then return; fi
   names=$(etcd_members | among etcd id "$*" | pick etcd name | paste -sd,)
+  # Enough members would stay, but some are down; or fewer could leave at a time; or etcd is too small to lose any.
   if ((VOTERS - $# >= NEEDED)); then
     advice="bring the other members back, then $RUN_AGAIN"
   elif ((VOTERS > NEEDED)); then
@@ -137,6 +139,7 @@ refuse_majority_loss() {
     "$advice; no member was removed"
 }
 
+# all_serve: succeeds if every voter serves. The local variables keep the caller's counts for its message.
 all_serve() {
   local VOTERS NEEDED LEFT
   majority_without && ((LEFT == VOTERS))
@@ -200,6 +203,7 @@ release_member() {
   hand_over_leadership "$id" "$ADDRESS"
   # A member only serves if it and the leader count each other as voters, so the answers under the former leader prove nothing.
   if wait_until 30 "etcd's members to follow the new leader" "$condition" "$id"; then return; fi
+  # Too few members serve under the new leader, so this member takes the leadership back.
   for peer in $peers; do
     if leads "$(host_of "$peer")"; then attempt etcdctl_at "$(host_of "$peer")" move-leader "$id"; fi
   done
@@ -241,7 +245,7 @@ healthy_successor() {
   done <<<"$(etcd_members | pick etcd 'id peer' id!="$1" learner=false)"
 }
 
-# status_field NAME < STATUS: prints a field of what `endpoint status -w fields` has printed.
+# status_field NAME < STATUS: prints a field of what `endpoint status -w fields` has printed as `"NAME" : VALUE`, without its quotes.
 status_field() {
   sed -n "s/^\"$1\" : \"\{0,1\}\([^\"]*\)\"\{0,1\}\$/\1/p" | tail -n 1
 }

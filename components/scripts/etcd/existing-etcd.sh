@@ -22,8 +22,10 @@ lets_in() {
 # try_etcd_access CAS CERTIFICATE KEY: ends the step unless these credentials work with etcd. An API server keeps its connections, so wrong
 # files would only show later, and then on all control plane nodes at once.
 try_etcd_access() {
+  # Each endpoint is `accepting` or `failing` with the new files. A failing one that works with the present files would be `lost`.
   local trial=$STATE/etcd-trial url accepting=() failing=() lost=() error=''
   install -d -m 0700 "$trial" "$trial/etcd"
+  # The files go into a trial directory, which stands in for PKI below. DRAFT='' keeps a file out of the step's baseline.
   DRAFT='' write_if_changed "$trial/etcd/ca.crt" 0600 "$1"
   DRAFT='' write_if_changed "$trial/etcd/client.crt" 0600 "$2"
   DRAFT='' write_if_changed "$trial/etcd/client.key" 0600 "$3"
@@ -68,6 +70,7 @@ use_etcd_access() {
 revive_with_new_etcd_ca() {
   if [[ ! -f $NEW_ETCD_CA ]] || works kube-apiserver; then return; fi
   note "the API server is not ready: restarting it with etcd's new CAs"
+  # The kubelet is stopped meanwhile, and starts a new container when it returns.
   without_kubelet end_containers kube-apiserver
   if wait_until 120 "the API server" works kube-apiserver; then end_work "$NEW_ETCD_CA"; fi
 }
@@ -102,6 +105,7 @@ save_existing_etcd() {
   local new=$1.new
   [[ ! -f $1 ]] || return 0
   if find_existing_member; then
+    # refuse_full_disk checks the directory SNAPSHOTS, which here is the file's directory.
     SNAPSHOTS=${1%/*} refuse_full_disk "$HEALTHY_MEMBER"
     note "a snapshot before the takeover"
     if ETCDCTL_SECONDS=600 etcdctl_at "$HEALTHY_MEMBER" --command-timeout=10m snapshot save "$new" >>"$LOG" 2>&1 && is_whole "$new"; then

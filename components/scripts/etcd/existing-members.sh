@@ -1,11 +1,11 @@
-# Keeps a restart or a drill from costing an etcd that the user runs its quorum, where its members are on the stack's hosts, as with
-# kubespray. Like existing-etcd.sh, it only reads.
+# Checks that an etcd that the user runs keeps its quorum while hosts restart, or fail on purpose in `kubeadm-ha drill`. That matters where
+# its members are on the stack's hosts, as with kubespray. Like existing-etcd.sh, this file only reads from etcd.
 # etcd itself says where its members are: ETCD_ENDPOINTS may name only some of them, or a load balancer.
 # Uses etcd/etcdctl.sh (etcd_members, host_of), etcd/existing-etcd.sh (find_existing_member, first_key_at, last_etcd_error).
 # Uses lib/lib.sh (die), lib/ports.sh (has_address), lib/records.sh (pick), lib/wait.sh (wait_until).
 
-# existing_voters: prints a line `NAME CLIENT-URL PEER-HOST` for each voter, and fails if etcd does not serve. A member may advertise a
-# local client URL. If etcd does not show its members to the API servers' user, each endpoint counts as one.
+# existing_voters: prints a line `NAME CLIENT-URL PEER-HOST` for each voter, and fails if etcd does not serve. A client URL that is only
+# local gets the peer's host instead. If etcd does not show its members to the API servers' user, each endpoint counts as one.
 existing_voters() {
   local HEALTHY_MEMBER list name peer client
   find_existing_member || return 1

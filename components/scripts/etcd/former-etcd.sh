@@ -42,6 +42,7 @@ files_in_the_way() {
   former_units | sed "s|^|$UNITS/multi-user.target.wants/|"
 }
 
+# is_being_replaced: succeeds once the user's files are saved, from which moment on the host may have a mixture of theirs and ours.
 is_being_replaced() {
   [[ -d $FORMER_ETCD/files ]]
 }
@@ -108,6 +109,7 @@ keep_files_private() {
   local folder who
   for folder in /etc/etcd "$ETCD_PKI"; do
     for who in g o; do
+      # If the group or the others cannot enter the directory, they lose all rights to its contents.
       [[ ! -d $folder || -n $(find "$folder" -maxdepth 0 -perm "-$who=x") ]] || chmod -R "$who=" "$folder"
     done
   done
@@ -130,7 +132,7 @@ return_former_files() {
   sync "$UNITS"
   run_logged systemctl daemon-reload
   start_former_etcd
-  # The user may change these files before the next run.
+  # The copies no longer count, because the user may change these files before the next run, which then saves them again.
   mv -T "$FORMER_ETCD/files" "$FORMER_ETCD/new"
 }
 

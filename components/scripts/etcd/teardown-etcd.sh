@@ -4,6 +4,7 @@
 # clean_etcd: removes the service, its programs, its user and its data. kubeadm never changes an external etcd, so without this a later
 # cluster would find the old data.
 clean_etcd() {
+  # The teardown removes the directories in FOLDERS at its end. This one is only emptied here, because it may be a mount point.
   FOLDERS+=(/var/lib/etcd)
   attempt systemctl disable --now etcd
   rm -f /etc/systemd/system/etcd.service /run/kubeadm-ha/etcd-start.env

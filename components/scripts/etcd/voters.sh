@@ -14,6 +14,7 @@ secure_checkpoint() {
   [[ -n $(lost_voters) ]] || return 0
   note "writing empty entries, because etcd's last checkpoint has wrong voters"
   former=$(newest_checkpoint)
+  # etcd saves a checkpoint after a number of entries, so entries are written until there is a new one, for at most ten minutes.
   while [[ $(newest_checkpoint) == "$former" ]] && ((SECONDS - begin < 600)); do
     wait_until 20 "etcd's HTTP API" write_empty_entries 1000 || break
   done
@@ -37,11 +38,13 @@ lost_voters() {
   local checkpoint differences members kind id peer
   checkpoint=$(newest_checkpoint)
   [[ -n $checkpoint ]] && can_lose_voters || return 0
+  # od prints the file's bytes as numbers. checkpoint.jq turns them into lines `lost ID`, for a voter that the checkpoint lacks, and
+  # `removed ID`, for a voter that it should no longer have.
   differences=$(od -An -v -tu1 "$checkpoint" | jq -rs "$JQ_CHECKPOINT differences" 2>>"$LOG") || return 1
   [[ -n $differences ]] || return 0
   members=$(HEALTHY_MEMBER=$ADDRESS etcd_members --consistency=s 2>>"$LOG") || return 1
   while read -r kind id; do
-    # A voter that has joined again has a new id, which the log after the checkpoint adds.
+    # An id that etcd no longer lists does not count: that voter has joined again with a new id, which the log after the checkpoint adds.
     peer=$(pick etcd peer id="$id" <<<"$members")
     if [[ $kind == removed ]]; then echo "$ADDRESS"; elif [[ -n $peer ]]; then printf '%s\n' "$(host_of "$peer")"; fi
   done <<<"$differences" | sort -u

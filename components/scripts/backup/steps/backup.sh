@@ -11,7 +11,7 @@ export LOCK=/run/kubeadm-ha/backup-lock
 main() {
   load_backup_settings || die "backups are disabled" "set backup.enabled: true in the stack file, and run \`pulumi up\`"
   await_synchronized_clock
-  # After a boot, systemd makes up for a missed backup before etcd serves.
+  # After a boot, systemd makes up for a missed backup before etcd serves. INVOCATION_ID is only set if systemd has started this step.
   if [[ -n ${INVOCATION_ID:-} ]]; then wait_until 150 "the etcd member" serves "$ADDRESS" || true; fi
   serves "$ADDRESS" || die "the etcd member on this host does not serve: no snapshot was created" \
     "see that etcd is healthy (kubeadm-ha/docs/operate/operations.md, \"Is the cluster healthy?\")"

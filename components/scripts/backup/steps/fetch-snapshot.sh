@@ -18,6 +18,7 @@ NEW_SNAPSHOT=$FETCHED_SNAPSHOT.new
 
 main() {
   ETCD_HOSTS=$MEMBERS
+  # is_restored asks the members in ETCD_HOSTS, and sets HEALTHY_MEMBER if etcd has quorum. The checks below read that.
   if took_part "$RESTORE" || is_restored "$RESTORE"; then
     refuse_another_source
     return
@@ -32,6 +33,7 @@ main() {
   find_etcd_data
   local source
   source=$(member_databases | sed -n 1p)
+  # `source` becomes the file that is restored: the member's own database, or the new snapshot.
   if [[ $FROM == member ]] || [[ $FROM == "$MEMBER_DATABASE" && $FROM == "$source" ]]; then
     check_member "$source"
   else
@@ -40,7 +42,9 @@ main() {
   fi
   require_space_for_old_data
   install -d -m 0700 "$ETCD_DATA"
+  # COPIED is the size of the old data if they move to another file system, which frees that much on etcd's disk.
   require_space "$ETCD_DATA" $(($(stat -c %s "$source") - $(as_number "${COPIED:-0}")))
+  # The restored etcd must begin above every revision that any host has seen.
   # shellcheck disable=SC2046 # numbers
   write_if_changed "$HIGHEST_REVISION" 0600 "$(highest_revision $(pick etcd-data revision <<<"$FOUND"))"
   # After a failed restore of the same snapshot, both paths are links to one file, which `mv` refuses.
@@ -90,6 +94,7 @@ check_member() {
 # check_snapshot: gets the snapshot. With FROM=latest, the default, it ends the step if a member has newer data. A user who names a
 # snapshot, or sets evenIfHealthy, wants to go back in time.
 check_snapshot() {
+  # get_snapshot ends its errors with the advice ANOTHER_SOURCE. While etcd is down, that also proposes the newest data on the hosts.
   if [[ -z ${HEALTHY_MEMBER:-} && -n $(newest_etcd_data <<<"$FOUND") ]]; then ANOTHER_SOURCE+="; or $(propose_source)"; fi
   get_snapshot "$FROM" "$NEW_SNAPSHOT"
   [[ $FROM == latest && $EVEN_IF_HEALTHY == no ]] || return 0

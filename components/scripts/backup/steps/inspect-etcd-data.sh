@@ -11,6 +11,7 @@ main() {
   found=$(inspect_etcd_data "$ADDRESS")
   echo "$found"
   [[ -n $(pick etcd-data line state=unchecked <<<"$found") ]] || return 0
+  # Data stay unchecked for one of two reasons: the host has no etcdutl, or no room for a copy of the database.
   if can_restore; then fix="make room in $STATE for a copy of etcd's database"; fi
   not_checked "whether the etcd member on this host has intact data" "$fix"
 }

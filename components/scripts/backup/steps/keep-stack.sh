@@ -4,6 +4,7 @@
 # Uses backup/snapshots.sh (load_backup_settings), lib/files.sh (write_if_changed), lib/lib.sh (die).
 : "${HOST_NAME:?}" "${STACK:?}" "${STATE_EXPORT:?}" "${STACK_FILE:?}"
 
+# The step takes the backups' lock instead of the host's, so that a slow repository does not delay other steps.
 export LOCK=/run/kubeadm-ha/backup-lock
 
 main() {

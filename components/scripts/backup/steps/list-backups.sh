@@ -4,6 +4,7 @@
 # Uses lib/records.sh (pick).
 : "${HOST_NAME:?}"
 
+# The step only reads, so it does not take the host's lock.
 export WITHOUT_LOCK=yes
 
 main() {
@@ -14,6 +15,7 @@ main() {
   done
   load_backup_settings && has_repository || return 0
   open_repository
+  # This sets COPIES to the repository's snapshots of etcd, and its copies of the stack's state and stack file.
   read_copies etcd stack
   pick copy 'name bytes' <<<"$COPIES" | sed 's/^/repository /'
 }

@@ -4,12 +4,14 @@
 # Uses lib/wait.sh (wait_until).
 : "${HOST_NAME:?}" "${FROM:?}"
 
+# The step leaves the host's configuration alone, so it takes a lock of its own instead of the host's.
 export LOCK=/run/kubeadm-ha/rehearsal-lock
 FOLDER=$STATE/rehearsal
 # A client needs etcd's client certificate to connect here, which only this host's root can read.
 CLIENT=127.0.0.1:12379 PEER=127.0.0.1:12380
 
 main() {
+  # The second etcd uses the certificate of this host's member, which is stacked or external.
   local certificate=/etc/kubernetes/pki/etcd/server
   [[ -f $certificate.crt ]] || certificate=/etc/etcd/pki/server
   require_etcdutl
@@ -27,6 +29,7 @@ main() {
   wait_until 120 "the restored etcd" etcdctl_at "$CLIENT" endpoint health || die "etcd does not start with the restored data" \
     "$LOG on this host shows why"
   printf 'revision %s\n' "$SNAPSHOT_REVISION"
+  # The keys have the form /registry/KIND/….
   ETCDCTL_SECONDS=120 etcdctl_at "$CLIENT" --command-timeout=2m get /registry --prefix --keys-only | cut -s -d / -f 3 | sort | uniq -c | sort -rn
 }
 

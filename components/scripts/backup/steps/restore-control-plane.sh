@@ -9,6 +9,8 @@
 # Uses lib/commands.sh (cannot_check, run_logged), lib/files.sh (write_if_changed), lib/flush.sh (end_work, mark_done).
 # Uses lib/lib.sh (die, note), lib/members.sh (new_record, replaced_members, wanted_members), lib/records.sh (except, pick).
 # Uses lib/wait.sh (wait_until), node/node.sh (api_answers, delete_node, kube, reset_kubeadm), node/patches.sh (write_patches).
+# CREDENTIALS and ACCESS_RBAC describe the credentials that are valid today. CURRENT_CAS and CURRENT_PROXY_CAS are only given if the
+# cluster's keys have ever changed, and HAS_REVOKED if credentials were revoked.
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${ENDPOINT:?}" "${KUBEADM_CONFIG:?}" "${ETCD_TOPOLOGY:?}"
 : "${MEMBERS:?}" "${FROM:?}" "${RESTORE:?}" "${PATCHES:=}" "${CREDENTIALS:=}" "${ACCESS_RBAC:=}" "${CURRENT_CAS:=}" "${HAS_REVOKED:=}"
 : "${CURRENT_PROXY_CAS:=}"
@@ -56,6 +58,8 @@ restore_control_plane() {
     stop_stacked_etcd
     replace_data
     if [[ -n $CURRENT_CAS$HAS_REVOKED ]]; then
+      # The snapshot may have objects with the old keys or credentials. They are deleted before an API server reads them, with an etcd of
+      # the member's own version (OWN_ETCD), which may have to be unpacked into ETCD_IMAGE.
       find_own_etcd
       delete_outdated_objects "$OWN_ETCD" "$CURRENT_CAS" "$HAS_REVOKED" "$CURRENT_PROXY_CAS"
       rm -rf "$ETCD_IMAGE"
@@ -70,6 +74,7 @@ restore_control_plane() {
   wait_until 180 "the API through the load balancer" api_answers "$ENDPOINT" /readyz ||
     die "the Kubernetes API does not answer through the load balancer at $ENDPOINT" \
       "check the load balancer's journal, and journalctl -u kubelet on this host"
+  # The snapshot may lack the role bindings of today's credentials.
   grant_access "$CREDENTIALS" "$ACCESS_RBAC"
   # The snapshot may be older than the takeover.
   [[ -z $JOIN_RBAC ]] || record_adopted_cluster
@@ -123,6 +128,7 @@ record_running_settings() {
 accept_replaced_machines() {
   local recorded name
   recorded=$(cluster_record members)
+  # `unconfirmed` gets the recorded members for which MEMBERS has no identity of the machine (`-`), or no line at all.
   write_cluster_record unconfirmed "$(except member name "$(pick member name identity!=- <<<"$MEMBERS")" <<<"$recorded" | pick member name)"
   MEMBERS=$(wanted_members "$recorded")
   for name in $(replaced_members "$recorded"); do

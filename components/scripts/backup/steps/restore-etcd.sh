@@ -12,6 +12,7 @@
 : "${CURRENT_PROXY_CAS:=}"
 
 main() {
+  # The functions of etcdctl.sh look for members in ETCD_HOSTS, and then ask HEALTHY_MEMBER.
   ETCD_HOSTS=$MEMBERS
   took_part "$RESTORE" || is_restored "$RESTORE" || restore_member
   mark_done "$LAST_RESTORE" "$RESTORE"
@@ -23,6 +24,7 @@ restore_member() {
   note "restoring etcd"
   stop_external_etcd
   replace_data
+  # If keys have changed or credentials were revoked (these three parameters), the snapshot may have objects that still carry the old ones.
   delete_outdated_objects "/opt/etcd/v$ETCD_VERSION/etcd" "$CURRENT_CAS" "$HAS_REVOKED" "$CURRENT_PROXY_CAS"
   chown -R etcd:etcd "$ETCD_DATA"
   install_certificates
@@ -33,6 +35,7 @@ $(last_errors)" "journalctl -u etcd"
   HEALTHY_MEMBER=$ADDRESS
   disarm_former_alarm etcdctl_at "$ADDRESS"
   [[ -z $ADOPTED ]] || record_older_snapshot
+  # This ends the step if the snapshot's record names another cluster.
   refuse_another_etcd
   write_if_changed "$ETCD_MEMBER" 0600 "$CLUSTER_ID $(member_ids "$ADDRESS")"
   run_logged systemctl enable etcd
@@ -40,11 +43,13 @@ $(last_errors)" "journalctl -u etcd"
   recorded=$(etcd_record members)
   MEMBERS=$(wanted_members "$recorded")
   write_etcd_record members "$(new_record "$recorded")"
+  # The key `restored` says that all is done, so everything else reaches the disk first.
   flush_to_disk
   write_etcd_record restored "$RESTORE"
 }
 
-# record_older_snapshot: writes our record into a snapshot from before the cluster's adoption, which has no record, or a record of format 1.
+# record_older_snapshot: writes our record into a snapshot from before the cluster's adoption. That has no record, or one with the id that
+# the cluster had under the first format of kubeadm-ha (host/adoptee.sh).
 record_older_snapshot() {
   local id
   id=$(etcd_record cluster)

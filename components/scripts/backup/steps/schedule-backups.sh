@@ -20,6 +20,7 @@ ADDRESS=$ADDRESS"
     return
   fi
   [[ $(systemctl show -p Result --value "$SERVICE") != success ]] || return 0
+  # A step that fails prints `HOST: backup: WHAT`, perhaps more lines, and `  fix: ADVICE`. The warning repeats both parts from the journal.
   said=$(journalctl -u "$SERVICE" -n 20 -o cat --no-pager 2>>"$LOG" | sed -n "/^$HOST_NAME: backup: /,/^  fix: /p" | tail -n 20)
   warn "the first backup failed: $(sed "1s/^$HOST_NAME: backup: //; /^  fix: /d" <<<"$said" | xargs -d '\n' | tr -s ' ')" \
     "$(sed -n 's/^  fix: //p' <<<"$said" | tail -n 1); the next one is created at its usual time"

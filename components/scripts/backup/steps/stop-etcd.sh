@@ -9,7 +9,8 @@
 
 main() {
   ETCD_HOSTS=$MEMBERS
-  # A machine that was replaced after the restore took no part in it.
+  # Nothing is left to do if this host has done its part, or if the etcd at ETCD_HOSTS already has the restored data. The second test is
+  # for a machine that was replaced after the restore.
   if took_part "$RESTORE" || is_restored "$RESTORE"; then return; fi
   [[ ! -e $ETCD_DATA/member ]] || note "stopping etcd: its data are restored on another host"
   require_space_for_old_data

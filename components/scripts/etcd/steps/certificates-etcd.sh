@@ -8,6 +8,7 @@
 : "${BACKUP_SETTINGS?}" "${DROPPED_KEYS:=}"
 
 main() {
+  # Both checks end a run that uses an outdated Pulumi state, which would bring back a CA that has been replaced.
   refuse_replaced_etcd_ca "$ETCD_CA_CERTIFICATE"
   refuse_dropped_keys "$DROPPED_KEYS" "$ETCD_CA_CERTIFICATE"
   install -d -m 0700 "$PKI" "$PKI/etcd"

@@ -15,15 +15,18 @@ main() {
   require_majority
   refuse_another_release
   keep_snapshot_of_version
+  # `recorded` is our record, and `members` is etcd's own list. `replaced` names the members whose machine is another than the recorded one,
+  # and `removed` the members that the stack file has dropped. `leaving` is etcd's list without the members that stay.
   local recorded members leaving replaced removed
   recorded=$(etcd_record members)
   MEMBERS=$(wanted_members "$recorded")
   members=$(etcd_members)
   replaced=$(replaced_members "$recorded")
   removed=$(removed_members "$recorded" | pick member name)
-  # A member that stays may have the address of a member that leaves.
+  # The members that stay are taken out by name, because one of them may have the address of a member that leaves.
   leaving=$(except etcd name "$(staying_members "$recorded")" <<<"$members")
   refuse_running_machines "$replaced" "$recorded" "$leaving"
+  # If no machine is replaced, the members leave one after the other, and then more of them may go.
   # shellcheck disable=SC2034 # refuse_majority_loss reads it
   [[ -n $replaced ]] || local IN_TURN=yes
   # shellcheck disable=SC2046 # a list of ids

@@ -4,7 +4,7 @@
 #   begin   compacts the history during the alarm NOSPACE, and prints `member ID ADDRESS NAME` for each member, in the order of their turns
 #   member  defragments the member with MEMBER_ID
 #   end     disarms the alarm NOSPACE
-# MEMBERS has a line for each host with an etcd member: name address.
+# MEMBERS has a line for each host with an etcd member: name address. STACKED is set if the members run on control plane nodes.
 # Uses etcd/etcdctl.sh (etcd_members, etcdctl_at, find_healthy_member, hand_over_leadership, host_of, quota_of, require_etcdctl, serves).
 # Uses etcd/etcdctl.sh (status_field), lib/lib.sh (as_number, die, note, warn), lib/records.sh (pick), lib/wait.sh (wait_until).
 # Uses node/node.sh (api_answers).
@@ -59,6 +59,7 @@ every_member_serves() {
   members=$(etcd_members 2>>"$LOG") || return 1
   UNHEALTHY=''
   while read -r name peer; do
+    # A member that has never started has the name `-`, and is named by its address.
     serves "$(host_of "$peer")" || UNHEALTHY+="${UNHEALTHY:+, }${name/#-/$(host_of "$peer")}"
   done < <(pick etcd 'name peer' <<<"$members")
   [[ -z $UNHEALTHY ]]
@@ -85,6 +86,7 @@ own_status() {
 # leader_last: prints `id peer name` for each member, with the leader last, so that the leadership changes only once.
 leader_last() {
   local leader members
+  # The status has the id in decimal digits, and the list of members has it in hexadecimal ones.
   leader=$(printf %x "$(own_status "$HEALTHY_MEMBER" Leader)")
   members=$(etcd_members)
   pick etcd 'id peer name' id!="$leader" <<<"$members"
@@ -95,6 +97,7 @@ leader_last() {
 compact_history() {
   local revision said
   revision=$(own_status "$HEALTHY_MEMBER" Revision)
+  # The process gets 20 s more than etcdctl's own ten minutes, so that etcdctl can report its timeout.
   said=$(ETCDCTL_SECONDS=620 etcdctl_at "$HEALTHY_MEMBER" --command-timeout=10m compact --physical "$revision" 2>&1) ||
     [[ $said == *"has been compacted"* ]] || die "etcd does not compact its history: ${said##*$'\n'}" "$SEE_MEMBERS"
   printf 'compacted the history up to revision %s\n' "$revision"

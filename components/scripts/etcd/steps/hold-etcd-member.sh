@@ -7,7 +7,7 @@
 # Uses guard/guards.sh (taken_out), lib/lib.sh (as_number, warn), lib/wait.sh (wait_until).
 : "${HOST_NAME:?}" "${ACTION:?}" "${MEMBER_NAME:?}" "${MEMBER_ADDRESS:?}" "${CONNECTIONS:=}"
 
-# A release must not wait for another step.
+# The step does not take the host's lock, because the action `release` must not wait for another step.
 WITHOUT_LOCK=yes
 # The hold of a command that was killed ends by itself. This time covers the 620 s that a defragmentation may take.
 HOLD_SECONDS=900
@@ -33,6 +33,7 @@ hold_member() {
   fi
   uptime=$(cut -d. -f1 /proc/uptime | as_number)
   install -d -m 0700 "${GUARD_HOLD%/*}"
+  # The guard keeps the member that this file names out, until the host's uptime has reached the number.
   printf '%s %s\n' "$MEMBER_NAME" $((uptime + HOLD_SECONDS)) >"$GUARD_HOLD"
   printf 'connections %s\n' "$to_member"
   wait_until 15 "the guard to take $MEMBER_NAME out" member_is_out ||

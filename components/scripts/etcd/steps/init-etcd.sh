@@ -9,11 +9,14 @@
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${CLUSTER_ID:?}" "${ETCD_VERSION:?}" "${ETCD_ENVIRONMENT:?}" "${ETCD_UNIT:?}"
 : "${MEMBERS:?}"
 
+# This file has the cluster's id once the step has succeeded. ETCD_INITIALIZING has the id while the step is under way.
 INITIALIZED=$STATE/etcd-initialized
 
 main() {
   refuse_former_etcd
+  # An interrupted start may have left these settings, with which etcd would found a new cluster.
   rm -f "$ETCD_START"
+  # member_id prints an id if this host has the data of a member of this cluster.
   if contains "$INITIALIZED" "$CLUSTER_ID" || [[ -n $(member_id) && ! -e $ETCD_INITIALIZING ]]; then
     note "already initialized: this host is a member"
     return

@@ -21,14 +21,17 @@ DAMAGED="see journalctl -u etcd; if its data are damaged, $(repair_advice "$HOST
 
 main() {
   if [[ -n $INTERMEDIATE_ETCD ]]; then
+    # Without BASELINE the step records no baseline, so the baseline of the last whole join stays.
     unset BASELINE
     ETCD_VERSION=$INTERMEDIATE_ETCD install_intermediate_release
     return
   fi
+  # These settings are for one start only, and may be left from an interrupted join.
   rm -f "$ETCD_START"
   local id entry=
   if awaits_takeover; then take_over_member; fi
   convert_etcd_member
+  # `id` is empty unless this host has a member's data. `entry` is what etcd has under that id: `voter`, `learner` or nothing.
   id=$(member_id)
   # With its data in place a member can only return to its own cluster.
   if [[ -n $id ]]; then start_if_down; fi
@@ -38,6 +41,7 @@ main() {
     note "already a member"
     update_member
   elif [[ $entry != learner ]] || ! is_running || ! finish_learner "$id"; then
+    # A learner that runs is promoted if it catches up. In every other case the host joins from the beginning.
     join_as_learner
   fi
   wait_for_etcd "this member" serves "$ADDRESS" || die "this host's etcd does not serve:
@@ -60,7 +64,7 @@ install_intermediate_release() {
   [[ -n $release ]] || cannot_check "whether this member needs etcd $ETCD_VERSION, because its unit starts another program" \
     "set etcd.version to $ETCD_VERSION for one run"
   ! older "$ETCD_VERSION" "$release" || return 0
-  # This is a background job, so that only the download uses the proxy.
+  # This is a background job, so that only the download uses the proxy. In a subshell before `||`, bash would ignore errors.
   {
     use_proxy
     install_release
@@ -83,6 +87,7 @@ take_over_member() {
   local id said
   read_former_etcd
   if ! is_being_replaced; then
+    # The user's files are still untouched. The user's service must work first, and is recorded again as it runs now.
     start_former_etcd
     wait_until 300 "$FORMER_UNIT" serves "$ADDRESS" || die "the etcd member of this host does not serve; nothing was changed" \
       "see journalctl -u $FORMER_UNIT and the other members, then $RUN_AGAIN"
@@ -91,6 +96,7 @@ take_over_member() {
   fi
   if serves "$ADDRESS"; then
     require_majority
+    # This waits until the other members can do without this one, and lets one of them lead.
     release_member can_restart
   fi
   is_being_replaced || keep_former_files
@@ -142,6 +148,7 @@ start_if_down() {
 wait_for_etcd() {
   local restarts
   restarts=$(count_restarts)
+  # has_outcome also ends the wait after crashes, so the command runs once more for the result.
   wait_until 300 "$1" has_outcome "$restarts" "${@:2}" && "${@:2}" >>"$LOG" 2>&1
 }
 
@@ -204,6 +211,7 @@ is_stale() {
   return 1
 }
 
+# is_fresh: succeeds if etcd runs with its present settings, and serves.
 is_fresh() {
   systemctl is-active -q etcd && ! is_stale && serves "$ADDRESS"
 }

@@ -4,6 +4,7 @@
 # Uses lib/records.sh (pick).
 : "${HOST_NAME:?}" "${MEMBERS:?}"
 
+# The step only reads, so it does not take the host's lock. Each request gets 5 s, and find_healthy_member looks among ETCD_HOSTS.
 export WITHOUT_LOCK=yes ETCDCTL_SECONDS=5 ETCD_HOSTS=$MEMBERS
 
 main() {
@@ -11,6 +12,7 @@ main() {
   require_etcdctl
   if find_healthy_member; then listed=$(etcd_members 2>>"$LOG") || true; fi
   pick etcd 'id name peer learner' <<<"$listed" | sed 's/^/member /'
+  # Every address that the stack file or etcd knows is asked, all at the same time.
   for address in $( (pick host address <<<"$MEMBERS" && pick etcd peer <<<"$listed" | sed 's|^https://||; s|[:,].*||') | sort -u); do
     report_member "$address" &
   done

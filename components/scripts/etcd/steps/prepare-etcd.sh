@@ -7,6 +7,8 @@
 : "${SHA256_AMD64?}" "${SHA256_ARM64?}"
 
 main() {
+  # The user's etcd service is recorded before prepare_base marks the host as ours, after which it no longer counts as an adoptee. A host
+  # with the first format of kubeadm-ha already runs our service.
   if is_adoptee && ! has_first_format; then remember_former_etcd; fi
   prepare_base
   # shellcheck disable=SC2086 # a list of names

@@ -21,7 +21,8 @@ all_healthy() {
   [[ -z $(unhealthy) ]]
 }
 
-# unhealthy: prints the members that run and are not healthy. A member whose host is down does no harm, because etcd has quorum without it.
+# unhealthy: prints the members that run and are not healthy. A member whose host is down (is_silent: not even a refusal comes back) does
+# no harm, because etcd has quorum without it.
 unhealthy() {
   local name address
   while read -r name address; do
@@ -64,6 +65,7 @@ remove_unwanted_members() {
 # restored without such a host, and what an interrupted join left is no member yet.
 verify_members() {
   local id name address wanted away there
+  # These are the lines that etcd_members prints for voters that have started: id, status, name, peer URL, client URL, and "is a learner".
   wanted=$(pick joined-etcd 'id name address' mode!=maintenance <<<"$MEMBERS" | while read -r id name address; do
     echo "$id started $name https://$address:2380 https://$address:2379 false"
   done | sort)

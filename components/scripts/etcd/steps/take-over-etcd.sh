@@ -16,7 +16,7 @@ main() {
   ETCD_HOSTS=$MEMBERS
   wait_until 90 "etcd's quorum" find_healthy_member || die_without_majority
   id=$(etcd_record cluster)
-  # A record of format 1 has other identities, and is replaced.
+  # A record that the first format of kubeadm-ha has written (host/adoptee.sh) identifies machines in another way, and is replaced.
   if [[ -n $id ]] && ! is_former_id "$id"; then
     refuse_another_etcd
     note "already taken over: etcd has the record"

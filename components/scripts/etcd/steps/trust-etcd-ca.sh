@@ -16,6 +16,7 @@ main() {
   local file=/etc/kubernetes/pki/etcd/ca.crt new=${ETCD_CA_CERTIFICATE%$'\n'} used
   if [[ $ROLE == etcd ]]; then
     file=$ETCD_PKI/ca.crt
+    # Data without our client key belong to an etcd that somebody else has set up.
     [[ -f $PKI/etcd/client.key ]] || ! has_data || die "kubeadm-ha has not set this etcd up, and cannot rotate its CA; etcd was not changed" \
       "give this stack up with \`pulumi stack rm --force\`, and run \`kubeadm-ha adopt ADDRESS\` with the key of etcd's CA"
   fi
@@ -25,6 +26,7 @@ main() {
   if [[ $FORMER == drop ]]; then
     [[ $used == "$new" ]] || trust "$file" "$new"
   elif [[ $used != *"$new"* ]]; then
+    # The previous CAs are recorded, so that a later run with the old Pulumi state, which still has them, is refused.
     printf '%s\n' "$used" >>"$REPLACED_ETCD_CAS"
     trust "$file" "$new"$'\n'"$used"
   fi
@@ -52,6 +54,7 @@ restart_member() {
     return
   fi
   HEALTHY_MEMBER=$ADDRESS
+  # This waits until the function's condition holds, and lets another member lead.
   release_member only_lost_members_lack
   note "restarting etcd, to $FORMER its previous CA"
   former=$(systemctl show -p InvocationID --value etcd)
@@ -60,8 +63,8 @@ restart_member() {
 $(last_errors)" "journalctl -u etcd, then $RUN_AGAIN; the next members were not changed"
 }
 
-# only_lost_members_lack ID: succeeds if the member can restart, or if only GONE members are missing for that. A lost member can only be
-# replaced with the new CA, so this is worth a short outage.
+# only_lost_members_lack ID: succeeds if the member can restart, or if only GONE members are missing for that. A GONE member can only be
+# replaced with the new CA, so this is worth a short outage. can_restart sets VOTERS, and LEFT, the number of other voters that serve.
 only_lost_members_lack() {
   local lost
   if can_restart "$1"; then return; fi
@@ -76,6 +79,7 @@ serves_anew() {
 }
 
 restart_api_server() {
+  # With this topology, wait_for_static_pods does not wait for an etcd on this host.
   local others ETCD_TOPOLOGY=external
   if ! wait_until 20 "this API server" works kube-apiserver; then
     note "restarting the API server, which is not ready"
@@ -84,6 +88,7 @@ restart_api_server() {
   fi
   others=$(other_control_planes) || die "the Kubernetes API does not answer through the load balancer; nothing was restarted" \
     "check the load balancer's journal, then $RUN_AGAIN"
+  # `others` has one address a line, which `except` takes for the column `name`.
   others=$(except host name "$GONE" <<<"$others")
   [[ -z $others ]] || require_api_server "$others"
   note "restarting the API server, which now trusts etcd's new CA"
