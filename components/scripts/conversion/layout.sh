@@ -7,6 +7,7 @@
 parts_to_convert() {
   [[ -z $(loose_programs containerd) ]] || echo containerd
   [[ -z $(loose_programs kubelet kubeadm kubectl) ]] || echo kubernetes
+  # The keys need it if /etc/kubernetes/pki is only a link, or if a file still names their old directory.
   [[ -z $KEYS_FOLDER || (! -L /etc/kubernetes/pki && -z $(files_with_keys_folder)) ]] || echo keys
 }
 
@@ -23,6 +24,7 @@ missing_programs() {
 programs_named() {
   local own
   own=$(command_of "$1" | sed -n 1p)
+  # /bin and /sbin are links into /usr, so sed gives each program one spelling.
   PATH=${own%/*}:$PATH type -aP "$@" | sed -E 's|^/s?bin/|/usr&|' | sort -u || true
 }
 
@@ -57,6 +59,7 @@ kubelet_argument() {
   arguments_of kubelet | sed -n "s/^--$1=//p" | tail -n 1
 }
 
+# running_containerd_version: prints the version of the program that the service has started, which may not be the first one in PATH.
 running_containerd_version() {
   PATH=$(dirname "$(command_of containerd | sed -n 1p)"):$PATH containerd_version
 }

@@ -8,6 +8,7 @@ find_etcd_service() {
   mapfile -t files < <(grep -lxs etcd /proc/[0-9]*/comm || true)
   for file in "${files[@]}"; do
     ETCD_PROCESS=${file%/comm}
+    # The unit is the last part of the process's cgroup, in the line of cgroup v2 or of systemd. A container has another root directory.
     ETCD_PROCESS_UNIT=$(sed -nE '\,^(0:|[0-9]+:name=systemd):.*\.service$, { s,.*/,,p; q; }' "$ETCD_PROCESS/cgroup" 2>/dev/null) || continue
     if [[ -n $ETCD_PROCESS_UNIT && $ETCD_PROCESS/root -ef / ]]; then return; fi
   done
@@ -22,6 +23,7 @@ etcd_variables() {
 # etcd_configuration_file: prints the contents of the file that the process was given in place of flags, if any.
 etcd_configuration_file() {
   local path
+  # The path may be given as ETCD_CONFIG_FILE=PATH, --config-file=PATH or --config-file PATH, also with one dash. The last one counts.
   path=$({ etcd_variables && tr '\0' '\n' <"$ETCD_PROCESS/cmdline"; } |
     sed -nE 's/^(ETCD_CONFIG_FILE|--?config-file)=//p; /^--?config-file$/ { n; p; }' | tail -n 1)
   [[ $path == /* ]] || path=$ETCD_PROCESS/cwd/$path
@@ -30,6 +32,7 @@ etcd_configuration_file() {
 
 # etcd_data_folder: prints the process's data directory, which contains `member/`.
 etcd_data_folder() {
+  # The directory is found by the database that the process has open.
   find "$ETCD_PROCESS/fd" -lname '*/member/snap/db' -printf '%l\n' 2>/dev/null | sed -n '1s|/member/snap/db$||p' || true
 }
 

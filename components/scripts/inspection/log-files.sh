@@ -8,6 +8,8 @@ export WITHOUT_STREAM='s/^([^ ]+) std(out|err) [FP] /\1 /'
 log_lines() {
   local since=''
   [[ -z ${3:-} ]] || since=$(date -d "$3 seconds ago" +%FT%T)
+  # The files are joined in the order of their age. awk rewrites a date at the start of a line, such as nginx's 2027/01/04 03:00:00, as
+  # 2027-01-04T03:00:00, and compares it as text. For `all`, tail gets +1, which means from the first line.
   # shellcheck disable=SC2086 # a pattern
   find $1* -maxdepth 0 -type f ! -name '*.gz' ! -name '*.tmp' ${since:+-newermt "$since"} -printf '%T@ %p\n' 2>/dev/null |
     sort -n | cut -d ' ' -f 2- | xargs -rd '\n' cat -- | awk -v since="$since" '

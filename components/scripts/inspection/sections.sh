@@ -13,12 +13,14 @@ section() {
   local line
   printf '\036%s\n' "$1"
   for line in "${@:2}"; do
+    # With several commands, each output gets its command as a heading.
     (($# == 2)) || printf '\n$ %s\n' "$line"
     if ((SECONDS >= 90)); then
       printf '(left out: the time for this host was over)\n'
       continue
     fi
     timeout --kill-after=1 15 bash -c "$line" </dev/null 2>&1 | tail -c 2M | tr -d '\000\036'
+    # `timeout` exits with 124, or with 137 if it had to kill the command.
     ((PIPESTATUS[0] != 124 && PIPESTATUS[0] != 137)) || printf '(ended after 15 s)\n'
   done
 }

@@ -17,6 +17,7 @@ any_ready() {
 
 # backends_in < CONFIGURATION: prints `name address` for each API server in a configuration of HAProxy or nginx.
 backends_in() {
+  # HAProxy has `server NAME ADDRESS:6443 check …`, and nginx has `server ADDRESS:6443 … # NAME`.
   sed -nE 's/^ *server (\S+) ([0-9.]+):6443 check.*/\1 \2/p; s/^ *server ([0-9.]+):6443 .*# (\S+)$/\2 \1/p'
 }
 

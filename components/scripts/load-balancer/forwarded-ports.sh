@@ -5,10 +5,12 @@
 # port_states: prints `NAME NODE up` or `NAME NODE down` for each node of each forwarded port.
 port_states() {
   if grep -qs '^listen port-' /etc/haproxy/haproxy.cfg && systemctl is-active -q haproxy; then
+    # HAProxy's statistics are CSV, whose first line names the fields. Each other line begins with a section and a server, or a summary.
     socat -T "${READ_SECONDS:-2}" stdio /run/haproxy.sock <<<'show stat' | awk -F, '
       NR == 1 { for (i = 1; i <= NF; i++) if ($i == "status") column = i; next }
       $2 !~ /^(FRONTEND|BACKEND)$/ && sub(/^port-/, "", $1) { print $1, $2, ($column ~ /^UP/ ? "up" : "down") }'
   elif grep -qs '^  upstream port-' /etc/nginx/nginx.conf && systemctl is-active -q nginx; then
+    # In nginx's `upstream port-NAME`, each line `server ADDRESS:PORT …` ends with the comment `# node NODE`.
     awk '$1 == "upstream" { name = substr($2, 6) } / # node / { print name, $NF, $2 }' /etc/nginx/nginx.conf | try_nodes | sort
   fi
 }

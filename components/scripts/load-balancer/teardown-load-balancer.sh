@@ -17,8 +17,9 @@ give_up_load_balancer() {
 
 clean_load_balancer() {
   local service drop_ins=/etc/systemd/system
-  # A control plane's HAProxy or nginx may be the user's.
+  # A control plane node's HAProxy or nginx may be the user's. Ours has our drop-in.
   [[ $ROLE == load-balancer || -f $drop_ins/haproxy.service.d/kubeadm-ha.conf || -f $drop_ins/nginx.service.d/kubeadm-ha.conf ]] || return 0
+  # The teardown removes the directories in FOLDERS at its end, if they are empty.
   FOLDERS+=(/etc/haproxy /etc/nginx /etc/keepalived)
   # keepalived stops first, so that a peer takes over the virtual IP while this load balancer still serves.
   for service in keepalived haproxy nginx; do

@@ -7,14 +7,15 @@ start_keepalived() {
   local elsewhere=no
   if tcp_open "$VIRTUAL_IP" "$PORT"; then elsewhere=yes; fi
   run_logged systemctl restart keepalived
-  # The additional seconds are for keepalived's check, which must pass twice first.
+  # keepalived takes the address after TAKEOVER_SECONDS without a packet from its holder. The additional seconds are for its check, which
+  # must pass twice first. Here a wait that succeeds is the bad case.
   if [[ $elsewhere == yes ]] && wait_until $((TAKEOVER_SECONDS + 4)) "the virtual IP" has_address "$VIRTUAL_IP"; then
     run_logged systemctl stop keepalived
     return 1
   fi
 }
 
-# vrrp_peers: prints the addresses of the other load balancers, one a line.
+# vrrp_peers: prints the addresses of the other load balancers, one a line. VRRP_HOSTS has `NAME ADDRESS` for each, this host included.
 vrrp_peers() {
   local name address
   while read -r name address; do
@@ -27,6 +28,7 @@ vrrp_peers() {
 link_address() {
   # This host's neighbour cache may be out of date.
   ip -4 neighbour flush to "$1" dev "$INTERFACE" >/dev/null || return 1
+  # The connection only serves to make the kernel ask by ARP.
   tcp_open "$1" "$PORT" || true
   ip -4 neighbour show to "$1" dev "$INTERFACE" | awk '$2 == "lladdr" { print $3 }'
 }

@@ -12,7 +12,10 @@ dpkg_unfinished() {
   dpkg_packages_in '.[UFHWt].|..R'
 }
 
-# dpkg_packages_in STATUS: prints the packages whose status, as dpkg abbreviates it, matches a regular expression.
+# dpkg_packages_in STATUS: prints the packages whose status, as dpkg abbreviates it, matches a regular expression. It has three characters:
+# - what is wanted, such as `i` for install or `h` for hold;
+# - the state, such as `U` unpacked, `F` half-configured, `H` half-installed, or `W` and `t` for triggers that have not run;
+# - `R` if the package must be installed again, and else a space.
 dpkg_packages_in() {
   dpkg-query -W -f '${db:Status-Abbrev}|${Package}\n' | sed -nE "s/^($1)\|//p"
 }

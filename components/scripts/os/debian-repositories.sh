@@ -1,5 +1,6 @@
 # Gives apt the repositories of Kubernetes and Docker, or the stack's mirror, and their keys. Our installations use a separate list of
-# sources, so the host's own list stays as it is until a release. debian.sh defines the variables.
+# sources, so the host's own list stays as it is until `kubeadm-ha release`. APT_SOURCE is the mirror's entry for that list, or empty.
+# REPOSITORIES collects our entries, and APT_SOURCES is the list's directory. debian.sh defines these two and the other variables.
 # shellcheck disable=SC2153 # debian.sh sets APT_SOURCES.
 # Uses lib/files.sh (write_if_changed), lib/lib.sh (die, note), lib/proxy.sh (use_proxy), os/debian.sh (install_packages, missing_packages).
 
@@ -12,6 +13,7 @@ trust_mirror() {
 add_repositories() {
   # install_packages would first finish an interrupted installation, which may need these repositories. So it is called only if necessary.
   [[ -z $(missing_packages curl ca-certificates) ]] || install_packages curl ca-certificates
+  # The keyring is fetched by apt_kubernetes_keyring, which gets the function for one download and the repository as its arguments.
   apt_add_repository kubeadm-ha "$KUBERNETES_REPOSITORY /" apt_kubernetes_keyring apt_download_key "$KUBERNETES_REPOSITORY"
   # A kubelet that is held back comes from the repository of its own minor version, whose key is in the same keyring.
   [[ -z ${KUBELET_REPOSITORY:-} ]] || REPOSITORIES+="deb [signed-by=$KEYRINGS/kubeadm-ha.asc] $KUBELET_REPOSITORY /"$'\n'
@@ -46,9 +48,11 @@ publish_repositories() {
     (PROXY_EXCEPTIONS=localhost use_proxy && apt_refresh_keyring kubeadm-ha apt_kubernetes_keyring apt_download_key "$KUBERNETES_REPOSITORY")
     wanted="deb [signed-by=$KEYRINGS/kubeadm-ha.asc] $KUBERNETES_REPOSITORY /"
   fi
+  # An earlier attempt has written the list already.
   [[ ! -f $list ]] || return 0
   wanted+=$'\n'$(containerd_source)
   while read -r entry; do
+    # An entry is `deb [OPTIONS] URL …`. It is added unless it is empty, was added already, or the host's sources name its URL.
     read -r _ _ url _ <<<"$entry"
     [[ -z $entry || $text == *"$entry"* ]] || grep -qs "^[^#]*${url%/}" /etc/apt/sources.list{,.d/*.{list,sources}} || text+=$entry$'\n'
   done <<<"$wanted"
@@ -104,6 +108,7 @@ apt_download_key() {
 # is. The search begins four minor versions back, where no releases are made any more, because the newest repository is not always the
 # first to get a renewed copy. It ends at the first repository that does not exist, so it need not know the newest version.
 apt_kubernetes_keyring() {
+  # `own` is the repository's minor version, such as 34 for …/v1.34/deb/. The limit of 30 more only keeps the loop from running forever.
   local rest=${2##*/v1.} own minor said key keys=''
   rest=${rest%%/*}
   own=${rest//[^0-9]/}
@@ -134,6 +139,8 @@ package_advice() {
     return
   fi
   printf 'the signing key of Kubernetes has expired or was renewed'
+  # The advice depends on whose key it is: one that we have fetched, that of the host's own mirror in a conversion, that of the stack's
+  # mirror, or that of an entry in the host's own sources.
   if [[ ($STEP == prepare-* && -z $APT_SOURCE) || ($STEP == stage-conversion && -n $REPOSITORIES) ]]; then
     printf '%s' ", and no valid key could be fetched: check that this host reaches pkgs.k8s.io; until Kubernetes publishes a renewed key," \
       " $USE_MIRROR"
@@ -158,6 +165,7 @@ apt_write_sources() {
   [[ -z $APT_SOURCE ]] || return 0
   for file in /etc/apt/sources.list /etc/apt/sources.list.d/*.{list,sources}; do
     [[ ! -f $file ]] ||
+      # A `deb` line of such a repository is deleted, and a paragraph in the format of *.sources is disabled.
       sed -E -e "/^deb.*$APT_UPSTREAM/d" -e "/^URIs:.*$APT_UPSTREAM/a Enabled: no" "$file" >"$APT_SOURCES/${file##*/}"
   done
 }

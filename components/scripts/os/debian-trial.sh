@@ -1,5 +1,5 @@
 # Tries out what apt would get from a package source, without changing the host: all that apt writes goes into a temporary directory. The
-# step read-route uses this for `kubeadm-ha plan --live`, and brings the file along, so hosts do not have it installed.
+# step read-route uses this for `kubeadm-ha plan --live`. It is sent along with that step, so hosts do not have it installed.
 # Uses host/containerd-package.sh (present_containerd), os/debian-repositories.sh (apt_docker_repository, apt_write_sources).
 # Uses os/debian.sh (missing_packages).
 
@@ -12,8 +12,10 @@ open_sources() {
   chmod 0755 "$folder"
   printf '%s\n' "$APT_KEY" >"$folder/key.asc"
   REPOSITORIES=$(sed -E "s|signed-by=[^]]*|signed-by=$folder/key.asc|; s/^deb ([^[])/deb [trusted=yes] \1/" <<<"$2")$'\n'
+  # Without a mirror, Docker's repository is added if containerd.io is the wanted or the installed package.
   [[ -n $APT_SOURCE || -z $CONTAINERD_PACKAGE || "$CONTAINERD_PACKAGE $(present_containerd)" != *containerd.io* ]] ||
     REPOSITORIES+="deb [trusted=yes] $(apt_docker_repository)"$'\n'
+  # apt_write_sources writes REPOSITORIES into APT_SOURCES, and adds the host's own sources only if APT_SOURCE is empty.
   if [[ -n ${3:-} ]]; then apt_write_sources; else APT_SOURCE=$2 apt_write_sources; fi
   # The host's apt hooks are left out, because they would take this update for an update of the host's own lists.
   printf '#clear APT::Update::%s;\n' Pre-Invoke Post-Invoke Post-Invoke-Success >"$folder/apt.conf"
@@ -37,6 +39,7 @@ offered_packages() {
 try_installation() {
   local package offered said found=() options=(--no-install-recommends --allow-downgrades --allow-change-held-packages)
   [[ -n $1 ]] || options+=(--no-remove)
+  # missing_packages prints a version as apt's pattern, NAME=VERSION-*. The suffix is removed for the comparison, and added again below.
   for package in $(missing_packages "${@:2}" | sed 's/-\*$//'); do
     offered=$(offered_packages "${package%%=*}" | tr ' ' =)
     if grep -qxF "$package" <<<"$offered" || [[ $package != *=* && -n $offered ]]; then

@@ -54,6 +54,7 @@ exempted_updates() {
   [[ -f $APT_EXEMPTIONS ]] || return 0
   patterns=$(sed -nE 's/^ *"(.*)";$/^\1/p' "$APT_EXEMPTIONS")
   names=$(apt_upgradable "$1") || return 1
+  # Without patterns, `^$` matches no name.
   grep -E "${patterns:-^$}" <<<"$names" | grep . || true
 }
 
@@ -65,6 +66,7 @@ apt_upgradable() {
   if [[ ! -f $APT_ANSWER || $(head -n 1 "$APT_ANSWER") != "$changed" ]]; then
     (($(as_number "$1") > 0)) || return 1
     said=$(timeout "$1" apt-get -q -o APT::Get::Upgrade-Allow-New=true upgrade --simulate 2>>"$LOG") || return 1
+    # An update is a line `Inst NAME [OLD-VERSION] …`. A new package has no old version.
     write_if_changed "$APT_ANSWER" 0644 "$changed
 $(awk '$1 == "Inst" && $3 ~ /^\[/ { print $2 }' <<<"$said" | sort)"
   fi
@@ -120,10 +122,11 @@ reboot_needed() {
 # apt_of_host ARGUMENT...: runs apt-get with the host's own package sources, the source of containerd.io, and the host's HTTP proxy.
 apt_of_host() {
   (
+    # debian.sh suspends needrestart for our installations. The host's own services should be restarted after their updates.
     unset NEEDRESTART_SUSPEND
     PROXY_EXCEPTIONS=localhost use_proxy
     list=sources.list
-    # apt refuses two entries of one repository with different keys.
+    # The source of containerd.io is only added if the host lacks it, because apt refuses two entries of one repository with different keys.
     if read -r _ _ url _ 2>/dev/null <"$CONTAINERD_SOURCE" &&
       ! grep -qs "^[^#]*${url%/}" /etc/apt/sources.list{,.d/*.{list,sources}}; then
       list=/run/kubeadm-ha/sources.list

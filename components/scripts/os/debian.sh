@@ -90,6 +90,7 @@ package_origins() {
 
 # newest_offered NAME: prints the newest version of the package's program that the host's lists have, or nothing.
 newest_offered() {
+  # The second column is a version such as 1:1.7.24~ds1-1, which loses its epoch and everything after the program's version.
   package_origins "$1" 2>/dev/null | awk -F ' *[|] *' '{ sub(/^[0-9]+:/, "", $2); sub(/[-~+].*/, "", $2); print $2 }' | sort -V | tail -n 1 || true
 }
 
@@ -113,7 +114,8 @@ package_of() {
 
 # --- Installing
 
-# install_packages PACKAGE...: installs the missing packages, and adds everything that comes with them to OUR_PACKAGES.
+# install_packages PACKAGE...: installs the missing packages. Everything that comes with them is added to the file OUR_PACKAGES, which
+# lists what the teardown removes.
 install_packages() {
   local missing
   if dpkg_interrupted; then
@@ -196,6 +198,7 @@ downloaded_names() {
 
 # downloaded_version DIRECTORY NAME: prints the version of the package's program, or nothing if the directory lacks the package.
 downloaded_version() {
+  # The file is called NAME_VERSION-REVISION_ARCHITECTURE.deb, with an epoch written as `1%3a`.
   find "$1" -maxdepth 1 -name "$2_*.deb" -printf '%f\n' | sed -E 's/^[^_]*_([0-9]+%3a)?([^-_]*).*/\2/'
 }
 
@@ -214,6 +217,7 @@ replace_with_downloads() {
 purge_removed() {
   local name
   for name; do
+    # The state `c` means that only the configuration files are left.
     ! grep -qxF "$name" <(dpkg_packages_in '.c.') || attempt apt_retry dpkg --purge "$name"
   done
 }
@@ -290,6 +294,7 @@ apt_install_once() {
 apt_retry() {
   local begin=$SECONDS tries=1 said
   until said=$("$@" 2>&1); do
+    # This `if` is a condition as a whole: it succeeds if the command may be tried again. A lock is awaited for half an hour by default.
     if [[ $said =~ "E: Could not get lock"|"E: Unable to acquire"|"locked by" ]]; then
       ((SECONDS - begin < ${APT_SECONDS:-1800}))
     else
@@ -311,6 +316,7 @@ apt_retry() {
 differs_from_package() {
   local package
   package=$(package_of "$1")
+  # dpkg prints `missing`, or a 5 in the third place for another checksum.
   [[ -n $package ]] && grep -qxF "$1" <(dpkg --verify "$package" | awk '/^(missing|..5)/ { print $2 }')
 }
 

@@ -2,6 +2,7 @@
 # so a repair needs no space for a copy, and `mv` brings them back. A rename also works on a disk that cannot read the files any more.
 # Uses lib/commands.sh (run_logged), lib/lib.sh (die, note), repair/diagnose-host.sh (used_directories).
 
+# The files go to DIRECTORY/kubeadm-ha-aside/TIME/, with one time for the whole step.
 ASIDE='kubeadm-ha-aside'
 printf -v ASIDE_TIME '%(%Y%m%dT%H%M%S)T' -1
 

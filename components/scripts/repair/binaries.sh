@@ -7,6 +7,7 @@
 # because its owner may have patched it.
 damaged_binaries() {
   local name file names=()
+  # The file CLUSTER_SERVICES lists this host's services, and so tells whether it is a load balancer.
   mapfile -t names < <(grep -sxE 'haproxy|nginx|keepalived' "$CLUSTER_SERVICES")
   [[ $ROLE != @(control-plane|worker) ]] || names+=(containerd containerd-shim-runc-v2 ctr runc kubelet kubeadm kubectl)
   for name in "${names[@]}"; do
@@ -29,6 +30,7 @@ binary_works() {
   said=$(timeout 5 "$1" "${question[@]}" 2>&1 </dev/null) && [[ -n $said && $(service_state "$1") != fails ]]
 }
 
+# examine_binaries: reports each damaged binary, and fails if there is one. report_cause always fails.
 examine_binaries() {
   local name file status=0
   while read -r name file; do
@@ -45,6 +47,7 @@ repair_binaries() (
   for file in $(damaged_binaries 2>>"$LOG" | cut -d ' ' -f 2 | sort -u); do
     package=$(package_of "$file")
     rm -rf "$directory"
+    # The subshell keeps the repositories of one package from being added again for the next.
     (
       if [[ -n $KUBERNETES_REPOSITORY ]]; then add_repositories "$package"; fi
       unpack_installed_version "$directory" "$package"

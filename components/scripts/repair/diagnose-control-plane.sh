@@ -36,15 +36,18 @@ examine_static_pods() {
   done
 }
 
-# static_pod_finding NAME ERROR: reports a static pod that does not work, with the last error of its container.
+# static_pod_finding NAME ERROR: reports a static pod that does not work, with the last error of its container. It reports the first cause
+# that applies: `|| report_cause … || return` ends the function once a cause is printed.
 static_pod_finding() {
   local manifest=$MANIFESTS/$1.yaml problem="is not ready" error=$2 second failed
   second=$(second_manifests | awk -F '\t' -v pod="kube-system/$1" '$1 == pod { print $2 }' | xargs -d '\n')
   [[ -z $second ]] || report_cause "$1" second-manifest "$1 does not work, and has a second manifest: $second" "$error" || return
   if [[ -z $(running_containers "$1") ]]; then
     problem="does not run"
+    # A container that has never started has no log, so the kubelet's last error about the pod is taken.
     [[ -n $error ]] || error=$(service_log kubelet | grep -aF -e "$1-$HOST_NAME" -e "$manifest" | own_error) || true
   elif [[ $1 == kube-apiserver ]]; then
+    # The API server lists each check that fails as `[-]NAME`. With a stacked etcd, examine_etcd has already reported a fault of etcd.
     failed=$(curl -sk -m 3 "https://$ADDRESS:6443/readyz?verbose" | sed -n 's/^\[-\]\([^ ]*\).*/\1/p' | xargs) || true
     problem+=${failed:+, because these checks fail: ${failed:0:200}}
     [[ $ETCD_TOPOLOGY == stacked || $failed != etcd* ]] || report_cause "$1" lacks-etcd "$1 does not reach etcd" "$error" || return
@@ -52,6 +55,7 @@ static_pod_finding() {
   if [[ ! -f $manifest ]]; then
     report_cause "$1" down "$1 has no manifest: $manifest is missing"
   elif [[ -f $UPDATED_TEXTS$manifest ]] && ! diff_from "$UPDATED_TEXTS$manifest" "$manifest" &>/dev/null; then
+    # UPDATED_TEXTS has copies of the files with which the last update has succeeded.
     report_cause "$1" down "$1 $problem, and $manifest has been changed" "$error"
   elif [[ $error =~ $DAMAGED_IMAGE ]]; then
     report_cause containerd damaged "the image of $1 is damaged" "$error"

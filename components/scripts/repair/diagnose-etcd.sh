@@ -19,6 +19,7 @@ examine_etcd() {
     return
   fi
   [[ $ROLE != etcd ]] || release_works "$LIBRARY" || report_cause etcd binary "the binary of etcd in $RELEASES is missing or corrupt" || return
+  # This member does not serve. The other members tell whether etcd has quorum without it.
   ETCD_HOSTS=$MEMBERS find_healthy_member "$ADDRESS" || has_quorum=no
   if [[ $ROLE == etcd ]]; then error=$(service_log etcd | own_error); else error=$(pod_log etcd | own_error); fi
   damage=$(member_damage "$error" "$has_quorum")
@@ -32,6 +33,7 @@ examine_etcd() {
   else
     static_pod_finding etcd "$error"
   fi
+  # A missing quorum is reported in addition to the member's own fault.
   [[ $has_quorum == yes ]] || report_cause etcd no-quorum "no etcd member that this host reaches has quorum"
   return 1
 }
@@ -53,6 +55,7 @@ member_damage() {
   elif [[ $2 == yes ]] && etcd_members &>/dev/null && [[ $(own_entry "$(member_ids "$ADDRESS")") != voter ]]; then
     echo "this host is no voting member of etcd"
   elif [[ $ROLE == control-plane && ! -f $COMPLETE_DATA ]]; then
+    # COMPLETE_DATA is a file that a stacked member gets beside its data when it has joined.
     echo "the etcd member has lost its data, and has started with new ones"
   fi
 }

@@ -6,13 +6,16 @@
 # This file lists the remedies that a repair has begun and not ended, one a line. It exists from the beginning of a repair to its end.
 REPAIR=$STATE/repair
 
+# examine_machine: reports another machine than the stack's, or a host on which something is at work, so that faults may be intended.
 examine_machine() {
   local owner
   owner=$(owner)
+  # `owner` is `CLUSTER NAME ROLE` from the host's marker. Without CLUSTER_ID, any cluster matches.
   [[ $owner == ${CLUSTER_ID:-*}" $HOST_NAME $ROLE" ]] ||
     report_cause host other-machine "this machine is not the one that the stack has prepared: $MARKER ${owner:+names }${owner:-is missing}" ||
     return
   [[ ! -e $REBOOTING ]] || report_cause host busy "its maintenance is about to reboot it" || return
+  # This timer exists while `kubeadm-ha drill` has caused a fault here on purpose.
   if systemctl is-active -q kubeadm-ha-end-drill.timer; then report_cause host busy "a drill is under way" || return; fi
   [[ ! -e $LOCK ]] || flock --nonblock --shared "$LOCK" true || report_cause host busy "a step is changing this host"
 }
@@ -24,6 +27,7 @@ used_directories() {
   printf '%s\n' "$STATE" /etc /run
 }
 
+# examine_disks: checks for each used directory that the entries of /etc/fstab at or above it are mounted, and then its file system.
 examine_disks() {
   local directory mount
   while read -r directory; do
@@ -57,6 +61,7 @@ examine_file_system() {
 # minutes, so a smaller difference stops nothing.
 examine_clock() {
   local difference direction=behind
+  # NOW is from the start of the step, which was SECONDS ago. `${difference#-}` is the difference without its sign.
   difference=$(($(date +%s) - SECONDS - NOW))
   ((${difference#-} > 300)) || return 0
   ((difference < 0)) || direction="ahead of"

@@ -8,6 +8,7 @@ DAMAGED_DATABASE='invalid database|checksum error|version mismatch|file size too
 # A kubelet or a container reports an image whose files are missing or empty with these words.
 DAMAGED_IMAGE='exec format error|blob not found|content digest sha256:[0-9a-f]+: not found|failed to stat parent|parent snapshot .* does not exist'
 
+# examine_containerd: reports damaged data if a running containerd or the log of a crashed one says so, and otherwise the service's state.
 examine_containerd() {
   local log error
   error=$(database_error)
@@ -65,7 +66,8 @@ kubelet_works() {
   curl -sk -o /dev/null -m 3 "https://$ADDRESS:${port:-10250}/healthz" || (($? == 35))
 }
 
-# lacks_kubelet_files: succeeds if only kubeadm can bring the kubelet's settings back, because the baseline has no copy.
+# lacks_kubelet_files: succeeds if only kubeadm can bring the kubelet's settings back: its configuration is missing, and the baseline
+# (UPDATED_TEXTS) has no copy; or its file of flags is missing or damaged.
 lacks_kubelet_files() {
   [[ ! -e $KUBELET_CONFIG_FILE && ! -f $UPDATED_TEXTS$KUBELET_CONFIG_FILE ]] || ! grep -qs '^KUBELET_KUBEADM_ARGS=' "$KUBEADM_FLAGS_FILE"
 }
@@ -88,6 +90,7 @@ certificate_problem() {
   local certificate key
   certificate=$(openssl x509 -pubkey -dates -noout -in "$2" 2>>"$LOG") || true
   key=$(openssl pkey -pubout -in "$3" 2>>"$LOG") || true
+  # The pair belongs together if both have the same public key. The pattern captures the two dates: 1 is the start, and 2 the expiry.
   if [[ -z $key || $certificate != *"$key"* || ! $certificate =~ notBefore=([^$'\n']*).notAfter=([^$'\n']*) ]]; then
     echo "the certificate or the key of $1 is missing or damaged"
   elif (($(epoch_seconds <<<"${BASH_REMATCH[2]}") < $(date +%s))); then
@@ -107,9 +110,10 @@ damaged_checkpoints() {
   done
 }
 
+# examine_node: reports if the kubelet's credential cannot read the Node, or if the Node is not Ready or under pressure.
 examine_node() {
   local answer ready pressure tries=0 status=0
-  # An API server that is starting rejects every credential.
+  # An API server that is starting rejects every credential, so a rejection is tried five times.
   until answer=$(own_node 2>&1); do
     if [[ ! $answer =~ Unauthorized|"must be logged in"|Forbidden ]] || ((++tries == 5)); then
       status=1
@@ -148,6 +152,7 @@ report_empty_dirs() {
   for pod in /var/lib/kubelet/pods/*-*; do
     [[ -n $(find "$pod"/volumes/kubernetes.io~empty-dir -mindepth 2 -maxdepth 2 -print -quit 2>>"$LOG") ]] || continue
     uid=${pod##*/}
+    # The pod's log directory is called NAMESPACE_NAME_UID, so this needs no API.
     name=$(compgen -G "/var/log/pods/*_$uid" | sed -E 's|.*/([^_]*)_([^_]*)_.*|\1/\2|') || true
     printf 'empty-dir\t%s\t%s\n' "$uid" "${name:-$uid}"
   done

@@ -12,7 +12,7 @@ report_cause() {
 }
 
 # service_state SERVICE: prints `runs`, `stopped` for a service that somebody has stopped, or `fails`. A service that systemd has started
-# again within the last seconds fails, because a crash loop is active for a part of the time.
+# again within the last 15 seconds fails, because a crash loop is active for a part of the time. systemd's timestamp is in microseconds.
 service_state() {
   local ActiveState Result NRestarts ActiveEnterTimestampMonotonic=0 name value uptime
   while IFS='=' read -r name value; do
@@ -36,6 +36,8 @@ service_state() {
 # service_log SERVICE: prints the journal of its last start, and of the start before that if the service has crashed then. Earlier errors
 # may belong to damage that has been repaired since.
 service_log() {
+  # `last` collects the lines since the last start, and `before` has those of the start before. A start begins at "Starting", or at a
+  # "Started" that no "Starting" has announced. systemd logs "Scheduled restart job" after a crash.
   journalctl --boot -u "$1" -n 5000 -o cat --no-pager 2>>"$LOG" | awk '
     /^(Starting|Started) / && !(/^Started / && is_starting) { before = has_crashed ? last : ""; last = ""; has_crashed = 0; is_starting = /^Starting / }
     /^Started / { is_starting = 0 }

@@ -11,9 +11,12 @@ guard_containerd() {
   local root
   root=$(containerd_root)
   refuse_mounts "$root"/io.containerd.*
+  # ONLY_CHECK is set in the call before the command's question, when a warning can still change the user's mind.
   [[ -z $ONLY_CHECK ]] || warn_of_space "$root"
+  # MEMBERS is empty on a host without an etcd member. A member that does not serve is no part of the quorum.
   [[ -n $MEMBERS ]] && serves "$ADDRESS" || return 0
   HEALTHY_MEMBER=$ADDRESS
+  # can_restart asks HEALTHY_MEMBER, and sets the counts for the message.
   can_restart "$(member_ids "$ADDRESS")" ||
     die "the repair restarts the etcd member of this host, and etcd would lose its quorum: it needs $NEEDED of $VOTERS members, and only $LEFT others work; no container was ended" \
       "first bring the other members back, as \`kubeadm-ha status\` says, then $RUN_AGAIN"
@@ -33,7 +36,8 @@ repair_containerd() {
   local root
   root=$(containerd_root)
   HEALTHY_MEMBER=$ADDRESS
-  # A lost voter on this host can only join again once containers start.
+  # release_member makes it safe to stop the etcd member. It must not refuse because of a lost voter (etcd/voters.sh): on this host, such
+  # a member can only join again once containers start.
   if [[ -n $MEMBERS ]] && serves "$ADDRESS"; then release_member can_restart despite-lost-voters; fi
   run_logged systemctl stop kubelet containerd
   end_all_containers

@@ -12,6 +12,7 @@
 guard_etcd() {
   local id
   refuse_mounts "$ETCD_DATA/member"
+  # find_healthy_member looks among ETCD_HOSTS for another member, and sets HEALTHY_MEMBER. majority_without sets the message's counts.
   ETCD_HOSTS=$MEMBERS
   find_healthy_member "$ADDRESS" || die "no other etcd member has quorum; no data were put aside" "$RUN_AGAIN, which then names the newest data"
   id=$(member_ids "$ADDRESS")
@@ -36,6 +37,7 @@ others_agree() {
     HASHES+=${HASHES:+$'\n'}"    $name has the hash ${hash:-(no answer)} at revision $revision"
     hashes+=("${hash:-none of $name}")
   done < <(etcd_members | pick etcd 'name peer' learner=false)
+  # A member without an answer has a text in place of its hash, so only a single number passes.
   [[ $(printf '%s\n' "${hashes[@]}" | sort -u) == +([0-9]) ]]
 }
 
@@ -52,8 +54,10 @@ repair_etcd() {
     [[ $was_corrupt == no ]] || run_logged etcdctl_at "$HEALTHY_MEMBER" alarm disarm
   fi
   [[ $ROLE == control-plane ]] || return 0
+  # The join needs etcd's manifest. If that is lost too, the copy from the last successful update is taken.
   [[ -s $STOPPED_MANIFESTS/etcd.yaml || -f $MANIFESTS/etcd.yaml ]] || run_logged cp "$UPDATED_TEXTS$MANIFESTS/etcd.yaml" "$STOPPED_MANIFESTS/"
   return_to_etcd
+  # This file marks the data as those of a member that has joined.
   : >"$COMPLETE_DATA"
 }
 

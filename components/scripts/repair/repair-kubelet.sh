@@ -10,6 +10,7 @@
 # Uses repair/diagnose-node.sh (credential_problem, damaged_checkpoints, lacks_kubelet_files, own_node).
 # Uses repair/findings.sh (own_error, service_log), repair/steps/repair.sh (restart_service).
 
+# repair_checkpoints: puts the kubelet's damaged state files aside, so that it starts without them.
 repair_checkpoints() {
   local files
   mapfile -t files < <(damaged_checkpoints "$(service_log kubelet | own_error)")
@@ -35,7 +36,7 @@ repair_credential() {
   [[ $has_files == yes ]] || put_aside /var/lib/kubelet "$KUBELET_CONFIG_FILE" "$KUBEADM_FLAGS_FILE"
   write_patches "$PATCHES"
   if [[ $ROLE == worker ]]; then request_credential; else issue_credential "$has_files"; fi
-  # kubeadm may have written other settings than this node's last update did.
+  # kubeadm may have written other settings than this node's last update did, of which UPDATED_TEXTS has a copy.
   [[ ! -f $UPDATED_TEXTS$KUBELET_CONFIG_FILE ]] || write_file "$KUBELET_CONFIG_FILE" 0600 <"$UPDATED_TEXTS$KUBELET_CONFIG_FILE" || true
   restart_service kubelet
 }
@@ -56,10 +57,12 @@ issue_credential() {
   write_if_changed "$file" 0600 "$(embedded certificate "$KUBELET_CONF" && embedded key "$KUBELET_CONF")"
   # The kubelet only rotates a certificate behind a link.
   run_logged ln -sfn "$file" "$KUBELET_CERTIFICATE"
+  # kubeadm has written a plain kubeconfig. These calls give it back the rotating certificate, this node's server, and all trusted CAs.
   use_rotated_certificate
   use_own_api_server
   return_to_chosen_server kubelet
   trust_in_kubeconfigs
+  # This marker says that the kubelet has yet to read new CAs, which it does at the restart that follows.
   end_work "$KUBELET_RESTART"
   [[ $1 == yes ]] || rejoin_control_plane "$KUBEADM_CONFIG"
 }
@@ -82,7 +85,7 @@ repair_registration() {
 }
 
 # repair_pod_network [TIME]: deletes the pod network's pods on this node; with a time, only the older pods. Their successors set the node up
-# again.
+# again. They are recognized as a DaemonSet's pods that mount /etc/cni or /opt/cni (`installs_cni`).
 repair_pod_network() {
   local namespace name
   while read -r namespace name; do
@@ -101,15 +104,17 @@ repair_certificates() {
     if [[ $name == pki/* ]]; then
       put_aside /etc/kubernetes "/etc/kubernetes/$name".{crt,key}
       name=${name#pki/}
+      # kubeadm calls the phase for etcd/server `etcd-server`.
       issue_again certs "${name/\//-}"
     else
       put_aside /etc/kubernetes "/etc/kubernetes/$name.conf"
+      # The components whose files RENEWING names are restarted at the end.
       echo "$name.conf" >>"$RENEWING"
       issue_again kubeconfig "$name"
       return_to_chosen_server "$name"
     fi
   done
-  # kubeadm leaves only the signing CA in a kubeconfig.
+  # SIGNER_CERTIFICATE exists during a rotation, while there are two CAs. kubeadm leaves only the signing CA in a kubeconfig.
   if [[ -f $SIGNER_CERTIFICATE ]]; then trust_in_kubeconfigs; fi
   restart_with_renewed_certificates
 }

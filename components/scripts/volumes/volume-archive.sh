@@ -13,6 +13,8 @@ pack_volume() {
 # unpack_volume DIRECTORY < ARCHIVE: unpacks in a chroot in which tar can only write to this directory, and cannot create devices. So no
 # name and no link in the archive leads to the host's files, whatever tar's version makes of it. The C library needs /proc to set modes.
 unpack_volume() {
+  # The chroot's root is a tmpfs in a private mount namespace, so the host's /run/kubeadm-ha stays as it is. It has only /usr, /proc and
+  # the volume. `9>&-` keeps the descriptor of the step's lock out of it.
   # shellcheck disable=SC2016 # The inner shell expands these variables.
   local jail='mount -t tmpfs jail /run/kubeadm-ha
     cd /run/kubeadm-ha
@@ -38,6 +40,7 @@ volume_digest() {
 # or of a name that it has changed, and on a full disk it would go on to the archive's end.
 strict_tar() {
   local messages said='' process
+  # The command keeps the step's standard input and output (through 4 and 3), and only its errors go to the descriptor `messages`.
   { exec {messages}< <(exec "${@:2}" 2>&1 <&4 >&3); } 3>&1 4<&0
   process=$!
   read -rn 400 -u "$messages" said || true

@@ -1,16 +1,21 @@
 # Predicts what the move of local volumes does to their pods, and on which nodes those pods can run, for the step volume-claims. It builds
 # on the jq files of turns/, where `$cluster` is the survey of all nodes and pods. `$users` are the pods that use the volumes.
 # After a move the pods can only run on the target, so this checks more of the scheduler's rules than a drain does. A trial pod would ask
-# the scheduler itself, but would need the application's labels, and so get its requests.
+# the scheduler itself, but would need the application's labels, and so would get the application's traffic.
+# The step calls judge_move, why_not_on and what_lacks. survey.jq describes a pod's fields. Among them, `ending` says that it is being
+# deleted, `wants` has its selectors, tolerations and volumes, and `neighbors` its rules about other pods.
 
 # Gives the pods that use one of these claims, each named as `namespace/name`.
 def pods_using($claims): [$cluster.onNode[][] | select(any("\(.namespace)/\(.claims[])"; IN($claims[])))];
 
-# Takes pods that are all down at the same time, and gives the names of the PodDisruptionBudgets that would refuse their eviction now.
+# Takes pods that are all down at the same time, and gives the names of the PodDisruptionBudgets that would refuse their eviction now. It
+# lists each budget once for each of its pods, and compares that number with the evictions that the budget allows.
 def refusing_budgets: [.[] | select(.ending | not) | . as $pod | budgets | select(. as $budget | $pod | is_subject_to($budget))]
   | group_by(.name) | map(select(length > .[0].allowed)[0].name);
 
-# Takes an application as `judge` describes it, and gives why it cannot be stopped for a move although a drain could go on, or null.
+# Takes an application as `judge` (judgement.jq) describes it, and gives why it cannot be stopped for a move although a drain could go on,
+# or null. A pod "belongs to its node" if it is a DaemonSet's or a static pod. The effect `ends` means that the pod would not come back, and
+# `holds` that the application has several replicas, and no Ready pod but these. `mayClear` says that waiting may help.
 def move_blocker($pods): ($pods | refusing_budgets) as $budgets
   | if $pods[0] | is_node_bound then {why: "its pod belongs to its node", fix: "remove the claim from that pod"}
     elif $pods[0].role == "task" then {why: "its pod would be ended before it has finished", fix: "wait until the pod has finished, or delete it"}
@@ -22,7 +27,9 @@ def move_blocker($pods): ($pods | refusing_budgets) as $budgets
       mayClear: any($cluster.ofApplication[.id][]; is_starting)}
     else null end;
 
-# Gives the effect of the move on each application of these pods, in the form that the step preview-turns prints.
+# Gives the effect of the move on each application of these pods, in the form that the step preview-turns prints. An application that
+# `judge` or move_blocker refuses `blocks` the move, or `waits` if that may clear. Of the others, one with an outage `pauses`, and the rest
+# `moves`.
 def judge_move($node; $users): judge({kind: "volumes", nodes: [$node], evicts: [$users[].uid]}) | map(.id as $id
   | if .effect == "blocks" then . else . + ((move_blocker($users | map(select(.application == $id))) | values | . + {effect: "blocks"}) // {}) end
   | {application, kind, why, fix, pods, budgets: [], effect: (if .effect == "blocks" then (if .mayClear then "waits" else .effect end)
@@ -34,7 +41,11 @@ def term_selects($owner; $pod): (.namespaces // [$owner.namespace]) as $namespac
   | (.namespaceSelector != null or ($pod.namespace | IN($namespaces[]))) and (.labelSelector | selects($pod.labels // {}));
 def shares_domain($pod; $node): $node.labels[.topologyKey] as $domain | $domain != null and $cluster.nodes[$pod.node].labels[.topologyKey] == $domain;
 
-# Takes a pod, and gives a sentence for each reason why it could not run on this node beside the pods that stay where they are.
+# Takes a pod, and gives a sentence for each reason why it could not run on this node beside the pods that stay where they are:
+# - `avoids`: an anti-affinity of this pod or of another pod forbids their sharing a domain.
+# - `joins`: an affinity selects some pods, and none of them is in the node's domain.
+# - `spreads`: with this pod, the node's domain would have more than maxSkew selected pods above the emptiest domain that suits the pod.
+# - `ports`: a pod on the node has the same host port.
 def neighbor_conflicts($node; $staying): . as $pod
   | ($staying[] as $other | select(any($pod.neighbors.avoids[]?; term_selects($pod; $other) and shares_domain($other; $node))
       or any($other.neighbors.avoids[]?; term_selects($other; $pod) and shares_domain($other; $node)))
@@ -49,12 +60,14 @@ def neighbor_conflicts($node; $staying): . as $pod
     | "a topology spread constraint keeps \($pod.name) away"),
   (.neighbors.ports[]? | select(IN($staying[] | select(.node == $node.name).neighbors.ports[]?)) | "another pod has the host port \(.)");
 
-# Takes pods, and gives the names of the resources of which this node has too little for them.
+# Takes pods, and gives the names of the resources of which this node has too little for them. The resources are the number of pods, and
+# all that these pods request. The factor 1.000001 allows for rounding errors in the sum.
 def scarce_resources($node; $staying): . as $pods | ("pods", ([.[] | .requests[], .initRequests[], (.podRequests | values) | keys[]] | unique[])) as $resource
   | select(([$pods[], ($staying[] | select(.node == $node.name)) | requested($resource)] | add) > ($node.allocatable[$resource] // 0 | amount) * 1.000001)
   | $resource;
 
-# Takes a node, and gives the first reason why it could not run these pods, or null.
+# Takes a node, and gives the first reason why it could not run these pods, or null. A string whose `\(…)` yields no value is no output
+# itself, so each sentence only appears if its reason applies.
 def why_not_on($users): . as $node | [$cluster.onNode[][] | select(.node and (.ending | not) and (.uid | IN($users[].uid) | not))] as $staying
   | first((select(.ready | not) | "it is not Ready"),
     (select(.cordoned and ($users == [] or any($users[]; tolerates_cordon | not))) | "it is cordoned"),

@@ -6,6 +6,7 @@
 # Uses endpoint/control-plane-servers.sh (move_control_plane), endpoint/servers.sh (move_node), lib/commands.sh (cannot_check).
 # Uses lib/files.sh (write_if_changed), lib/lib.sh (die), node/node.sh (kube, retry_api).
 : "${HOST_NAME:?}" "${ROLE:?}" "${ADDRESS:?}" "${ENDPOINT:?}" "${STAGE:?}"
+# The check takes no lock and writes no log, so that it leaves nothing on the host.
 [[ $STAGE != check ]] || export WITHOUT_LOCK=yes
 
 main() {
@@ -17,7 +18,7 @@ main() {
 }
 
 # check_endpoint: asks the endpoint for this node. The certificates may still lack the endpoint, but all have the name `kubernetes`. A dry
-# run installs nothing, so a worker may have no kubectl yet.
+# run of the command installs nothing, so a worker may have no kubectl yet.
 check_endpoint() {
   if command -v kubectl >/dev/null; then
     try_endpoint ask_endpoint_with_kubectl --tls-server-name kubernetes
@@ -77,5 +78,6 @@ add_endpoint_to_certificate() {
 switch_to_endpoint() {
   try_endpoint ask_endpoint_with_kubectl
   install -d -m 0700 "$STATE"
+  # move_node changes the node's kubeconfigs, and gets the function for the part that only a control plane node has.
   move_node move_control_plane
 }

@@ -8,7 +8,9 @@
 
 main() {
   local pods
+  # STAGED is missing if the node needs no conversion, or has finished it.
   [[ -d $STAGED ]] || return 0
+  # BEGUN records the pods that are ready before the first change. A repeated run keeps that list.
   if [[ ! -f $BEGUN ]]; then
     pods=$(pods_here) || cannot_check "which pods run on this node" "see that the API answers"
     write_if_changed "$BEGUN" 0600 "$HOST_NAME"$'\n'"$(awk '$2 == "True"' <<<"$pods")"
@@ -49,6 +51,7 @@ copy_keys() {
   local usual=/etc/kubernetes/pki folder
   [[ -d $STAGED/keys ]] || return 0
   folder=$(readlink -f "$STAGED/keys")
+  # An interrupted run may have copied the keys already.
   [[ $folder != "$usual" ]] || return 0
   [[ ! -L $usual ]] || rm "$usual"
   run_logged cp -aT --no-preserve=ownership "$folder" "$usual"
@@ -73,6 +76,7 @@ install_tree() {
 # remove_only_in TREE OTHER-TREE: deletes the host's files that only the first tree has, unless a package now owns the path.
 remove_only_in() {
   comm -23 <(files_of_tree "$1") <(files_of_tree "$2") | without_packaged | xargs -rd '\n' rm -f
+  # bash forgets where it has found the programs that were just deleted.
   hash -r
 }
 
@@ -96,7 +100,7 @@ has_no_tasks() {
   [[ -z $(ctr -n k8s.io tasks ls -q) ]]
 }
 
-# start_services: succeeds when the node works as before, or fails with a FAULT.
+# start_services: succeeds when the node works as before, or fails with the reason in FAULT. `fault` sets that variable, and always fails.
 start_services() {
   local awaited='the API does not list them'
   run_logged systemctl daemon-reload
@@ -112,6 +116,7 @@ start_services() {
 pods_are_back() {
   local now
   now=$(pods_here) || return 1
+  # awk reads the recorded pods first. It prints each of them that still exists, and is not ready or has an unchanged line.
   awaited=$(awk 'NR == FNR { before[$1] = $0; next } $1 in before && ($2 != "True" || $0 == before[$1]) { print $1 }' "$BEGUN" - <<<"$now" | xargs)
   [[ -z $awaited ]]
 }
@@ -129,6 +134,7 @@ set_node_back() {
   exit 1
 }
 
+# end_conversion: deletes STAGED. It is renamed first, so that an interruption cannot leave half of it for the next run.
 end_conversion() {
   flush_to_disk
   mv -T "$STAGED" "$STAGED.ended.$$"

@@ -20,6 +20,7 @@ main() {
     run_or_die "kube-proxy has not restarted on all nodes" "see \`kubectl -n kube-system get pods -l k8s-app=kube-proxy\`, then $RUN_AGAIN" \
       kube -n kube-system rollout status daemonset/kube-proxy --timeout=30m
   [[ $MOVES_CALICO == no ]] || move_calico
+  # sed drops the old controlPlaneEndpoint, if there is one, and inserts the new one before the line `kind:`.
   edit_config_map kubeadm-config ClusterConfiguration sed -e '/^controlPlaneEndpoint:/d' -e "/^kind:/i controlPlaneEndpoint: $ENDPOINT"
 }
 
@@ -29,6 +30,7 @@ move_calico() {
   local map=kubernetes-services-endpoint users user
   run_logged kube -n kube-system patch configmap "$map" --type merge \
     -p "{\"data\": {\"KUBERNETES_SERVICE_HOST\": \"${ENDPOINT%:*}\", \"KUBERNETES_SERVICE_PORT\": \"${ENDPOINT##*:}\"}}"
+  # `users` gets each DaemonSet and Deployment that takes environment variables from the ConfigMap.
   users=$(kube -n kube-system get daemonsets,deployments -o json | jq -r --arg map "$map" '.items[]
     | select(any(.spec.template.spec | .. | objects | .configMapRef, .configMapKeyRef; .name == $map)) | "\(.kind)/\(.metadata.name)"')
   for user in $users; do

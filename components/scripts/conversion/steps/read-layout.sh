@@ -5,12 +5,15 @@
 # Uses lib/versions.sh (older).
 # Uses os/debian.sh (distributions_containerd, is_installed, is_supported_system, newest_offered, package_of, supported_systems).
 : "${HOST_NAME:?}" "${KEYS_FOLDER?}"
+# The step takes no lock and writes no log, so that it leaves nothing on the host.
 export WITHOUT_LOCK=yes
 
 main() {
   local name
+  # `owner` prints nothing for a host without our marker, and begins with `released-` for a host that a stack has given up.
   [[ $(owner) =~ ^(released-|$) ]] ||
     die "a stack of kubeadm-ha manages this host" "change the cluster with its stack file; for another endpoint, see kubeadm-ha/docs/operate/endpoint.md"
+  # An interrupted conversion has left the file BEGUN, whose first line is the Node's name. It is continued as it was staged.
   if [[ -f $BEGUN ]]; then
     echo "begun $(head -n 1 "$BEGUN")"
     return
@@ -58,6 +61,7 @@ check_host() {
   command -v ctr >/dev/null || obstacle "ctr is not in root's PATH" "link the ctr of containerd's archive into /usr/local/bin, then $RUN_AGAIN"
   for file in $(programs_named containerd) $(programs_named kubelet kubeadm kubectl); do
     name=$(package_of "$file")
+    # A program may be loose, or come from the package of its own name, or from containerd.io. Another package would conflict with ours.
     [[ -z $name || ${name%.io} == "${file##*/}" ]] ||
       obstacle "$file comes from the package $name" "replace that package by the package ${file##*/}, then $RUN_AGAIN"
   done
@@ -65,6 +69,7 @@ check_host() {
 
 check_containerd_arguments() {
   local names
+  # sed keeps the names of all arguments, except for one that names the usual configuration file.
   names=$(arguments_of containerd | sed -E "\#^(-c|--config)=$CONTAINERD_TOML\$#d; s/=.*//" | paste -sd ' ')
   [[ -z $names ]] || obstacle "containerd runs with arguments that the package's unit lacks: $names" \
     "move these settings into $CONTAINERD_TOML, remove the arguments from the unit, and restart containerd; then $RUN_AGAIN"

@@ -10,6 +10,7 @@
 
 main() {
   local parts
+  # Once convert-node has begun to change the node, former/ has the only copies of its previous files.
   [[ ! -f $BEGUN ]] || return 0
   install -d -m 0700 "$STATE"
   use_proxy
@@ -25,6 +26,7 @@ main() {
 
 # install_missing_programs: installs the tools that the node lacks, such as jq. They stay after a rollback, which needs them too.
 install_missing_programs() {
+  # add_repositories appends to REPOSITORIES, the extra sources for apt. They are only needed here if the host has no mirror of its own.
   local missing REPOSITORIES=''
   mapfile -t missing < <(missing_programs)
   ((${#missing[@]} > 0)) || return 0
@@ -62,6 +64,8 @@ stage_service() {
   mapfile -t units < <(loose_units "$1")
   stage_removal "${programs[@]}" "${units[@]}"
   ((${#units[@]} > 0)) || return 0
+  # The two seds drop comments and join continued lines. awk then drops the section [Install], the command, the conditions, and the lines
+  # that give the kubelet its arguments.
   settings=$(sed -E '/^\s*[#;]/d' "${units[@]}" | sed -z 's/\\\n/ /g' | awk '
     /^\[/ { section = $1 }
     NF && section != "[Install]" && !/^[ \t]*(ExecStart|(Condition|Assert)[A-Za-z]+)[ \t]*=|^Environment="?KUBELET_|\/kubernetes\/kubelet\.env/')
@@ -74,13 +78,15 @@ stage_containerd() {
   [[ $CONTAINERD_PACKAGE == containerd ]] || is_mirrored "$CONTAINERD_PACKAGE" || add_repositories "$CONTAINERD_PACKAGE"
   download_packages "$STAGED/packages" "$CONTAINERD_PACKAGE"
   present=$(running_containerd_version)
+  # Only one of the two prints a version, because an installed package is not downloaded.
   offered=$(installed_version "$CONTAINERD_PACKAGE")$(downloaded_version "$STAGED/packages" "$CONTAINERD_PACKAGE")
   if older "$offered" "${present%.*}"; then
     die "$(containerd_too_old "$CONTAINERD_PACKAGE" "$offered" "$present")" \
       "use a newer package, such as Docker's with --containerd-package containerd.io; no node was drained"
   fi
   stage_service containerd containerd-shim{,-runc-v1,-runc-v2} ctr runc
-  # Without this file, the package would bring its own, which turns CRI off or looks for the CNI plugins elsewhere.
+  # Without this file, the package would bring its own, which turns CRI off or looks for the CNI plugins elsewhere. sed empties a
+  # BinaryName with a path of runc, so that containerd finds the package's runc.
   [[ ! -f $CONTAINERD_TOML ]] || settings=$(sed -E "s#^(\s*BinaryName\s*=\s*)[\"']/[^\"']*/runc[\"']#\1\"\"#" "$CONTAINERD_TOML")
   stage_file "$CONTAINERD_TOML" "$settings"
 }
@@ -93,6 +99,8 @@ stage_kubernetes() {
   if has_renewal_timer; then touch "$HAD_RENEWAL_TIMER"; fi
   # kubespray keeps the kubelet's arguments in this file.
   stage_removal /etc/kubernetes/kubelet.env
+  # `own` has the arguments in /etc/default/kubelet, one a line. The package's unit passes those itself, and also --config and the
+  # kubeconfigs. All other arguments of the running kubelet go into kubeadm's file.
   own=$(grep -sv '^\s*#' "$KUBELET_ARGUMENTS_FILE" | sed -E "s/^\w+=//; s/[\"' ]/\n/g") || true
   while read -r argument; do
     [[ $argument =~ ^--(config|(bootstrap-)?kubeconfig)= ]] || grep -qxF -- "$argument" <<<"$own" || arguments+=("$argument")
@@ -100,7 +108,8 @@ stage_kubernetes() {
   stage_file /var/lib/kubelet/kubeadm-flags.env "KUBELET_KUBEADM_ARGS=\"${arguments[*]}\""
   settings=$(<"$(kubelet_argument config)")
   stage_file /var/lib/kubelet/config.yaml "$settings"
-  # The packages stay if the node is rolled back, and their drop-in would then replace the old unit's command.
+  # The packages stay if the node is rolled back, and their drop-in would then replace the old unit's command. So a rollback installs a
+  # drop-in of the same name without settings, which hides it.
   [[ $(property kubelet DropInPaths) == */10-kubeadm.conf* ]] ||
     write_if_changed "$STAGED/former/etc/systemd/system/kubelet.service.d/10-kubeadm.conf" 0644 "# Hides the drop-in of the package kubeadm."
 }

@@ -1,6 +1,6 @@
 # shellcheck disable=SC2154 # find_etcd_service sets ETCD_PROCESS
 # Asks the user's etcd for its members, with the user's etcdctl, for `kubeadm-ha adopt` (cli/commands/adopt/etcd/members.ts). Prints nothing
-# on a host without etcdctl.
+# on a host without etcdctl. `part NAME COMMAND...` prints each answer under its name.
 # Uses inspection/etcd-service.sh (find_etcd_service), inspection/sections.sh (part).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${CA_FILE:?}" "${CERTIFICATE_FILE:?}" "${KEY_FILE:?}"
 
@@ -16,6 +16,7 @@ main() {
   part alarms ask "$ADDRESS" alarm list
   while read -r peer; do
     part "status/$peer" ask "$peer" endpoint status -w fields
+    # The fourth column of `member list` is the peer URL, whose address is asked for its status.
   done < <(sed -nE 's|^([^,]*, ){3}https://([0-9.]+):2380, .*|\2|p' <<<"$members")
 }
 

@@ -11,6 +11,7 @@ main() {
     printf '%s: its API server does not answer: %s\n' "$HOST_NAME" "${said##*$'\n'}" >&2
     return 1
   fi
+  # `section NAME COMMAND...` prints the output of these lines of shell as one file of the archive.
   section version.json "$get --raw /version"
   section nodes.txt "$get nodes -o wide --show-labels"
   section nodes.json "$get nodes -o json | jq '[.items[] | {name: .metadata.name, spec, status: (.status | del(.images))}]'"
@@ -19,6 +20,7 @@ main() {
   section events.txt "$get events -A -o wide --sort-by=.lastTimestamp"
   section objects.txt "$get daemonsets,deployments,poddisruptionbudgets,services -A" "$get leases -n kube-system" \
     "$get certificatesigningrequests,apiservices,validatingwebhookconfigurations,mutatingwebhookconfigurations"
+  # jq prints each key of each ConfigMap under a heading `# NAME: KEY`.
   section settings.txt "$get configmaps -n kube-system kubeadm-ha kubeadm-config kubelet-config kube-proxy coredns cilium-config --ignore-not-found -o json |
     jq -r '(.items // [.])[] | .metadata.name as \$name | .data | to_entries[] | \"# \\(\$name): \\(.key)\\n\\(.value)\\n\"'"
 }

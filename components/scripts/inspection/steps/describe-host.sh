@@ -1,6 +1,7 @@
 # Prints what `kubeadm-ha support` collects of a host. Only what is named here is read: no key, kubeconfig or secret file, and neither
 # the arguments nor the environment of processes. PARTS are load-balancer, node, control-plane and etcd, separated by spaces.
-# LOGS has a line for each log: `name journal OPTION...` or `name files PATTERN...`.
+# LOGS has a line for each log: `name journal OPTION...` or `name files PATTERN...`, of which the LAST_LINES are read.
+# `section NAME COMMAND...` runs each line of shell in a new bash, and prints the output as one file of the archive.
 # Uses inspection/sections.sh (section).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${PARTS:?}" "${LOGS:?}" "${LAST_LINES:?}"
 
@@ -30,6 +31,7 @@ describe_machine() {
 
 describe_logs() {
   local name kind what file journal="journalctl --no-pager --no-hostname --output=short-iso --lines=$LAST_LINES"
+  # The new bash needs log_lines (log-files.sh), which expands each pattern itself. So `set -f` keeps the loop from expanding them.
   export -f log_lines
   while read -r name kind what; do
     case $kind in

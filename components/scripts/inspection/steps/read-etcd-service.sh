@@ -6,6 +6,7 @@
 
 main() {
   find_etcd_service || return 0
+  # `part NAME COMMAND...` prints each output under its name.
   part unit echo "$ETCD_PROCESS_UNIT"
   part definition systemctl cat "$ETCD_PROCESS_UNIT"
   part arguments tr '\0' '\n' <"$ETCD_PROCESS/cmdline"
@@ -38,6 +39,7 @@ list_hindrances() {
   elif [[ ! $data -ef $target && -e $target/member ]]; then
     echo "has its data in $data, and other ones in $target"
   else
+    # The takeover renames the data to the target, which only works within one file system.
     [[ -e $target ]] || target=/var/lib
     if ! mount=$(findmnt -no TARGET -T "$data/member"); then
       echo "has its data in $data, whose file system findmnt cannot name"

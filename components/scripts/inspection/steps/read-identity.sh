@@ -19,6 +19,7 @@ main() {
     optional nodes "kubectl --server=https://$ADDRESS:6443 --request-timeout=10s \
       get --raw /api/v1/namespaces/kube-system/configmaps/kubeadm-ha | jq -r .data.members"
   fi
+  # Only the first format of kubeadm-ha had `run` at this path. It called etcd's client certificate `health`.
   if [[ -f /usr/local/lib/kubeadm-ha/run ]]; then
     describe_first_format
     client=health

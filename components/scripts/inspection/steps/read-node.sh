@@ -6,15 +6,18 @@
 : "${HOST_NAME:?}"
 
 main() {
+  # `part NAME COMMAND...` prints each output under its name.
   part facts facts
   part kubelet-command command_of kubelet
   part containerd-command command_of containerd
+  # containerd's effective settings are printed three times: with the host's file, with no settings, and with only the drop-ins.
   part containerd-now containerd_dump /etc/containerd/config.toml
   part containerd-defaults containerd_dump /dev/stdin <<<'version = 2'
   part containerd-drop-ins containerd_dump /dev/stdin <<<"version = $(config_version)
 imports = [\"$DROP_INS/*.toml\"]"
   part runtime-spec ctr oci spec </dev/null
   part images timeout 30 ctr -n k8s.io images ls -q </dev/null
+  # A host without the official repository of Kubernetes has a mirror, whose address and key are needed.
   if ! package_sources | grep -q 'pkgs\.k8s\.io'; then
     part apt-origins package_origins kubeadm
     part apt-keys package_keys
@@ -46,7 +49,7 @@ facts() {
   [[ ! -e $file || $file -ef /etc/resolv.conf ]] || echo "resolver systemd"
   if grep -qiE '^(export +)?https?_proxy=.' /etc/environment; then echo "proxy host"; fi
   if grep -qziE '^https?_proxy=.' "/proc/$(property containerd MainPID)/environ"; then echo "proxy containerd"; fi
-  # The file may say systemd although nobody has restarted containerd since.
+  # The cgroup driver is read from the running containers, because config.toml may say systemd although nobody has restarted containerd.
   for file in /run/containerd/io.containerd.runtime.v2.task/k8s.io/*/options.json; do
     [[ -f $file ]] || continue
     if grep -q '"systemd_cgroup": *true' "$file"; then echo "driver systemd"; else echo "driver cgroupfs"; fi

@@ -5,6 +5,7 @@
 main() {
   local said group=kubeadm:cluster-admins
   local fix="make \`kubectl --kubeconfig /etc/kubernetes/admin.conf get nodes\` work there; \`kubeadm certs renew admin.conf\` renews that file"
+  # The redirections put only the errors into `said`, and let the object through to standard output.
   {
     said=$(kubectl --kubeconfig /etc/kubernetes/admin.conf --request-timeout=60s get --raw "$API_PATH" 2>&1 >&3 </dev/null) && return 0
   } 3>&1

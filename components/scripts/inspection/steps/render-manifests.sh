@@ -8,6 +8,7 @@ main() {
   FOLDER=$(mktemp -d /run/kubeadm-ha-render.XXXXXX) || return
   trap 'rm -rf "$FOLDER"' EXIT
   cd "$FOLDER" && mkdir patches rendered && printf '%s' "$KUBEADM_CONFIG" >kubeadm.yaml || return
+  # Each line of PATCHES has the name of a patch's file, and its text in JSON.
   while read -r name patch; do
     [[ -z $name ]] || printf '%s\n' "$patch" >"patches/$name" || return
   done <<<"$PATCHES"

@@ -46,8 +46,10 @@ follow_logs() {
       tail -n "$from" -F -- "$file" </dev/null 2>/dev/null > >(sed -uE "$WITHOUT_STREAM") &
       readers+=($!)
     done
+    # The files that were there at first are followed from their end. A file that appears later is printed from its first line.
     from=+1
     read -r -t 1 _
+    # An exit code above 128 means that the second has passed, and so that standard input is still open. All readers must still run, too.
     (($? > 128 && $(jobs -rp | wc -l) == ${#readers[@]})) || break
   done
   kill "${readers[@]}" 2>/dev/null || true

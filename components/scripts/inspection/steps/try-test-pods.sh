@@ -6,6 +6,7 @@
 
 main() {
   local size pod said refusal
+  # The smoke tests try several ways of giving a pod resources (PROBE_SIZES), because a policy may refuse some. One that passes is enough.
   for size in $PROBE_SIZES; do
     pod=$(probe_pod "$IMAGE" "$size")
     said=$(create_in_dry_run /api/v1 pods \

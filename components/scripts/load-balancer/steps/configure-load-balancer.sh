@@ -5,6 +5,9 @@
 # Uses lib/files.sh (contains, is_ours, keep_original, return_original, set_access, write_if_changed), lib/lib.sh (die, note, owner).
 # Uses lib/ports.sh (tcp_open), lib/reload.sh (need_reload, reload_if_needed, write_cluster_ca, write_unit), lib/wait.sh (wait_until).
 # Uses load-balancer/backends.sh (any_ready, backends_in, ready), load-balancer/virtual-ip.sh (link_address, start_keepalived, vrrp_peers).
+# BALANCER_CONFIG and KEEPALIVED_CONFIG are the texts of the configurations. BALANCER_CHECK is the program with which keepalived checks this
+# load balancer. GUARD_PROGRAM and NODE_GUARD_PROGRAM are the guards for API servers and for nodes, if wanted. VRRP_HOSTS and
+# TAKEOVER_SECONDS are for virtual-ip.sh. components/steps/ describes each parameter.
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${KIND:?}" "${PORT:?}" "${CA_CERTIFICATE:?}" "${BALANCER_CONFIG:?}" "${DROPPED_KEYS:=}"
 : "${BALANCER_CHECK:?}" "${VIRTUAL_IP?}" "${VRRP_HOSTS?}" "${TAKEOVER_SECONDS?}" "${KEEPALIVED_CONFIG?}" "${FORWARDED_PORTS:=}"
 : "${GUARD_PROGRAM:=}" "${NODE_GUARD_PROGRAM:=}"
@@ -21,6 +24,7 @@ main() {
   MOVES=no
   if is_ours "$KEEPALIVED" && ! { has_virtual_ip && tcp_open 127.0.0.1 "$PORT"; }; then MOVES=yes; fi
   if [[ -f $STATE/joined ]]; then refuse_other_load_balancer; fi
+  # On a control plane node, this file tells a later run that the load balancer is ours, and may be removed.
   [[ $(owner) != *" control-plane" ]] || write_if_changed "$OWN_LOAD_BALANCER" 0600 "$KIND"
   [[ -z $FORWARDED_PORTS ]] || refuse_taken_ports
   configure_balancer
@@ -60,7 +64,9 @@ refuse_taken_ports() {
 
 configure_balancer() {
   local config=${CONFIGS[$KIND]}
+  # This ends a run that uses an outdated Pulumi state, which would bring back a CA that has been replaced.
   refuse_dropped_keys "$DROPPED_KEYS" "$CA_CERTIFICATE"
+  # need_reload leaves a reminder before the file changes, so that the reload also happens after an interruption.
   contains "$config" "$BALANCER_CONFIG" || need_reload "$KIND"
   write_cluster_ca "$CA_CERTIFICATE"
   if [[ $BALANCER_CONFIG == *"${TRUSTED_CA##*/}"* ]]; then trust_ca; fi
@@ -104,6 +110,7 @@ keep_last_backend() {
 # of two CAs during a rotation. Trusting the root instead would make HAProxy accept every server of the company.
 trust_ca() {
   local trusted
+  # awk starts one openssl for each certificate in the file.
   trusted=$(awk -v mark='openssl x509 -addtrust serverAuth' '{ print | mark } /^-----END/ { close(mark) }' "$PKI/ca.crt")
   contains "$TRUSTED_CA" "$trusted" || need_reload haproxy
   write_if_changed "$TRUSTED_CA" 0644 "$trusted"
@@ -192,6 +199,7 @@ configure_virtual_ip() {
     load keepalived
   else
     rm -f "$RELOAD_NEEDED-keepalived"
+    # A keepalived that takes the virtual IP from its holder is stopped again. verify-load-balancer starts it when all hosts know this one.
     start_keepalived || note "the one with the virtual IP does not know this load balancer yet"
   fi
   # While the address or the port changes, it may not answer yet. The later steps test the virtual IP in any case.
@@ -202,7 +210,8 @@ configure_virtual_ip() {
 }
 
 # restrict_vrrp: makes nftables drop VRRP packets that are not from a peer. keepalived ignores them, but a flood of them keeps it from
-# advertising. The rules have a separate table, which leaves the host's firewall alone.
+# advertising. The rules have a separate table, which leaves the host's firewall alone. VRRP is IP protocol 112, and a packet with a TTL
+# below 255 has come through a router. The table is declared before it is deleted, because deleting a missing table fails.
 restrict_vrrp() {
   local others
   others=$(vrrp_peers | paste -sd,)

@@ -1,5 +1,6 @@
 # The smoke test of a load balancer, at the end of a run or a maintenance: it reaches every API server whose host is up, and the virtual IP
-# leads to an API server. SERVERS has a line `NAME ADDRESS` for each API server.
+# leads to an API server. SERVERS has a line `NAME ADDRESS` for each API server. BACKEND is their section in HAProxy's statistics.
+# VRRP_HOSTS and TAKEOVER_SECONDS are for virtual-ip.sh. A host counts as down if it is silent: not even a refusal comes back.
 # Uses host/first-format.sh (remove_former_check), lib/commands.sh (cannot_check), lib/lib.sh (die, warn), lib/ports.sh (is_silent).
 # Uses lib/wait.sh (wait_until), load-balancer/backends.sh (ready, server_states).
 # Uses load-balancer/virtual-ip.sh (claims_virtual_ip, link_address, start_keepalived, vrrp_peers).
@@ -21,6 +22,7 @@ $(each_ready | sed 's/^/    /')" "check the routes and firewalls between them, a
   wait_until 30 "an answer through $KIND" ready 127.0.0.1 "$PORT" ||
     die "no API server answers through $KIND: $(ready 127.0.0.1 "$PORT" 2>&1)" "journalctl -u $KIND"
   [[ -z $VIRTUAL_IP ]] || verify_virtual_ip
+  # keepalived works with its new configuration, so the health check of kubeadm-ha's first format can go, if this host still has it.
   remove_former_check
   warn_of_silent
 }
@@ -51,8 +53,9 @@ holds_alone() {
   # shellcheck disable=SC2034 # for virtual-ip.sh
   read -r _ INTERFACE _ <<<"$own"
   for peer in $(vrrp_peers); do
+    # `link` is the peer's MAC address, at which it is then asked by ARP for the virtual IP.
     link=$(link_address "$peer") || return 1
-    # A peer that is down has no address at all.
+    # A peer that is down has no MAC address.
     [[ -n $link ]] || continue
     claims=$(claims_virtual_ip "$link") || return 1
     [[ $claims == yes ]] || continue

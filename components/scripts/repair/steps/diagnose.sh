@@ -1,8 +1,10 @@
 # Finds out why a part of this host does not work, for `kubeadm-ha status` and `kubeadm-ha repair`, and changes nothing. It examines the
-# parts from the bottom up, and prints a finding (findings.sh) for the deepest one that fails. It prints nothing for a healthy host.
-# With WAIT_SECONDS it first gives the parts that long to start.
+# parts from the bottom up, and prints a line `PART CODE TEXT ERROR`, with tabs, for the deepest one that fails (findings.sh). A function
+# examine_* prints such a line and fails, or succeeds silently, so `a && b` stops at the first fault. A healthy host has no such line.
 # A finding mainly shows the part's own error, and a check only recognizes a cause if its remedy differs. Logs only prove damage if the part
 # has crashed, because a slow etcd also logs words such as `data_corruption`.
+# With WAIT_SECONDS the parts first get that long to start. MEMBERS lists the hosts with an etcd member, and is empty if this host has none.
+# NOW is the caller's time, for examine_clock. CLUSTER_ID is for examine_machine.
 # Uses lib/wait.sh (wait_until), repair/binaries.sh (examine_binaries).
 # Uses repair/diagnose-control-plane.sh (examine_certificates, examine_static_pods).
 # Uses repair/diagnose-etcd.sh (examine_etcd, examine_member_certificates).
@@ -10,18 +12,23 @@
 # Uses repair/diagnose-node.sh (examine_containerd, examine_kubelet, examine_node, report_empty_dirs), repair/findings.sh (report_cause).
 : "${HOST_NAME:?}" "${ROLE:?}" "${ADDRESS:?}" "${MEMBERS?}" "${NOW:?}" "${CLUSTER_ID:=}" "${WAIT_SECONDS:=}"
 
+# The step does not take the host's lock, and each request to etcd gets 3 s. A control plane node with a member has a stacked etcd.
 export WITHOUT_LOCK=yes ETCDCTL_SECONDS=3 ETCD_TOPOLOGY=${MEMBERS:+stacked}
 
 main() {
   local found
   wait_until "${WAIT_SECONDS:-0}" "the host's parts" has_settled || true
   [[ -z $found ]] || printf '%s\n' "$found"
+  # The file REPAIR names the remedies of a repair that was interrupted.
   [[ ! -f $REPAIR ]] || printf 'unfinished\t%s\n' "$(xargs <"$REPAIR")"
+  # A repair may cost pods their emptyDir volumes, so these are listed for the user.
   if [[ -n $found && $ROLE == @(control-plane|worker) ]]; then report_empty_dirs; fi
 }
 
-# has_settled: sets the caller's `found` to a new diagnosis, and fails if waiting may still change it. A missing quorum is final after
-# 45 s, because a healthy etcd elects a leader in seconds.
+# has_settled: sets the caller's `found` to a new diagnosis, and succeeds if that is final. There are three cases:
+# - Nothing is found, or the CODE is one that waiting does not change.
+# - The first finding is a missing quorum, and the step has run for 45 s. A healthy etcd elects a leader in seconds.
+# - Otherwise it fails, after a pause of two seconds if the caller waits.
 has_settled() {
   found=$(diagnose) || true
   [[ -z $found || $found == *$'\t'@(stopped|damaged|binary|credential|certificate|second-manifest|disk-*|clock|pressure|maintenance|expired)$'\t'* ]] ||
@@ -31,16 +38,18 @@ has_settled() {
 diagnose() {
   local found
   examine_disks && examine_machine && examine_binaries || return
+  # The load balancer and the services do not depend on each other, so each may have a finding.
   found=$(
     examine_load_balancer
     examine_services
   )
-  # A maintenance stops services on purpose. But the host may also have come back damaged from its reboot.
+  # A maintenance stops services on purpose, so stopped services do not count then. But the host may also have come back damaged from its
+  # reboot. If it has not, the unfinished maintenance is the finding.
   if [[ -e $IN_MAINTENANCE ]]; then
     found=$(grep -v $'\tstopped\t' <<<"$found") || true
     [[ -n $found ]] || report_cause host maintenance "its maintenance has not ended" || return
   fi
-  # A wrong clock only counts as a cause if something fails, because the caller's clock may be the wrong one.
+  # A wrong clock only counts if something fails, because the caller's clock may be the wrong one. It then replaces the other findings.
   [[ -z $found ]] || { examine_clock && printf '%s\n' "$found"; }
 }
 

@@ -1,16 +1,20 @@
 # Applies the remedies of `kubeadm-ha repair` that no step of a run has, in the order of REMEDIES. It prints a line `aside DIRECTORY` for
 # the files that it has put aside.
 # - `restart:NAME` restarts a service or a static pod unless it works.
+# - `end` ends the repair.
 # - Each other remedy NAME has a function repair_NAME, and may have a safety check guard_NAME. With ONLY_CHECK, only those checks run.
 # Each remedy checks its conditions again on the host, because the user may have waited long at the command's question.
 # Uses control-plane/static-pods.sh (end_containers, without_kubelet, works), etcd/etcdctl.sh (serves).
 # Uses host/host-readings.sh (keepalived_in_fault), lib/commands.sh (attempt, unmask), lib/files.sh (write_file, write_if_changed).
 # Uses lib/flush.sh (end_work, mark_done), lib/lib.sh (note), node/node-baseline.sh (undo_kubelet_edits), repair/aside.sh (report_aside).
 # Uses repair/diagnose-host.sh (load_balancer_works), repair/diagnose-node.sh (containerd_works).
+# MEMBERS lists the hosts with an etcd member, and is empty if this host has none. The second line of parameters is for a node that joins
+# again (repair-kubelet.sh), and the third for downloading a damaged binary's package (binaries.sh).
 : "${HOST_NAME:?}" "${ROLE:?}" "${ADDRESS:?}" "${MEMBERS?}" "${REMEDIES?}" "${ONLY_CHECK:=}"
 : "${JOIN_KUBECONFIG:=}" "${JOIN_CONFIG:=}" "${PATCHES:=}" "${KUBEADM_CONFIG:=}"
 : "${APT_SOURCE:=}" "${KUBERNETES_REPOSITORY:=}" "${KUBELET_REPOSITORY:=}" "${PROXY_EXCEPTIONS:=}"
 
+# The checks alone do not take the host's lock. A control plane node with a member has a stacked etcd. RUN_AGAIN ends the errors' advice.
 export WITHOUT_LOCK=$ONLY_CHECK ETCD_TOPOLOGY=${MEMBERS:+stacked} RUN_AGAIN="run \`kubeadm-ha repair $HOST_NAME\` again"
 
 main() {
@@ -52,7 +56,7 @@ restart_part() {
   case $1 in
     containerd) containerd_works || restart_service containerd ;;
     kubelet)
-      # With this limit of open files, undo_kubelet_edits plans no drop-in for containerd.
+      # undo_kubelet_edits puts back the kubelet's files that somebody has changed. With OPEN_FILES=0 it leaves containerd's limit alone.
       OPEN_FILES=0 undo_kubelet_edits
       restart_service kubelet
       ;;
@@ -60,6 +64,7 @@ restart_part() {
     # Only the step configure-load-balancer starts a stopped keepalived, because that must not take the virtual IP from another host.
     keepalived) if systemctl is-active -q keepalived && keepalived_in_fault; then restart_service keepalived; fi ;;
     *)
+      # NAME is etcd or a static pod of the control plane.
       if [[ $ROLE == etcd ]]; then
         serves "$ADDRESS" || restart_service etcd
       elif ! works "$1"; then

@@ -1,6 +1,9 @@
 # The part of `kubeadm-ha volumes` that talks to the Kubernetes API, on a control plane node (docs/develop/design.md#moving-a-volume). The
 # step runs the function claims_ACTION, and REQUEST is its argument in JSON. cli/commands/volumes/claims.ts has the types of the requests
-# and the answers. `survey` reads lists from the API, and `ask_survey` runs a jq filter on them (turns/survey.sh).
+# and the answers. `survey` reads lists from the API into SURVEY, and `ask_survey` runs a jq filter on them, which sees them as `$cluster`
+# (turns/survey.sh). A request has `claims` as NAMESPACE/NAME, the target `node`, or the new PersistentVolumes as `volumes`.
+# A move calls these actions in this order: judge, record, stop, bind, restart, await, forget. DRAIN_SECONDS limits the evictions, and
+# RULES has the user's rules for applications.
 # shellcheck disable=SC2016 # These variables are jq's.
 # Uses lib/commands.sh (attempt, cannot_check, run_logged), lib/lib.sh (as_number, die, warn), lib/wait.sh (awaiting, wait_until).
 # Uses lib/words.sh (last_words), node/api-requests.sh (api_get), node/node.sh (kube), turns/drain.sh (drain_advice, evict_pods).
@@ -8,6 +11,7 @@
 : "${HOST_NAME:?}" "${ACTION:?}" "${REQUEST:?}" "${DRAIN_SECONDS:?}" "${RULES:=}"
 
 RUN_AGAIN="run the command again"
+# The actions that only read take no lock. The others take a lock of their own, and show the user what they wait for.
 case $ACTION in
   list | judge) export WITHOUT_LOCK=yes ;;
   # A step that still holds this lock has lost its caller, so TAKE_OVER ends it.
@@ -43,6 +47,7 @@ claims_list() {
 # claims_judge: prints what the move does to applications, and why each node could not run them. The claims count as not bound to any node.
 claims_judge() {
   survey nodes pods volumes owners budgets || cannot_check "which applications use the volumes, so none was stopped" "see that the API answers"
+  # The moving claims' volumes are dropped from the survey, because their present node would rule out every other node.
   SURVEY[volumes]=$(jq -c --argjson request "$REQUEST" 'select(.volume.claim | IN($request.claims[]) | not)' <<<"${SURVEY[volumes]}")
   ask_about_claims '{applications: judge_move($request.node; $users), obstacles: ($cluster.nodes | map_values(why_not_on($users)))}'
 }
@@ -58,10 +63,12 @@ claims_record() {
     data: {move: (.move | tojson)}}' | kube create -f - >/dev/null
 }
 
+# claims_forget: deletes the record of the move.
 claims_forget() {
   kube -n kube-system delete configmap "$(requested .name)" --ignore-not-found >/dev/null
 }
 
+# claims_stop: evicts all pods that use the claims.
 claims_stop() {
   evict_users true
 }
@@ -77,6 +84,7 @@ claims_restart() {
 
 # evict_users JQ-CONDITION: evicts the pods with these claims that meet the condition at the first look. Their successors stay.
 evict_users() {
+  # NAMESPACES limits the survey to the claims' namespace. choose_users reads CHOOSES, and keeps the pods of its first look in UIDS.
   local NAMESPACES CHOOSES=$1 UIDS=null
   NAMESPACES=$(requested '.claims[0] | split("/")[0]')
   evict_pods "the volume $(requested '.claims[0]')" choose_users || die "$FAULT" \
@@ -91,6 +99,7 @@ choose_users() {
     | "\(if .ending then "ending" else "evict" end) \(.namespace) \(.name) \(.uid) has \(.grace) s to end"' --argjson uids "$UIDS")
 }
 
+# claims_bind: points the PersistentVolumes at the target node, and waits until their claims are bound again.
 claims_bind() {
   local volumes volume
   mapfile -t volumes < <(requested '.volumes[]')
@@ -106,9 +115,11 @@ replace_volume() {
   name=$(jq -r .metadata.name <<<"$wanted")
   found=$(kube get pv "$name" --ignore-not-found -o json)
   if [[ -n $found ]]; then
+    # The new object keeps a `Retain` that lacks our annotation.
     wanted=$(jq -c --argjson found "$found" --arg ours "$ours" 'del(.metadata.annotations[$ours])
       | if $found.spec.persistentVolumeReclaimPolicy == "Retain" and ($found.metadata.annotations[$ours] | not)
         then .spec.persistentVolumeReclaimPolicy = "Retain" else . end' <<<"$wanted")
+    # A volume that is already at the wanted place, and is not being deleted, only gets its policy back.
     if jq -e --argjson found "$found" "($place) == (\$found | $place) and \$found.metadata.deletionTimestamp == null" <<<"$wanted" >/dev/null; then
       run_logged kube patch pv "$name" --type merge -p "$(jq -c --arg ours "$ours" \
         '{metadata: {annotations: {($ours): null}}, spec: (.spec | {persistentVolumeReclaimPolicy})}' <<<"$wanted")"
@@ -144,6 +155,7 @@ is_settled() {
 # claims_await: waits until enough pods with these claims run on the node, and until enough of them are Ready.
 claims_await() {
   local NAMESPACES limit begin=$SECONDS lacking='the API does not list the pods'
+  # The limit is the user's rule readySeconds, by default 600. `lacking` is a sentence on what is still missing.
   NAMESPACES=$(requested '.claims[0] | split("/")[0]') limit=$(rule readySeconds 600 | as_number)
   while :; do
     if survey pods 2>>"$LOG"; then lacking=$(ask_about_claims 'what_lacks($users; $request)'); fi

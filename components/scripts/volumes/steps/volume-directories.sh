@@ -5,14 +5,17 @@
 #   .pvc-1.incoming       on the target, while the data are copied
 #   .pvc-1.verified       on the target, once that copy is equal and on the disk, until the claim is bound there
 # For each path, the step runs the function volume_ACTION, which reads main's variables: `live` is the path, `parent` its directory, and
-# `aside` the stem of the names above. Each action can be repeated.
+# `aside` the stem of the names above. Each action can be repeated. TARGET is the node to which the volumes move.
+# A move calls put-aside and send on the source, and receive on the target. Both print a digest of their copy. If these are equal, approve
+# and hand-over follow, and later activate and drop-source. put-back and drop-copy call a move off.
 # Uses host/local-volumes.sh (close_volumes, lacks_volume_disk), lib/flush.sh (flush_to_disk), lib/lib.sh (die, note).
 # Uses lib/wait.sh (awaiting), volumes/volume-archive.sh (pack_volume, unpack_volume, volume_digest).
 : "${HOST_NAME:?}" "${ACTION:?}" "${PATHS:?}" "${TARGET:=}"
 
 RUN_AGAIN="run the command again"
-# For `receive`, the archive follows this program on standard input.
+# For `receive`, the archive follows this program on standard input. main gets no standard input, so it is kept as descriptor 7.
 exec 7<&0
+# The actions that only read take no lock. The others take a lock of their own, and show the user what they wait for.
 case $ACTION in
   look | measure) export WITHOUT_LOCK=yes ;;
   # A step that still holds this lock has lost its caller, so TAKE_OVER ends it.
@@ -38,6 +41,7 @@ volume_look() {
   for path in "$aside".*; do
     [[ ! -d $path ]] || copies+=("\"${path#"$aside".}\"")
   done
+  # The directory may not exist yet, so its nearest parent is measured. df prints `-` where a file system does not count inodes.
   until [[ -d ${disk:-/} ]]; do disk=${disk%/*}; done
   read -r size free inodes free_inodes < <(df -B1 --output=size,avail,itotal,iavail "${disk:-/}" | sed '1d; s/-/0/g')
   [[ $(stat -Lc %d "${disk:-/}") != "$(stat -Lc %d /var/lib/kubelet)" ]] || is_kubelets=true
@@ -52,6 +56,8 @@ volume_look() {
 volume_measure() {
   local data=$live
   [[ -d $data ]] || data=$aside.outgoing
+  # find prints the type, device, inode, number of links and blocks of 512 bytes. A directory on another device is a mount, and so is a
+  # volume that is no directory itself.
   { find "$data" -xdev -printf '%y %D %i %n %b\n' 2>/dev/null || true; } | awk -v around="$(stat -Lc %d "$parent")" '
     $1 ~ /[bc]/ { devices++ }
     $1 == "d" && $2 != around || NR == 1 && $1 != "d" { mounts++ }
