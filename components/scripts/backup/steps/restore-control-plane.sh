@@ -1,6 +1,8 @@
 # Brings the first control plane node back in a restore; the others then join it. With stacked etcd, its member is restored as a cluster of
 # one, and its API server is started. An external etcd was restored earlier, and the node is then only started if no API server answers.
 # FROM is restore.from, and RESTORE is the restore's id, by which a repeated run sees that the work is done.
+# CREDENTIALS and ACCESS_RBAC describe the credentials that are valid today. CURRENT_CAS and CURRENT_PROXY_CAS are only given if the
+# cluster's keys have ever changed, and HAS_REVOKED if credentials were revoked.
 # Uses backup/restore.sh (disarm_former_alarm, put_data_aside, replace_data, took_part), cluster/check-upgrade.sh (record_settings).
 # Uses cluster/cluster.sh (cluster_record, install_pki, record_adopted_cluster, write_cluster_record).
 # Uses control-plane/kubeadm-upgrade.sh (update_kubeadm_rbac), control-plane/static-pods.sh (start_static_pods, stop_stacked_etcd).
@@ -9,8 +11,6 @@
 # Uses lib/commands.sh (cannot_check, run_logged), lib/files.sh (write_if_changed), lib/flush.sh (end_work, mark_done).
 # Uses lib/lib.sh (die, note), lib/members.sh (new_record, replaced_members, wanted_members), lib/records.sh (except, pick).
 # Uses lib/wait.sh (wait_until), node/node.sh (api_answers, delete_node, kube, reset_kubeadm), node/patches.sh (write_patches).
-# CREDENTIALS and ACCESS_RBAC describe the credentials that are valid today. CURRENT_CAS and CURRENT_PROXY_CAS are only given if the
-# cluster's keys have ever changed, and HAS_REVOKED if credentials were revoked.
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${ENDPOINT:?}" "${KUBEADM_CONFIG:?}" "${ETCD_TOPOLOGY:?}"
 : "${MEMBERS:?}" "${FROM:?}" "${RESTORE:?}" "${PATCHES:=}" "${CREDENTIALS:=}" "${ACCESS_RBAC:=}" "${CURRENT_CAS:=}" "${HAS_REVOKED:=}"
 : "${CURRENT_PROXY_CAS:=}"

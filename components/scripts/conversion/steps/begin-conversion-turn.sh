@@ -1,7 +1,7 @@
 # Takes the node NODE out of service before `kubeadm-ha convert` changes it, if the other API servers are ready. That begins the node's turn
 # (turns/turn.sh), and end-conversion-turn ends it. The step runs on a control plane node.
-# Uses conversion/conversion.sh (await_api_servers), turns/turn.sh (begin_turn).
 # KIND is the kind of turn, such as `drain`. DRAIN_SECONDS and RULES, the user's rules for applications, are for begin_turn.
+# Uses conversion/conversion.sh (await_api_servers), turns/turn.sh (begin_turn).
 : "${HOST_NAME:?}" "${NODE:?}" "${KIND:?}" "${API_SERVERS?}" "${DRAIN_SECONDS:?}" "${RULES:=}"
 # `kube` uses the administrator's kubeconfig here, and long waits are shown to the user.
 # shellcheck disable=SC2034 # The shared scripts read them.

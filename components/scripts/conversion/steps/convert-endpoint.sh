@@ -78,6 +78,6 @@ add_endpoint_to_certificate() {
 switch_to_endpoint() {
   try_endpoint ask_endpoint_with_kubectl
   install -d -m 0700 "$STATE"
-  # move_node changes the node's kubeconfigs, and gets the function for the part that only a control plane node has.
+  # move_node changes the kubeconfigs, and restarts their components. Its argument does the change on a control plane node.
   move_node move_control_plane
 }

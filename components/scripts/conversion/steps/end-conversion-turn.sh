@@ -1,8 +1,8 @@
 # Puts the node NODE back into service after `kubeadm-ha convert` has changed it, once it and all API servers are ready. That ends the
 # node's turn (turns/turn.sh). The step runs on a control plane node.
+# KIND is the kind of turn, such as `drain`. RULES, the user's rules for applications, are for end_turn.
 # Uses conversion/conversion.sh (await_api_servers), lib/lib.sh (die), lib/wait.sh (wait_until), node/leases.sh (node_ready).
 # Uses turns/turn.sh (end_turn).
-# KIND is the kind of turn, such as `drain`. RULES, the user's rules for applications, are for end_turn.
 : "${HOST_NAME:?}" "${NODE:?}" "${KIND:?}" "${API_SERVERS:?}" "${RULES:=}"
 # `kube` uses the administrator's kubeconfig here, and long waits are shown to the user.
 # shellcheck disable=SC2034 # The shared scripts read them.

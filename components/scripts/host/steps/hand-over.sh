@@ -5,12 +5,12 @@
 # - `hold` makes `pulumi destroy` fail;
 # - `mark` gives the host another owner, so that a teardown leaves it alone, and every other step refuses it;
 # - `clean-cluster`, `clean-etcd` and `clean-host` remove what is ours.
+# ADDRESS is for remove_etcd_records. With APT_SOURCE and KUBERNETES_REPOSITORY, leave_host gives the host its own source of Kubernetes'
+# packages. ADOPT is only set for a host that the stack file lists under `adopt`.
 # Uses cluster/hand-over-records.sh (check_own_cluster, refuse_open_turns, remove_cluster_records, remove_etcd_records).
 # Uses host/adoptee.sh (is_unowned), host/adoption.sh (was_adopted), host/hand-over-files.sh (leave_host), host/maintenance.sh (step_runs).
 # Uses host/unfinished-work.sh (how_to_finish, unfinished_work), lib/files.sh (write_if_changed), lib/flush.sh (mark_done).
 # Uses lib/lib.sh (die, owner), lib/schedule.sh (unschedule), node/node-rollback.sh (differs_from_former, node_files).
-# ADDRESS is for remove_etcd_records. With APT_SOURCE and KUBERNETES_REPOSITORY, leave_host gives the host its own source of Kubernetes'
-# packages. ADOPT is only set for a host that the stack file lists under `adopt`.
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${ROLE:?}" "${CLUSTER_ID:?}" "${ACTION:?}" "${APT_SOURCE?}" "${KUBERNETES_REPOSITORY?}" "${ADOPT:=}"
 
 # The advice in error messages ends with these words.

@@ -1,6 +1,7 @@
 # Checks whether a host meets the requirements of its role, before a run changes any host. It changes nothing, and reports all problems at
 # once. If there are none, it prints warnings, and lines `KIND VALUE` with the machine's identities and routes (peers.sh), which the Pulumi
 # program compares between hosts.
+# components/steps/host.ts describes the parameters. Some are only read by the files above, which have further checks.
 # Uses host/adoptee.sh (advice_for_changed_host, has_changed_since_adopt, is_adoptee), host/former-installer.sh (check_former_installer).
 # Uses host/former-network.sh (check_former_network), host/local-volumes.sh (warn_of_open_volumes).
 # Uses host/peers.sh (check_suspected, identities, own_interface, routes, warn_of_other_interface).
@@ -9,7 +10,6 @@
 # Uses host/preflight-warnings.sh (warn_of_clock, warn_of_containerd, warn_of_name_servers, warn_of_networks), host/sftp.sh (announce_sftp).
 # Uses lib/lib.sh (as_number, not_checked, owner), lib/versions.sh (minor_of, older).
 # Uses os/debian.sh (distributions_containerd, installed_version, is_installed, is_supported_system, removal_command, supported_systems).
-# components/steps/host.ts describes the parameters. Some are only read by the files above, which have further checks.
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${ROLE:?}" "${CLUSTER_ID:?}" "${PORTS:?}"
 : "${MINIMUM_CPUS:?}" "${MINIMUM_MEMORY_MIB:?}" "${MINIMUM_DISK_MIB:?}"
 : "${CGROUP_V1:?}" "${REACH?}" "${SUSPECTED?}" "${VIRTUAL_IP?}" "${ENDPOINT?}"

@@ -1,5 +1,6 @@
 # Makes a node ready for kubeadm: kernel settings, container runtime, packages and images. It runs on all nodes at once, before their joins
 # and updates, so it leaves changes of a running kubelet to the node's update.
+# Most parameters are read by the files above. components/steps/host.ts describes them.
 # Uses etcd/etcd-programs.sh (install_etcd_programs), host/adopted-node.sh (fit_adopted_node).
 # Uses host/containerd.sh (configure_containerd, refuse_lost_settings, write_registry_mirror), host/images.sh (pull_images).
 # Uses host/ipv6.sh (forward_ipv6), host/kernel.sh (load_modules, set_sysctls, turn_swap_off).
@@ -9,7 +10,6 @@
 # Uses lib/files.sh (write_if_changed), lib/schedule.sh (schedule, unschedule).
 # Uses load-balancer/teardown-load-balancer.sh (give_up_load_balancer), node/kubelet.sh (write_kubelet_arguments).
 # Uses node/node.sh (joined_before, remember_images), os/debian-repositories.sh (record_containerd_source).
-# Most parameters are read by the files above. components/steps/host.ts describes them.
 : "${KUBERNETES_VERSION:?}" "${KUBERNETES_REPOSITORY?}" "${PACKAGES:?}" "${SERVICES?}" "${CONTAINERD_PACKAGE:?}"
 : "${CONTAINERD_CONFIG:?}" "${CONTAINERD_2_CONFIG:?}" "${OPEN_FILES:?}" "${LOWEST_CONTAINERD:=}"
 : "${REGISTRY_MIRROR?}" "${IMAGES?}" "${KUBEADM_IMAGES:?}" "${KUBEADM_CONFIG:?}" "${KUBELET_ARGUMENTS?}"

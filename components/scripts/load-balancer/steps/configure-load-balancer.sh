@@ -1,13 +1,13 @@
 # Configures HAProxy or nginx (KIND) on a load balancer without closing a connection, after the program itself has checked the new
 # configuration. Then it configures the virtual IP, which keepalived keeps on one of the load balancers. The hosts run this step in turn.
+# BALANCER_CONFIG and KEEPALIVED_CONFIG are the texts of the configurations. BALANCER_CHECK is the program with which keepalived checks this
+# load balancer. GUARD_PROGRAM and NODE_GUARD_PROGRAM are the guards for API servers and for nodes, if wanted. VRRP_HOSTS and
+# TAKEOVER_SECONDS are for virtual-ip.sh. components/steps/ describes each parameter.
 # Uses guard/guards.sh (install_guard, remove_guard), keys/key-digests.sh (refuse_dropped_keys).
 # Uses lib/baseline.sh (service_to_baseline, to_baseline), lib/commands.sh (cannot_check, run_logged, unmask).
 # Uses lib/files.sh (contains, is_ours, keep_original, return_original, set_access, write_if_changed), lib/lib.sh (die, note, owner).
 # Uses lib/ports.sh (tcp_open), lib/reload.sh (need_reload, reload_if_needed, write_cluster_ca, write_unit), lib/wait.sh (wait_until).
 # Uses load-balancer/backends.sh (any_ready, backends_in, ready), load-balancer/virtual-ip.sh (link_address, start_keepalived, vrrp_peers).
-# BALANCER_CONFIG and KEEPALIVED_CONFIG are the texts of the configurations. BALANCER_CHECK is the program with which keepalived checks this
-# load balancer. GUARD_PROGRAM and NODE_GUARD_PROGRAM are the guards for API servers and for nodes, if wanted. VRRP_HOSTS and
-# TAKEOVER_SECONDS are for virtual-ip.sh. components/steps/ describes each parameter.
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${KIND:?}" "${PORT:?}" "${CA_CERTIFICATE:?}" "${BALANCER_CONFIG:?}" "${DROPPED_KEYS:=}"
 : "${BALANCER_CHECK:?}" "${VIRTUAL_IP?}" "${VRRP_HOSTS?}" "${TAKEOVER_SECONDS?}" "${KEEPALIVED_CONFIG?}" "${FORWARDED_PORTS:=}"
 : "${GUARD_PROGRAM:=}" "${NODE_GUARD_PROGRAM:=}"

@@ -21,7 +21,7 @@ main() {
   [[ -z $found ]] || printf '%s\n' "$found"
   # The file REPAIR names the remedies of a repair that was interrupted.
   [[ ! -f $REPAIR ]] || printf 'unfinished\t%s\n' "$(xargs <"$REPAIR")"
-  # A repair may cost pods their emptyDir volumes, so these are listed for the user.
+  # A kubelet that works again deletes the emptyDir volumes of pods that were evicted meanwhile. The command warns of that with this list.
   if [[ -n $found && $ROLE == @(control-plane|worker) ]]; then report_empty_dirs; fi
 }
 

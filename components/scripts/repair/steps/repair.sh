@@ -4,12 +4,12 @@
 # - `end` ends the repair.
 # - Each other remedy NAME has a function repair_NAME, and may have a safety check guard_NAME. With ONLY_CHECK, only those checks run.
 # Each remedy checks its conditions again on the host, because the user may have waited long at the command's question.
+# MEMBERS lists the hosts with an etcd member, and is empty if this host has none. The second line of parameters is for a node that joins
+# again (repair-kubelet.sh), and the third for downloading a damaged binary's package (binaries.sh).
 # Uses control-plane/static-pods.sh (end_containers, without_kubelet, works), etcd/etcdctl.sh (serves).
 # Uses host/host-readings.sh (keepalived_in_fault), lib/commands.sh (attempt, unmask), lib/files.sh (write_file, write_if_changed).
 # Uses lib/flush.sh (end_work, mark_done), lib/lib.sh (note), node/node-baseline.sh (undo_kubelet_edits), repair/aside.sh (report_aside).
 # Uses repair/diagnose-host.sh (load_balancer_works), repair/diagnose-node.sh (containerd_works).
-# MEMBERS lists the hosts with an etcd member, and is empty if this host has none. The second line of parameters is for a node that joins
-# again (repair-kubelet.sh), and the third for downloading a damaged binary's package (binaries.sh).
 : "${HOST_NAME:?}" "${ROLE:?}" "${ADDRESS:?}" "${MEMBERS?}" "${REMEDIES?}" "${ONLY_CHECK:=}"
 : "${JOIN_KUBECONFIG:=}" "${JOIN_CONFIG:=}" "${PATCHES:=}" "${KUBEADM_CONFIG:=}"
 : "${APT_SOURCE:=}" "${KUBERNETES_REPOSITORY:=}" "${KUBELET_REPOSITORY:=}" "${PROXY_EXCEPTIONS:=}"
