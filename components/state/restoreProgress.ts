@@ -8,14 +8,14 @@ import type { Applied, StackState } from "./state";
  * Returns the id of the restore in the stack file, or else of the last restore; empty for none. Steps that follow a restore run again when
  * the id changes. It outlasts the section `restore`, so a host that was in maintenance still gets these steps afterwards.
  *
- * @param check the step that has recorded the id: `check-members` for Kubernetes, `etcd-check-members` for an external etcd.
+ * @param checkStep the step that has recorded the id: `check-members` for Kubernetes, `etcd-check-members` for an external etcd.
  */
 export function lastRestoreId(
   state: StackState,
-  check: "check-members" | "etcd-check-members",
+  checkStep: "check-members" | "etcd-check-members",
   restore: Spec["restore"],
 ): string {
-  return restoreId(restore) || (state.registered(check)?.RESTORED ?? "");
+  return restoreId(restore) || (state.registered(checkStep)?.RESTORED ?? "");
 }
 
 /** Returns the parameters with which `fetch-snapshot` last accepted a restore's snapshot. A restore stops nothing before that step. */

@@ -18,7 +18,7 @@ export type RollbackMode = "in-turns" | "in-place";
 
 /** Returns how this run rolls back; `undefined` if it does not, or if nothing is left to roll back. */
 export function rollbackMode(state: StackState, spec: Spec): RollbackMode | undefined {
-  if (spec.kubernetes.rollback === undefined || !mayBeNewer(state, spec)) return undefined;
+  if (spec.kubernetes.rollback === undefined || !mayHaveNewerNode(state, spec)) return undefined;
   const restore = restoreId(spec.restore);
   // The API works if the stack file has no restore (the id is empty), or if that restore has ended with the step `verify`.
   if (restore === "" || state.applied("verify")?.RESTORED === restore) return "in-turns";
@@ -27,20 +27,20 @@ export function rollbackMode(state: StackState, spec: Spec): RollbackMode | unde
 }
 
 /** Whether a node that the run reaches may have a later minor version than the stack file. */
-function mayBeNewer(state: StackState, spec: Spec): boolean {
+function mayHaveNewerNode(state: StackState, spec: Spec): boolean {
   const { version } = spec.kubernetes;
-  const isNewer = (step: "check-members" | `${string}-update`): boolean =>
+  const ranWithNewerMinor = (step: "check-members" | `${string}-update`): boolean =>
     minor(state.applied(step)?.KUBERNETES_VERSION ?? version) > minor(version);
   // If an upgrade has failed halfway through the first node, no `update` has recorded the newer version, only `check-members`. Once that
   // step has run with the older version, the only trace is a `rollback-check` that neither form of the rollback has followed.
-  const hasBegun = (node: string): boolean =>
+  const hasUnfinishedRollback = (node: string): boolean =>
     state.has(`${node}-rollback-check`) &&
     !state.has(`${node}-kubelet-rollback`) &&
     !state.has(`${node}-rollback-in-place`);
   const reachable = nodesOf(spec).filter(({ maintenance }) => !maintenance);
   return (
-    isNewer("check-members") ||
-    reachable.some(({ name }) => isNewer(`${name}-update`) || hasBegun(name))
+    ranWithNewerMinor("check-members") ||
+    reachable.some(({ name }) => ranWithNewerMinor(`${name}-update`) || hasUnfinishedRollback(name))
   );
 }
 

@@ -140,24 +140,24 @@ export function isRemembered({ type, name }: { type: string; name: string }): bo
 export function stackState(cluster: string, resources: Resources): StackState {
   const outputs = (resource: string): Outputs | undefined =>
     resources.get(`${cluster}-${resource}`);
-  const text = (resource: string, output: string): string | undefined => {
+  const textOutput = (resource: string, output: string): string | undefined => {
     const value = outputs(resource)?.[output];
     return typeof value === "string" ? value : undefined;
   };
   const parsedSteps = new Map<string, Applied<Step>>();
   // A step's parameters are the lines `NAME='value'` of its Command's standard input.
   const registered = (step: string): Applied<Step> | undefined => {
-    const stdin = text(step, "stdin");
+    const stdin = textOutput(step, "stdin");
     if (stdin !== undefined && !parsedSteps.has(step)) parsedSteps.set(step, parametersIn(stdin));
     return parsedSteps.get(step);
   };
-  const run = (point: keyof Runs): RunRecord | undefined => {
-    const record = text(`run-${point}`, "record");
+  const runRecord = (point: keyof Runs): RunRecord | undefined => {
+    const record = textOutput(`run-${point}`, "record");
     return record === undefined ? undefined : (JSON.parse(record) as RunRecord);
   };
   const connection = (step: string): Connection | undefined =>
     outputs(step)?.["connection"] as Connection | undefined;
-  const id = outputs("id");
+  const idOutputs = outputs("id");
   const steps: StepReader = {
     has: (resource) => outputs(resource) !== undefined,
     registered,
@@ -166,14 +166,14 @@ export function stackState(cluster: string, resources: Resources): StackState {
     login: (step) => loginIn(connection(step)),
   };
   const names = [...resources.keys()];
-  const ownNames = names.flatMap((name) =>
+  const unprefixedNames = names.flatMap((name) =>
     name.startsWith(`${cluster}-`) ? name.slice(`${cluster}-`.length) : [],
   );
   // Every host has a resource `NAME-teardown`, so these resources give the hosts' names.
-  const hosts = firstGroups(ownNames, /^(.+)-teardown$/).flatMap(
+  const hosts = firstGroups(unprefixedNames, /^(.+)-teardown$/).flatMap(
     (name) => hostIn(steps, name) ?? [],
   );
-  const credentials = firstGroups(ownNames, /^kubeconfig-(\d+)$/).map(Number);
+  const kubeconfigNumbers = firstGroups(unprefixedNames, /^kubeconfig-(\d+)$/).map(Number);
   // All hosts use the same jump host, so the connection of any host shows it.
   const bastion = hosts[0] && loginIn(connection(`${hosts[0].name}-preflight`)?.proxy);
   // If the state lacks the record of the settings, it is rebuilt from the hosts' steps.
@@ -184,18 +184,19 @@ export function stackState(cluster: string, resources: Resources): StackState {
     ...steps,
     cluster,
     hosts,
-    identity: id && ((id["keepers"] ?? {}) as Identity),
+    identity: idOutputs && ((idOutputs["keepers"] ?? {}) as Identity),
     settings,
     pins: pinsIn(outputs) ?? settings,
-    keyRecord: text("pki", "keys"),
-    credentials: credentials.length > 0 ? Math.max(...credentials) : undefined,
+    keyRecord: textOutput("pki", "keys"),
+    credentials: kubeconfigNumbers.length > 0 ? Math.max(...kubeconfigNumbers) : undefined,
     hasOpenSshKey: hosts.some(({ name }) =>
       /BEGIN OPENSSH/.test(connection(`${name}-preflight`)?.privateKey ?? ""),
     ),
-    runs: { begun: run("begun"), ended: run("ended") },
+    runs: { begun: runRecord("begun"), ended: runRecord("ended") },
     surroundings: { kubernetesProviders: [] },
-    printed: (step) => text(step, "stdout") ?? "",
-    publicPart: (resource) => text(resource, "certPem") ?? text(resource, "publicKeyPem"),
+    printed: (step) => textOutput(step, "stdout") ?? "",
+    publicPart: (resource) =>
+      textOutput(resource, "certPem") ?? textOutput(resource, "publicKeyPem"),
     otherClusters: () =>
       // Every cluster has a resource `NAME-pki`.
       firstGroups(names, /^(.+)-pki$/)
@@ -246,8 +247,8 @@ function hostIn(steps: StepReader, name: string): StackHost | undefined {
 
 /** Describes the machines as their last preflights found them. */
 function machinesIn(steps: StepReader, hosts: readonly StackHost[]): RecordedMachine[] {
-  const isExisting = steps.registered("init")?.ETCD_TOPOLOGY === "existing";
-  const isStacked = !isExisting && !hosts.some(({ role }) => role === "etcd");
+  const hasExistingEtcd = steps.registered("init")?.ETCD_TOPOLOGY === "existing";
+  const isStacked = !hasExistingEtcd && !hosts.some(({ role }) => role === "etcd");
   return hosts.flatMap(({ name, role }) => {
     const { ADDRESS: address, GENERATION, MACHINE } = steps.registered(`${name}-preflight`) ?? {};
     const login = steps.login(`${name}-preflight`);

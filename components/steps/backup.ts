@@ -16,7 +16,7 @@ import { defineSteps, ifGiven, optional, required } from "./definition";
 const members = { MEMBERS: required() };
 
 /** `FROM` is a snapshot, as in `restore.from`. `RESTORE` identifies the restore. */
-const source = { FROM: required(), RESTORE: required() };
+const restoreSource = { FROM: required(), RESTORE: required() };
 
 /** What a restore needs to keep a snapshot from making revoked credentials and old CAs valid again. */
 const restoredKeys = {
@@ -54,11 +54,19 @@ export const backupSteps = defineSteps({
     parameters: { STACK: required(), STATE_EXPORT: required(), STACK_FILE: required() },
   },
   /** Restores a backup into a second etcd beside the running one, counts its objects, and deletes it again. */
-  "rehearse-restore": { roles: etcdMembers, isLong: true, parameters: { FROM: source.FROM } },
+  "rehearse-restore": {
+    roles: etcdMembers,
+    isLong: true,
+    parameters: { FROM: restoreSource.FROM },
+  },
   /** Lists the objects that a restore would lose or revert. With `program`, a step is sent along and needs no installed script. */
   "preview-restore": {
     program: "role",
-    parameters: { ROLE: required<"etcd" | "control-plane">(), ...members, FROM: source.FROM },
+    parameters: {
+      ROLE: required<"etcd" | "control-plane">(),
+      ...members,
+      FROM: restoreSource.FROM,
+    },
   },
   /** Prints which data another member has, before a restore. `ATTEMPT` grows with each run until `fetch-snapshot` has succeeded. */
   "inspect-etcd-data": {
@@ -74,7 +82,7 @@ export const backupSteps = defineSteps({
     isLong: true,
     parameters: {
       ...members,
-      ...source,
+      ...restoreSource,
       EVEN_IF_HEALTHY: required<"yes" | "no">(),
       /** What `inspect-etcd-data` has printed on the other members. */
       INSPECTED: ifGiven(),
@@ -92,7 +100,7 @@ export const backupSteps = defineSteps({
     isLong: true,
     resources: ["etcd-restore"],
     /** Here `MEMBERS` has lines `NAME ADDRESS IDENTITY`. `ADOPTED` is only given for a cluster that was taken over. */
-    parameters: { ...etcdMember, ...source, ...restoredKeys, ADOPTED: optional<"yes">() },
+    parameters: { ...etcdMember, ...restoreSource, ...restoredKeys, ADOPTED: optional<"yes">() },
   },
   /** Brings the first control plane node back. With stacked etcd, it restores that node's member. */
   "restore-control-plane": {
@@ -108,7 +116,7 @@ export const backupSteps = defineSteps({
       ETCD_TOPOLOGY: required<EtcdTopology>(),
       /** The wanted nodes, as `memberLines` writes them. */
       MEMBERS: required(),
-      ...source,
+      ...restoreSource,
       ...credentialAccess,
       ...restoredKeys,
       /** The next three parameters are those of `take-over`. They are only given for a cluster that was taken over. */

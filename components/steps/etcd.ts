@@ -20,7 +20,7 @@ import {
   type WithEffects,
 } from "./definition";
 
-type EtcdUser = "etcd" | "control-plane";
+type RoleWithEtcdCertificates = "etcd" | "control-plane";
 
 /** The hosts with an etcd member, a line `NAME ADDRESS` each. */
 const members = { MEMBERS: required() };
@@ -52,7 +52,7 @@ export const etcdSteps = defineSteps({
     roles: etcdMembers,
     resources: ["trust-etcd-ca", "drop-etcd-ca"],
     parameters: {
-      ROLE: required<EtcdUser>(),
+      ROLE: required<RoleWithEtcdCertificates>(),
       ETCD_CA_CERTIFICATE: required(),
       ADDRESS: required(),
       /** What becomes of the CAs that the host has trusted so far. */
@@ -74,7 +74,7 @@ export const etcdSteps = defineSteps({
       PEER_KEY: optional(),
       CLIENT_CERTIFICATE: required(),
       CLIENT_KEY: required(),
-      ROLE: required<EtcdUser>(),
+      ROLE: required<RoleWithEtcdCertificates>(),
     },
   },
   /** Runs in place of `init-etcd` for an adopted etcd: takes a snapshot, and records in etcd that it belongs to this stack. */

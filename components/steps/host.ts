@@ -22,7 +22,7 @@ import {
 } from "./definition";
 
 /** The parameters that the three `prepare-…` steps share. */
-const preparation = {
+const prepareParameters = {
   ...adoptee,
   HOST_NAME: harmless(required()),
   ROLE: harmless(required<Role>()),
@@ -46,7 +46,7 @@ const preparation = {
 };
 
 /** The fields that the three `prepare-…` steps share. */
-const prepare = {
+const prepareFields = {
   isStartedOnHost: true,
   isLong: true,
   resources: ["prepare"],
@@ -141,12 +141,16 @@ export const hostSteps = defineSteps({
     /** `FILES` has a line for each file: its path, its mode, and its text in Base64. */
     parameters: { ROLE: required<Role>(), CLUSTER_ID: required(), FILES: required(), ...adoptee },
   },
-  "prepare-load-balancer": { ...prepare, roles: loadBalancers, parameters: preparation },
+  "prepare-load-balancer": {
+    ...prepareFields,
+    roles: loadBalancers,
+    parameters: prepareParameters,
+  },
   "prepare-etcd": {
-    ...prepare,
+    ...prepareFields,
     roles: etcdHosts,
     parameters: {
-      ...preparation,
+      ...prepareParameters,
       ETCD_VERSION: required(),
       /** Where `v<version>/etcd-v<version>-linux-<arch>.tar.gz` is. */
       ETCD_SOURCE: required(),
@@ -157,10 +161,10 @@ export const hostSteps = defineSteps({
   },
   /** A node that has joined already gets its new packages and settings only with its update. */
   "prepare-node": {
-    ...prepare,
+    ...prepareFields,
     roles: nodes,
     parameters: {
-      ...preparation,
+      ...prepareParameters,
       /** The next two parameters are as in `update-worker`. */
       KUBERNETES_VERSION: harmless(required()),
       CLUSTER_VERSION: harmless(optional()),
