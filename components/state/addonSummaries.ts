@@ -38,13 +38,14 @@ export function summariesOf({ addons, charts }: WantedAddons): AddonSummary[] {
     // With `uninstallHooks`, the cluster stores those hooks for the removal, so a change of them must change the digest.
     const removalHooks = uninstallEvents.map((event) => hooks[event]);
     const storedHooks = release?.uninstallHooks && [removalHooks, addon.timeoutSeconds];
-    const content = [namespace, wait, release?.name, release?.revision, storedHooks];
+    const settings = [namespace, wait, release?.name, release?.revision, storedHooks];
+    // The first five fields are apiVersion, kind, namespace, name and digest. The sixth follows from the object's content, like the digest.
+    const identities = objects.map((object) => object.slice(0, 5));
     return {
       name,
       ...(namespace !== undefined && { namespace }),
       ...(bootstrap && { bootstrap }),
-      // The first five fields of an object are its apiVersion, kind, namespace, name and digest. The sixth only follows from its content.
-      digest: digestOf([content, objects.map((object) => object.slice(0, 5))]),
+      digest: digestOf([settings, identities]),
       objects,
       ...(release && { release: { ...release, hooks } }),
     };

@@ -3,7 +3,7 @@
 import { formerEndpointText } from "../../config/facts/formerLoadBalancer";
 import { endpointText } from "../../config/facts/topology";
 import type { Spec } from "../../config/schema/spec";
-import type { StackState } from "./state";
+import type { Applied, StackState } from "./state";
 
 /** The last move of a cluster to another endpoint, which this run may begin. */
 export interface EndpointMove {
@@ -30,22 +30,28 @@ export function endpointMoveOf(
   spec: Spec,
   isUnknown: (text: string) => boolean,
 ): EndpointMove | undefined {
-  // A move counts once its first step, `certify-endpoint`, has succeeded on a control plane node. `applied` gives the parameters of that
-  // success: `MOVE` is the move's number, `ENDPOINT` its target, and `MOVED_FROM` the endpoint before it.
-  const last = state.hosts
+  const lastMove = lastCertifiedMove(state);
+  const count = Number(lastMove?.MOVE ?? 0);
+  const current = lastMove?.ENDPOINT ?? establishedEndpoint(state);
+  const wanted = endpointText(spec);
+  // An endpoint that a preview does not know yet may turn out to be the current endpoint, so it begins no move.
+  const beginsMove = current !== undefined && current !== wanted && !isUnknown(wanted);
+  if (beginsMove) return { count: count + 1, from: current };
+  // With `formerLoadBalancer` in the stack file, a cluster gets the steps of a move even if it has never moved.
+  const hasMoveSteps = lastMove !== undefined || formerEndpointText(spec) !== undefined;
+  return hasMoveSteps ? { count, from: lastMove?.MOVED_FROM ?? "" } : undefined;
+}
+
+/**
+ * Returns the parameters of the newest move whose first step, `certify-endpoint`, has succeeded on any host: `MOVE` is the move's number,
+ * `ENDPOINT` its target, and `MOVED_FROM` the endpoint before the move.
+ */
+function lastCertifiedMove(state: StackState): Applied<"certify-endpoint"> | undefined {
+  return state.hosts
     .map(({ name }) => state.applied(`${name}-certify-endpoint`))
     .filter((parameters) => parameters !== undefined)
     .toSorted((a, b) => Number(a.MOVE) - Number(b.MOVE))
     .at(-1);
-  const previous = last?.ENDPOINT ?? establishedEndpoint(state);
-  const wanted = endpointText(spec);
-  const count = Number(last?.MOVE ?? 0);
-  // This run begins a new move. A preview cannot tell that from an endpoint that it does not know yet.
-  if (previous !== undefined && previous !== wanted && !isUnknown(wanted))
-    return { count: count + 1, from: previous };
-  // The endpoint stays. With `formerLoadBalancer` in the stack file, the cluster gets the steps of a move even if it has had none.
-  if (last === undefined && formerEndpointText(spec) === undefined) return undefined;
-  return { count, from: last?.MOVED_FROM ?? "" };
 }
 
 /** Splits `host:port`. */
@@ -63,7 +69,10 @@ export function splitEndpoint(endpoint: string): readonly [host: string, port: s
 export function mentionPattern(former: string, present: string): string {
   if (former === present) return "";
   const [host, port] = splitEndpoint(former);
-  // The lookahead here and the lookbehind below keep the host from matching inside a longer name or address, or before another port.
-  const withoutPort = host === splitEndpoint(present)[0] ? "" : String.raw`|(?![\w:-]|\.\w)`;
-  return String.raw`(?<![\w.-])${host.replaceAll(".", "\\.")}(:${port}(?!\d)${withoutPort})`;
+  const noLongerNameBefore = String.raw`(?<![\w.-])`;
+  const exactPort = String.raw`:${port}(?!\d)`;
+  const noPortOrLongerName = String.raw`(?![\w:-]|\.\w)`;
+  const keepsHost = host === splitEndpoint(present)[0];
+  const ending = keepsHost ? exactPort : `${exactPort}|${noPortOrLongerName}`;
+  return `${noLongerNameBefore}${host.replaceAll(".", "\\.")}(${ending})`;
 }

@@ -5,8 +5,8 @@ import type { Spec } from "../../config/schema/spec";
 import type { Applied, StackState } from "./state";
 
 /**
- * Returns the id of the restore in the stack file, or else of the last restore; empty for none. Steps that follow a restore run again when
- * the id changes. It outlasts the section `restore`, so a host that was in maintenance still gets these steps afterwards.
+ * Returns the id of the restore in the stack file, or else of the last restore; empty for none. The steps that follow a restore run again
+ * when the id changes. The id outlasts the section `restore`, so that a host that was in maintenance still gets these steps afterwards.
  *
  * @param checkStep the step that has recorded the id: `check-members` for Kubernetes, `etcd-check-members` for an external etcd.
  */
@@ -18,9 +18,9 @@ export function lastRestoreId(
   return restoreId(restore) || (state.registered(checkStep)?.RESTORED ?? "");
 }
 
-/** Returns the parameters with which `fetch-snapshot` last accepted a restore's snapshot. A restore stops nothing before that step. */
+/** Returns the parameters of the last success of `fetch-snapshot`, the step that accepts a snapshot before a restore stops anything. */
 export function acceptedSource(state: StackState): Applied<"fetch-snapshot"> {
-  // The step has the second name with an external etcd.
+  // With an external etcd, the step's name has the prefix `etcd-`.
   return state.applied("fetch-snapshot") ?? state.applied("etcd-fetch-snapshot") ?? {};
 }
 
@@ -30,14 +30,17 @@ export function acceptedSource(state: StackState): Applied<"fetch-snapshot"> {
  */
 export function workersWait(state: StackState, spec: Spec, isAdopted: boolean): boolean {
   if (spec.restore === undefined) return false;
-  // An adopted cluster that has never been verified is still in its takeover, which must reach all hosts before it changes any.
-  if (isAdopted && !state.has("verify")) return false;
-  // `verify` ends a run, and records the restore's id. Until then the restore is unfinished.
-  if (state.registered("verify")?.RESTORED !== restoreId(spec.restore)) return true;
-  // The restore has ended, but its section is still in the stack file. The workers keep waiting, because another order would run steps
-  // although nothing has changed. The exception is a new version of Kubernetes: an upgrade must check the workers first.
-  const version = state.registered("check-workers")?.KUBERNETES_VERSION;
-  return version === spec.kubernetes.version;
+  // The takeover of an adopted cluster must reach all hosts before it changes any.
+  const isInTakeover = isAdopted && !state.has("verify");
+  if (isInTakeover) return false;
+  // `verify` ends a run, and records the restore's id.
+  const hasRestoreEnded = state.registered("verify")?.RESTORED === restoreId(spec.restore);
+  if (!hasRestoreEnded) return true;
+  // While the section `restore` stays in the stack file, the order stays too: another order would run steps although nothing has changed.
+  // Only an upgrade changes the order, because it must check the workers first.
+  const checkedVersion = state.registered("check-workers")?.KUBERNETES_VERSION;
+  const isUpgrade = checkedVersion !== spec.kubernetes.version;
+  return !isUpgrade;
 }
 
 /** Derives an id from a restore's reason, so that each host takes part in that restore once. It is empty without a restore. */

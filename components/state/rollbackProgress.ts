@@ -19,11 +19,13 @@ export type RollbackMode = "in-turns" | "in-place";
 /** Returns how this run rolls back; `undefined` if it does not, or if nothing is left to roll back. */
 export function rollbackMode(state: StackState, spec: Spec): RollbackMode | undefined {
   if (spec.kubernetes.rollback === undefined || !mayHaveNewerNode(state, spec)) return undefined;
-  const restore = restoreId(spec.restore);
-  // The API works if the stack file has no restore (the id is empty), or if that restore has ended with the step `verify`.
-  if (restore === "" || state.applied("verify")?.RESTORED === restore) return "in-turns";
-  // The restore is unfinished. Its step `restore` follows the rollback in place, so once that step has succeeded, the rollback is done.
-  return state.applied("restore")?.RESTORE === restore ? undefined : "in-place";
+  const id = restoreId(spec.restore);
+  // The step `verify` ends a run, and records the id of its restore.
+  const isRestoring = id !== "" && state.applied("verify")?.RESTORED !== id;
+  if (!isRestoring) return "in-turns";
+  // The step `restore` runs after the rollback in place, so its success shows that the rollback is done.
+  const isRolledBack = state.applied("restore")?.RESTORE === id;
+  return isRolledBack ? undefined : "in-place";
 }
 
 /** Whether a node that the run reaches may have a later minor version than the stack file. */
@@ -31,8 +33,8 @@ function mayHaveNewerNode(state: StackState, spec: Spec): boolean {
   const { version } = spec.kubernetes;
   const ranWithNewerMinor = (step: "check-members" | `${string}-update`): boolean =>
     minor(state.applied(step)?.KUBERNETES_VERSION ?? version) > minor(version);
-  // If an upgrade has failed halfway through the first node, no `update` has recorded the newer version, only `check-members`. Once that
-  // step has run with the older version, the only trace is a `rollback-check` that neither form of the rollback has followed.
+  // After an upgrade that failed halfway through the first node, only `check-members` has recorded the newer version. The first run of a
+  // rollback overwrites that version. If this run fails too, the only trace is a `rollback-check` without a rollback step after it.
   const hasUnfinishedRollback = (node: string): boolean =>
     state.has(`${node}-rollback-check`) &&
     !state.has(`${node}-kubelet-rollback`) &&

@@ -19,7 +19,7 @@ export type Applied<S extends Step> = Readonly<Partial<Record<ParameterName<S>, 
 /** The parameters of a node's update. */
 export type NodeUpdate = Applied<"update-control-plane" | "update-worker">;
 
-/** Reads the parameters of a Command. Its name decides which parameters the result can have. */
+/** Reads the parameters of the step with this name. The name, such as `cp1-update`, decides the type of the result. */
 type ParameterReader = <Name extends CommandName>(
   command: Name,
 ) => Applied<StepNamed<Name>> | undefined;
@@ -92,7 +92,7 @@ export interface StackState {
   /** The highest `keys.credentials` for which the stack has a kubeconfig; `undefined` if it has none that can be revoked. */
   readonly credentials: number | undefined;
   /**
-   * Whether a step has the SSH key in OpenSSH's long format. Such a cluster keeps that format, because another would run all steps again.
+   * Whether a step has the SSH key in OpenSSH's long format. The cluster then keeps the format, because a change would run all steps again.
    */
   readonly hasOpenSshKey: boolean;
   /** The records from which a run learns that the run before it did not finish. */
@@ -151,6 +151,8 @@ export function stackState(cluster: string, resources: Resources): StackState {
     if (stdin !== undefined && !parsedSteps.has(step)) parsedSteps.set(step, parametersIn(stdin));
     return parsedSteps.get(step);
   };
+  // The Commands of a host in maintenance are registered without a command line (`create`).
+  const hasRun = (step: string): boolean => outputs(step)?.["create"] !== undefined;
   const runRecord = (point: keyof Runs): RunRecord | undefined => {
     const record = textOutput(`run-${point}`, "record");
     return record === undefined ? undefined : (JSON.parse(record) as RunRecord);
@@ -161,8 +163,7 @@ export function stackState(cluster: string, resources: Resources): StackState {
   const steps: StepReader = {
     has: (resource) => outputs(resource) !== undefined,
     registered,
-    // The Commands of a host in maintenance are registered without `create`, and have not run.
-    applied: (step) => (outputs(step)?.["create"] === undefined ? undefined : registered(step)),
+    applied: (step) => (hasRun(step) ? registered(step) : undefined),
     login: (step) => loginIn(connection(step)),
   };
   const names = [...resources.keys()];
@@ -174,12 +175,14 @@ export function stackState(cluster: string, resources: Resources): StackState {
     (name) => hostIn(steps, name) ?? [],
   );
   const kubeconfigNumbers = firstGroups(unprefixedNames, /^kubeconfig-(\d+)$/).map(Number);
-  // All hosts use the same jump host, so the connection of any host shows it.
-  const bastion = hosts[0] && loginIn(connection(`${hosts[0].name}-preflight`)?.proxy);
-  // If the state lacks the record of the settings, it is rebuilt from the hosts' steps.
-  const settings =
-    recordIn(outputs) ??
-    (hosts[0] && { name: cluster, machines: machinesIn(steps, hosts), bastion });
+  const settingsFromSteps = (): SettingsRecord | undefined => {
+    const [anyHost] = hosts;
+    if (anyHost === undefined) return undefined;
+    // All hosts use the same jump host.
+    const bastion = loginIn(connection(`${anyHost.name}-preflight`)?.proxy);
+    return { name: cluster, machines: machinesIn(steps, hosts), bastion };
+  };
+  const settings = recordIn(outputs) ?? settingsFromSteps();
   return {
     ...steps,
     cluster,
@@ -221,9 +224,10 @@ function firstGroups(names: readonly string[], pattern: RegExp): string[] {
   return names.flatMap((name) => pattern.exec(name)?.[1] ?? []);
 }
 
-/** Parses a Command's standard input from its first assignment on. In a preflight, lines that call sudo come before. */
+/** Parses the assignments in a Command's standard input. A preflight's input begins with lines that call sudo, which are skipped. */
 function parametersIn(stdin: string): Applied<Step> {
-  return readAssignments(stdin.slice(Math.max(0, stdin.search(/^[A-Z0-9_]+='/m))));
+  const firstAssignment = Math.max(0, stdin.search(/^[A-Z0-9_]+='/m));
+  return readAssignments(stdin.slice(firstAssignment));
 }
 
 /** Describes the host behind a resource `NAME-teardown`; `undefined` if that is not a present host of this cluster. */

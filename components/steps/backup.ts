@@ -1,5 +1,5 @@
-// Defines the steps that back etcd up and restore it. A step is a script that runs on a host, and `parameters` are the script's variables.
-// No script reads a value in `runsAgainFor`: its change only makes Pulumi run the step again. definition.ts explains the other fields.
+// Defines the steps that back etcd up and restore it. `parameters` are the variables of a step's script, and `resources` the endings of its
+// names in Pulumi. No script reads a value in `runsAgainFor`: its change only makes the step run again. definition.ts has the other fields.
 import type { EtcdTopology } from "../../config/schema/spec";
 import {
   credentialAccess,
@@ -39,7 +39,7 @@ export const backupSteps = defineSteps({
     runsAgainFor: { REPOSITORY: required(), ...afterRestore },
   },
   backup: { roles: etcdMembers, isLong: true, parameters: { ADDRESS: required() } },
-  /** Warns if the newest backup is too old. `VERIFIED` is the smoke test's output, so the step follows each smoke test. */
+  /** Warns if the newest backup is too old. `VERIFIED` is the smoke test's output, so the step runs again after each smoke test. */
   "check-backups": {
     roles: etcdMembers,
     resources: ["backups-check"],
@@ -68,7 +68,7 @@ export const backupSteps = defineSteps({
       FROM: restoreSource.FROM,
     },
   },
-  /** Prints which data another member has, before a restore. `ATTEMPT` grows with each run until `fetch-snapshot` has succeeded. */
+  /** Prints which data a member has that is not the one to be restored. `ATTEMPT` grows with each run until `fetch-snapshot` succeeds. */
   "inspect-etcd-data": {
     roles: etcdMembers,
     program: "role",

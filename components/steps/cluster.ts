@@ -1,6 +1,6 @@
-// Defines the steps that concern the whole cluster. A step is a script that runs on a host, and `parameters` are the script's variables.
-// No script reads a value in `runsAgainFor`: its change only makes Pulumi run the step again. `harmless`, `readByPlan` and `restarts` tell
-// the plan what a changed parameter does. definition.ts explains them and the other fields, and text/records.ts has the `…Lines` functions.
+// Defines the steps that concern the whole cluster. `parameters` are the variables of a step's script, and `resources` the endings of its
+// names in Pulumi. No script reads a value in `runsAgainFor`: its change only makes the step run again. `harmless`, `readByPlan` and
+// `restarts` tell the plan what a changed parameter does. definition.ts has the other fields, and text/records.ts the `…Lines` functions.
 import type { CniSpec, EtcdTopology } from "../../config/schema/spec";
 import {
   credentialAccess,
@@ -29,7 +29,7 @@ const smokeTest = {
   /** Where kubeadm puts the DNS. If the cluster has its DNS elsewhere, the smoke test finds that Service. */
   DNS_ADDRESS: required(),
   DNS_DOMAIN: required(),
-  /** `none` if the stack file has no pod network: then no pods are started. `enforcing` if the network enforces NetworkPolicy. */
+  /** `none` starts no test pods, for a stack file without a pod network. `verify` tests the network, and `enforcing` also NetworkPolicy. */
   POD_NETWORK: required<"verify" | "enforcing" | "none">(),
   /** What to check if pods do not reach each other. */
   POD_NETWORK_HELP: required(),

@@ -1,6 +1,6 @@
-// Defines the steps that only control plane nodes run. A step is a script that runs on a host, and `parameters` are the script's variables.
-// No script reads a value in `runsAgainFor`: its change only makes Pulumi run the step again. For example, `JOINED_AS` is the Node's UID,
-// which changes when the node joins anew. definition.ts explains the other fields.
+// Defines the steps that only control plane nodes run. `parameters` are the variables of a step's script, `resources` the endings of its
+// names in Pulumi, and `turns` the endings that run in a node's turn. No script reads a value in `runsAgainFor`: its change only makes the
+// step run again. For example, `JOINED_AS` is the Node's UID, which changes when the node joins anew. definition.ts has the other fields.
 import type { ReplacementPhase } from "../../config/constants/keys";
 import type { EtcdTopology } from "../../config/schema/spec";
 import { afterRestore, controlPlanes, existingEtcd, keysStage, newTokens, patches } from "./common";

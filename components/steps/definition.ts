@@ -46,7 +46,7 @@ export function optional<Value extends string = string>(): Parameter<NoInfer<Val
   return { isOptional: true, omitsEmpty: true };
 }
 
-/** An optional parameter that released versions have also written when it was empty. New parameters are {@link optional}. */
+/** Like {@link optional}, but an empty value is written. Only for parameters that released versions have written so. */
 export function ifGiven(): Parameter<string, true> {
   return { isOptional: true };
 }
@@ -65,7 +65,7 @@ export function allHarmless<Table extends ParameterTable>(
   return Object.fromEntries(entries) as ReturnType<typeof allHarmless<Table>>;
 }
 
-/** Says that the plan's actions `read` this parameter: see {@link Effect}. */
+/** Says that the code in components/plan/ reads this parameter, and reports what its change does. */
 export const readByPlan = <P extends Parameter>(parameter: P): P & { effect: "read" } => ({
   ...parameter,
   effect: "read",
@@ -108,18 +108,18 @@ export interface StepDefinition {
   readonly isStartedOnHost?: true;
   /** The step may take an hour instead of 15 minutes: it downloads, drains, handles a database, or waits for the user's objects. */
   readonly isLong?: true;
-  /** With this step a CLI command begins to disturb a host, so that command first confirms that it holds the cluster's lock. */
+  /** The step begins to disturb a host. Before a CLI command runs the step, it confirms that it holds the cluster's lock. */
   readonly disturbs?: true;
   /**
-   * What the names of the step's Commands end with, such as `update` in `cluster-cp1-update`. The first is the usual one. Default: the
+   * The endings of the names of the step's Commands, such as `update` in `cluster-cp1-update`, with the usual ending first. Default: the
    * step's name.
    */
   readonly resources?: readonly string[];
-  /** The endings of those Commands of the step that can restart a member's kubelet. They run between `begin-turn` and `end-turn`. */
+  /** The endings in {@link resources} whose Commands can restart a kubelet, and so run in a turn: between `begin-turn` and `end-turn`. */
   readonly turns?: readonly string[];
   /**
-   * The step puts something on its host, and can put it there again. It records that in a baseline (`scripts/lib/baseline.sh`) with the
-   * name of its first resource, which `kubeadm-ha drift` prints as the repair. This flag implies `isRepeatedWith: "its host"`.
+   * The step puts files on its host, and records them in a baseline (`scripts/lib/baseline.sh`). If they change, `kubeadm-ha drift` advises
+   * repeating the step, under the first name in {@link resources}. This flag implies `isRepeatedWith: "its host"`.
    */
   readonly hasBaseline?: true;
   /** After a run that did not finish, the step runs once more if that run was to change this part: the host, the cluster or the add-ons. */

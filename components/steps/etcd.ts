@@ -1,6 +1,6 @@
-// Defines the steps for etcd. A step is a script that runs on a host, and `parameters` are the script's variables. No script reads a value
-// in `runsAgainFor`: its change only makes Pulumi run the step again. `harmless` and `readByPlan` tell the plan what a changed parameter
-// does. definition.ts explains them and the other fields, and text/records.ts has the `…Lines` functions.
+// Defines the steps for etcd. `parameters` are the variables of a step's script, and `resources` the endings of its names in Pulumi. No
+// script reads a value in `runsAgainFor`: its change only makes the step run again. `harmless` and `readByPlan` tell the plan what a
+// changed parameter does. definition.ts has the other fields, and text/records.ts the `…Lines` functions.
 import {
   afterRestore,
   controlPlanes,
@@ -47,7 +47,7 @@ export const etcdSteps = defineSteps({
   },
   /** Starts the first member alone, unless another member answers. */
   "init-etcd": { roles: etcdHosts, resources: ["etcd-init"], parameters: etcdMember },
-  /** The first and the last of three rounds that replace etcd's CA: hosts trust the new CA beside the old ones, and in the end alone. */
+  /** Replacing etcd's CA takes three rounds. In round 1 this step adds the new CA to the trusted CAs, and in round 3 drops the old CAs. */
   "trust-etcd-ca": {
     roles: etcdMembers,
     resources: ["trust-etcd-ca", "drop-etcd-ca"],
@@ -61,7 +61,7 @@ export const etcdSteps = defineSteps({
       GONE: required(),
     },
   },
-  /** The second of those rounds: a host gets certificates from the new CA. */
+  /** Round 2 of replacing etcd's CA: a host gets certificates from the new CA. */
   "certificates-reissued": {
     roles: etcdMembers,
     resources: ["reissued-certificates"],

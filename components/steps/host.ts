@@ -1,6 +1,6 @@
-// Defines the steps that hosts of any role run. A step is a script that runs on a host, and `parameters` are the script's variables. No
-// script reads a value in `runsAgainFor`: its change only makes Pulumi run the step again. `harmless` and `restarts` tell the plan what a
-// changed parameter does. definition.ts explains them and the other fields.
+// Defines the steps that hosts of any role run. `parameters` are the variables of a step's script, and `resources` the endings of its names
+// in Pulumi. No script reads a value in `runsAgainFor`: its change only makes the step run again. `harmless` and `restarts` tell the plan
+// what a changed parameter does. definition.ts has the other fields.
 import type { Role } from "../../config/facts/topology";
 import {
   adoptee,
@@ -82,12 +82,12 @@ export const hostSteps = defineSteps({
       NETWORK_CARD_FOR: required(),
       /** The oldest kernel version, `btf` and the modules that the pod network needs, separated by spaces. */
       KERNEL_NEEDS: required(),
-      /** `address port` of the API's endpoint; empty where nobody would answer. */
+      /** The API's endpoint as `address port`, which the host must reach; empty if nothing answers there yet. */
       REACH: required(),
       /**
-       * Suspected conflicts with other hosts, one `kind value host` per line. A line has an identity that must differ from that host's, or
-       * the kind `peer` and an address that this host must have a route to. The first preflight only gets a virtual IP here. The recheck
-       * gets what the comparison of all preflights has found.
+       * Suspected conflicts with other hosts, one `KIND VALUE HOST` per line. With the kind `peer`, this host needs a route to the address
+       * VALUE. With another kind, VALUE is an identity that must differ from HOST's. The first preflight only gets a virtual IP here. The
+       * second one, `recheck`, gets what the comparison of all preflights has found.
        */
       SUSPECTED: required(),
       /** Empty unless the host is a load balancer with a virtual IP. */
@@ -112,7 +112,7 @@ export const hostSteps = defineSteps({
       /** Only given to nodes, with the setting `localStorage`. */
       VOLUMES_DIRECTORY: optional(),
     },
-    /** `PROGRAM_DIGEST` changes with the scripts for the host. They must then be uploaded again, and SFTP may have been turned off. */
+    /** `PROGRAM_DIGEST` changes with the host's scripts. Before they are uploaded again, the preflight checks that SFTP still works. */
     runsAgainFor: { PROGRAM_DIGEST: required() },
   },
   /** Tries the CAs and logins of `registries` from a node. With `program`, a step is sent together with the scripts in `needs`. */

@@ -1,7 +1,7 @@
-// Defines the steps that Kubernetes nodes run. A step is a script that runs on a host, and `parameters` are the script's variables. No
-// script reads a value in `runsAgainFor`: its change only makes Pulumi run the step again. Three wrappers tell the plan what a changed
-// parameter does: with `harmless` it needs no line in the plan, with `readByPlan` the plan's own code looks at the value, and with
-// `restarts` it restarts a service. definition.ts explains the other fields.
+// Defines the steps that Kubernetes nodes run. `parameters` are the variables of a step's script, `resources` the endings of its names in
+// Pulumi, and `turns` the endings that run in a node's turn. No script reads a value in `runsAgainFor`: its change only makes the step run
+// again. Three wrappers tell the plan what a changed parameter does: with `harmless` it needs no line in the plan, with `readByPlan` the
+// plan's own code looks at the value, and with `restarts` it restarts a service. definition.ts has the other fields.
 import type { Role } from "../../config/facts/topology";
 import type { EtcdTopology } from "../../config/schema/spec";
 import {
