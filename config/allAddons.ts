@@ -38,8 +38,8 @@ export function allAddonsOf(
         ([, kind, , name]) => kind === "IngressClass" && name === nginxClass,
       );
     const settings = { ...ingress, gatewayApi: ingress.gatewayApi ?? addons.some(hasGateways) };
-    const hasClass = ingress.nginxClass !== undefined && addons.some(hasNginxClass);
-    addons.push(builtInAddon(ingressAddon, ingressObjects(spec, settings, hasClass)));
+    const isNginxClassTaken = ingress.nginxClass !== undefined && addons.some(hasNginxClass);
+    addons.push(builtInAddon(ingressAddon, ingressObjects(spec, settings, isNginxClassTaken)));
   }
   // The storage comes first and Traefik last, for the reasons above.
   if (localStorage?.enabled)

@@ -9,7 +9,7 @@ import type { Spec } from "../schema/spec";
 type Tags = readonly [since: string, etcd: string, coredns: string, pause: string];
 
 /** From `cmd/kubeadm/app/constants` of the first and the newest release of each minor version, and of those around each change. */
-const tags: readonly [Tags, ...Tags[]] = [
+const tagsByRelease: readonly [Tags, ...Tags[]] = [
   ["1.30.0", "3.5.12-0", "v1.11.1", "3.9"],
   ["1.30.5", "3.5.15-0", "v1.11.3", "3.9"],
   ["1.31.0", "3.5.15-0", "v1.11.1", "3.10"],
@@ -52,7 +52,7 @@ export function expectedImages(
 }
 
 function tagsOf(version: string): Tags {
-  return tags.findLast(([since]) => gte(version, since)) ?? tags[0];
+  return tagsByRelease.findLast(([since]) => gte(version, since)) ?? tagsByRelease[0];
 }
 
 /** The release of a stacked etcd; `undefined` if the user's tag is no version. */

@@ -61,15 +61,15 @@ export function ownSettingsOf(entry: Entry): OwnSettings {
  */
 export function specOfHost<S extends Pick<Spec, "kubernetes" | "containerd">>(
   spec: S,
-  own: Entry | OwnSettings,
+  overrides: Entry | OwnSettings,
 ): S {
-  const { kubelet = {}, kubeletArguments, containerdSettings = {}, cluster = {} } = own;
+  const { kubelet = {}, kubeletArguments, containerdSettings = {}, cluster = {} } = overrides;
   const { kubernetes, containerd } = spec;
   return {
     ...spec,
     kubernetes: {
       ...kubernetes,
-      version: own.kubeletVersion ?? kubernetes.version,
+      version: overrides.kubeletVersion ?? kubernetes.version,
       cluster: mergedCluster(kubernetes.cluster, cluster),
       kubelet: overlay(kubernetes.kubelet, kubelet),
       kubeletArguments: { ...kubernetes.kubeletArguments, ...kubeletArguments },

@@ -71,14 +71,14 @@ function withPool(worker: WorkerSpec, pool: PoolSpec | undefined): WorkerSpec & 
   );
   return {
     ...host,
-    labels: merged(Object.fromEntries(inheritedLabels), labels),
+    labels: mergedSettings(Object.fromEntries(inheritedLabels), labels),
     taints: [...inheritedTaints, ...taints],
-    ...((pool.kubelet ?? kubelet) && { kubelet: merged(pool.kubelet, kubelet) }),
+    ...((pool.kubelet ?? kubelet) && { kubelet: mergedSettings(pool.kubelet, kubelet) }),
     ...((pool.kubeletArguments ?? kubeletArguments) && {
-      kubeletArguments: merged(pool.kubeletArguments, kubeletArguments),
+      kubeletArguments: mergedSettings(pool.kubeletArguments, kubeletArguments),
     }),
     ...((pool.containerdSettings ?? containerdSettings) && {
-      containerdSettings: merged(pool.containerdSettings, containerdSettings),
+      containerdSettings: mergedSettings(pool.containerdSettings, containerdSettings),
     }),
     ...(pool.packages && { packages: pool.packages }),
     ...(pool.kernelModules && { kernelModules: pool.kernelModules }),
@@ -90,14 +90,14 @@ function withPool(worker: WorkerSpec, pool: PoolSpec | undefined): WorkerSpec & 
  * Maps are merged key by key, and everything else is replaced. A map with keys from both sides is sorted, as Pulumi sorts every map of a
  * stack file. Any other map keeps the order in which a program has written it.
  */
-function merged<T extends Tree>(ofPool: T | undefined, own: T | undefined): T {
-  if (!hasEntries(ofPool) || !hasEntries(own)) return { ...ofPool, ...own } as T;
-  const entries = Object.entries({ ...ofPool, ...own }).map(([key, value]) => {
-    const poolValue = ofPool[key];
+function mergedSettings<T extends Tree>(poolSettings: T | undefined, own: T | undefined): T {
+  if (!hasEntries(poolSettings) || !hasEntries(own)) return { ...poolSettings, ...own } as T;
+  const entries = Object.entries({ ...poolSettings, ...own }).map(([key, value]) => {
+    const poolValue = poolSettings[key];
     const ownValue = own[key];
     return [
       key,
-      isTree(poolValue) && isTree(ownValue) ? merged(poolValue, ownValue) : value,
+      isTree(poolValue) && isTree(ownValue) ? mergedSettings(poolValue, ownValue) : value,
     ] as const;
   });
   return Object.fromEntries(entries.sort(([left], [right]) => (left < right ? -1 : 1))) as T;

@@ -9,7 +9,7 @@ const secondsPerUnit: Readonly<Record<string, number>> = { h: 3600, m: 60, s: 1,
 /** The timers that hold with these settings: the user's values where there are any, and otherwise the values of `failover`. */
 export function timersOf(spec: Pick<Spec, "failover" | "kubernetes">): Timers {
   const preset = hasFastFailover(spec) ? fastTimers : defaultTimers;
-  const argument = (component: Component, name: string): number | undefined => {
+  const usersSeconds = (component: Component, name: string): number | undefined => {
     const [, value] =
       ownArguments(spec, component).findLast(([argumentName]) => argumentName === name) ?? [];
     return value === undefined ? undefined : secondsIn(value);
@@ -20,12 +20,12 @@ export function timersOf(spec: Pick<Spec, "failover" | "kubernetes">): Timers {
   return {
     // The kubelet takes 0, like an empty value, for its default.
     lease: lease === undefined ? preset.lease : Number(lease) || defaultTimers.lease,
-    grace: argument("controllerManager", "node-monitor-grace-period") ?? preset.grace,
+    grace: usersSeconds("controllerManager", "node-monitor-grace-period") ?? preset.grace,
     toleration:
-      argument("apiServer", "default-unreachable-toleration-seconds") ?? preset.toleration,
-    leaderLease: argument("controllerManager", "leader-elect-lease-duration") ?? leaderLease,
+      usersSeconds("apiServer", "default-unreachable-toleration-seconds") ?? preset.toleration,
+    leaderLease: usersSeconds("controllerManager", "leader-elect-lease-duration") ?? leaderLease,
     renewDeadline:
-      argument("controllerManager", "leader-elect-renew-deadline") ?? preset.renewDeadline,
+      usersSeconds("controllerManager", "leader-elect-renew-deadline") ?? preset.renewDeadline,
   };
 }
 

@@ -48,7 +48,7 @@ export function weakenedControls(spec: Spec, secretFiles: ControlPlaneFiles): st
     if (!hasEntries(settings)) return [];
     // `specOfHost` would put a pool's `kubeletVersion` in place of the cluster's version, but the API server's controls need the latter.
     const nodeSpec = specOfHost(spec, { ...settings, kubeletVersion: undefined });
-    return [...weakeningsOf(nodeSpec, secretFiles), ...removedRotation(settings)];
+    return [...weakeningsOf(nodeSpec, secretFiles), ...rotationWeakenings(settings)];
   };
   // A pool or a host is only warned of what its own settings add. `pathInEntry` turns a cause such as `kubernetes.kubelet.readOnlyPort`
   // into `workers[0].kubelet.readOnlyPort`.
@@ -87,14 +87,14 @@ function weakeningsOf(spec: Spec, secretFiles: ControlPlaneFiles): Weakening[] {
       .filter(
         ([{ demand }, , value]) => value !== undefined && !demand.isMetBy(itemsOf(value), files),
       )
-      .map(([{ id, demand }, path]) => warning(path, id, `it must ${demand.text}`)),
-    ...anonymousAccessWarnings(spec),
-    ...servingCertificateWarnings(spec),
-    ...monitoringWarnings(spec),
+      .map(([{ id, demand }, path]) => weakeningAt(path, id, `it must ${demand.text}`)),
+    ...anonymousAccessWeakenings(spec),
+    ...servingCertificateWeakenings(spec),
+    ...monitoringWeakenings(spec),
   ];
 }
 
-function warning(cause: string, id: string, fix: string): Weakening {
+function weakeningAt(cause: string, id: string, fix: string): Weakening {
   return { cause, id, fix };
 }
 
@@ -145,16 +145,16 @@ function valuesInKubelet({ kubernetes }: Spec): ControlledValue[] {
  * Covers the exception to `isDefault` above. In a node's entry, a key without a value also removes the value that kubeadm sets, and
  * `rotateCertificates` is the only control that the kubelet's own default then misses.
  */
-function removedRotation({ kubelet }: OwnSettings): Weakening[] {
+function rotationWeakenings({ kubelet }: OwnSettings): Weakening[] {
   if (kubelet?.["rotateCertificates"] !== null) return [];
-  return [warning("kubernetes.kubelet.rotateCertificates", "4.2.10", "it must be true")];
+  return [weakeningAt("kubernetes.kubelet.rotateCertificates", "4.2.10", "it must be true")];
 }
 
 /** Warns of the settings with which the profile cannot limit anonymous access. */
-function anonymousAccessWarnings(spec: Spec): Weakening[] {
+function anonymousAccessWeakenings(spec: Spec): Weakening[] {
   if (minorOf(spec.kubernetes.version) < limitsAnonymousFrom) {
     const fix = `upgrade to 1.${limitsAnonymousFrom}, which can limit anonymous access to ${healthPaths.join(", ")}`;
-    return [warning("kubernetes.version", "1.2.1", fix)];
+    return [weakeningAt("kubernetes.version", "1.2.1", fix)];
   }
   const name = authenticationConflict(spec);
   if (name === undefined) return [];
@@ -162,31 +162,31 @@ function anonymousAccessWarnings(spec: Spec): Weakening[] {
     name === "anonymous-auth"
       ? "remove it, so that the profile can limit anonymous access"
       : "replace the arguments oidc-* by an authentication-config that also limits anonymous access";
-  return [warning(`kubernetes.cluster.apiServer.extraArgs.${name}`, "1.2.1", fix)];
+  return [weakeningAt(`kubernetes.cluster.apiServer.extraArgs.${name}`, "1.2.1", fix)];
 }
 
 /** Warns if the API servers cannot verify the kubelets. Users who issue the kubelets' certificates can name their CA instead. */
-function servingCertificateWarnings(spec: Spec): Weakening[] {
+function servingCertificateWeakenings(spec: Spec): Weakening[] {
   const hasOwnCa = ownArguments(spec, "apiServer").some(
     ([name]) => name === "kubelet-certificate-authority",
   );
   if (hasOwnCa || requestsServingCertificates(spec)) return [];
   const id = "1.2.5, 4.2.9";
   if (!wantsServingCertificates(spec))
-    return [warning("kubernetes.kubeletServingCertificates", id, "it must be true")];
+    return [weakeningAt("kubernetes.kubeletServingCertificates", id, "it must be true")];
   const fix = "remove it, or give the API servers the argument kubelet-certificate-authority";
-  return [warning("The kubelet's own serverTLSBootstrap or tlsCertFile", id, fix)];
+  return [weakeningAt("The kubelet's own serverTLSBootstrap or tlsCertFile", id, fix)];
 }
 
 /** `monitoring` makes these components listen on all addresses, unless the user has set an address. */
-function monitoringWarnings(spec: Spec): Weakening[] {
+function monitoringWeakenings(spec: Spec): Weakening[] {
   if (spec.monitoring === undefined) return [];
-  const isOpened = (component: Component): boolean =>
+  const listensOnAllAddresses = (component: Component): boolean =>
     !ownArguments(spec, component).some(([name]) => name === "bind-address");
   const ids: string[] = [];
-  if (isOpened("controllerManager")) ids.push("1.3.7");
-  if (isOpened("scheduler")) ids.push("1.4.2");
+  if (listensOnAllAddresses("controllerManager")) ids.push("1.3.7");
+  if (listensOnAllAddresses("scheduler")) ids.push("1.4.2");
   if (!("metricsBindAddress" in spec.kubernetes.kubeProxy)) ids.push("4.3.1");
   const fix = "accept that these components serve their metrics on all addresses, or remove it";
-  return ids.length === 0 ? [] : [warning("monitoring", ids.join(", "), fix)];
+  return ids.length === 0 ? [] : [weakeningAt("monitoring", ids.join(", "), fix)];
 }

@@ -19,7 +19,7 @@ import {
 export function withProfile<S extends Spec>(spec: S): S {
   if (spec.profile !== "hardened") return spec;
   const { kubernetes } = spec;
-  const ofKubelet = kubeletControls.flatMap(([{ name, value }]) =>
+  const kubeletValues = kubeletControls.flatMap(([{ name, value }]) =>
     value === undefined ? [] : [[name, value] as const],
   );
   return {
@@ -32,7 +32,7 @@ export function withProfile<S extends Spec>(spec: S): S {
         controllerManager: withAddedArguments(spec, "controllerManager"),
         scheduler: withAddedArguments(spec, "scheduler"),
       },
-      kubelet: { ...Object.fromEntries(ofKubelet), ...kubernetes.kubelet },
+      kubelet: { ...Object.fromEntries(kubeletValues), ...kubernetes.kubelet },
       files: { ...addedFiles(spec), ...kubernetes.files },
     },
   };
@@ -48,9 +48,11 @@ export function authenticationConflict(spec: Spec): string | undefined {
 /** The namespaces that are exempt from Pod Security; `undefined` unless the profile's own file configures Pod Security. */
 export function podSecurityExemptions(spec: Spec): readonly string[] | undefined {
   const { admission } = profileFiles;
-  const isOurs = spec.profile === "hardened" && admission in addedFiles(spec);
+  const addsAdmissionFile = spec.profile === "hardened" && admission in addedFiles(spec);
   // A file with the same name in `kubernetes.files` replaces the profile's file.
-  return isOurs && !(admission in spec.kubernetes.files) ? exemptNamespaces(spec) : undefined;
+  return addsAdmissionFile && !(admission in spec.kubernetes.files)
+    ? exemptNamespaces(spec)
+    : undefined;
 }
 
 /** Returns the profile's arguments for a component, without those that the user has set, and those that would stop the API server. */

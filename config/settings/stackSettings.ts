@@ -85,8 +85,8 @@ export function resolveSettings(file: StackFile, localFiles = true): StackSettin
     ...misplaced,
     // A setting that is in the wrong place is not reported as missing, too.
     ...invalidSettings.filter(({ path }) => !misplaced.some((other) => other.path === path)),
-    ...fileProblems.filter(({ path }) => !dependsOn(path, invalidSettings)),
-    ...secrecyProblems(file),
+    ...fileProblems.filter(({ path }) => !followsFromOthers(path, invalidSettings)),
+    ...encryptionProblems(file),
   ];
   // The secrets follow. A section such as `backup` is `undefined` here if it is invalid, and its secret is then not checked.
   if (backup && etcd?.topology !== "existing" && isRead("backupCredentials")) {
@@ -133,7 +133,7 @@ function defaultNameProblems(name: string): Problem[] {
 }
 
 /** Whether a problem with a local file may change or disappear when other problems are fixed. */
-function dependsOn(path: string, others: readonly Problem[]): boolean {
+function followsFromOthers(path: string, others: readonly Problem[]): boolean {
   // The versions decide which checksums are needed.
   const decidingPaths = path === "etcd.checksumsFile" ? ["etcd.version", "kubernetes.version"] : [];
   return others.some(
@@ -155,7 +155,7 @@ export function problemsText(fileName: string, problems: readonly Problem[]): st
 }
 
 /** Reports a secret that is not encrypted, and a setting that is: a setting's value is plain text in Pulumi's state anyway. */
-function secrecyProblems(file: StackFile): Problem[] {
+function encryptionProblems(file: StackFile): Problem[] {
   const { encryptedKeys, values } = file;
   const settings = Object.keys(specSchema.shape)
     .filter((key) => key in values && encryptedKeys.includes(key))

@@ -43,11 +43,11 @@ const decidedPaths = [
  * patch number 0. Such a value is not dropped here, so that the user can get a warning. It never reaches kubeadm.
  */
 export function isPlaceholder(kubernetes: Spec["kubernetes"], path: string): boolean {
-  const placeholders: Tree = {
+  const sampleValues: Tree = {
     "cluster.clusterName": "kubernetes",
     "cluster.kubernetesVersion": kubernetes.version.replace(/\d+$/, "0"),
   };
-  return path in placeholders && valueAt(kubernetes, path) === placeholders[path];
+  return path in sampleValues && valueAt(kubernetes, path) === sampleValues[path];
 }
 
 /** Reads the fragments for kubeadm, the kubelet and kube-proxy. */
@@ -94,14 +94,14 @@ export function withReadFragments(spec: Spec): Spec {
     ...spec,
     kubernetes: { ...kubernetes, cluster: { ...kubernetes.cluster, ...proxy } },
     containerd: readContainerd(spec.containerd).settings,
-    controlPlanes: spec.controlPlanes.map((node) => withReadSettings(spec, node)),
-    workers: spec.workers.map((node) => withReadSettings(spec, node)),
-    ...(spec.pools && { pools: spec.pools.map((pool) => withReadSettings(spec, pool)) }),
+    controlPlanes: spec.controlPlanes.map((node) => withReadOverrides(spec, node)),
+    workers: spec.workers.map((node) => withReadOverrides(spec, node)),
+    ...(spec.pools && { pools: spec.pools.map((pool) => withReadOverrides(spec, pool)) }),
   };
 }
 
 /** A node's entry or a pool, with its own fragments as their programs read them. */
-function withReadSettings<N extends OwnSettings>({ kubernetes, containerd }: Spec, node: N): N {
+function withReadOverrides<N extends OwnSettings>({ kubernetes, containerd }: Spec, node: N): N {
   const { cluster, kubelet, containerdSettings: settings } = node;
   // Each own fragment is put in the place of the shared one, so that the same functions can read it.
   const version = node.kubeletVersion ?? kubernetes.version;

@@ -55,27 +55,27 @@ export function readFragment(fragment: Fragment, input: Tree, context: FragmentC
  * and maps. `path` is the value's real path, for messages.
  */
 function readValue(input: unknown, key: Key, path: string, context: FragmentContext): unknown {
-  const result = (reading: Reading): unknown => valueOrReport(reading, path, context);
+  const unwrap = (reading: Reading): unknown => valueOrReport(reading, path, context);
   if (key.type === "arguments") {
     return readArguments(input, path, kubeadmApi(context.version), context.report);
   }
   if (key.type === "list") {
     return Array.isArray(input)
       ? readList(input, key, path, context)
-      : result(wrongType("a list", input));
+      : unwrap(wrongType("a list", input));
   }
   if (key.type === "object" || key.type === "map") {
-    if (!isTree(input)) return result(wrongType("a map", input));
+    if (!isTree(input)) return unwrap(wrongType("a map", input));
     // A table entry with the child `*` takes any names, and any other entry has fixed keys.
     return (key.children.has("*") ? readMap : readObject)(input, key, path, context);
   }
   // Some keys are plain text in the table, but must be a duration or one of a few choices. An empty text always selects the default.
-  const isDuration = durations.includes(key.path) && input !== "" && !isAllowed(path, context);
-  const value = result(readScalar(isDuration ? "duration" : key.type, input));
+  const isDuration = durations.includes(key.path) && input !== "" && !isUnchecked(path, context);
+  const value = unwrap(readScalar(isDuration ? "duration" : key.type, input));
   const values = choices[key.path];
   if (typeof value !== "string" || value === "" || (values?.includes(value) ?? true)) return value;
-  if (isAllowed(path, context)) return value;
-  return result({ problem: `must be one of ${values?.join(", ")}` });
+  if (isUnchecked(path, context)) return value;
+  return unwrap({ problem: `must be one of ${values?.join(", ")}` });
 }
 
 /** Reads an object with fixed keys. A key that this version of the program lacks is left out, unless `allowUnknownKeys` has it. */
@@ -91,7 +91,7 @@ function readObject(input: Tree, key: Key, path: string, context: FragmentContex
       const isRunc = name === "options" && isRuncRuntime(input, key, path);
       return [[name, readValue(value, isRunc ? runcOptionsKey : child, childPath, context)]];
     }
-    if (isAllowed(childPath, context)) return [[name, value]];
+    if (isUnchecked(childPath, context)) return [[name, value]];
     if (child === undefined) {
       const known = [...key.children]
         .filter(([, sibling]) => existsInVersion(sibling))
@@ -133,12 +133,12 @@ function readList(
 /** Reads a map with any names. A few maps, such as `evictionHard`, only take the names and values that `limitedMaps` lists. */
 function readMap(input: Tree, key: Key, path: string, context: FragmentContext): Tree {
   const entry = itemKeyOf(key);
-  const limits = limitedMaps[key.path];
+  const limitedMap = limitedMaps[key.path];
   const readEntry = (name: string, value: unknown, childPath: string): unknown => {
-    if (limits && !limits.keys.includes(name) && !isAllowed(childPath, context)) {
+    if (limitedMap && !limitedMap.keys.includes(name) && !isUnchecked(childPath, context)) {
       return void context.report(
         childPath,
-        unknownKeyMessage(name, value, limits.keys, path),
+        unknownKeyMessage(name, value, limitedMap.keys, path),
         "unknown-key",
       );
     }
@@ -146,7 +146,7 @@ function readMap(input: Tree, key: Key, path: string, context: FragmentContext):
     if (value === null && ["object", "any"].includes(entry.type)) return value;
     if (entry.type !== "text") return readValue(value, entry, childPath, context);
     const text = valueOrReport(readText(value), childPath, context);
-    const [wanted, isValid] = limits?.values ?? [];
+    const [wanted, isValid] = limitedMap?.values ?? [];
     if (typeof text !== "string" || (isValid?.(text) ?? true)) return text;
     return valueOrReport({ problem: `must be ${wanted}` }, childPath, context);
   };
@@ -202,7 +202,7 @@ function itemKeyOf(key: Key): Key {
   return key.children.get("*") ?? leaf("any");
 }
 
-function isAllowed(path: string, { allowed }: FragmentContext): boolean {
+function isUnchecked(path: string, { allowed }: FragmentContext): boolean {
   return allowed.includes(withoutIndexes(path));
 }
 
