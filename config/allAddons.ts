@@ -9,7 +9,8 @@ import { knownContents, type AddonContents } from "./sources/addonContents";
 import { addonsOf, type Addon } from "./sources/addons";
 
 /**
- * All add-ons in the order in which they are applied. The user's add-ons may need volumes, and Traefik may need their CRDs and Secrets.
+ * All add-ons in the order in which they are applied: the storage, whose volumes the user's add-ons may need, then the user's add-ons,
+ * and then the ingress controller Traefik, which may need their CRDs and Secrets.
  *
  * @param rendering which rendering of the Helm charts to take: `applied` has the real secrets, and `shown` has dummy values, for previews.
  */
@@ -27,8 +28,7 @@ export function allAddonsOf(
     ...(network.cni.plugin !== "none" && { wait: true }),
   });
   if (ingress?.enabled) {
-    // Traefik depends on two things that the user's add-ons may bring: the Gateway API's CRDs, and ingress-nginx's IngressClass.
-    // A chart has its parsed contents from its rendering, and `knownContents` parses any other manifest.
+    // Traefik's objects depend on whether the user's add-ons bring the Gateway API's CRDs, or ingress-nginx's IngressClass.
     const contentsOf = (addon: Addon): AddonContents =>
       charts?.addons.get(addon.name)?.contents ?? knownContents(addon);
     const hasGateways = (addon: Addon): boolean =>
@@ -41,7 +41,6 @@ export function allAddonsOf(
     const isNginxClassTaken = ingress.nginxClass !== undefined && addons.some(hasNginxClass);
     addons.push(builtInAddon(ingressAddon, ingressObjects(spec, settings, isNginxClassTaken)));
   }
-  // The storage comes first and Traefik last, for the reasons above.
   if (localStorage?.enabled)
     addons.unshift(builtInAddon(storageAddon, localStorageObjects(spec, localStorage.directory)));
   return addons;

@@ -41,8 +41,8 @@ export interface GivenEncryptionKey {
 }
 
 /**
- * The settings, secrets, and the contents of the local files that the settings name. {@link resolveConfig} leaves `shortensKey` and the
- * last four fields unset: they come from Pulumi's state, or from a program that passes its settings as arguments.
+ * The settings, secrets, and the contents of the local files that the settings name. {@link resolveConfig} leaves five fields to its
+ * callers: `shortensKey`, `repeats` and `movesEndpoint` come from Pulumi's state, and `args` and `createdBy` from a user's own program.
  */
 export interface ClusterConfig extends StackSettings {
   /** The SSH private key as a secret; `undefined` if an SSH agent is used. */
@@ -100,9 +100,9 @@ export function resolveConfig(file: StackFile): ClusterConfig {
   const { cni } = spec.network;
   const etcdAccess = parseEtcdAccess(file.pki);
   const passwords = parseRegistryPasswords(file.registryPasswords);
-  // `unreadSecrets` are secrets whose values are not known. The renderer then gets `undefined`, which differs from having no secrets.
-  const lacksChartSecrets = file.unreadSecrets?.includes("chartSecrets") === true;
-  const secrets = lacksChartSecrets ? undefined : parseChartSecrets(file.chartSecrets);
+  // The renderer gets `undefined` for secrets whose values are not known, and an empty object if there are no secrets.
+  const areSecretsUnknown = file.unreadSecrets?.includes("chartSecrets") === true;
+  const secrets = areSecretsUnknown ? undefined : parseChartSecrets(file.chartSecrets);
   const charts = orRunError(() =>
     renderCharts(spec, { fileName: file.fileName, passwords, secrets }),
   );
@@ -143,7 +143,7 @@ function givenEncryptionKey(key: string): GivenEncryptionKey {
   return { key: pulumi.secret(key), digest: sha256Of(key) };
 }
 
-/** Pulumi shows a RunError without a stack trace. */
+/** Turns an invalid stack file's error into a RunError, which Pulumi shows without a stack trace. */
 function orRunError<T>(read: () => T): T {
   try {
     return read();
@@ -153,8 +153,8 @@ function orRunError<T>(read: () => T): T {
 }
 
 /**
- * Warns of an empty passphrase, which protects nothing. The program cannot find out which secrets provider the stack uses. If both
- * variables are set, Pulumi uses the first one.
+ * Warns of an empty passphrase, which protects nothing. The warning is conditional, because a program cannot find out whether its stack
+ * uses a passphrase at all. Like Pulumi, this prefers the variable to the file.
  */
 function warnOfEmptyPassphrase(): void {
   const variable = "PULUMI_CONFIG_PASSPHRASE";
@@ -162,7 +162,8 @@ function warnOfEmptyPassphrase(): void {
   const passphrase = process.env[variable];
   const file = process.env[fileVariable];
   const fromFile = passphrase === undefined && file ? readLocalFile(file) : undefined;
-  if ((passphrase ?? fromFile?.trim()) !== "") return;
+  const isEmpty = (passphrase ?? fromFile?.trim()) === "";
+  if (!isEmpty) return;
   void pulumi.log.warn(
     `${passphrase === undefined ? `The file in ${fileVariable}` : variable} is empty. If this stack is encrypted with a passphrase, anyone who can read its state or a backup of it can read the keys of the cluster's CAs and the SSH key.\n` +
       "  fix: set a passphrase with `pulumi stack change-secrets-provider passphrase`, and put it into the variable or the file; with another secrets provider, unset the variable",

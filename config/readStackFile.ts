@@ -28,8 +28,8 @@ export function readStackFile(): StackFile {
 }
 
 /**
- * The engine tells a program which keys are encrypted, and Pulumi's library has no public function for it. The private one also serves an
- * inline program, which gets no environment, but it forgets all keys when a program calls `pulumi.runtime.setConfig`.
+ * Pulumi has no public function that says which keys are encrypted, so two sources are asked. The environment variable is missing in an
+ * inline program. The private function `isConfigSecret` forgets all keys when a program calls `pulumi.runtime.setConfig`.
  */
 function isEncrypted(key: string): boolean {
   const runtime = pulumi.runtime as { isConfigSecret?: (key: string) => boolean };
@@ -42,21 +42,24 @@ function isEncrypted(key: string): boolean {
  * settings from elsewhere, so the text is only returned if it matches the settings that Pulumi has passed.
  */
 function textAndTagsOf(file: StackFile): Pick<StackFile, "text" | "tags"> {
-  const written = readLocalFile(stackFilePath()) ?? "";
-  const text = parseStackText(written, pulumi.getProject());
-  const tags = stackTagsIn(written, pulumi.getProject());
-  // The file has the secrets encrypted, so only their presence can be compared.
-  // `passed` is what Pulumi has given the program, with `null` in place of each secret.
-  const secrets = secretKeys.filter((key) => file[key] !== undefined).map((key) => [key, null]);
-  const passed = { ...file.values, ...(Object.fromEntries(secrets) as object) };
-  if (written !== "" && text && isSourceOf(text, passed)) return { text, tags };
-  // The text is not used. But Pulumi silently drops an unknown tag (`run: ! kubectl` arrives as `kubectl`), and the user must hear of it.
-  // So a tag still counts if the passed settings have, at the tag's path (`setting`), the value that remains without the tag.
+  const contents = readLocalFile(stackFilePath()) ?? "";
+  const text = parseStackText(contents, pulumi.getProject());
+  const tags = stackTagsIn(contents, pulumi.getProject());
+  const passed = passedSettingsOf(file);
+  if (contents !== "" && text && isSourceOf(text, passed)) return { text, tags };
+  // Pulumi silently drops an unknown tag: `run: ! kubectl` arrives as `kubectl`. The user must hear of that even if the text as a whole
+  // does not match. So a tag is kept if its value has arrived at the tag's path.
+  const passedValueAt = (path: StackTag["setting"]): unknown =>
+    path?.reduce<unknown>((parent, key) => (parent as Tree | undefined)?.[key], passed);
   const hasArrived = ({ setting, value }: StackTag): boolean =>
-    value !== undefined &&
-    value ===
-      setting?.reduce<unknown>((parent, key) => (parent as Tree | undefined)?.[key], passed);
+    value !== undefined && value === passedValueAt(setting);
   return { tags: tags.filter(hasArrived) };
+}
+
+/** What Pulumi has passed to the program. Each secret is `null`: the file has it encrypted, so only its presence can be compared. */
+function passedSettingsOf(file: StackFile): Tree {
+  const secrets = secretKeys.filter((key) => file[key] !== undefined).map((key) => [key, null]);
+  return { ...file.values, ...(Object.fromEntries(secrets) as object) };
 }
 
 /** Returns the stack file's path. It has the same extension as `Pulumi.yaml` or `Pulumi.yml`, whose `stackConfigDir` can move it. */

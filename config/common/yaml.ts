@@ -47,28 +47,33 @@ export function exceedsAliasLimit(size: number, textLength: number): boolean {
   return size > limits.aliasBytes + bytesPerValue * textLength;
 }
 
+interface Extent {
+  readonly size: number;
+  /** The levels of nesting in a value, including its own. */
+  readonly levels: number;
+}
+
 /** About how many bytes a value has with all its aliases written out; `Infinity` if they have no end. Shared parts are visited once. */
 export function expandedSize(root: unknown): number {
-  const endless = { size: Infinity, levels: Infinity };
-  const known = new Map<object, typeof endless>();
-  // `level` is the depth of this visit, and `levels` the depth below a value. Both are needed: a shared value is only visited once, but an
-  // alias can put it at a deeper place.
-  const measure = (value: unknown, level: number): typeof endless => {
+  const endless: Extent = { size: Infinity, levels: Infinity };
+  const measured = new Map<object, Extent>();
+  // `depth` only protects this recursion. The result needs `levels`, because an alias can put a measured value at a deeper place.
+  const measure = (value: unknown, depth: number): Extent => {
     if (typeof value !== "object" || value === null) {
       return { size: bytesPerValue + (typeof value === "string" ? value.length : 0), levels: 0 };
     }
-    const seen = known.get(value);
-    if (seen !== undefined) return seen;
-    if (level > maxDepth) return endless;
+    const earlier = measured.get(value);
+    if (earlier !== undefined) return earlier;
+    if (depth > maxDepth) return endless;
     // A value that contains itself finds this entry.
-    known.set(value, endless);
+    measured.set(value, endless);
     const total = { size: bytesPerValue, levels: 1 };
     for (const [key, item] of Object.entries(value)) {
-      const inner = measure(item, level + 1);
+      const inner = measure(item, depth + 1);
       total.size += inner.size + (Array.isArray(value) ? 0 : key.length);
       total.levels = Math.max(total.levels, inner.levels + 1);
     }
-    known.set(value, total);
+    measured.set(value, total);
     return total;
   };
   const { size, levels } = measure(root, 0);

@@ -1,5 +1,5 @@
 // What kubeadm-ha knows of etcd's releases: which is the default, which are too old or unsafe, and which an upgrade must pass through.
-import { lt, minor as minorOf } from "semver";
+import { gte, lt, lte, minor as minorOf } from "semver";
 
 import { highestKnownMinor, knownMinorOf } from "../constants/knownMinors";
 
@@ -23,7 +23,8 @@ export function lowestEtcdVersion(kubernetesVersion: string): string {
   if (minor <= 30) return "3.5.0";
   const raisedIn = { 31: "1.31.14", 32: "1.32.10", 33: "1.33.6", 34: "1.34.2" }[minor];
   // A minor version that is not in the table (1.35 and later) has had the raised limit from its first release.
-  if (raisedIn === undefined || !lt(kubernetesVersion, raisedIn)) return "3.5.24";
+  const isRaised = raisedIn === undefined || gte(kubernetesVersion, raisedIn);
+  if (isRaised) return "3.5.24";
   return minor === 34 ? "3.5.21" : "3.5.11";
 }
 
@@ -36,11 +37,12 @@ export function intermediateBefore(release: string): string | undefined {
   return { 6: "3.5.32", 7: "3.6.11" }[minorOf(release)];
 }
 
-/** The release that a member must run on its way to the wanted one; `undefined` if it needs none, or if none would help. */
+/** The release that a member must run on its way to the wanted release; `undefined` if it is new enough, or too many minor versions old. */
 export function intermediateBetween(running: string, wanted: string): string | undefined {
   const release = intermediateBefore(wanted);
-  const isNeeded = release !== undefined && minorOf(running) === minorOf(release);
-  return isNeeded && lt(running, release) ? release : undefined;
+  if (release === undefined) return undefined;
+  const isEarlierPatch = minorOf(running) === minorOf(release) && lt(running, release);
+  return isEarlierPatch ? release : undefined;
 }
 
 /** The command that adds a release's checksums to the user's file. @param file the file's path, already quoted for the shell. */
@@ -69,7 +71,9 @@ const badReleases: readonly (readonly [first: string, last: string, reason: stri
 
 /** Why an etcd release is not safe to use; `undefined` if no such problem is known. */
 export function badEtcdRelease(version: string): string | undefined {
-  return badReleases.find(([first, last]) => !lt(version, first) && !lt(last, version))?.[2];
+  const [, , reason] =
+    badReleases.find(([first, last]) => gte(version, first) && lte(version, last)) ?? [];
+  return reason;
 }
 
 /**

@@ -21,13 +21,12 @@ export function managedFormerOf({
 /** The former load balancer, if it shares the hosts of the present one. Those hosts then also serve its port and its virtual IP. */
 export function sharedFormerOf(spec: LoadBalancers): ManagedLoadBalancerSpec | undefined {
   const former = managedFormerOf(spec);
-  // A former load balancer that lists hosts is separate. Without such a list, it is shared if the present load balancer is ours too (only
-  // then does it have the key `hosts`), and if both run on the same kind of host.
+  // A former load balancer that lists hosts is separate.
   if (former === undefined || former.hosts.length > 0) return undefined;
-  const { loadBalancer } = spec;
-  const isInSamePlace =
-    "hosts" in loadBalancer && loadBalancer.onControlPlanes === former.onControlPlanes;
-  return isInSamePlace ? former : undefined;
+  const present = spec.loadBalancer;
+  const isPresentManaged = "hosts" in present;
+  const sharesHosts = isPresentManaged && present.onControlPlanes === former.onControlPlanes;
+  return sharesHosts ? former : undefined;
 }
 
 /** The settings as they were before the move, if the former load balancer has separate hosts; otherwise `undefined`. */

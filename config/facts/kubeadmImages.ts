@@ -37,8 +37,8 @@ export function areImagesKnown(version: string): boolean {
 }
 
 /**
- * The images of {@link kubeadmImages} that a mirror is expected to have. An unknown minor version most likely has other tags of etcd,
- * CoreDNS and pause, so those are left out: only its kubeadm can name them.
+ * The images that a mirror must have. For a minor version that kubeadm-ha does not know, etcd, CoreDNS and pause are left out, because
+ * their tags have most likely changed.
  */
 export function expectedImages(
   version: string,
@@ -57,19 +57,19 @@ function tagsOf(version: string): Tags {
 
 /** The release of a stacked etcd; `undefined` if the user's tag is no version. */
 export function stackedEtcdRelease(version: string, cluster: Tree): string | undefined {
-  // The last image is etcd's, and a name such as `registry.k8s.io/etcd:3.6.8-0` gives 3.6.8.
-  return /\/etcd:v?(\d+\.\d+\.\d+)/.exec(kubeadmImages(version, cluster, true).at(-1) ?? "")?.[1];
+  // An image such as `registry.k8s.io/etcd:3.6.8-0` gives 3.6.8.
+  return /\/etcd:v?(\d+\.\d+\.\d+)/.exec(stackedEtcdImage(version, cluster))?.[1];
+}
+
+function stackedEtcdImage(version: string, cluster: Tree): string {
+  return kubeadmImages(version, cluster, true).at(-1) ?? "";
 }
 
 /** Returns the settings with etcd's image tag pinned, so that a stacked etcd keeps its release in a rollback, also on nodes that join. */
 export function withEtcdKept(spec: Spec): Spec {
   const { rollback, cluster } = spec.kubernetes;
-  if (
-    rollback === undefined ||
-    spec.etcd.topology !== "stacked" ||
-    valueAt(cluster, etcdTagSetting)
-  )
-    return spec;
+  const hasUsersTag = Boolean(valueAt(cluster, etcdTagSetting));
+  if (rollback === undefined || spec.etcd.topology !== "stacked" || hasUsersTag) return spec;
   // The pinned tag is the newer version's. It follows from `rollback.from`, and not from Pulumi's state, so that code without that state
   // (`kubeadm-ha images`, offline bundles, a rebuilt state) agrees with the run.
   const [, tag] = tagsOf(rollback.from);
@@ -83,9 +83,10 @@ export function withVersion(spec: Spec, version: string): Spec {
   const { rollback, cluster } = kubernetes;
   if (rollback === undefined || minor(version) < minor(rollback.from))
     return { ...spec, kubernetes };
-  // The upgrade ends the rollback. A tag that equals the pinned tag is taken to be ours, and removed. Any other tag is the user's.
-  const isKept = valueAt(cluster, etcdTagSetting) === tagsOf(rollback.from)[1];
-  const usersCluster = isKept ? without(cluster, etcdTagSetting) : cluster;
+  // The upgrade ends the rollback, so the pinned tag is removed. Any other tag is the user's, and stays.
+  const [, pinnedTag] = tagsOf(rollback.from);
+  const isPinned = valueAt(cluster, etcdTagSetting) === pinnedTag;
+  const usersCluster = isPinned ? without(cluster, etcdTagSetting) : cluster;
   return { ...spec, kubernetes: { ...kubernetes, rollback: undefined, cluster: usersCluster } };
 }
 
@@ -99,7 +100,7 @@ export function sandboxImageOf(version: string, cluster: Tree): string {
  * and Kubernetes' repository has tags like 3.6.8-0.
  */
 export function etcdImageOf(release: string, version: string, cluster: Tree): string {
-  const image = kubeadmImages(version, cluster, true).at(-1) ?? "";
+  const image = stackedEtcdImage(version, cluster);
   const tag = image.includes("/etcd:v") ? `v${release}` : `${release}-0`;
   return image.replace(/\/etcd:[^/]*$/, `/etcd:${tag}`);
 }

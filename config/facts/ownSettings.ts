@@ -37,10 +37,11 @@ const sharedPaths = {
  */
 export function pathInEntry(entryPath: string, path: string): string | undefined {
   // The added dots keep `kubernetes.kubeletArguments` from counting as a path below `kubernetes.kubelet`.
-  const [key, shared] =
-    Object.entries(sharedPaths).find(([, sharedPath]) => `${path}.`.startsWith(`${sharedPath}.`)) ??
-    [];
-  return shared && `${entryPath}.${key}${path.slice(shared.length)}`;
+  const isAtOrBelow = (parent: string): boolean => `${path}.`.startsWith(`${parent}.`);
+  const match = Object.entries(sharedPaths).find(([, sharedPath]) => isAtOrBelow(sharedPath));
+  if (match === undefined) return undefined;
+  const [key, sharedPath] = match;
+  return `${entryPath}.${key}${path.slice(sharedPath.length)}`;
 }
 
 /** Whether a section is there, and not empty. */
@@ -56,7 +57,7 @@ export function ownSettingsOf(entry: Entry): OwnSettings {
 }
 
 /**
- * Returns the settings as they hold on one host, with its own settings merged in. `kubernetes.version` becomes the version of its kubelet.
+ * Returns the settings with the overrides of a host's entry or of a pool merged in. A `kubeletVersion` replaces `kubernetes.version`.
  * Patches are not merged, because kubeadm applies one after the other.
  */
 export function specOfHost<S extends Pick<Spec, "kubernetes" | "containerd">>(
@@ -99,31 +100,39 @@ function mergedCluster(shared: Tree, own: Tree): Tree {
   }, shared);
 }
 
-/** Own items replace the shared items of the same name. The order is kept, because a variable can refer to an earlier variable. */
+/** Own items replace the shared items of the same name. kubeadm's v1beta3 has `extraArgs` as a map, and everything else is a list. */
 function mergedByName(path: string, shared: unknown, own: unknown): unknown {
   // Kubernetes reads an underscore in an argument's name as a dash.
-  const normalized = (name: unknown): string =>
+  const normalize: Normalize = (name) =>
     path.endsWith(".extraArgs") ? String(name).replaceAll("_", "-") : String(name);
-  // kubeadm's v1beta3 has `extraArgs` as a map from names to values. Everything else is a list of items with a `name`.
-  if (isTree(own)) {
-    const overridden = Object.keys(own).map(normalized);
-    const kept = argumentsOf({ extraArgs: shared }).filter(
-      ([name]) => !overridden.includes(normalized(name)),
-    );
-    return { ...Object.fromEntries(kept.map(([name, value]) => [String(name), value])), ...own };
-  }
-  // A name can occur several times in a list, such as a repeated argument. The own items of a name replace all its shared items, and take
-  // their place, because a Map keeps a key's first position.
-  const byName = new Map<string, readonly unknown[]>();
-  const nameOf = (item: unknown): string => normalized(valueAt(item, "name"));
+  return isTree(own)
+    ? mergedArgumentMap(shared, own, normalize)
+    : mergedList(shared, own, normalize);
+}
+
+type Normalize = (name: unknown) => string;
+
+function mergedArgumentMap(shared: unknown, own: Tree, normalize: Normalize): Tree {
+  const overridden = Object.keys(own).map(normalize);
+  const inherited = argumentsOf({ extraArgs: shared }).filter(
+    ([name]) => !overridden.includes(normalize(name)),
+  );
+  return { ...Object.fromEntries(inherited.map(([name, value]) => [String(name), value])), ...own };
+}
+
+/**
+ * A name can occur several times, as a repeated argument does. The own items of a name then replace all its shared items. They take the
+ * place of the first shared item, because an environment variable can refer to an earlier variable.
+ */
+function mergedList(shared: unknown, own: unknown, normalize: Normalize): unknown[] {
+  const nameOf = (item: unknown): string => normalize(valueAt(item, "name"));
+  const itemsByName = new Map<string, readonly unknown[]>();
   for (const list of [shared, own]) {
     const items: readonly unknown[] = Array.isArray(list) ? list : [];
     for (const name of items.map(nameOf)) {
-      byName.set(
-        name,
-        items.filter((item) => nameOf(item) === name),
-      );
+      const namesakes = items.filter((item) => nameOf(item) === name);
+      itemsByName.set(name, namesakes);
     }
   }
-  return [...byName.values()].flat();
+  return [...itemsByName.values()].flat();
 }

@@ -28,7 +28,7 @@ export function poolEntriesOf({ pools = [] }: Pools): { path: string; pool: Pool
   return pools.map((pool, i) => ({ path: `pools[${i}]`, pool }));
 }
 
-/** A pool whose kubelets are held at an older version than the cluster's. Plans print these fields, so they must keep their meaning. */
+/** A pool whose kubelets are held at an older version than the cluster's. Plans print these fields, so do not change them. */
 export interface HeldPool {
   readonly pool: string;
   readonly kubeletVersion: string;
@@ -40,8 +40,9 @@ export interface HeldPool {
 export function heldPoolsOf(spec: Pick<Spec, "pools" | "workers" | "kubernetes">): HeldPool[] {
   const { version } = spec.kubernetes;
   return (spec.pools ?? []).flatMap(({ name: pool, kubeletVersion = version }) => {
-    const hosts = kubeletVersion === version ? [] : workersIn(spec, pool);
-    return hosts.length === 0 ? [] : [{ pool, kubeletVersion, hosts }];
+    const hosts = workersIn(spec, pool);
+    const isHeld = kubeletVersion !== version && hosts.length > 0;
+    return isHeld ? [{ pool, kubeletVersion, hosts }] : [];
   });
 }
 
@@ -87,8 +88,8 @@ function withPool(worker: WorkerSpec, pool: PoolSpec | undefined): WorkerSpec & 
 }
 
 /**
- * Maps are merged key by key, and everything else is replaced. A map with keys from both sides is sorted, as Pulumi sorts every map of a
- * stack file. Any other map keeps the order in which a program has written it.
+ * Maps are merged key by key, and everything else is replaced. If both sides have keys, the result is sorted, because Pulumi would sort
+ * the map if the user had written it into one entry. If only one side has keys, their order stays.
  */
 function mergedSettings<T extends Tree>(poolSettings: T | undefined, own: T | undefined): T {
   if (!hasEntries(poolSettings) || !hasEntries(own)) return { ...poolSettings, ...own } as T;

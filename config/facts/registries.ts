@@ -19,8 +19,8 @@ export function splitUrl(url: string): readonly [server: string, path: string] {
 /** A URL's host in a form that can be compared: in lowercase, and without the scheme's default port. */
 export function comparableHostOf(url: string): string {
   const [server] = splitUrl(url.toLowerCase());
-  // The last replacement removes the scheme with its two slashes.
-  return server.replace(server.startsWith("https:") ? /:443$/ : /:80$/, "").replace(/^\w+:../, "");
+  const defaultPort = server.startsWith("https:") ? /:443$/ : /:80$/;
+  return server.replace(defaultPort, "").replace(/^\w+:\/\//, "");
 }
 
 /** The entry of `registries` with the CA and the login for a URL. Plain HTTP has neither. */
@@ -44,7 +44,9 @@ export function registryApiOf(url: string): string {
  */
 export function defaultMirrorApis(url: string | undefined): readonly string[] {
   if (url === undefined) return [];
-  return [...new Set([registryApiOf(url) === url ? url : `${url}/v2`, registryApiOf(url)])];
+  const asPrefix = registryApiOf(url);
+  const isRootAlready = asPrefix === url;
+  return isRootAlready ? [url] : [...new Set([`${url}/v2`, asPrefix])];
 }
 
 /** The roots of the APIs that nodes ask for a registry's images before the registry itself, in that order. */
@@ -66,23 +68,20 @@ export function isDockerHubAlias(host: string): boolean {
   );
 }
 
+/** Amazon's registries, such as `123.dkr.ecr.eu-west-1.amazonaws.com` or `public.ecr.aws`. */
+const amazonHosts =
+  /(^|\.)(dkr[.-])?ecr(-fips|-public)?\.(.+\.(amazonaws\.com(\.cn)?|on\.aws)|aws(\.com)?)(:443)?$/;
+const googleTokenUser = "oauth2accesstoken";
+const azureTokenUser = "00000000-0000-0000-0000-000000000000";
+
 /** Says when a login's password expires, if the password is a short-lived token of a cloud; `undefined` for any other login. */
 export function shortLivedLogin({ host, username }: RegistrySpec): string | undefined {
   if (username === undefined) return undefined;
-  // Amazon's registries are known by their hosts, such as `123.dkr.ecr.eu-west-1.amazonaws.com` or `public.ecr.aws`. The tokens of Google
-  // and Azure are known by their fixed user names.
-  if (
-    /(^|\.)(dkr[.-])?ecr(-fips|-public)?\.(.+\.(amazonaws\.com(\.cn)?|on\.aws)|aws(\.com)?)(:443)?$/.test(
-      host,
-    )
-  ) {
-    return "a password of Amazon ECR expires after 12 hours";
-  }
-  if (username === "oauth2accesstoken")
-    return "an access token of Google Cloud expires after one hour";
-  return username === "00000000-0000-0000-0000-000000000000"
-    ? "a token of Azure Container Registry expires after three hours"
-    : undefined;
+  if (amazonHosts.test(host)) return "a password of Amazon ECR expires after 12 hours";
+  if (username === googleTokenUser) return "an access token of Google Cloud expires after one hour";
+  if (username === azureTokenUser)
+    return "a token of Azure Container Registry expires after three hours";
+  return undefined;
 }
 
 /** What to do about a {@link shortLivedLogin}. */

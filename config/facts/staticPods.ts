@@ -77,19 +77,19 @@ export function podTextFor(
   const hostValues = new Map(Object.entries({ ...values, ...host.staticPodValues }));
   const fillHost = (line: string, kind: string, { name, address }: HostAddress): string =>
     fillPlaceholders(line, kind, (key) => ({ name, address })[key]);
-  const each = controlPlanes.toSorted((a, b) =>
+  const sortedNodes = controlPlanes.toSorted((a, b) =>
     a.name.localeCompare(b.name, "en", { numeric: true }),
   );
-  const lists = { each, peer: each.filter(({ name }) => name !== host.name) };
-  // `values` are filled first, so a value may itself contain the other placeholders. Then lines are repeated, and `host` comes last.
-  const lines = fillPlaceholders(text, "values", (name) => hostValues.get(name))
-    .split("\n")
-    .flatMap((line) => {
-      const kind = (["each", "peer"] as const).find(
-        (candidate) => placeholdersIn(line, candidate).length > 0,
-      );
-      return kind === undefined ? line : lists[kind].map((node) => fillHost(line, kind, node));
-    });
+  const peers = sortedNodes.filter(({ name }) => name !== host.name);
+  const repeatLine = (line: string): string[] => {
+    const hasKind = (kind: string): boolean => placeholdersIn(line, kind).length > 0;
+    if (hasKind("each")) return sortedNodes.map((node) => fillHost(line, "each", node));
+    if (hasKind("peer")) return peers.map((node) => fillHost(line, "peer", node));
+    return [line];
+  };
+  // `values` are filled first, so that a value may itself contain the other placeholders.
+  const withValues = fillPlaceholders(text, "values", (name) => hostValues.get(name));
+  const lines = withValues.split("\n").flatMap(repeatLine);
   return fillHost(lines.join("\n"), "host", host);
 }
 
@@ -165,15 +165,17 @@ export function staticPodImagesOf(pods: readonly HostPod[]): string[] {
     .map(({ manifest }) => parsePodManifest(manifest.text))
     .flatMap((pod) => [...podListIn(pod, "initContainers"), ...podListIn(pod, "containers")])
     .filter(({ imagePullPolicy }) => imagePullPolicy !== "Never")
-    .map(({ image }) => {
-      // An image is `[REGISTRY/]PATH[:TAG][@DIGEST]`. Its first part is a registry only if it has a dot or a port, or is `localhost`.
-      // For example, `nginx` becomes `docker.io/library/nginx:latest`.
-      const [, registry = "docker.io", path = "", tag = ":latest", digest] =
-        /^(?:(localhost|[^/]*[.:][^/]*)\/)?([^:@]*)(:[^@]*)?(@.*)?$/.exec(String(image)) ?? [];
-      const library = registry === "docker.io" && !path.includes("/") ? "library/" : "";
-      return `${registry}/${library}${path}${digest ?? tag}`;
-    });
+    .map(({ image }) => fullImageName(String(image)));
   return [...new Set(images)];
+}
+
+/** Completes `[REGISTRY/]PATH[:TAG][@DIGEST]`: for example, `nginx` becomes `docker.io/library/nginx:latest`. */
+function fullImageName(image: string): string {
+  // The first part is a registry only if it has a dot or a port, or is `localhost`.
+  const [, registry = "docker.io", path = "", tag = ":latest", digest] =
+    /^(?:(localhost|[^/]*[.:][^/]*)\/)?([^:@]*)(:[^@]*)?(@.*)?$/.exec(image) ?? [];
+  const library = registry === "docker.io" && !path.includes("/") ? "library/" : "";
+  return `${registry}/${library}${path}${digest ?? tag}`;
 }
 
 /** The TCP ports of their host that these pods declare. */

@@ -23,8 +23,8 @@ export interface Endpoint {
 }
 
 /**
- * The cluster's control plane endpoint. An existing load balancer names it. Otherwise it is the setting `endpoint`, the virtual IP or
- * the address of the only load balancer, in this order. Without a load balancer, the only control plane node takes that place.
+ * The cluster's control plane endpoint. An existing load balancer names it. Otherwise it is the setting `endpoint`, or else the virtual IP,
+ * or else the address of the only load balancer, or without a load balancer the address of the only control plane node.
  */
 export function endpointOf(
   spec: Pick<Spec, "endpoint" | "loadBalancer" | "controlPlanes">,
@@ -34,8 +34,8 @@ export function endpointOf(
     return { host: loadBalancer.endpoint, port: loadBalancer.port };
   const balancer = managedLoadBalancerOf(spec);
   const { port = apiServerPort, virtualIp } = balancer ?? {};
-  const [first] = balancer === undefined ? spec.controlPlanes : loadBalancerHostsOf(spec);
-  const host = spec.endpoint ?? virtualIp ?? first?.address;
+  const [onlyServer] = balancer === undefined ? spec.controlPlanes : loadBalancerHostsOf(spec);
+  const host = spec.endpoint ?? virtualIp ?? onlyServer?.address;
   if (host === undefined) throw new Error("validation accepts no stack file without an endpoint");
   return { host, port };
 }
@@ -66,14 +66,19 @@ export function loadBalancerOfRole(
   role: Role,
   spec: Pick<Spec, "loadBalancer" | "formerLoadBalancer">,
 ): ManagedLoadBalancerSpec | undefined {
-  const runsOnRole = (balancer: ManagedLoadBalancerSpec | undefined): boolean =>
-    role === (balancer?.onControlPlanes ? "control-plane" : "load-balancer");
+  const runsOnRole = (
+    balancer: ManagedLoadBalancerSpec | undefined,
+  ): balancer is ManagedLoadBalancerSpec =>
+    balancer !== undefined &&
+    role === (balancer.onControlPlanes ? "control-plane" : "load-balancer");
   const present = managedLoadBalancerOf(spec);
+  if (runsOnRole(present)) {
+    // Hosts that serve both load balancers keep the former virtual IP if the present load balancer has none.
+    const virtualIp = present.virtualIp ?? sharedFormerOf(spec)?.virtualIp;
+    return virtualIp === present.virtualIp ? present : { ...present, virtualIp };
+  }
   const former = managedFormerOf(spec);
-  if (present === undefined || !runsOnRole(present)) return runsOnRole(former) ? former : undefined;
-  // Hosts that serve both load balancers keep the former virtual IP if the present load balancer has none.
-  const virtualIp = present.virtualIp ?? sharedFormerOf(spec)?.virtualIp;
-  return virtualIp === present.virtualIp ? present : { ...present, virtualIp };
+  return runsOnRole(former) ? former : undefined;
 }
 
 /** The hosts that run the load balancer: dedicated hosts or the control plane nodes. */
@@ -232,8 +237,9 @@ export function hostsOf(spec: Spec): readonly HostSpec[] {
 
 /** The nodes that take pods without tolerations. */
 export function nodesForPods({ controlPlanes, workers }: Spec): readonly NodeSpec[] {
-  return [...controlPlanes.filter(({ schedulable }) => schedulable), ...workers].filter(
-    ({ taints }) => taints.every(({ effect }) => effect === "PreferNoSchedule"),
+  const candidates = [...controlPlanes.filter(({ schedulable }) => schedulable), ...workers];
+  return candidates.filter(({ taints }) =>
+    taints.every(({ effect }) => effect === "PreferNoSchedule"),
   );
 }
 

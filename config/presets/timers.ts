@@ -15,15 +15,17 @@ export function timersOf(spec: Pick<Spec, "failover" | "kubernetes">): Timers {
     return value === undefined ? undefined : secondsIn(value);
   };
   // If the user has set any time of the leader election, the preset sets none, so the lease falls back to Kubernetes' default.
-  const { leaderLease } = hasOwnElection(spec) ? defaultTimers : preset;
-  const lease = spec.kubernetes.kubelet["nodeLeaseDurationSeconds"];
+  const electionTimers = hasOwnElection(spec) ? defaultTimers : preset;
+  const usersLease = spec.kubernetes.kubelet["nodeLeaseDurationSeconds"];
   return {
     // The kubelet takes 0, like an empty value, for its default.
-    lease: lease === undefined ? preset.lease : Number(lease) || defaultTimers.lease,
+    lease: usersLease === undefined ? preset.lease : Number(usersLease) || defaultTimers.lease,
     grace: usersSeconds("controllerManager", "node-monitor-grace-period") ?? preset.grace,
     toleration:
       usersSeconds("apiServer", "default-unreachable-toleration-seconds") ?? preset.toleration,
-    leaderLease: usersSeconds("controllerManager", "leader-elect-lease-duration") ?? leaderLease,
+    leaderLease:
+      usersSeconds("controllerManager", "leader-elect-lease-duration") ??
+      electionTimers.leaderLease,
     renewDeadline:
       usersSeconds("controllerManager", "leader-elect-renew-deadline") ?? preset.renewDeadline,
   };

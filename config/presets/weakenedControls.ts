@@ -44,11 +44,11 @@ export function weakenedControls(spec: Spec, secretFiles: ControlPlaneFiles): st
   if (spec.profile !== "hardened") return [];
   const shared = weakeningsOf(spec, secretFiles);
   // Returns all weakenings on a node that has these overrides, including those of the shared settings.
-  const weakeningsWith = (settings: OwnSettings = {}): Weakening[] => {
-    if (!hasEntries(settings)) return [];
-    // `specOfHost` would put a pool's `kubeletVersion` in place of the cluster's version, but the API server's controls need the latter.
-    const nodeSpec = specOfHost(spec, { ...settings, kubeletVersion: undefined });
-    return [...weakeningsOf(nodeSpec, secretFiles), ...rotationWeakenings(settings)];
+  const weakeningsWith = (overrides: OwnSettings = {}): Weakening[] => {
+    if (!hasEntries(overrides)) return [];
+    // A pool's `kubeletVersion` is left out, because the API server's controls depend on the cluster's version.
+    const nodeSpec = specOfHost(spec, { ...overrides, kubeletVersion: undefined });
+    return [...weakeningsOf(nodeSpec, secretFiles), ...rotationWeakenings(overrides)];
   };
   // A pool or a host is only warned of what its own settings add. `pathInEntry` turns a cause such as `kubernetes.kubelet.readOnlyPort`
   // into `workers[0].kubelet.readOnlyPort`.
@@ -82,12 +82,11 @@ function weakeningsOf(spec: Spec, secretFiles: ControlPlaneFiles): Weakening[] {
       valueAt(spec, control.name) ?? undefined,
     ]),
   ];
+  const missed = controlledValues.filter(
+    ([{ demand }, , value]) => value !== undefined && !demand.isMetBy(itemsOf(value), files),
+  );
   return [
-    ...controlledValues
-      .filter(
-        ([{ demand }, , value]) => value !== undefined && !demand.isMetBy(itemsOf(value), files),
-      )
-      .map(([{ id, demand }, path]) => weakeningAt(path, id, `it must ${demand.text}`)),
+    ...missed.map(([{ id, demand }, path]) => weakeningAt(path, id, `it must ${demand.text}`)),
     ...anonymousAccessWeakenings(spec),
     ...servingCertificateWeakenings(spec),
     ...monitoringWeakenings(spec),
@@ -109,7 +108,7 @@ function itemsOf(value: unknown): readonly string[] {
 
 /** Pairs each control of a control plane argument with the user's values, or else with the profile's value. */
 function valuesInArguments(spec: Spec): ControlledValue[] {
-  // An older API server would not start with the file that this control demands. `anonymousAccessWarnings` says what helps.
+  // An older API server would not start with the file that this control demands. `anonymousAccessWeakenings` says what helps.
   const canBeMet = ({ name }: Control): boolean =>
     name !== "authentication-config" || minorOf(spec.kubernetes.version) >= limitsAnonymousFrom;
   return Object.entries(argumentControls).flatMap(([component, controls]) => {
@@ -120,8 +119,7 @@ function valuesInArguments(spec: Spec): ControlledValue[] {
         .map(([, value]) => value);
       if (values.length > 0)
         return [control, `kubernetes.cluster.${component}.extraArgs.${control.name}`, values];
-      // The profile's own value meets its control, unless it names a file that the user has replaced with a file of the same name. So only
-      // that case ever prints this text.
+      // The profile's value can only miss its control if it names a file that the user has replaced. So the cause names that file.
       const file = String(control.value).replace(`${controlPlaneFilesPath}/`, "");
       return [control, `${control.name} with your file ${file}`, control.value];
     });
@@ -142,8 +140,8 @@ function valuesInKubelet({ kubernetes }: Spec): ControlledValue[] {
 }
 
 /**
- * Covers the exception to `isDefault` above. In a node's entry, a key without a value also removes the value that kubeadm sets, and
- * `rotateCertificates` is the only control that the kubelet's own default then misses.
+ * Reports `rotateCertificates: null` in a node's entry. There, unlike in the shared settings, `null` also removes kubeadm's value. This
+ * is the only control that the kubelet's own default then misses.
  */
 function rotationWeakenings({ kubelet }: OwnSettings): Weakening[] {
   if (kubelet?.["rotateCertificates"] !== null) return [];

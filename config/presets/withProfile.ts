@@ -50,9 +50,8 @@ export function podSecurityExemptions(spec: Spec): readonly string[] | undefined
   const { admission } = profileFiles;
   const addsAdmissionFile = spec.profile === "hardened" && admission in addedFiles(spec);
   // A file with the same name in `kubernetes.files` replaces the profile's file.
-  return addsAdmissionFile && !(admission in spec.kubernetes.files)
-    ? exemptNamespaces(spec)
-    : undefined;
+  const isReplaced = admission in spec.kubernetes.files;
+  return addsAdmissionFile && !isReplaced ? exemptNamespaces(spec) : undefined;
 }
 
 /** Returns the profile's arguments for a component, without those that the user has set, and those that would stop the API server. */

@@ -1,6 +1,5 @@
-// Each run saves a record of the cluster's settings in Pulumi's state. A later run reads it to recognize replaced machines and to pin
-// their SSH host keys. The CLI reads it for a cluster that a user's own Pulumi program creates as a component: the settings are then that
-// component's arguments, and are in no stack file.
+// Each run saves a record of the cluster's settings in Pulumi's state. A later run reads the record to recognize replaced machines, and to
+// pin their SSH host keys. The CLI reads it if a user's own Pulumi program has created the cluster, because no stack file has the settings.
 import { expandShortForms } from "../checks/shortForms";
 import { validate } from "../checks/validate";
 import { separateLostHosts } from "../facts/lostHosts";
@@ -12,8 +11,8 @@ import type { StackSettings } from "./stackSettings";
 export const settingsType = "kubeadm-ha:index:Settings";
 
 /**
- * The ending of such a resource's name. `trusted-keys` only exists with `ssh.trustOnFirstUse`: it records the same machines, and is
- * saved when all their host keys are known.
+ * The ending of a record's resource name. Every cluster has `settings`. With `ssh.trustOnFirstUse` it also has `trusted-keys`, which
+ * records the same machines once all their host keys are known.
  */
 export type RecordKind = "settings" | "trusted-keys";
 
@@ -56,7 +55,7 @@ export function recordOf({
   return { name: spec.name, args, machines, bastion, restore: spec.restore?.reason };
 }
 
-/** The outputs that the state has of a cluster's resource of this kind; `undefined` if it has no such resource. */
+/** Looks up the outputs of one of a cluster's records in the state; `undefined` if the state lacks that record. */
 export type RecordOutputs = (kind: RecordKind) => { readonly settings?: unknown } | undefined;
 
 /** What the last run has kept of a cluster's settings; `undefined` if none has. */
@@ -68,7 +67,7 @@ export function recordIn(
   return typeof text === "string" ? (JSON.parse(text) as SettingsRecord) : undefined;
 }
 
-/** The record that pins the host keys. Before `ssh.trustOnFirstUse` was set, only `settings` had them. */
+/** The record with the pinned host keys. A cluster that has just got `ssh.trustOnFirstUse` only has them in `settings`. */
 export function pinsIn(outputs: RecordOutputs): SettingsRecord | undefined {
   return recordIn(outputs, "trusted-keys") ?? recordIn(outputs);
 }

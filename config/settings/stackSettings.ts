@@ -18,7 +18,7 @@ import { setSecretCommand } from "../common/setSecret";
 import { chartsOf } from "../facts/charts";
 import { separateLostHosts } from "../facts/lostHosts";
 import type { HostEntry } from "../facts/topology";
-import { specSchema, type NamedSpec } from "../schema/spec";
+import { specSchema, type NamedSpec, type Spec } from "../schema/spec";
 import { dnsLabel } from "../schema/values";
 import { backupCredentialsProblems } from "../sources/backupCredentials";
 import { chartSecretsProblems } from "../sources/chartSecrets";
@@ -55,74 +55,92 @@ export class InvalidStackFile extends Failure {
 /**
  * Validates a stack file and the local files that it names.
  *
- * @param localFiles whether to check what this machine must have: the SSH key, host keys and other files.
+ * @param checksLocalFiles whether to check what this machine must have: the SSH key, host keys and other files.
  * @throws InvalidStackFile
  */
-export function resolveSettings(file: StackFile, localFiles = true): StackSettings {
-  const { fileName, defaultName, sshPrivateKey, unreadSecrets = [] } = file;
-  // A secret whose value is not known, for example because it was not decrypted, is not checked.
-  const isRead = (key: SecretKey): boolean => !unreadSecrets.includes(key);
+export function resolveSettings(file: StackFile, checksLocalFiles = true): StackSettings {
+  const { fileName, defaultName } = file;
   const tooLarge = sizeProblems(file);
   if (tooLarge.length > 0) throw invalidStackFile(fileName, tooLarge);
   // These mistakes only show in the file's text: settings that Pulumi does not pass on, and YAML tags that it drops.
-  const misplaced = [
+  const textProblems = [
     ...(file.text === undefined ? [] : layoutProblems(file.text)),
     ...tagProblems(file.tags),
   ];
+  const hasTextProblem = ({ path }: Problem): boolean =>
+    textProblems.some((other) => other.path === path);
   // Short forms are a bare `workers:`, and taints in kubectl's notation.
   const values = expandShortForms(file.values);
-  // `settings` has only the sections that are valid by themselves. They are checked further, so that the user sees all problems at once.
-  const settings = validPartOf(values);
-  const validation = validate(values, { ...settings, name: settings.name ?? defaultName });
-  const invalidSettings = validation.ok ? [] : validation.problems;
-  const { backup, etcd, kubernetes, registries } = settings;
+  // The valid sections are checked further even if others are invalid, so that the user sees all problems at once.
+  const validSections = validPartOf(values);
+  const validation = validate(values, {
+    ...validSections,
+    name: validSections.name ?? defaultName,
+  });
+  const settingProblems = validation.ok ? [] : validation.problems;
   // `null` says that the stack has an SSH key whose value is not known, and `undefined` that it has none.
-  const fileProblems = localFiles
-    ? localFileProblems(settings, isRead("sshPrivateKey") ? sshPrivateKey : null)
-    : [];
+  const sshKey = isKnown(file, "sshPrivateKey") ? file.sshPrivateKey : null;
+  const fileProblems = checksLocalFiles ? localFileProblems(validSections, sshKey) : [];
   const problems = [
     ...(values["name"] === undefined ? defaultNameProblems(defaultName) : []),
-    ...misplaced,
+    ...textProblems,
     // A setting that is in the wrong place is not reported as missing, too.
-    ...invalidSettings.filter(({ path }) => !misplaced.some((other) => other.path === path)),
-    ...fileProblems.filter(({ path }) => !followsFromOthers(path, invalidSettings)),
+    ...settingProblems.filter((problem) => !hasTextProblem(problem)),
+    ...fileProblems.filter(({ path }) => !followsFromOthers(path, settingProblems)),
     ...encryptionProblems(file),
+    ...secretContentProblems(file, validSections, validation.ok ? validation.spec : undefined),
   ];
-  // The secrets follow. A section such as `backup` is `undefined` here if it is invalid, and its secret is then not checked.
-  if (backup && etcd?.topology !== "existing" && isRead("backupCredentials")) {
-    problems.push(...backupCredentialsProblems(backup, file.backupCredentials));
-  }
-  const secretFiles = isRead("secretFiles") ? parseSecretFiles(file.secretFiles) : {};
-  if (isRead("secretFiles")) {
-    if (kubernetes) {
-      problems.push(
-        ...controlPlaneFilesProblems(kubernetes, file.secretFiles, settings.controlPlanes),
-      );
-    }
-    problems.push(...staticPodSecretProblems(settings, Object.keys(secretFiles)));
-  }
-  if (validation.ok) problems.push(...apiServerFileProblems(validation.spec, secretFiles));
-  if (registries && isRead("registryPasswords")) {
-    problems.push(...registryPasswordsProblems(registries, file.registryPasswords));
-  }
-  if (isRead("chartSecrets")) {
-    problems.push(...chartSecretsProblems(chartsOf(settings), file.chartSecrets));
-  }
-  problems.push(...ownKeysProblems(file, etcd?.topology));
-  if (etcd?.topology === "existing") problems.push(...etcdAccessProblems(file));
   if (!validation.ok || problems.length > 0) {
     const lineOf = file.text && lineFinder(file.text);
-    // A problem that comes from an invisible character is reworded to name it. Then each problem gets its line, except those of misplaced
-    // settings, whose messages name their lines themselves.
-    const located = withInvisibleNamed(problems, file.values).map((problem) =>
-      lineOf === undefined || misplaced.some(({ path }) => path === problem.path)
+    // The message of a text problem names its line itself.
+    const withLine = (problem: Problem): Problem =>
+      lineOf === undefined || hasTextProblem(problem)
         ? problem
-        : { ...problem, line: lineOf(problem.path) },
-    );
-    throw invalidStackFile(fileName, located);
+        : { ...problem, line: lineOf(problem.path) };
+    // A problem that comes from an invisible character is reworded to name that character.
+    throw invalidStackFile(fileName, withInvisibleNamed(problems, file.values).map(withLine));
   }
   const { spec } = validation;
   return { ...separateLostHosts({ ...spec, name: spec.name ?? defaultName }), ...loginsOf(spec) };
+}
+
+/** Whether a secret's value can be checked. It cannot if it was not decrypted, for example. */
+function isKnown({ unreadSecrets = [] }: StackFile, secret: SecretKey): boolean {
+  return !unreadSecrets.includes(secret);
+}
+
+/**
+ * Checks each secret against the section that uses it, if that section is valid.
+ *
+ * @param spec all settings; `undefined` if any of them is invalid.
+ */
+function secretContentProblems(
+  file: StackFile,
+  validSections: ReturnType<typeof validPartOf>,
+  spec: Spec | undefined,
+): Problem[] {
+  const { backup, controlPlanes, etcd, kubernetes, registries } = validSections;
+  const problems: Problem[] = [];
+  if (backup && etcd?.topology !== "existing" && isKnown(file, "backupCredentials")) {
+    problems.push(...backupCredentialsProblems(backup, file.backupCredentials));
+  }
+  const secretFiles = isKnown(file, "secretFiles") ? parseSecretFiles(file.secretFiles) : {};
+  if (isKnown(file, "secretFiles")) {
+    if (kubernetes) {
+      problems.push(...controlPlaneFilesProblems(kubernetes, file.secretFiles, controlPlanes));
+    }
+    problems.push(...staticPodSecretProblems(validSections, Object.keys(secretFiles)));
+  }
+  if (spec) problems.push(...apiServerFileProblems(spec, secretFiles));
+  if (registries && isKnown(file, "registryPasswords")) {
+    problems.push(...registryPasswordsProblems(registries, file.registryPasswords));
+  }
+  if (isKnown(file, "chartSecrets")) {
+    problems.push(...chartSecretsProblems(chartsOf(validSections), file.chartSecrets));
+  }
+  problems.push(...ownKeysProblems(file, etcd?.topology));
+  if (etcd?.topology === "existing") problems.push(...etcdAccessProblems(file));
+  return problems;
 }
 
 /** The cluster's default name is the stack's. Pulumi accepts names that Kubernetes does not. */

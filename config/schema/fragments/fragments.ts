@@ -1,5 +1,5 @@
-// A "fragment" is a part of another program's configuration in the stack file, such as `kubernetes.kubelet`. This file checks each
-// fragment against its program's keys, and converts it to the form that the program reads: for example, `maxPods: "50"` becomes 50.
+// A "fragment" is a part of another program's configuration in the stack file, such as `kubernetes.kubelet`. To "read" a fragment is to
+// check it against its program's keys, and to convert it to the program's types: for example, `maxPods: "50"` becomes 50.
 import type { Problem } from "../../common/problem";
 import { valueAt, without, type Tree } from "../../common/tree";
 import { kubeadmApi } from "../../constants/versions";
@@ -55,15 +55,15 @@ export function readKubernetes(
   kubernetes: Spec["kubernetes"],
 ): SettingsAndProblems<Spec["kubernetes"]> {
   const { version, allowUnknownKeys } = kubernetes;
-  const timeout = "cluster.apiServer.timeoutForControlPlane";
+  const timeoutPath = "cluster.apiServer.timeoutForControlPlane";
   const dropped = decidedPaths.filter((path) => !isPlaceholder(kubernetes, path));
-  // Files for kubeadm's v1beta3 have this timeout. v1beta4 has no such key, and waits 240 seconds too, so that value is just dropped.
-  if (kubeadmApi(version) === "v1beta4" && secondsOf(valueAt(kubernetes, timeout)) === 240) {
-    dropped.push(timeout);
-  }
-  const rest = dropped.reduce<Tree>(without, kubernetes);
+  // Files for kubeadm's v1beta3 have this timeout. v1beta4 has no such key, and always waits for the default time.
+  const hasDefaultTimeout = secondsOf(valueAt(kubernetes, timeoutPath)) === 240;
+  if (kubeadmApi(version) === "v1beta4" && hasDefaultTimeout) dropped.push(timeoutPath);
+  const remaining = dropped.reduce<Tree>(without, kubernetes);
   const { read, problems } = fragmentReader(version, allowUnknownKeys);
-  const readSection = (fragment: Fragment): Tree => read(fragment, (rest[fragment] ?? {}) as Tree);
+  const readSection = (fragment: Fragment): Tree =>
+    read(fragment, (remaining[fragment] ?? {}) as Tree);
   const cluster = readSection("cluster");
   const settings = {
     ...kubernetes,
@@ -89,7 +89,8 @@ export function readContainerd(
 export function withReadFragments(spec: Spec): Spec {
   const { cni } = spec.network;
   const kubernetes = readKubernetes(spec.kubernetes).settings;
-  const proxy = cni.plugin === "cilium" && cni.replaceKubeProxy && { proxy: { disabled: true } };
+  const replacesKubeProxy = cni.plugin === "cilium" && cni.replaceKubeProxy;
+  const proxy = replacesKubeProxy ? { proxy: { disabled: true } } : {};
   return {
     ...spec,
     kubernetes: { ...kubernetes, cluster: { ...kubernetes.cluster, ...proxy } },
@@ -102,18 +103,18 @@ export function withReadFragments(spec: Spec): Spec {
 
 /** A node's entry or a pool, with its own fragments as their programs read them. */
 function withReadOverrides<N extends OwnSettings>({ kubernetes, containerd }: Spec, node: N): N {
-  const { cluster, kubelet, containerdSettings: settings } = node;
-  // Each own fragment is put in the place of the shared one, so that the same functions can read it.
+  const { cluster, kubelet, containerdSettings } = node;
   const version = node.kubeletVersion ?? kubernetes.version;
+  // Each own fragment is put in the place of the shared fragment, so that the same functions can read it.
+  const readCluster = cluster && readKubernetes({ ...kubernetes, cluster }).settings;
+  const readKubelet = kubelet && readKubernetes({ ...kubernetes, version, kubelet }).settings;
+  const readRuntime =
+    containerdSettings && readContainerd({ ...containerd, settings: containerdSettings }).settings;
   return {
     ...node,
-    ...(cluster && { cluster: readKubernetes({ ...kubernetes, cluster }).settings.cluster }),
-    ...(kubelet && {
-      kubelet: readKubernetes({ ...kubernetes, version, kubelet }).settings.kubelet,
-    }),
-    ...(settings && {
-      containerdSettings: readContainerd({ ...containerd, settings }).settings.settings,
-    }),
+    ...(readCluster && { cluster: readCluster.cluster }),
+    ...(readKubelet && { kubelet: readKubelet.kubelet }),
+    ...(readRuntime && { containerdSettings: readRuntime.settings }),
   };
 }
 

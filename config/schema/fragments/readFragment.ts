@@ -72,19 +72,18 @@ function readValue(input: unknown, key: Key, path: string, context: FragmentCont
   // Some keys are plain text in the table, but must be a duration or one of a few choices. An empty text always selects the default.
   const isDuration = durations.includes(key.path) && input !== "" && !isUnchecked(path, context);
   const value = unwrap(readScalar(isDuration ? "duration" : key.type, input));
-  const values = choices[key.path];
-  if (typeof value !== "string" || value === "" || (values?.includes(value) ?? true)) return value;
-  if (isUnchecked(path, context)) return value;
-  return unwrap({ problem: `must be one of ${values?.join(", ")}` });
+  const validChoices = choices[key.path];
+  if (validChoices === undefined || typeof value !== "string" || value === "") return value;
+  if (validChoices.includes(value) || isUnchecked(path, context)) return value;
+  return unwrap({ problem: `must be one of ${validChoices.join(", ")}` });
 }
 
 /** Reads an object with fixed keys. A key that this version of the program lacks is left out, unless `allowUnknownKeys` has it. */
 function readObject(input: Tree, key: Key, path: string, context: FragmentContext): Tree {
-  const existsInVersion = ({ minors }: Key): boolean => !versionProblem(minors, context.version);
   const entries = Object.entries(input).flatMap(([name, value]): [string, unknown][] => {
     const child = key.children.get(name);
     const childPath = `${path}.${name}`;
-    if (child !== undefined && existsInVersion(child)) {
+    if (child !== undefined && existsInVersion(child, context)) {
       // Without a value, a key is removed from the generated settings.
       if (value === null) return [[name, value]];
       // The table cannot describe a containerd runtime's `options`, which depend on the runtime. Those of runc are known, and checked.
@@ -92,23 +91,39 @@ function readObject(input: Tree, key: Key, path: string, context: FragmentContex
       return [[name, readValue(value, isRunc ? runcOptionsKey : child, childPath, context)]];
     }
     if (isUnchecked(childPath, context)) return [[name, value]];
-    if (child === undefined) {
-      const known = [...key.children]
-        .filter(([, sibling]) => existsInVersion(sibling))
-        .map(([siblingName]) => siblingName);
-      const isTopLevel = path === "containerd.settings" && containerdTopLevel.includes(name);
-      if (isTopLevel) context.report(childPath, onlyCriSection);
-      else context.report(childPath, unknownKeyMessage(name, value, known, path), "unknown-key");
-    } else if (value !== null && !(isTree(value) && Object.keys(value).length === 0)) {
-      // Only other versions have this key. If it is empty it asks for nothing, and is dropped without a message.
-      context.report(
-        childPath,
-        `Kubernetes has this ${versionProblem(child.minors, context.version)}`,
-      );
-    }
+    reportUnusableKey(key, path, name, value, context);
     return [];
   });
   return Object.fromEntries(entries);
+}
+
+function existsInVersion({ minors }: Key, { version }: FragmentContext): boolean {
+  return versionProblem(minors, version) === undefined;
+}
+
+/** Reports a key of the object `parent` that only other versions of the program have, or that no version has. */
+function reportUnusableKey(
+  parent: Key,
+  parentPath: string,
+  name: string,
+  value: unknown,
+  context: FragmentContext,
+): void {
+  const path = `${parentPath}.${name}`;
+  const inOtherVersions = parent.children.get(name);
+  if (inOtherVersions !== undefined) {
+    // An empty key asks for nothing, and is dropped without a message.
+    const isEmpty = value === null || (isTree(value) && Object.keys(value).length === 0);
+    const versions = versionProblem(inOtherVersions.minors, context.version);
+    if (!isEmpty) context.report(path, `Kubernetes has this ${versions}`);
+  } else if (parentPath === "containerd.settings" && containerdTopLevel.includes(name)) {
+    context.report(path, onlyCriSection);
+  } else {
+    const knownNames = [...parent.children]
+      .filter(([, sibling]) => existsInVersion(sibling, context))
+      .map(([siblingName]) => siblingName);
+    context.report(path, unknownKeyMessage(name, value, knownNames, parentPath), "unknown-key");
+  }
 }
 
 function readList(
@@ -136,18 +151,17 @@ function readMap(input: Tree, key: Key, path: string, context: FragmentContext):
   const limitedMap = limitedMaps[key.path];
   const readEntry = (name: string, value: unknown, childPath: string): unknown => {
     if (limitedMap && !limitedMap.keys.includes(name) && !isUnchecked(childPath, context)) {
-      return void context.report(
-        childPath,
-        unknownKeyMessage(name, value, limitedMap.keys, path),
-        "unknown-key",
-      );
+      const message = unknownKeyMessage(name, value, limitedMap.keys, path);
+      context.report(childPath, message, "unknown-key");
+      return undefined;
     }
     // As in `readObject`, an entry without a value stays, and removes the generated entry.
     if (value === null && ["object", "any"].includes(entry.type)) return value;
     if (entry.type !== "text") return readValue(value, entry, childPath, context);
     const text = valueOrReport(readText(value), childPath, context);
-    const [wanted, isValid] = limitedMap?.values ?? [];
-    if (typeof text !== "string" || (isValid?.(text) ?? true)) return text;
+    if (typeof text !== "string" || limitedMap?.values === undefined) return text;
+    const [wanted, isValid] = limitedMap.values;
+    if (isValid(text)) return text;
     return valueOrReport({ problem: `must be ${wanted}` }, childPath, context);
   };
   return Object.fromEntries(
@@ -164,12 +178,14 @@ function unknownKeyMessage(
 ): string {
   const [place, ...otherPlaces] = placesOf(name);
   const nearest = nearestKey(name, known);
-  // A key that exists in exactly one place is probably misplaced, unless a key here differs from it only in case.
-  if (place && otherPlaces.length === 0 && nearest?.toLowerCase() !== name.toLowerCase()) {
+  const differsOnlyInCase = nearest?.toLowerCase() === name.toLowerCase();
+  // A key that exists in exactly one place is probably misplaced.
+  if (place && otherPlaces.length === 0 && !differsOnlyInCase) {
     return `unknown key; it belongs in ${place}`;
   }
   // A short key without a value is more likely the rest of a value with a comma, such as `y` in `{ a: x,y }`, than a typing error.
-  if (nearest !== undefined && (value !== null || name.length > 3)) {
+  const looksLikeRestOfValue = value === null && name.length <= 3;
+  if (nearest !== undefined && !looksLikeRestOfValue) {
     return `unknown key; did you mean ${nearest}?`;
   }
   if (value === null) return `unknown key; ${commaAdvice}`;
