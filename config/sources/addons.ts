@@ -51,7 +51,7 @@ export interface Release {
 }
 
 /** Helm's events that are not part of an installation or an upgrade. */
-const otherEvents = /^((pre|post)-(delete|rollback)|test(-success|-failure)?)$/i;
+const skippedEvents = /^((pre|post)-(delete|rollback)|test(-success|-failure)?)$/i;
 
 /**
  * The add-ons of the stack file, in its order.
@@ -122,8 +122,8 @@ function isClusterScoped(type: GroupKind, objects: readonly ManifestObject[]): b
   if (!isCustom(type)) return clusterScopedKinds.includes(type.kind);
   return objects.some((object) => {
     const defined = kindDefinedBy(object);
-    const isItsOwn = defined?.kind === type.kind && defined.group === type.group;
-    return isItsOwn && valueAt(object.value, "spec.scope") === "Cluster";
+    const definesKind = defined?.kind === type.kind && defined.group === type.group;
+    return definesKind && valueAt(object.value, "spec.scope") === "Cluster";
   });
 }
 
@@ -154,12 +154,12 @@ export function apisDefinedBy(objects: readonly ManifestObject[]): string[] {
  */
 export function takesMetricsApi({ kind, name, value }: ManifestObject): boolean {
   if (kind !== "APIService" || name !== "v1beta1.metrics.k8s.io") return false;
-  const ours = {
+  const ourValues = {
     "spec.service.name": "metrics-server",
     "spec.service.namespace": "kube-system",
     "spec.insecureSkipTLSVerify": false,
   };
-  return Object.entries(ours).some(
+  return Object.entries(ourValues).some(
     ([path, ourValue]) => (valueAt(value, path) ?? ourValue) !== ourValue,
   );
 }
@@ -170,6 +170,6 @@ function skippedHooksIn(manifest: string): string[] {
   if (!manifest.includes("helm.sh")) return [];
   const hooks = new Set(readManifest(manifest).objects.map(hookOf));
   return [...hooks].filter((hook) =>
-    hook.split(",").every((event) => otherEvents.test(event.trim())),
+    hook.split(",").every((event) => skippedEvents.test(event.trim())),
   );
 }

@@ -38,7 +38,7 @@ export function controlPlaneFilesProblems(
     const message = `must have a text for each file name; remove it, and add each file with ${addCommand}`;
     return [{ path: "secretFiles", message }];
   }
-  const known = new Set([...Object.keys(files), ...Object.keys(secret)]);
+  const fileNames = new Set([...Object.keys(files), ...Object.keys(secret)]);
   const duplicates = Object.keys(secret).filter((name) => Object.hasOwn(files, name));
   const sections = [
     ["kubernetes", { cluster, patches }] as const,
@@ -47,16 +47,16 @@ export function controlPlaneFilesProblems(
   const missing = sections.flatMap(([parent, section]) =>
     (["cluster", "patches"] as const).flatMap((key) =>
       filesNamedIn(section[key])
-        .filter((name) => !known.has(name))
+        .filter((name) => !fileNames.has(name))
         .map((name) => ({ path: `${parent}.${key}`, name })),
     ),
   );
-  const reserved = {
+  const reservedNameProblem = {
     path: Object.hasOwn(secret, encryptionFile) ? "secretFiles" : "kubernetes.files",
     message: `the name ${encryptionFile} is reserved for the generated key; give your file another one`,
   };
   return [
-    ...(known.has(encryptionFile) ? [reserved] : []),
+    ...(fileNames.has(encryptionFile) ? [reservedNameProblem] : []),
     ...duplicates.map((name) => ({
       path: `kubernetes.files.${name}`,
       message: `the secret secretFiles has a file with this name, too; remove one of them`,

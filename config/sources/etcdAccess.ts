@@ -40,13 +40,13 @@ export function etcdAccessProblems(file: StackFile): Problem[] {
   const { authorities, chain, problems } = parseAccessFiles(files);
   const [client] = chain;
   // One valid CA is enough: while a CA is rotated, a bundle also has a CA that is not valid yet, or no longer.
-  const validityMistakes = authorities.map(invalidityOf);
+  const validityMistakes = authorities.map(dateMistakeOf);
   const mistakes = [
     [
       etcdAccessFiles.authorities,
       validityMistakes.includes(undefined) ? undefined : validityMistakes[0],
     ],
-    [etcdAccessFiles.certificate, client && (misuseOf(client) ?? invalidityOf(client))],
+    [etcdAccessFiles.certificate, client && (usageMistakeOf(client) ?? dateMistakeOf(client))],
   ] as const;
   return [
     ...missing,
@@ -104,13 +104,13 @@ function parseAccessFiles(files: PkiFiles): {
   return { authorities, chain, key: key && privateKeyText(key), problems };
 }
 
-function misuseOf(client: X509Certificate): string | undefined {
+function usageMistakeOf(client: X509Certificate): string | undefined {
   return allowsUsages(client, ["client"])
     ? undefined
     : "is not for clients; use one with clientAuth among its extended key usages";
 }
 
-function invalidityOf({ validFrom, validTo }: X509Certificate): string | undefined {
+function dateMistakeOf({ validFrom, validTo }: X509Certificate): string | undefined {
   if (Date.parse(validTo) < Date.now()) return `has expired on ${validTo}; set a renewed one`;
   if (Date.parse(validFrom) <= Date.now()) return undefined;
   return `is not valid before ${validFrom}; wait until then, or correct this machine's clock`;

@@ -41,7 +41,7 @@ export interface Manifest {
 }
 
 /** One parsed document of a manifest. Its line numbers count from the document's first line. */
-interface KnownDocument extends Manifest {
+interface ParsedDocument extends Manifest {
   /** Whether the document has a value that kubectl and YAML 1.2 may read differently. */
   readonly isAmbiguous: boolean;
   /** The size of the objects with their aliases written out. */
@@ -49,7 +49,7 @@ interface KnownDocument extends Manifest {
 }
 
 /** Large CRDs take seconds to parse, and a run reads each of them many times. */
-const knownDocuments = new Map<string, KnownDocument>();
+const documentCache = new Map<string, ParsedDocument>();
 
 /** Reads a manifest in YAML or JSON as kubectl does, for which `0400` is 256 and `yes` is true. Hosts get the text, not these objects. */
 export function readManifest(text: string): Manifest {
@@ -92,8 +92,8 @@ function documentsOf(text: string): string[] {
   return text.split(/(?<=\n)(?=---)/);
 }
 
-function parseCached(document: string): KnownDocument {
-  let parsed = knownDocuments.get(document);
+function parseCached(document: string): ParsedDocument {
+  let parsed = documentCache.get(document);
   if (parsed === undefined) {
     let isAmbiguous = false;
     const schema = yaml12.extend({ implicit: kubectlScalars(() => (isAmbiguous = true)) });
@@ -101,7 +101,7 @@ function parseCached(document: string): KnownDocument {
     const values = manifest.objects.map(({ value }) => value);
     // An alias is written `*name`, so a document without a star cannot expand.
     parsed = { ...manifest, isAmbiguous, size: document.includes("*") ? expandedSize(values) : 0 };
-    knownDocuments.set(document, parsed);
+    documentCache.set(document, parsed);
   }
   return parsed;
 }
@@ -161,15 +161,15 @@ export function withoutSecretData(value: unknown): unknown {
   const isSecret = matches(value["kind"], /^secrets?$/i) && "metadata" in value;
   return mapValues(value, (inner, key) => {
     if (isSecret && !publicKeys.includes(key) && inner !== null) {
-      return isTree(inner) ? mapValues(inner, () => hidden) : hidden;
+      return isTree(inner) ? mapValues(inner, () => secretMask) : secretMask;
     }
     // kubectl keeps a copy of the whole object in this annotation.
     const isCopy = key.endsWith("/last-applied-configuration") && /"Secret"/.test(String(inner));
-    return isCopy ? hidden : withoutSecretData(inner);
+    return isCopy ? secretMask : withoutSecretData(inner);
   });
 }
 
-const hidden = "[secret]";
+const secretMask = "[secret]";
 const publicKeys = ["apiVersion", "kind", "metadata", "type", "immutable"];
 
 function mapValues(tree: Tree, convert: (value: unknown, key: string) => unknown): Tree {

@@ -77,15 +77,18 @@ export function ownKeysProblems(file: StackFile, topology?: EtcdTopology): Probl
   // If the setting `etcd` is invalid, the presence of a client key for etcd suggests that it means an existing etcd.
   const isExisting = topology ? topology === "existing" : etcdAccessFiles.key in files;
   // The entries' names are checked first: those for an existing etcd, and then all others. Their contents follow, if they are known.
-  const ofEtcd = etcdNameProblems(Object.keys(files), isExisting);
-  const others = Object.keys(files).filter((name) => !etcdNames(isExisting).includes(name));
-  const ofEntries = [...ofEtcd, ...nameProblems(others), ...plainKeyProblems(file)];
+  const ofEtcd = unwantedEtcdFileProblems(Object.keys(files), isExisting);
+  const others = Object.keys(files).filter(
+    (name) => !existingEtcdFileNames(isExisting).includes(name),
+  );
+  const ofEntries = [...ofEtcd, ...fileNameProblems(others), ...plainKeyProblems(file)];
   if (isUnread) return ofEntries;
   const { pairs, problems } = parsePairs(files);
   const authorities = pairs.filter(isAuthority);
   // Each CA is only compared with the CAs before it, so that an overlap is reported once.
   const unfit = authorities.flatMap((authority, i) => {
-    const message = authorityMistakeOf(authority) ?? overlapOf(authority, authorities.slice(0, i));
+    const message =
+      authorityMistakeOf(authority) ?? sharedTrustMistakeOf(authority, authorities.slice(0, i));
     return message === undefined ? [] : [{ path: pkiPathOf(`${authority.name}.crt`), message }];
   });
   const ofSecrets = encryptionKeyProblems(files[encryptionKeyFile], pkiPathOf(encryptionKeyFile));
@@ -128,7 +131,7 @@ export function setPkiFileCommand(file: string): string {
 }
 
 /** The entries for an existing etcd, which etcdAccess.ts checks. The CA of an existing etcd is not one of the cluster's own keys. */
-function etcdNames(isExisting: boolean): readonly string[] {
+function existingEtcdFileNames(isExisting: boolean): readonly string[] {
   return [
     etcdAccessFiles.certificate,
     etcdAccessFiles.key,
@@ -136,8 +139,8 @@ function etcdNames(isExisting: boolean): readonly string[] {
   ];
 }
 
-function etcdNameProblems(fileNames: readonly string[], isExisting: boolean): Problem[] {
-  const unwanted = isExisting ? ["etcd/ca.key"] : etcdNames(false);
+function unwantedEtcdFileProblems(fileNames: readonly string[], isExisting: boolean): Problem[] {
+  const unwanted = isExisting ? ["etcd/ca.key"] : existingEtcdFileNames(false);
   const why = isExisting ? "is not needed for an existing etcd" : "is only for an existing etcd";
   return unwanted
     .filter((file) => fileNames.includes(file))
@@ -147,7 +150,7 @@ function etcdNameProblems(fileNames: readonly string[], isExisting: boolean): Pr
     }));
 }
 
-function nameProblems(fileNames: readonly string[]): Problem[] {
+function fileNameProblems(fileNames: readonly string[]): Problem[] {
   const known = ownKeyNames.flatMap(pkiFileNamesOf);
   const unknown = fileNames
     .filter((file) => !known.includes(file) && file !== encryptionKeyFile)
@@ -253,7 +256,7 @@ function authorityMistakeOf({ name, certificate }: Required<KeyPair>): string | 
 }
 
 /** Refuses two CAs that trust each other's clients. With one CA for two purposes, every kubelet could read etcd, for example. */
-function overlapOf(
+function sharedTrustMistakeOf(
   authority: Required<KeyPair>,
   others: readonly Required<KeyPair>[],
 ): string | undefined {

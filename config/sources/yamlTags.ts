@@ -33,19 +33,20 @@ export function droppedTags(text: string): DroppedTag[] {
   visit(parseDocument(text, { logLevel: "silent", uniqueKeys: false }), {
     Value(_, node, parents) {
       if (node.tag === undefined || knownTags.test(node.tag)) return;
-      const chain = [...parents, node];
+      const pathToNode = [...parents, node];
       // On the way from the document to the node, each list adds the index of the next node, and each pair of a map adds its key.
-      const keys = chain.flatMap((parent, i): (string | number)[] => {
-        if (isSeq(parent)) return i < parents.length ? [parent.items.indexOf(chain[i + 1])] : [];
+      const keys = pathToNode.flatMap((parent, i): (string | number)[] => {
+        if (isSeq(parent))
+          return i < parents.length ? [parent.items.indexOf(pathToNode[i + 1])] : [];
         return isPair(parent) && isScalar(parent.key) ? [String(parent.key.value)] : [];
       });
       // The library has no position for a tag, so the last `!` before the node is taken. A list or a map may begin a line after its tag.
-      const before = text.slice(0, text.lastIndexOf("!", (node.range?.[0] ?? 0) - 1));
+      const textBeforeTag = text.slice(0, text.lastIndexOf("!", (node.range?.[0] ?? 0) - 1));
       tags.push({
-        line: before.split(/\r\n?|\n/).length,
+        line: textBeforeTag.split(/\r\n?|\n/).length,
         keys,
         value: isScalar(node) ? node.source : undefined,
-        isAnchored: chain.some((parent) => isNode(parent) && parent.anchor !== undefined),
+        isAnchored: pathToNode.some((parent) => isNode(parent) && parent.anchor !== undefined),
       });
     },
   });
