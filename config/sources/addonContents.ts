@@ -59,28 +59,37 @@ const longestSchema = 2000;
  * @param shown the add-on for the preview. For a chart with secret values, that is a second rendering with dummy values in their place.
  */
 export function readContents(addon: Addon, shown = addon): AddonContents {
-  // The parts of an add-on are its manifest, which comes first, and the Helm hooks of each event, such as `pre-install`.
-  const partsOf = (source: Addon): [string, ManifestObject[]][] => [
-    ["manifest", objectsOf(source)],
-    ...hookEvents
-      .filter((event) => source.release?.hooks[event] !== undefined)
-      .map((event): [string, ManifestObject[]] => [event, hooksOf(source, event)]),
-  ];
   const parts = partsOf(addon);
-  const mapParts = <T>(
-    allParts: typeof parts,
-    convert: (object: ManifestObject) => T,
-  ): Record<string, T[]> =>
-    Object.fromEntries(allParts.map(([part, objects]) => [part, objects.map(convert)]));
-  const { manifest = [], ...hooks } = mapParts(parts, (object) =>
+  const { manifest = [], ...hooks } = mapObjects(parts, (object) =>
     listedObjectOf(object, addon.namespace),
   );
+  const shownParts = shown === addon ? parts : partsOf(shown);
   return {
     objects: manifest,
     hooks,
-    apis: apisDefinedBy(parts[0]?.[1] ?? []),
-    shown: mapParts(shown === addon ? parts : partsOf(shown), previewOf),
+    apis: apisDefinedBy(parts["manifest"] ?? []),
+    shown: mapObjects(shownParts, previewOf),
   };
+}
+
+/** An add-on's objects under the key `manifest`, and its Helm hooks under the name of their event, such as `pre-install`. */
+type Parts<T> = Record<string, T[]>;
+
+function partsOf(addon: Addon): Parts<ManifestObject> {
+  const parts: Parts<ManifestObject> = { manifest: objectsOf(addon) };
+  for (const event of hookEvents) {
+    if (addon.release?.hooks[event] !== undefined) parts[event] = hooksOf(addon, event);
+  }
+  return parts;
+}
+
+function mapObjects<T>(
+  parts: Parts<ManifestObject>,
+  convert: (object: ManifestObject) => T,
+): Parts<T> {
+  return Object.fromEntries(
+    Object.entries(parts).map(([part, objects]) => [part, objects.map(convert)]),
+  );
 }
 
 const contentsByText = new Map<string, AddonContents>();

@@ -80,7 +80,7 @@ export function addonsOf(
   });
 }
 
-/** A chart's hooks of one event, in the order in which they run; none for another add-on. */
+/** A chart's hooks of one event, in the order in which they run; none for an add-on that is not a chart. */
 export function hooksOf(addon: Addon, event: HookEvent): ManifestObject[] {
   return objectsOf({ ...addon, manifest: addon.release?.hooks[event] ?? "" });
 }
@@ -105,14 +105,14 @@ export function isSkipped({ skippedHooks = [] }: Addon, object: ManifestObject):
   return skippedHooks.includes(hookOf(object));
 }
 
-/** The events at which Helm would create the object, as its annotation has them; empty for an ordinary object. */
+/** The object's annotation `helm.sh/hook`, such as `pre-install,pre-upgrade`; empty for an object that is not a hook. */
 export function hookOf({ value }: ManifestObject): string {
   const annotations = valueAt(value, "metadata.annotations");
   const hook = isTree(annotations) ? annotations["helm.sh/hook"] : undefined;
   return typeof hook === "string" ? hook : "";
 }
 
-/** Whether the object's own text says where it goes. */
+/** Whether the object's own text has a namespace. */
 export function namesNamespace({ value }: ManifestObject): boolean {
   return Boolean(valueAt(value, "metadata.namespace"));
 }

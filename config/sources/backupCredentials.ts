@@ -7,24 +7,25 @@ import type { Spec } from "../schema/spec";
 export type BackupCredentials = Readonly<Record<string, string>>;
 
 /**
- * Matches `NAME=` (group 1, perhaps after `export`), then a quote (2) with the value inside it (3), which may span lines, and then the rest
- * of the line (4). Without quotes, the rest is the value. Any other line matches as a rest without a name.
+ * Matches each line as `[export] NAME=`, a value in quotes, which may span lines, and the rest of the line. The first two are optional.
+ * The groups are the name, the quote character, the text between the quotes, and the rest. Without quotes, the rest is the value.
  */
 const entryPattern =
   /^(?:[ \t]*(?:export[ \t]+)?([A-Za-z_]\w*)[ \t]*=(?:[ \t]*(["'`])([^]*?)\2)?)?(.*)$/gm;
 
-/** Node's `parseEnv` is no option: it silently ends a value at a `#` or at an inner quote, and skips what it cannot read. */
+/** Parses a .env file. Node's `parseEnv` is no option: it silently ends a value at a `#` or an inner quote, and skips unreadable lines. */
 function parseEnvFile(secret = ""): { credentials: BackupCredentials; mistakes: string[] } {
   // Windows' editors add a byte order mark and carriage returns.
   const text = secret.replace(/^\uFEFF|\r/g, "");
   const values = new Map<string, string>();
   const mistakes: string[] = [];
-  for (const { 1: name, 3: quoted, 2: quote, 4: rest = "", index } of text.matchAll(entryPattern)) {
-    const isComment = /^\s*(#|$)/.test(rest);
+  for (const match of text.matchAll(entryPattern)) {
+    const [, name, quote, quoted, rest = ""] = match;
+    const isRestBlank = /^\s*(#|$)/.test(rest);
     if (name === undefined) {
       // A stray line is only reported as the first mistake: an unquoted value of several lines would otherwise give one for each line.
-      if (isComment || mistakes.length > 0) continue;
-      const line = text.slice(0, index).split("\n").length;
+      if (isRestBlank || mistakes.length > 0) continue;
+      const line = text.slice(0, match.index).split("\n").length;
       mistakes.push(`line ${line} is not NAME=value; put a value of several lines in quotes`);
     } else if (quoted === undefined) {
       values.set(name, rest.replace(/[ \t]#.*/, "").trim());
@@ -33,7 +34,7 @@ function parseEnvFile(secret = ""): { credentials: BackupCredentials; mistakes: 
       const hasEscapes = quote === '"' && name !== "RESTIC_PASSWORD";
       values.set(name, hasEscapes ? quoted.replaceAll("\\n", "\n") : quoted);
       // Only a comment may follow the closing quote.
-      if (isComment) continue;
+      if (isRestBlank) continue;
       mistakes.push(
         `${name} goes on after its closing quote; put it in another kind of quotes (", ' or \`), but if backups have worked with this line, keep only the part before that quote: the rest was never used`,
       );

@@ -5,8 +5,8 @@ import type { Problem } from "../common/problem";
 export const encryptionKeyFile = "encryption.key";
 
 /**
- * Reads the key, in base64 as the API servers' configuration has it. A cluster that has rotated its key has several keys, the oldest
- * first, with spaces between them.
+ * Checks that a text is a list of 32-byte keys in base64, and returns them with single spaces between them. Only a cluster that has
+ * rotated its key has more than one, the oldest first.
  *
  * @returns `undefined` if the text is no such list.
  */

@@ -26,32 +26,34 @@ export function parseEtcdAccess(text: string | undefined): EtcdAccess | undefine
 
 /** Reports files with which no API server would reach the etcd. If the secret is not decrypted, only the names of its files are checked. */
 export function etcdAccessProblems(file: StackFile): Problem[] {
-  const isUnread = file.unreadSecrets?.includes("pki") === true;
+  const isEncrypted = file.unreadSecrets?.includes("pki") === true;
   const files = pkiFilesIn(file.pki);
-  // `ownKeysProblems` reports a secret that cannot be parsed. Of an unread secret without a text, not even the names are known.
-  if (files === undefined || (isUnread && file.pki === undefined)) return [];
+  // `ownKeysProblems` (ownKeys.ts) reports a secret that cannot be parsed.
+  if (files === undefined) return [];
+  const areNamesUnknown = isEncrypted && file.pki === undefined;
+  if (areNamesUnknown) return [];
   const missing = Object.values(etcdAccessFiles)
     .filter((name) => files[name] === undefined)
     .map((name) => ({
       path: pkiPathOf(name),
       message: `is missing: the API servers need it for an existing etcd; run ${setPkiFileCommand(name)}`,
     }));
-  if (isUnread) return missing;
+  if (isEncrypted) return missing;
   const { authorities, chain, problems } = parseAccessFiles(files);
   const [client] = chain;
   // One valid CA is enough: while a CA is rotated, a bundle also has a CA that is not valid yet, or no longer.
-  const validityMistakes = authorities.map(dateMistakeOf);
-  const mistakes = [
-    [
-      etcdAccessFiles.authorities,
-      validityMistakes.includes(undefined) ? undefined : validityMistakes[0],
-    ],
-    [etcdAccessFiles.certificate, client && (usageMistakeOf(client) ?? dateMistakeOf(client))],
-  ] as const;
+  const hasValidAuthority = authorities.some((authority) => dateMistakeOf(authority) === undefined);
+  const [firstAuthority] = authorities;
+  const authorityMistake =
+    firstAuthority && !hasValidAuthority ? dateMistakeOf(firstAuthority) : undefined;
+  const clientMistake = client && (usageMistakeOf(client) ?? dateMistakeOf(client));
+  const problemsAt = (name: string, message: string | undefined): Problem[] =>
+    message === undefined ? [] : [{ path: pkiPathOf(name), message }];
   return [
     ...missing,
     ...problems,
-    ...mistakes.flatMap(([name, message]) => (message ? [{ path: pkiPathOf(name), message }] : [])),
+    ...problemsAt(etcdAccessFiles.authorities, authorityMistake),
+    ...problemsAt(etcdAccessFiles.certificate, clientMistake),
   ];
 }
 

@@ -15,9 +15,6 @@ export function knownHostsName(host: string, port: number): string {
  * `ssh` accepts any of a host's keys, but Pulumi's Command plugin takes exactly one. This returns the last one: if a machine was
  * reinstalled, that is the new key, which `ssh-keyscan >>` has appended.
  *
- * The file is read once, from its end, and a server whose key is found is not looked for any more. Each hashed line has a salt of its own,
- * so it costs one hash for each server that is tried against it. The first try matches if the lines are in the order of the servers.
- *
  * @returns a line such as `ssh-ed25519 AAAA…` by {@link knownHostsName}, for the servers that have such a key in the file.
  */
 export function findHostKeys(
@@ -32,23 +29,19 @@ export function findHostKeys(
     const isUsable = type === "ssh-ed25519" && key !== undefined && !patterns.startsWith("#");
     return isUsable ? [{ marker, patterns, key }] : [];
   });
-  // For each revoked key, the patterns of the hosts for which it is revoked.
-  const revoked = new Map<string, string[]>();
-  for (const { marker, patterns, key } of entries) {
-    if (marker === "@revoked") revoked.set(key, [...(revoked.get(key) ?? []), patterns]);
-  }
-  // The servers are reversed like the lines, so that a hashed line is first tried against the server that it most likely has.
+  const revocations = entries.filter(({ marker }) => marker === "@revoked");
+  const isRevoked = (key: string, name: string): boolean =>
+    revocations.some(
+      (entry) => entry.key === key && namesMatching(entry.patterns, new Set([name])).length > 0,
+    );
+  // The lines are read from the end, so the first key that is found for a server counts. Trying a server against a hashed line costs a
+  // hash. The servers are therefore reversed too: if the file has them in the same order, the first try matches.
   const wanted = new Set(servers.map(({ host, port }) => knownHostsName(host, port)).reverse());
   const keysByName = new Map<string, string>();
   for (const { marker, patterns, key } of entries.reverse()) {
     if (marker !== undefined) continue;
     for (const name of namesMatching(patterns, wanted)) {
-      if (
-        revoked
-          .get(key)
-          ?.some((revokedPatterns) => namesMatching(revokedPatterns, new Set([name])).length > 0)
-      )
-        continue;
+      if (isRevoked(key, name)) continue;
       keysByName.set(name, `ssh-ed25519 ${key}`);
       wanted.delete(name);
     }

@@ -25,7 +25,8 @@ export function kubectlScalars(onAmbiguous: () => void): Type[] {
 }
 
 function booleanOf(text: string): boolean | undefined {
-  return yes.test(text) || (no.test(text) ? false : undefined);
+  if (yes.test(text)) return true;
+  return no.test(text) ? false : undefined;
 }
 
 /** Reads a decimal, hexadecimal, octal or binary number, which may have a sign and underscores; `undefined` for any other text. */

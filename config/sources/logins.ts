@@ -42,8 +42,8 @@ export function hostKeyProblems({
   if (!usesKnownHosts(ssh)) return [];
   // Only a file that is too large is reported. A missing file counts as empty, because the advised command creates it.
   const unreadable = whyUnreadable(ssh.knownHosts);
-  if (unreadable === tooLarge(ssh.knownHosts))
-    return [{ path: "ssh.knownHosts", message: unreadable }];
+  const isTooLarge = unreadable === tooLarge(ssh.knownHosts);
+  if (isTooLarge) return [{ path: "ssh.knownHosts", message: unreadable }];
   const keyOf = hostKeyFinder(
     ssh,
     hosts.map(({ host }) => host),
@@ -52,20 +52,24 @@ export function hostKeyProblems({
   const contacted = hosts.filter(
     ({ host }) => host.ssh?.hostKey === undefined && !host.gone && !host.maintenance,
   );
-  // Each item has the path for the message, the SSH server, and the jump host from which its key must be scanned.
-  const servers = [
-    ...(ssh.bastion === undefined || ssh.bastion.hostKey !== undefined
-      ? []
-      : [["ssh.bastion", ssh.bastion, undefined] as const]),
-    ...contacted.map(({ path, host }) => [path, sshServerOf(ssh, host), bastionOf(ssh)] as const),
+  const missingKeyProblems = (
+    path: string,
+    { host, port }: Pick<SshLogin, "host" | "port">,
+    scanFrom?: Pick<SshLogin, "host" | "port" | "user">,
+  ): Problem[] => {
+    if (keyOf({ host, port }) !== undefined) return [];
+    const command = `${keyScan({ host, port }, scanFrom)} >> ${shellPath(ssh.knownHosts)}`;
+    const message = `${ssh.knownHosts} has no ed25519 key for ${host} port ${port}; add it with \`${command}\`, and compare its fingerprint with the one on the machine's console`;
+    return [{ path, message }];
+  };
+  const { bastion } = ssh;
+  const needsBastionKey = bastion !== undefined && bastion.hostKey === undefined;
+  return [
+    ...(needsBastionKey ? missingKeyProblems("ssh.bastion", bastion) : []),
+    ...contacted.flatMap(({ path, host }) =>
+      missingKeyProblems(path, sshServerOf(ssh, host), bastionOf(ssh)),
+    ),
   ];
-  return servers
-    .filter(([, server]) => keyOf(server) === undefined)
-    .map(([path, { host, port }, bastion]) => {
-      const command = `${keyScan({ host, port }, bastion)} >> ${shellPath(ssh.knownHosts)}`;
-      const message = `${ssh.knownHosts} has no ed25519 key for ${host} port ${port}; add it with \`${command}\`, and compare its fingerprint with the one on the machine's console`;
-      return { path, message };
-    });
 }
 
 /** How to log in to the jump host. */

@@ -68,22 +68,26 @@ export function readManifest(text: string): Manifest {
     for (const object of parsed.objects)
       objects.push({ ...object, line: linesBefore + object.line });
     for (const fault of parsed.faults) faults.push({ ...fault, line: linesBefore + fault.line });
-    // This loop counts the document's line breaks.
-    for (let at = -1; (at = document.indexOf("\n", at + 1)) >= 0;) linesBefore += 1;
+    linesBefore += lineBreaksIn(document);
   }
   return { objects, faults };
 }
 
+function lineBreaksIn(text: string): number {
+  let count = 0;
+  for (let at = text.indexOf("\n"); at >= 0; at = text.indexOf("\n", at + 1)) count += 1;
+  return count;
+}
+
 /**
- * A manifest's objects in YAML 1.2, for which `0400` is 400 and `yes` is a text. The digest that identifies a chart's revision is taken
- * from these values, although kubectl reads YAML 1.1: clusters have recorded it, and another digest would run the chart's upgrade hooks.
+ * A manifest's objects in YAML 1.2, for which `0400` is 400 and `yes` is a text. Only the digest of a chart's revision needs this reading.
+ * Clusters have recorded that digest, and with kubectl's reading it would change, which would run the chart's upgrade hooks.
  */
 export function valuesInYaml12(text: string): Tree[] {
   return documentsOf(text).flatMap((document) => {
     const parsed = parseCached(document);
-    return (parsed.isAmbiguous ? readDocument(document, yaml12) : parsed).objects.map(
-      ({ value }) => value,
-    );
+    const { objects } = parsed.isAmbiguous ? readDocument(document, yaml12) : parsed;
+    return objects.map(({ value }) => value);
   });
 }
 
@@ -133,11 +137,12 @@ function readDocument(document: string, schema: Schema): Manifest {
   } else {
     try {
       // Like kubectl, this accepts a key that is there twice.
-      const values = loadYamlDocuments(document, { schema, json: true });
+      const [value, ...furtherValues] = loadYamlDocuments(document, { schema, json: true });
       // If files were joined without `---`, kubectl would read only one object, and the others would be pruned.
-      if (values.length > 1 || lines.filter((text) => text.startsWith("apiVersion:")).length > 1) {
-        faults.push({ line, message: "separate objects by a line ---" });
-      } else if (values[0] !== null && values[0] !== undefined) add(values[0], line);
+      const apiVersionLines = lines.filter((text) => text.startsWith("apiVersion:"));
+      const hasSeveralObjects = furtherValues.length > 0 || apiVersionLines.length > 1;
+      if (hasSeveralObjects) faults.push({ line, message: "separate objects by a line ---" });
+      else if (value !== null && value !== undefined) add(value, line);
     } catch (error) {
       faults.push(syntaxFault(error, lines.length));
     }
@@ -186,10 +191,8 @@ function objectOf(value: unknown, line: number): ManifestObject | string {
   if (apiVersion.startsWith("kustomize.")) return "render this with `kubectl kustomize` first";
   const { name, namespace: writtenNamespace } = isTree(metadata) ? metadata : ({} as Tree);
   if (!matches(name, /^[^\s/%]+( [^\s/%]+)*$/)) return `the ${kind} needs a metadata.name, as text`;
-  const namespace =
-    writtenNamespace === undefined || writtenNamespace === null || writtenNamespace === ""
-      ? "default"
-      : writtenNamespace;
+  const lacksNamespace = (writtenNamespace ?? "") === "";
+  const namespace = lacksNamespace ? "default" : writtenNamespace;
   if (!matches(namespace, /^[a-z0-9][a-z0-9-]*$/)) {
     return `the namespace of the ${kind} ${name} must be a DNS label, as text`;
   }

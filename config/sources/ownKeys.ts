@@ -66,33 +66,41 @@ export function parseEncryptionKey(text: string | undefined): string | undefined
  * @param topology `undefined` if the setting `etcd` is invalid.
  */
 export function ownKeysProblems(file: StackFile, topology?: EtcdTopology): Problem[] {
-  const isUnread = file.unreadSecrets?.includes("pki") === true;
+  const isEncrypted = file.unreadSecrets?.includes("pki") === true;
   const files = pkiFilesIn(file.pki);
   if (files === undefined) {
     // A secret that is encrypted as a whole is no JSON object, and does not show its names. That is no mistake.
-    if (isUnread && file.pki?.startsWith("{") !== true) return [];
+    const showsNames = file.pki?.startsWith("{") === true;
+    if (isEncrypted && !showsNames) return [];
     const message = `must have a text for each file name; remove it, and add each file with ${setPkiFileCommand("ca.crt")}`;
     return [{ path: "pki", message }];
   }
   // If the setting `etcd` is invalid, the presence of a client key for etcd suggests that it means an existing etcd.
-  const isExisting = topology ? topology === "existing" : etcdAccessFiles.key in files;
-  // The entries' names are checked first: those for an existing etcd, and then all others. Their contents follow, if they are known.
-  const ofEtcd = unwantedEtcdFileProblems(Object.keys(files), isExisting);
-  const others = Object.keys(files).filter(
-    (name) => !existingEtcdFileNames(isExisting).includes(name),
-  );
-  const ofEntries = [...ofEtcd, ...fileNameProblems(others), ...plainKeyProblems(file)];
-  if (isUnread) return ofEntries;
-  const { pairs, problems } = parsePairs(files);
+  const hasExistingEtcd = topology ? topology === "existing" : etcdAccessFiles.key in files;
+  const fileNames = Object.keys(files);
+  const etcdFileNames = existingEtcdFileNames(hasExistingEtcd);
+  const entryProblems = [
+    ...unwantedEtcdFileProblems(fileNames, hasExistingEtcd),
+    ...fileNameProblems(fileNames.filter((name) => !etcdFileNames.includes(name))),
+    ...plainKeyProblems(file),
+  ];
+  return isEncrypted ? entryProblems : [...entryProblems, ...contentProblems(files)];
+}
+
+function contentProblems(files: PkiFiles): Problem[] {
+  const { pairs, problems: parseProblems } = parsePairs(files);
   const authorities = pairs.filter(isAuthority);
-  // Each CA is only compared with the CAs before it, so that an overlap is reported once.
-  const unfit = authorities.flatMap((authority, i) => {
-    const message =
-      authorityMistakeOf(authority) ?? sharedTrustMistakeOf(authority, authorities.slice(0, i));
+  const authorityProblems = authorities.flatMap((authority, i) => {
+    // Each CA is only compared with the CAs before it, so that a pair of CAs is reported once.
+    const earlier = authorities.slice(0, i);
+    const message = authorityMistakeOf(authority) ?? sharedTrustMistakeOf(authority, earlier);
     return message === undefined ? [] : [{ path: pkiPathOf(`${authority.name}.crt`), message }];
   });
-  const ofSecrets = encryptionKeyProblems(files[encryptionKeyFile], pkiPathOf(encryptionKeyFile));
-  return [...ofEntries, ...problems, ...unfit, ...ofSecrets];
+  return [
+    ...parseProblems,
+    ...authorityProblems,
+    ...encryptionKeyProblems(files[encryptionKeyFile], pkiPathOf(encryptionKeyFile)),
+  ];
 }
 
 /** Warns of CAs in their last year. Getting a renewed certificate may take longer than the notice that `status` and the alerts give. */
@@ -130,18 +138,21 @@ export function setPkiFileCommand(file: string): string {
   return setSecretCommand(`pki ${file} < FILE`);
 }
 
-/** The entries for an existing etcd, which etcdAccess.ts checks. The CA of an existing etcd is not one of the cluster's own keys. */
-function existingEtcdFileNames(isExisting: boolean): readonly string[] {
-  return [
-    etcdAccessFiles.certificate,
-    etcdAccessFiles.key,
-    ...(isExisting ? pkiFileNamesOf("etcd/ca") : []),
-  ];
+/** The entries that etcdAccess.ts checks. With an existing etcd they include `etcd/ca`, which is otherwise one of the cluster's CAs. */
+function existingEtcdFileNames(hasExistingEtcd: boolean): readonly string[] {
+  return hasExistingEtcd ? [...etcdClientFiles, ...pkiFileNamesOf("etcd/ca")] : etcdClientFiles;
 }
 
-function unwantedEtcdFileProblems(fileNames: readonly string[], isExisting: boolean): Problem[] {
-  const unwanted = isExisting ? ["etcd/ca.key"] : existingEtcdFileNames(false);
-  const why = isExisting ? "is not needed for an existing etcd" : "is only for an existing etcd";
+const etcdClientFiles = [etcdAccessFiles.certificate, etcdAccessFiles.key];
+
+function unwantedEtcdFileProblems(
+  fileNames: readonly string[],
+  hasExistingEtcd: boolean,
+): Problem[] {
+  const unwanted = hasExistingEtcd ? ["etcd/ca.key"] : etcdClientFiles;
+  const why = hasExistingEtcd
+    ? "is not needed for an existing etcd"
+    : "is only for an existing etcd";
   return unwanted
     .filter((file) => fileNames.includes(file))
     .map((file) => ({
@@ -180,17 +191,18 @@ function plainKeyProblems({ text, encryptedKeys }: StackFile): Problem[] {
     ([key]) => settingOf(key, text.project) === "pki",
   )?.[1];
   const entries = z.record(z.string(), z.unknown()).safeParse(written).data ?? {};
-  return [...ownKeyNames.flatMap(pkiFileNamesOf), encryptionKeyFile, etcdAccessFiles.key].flatMap(
-    (file) => {
-      const value = entries[file];
-      // An encrypted entry is an object, `{ secure: … }`. A plain certificate does no harm.
-      if (typeof value !== "string") return [];
-      if (file !== encryptionKeyFile && !value.includes("PRIVATE KEY")) return [];
-      return [
-        { path: pkiPathOf(file), message: `must be encrypted; run ${setPkiFileCommand(file)}` },
-      ];
-    },
-  );
+  const isPlainKey = (file: string): boolean => {
+    const value = entries[file];
+    // An encrypted entry is an object, `{ secure: … }`. A plain certificate does no harm.
+    if (typeof value !== "string") return false;
+    return file === encryptionKeyFile || value.includes("PRIVATE KEY");
+  };
+  return [...ownKeyNames.flatMap(pkiFileNamesOf), encryptionKeyFile, etcdAccessFiles.key]
+    .filter(isPlainKey)
+    .map((file) => ({
+      path: pkiPathOf(file),
+      message: `must be encrypted; run ${setPkiFileCommand(file)}`,
+    }));
 }
 
 /** Parses each key, with its certificate if it is a CA's. A key with a mistake gives a problem instead of a pair. */
@@ -200,7 +212,7 @@ function parsePairs(files: PkiFiles): { readonly pairs: KeyPair[]; readonly prob
   for (const name of ownKeyNames) {
     const keyFile = `${name}.key`;
     const certificateFile = `${name}.crt`;
-    // `nameProblems` reports a CA that has only one of its two files.
+    // `fileNameProblems` reports a CA that has only one of its two files.
     if (pkiFileNamesOf(name).some((file) => files[file] === undefined)) continue;
     const key = privateKeyIn(files[keyFile] ?? "");
     if ("mistake" in key) problems.push({ path: pkiPathOf(keyFile), message: key.mistake });

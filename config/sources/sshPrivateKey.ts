@@ -51,9 +51,10 @@ export function shortestKey(text: string): string {
   const [, base64 = ""] =
     /^-----BEGIN OPENSSH PRIVATE KEY-----([^-]*)/.exec(keyForOpenSsh(text)) ?? [];
   if (openSshFault(base64) !== undefined) return text;
-  // Field 4 is the private key. It begins with 8 bytes with which OpenSSH checks a passphrase. Then come the type, the public key, and the
-  // pair: 32 private bytes (`d` in a JWK) and 32 public bytes (`x`).
-  const [type, , pair] = fieldsIn(openSshFields(base64)[4] ?? Buffer.alloc(0), 8);
+  // The private part begins with 8 bytes with which OpenSSH checks a passphrase. Its fields are the type, the public key, and the pair:
+  // 32 private bytes (`d` in a JWK) and 32 public bytes (`x`).
+  const [, , , , privatePart = Buffer.alloc(0)] = openSshFields(base64);
+  const [type, , pair] = fieldsIn(privatePart, 8);
   if (type?.toString() !== "ssh-ed25519" || pair?.length !== 64) return text;
   const d = pair.toString("base64url", 0, 32);
   const x = pair.toString("base64url", 32);
@@ -70,8 +71,11 @@ export function inOpenSshFormat(text: string): string {
   const publicHalf = Buffer.from(x, "base64url");
   const pair = Buffer.concat([Buffer.from(d, "base64url"), publicHalf]);
   const publicKey = asFields("ssh-ed25519", publicHalf);
-  // The two equal numbers that check a passphrase, the key, an empty comment, and the padding to a multiple of eight bytes.
-  const privateKey = [Buffer.alloc(8), publicKey, asFields(pair, ""), Buffer.of(1, 2, 3, 4, 5)];
+  const passphraseCheck = Buffer.alloc(8);
+  const pairAndEmptyComment = asFields(pair, "");
+  // The private part's length must be a multiple of eight bytes.
+  const padding = Buffer.of(1, 2, 3, 4, 5);
+  const privateKey = [passphraseCheck, publicKey, pairAndEmptyComment, padding];
   const numberOfKeys = Buffer.of(0, 0, 0, 1);
   const blob = Buffer.concat([
     Buffer.from(magic),
@@ -106,10 +110,12 @@ function openSshFault(base64: string): PrivateKeyFault | undefined {
 function openSshFields(base64: string): Buffer[] {
   const blob = Buffer.from(base64, "base64");
   if (blob.toString("latin1", 0, magic.length) !== magic) return [];
-  const head = fieldsIn(blob, magic.length).slice(0, 3);
-  // Each field takes 4 bytes for its length, and its content. The number of keys, 4 more bytes, stands before the public key.
-  const keysOffset = head.reduce((end, { length }) => end + 4 + length, magic.length + 4);
-  return head.length < 3 ? head : [...head, ...fieldsIn(blob, keysOffset)];
+  const cipherFields = fieldsIn(blob, magic.length).slice(0, 3);
+  if (cipherFields.length < 3) return cipherFields;
+  // Each field takes 4 bytes for its length, and then its content.
+  const cipherEnd = cipherFields.reduce((end, { length }) => end + 4 + length, magic.length);
+  // The number of keys takes the next 4 bytes.
+  return [...cipherFields, ...fieldsIn(blob, cipherEnd + 4)];
 }
 
 /** Decodes the complete fields from a position on. Each field has its length in front of it, so a truncated key yields fewer fields. */

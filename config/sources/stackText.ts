@@ -61,14 +61,13 @@ export function isSourceOf(
     if (name !== undefined) written.set(name, [...(written.get(name) ?? []), value]);
   }
   // An environment of Pulumi ESC adds settings to those of the file.
-  const hasNoOthers = "environment" in top || Object.keys(passed).every((key) => written.has(key));
-  return (
-    hasNoOthers &&
-    [...written].every(
-      ([name, values]) =>
-        name in passed && values.some((value) => matchesPassed(value, passed[name])),
-    )
+  const mayHaveMoreSettings = "environment" in top;
+  const areAllPassedWritten = Object.keys(passed).every((name) => written.has(name));
+  const areAllWrittenPassed = [...written].every(
+    ([name, values]) =>
+      name in passed && values.some((value) => matchesPassed(value, passed[name])),
   );
+  return areAllWrittenPassed && (areAllPassedWritten || mayHaveMoreSettings);
 }
 
 /**
