@@ -82,7 +82,7 @@ export const hostSteps = defineSteps({
       NETWORK_CARD_FOR: required(),
       /** The oldest kernel version, `btf` and the modules that the pod network needs, separated by spaces. */
       KERNEL_NEEDS: required(),
-      /** The API's endpoint as `address port`, which the host must reach; empty if nothing answers there yet. */
+      /** The API's endpoint as `address port`, to which a node tries to connect; empty unless it is a load balancer host's address. */
       REACH: required(),
       /**
        * Suspected conflicts with other hosts, one `KIND VALUE HOST` per line. With the kind `peer`, this host needs a route to the address

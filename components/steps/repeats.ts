@@ -10,7 +10,7 @@ export const addonsPart = "the add-ons";
  * Returns these two parameters, which precede the step's own parameters in its input.
  *
  * - `BASELINE` makes the step record what it has put on the host, for `kubeadm-ha drift`. A step that ran before there were baselines
- *   runs again. Otherwise it would record manual changes of its files as the baseline.
+ *   runs again, because recording its files without a repeat would make earlier manual changes the baseline.
  * - `REPEATED` makes the step run again if an unfinished run may have left its part half changed. It is left out until that happens.
  *
  * @param repeats for each part that had to be repeated, a number that changes with each repetition, such as `{ cp1: 2 }`.
