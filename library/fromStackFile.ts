@@ -2,7 +2,9 @@ import { shortenStackTracesOfProgram } from "../components/engine/stackTraces";
 import { StackFileCluster } from "../components/stackFileCluster";
 import { resolveConfig } from "../config/clusterConfig";
 import { readStackFile } from "../config/readStackFile";
-import { stackOutputsOf, type StackOutputs } from "./stackOutputs";
+import { stackOutputsOf } from "./stackOutputs";
+// The package's declarations repeat this import, and Pulumi's own TypeScript 3.8 cannot read `type` inside the braces.
+import type { StackOutputs } from "./stackOutputs";
 
 /**
  * Creates the cluster of the stack file, as a whole program: `module.exports = clusterFromStackFile()`. Unless that is an inline program
