@@ -26,7 +26,7 @@ import { formatList } from "./words";
 const page = "kubeadm-ha/docs/operate/endpoint.md";
 
 /** Returns the cluster's present endpoint if the stack file asks for another one. */
-function abandonedEndpoint({ state, wanted }: Situation): string | undefined {
+function endpointBeingLeft({ state, wanted }: Situation): string | undefined {
   const was = establishedEndpoint(state);
   // A preview does not know the endpoint if it is the address of a machine that has yet to be created.
   const is = wanted.kubeadm.endpoint;
@@ -34,14 +34,14 @@ function abandonedEndpoint({ state, wanted }: Situation): string | undefined {
 }
 
 /** Returns the former endpoint if this run gives it up, because `formerLoadBalancer` has left the stack file. */
-function droppedEndpoint({ state, wanted }: Situation): string | undefined {
+function endpointBeingShutDown({ state, wanted }: Situation): string | undefined {
   // `state.applied` returns the parameters of a step's last success. KEPT is set if that run's stack file had `formerLoadBalancer`.
   const { KEPT, FORMER_ENDPOINT } = state.applied("leave-endpoint") ?? {};
   return KEPT && wanted.spec.formerLoadBalancer === undefined ? FORMER_ENDPOINT : undefined;
 }
 
 /** Whether an endpoint is an API server's own address, which keeps working without a `formerLoadBalancer`. */
-function isApiServer({ state }: Situation, endpoint: string): boolean {
+function isApiServerAddress({ state }: Situation, endpoint: string): boolean {
   // The last smoke test (`verify`) lists all nodes. Before the first one, only the node that has run `init` is known.
   const { HOST_NAME, ADDRESS } = state.applied("init") ?? {};
   const nodes = state.applied("verify")?.NODES ?? `${HOST_NAME} ${ADDRESS} control-plane`;
@@ -67,9 +67,9 @@ export function endpointActions(situation: Situation): Action[] {
         : action("delete", `remove the load balancer from ${names}`, changed, { interrupts: true }),
     );
   }
-  const dropped = droppedEndpoint(situation);
-  if (dropped !== undefined) {
-    const text = `give up the former load balancer at ${dropped}; clients that still use it lose the API`;
+  const shutDown = endpointBeingShutDown(situation);
+  if (shutDown !== undefined) {
+    const text = `give up the former load balancer at ${shutDown}; clients that still use it lose the API`;
     actions.push(action("delete", text, [], { interrupts: true }));
   }
   return actions;
@@ -83,11 +83,11 @@ function moveActions(situation: Situation): Action[] {
   // Moves are numbered, and `leave-endpoint` has the number of the last move that a run has completed.
   const isDone = state.applied("leave-endpoint")?.MOVE === String(move.count);
   if (isDone) return [];
-  const stays =
+  const remark =
     formerEndpointText(wanted.spec) === move.from
       ? "; the former endpoint stays until you remove `formerLoadBalancer`"
       : "";
-  const text = `move the endpoint from ${move.from} to ${wanted.kubeadm.endpoint}, and restart the kubelets that use it and kube-proxy${stays}`;
+  const text = `move the endpoint from ${move.from} to ${wanted.kubeadm.endpoint}, and restart the kubelets that use it and kube-proxy${remark}`;
   const mayRestart = [
     ...onHosts(nodes, ["kubelet", "kube-proxy"]),
     ...onHosts(namesOf(kept, "control-plane"), ["kube-controller-manager", "kube-scheduler"]),
@@ -98,13 +98,13 @@ function moveActions(situation: Situation): Action[] {
 /** Refuses a move that is unsafe or was not announced with `formerLoadBalancer`, so that a typing error moves nothing. */
 export function endpointRefusals(situation: Situation): Objection[] {
   const { wanted } = situation;
-  const present = abandonedEndpoint(situation);
+  const present = endpointBeingLeft(situation);
   const former = formerEndpointText(wanted.spec);
   if (present === undefined) {
     // The endpoint stays. Without `formerLoadBalancer`, the load balancers may be changing their hosts unannounced, or this may be the
     // second run of a move.
     if (former !== undefined) return [];
-    return [...movedLoadBalancers(situation), ...dependentPodRefusals(situation)];
+    return [...movedLoadBalancerRefusals(situation), ...dependentPodRefusals(situation)];
   }
   const [host, port] = splitEndpoint(present);
   const unannounced = {
@@ -112,16 +112,16 @@ export function endpointRefusals(situation: Situation): Objection[] {
     fix: `revert \`endpoint\`, or the load balancer's address and port. To move the cluster, copy the section \`loadBalancer\` as it was to \`formerLoadBalancer\`, with \`endpoint: ${host}\` and \`port: ${port}\` (${page})`,
   };
   const isAnnounced =
-    former === present || (former === undefined && isApiServer(situation, present));
+    former === present || (former === undefined && isApiServerAddress(situation, present));
   return [
     ...(isAnnounced || wanted.isUnknown(former ?? "") ? [] : [unannounced]),
-    ...controlPlanesInMaintenance(situation),
-    ...issuerAtEndpoint(situation, present),
+    ...maintenanceRefusals(situation),
+    ...issuerRefusals(situation, present),
   ];
 }
 
 /** Returns the warnings of the last `leave-endpoint`, which searches the cluster for uses of the former endpoint. */
-function lastFindings({ state }: Situation): string[] {
+function lastUsesOfFormerEndpoint({ state }: Situation): string[] {
   // A step prints a warning as "warning HOST: STEP: PROBLEM", followed by a tab and the fix. The pattern takes the problem.
   return [...state.printed("leave-endpoint").matchAll(/^warning \S+ \S+ (.+)\t/gm)].map(
     ([, text = ""]) => text,
@@ -130,8 +130,8 @@ function lastFindings({ state }: Situation): string[] {
 
 /** Refuses to give up an endpoint that pods still depend on. A pod network that loses the API starts no pod, and may not restart itself. */
 function dependentPodRefusals(situation: Situation): Objection[] {
-  if (droppedEndpoint(situation) === undefined) return [];
-  return lastFindings(situation)
+  if (endpointBeingShutDown(situation) === undefined) return [];
+  return lastUsesOfFormerEndpoint(situation)
     .filter((finding) => finding.includes("reach the API only at the former endpoint"))
     .map((finding) => ({
       problem: `the former endpoint cannot be given up: when a run last looked, ${finding}`,
@@ -140,7 +140,7 @@ function dependentPodRefusals(situation: Situation): Objection[] {
 }
 
 /** Refuses to move the load balancers unannounced under the same endpoint: the old hosts would stop before the new ones have taken over. */
-function movedLoadBalancers(situation: Situation): Objection[] {
+function movedLoadBalancerRefusals(situation: Situation): Objection[] {
   const { state, wanted, kept, erased } = situation;
   const isOnControlPlanes = loadBalancerOnControlPlanes(wanted.spec);
   // A control plane node only has the steps `<node>-configure` and `<node>-verify` if it has been a load balancer.
@@ -151,7 +151,9 @@ function movedLoadBalancers(situation: Situation): Objection[] {
     isOnControlPlanes && !controlPlanesRan("configure") && erasesBalancerHost;
   // In the second run of an announced move, the control plane nodes may lose their load balancers.
   const movesOffControlPlanes =
-    !isOnControlPlanes && controlPlanesRan("verify") && droppedEndpoint(situation) === undefined;
+    !isOnControlPlanes &&
+    controlPlanesRan("verify") &&
+    endpointBeingShutDown(situation) === undefined;
   if (!movesOntoControlPlanes && !movesOffControlPlanes) return [];
   return [
     {
@@ -161,7 +163,7 @@ function movedLoadBalancers(situation: Situation): Objection[] {
   ];
 }
 
-function controlPlanesInMaintenance({ wanted }: Situation): Objection[] {
+function maintenanceRefusals({ wanted }: Situation): Objection[] {
   const inMaintenance = wanted.spec.controlPlanes
     .filter((node) => node.maintenance)
     .map(({ name }) => name);
@@ -175,7 +177,7 @@ function controlPlanesInMaintenance({ wanted }: Situation): Objection[] {
 }
 
 /** Tokens name their issuer. An issuer at the old endpoint must stay, so that tokens remain valid, and needs a second issuer beside it. */
-function issuerAtEndpoint({ state, wanted }: Situation, present: string): Objection[] {
+function issuerRefusals({ state, wanted }: Situation, present: string): Objection[] {
   const pattern = new RegExp(mentionPattern(present, wanted.kubeadm.endpoint));
   const issuersIn = (update: NodeUpdate = {}): string[] =>
     nodeSettings(update)["kube-apiserver"]["service-account-issuer"]?.split(",") ?? [];
@@ -184,10 +186,10 @@ function issuerAtEndpoint({ state, wanted }: Situation, present: string): Object
     const after = issuersIn(wantedUpdate(state, wanted, node));
     const atEndpoint = [...before, ...after].filter((issuer) => pattern.test(issuer));
     // The move is safe if every issuer at the old endpoint stays, and at least one issuer is somewhere else.
-    const hasBoth =
+    const isSafe =
       atEndpoint.every((issuer) => after.includes(issuer)) &&
       after.some((issuer) => !pattern.test(issuer));
-    return atEndpoint.length > 0 && !hasBoth;
+    return atEndpoint.length > 0 && !isSafe;
   });
   if (!dependsOnEndpoint) return [];
   return [
@@ -202,9 +204,9 @@ function issuerAtEndpoint({ state, wanted }: Situation, present: string): Object
 export function endpointWarnings(situation: Situation): Objection[] {
   const { wanted } = situation;
   const { endpoint } = wanted.kubeadm;
-  const abandoned = abandonedEndpoint(situation);
-  const dropped = droppedEndpoint(situation);
-  const former = abandoned ?? formerEndpointText(wanted.spec) ?? dropped;
+  const beingLeft = endpointBeingLeft(situation);
+  const beingShutDown = endpointBeingShutDown(situation);
+  const former = beingLeft ?? formerEndpointText(wanted.spec) ?? beingShutDown;
   if (former === undefined || !situation.exists) return [];
   const files = mentioningFiles(situation, mentionPattern(former, endpoint));
   const inFiles = {
@@ -213,19 +215,19 @@ export function endpointWarnings(situation: Situation): Objection[] {
   };
   const outside = {
     problem: `kubeconfigs of people and pipelines, Prometheus and other clients outside the cluster may still use ${former}`,
-    fix: `give them ${endpoint} ${abandoned ? "after" : "before"} this run, for example with \`kubectl config set-cluster ${wanted.spec.name} --server=https://${endpoint}\` (${page})`,
+    fix: `give them ${endpoint} ${beingLeft ? "after" : "before"} this run, for example with \`kubectl config set-cluster ${wanted.spec.name} --server=https://${endpoint}\` (${page})`,
   };
-  const inCluster = lastFindings(situation).map((finding) => ({
+  const inCluster = lastUsesOfFormerEndpoint(situation).map((finding) => ({
     problem: `when a run last looked, ${finding}`,
     fix: "correct them before you remove `formerLoadBalancer`; to look again, keep that section and run `pulumi up --replace '**Command::*-leave-endpoint'`",
   }));
   const warnings: Objection[] = [];
   if (files.length > 0) warnings.push(inFiles);
   // In the first run of a move, no search for this former endpoint has taken place yet.
-  if (abandoned === undefined) warnings.push(...inCluster);
+  if (beingLeft === undefined) warnings.push(...inCluster);
   // If only the load balancers' hosts change, the former endpoint equals the new one, and clients notice nothing.
-  const leftInThisRun = abandoned ?? dropped;
-  if (leftInThisRun !== undefined && leftInThisRun !== endpoint) warnings.push(outside);
+  const endpointToAvoid = beingLeft ?? beingShutDown;
+  if (endpointToAvoid !== undefined && endpointToAvoid !== endpoint) warnings.push(outside);
   return warnings;
 }
 

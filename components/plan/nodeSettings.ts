@@ -109,19 +109,21 @@ function staticPodSettings(
   // A change of the user's files only restarts the pods that mount their directory.
   const readsFiles = JSON.stringify(extraVolumes ?? []).includes(controlPlaneFilesPath);
   // The plan names a changed setting without its values if one contains a space. So the leading space hides these values.
-  const hidden = (value: unknown): string | undefined =>
+  const unprintable = (value: unknown): string | undefined =>
     value === undefined ? undefined : ` ${JSON.stringify(value)}`;
   return flattened({
     ...argumentsByName(extraArgs),
     imageRepository: imageRepository ?? cluster["imageRepository"],
     imageTag,
     dataDir,
-    extraVolumes: hidden(extraVolumes),
-    extraEnvs: hidden(extraEnvs),
-    patches: hidden(podPatches.length === 0 ? undefined : podPatches.map(([, patch]) => patch)),
+    extraVolumes: unprintable(extraVolumes),
+    extraEnvs: unprintable(extraEnvs),
+    patches: unprintable(
+      podPatches.length === 0 ? undefined : podPatches.map(([, patch]) => patch),
+    ),
     ...(readsFiles &&
       Object.fromEntries(
-        Object.entries(files).map(([file, text]) => [`the file ${file}`, hidden(text)]),
+        Object.entries(files).map(([file, text]) => [`the file ${file}`, unprintable(text)]),
       )),
   });
 }

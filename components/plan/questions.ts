@@ -54,9 +54,9 @@ function aboutIngresses({ state, wanted, restores }: Situation): LiveQuestions["
   if (nginx === undefined || member === undefined || restores) return undefined;
   const digestIn = (addons: readonly AddonSummary[]): string | undefined =>
     addons.find(({ name }) => name === ingressAddon)?.digest;
-  const changes = digestIn(appliedAddons(state).summaries) !== digestIn(summariesOf(wanted));
+  const changesTraefik = digestIn(appliedAddons(state).summaries) !== digestIn(summariesOf(wanted));
   // `needsClass` is set if Traefik runs beside ingress-nginx.
-  if (!changes && !nginx.needsClass) return undefined;
+  if (!changesTraefik && !nginx.needsClass) return undefined;
   const isBehindProxies = (ingress?.trustedProxies ?? []).length > 0;
   const isDefault = ingress?.defaultClass !== false;
   return { host: member.name, refused: nginx.annotations, isBehindProxies, isDefault };

@@ -78,17 +78,17 @@ export function rolloutOf(
   const nodes = nodesOf(spec);
   // `setBack` has the hosts whose settings the user has reverted after a failed run. If that changes the minor version, the user has given
   // up a rollback. That is an upgrade again, and gets all checks.
-  const isSetBack = (node: NodeSpec): boolean =>
+  const isReverted = (node: NodeSpec): boolean =>
     unfinished.setBack.has(node.name) && !changesMinor(situation, node);
-  const repaired = nodes.filter((node) => isRestoring || isSetBack(node)).map(({ name }) => name);
+  const repaired = nodes.filter((node) => isRestoring || isReverted(node)).map(({ name }) => name);
   const isNode = ({ role }: { role: string }): boolean => /^(worker|control-plane)$/.test(role);
-  const joining = new Set(namesOf(added, "worker", "control-plane"));
+  const addedNames = new Set(namesOf(added, "worker", "control-plane"));
   // Only a control plane node has the setting `schedulable`.
   const isDedicated = (node: NodeSpec): boolean =>
     "schedulable" in node && node.schedulable === false;
-  const skipped = new Set(repaired);
+  const repairedNames = new Set(repaired);
   return {
-    turns: turnsOf(situation, actions, unfinished).filter(({ node }) => !skipped.has(node)),
+    turns: turnsOf(situation, actions, unfinished).filter(({ node }) => !repairedNames.has(node)),
     repaired,
     leaving: erased.filter((host) => isNode(host) && host.isMember).map(({ name }) => name),
     lost: [
@@ -97,7 +97,7 @@ export function rolloutOf(
     ],
     // The preview of the turns needs the labels and taints of the new nodes, to tell which pods could move there.
     joining: nodes
-      .filter(({ name }) => situation.exists && joining.has(name))
+      .filter(({ name }) => situation.exists && addedNames.has(name))
       .map((node) => ({
         name: node.name,
         labels: {
@@ -144,9 +144,14 @@ function turnsOf(
     update: nodesToUpdate(situation, actions, unfinished),
     encrypt: [...restartedBy("encrypt"), ...adopteesToEncrypt(situation)],
     "use-load-balancer": restartedBy("use-load-balancer"),
-    "kubelet-keys": withOutdatedKeys(situation, "kubelet-keys", controlPlanes, restartedBy("keys")),
+    "kubelet-keys": nodesWithOutdatedKeys(
+      situation,
+      "kubelet-keys",
+      controlPlanes,
+      restartedBy("keys"),
+    ),
     "verify-kubelets": situation.wanted.kubeadm.verifiesKubelets
-      ? withoutStep(situation, "verify-kubelets", controlPlanes)
+      ? nodesThatNeverRan(situation, "verify-kubelets", controlPlanes)
       : [],
   };
 
@@ -177,7 +182,7 @@ function runningControlPlanes(situation: Situation): string[] {
 }
 
 /** Picks the nodes on which a step has never run. */
-function withoutStep(
+function nodesThatNeverRan(
   { state }: Situation,
   step: DisturbingStep,
   nodes: readonly string[],
@@ -234,15 +239,15 @@ function nodesToUpdate(
   return [
     ...restartedKubelets(situation, changes),
     ...restartedKubelets(situation, repetitions).filter(hasToRepeat),
-    ...withoutStep(situation, "update", adoptees),
-    ...withOutdatedKeys(situation, "update", nodes, restartedForKeys),
+    ...nodesThatNeverRan(situation, "update", adoptees),
+    ...nodesWithOutdatedKeys(situation, "update", nodes, restartedForKeys),
   ];
 }
 
 /** Lists the control plane nodes that begin to encrypt Secrets during a takeover. */
 function adopteesToEncrypt(situation: Situation): string[] {
   if (!situation.wanted.encryptsSecrets || wasVerified(situation)) return [];
-  return withoutStep(situation, "encrypt", runningControlPlanes(situation));
+  return nodesThatNeverRan(situation, "encrypt", runningControlPlanes(situation));
 }
 
 /**
@@ -251,7 +256,7 @@ function adopteesToEncrypt(situation: Situation): string[] {
  * @param restarted the nodes that the present change restarts. Other nodes only count if they have missed an earlier stage in maintenance,
  *   which no action of the plan shows.
  */
-function withOutdatedKeys(
+function nodesWithOutdatedKeys(
   { state, wanted }: Situation,
   step: DisturbingStep,
   nodes: readonly string[],

@@ -71,7 +71,7 @@ export function markdownList(lines: readonly string[]): string {
 
 /** Writes the whole plan, for a comment on a pull request. */
 export function planMarkdown(plan: Plan): string {
-  const objections = (heading: string, items: readonly Objection[]): string[] =>
+  const objectionBlocks = (heading: string, items: readonly Objection[]): string[] =>
     items.length === 0
       ? []
       : [
@@ -84,8 +84,8 @@ export function planMarkdown(plan: Plan): string {
   return [
     `### The plan for the cluster ${plan.cluster}`,
     ...(plan.refusals.length > 0
-      ? objections("**This change is refused:**", plan.refusals)
+      ? objectionBlocks("**This change is refused:**", plan.refusals)
       : actions),
-    ...objections("Warnings:", plan.warnings),
+    ...objectionBlocks("Warnings:", plan.warnings),
   ].join("\n\n");
 }

@@ -47,9 +47,10 @@ export function unfinishedOf(
 ): Unfinished {
   const lastBegun = begun ?? { asked: {}, repeats: {}, count: 0 };
   // A repetition is pending if a run has begun it, and no run has ended since.
-  const isPending = (part: string): boolean => lastBegun.repeats[part] !== ended?.repeats[part];
+  const hasPendingRepetition = (part: string): boolean =>
+    lastBegun.repeats[part] !== ended?.repeats[part];
   const isUnfinished = (part: string): boolean =>
-    lastBegun.asked[part] !== ended?.asked[part] || isPending(part);
+    lastBegun.asked[part] !== ended?.asked[part] || hasPendingRepetition(part);
   // A state without a record, such as that of a new cluster, has nothing unfinished.
   const parts = begun === undefined ? [] : Object.keys(asked).filter(isUnfinished);
 
@@ -64,12 +65,12 @@ export function unfinishedOf(
   const repeats = Object.fromEntries([...keptRepeats, ...newRepeats]);
 
   // A postponed part gets two different words in place of its digest, one in each record, so that the next run still finds it unfinished.
-  const recordWith = (mark: string): RunRecord => ({
-    asked: { ...asked, ...Object.fromEntries(postponed.map((part) => [part, mark])) },
+  const recordWith = (postponedDigest: string): RunRecord => ({
+    asked: { ...asked, ...Object.fromEntries(postponed.map((part) => [part, postponedDigest])) },
     repeats,
     count,
   });
-  const repeated = [...newlyRepeated, ...parts.filter(isPending)];
+  const repeated = [...newlyRepeated, ...parts.filter(hasPendingRepetition)];
   return {
     parts: new Set(parts),
     repeated: new Set(repeated),
@@ -79,7 +80,7 @@ export function unfinishedOf(
 }
 
 /** Blanks a setting out of a digest: JSON leaves out a key with this value. */
-const none = undefined;
+const omitted = undefined;
 
 /** Returns the stack file without the settings of `kubernetes` that leave nothing on a host. */
 function withoutRunConditions(spec: Wanted["spec"]) {
@@ -100,15 +101,15 @@ export function askedOf(wanted: Wanted): RunRecord["asked"] {
   const spec = withoutRunConditions(wanted.spec);
   const clusterSettings = {
     ...spec,
-    addons: none,
-    addonsMayDelete: none,
-    metricsServer: none,
-    ingress: none,
-    localStorage: none,
-    protect: none,
+    addons: omitted,
+    addonsMayDelete: omitted,
+    metricsServer: omitted,
+    ingress: omitted,
+    localStorage: omitted,
+    protect: omitted,
     // The workers' entries have the settings of their pools.
-    pools: none,
-    workers: spec.workers.map((worker) => ({ ...worker, pool: none })),
+    pools: omitted,
+    workers: spec.workers.map((worker) => ({ ...worker, pool: omitted })),
   };
   const addresses = (hosts: readonly HostEntry["host"][]): string[] =>
     hosts.map(({ name, address }) => `${name} ${address}`);
@@ -116,27 +117,27 @@ export function askedOf(wanted: Wanted): RunRecord["asked"] {
   // The hosts' digests begin with these settings, and each role blanks out or adds some more.
   const hostSettings = {
     ...clusterSettings,
-    restore: none,
-    adopt: none,
-    controlPlanes: none,
-    workers: none,
+    restore: omitted,
+    adopt: omitted,
+    controlPlanes: omitted,
+    workers: omitted,
     // With `hostsEntries`, each host has all nodes in its /etc/hosts.
     hostsFile: spec.network.hostsEntries && addresses(nodesOf(spec)),
   };
   const { version, cluster } = spec.kubernetes;
   const workerDigest = digest({
     ...hostSettings,
-    loadBalancer: none,
-    etcd: none,
-    backup: none,
-    staticPods: none,
+    loadBalancer: omitted,
+    etcd: omitted,
+    backup: omitted,
+    staticPods: omitted,
     kubernetes: {
       ...spec.kubernetes,
       // Of kubeadm's ClusterConfiguration, only the settings for images reach a worker.
       cluster: imagesConfiguration(version, cluster),
-      files: none,
-      patches: none,
-      kubeProxy: none,
+      files: omitted,
+      patches: omitted,
+      kubeProxy: omitted,
     },
   });
   const ports = forwardedPortsOf(wanted.spec).map((port) => ({
@@ -144,7 +145,13 @@ export function askedOf(wanted: Wanted): RunRecord["asked"] {
     nodes: addresses(port.nodes),
   }));
   const balancerDigest = digest([
-    { ...hostSettings, kubernetes: none, containerd: none, nodes: none, staticPods: none },
+    {
+      ...hostSettings,
+      kubernetes: omitted,
+      containerd: omitted,
+      nodes: omitted,
+      staticPods: omitted,
+    },
     addresses(spec.controlPlanes),
     ...ports,
   ]);
@@ -164,11 +171,11 @@ export function askedOf(wanted: Wanted): RunRecord["asked"] {
     // Labels, taints and the like are set on the Node by a step of the cluster, and leave nothing on the host.
     const entry = {
       ...host,
-      labels: none,
-      taints: none,
-      zone: none,
-      schedulable: none,
-      pool: none,
+      labels: omitted,
+      taints: omitted,
+      zone: omitted,
+      schedulable: omitted,
+      pool: omitted,
     };
     return [host.name, digest([digestByRole[role], entry])] as const;
   });

@@ -20,7 +20,13 @@ export interface UpdateEffects {
 }
 
 const reservations = ["kubeReserved", "systemReserved", "reservedSystemCPUs"];
-const limits = [...reservations, "maxPods", "podsPerCore", "evictionHard", "allowedUnsafeSysctls"];
+const limitSettings = [
+  ...reservations,
+  "maxPods",
+  "podsPerCore",
+  "evictionHard",
+  "allowedUnsafeSysctls",
+];
 
 /** Matches the kubelet's arguments that override those settings, or the policies of its CPU and memory managers. */
 const limitingArguments =
@@ -34,11 +40,14 @@ export function updateEffects(before: NodeUpdate, after: NodeUpdate): UpdateEffe
   if (drains) return { kind: "drain" };
   const was = kubeletSettings(before);
   const is = kubeletSettings(after);
-  if (!differ(was, is, limits)) return { kind: "restart" };
+  if (!differ(was, is, limitSettings)) return { kind: "restart" };
   const sysctlsIn = ({ allowedUnsafeSysctls: names }: Tree): string[] =>
     Array.isArray(names) ? names.map(String) : [];
   const droppedSysctls = sysctlsIn(was).filter((name) => !sysctlsIn(is).includes(name));
-  const kubelet = { ...Object.fromEntries(limits.map((key) => [key, is[key]])), droppedSysctls };
+  const kubelet = {
+    ...Object.fromEntries(limitSettings.map((key) => [key, is[key]])),
+    droppedSysctls,
+  };
   return { kind: "restart", kubelet };
 }
 
@@ -59,13 +68,13 @@ export function kubeletNeedsDrain(before: NodeUpdate, after: NodeUpdate): boolea
   const refusesCheckpoint = (policy: string, settings: readonly string[]): boolean =>
     isStatic(was, policy) !== isStatic(is, policy) ||
     (isStatic(is, policy) && differ(was, is, settings));
-  const argumentsIn = ({ KUBELET_ARGUMENTS: line = "" }: NodeUpdate): string =>
+  const limitingArgumentsIn = ({ KUBELET_ARGUMENTS: line = "" }: NodeUpdate): string =>
     (line.match(limitingArguments) ?? []).sort().join(" ");
   return (
     refusesCheckpoint("cpuManagerPolicy", reservations) ||
     refusesCheckpoint("memoryManagerPolicy", ["reservedMemory"]) ||
-    argumentsIn(before) !== argumentsIn(after) ||
-    (argumentsIn(after) !== "" && differ(was, is, limits))
+    limitingArgumentsIn(before) !== limitingArgumentsIn(after) ||
+    (limitingArgumentsIn(after) !== "" && differ(was, is, limitSettings))
   );
 }
 

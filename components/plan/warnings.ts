@@ -88,20 +88,20 @@ export function providerWarnings({ state, wanted }: Situation): Objection[] {
   const was = establishedEndpoint(state);
   const is = wanted.kubeadm.endpoint;
   // The suffixes identify the certificates of the trusted CAs, so this text changes when the kubeconfig's CAs do.
-  const authorities = (keys: KeyState): string =>
+  const trustedCasOf = (keys: KeyState): string =>
     keysInUse(keys, "ca").trusted.map(certificateSuffix).join(" ");
   const changes: string[] = [];
   if (was !== is && !wanted.isUnknown(is)) changes.push("endpoint");
-  if (authorities(wanted.keys.former) !== authorities(wanted.keys.next)) changes.push("CAs");
-  const names = state.surroundings.kubernetesProviders
+  if (trustedCasOf(wanted.keys.former) !== trustedCasOf(wanted.keys.next)) changes.push("CAs");
+  const providerNames = state.surroundings.kubernetesProviders
     .filter(
       ({ hasIdentifier, kubeconfig }) => !hasIdentifier && kubeconfig.includes(`https://${was}`),
     )
     .map(({ name }) => name);
-  if (changes.length === 0 || names.length === 0) return [];
+  if (changes.length === 0 || providerNames.length === 0) return [];
   return [
     {
-      problem: `this run changes the kubeconfig's ${formatList(changes)}, so Pulumi will DELETE AND CREATE AGAIN all resources of the @pulumi/kubernetes provider${names.length > 1 ? "s" : ""} ${formatList(names)}`,
+      problem: `this run changes the kubeconfig's ${formatList(changes)}, so Pulumi will DELETE AND CREATE AGAIN all resources of the @pulumi/kubernetes provider${providerNames.length > 1 ? "s" : ""} ${formatList(providerNames)}`,
       fix: "first give the provider a constant `clusterIdentifier`, and run `pulumi up` with only that change (kubeadm-ha/docs/start/component.md#with-pulumikubernetes)",
     },
   ];

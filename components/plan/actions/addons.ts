@@ -16,12 +16,12 @@ export function addonActions(situation: Situation): Action[] {
   return [
     ...objectActions(situation, summaries),
     ...reapplyActions(situation, summaries),
-    ...bootstrapActions(situation, summaries),
+    ...bootstrapAddonActions(situation, summaries),
   ];
 }
 
 /** Why a run applies even the unchanged add-ons. */
-const reasonsForAll = {
+const reasonsToReapplyAll = {
   restore: "after the restore",
   upgrade: "for the new version of Kubernetes",
   failure: "because the last run did not finish",
@@ -33,18 +33,18 @@ function reapplyActions(
   summaries: readonly AddonSummary[],
 ): Action[] {
   const { addons, allBecause } = dueAddons(state, wanted.spec, summaries);
-  const installed = appliedAddons(state).summaries.map(({ name }) => name);
-  const reapplied = addons.map(({ name }) => name).filter((name) => installed.includes(name));
+  const installedNames = appliedAddons(state).summaries.map(({ name }) => name);
+  const reapplied = addons.map(({ name }) => name).filter((name) => installedNames.includes(name));
   if (reapplied.length === 0) return [];
   const what =
     allBecause === undefined
       ? `the whole add-on${reapplied.length > 1 ? "s" : ""} ${formatList(reapplied)} again`
-      : `all add-ons again ${reasonsForAll[allBecause]} (${formatList(reapplied)})`;
+      : `all add-ons again ${reasonsToReapplyAll[allBecause]} (${formatList(reapplied)})`;
   return [action("change", `apply ${what}; fields that others have changed are reverted`, [])];
 }
 
 /** Lists the new, changed and removed bootstraps. A summary has an add-on's name, its digest, and a list of its objects. */
-function bootstrapActions({ state }: Situation, summaries: readonly AddonSummary[]): Action[] {
+function bootstrapAddonActions({ state }: Situation, summaries: readonly AddonSummary[]): Action[] {
   const previous = appliedAddons(state).summaries;
   const newOrChanged = summaries.flatMap(({ name, digest, bootstrap }) => {
     const before = previous.find((addon) => addon.name === name);
@@ -153,13 +153,13 @@ function removalsOf(
   // An object that an earlier run has kept is no longer in the state. Only its new entry in `addonsMayDelete` shows that it goes now.
   const { MAY_DELETE = "" } = state.applied("apply-manifests") ?? {};
   const allowedBefore = MAY_DELETE.split("\n");
-  const keptUntilNow = mayDelete.filter(
+  const newlyDeletable = mayDelete.filter(
     (title) =>
       !allowedBefore.includes(title) && !wantedTitles.has(title) && !appliedTitles.has(title),
   );
   const withData = new Set([
     ...pruned.filter((title) => mayDelete.includes(title)),
-    ...keptUntilNow,
+    ...newlyDeletable,
   ]);
   return {
     deletedWithData: [...withData],

@@ -22,8 +22,8 @@ export function hookActions(situation: Situation): Action[] {
     // A chart that is new to the stack may be a release that Helm has installed. Taking it over is an upgrade, which a new cluster
     // (`!situation.exists`) cannot have.
     const takeoverHooks = change === "install" ? hooksOf("upgrade") : [];
-    const text = `run the ${change} hooks of the chart ${name}: ${titlesOf(hooks)}`;
-    const takeoverText = `run the upgrade hooks of the chart ${name} if it takes over a release of Helm's: ${titlesOf(takeoverHooks)}`;
+    const text = `run the ${change} hooks of the chart ${name}: ${hookTitlesOf(hooks)}`;
+    const takeoverText = `run the upgrade hooks of the chart ${name} if it takes over a release of Helm's: ${hookTitlesOf(takeoverHooks)}`;
     const actions: Action[] = [];
     if (hooks.length > 0) actions.push(action("change", text, []));
     if (takeoverHooks.length > 0 && situation.exists)
@@ -82,7 +82,7 @@ function removedCharts({ state, wanted }: Situation): RemovedChart[] {
   return removed.flatMap(({ name, release }) => {
     const hooks = uninstallEvents.flatMap((event) => release?.hooks[event] ?? []);
     const runs = release?.uninstallHooks === true;
-    return hooks.length === 0 ? [] : { name, titles: titlesOf(hooks), runs };
+    return hooks.length === 0 ? [] : { name, titles: hookTitlesOf(hooks), runs };
   });
 }
 
@@ -95,10 +95,10 @@ interface RemovedChart {
 }
 
 /** Names the hooks. If there are Jobs or Pods, the other hooks are mostly their accounts and roles, and are left out. */
-function titlesOf(hooks: readonly ListedObject[]): string {
+function hookTitlesOf(hooks: readonly ListedObject[]): string {
   // A listed object is `[apiVersion, kind, namespace, name, …]`.
-  const running = hooks.filter(([, kind]) => kind === "Job" || kind === "Pod");
-  const titles = (running.length > 0 ? running : hooks).map(
+  const workloads = hooks.filter(([, kind]) => kind === "Job" || kind === "Pod");
+  const titles = (workloads.length > 0 ? workloads : hooks).map(
     ([, kind, , name]) => `${kind}/${name}`,
   );
   return formatList([...new Set(titles)], 3);

@@ -91,13 +91,13 @@ export function failoverWarnings(situation: Situation): Objection[] {
   const { spec } = situation.wanted;
   if (!hasFastFailover(spec)) return [];
   const applied = appliedFailover(situation);
-  if (!applied.isFast) return [...endpointWarnings(spec), ...dnsWarnings(spec)];
+  if (!applied.isFast) return [...singlePointOfFailureWarnings(spec), ...dnsWarnings(spec)];
   const aboutDns = applied.hasNodeDns === hasNodeDns(spec) ? [] : dnsWarnings(spec);
-  return [...moveWarnings(situation), ...aboutDns];
+  return [...endpointMoveWarnings(situation), ...aboutDns];
 }
 
 /** The nodes move to a new endpoint one at a time. The first controller manager that has moved sees the other nodes as silent. */
-function moveWarnings({ state, wanted }: Situation): Objection[] {
+function endpointMoveWarnings({ state, wanted }: Situation): Objection[] {
   const { spec, kubeadm } = wanted;
   // The endpoint stays, or a preview does not know the new one.
   if (establishedEndpoint(state) === kubeadm.endpoint || wanted.isUnknown(kubeadm.endpoint))
@@ -111,7 +111,7 @@ function moveWarnings({ state, wanted }: Situation): Objection[] {
   ];
 }
 
-function endpointWarnings(spec: Spec): Objection[] {
+function singlePointOfFailureWarnings(spec: Spec): Objection[] {
   if (endpointSurvivesMachine(spec)) return [];
   const { grace, toleration } = timersOf(spec);
   const cost = `their pods leave their Services after ${grace} s, and are evicted ${toleration} s later`;

@@ -8,8 +8,8 @@ import { action, type Action } from "../plan";
 import type { Situation } from "../situation";
 import { formatList } from "../words";
 
-const closePorts = "close the inner ports to all but the cluster's hosts and pods";
-const loadRules = "load its new rules";
+const closePortsText = "close the inner ports to all but the cluster's hosts and pods";
+const loadRulesText = "load its new rules";
 
 /** Returns a line for each group of existing hosts whose firewall changes in the same way. Nothing restarts. */
 export function firewallActions(situation: Situation): Action[] {
@@ -18,7 +18,7 @@ export function firewallActions(situation: Situation): Action[] {
       const hosts = entries.map(({ host }) => host.name);
       const text = `change the firewall of ${formatList(hosts)}: ${change}`;
       // New rules may lock out a client that only the user knows of.
-      const interrupts = change === closePorts || change === loadRules;
+      const interrupts = change === closePortsText || change === loadRulesText;
       return action("change", text, hosts, { interrupts });
     },
   );
@@ -30,12 +30,12 @@ function firewallChangeOf(entry: HostEntry, { state, wanted }: Situation): strin
   const before = state.applied(`${entry.host.name}-firewall`);
   if (!hasFirewall(wanted.spec))
     return before === undefined ? "" : "remove it, which opens the inner ports to everybody";
-  if (before === undefined) return closePorts;
+  if (before === undefined) return closePortsText;
   const after = firewallParameters(entry, configOfHost(wanted, entry));
-  if (before.RULES !== after.RULES) return loadRules;
+  if (before.RULES !== after.RULES) return loadRulesText;
   const changes: string[] = [];
-  const admitted = onlyIn(after.HOSTS, before.HOSTS);
-  const dismissed = onlyIn(before.HOSTS, after.HOSTS);
+  const admitted = addressesNotIn(after.HOSTS, before.HOSTS);
+  const dismissed = addressesNotIn(before.HOSTS, after.HOSTS);
   if (admitted.length > 0) changes.push(`admit ${formatList(admitted)}`);
   if (dismissed.length > 0) changes.push(`stop admitting ${formatList(dismissed)}`);
   return changes.join(", and ");
@@ -49,7 +49,7 @@ export function firewallWarnings({ state, wanted, added, replaced }: Situation):
   const { HOSTS } = firewallParameters(newcomer, wanted);
   const outdatedHosts = hostsOf(wanted.spec).filter(({ name, maintenance }) => {
     const before = maintenance ? state.applied(`${name}-firewall`) : undefined;
-    return before !== undefined && onlyIn(HOSTS, before.HOSTS).length > 0;
+    return before !== undefined && addressesNotIn(HOSTS, before.HOSTS).length > 0;
   });
   if (outdatedHosts.length === 0) return [];
   return [
@@ -61,7 +61,7 @@ export function firewallWarnings({ state, wanted, added, replaced }: Situation):
 }
 
 /** Returns the addresses that `others` lacks. Both lists are separated by spaces. */
-function onlyIn(addresses = "", others = ""): string[] {
+function addressesNotIn(addresses = "", others = ""): string[] {
   // An empty list splits into one empty text, which must not count as an address.
   const known = new Set(["", ...others.split(" ")]);
   return addresses.split(" ").filter((address) => !known.has(address));

@@ -50,12 +50,14 @@ export function hostActions(situation: Situation): Action[] {
 /** `erased` has the hosts that have left the stack file. `lost` has those that are given up without contact, as with `gone: true`. */
 function removals({ erased, lost, wanted: { spec } }: Situation): Action[] {
   // A host that has never joined needs no drain.
-  const isNode = ({ role, isMember }: (typeof erased)[number]): boolean =>
+  const isJoinedNode = ({ role, isMember }: (typeof erased)[number]): boolean =>
     isMember && (role === "worker" || role === "control-plane");
-  const nodes = erased.filter(isNode).map(({ name }) => name);
-  const others = erased.filter((host) => !isNode(host)).map(({ name }) => name);
+  const nodes = erased.filter(isJoinedNode).map(({ name }) => name);
+  const others = erased.filter((host) => !isJoinedNode(host)).map(({ name }) => name);
   const gone = lost.map(({ name }) => name);
-  const hadWorkers = [...erased, ...lost].some((host) => isNode(host) && host.role === "worker");
+  const hadWorkers = [...erased, ...lost].some(
+    (host) => isJoinedNode(host) && host.role === "worker",
+  );
   const noNodeLeft =
     hadWorkers && nodesForPods(spec).length === 0 ? "; no node is left for your pods" : "";
   return [
@@ -75,14 +77,14 @@ function lostHostsText(lost: Situation["lost"], spec: Spec): string {
   const members = lost.filter(({ role }) => role === etcdRole);
   const names = (hosts: typeof lost): string => formatList(hosts.map(({ name }) => name));
   // If only some of the lost hosts have such a part, the text names them: "the etcd member of cp3" in place of "its etcd member".
-  const part = (noun: string, hosts: typeof lost): string => {
+  const phraseFor = (noun: string, hosts: typeof lost): string => {
     const isPlural = hosts.length > 1;
     if (hosts.length < lost.length) return `the ${noun}${isPlural ? "s" : ""} of ${names(hosts)}`;
     return isPlural ? `their ${noun}s` : `its ${noun}`;
   };
   const parts: string[] = [];
-  if (nodes.length > 0) parts.push(part("Node", nodes));
-  if (members.length > 0) parts.push(part("etcd member", members));
+  if (nodes.length > 0) parts.push(phraseFor("Node", nodes));
+  if (members.length > 0) parts.push(phraseFor("etcd member", members));
   const kind = nodes.length === lost.length ? "node" : "host";
   const removal = `remove the dead ${kind}${lost.length > 1 ? "s" : ""} ${names(lost)}`;
   return parts.length === 0 ? removal : `${removal}: ${formatList(parts)}`;
@@ -103,7 +105,7 @@ function replacements({ replaced, kept, wanted: { spec } }: Situation): Action[]
 function creations({ added, exists, state, wanted: { spec } }: Situation): Action[] {
   const names = added.map(({ host }) => host.name);
   if (names.length === 0) return [];
-  const hosts = Object.entries(roleNouns).flatMap(([role, noun]) => {
+  const phrasesByRole = Object.entries(roleNouns).flatMap(([role, noun]) => {
     const hostsOfRole = namesOf(added, role as Role);
     return hostsOfRole.length === 0
       ? []
@@ -111,11 +113,11 @@ function creations({ added, exists, state, wanted: { spec } }: Situation): Actio
   });
   // Until a smoke test (`verify`) has passed, the hosts of a takeover count as added.
   if (spec.adopt !== undefined && state.applied("verify") === undefined) {
-    const turns = inTurn(hostEntriesOf(spec).map(({ host }) => host.name));
-    const text = `take over the running cluster, and restart what differs from the stack file on ${turns}`;
+    const order = inTurn(hostEntriesOf(spec).map(({ host }) => host.name));
+    const text = `take over the running cluster, and restart what differs from the stack file on ${order}`;
     const apiAway = spec.controlPlanes.length === 1 || etcdMembersOf(spec).length === 1;
     return [action("adopt", text, names, { mayRestart: servicesOf(added, spec), apiAway })];
   }
   const verb = exists ? "add" : `create a cluster with Kubernetes ${spec.kubernetes.version}:`;
-  return [action("create", `${verb} ${hosts.join("; ")}`, names)];
+  return [action("create", `${verb} ${phrasesByRole.join("; ")}`, names)];
 }

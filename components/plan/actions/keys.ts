@@ -45,13 +45,15 @@ function keyChangeActions(situation: Situation): Action[] {
   if (replacement === undefined) return [];
   const { keys, phase } = replacement;
   // The old key for Secrets is never removed, so only the first two phases restart anything for it.
-  const changing = keys.filter(
+  const keysThatRestart = keys.filter(
     (key) => key !== "encryption" || phase === "trust" || phase === "switch",
   );
   // Kubelets restart for another CA, and when another key begins to sign tokens, because their pods must get new tokens.
   const touchesKubelets = keys.includes("ca") || tokenParameters(next).NEW_TOKENS !== undefined;
   const erases = phase === "drop";
-  return [restartAction(situation, phaseText(replacement), changing, { touchesKubelets, erases })];
+  return [
+    restartAction(situation, phaseText(replacement), keysThatRestart, { touchesKubelets, erases }),
+  ];
 }
 
 /** A node that returns from maintenance must catch up with a change of keys that the other nodes have finished. */
@@ -93,29 +95,31 @@ function restartAction(
   const components: readonly Service[] = keys.every((key) => key === "encryption")
     ? ["kube-apiserver"]
     : controlPlaneServices;
-  const members = wanted.spec.etcd.topology === "stacked" ? controlPlanes : namesOf(kept, "etcd");
-  const etcd = keys.includes("etcd/ca") ? members : [];
+  const etcdMembers =
+    wanted.spec.etcd.topology === "stacked" ? controlPlanes : namesOf(kept, "etcd");
+  const etcdHosts = keys.includes("etcd/ca") ? etcdMembers : [];
   // Of all keys, only the cluster's CA and the key of the service accounts (`sa`) concern the kubelets.
-  const kubelets = touchesKubelets && keys.some((key) => key === "ca" || key === "sa") ? nodes : [];
+  const kubeletHosts =
+    touchesKubelets && keys.some((key) => key === "ca" || key === "sa") ? nodes : [];
   const furtherRestarts = [
-    etcd.length > 0 && "etcd's members",
-    kubelets.length > 0 && "all kubelets",
+    etcdHosts.length > 0 && "etcd's members",
+    kubeletHosts.length > 0 && "all kubelets",
   ]
     .flatMap((part) => (part ? `; so do ${part}` : []))
     .join("");
   return action(
     "restart",
     `${text}; the control plane restarts on ${inTurn(controlPlanes)}${furtherRestarts}`,
-    [...new Set([...controlPlanes, ...etcd, ...kubelets])],
+    [...new Set([...controlPlanes, ...etcdHosts, ...kubeletHosts])],
     {
       restarts: [
         ...onHosts(controlPlanes, components),
-        ...onHosts(etcd, ["etcd"]),
-        ...onHosts(kubelets, ["kubelet"]),
+        ...onHosts(etcdHosts, ["etcd"]),
+        ...onHosts(kubeletHosts, ["kubelet"]),
       ],
-      mayRestart: onHosts(kubelets, ["kube-proxy", "pod-network"]),
+      mayRestart: onHosts(kubeletHosts, ["kube-proxy", "pod-network"]),
       // The API is unavailable while the only API server, or the only member of etcd, restarts.
-      apiAway: isAlone.apiServer || (etcd.length > 0 && isAlone.etcd),
+      apiAway: isAlone.apiServer || (etcdHosts.length > 0 && isAlone.etcd),
       erases,
     },
   );

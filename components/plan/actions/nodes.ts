@@ -37,21 +37,21 @@ interface Update {
 /** Lists what the updates of the nodes do. */
 export function nodeActions(situation: Situation): Action[] {
   const { state, wanted, nodes } = situation;
-  const kept = new Set(nodes);
+  const stayingNames = new Set(nodes);
   const updates = nodesOf(wanted.spec).flatMap((node): Update[] => {
-    const before = kept.has(node.name) ? state.applied(`${node.name}-update`) : undefined;
+    const before = stayingNames.has(node.name) ? state.applied(`${node.name}-update`) : undefined;
     return before ? [{ host: node.name, before, after: wantedUpdate(state, wanted, node) }] : [];
   });
   return [
     ...upgrades(
       situation,
-      updates.filter((update) => !isHeld(update)),
+      updates.filter((update) => !hasHeldKubelet(update)),
     ),
-    ...heldUpgrades(situation, updates.filter(isHeld)),
+    ...heldUpgrades(situation, updates.filter(hasHeldKubelet)),
     ...containerdChanges(situation, updates),
     ...restartActions(situation, updates),
     ...possibleRestarts(situation, updates),
-    ...renewals(situation, updates),
+    ...certificateRenewals(situation, updates),
   ];
 }
 
@@ -127,7 +127,7 @@ function upgrades(situation: Situation, updates: readonly Update[]): Action[] {
 }
 
 /** Whether a worker's pool holds its kubelet at an older version than the cluster's, before this run or after it. */
-function isHeld({ before, after }: Update): boolean {
+function hasHeldKubelet({ before, after }: Update): boolean {
   // Only such a worker gets `CLUSTER_VERSION`. Its `KUBERNETES_VERSION` is that of the kubelet.
   return "CLUSTER_VERSION" in before || "CLUSTER_VERSION" in after;
 }
@@ -168,12 +168,12 @@ function heldUpgrades(situation: Situation, updates: readonly Update[]): Action[
   const toolActions = toolChanges.map(({ span, hosts, isMinor }) => {
     // A new minor version of kubeadm may convert the kubelet's files, as 1.34 does for containerd's socket. Later releases rely on that,
     // so it cannot wait for the kubelet's own upgrade, and a kubelet that keeps its version may restart.
-    const converted = isMinor ? hosts.filter((host) => !withNewKubelet.has(host)) : [];
+    const convertedHosts = isMinor ? hosts.filter((host) => !withNewKubelet.has(host)) : [];
     const note = "; that drains no node, but restarts a kubelet if kubeadm changes its files";
-    const text = `take kubeadm, kubectl and kube-proxy ${span} on ${formatList(hosts)}${converted.length > 0 ? note : ""}`;
+    const text = `take kubeadm, kubectl and kube-proxy ${span} on ${formatList(hosts)}${convertedHosts.length > 0 ? note : ""}`;
     return action("upgrade", text, hosts, {
       restarts: onHosts(hosts, ["kube-proxy"]),
-      mayRestart: onHosts(converted, ["kubelet"]),
+      mayRestart: onHosts(convertedHosts, ["kubelet"]),
     });
   });
   const kubeletActions = kubeletChanges.map(({ span, hosts, isMinor }) => {
@@ -198,14 +198,20 @@ function containerdChanges(situation: Situation, updates: readonly Update[]): Ac
     const is = after.CONTAINERD_PACKAGE;
     return was === undefined || was === is ? undefined : `${was} → ${is}`;
   });
-  const unknown = updates.filter(({ before }) => !("OPEN_FILES" in before)).map(({ host }) => host);
-  const unknownText = `restart containerd and the kubelet where their package or limits differ: on ${orderText(situation, unknown)}`;
+  const unrecordedHosts = updates
+    .filter(({ before }) => !("OPEN_FILES" in before))
+    .map(({ host }) => host);
+  const unrecordedText = `restart containerd and the kubelet where their package or limits differ: on ${orderText(situation, unrecordedHosts)}`;
   const actions = packages.map(([change, hosts]) => {
     const text = `drain ${orderText(situation, hosts)}, and replace containerd's package: ${change}`;
     return action("upgrade", text, hosts, { restarts: bothServices(hosts) });
   });
-  if (unknown.length > 0)
-    actions.push(action("restart", unknownText, unknown, { mayRestart: bothServices(unknown) }));
+  if (unrecordedHosts.length > 0)
+    actions.push(
+      action("restart", unrecordedText, unrecordedHosts, {
+        mayRestart: bothServices(unrecordedHosts),
+      }),
+    );
   return actions;
 }
 
@@ -228,7 +234,7 @@ const services: readonly RestartableService[] = [
 
 /** Lists the restarts for changed settings. The hosts on which a service restarts for the same changes share a line. */
 function restartActions(situation: Situation, updates: readonly Update[]): Action[] {
-  const compared = updates.map((update) => ({ ...update, changesTo: changesOf(update) }));
+  const compared = updates.map((update) => ({ ...update, changesTo: serviceChangesOf(update) }));
 
   const restart = (
     { service, noun, companion }: RestartableService,
@@ -260,7 +266,7 @@ function restartActions(situation: Situation, updates: readonly Update[]): Actio
 }
 
 /** Returns a function that lists the changed settings of one service. If the setting `profile` changes, it only counts them. */
-function changesOf({ before, after }: Update): (service: NodeService) => string[] {
+function serviceChangesOf({ before, after }: Update): (service: NodeService) => string[] {
   const was = nodeSettings(before);
   const is = nodeSettings(after);
   const previousProfile = before.PROFILE ?? "default";
@@ -268,7 +274,7 @@ function changesOf({ before, after }: Update): (service: NodeService) => string[
   // Only a control plane node's update has the parameter KUBEADM_CONFIG.
   const step = "KUBEADM_CONFIG" in after ? "update-control-plane" : "update-worker";
   // `OPEN_FILES` is containerd's limit of open files. If an earlier release has not recorded it, `containerdChanges` has the line.
-  const limit = (openFiles: string | undefined): FlatSettings =>
+  const openFilesSetting = (openFiles: string | undefined): FlatSettings =>
     before.OPEN_FILES === undefined || openFiles === undefined ? {} : { openFiles };
   return (service) => {
     // The first list compares the service's configuration, and the second names the step's other parameters that restart the service.
@@ -277,7 +283,9 @@ function changesOf({ before, after }: Update): (service: NodeService) => string[
       ...reasonsFor(service, step, before, after),
     ];
     if (service === "containerd")
-      changes.push(...differences(limit(before.OPEN_FILES), limit(after.OPEN_FILES)));
+      changes.push(
+        ...differences(openFilesSetting(before.OPEN_FILES), openFilesSetting(after.OPEN_FILES)),
+      );
     // The node compares the kubelet's arguments as a text, so another order restarts it too.
     const isReordered = (before.KUBELET_ARGUMENTS ?? "") !== after.KUBELET_ARGUMENTS;
     if (service === "kubelet" && changes.length === 0 && isReordered)
@@ -319,7 +327,7 @@ function possibleRestarts({ wanted, isAlone }: Situation, updates: readonly Upda
  * Lists renewals of certificates. The controller manager and the scheduler restart, because they only read their certificates at the start.
  * An API server before 1.36 restarts too, because it only creates its loopback certificate at the start.
  */
-function renewals({ wanted }: Situation, updates: readonly Update[]): Action[] {
+function certificateRenewals({ wanted }: Situation, updates: readonly Update[]): Action[] {
   const validityIn = (parameters: NodeUpdate): unknown =>
     kubeadmSettings(parameters)["certificateValidityPeriod"];
   // CERTIFICATES_UNTIL is the time of the next renewal, and only control plane nodes have it. Another validity period moves that time.

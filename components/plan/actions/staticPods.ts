@@ -76,10 +76,10 @@ function changesOf(
     const pod = `the static pod ${name}`;
     if (was.size === 0) return [{ host, kind: "create", text: `start ${pod} on %` }];
     if (is.size === 0) return [{ host, kind: "delete", text: `remove ${pod} from %` }];
-    const paths = [...new Set([...is.keys(), ...was.keys()])].filter(
+    const changedPaths = [...new Set([...is.keys(), ...was.keys()])].filter(
       (path) => was.get(path) !== is.get(path),
     );
-    const text = `restart ${pod} on %: ${summarizeChanges(paths)}`;
-    return paths.length === 0 ? [] : [{ host, kind: "restart", text }];
+    const text = `restart ${pod} on %: ${summarizeChanges(changedPaths)}`;
+    return changedPaths.length === 0 ? [] : [{ host, kind: "restart", text }];
   });
 }

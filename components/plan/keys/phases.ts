@@ -79,12 +79,12 @@ function beginRotation(
   { given }: AskedKeys,
 ): KeyOutcome {
   // These are the CAs and the key of the service accounts, which the user may provide in the secret `pki` (`given`).
-  const names = ownKeyNames.filter((name) => keys.includes(name));
+  const providableNames = ownKeyNames.filter((name) => keys.includes(name));
   const usedDigests = [
     ...state.dropped,
-    ...ownKeyNames.map((name) => digestOf(name, state, former)),
+    ...ownKeyNames.map((name) => presentKeyDigest(name, state, former)),
   ];
-  const reused = names.filter((name) => {
+  const reused = providableNames.filter((name) => {
     const publicPart = given.get(name)?.publicPart;
     return typeof publicPart === "string" && usedDigests.includes(publicKeyDigest(publicPart));
   });
@@ -100,7 +100,7 @@ function beginRotation(
     generation: stage + 1,
     ...(key && { given: key }),
   });
-  const next = Object.fromEntries(names.map((name) => [name, version(given.get(name))]));
+  const next = Object.fromEntries(providableNames.map((name) => [name, version(given.get(name))]));
   const { added, writer } = state.secretKeys;
   return {
     ...state,
@@ -136,7 +136,7 @@ function enterPhase(
 
   // In `drop`, the new keys become the cluster's keys. The digests of the old keys are kept, so that no rotation brings them back.
   const replacedNames = ownKeyNames.filter((name) => name in next);
-  const oldDigests = replacedNames.flatMap((name) => digestOf(name, state, former) ?? []);
+  const oldDigests = replacedNames.flatMap((name) => presentKeyDigest(name, state, former) ?? []);
   return {
     ...ended,
     versions: { ...state.versions, ...next },
@@ -145,7 +145,11 @@ function enterPhase(
 }
 
 /** The digest of the public key that the cluster has under this name; `undefined` if that key is not known. */
-function digestOf(name: OwnKeyName, state: KeyState, former: FormerKeys): string | undefined {
+function presentKeyDigest(
+  name: OwnKeyName,
+  state: KeyState,
+  former: FormerKeys,
+): string | undefined {
   const publicPart = publicPartOf(name, state.versions[name], former);
   return publicPart === undefined ? undefined : publicKeyDigest(publicPart);
 }

@@ -25,15 +25,15 @@ export function withRenewals(state: KeyState, former: FormerKeys, asked: AskedKe
   if (extensions < state.extensions) return [loweredCounterRefusal("extensions", state.extensions)];
   const isExtended = extensions > state.extensions;
   // Each change of keys has a number, its stage. A CA with a new certificate records the stage of this change.
-  const renewal = former.state.stage + 1;
+  const nextStage = former.state.stage + 1;
   const refusals: Objection[] = [];
   const versions = { ...state.versions };
   for (const name of ownKeyNames.filter((keyName) => isManaged(keyName, asked))) {
     // During a rotation (`replacement`), the secret `pki` must have the new key.
     const newest = state.replacement?.next[name] ?? state.versions[name];
-    const current = publicPartOf(name, newest, former);
-    const key = given.get(name);
-    const mistake = mistakeIn(name, key, newest, current);
+    const presentPublicPart = publicPartOf(name, newest, former);
+    const givenKey = given.get(name);
+    const mistake = mistakeIn(name, givenKey, newest, presentPublicPart);
     if (mistake) {
       refusals.push(mistake);
       continue;
@@ -41,8 +41,10 @@ export function withRenewals(state: KeyState, former: FormerKeys, asked: AskedKe
     // The service accounts' key has no certificate.
     if (name === "sa") continue;
     // A generated CA gets a certificate with an extension. A CA of the user's gets one if the secret has another certificate for it.
-    const getsCertificate = key === undefined ? isExtended : isRenewed(key, current);
-    if (getsCertificate) versions[name] = { ...newest, renewal, ...(key && { given: key }) };
+    const getsCertificate =
+      givenKey === undefined ? isExtended : isRenewed(givenKey, presentPublicPart);
+    if (getsCertificate)
+      versions[name] = { ...newest, renewal: nextStage, ...(givenKey && { given: givenKey }) };
   }
   if (refusals.length > 0) return refusals;
   // No CA gets a new certificate.
@@ -56,7 +58,7 @@ export function withRenewals(state: KeyState, former: FormerKeys, asked: AskedKe
     const fix = "revert keys.extensions and the certificates in pki until the phase drop has ended";
     return [{ problem: "no CA can be extended during a key rotation", fix }];
   }
-  return { ...state, stage: renewal, versions, extensions };
+  return { ...state, stage: nextStage, versions, extensions };
 }
 
 function isRenewed({ publicPart }: GivenKey, current: string | undefined): boolean {
@@ -71,20 +73,21 @@ function mistakeIn(
   version: KeyVersion,
   current: string | undefined,
 ): Objection | undefined {
-  const about = (ending: string, { problem, fix }: Objection): Objection => ({
+  const aboutFile = (ending: string, { problem, fix }: Objection): Objection => ({
     problem: `${pkiPathOf(`${name}.${ending}`)}: ${problem}`,
     fix,
   });
   // `version.given` is set if the cluster's key has come from the secret, which must then keep it.
-  if (key === undefined) return version.given && about("key", keyMistakes.removed);
+  if (key === undefined) return version.given && aboutFile("key", keyMistakes.removed);
   const { publicPart } = key;
   // The public part is no text if a preview does not know it.
-  if (typeof publicPart !== "string") return about("key", keyMistakes.unknown);
+  if (typeof publicPart !== "string") return aboutFile("key", keyMistakes.unknown);
   if (current === undefined || publicKeyDigest(current) !== publicKeyDigest(publicPart)) {
-    return about("key", version.given ? keyMistakes.changed : keyMistakes.added);
+    return aboutFile("key", version.given ? keyMistakes.changed : keyMistakes.added);
   }
-  if (name === "sa" || issuerOf(current) === issuerOf(publicPart)) return undefined;
-  return about("crt", {
+  if (name === "sa" || subjectAndKeyIdOf(current) === subjectAndKeyIdOf(publicPart))
+    return undefined;
+  return aboutFile("crt", {
     problem:
       "has another subject or key identifier than the cluster's CA, so the certificates that the CA has issued would become invalid",
     fix: "renew the certificate with the same subject and the same subject key identifier",
@@ -95,7 +98,7 @@ function mistakeIn(
  * Returns a CA's subject and key identifier, by which its certificates name it. Node.js hides the identifier, so its OID is searched in the
  * DER.
  */
-function issuerOf(certificate: string): string {
+function subjectAndKeyIdOf(certificate: string): string {
   const { subject, raw } = new X509Certificate(certificate);
   // The six bytes are the extension's OID, 2.5.29.14, and the tag of its value. The next byte is the value's length. If the certificate has
   // no identifier, `indexOf` gives -1, so the offset is below 6.

@@ -133,12 +133,12 @@ function podNetworkRefusals(situation: Situation): Objection[] {
 function ciliumVersionRefusals(situation: Situation): Objection[] {
   const [before, after] = ciliumSettings(situation);
   if (before === undefined || after === undefined) return [];
-  const step = minor(after.version) - minor(before.version);
-  if (Math.abs(step) < 2) return [];
+  const minorDistance = minor(after.version) - minor(before.version);
+  if (Math.abs(minorDistance) < 2) return [];
   return [
     {
       problem: `the cluster has Cilium ${before.version}, and this kubeadm-ha has ${after.version}; Cilium changes by one minor version at a time`,
-      fix: `first run \`pulumi up\` with a release of kubeadm-ha that has Cilium 1.${minor(before.version) + Math.sign(step)}: kubeadm-ha/CHANGELOG.md`,
+      fix: `first run \`pulumi up\` with a release of kubeadm-ha that has Cilium 1.${minor(before.version) + Math.sign(minorDistance)}: kubeadm-ha/CHANGELOG.md`,
     },
   ];
 }

@@ -70,12 +70,13 @@ function skewRefusals(
   const { version } = spec.kubernetes;
   // `kubeletSkew` is the number of minor versions by which Kubernetes lets a kubelet be older than the API server.
   const oldest = minor(version) - kubeletSkew;
-  const present = spec.controlPlanes.flatMap(
+  const controlPlaneVersions = spec.controlPlanes.flatMap(
     ({ name }) => state.applied(`${name}-update`)?.KUBERNETES_VERSION ?? [],
   );
   // A larger jump is refused in versions.ts.
   const isMinorUpgrade =
-    Math.max(...present.map((presentVersion) => minor(presentVersion))) === minor(version) - 1;
+    Math.max(...controlPlaneVersions.map((presentVersion) => minor(presentVersion))) ===
+    minor(version) - 1;
   if (!isMinorUpgrade || minor(running) >= oldest) return [];
   return [
     {

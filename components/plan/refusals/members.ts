@@ -21,23 +21,25 @@ export function memberRefusals(situation: Situation): Objection[] {
  */
 function stayingAndLeaving(
   { state, wanted }: Situation,
-  isWanted: (host: StackHost) => boolean,
+  hasRole: (host: StackHost) => boolean,
 ): { staying: string[]; leaving: string[] } {
   // These parameters of the steps' last successes have a line for each host, which begins with the host's name.
   const namesIn = (lines: string | undefined): string[] => lines?.match(/^\S+/gm) ?? [];
-  const verified = namesIn(state.applied("verify")?.NODES);
-  const established = [
-    ...namesIn(state.applied("reconcile-members")?.NODES).filter((name) => verified.includes(name)),
+  const verifiedNodes = namesIn(state.applied("verify")?.NODES);
+  const verifiedMembers = [
+    ...namesIn(state.applied("reconcile-members")?.NODES).filter((name) =>
+      verifiedNodes.includes(name),
+    ),
     ...namesIn(state.applied("etcd-reconcile-members")?.MEMBERS),
   ];
   const listedNow = new Set(hostEntriesOf(wanted.spec).map(({ host }) => host.name));
   const names = state.hosts
-    .filter((host) => host.isMember && isWanted(host))
+    .filter((host) => host.isMember && hasRole(host))
     .map(({ name }) => name)
     .sort();
   return {
     staying: names.filter((name) => listedNow.has(name)),
-    leaving: names.filter((name) => !listedNow.has(name) && established.includes(name)),
+    leaving: names.filter((name) => !listedNow.has(name) && verifiedMembers.includes(name)),
   };
 }
 

@@ -24,10 +24,11 @@ function abandonedRestore(situation: Situation): Objection[] {
   const { state, kept } = situation;
   // A restore has begun when its snapshot was accepted. The steps that follow record the restore's id in `RESTORED`.
   const { RESTORE: id } = acceptedSource(state);
-  const isRestored = (name: string): boolean => state.applied(`${name}-join`)?.RESTORED === id;
+  const hasRejoined = (name: string): boolean => state.applied(`${name}-join`)?.RESTORED === id;
   const isVerified = state.applied("verify")?.RESTORED === id;
   // The restore has ended if the smoke test has passed since, or if all control plane nodes have joined again.
-  if (id === undefined || isVerified || namesOf(kept, "control-plane").every(isRestored)) return [];
+  if (id === undefined || isVerified || namesOf(kept, "control-plane").every(hasRejoined))
+    return [];
   return [
     {
       problem:
@@ -95,11 +96,11 @@ function movedEtcd({ state, kept, wanted }: Situation): Objection[] {
   const knownAddresses = state.hosts.flatMap(
     ({ role, machine }) => (role === "etcd" && machine?.address) || [],
   );
-  const stays = etcdMembersOf(spec).some(
+  const keepsAnAddress = etcdMembersOf(spec).some(
     ({ address }) => knownAddresses.includes(address) || wanted.isUnknown(address),
   );
   // If no control plane node survives, no API server knows the old addresses.
-  if (knownAddresses.length === 0 || stays || namesOf(kept, "control-plane").length === 0)
+  if (knownAddresses.length === 0 || keepsAnAddress || namesOf(kept, "control-plane").length === 0)
     return [];
   return [
     {
@@ -112,15 +113,15 @@ function movedEtcd({ state, kept, wanted }: Situation): Objection[] {
 /** Refuses to begin encrypting on a new node. It would write Secrets with a key that the other nodes only get after their return. */
 function newEncryption({ state, kept, wanted }: Situation): Objection[] {
   const survivors = namesOf(kept, "control-plane");
-  const first = restoredMember(wanted.spec) ?? "";
+  const restoredHost = restoredMember(wanted.spec) ?? "";
   const lacksKey = (name: string): boolean => state.applied(`${name}-encrypt`) === undefined;
   // The danger only exists if etcd is restored on a new control plane node, and none of the surviving nodes encrypts yet.
-  const isNew = wanted.spec.etcd.topology === "stacked" && !survivors.includes(first);
+  const isNew = wanted.spec.etcd.topology === "stacked" && !survivors.includes(restoredHost);
   if (!wanted.encryptsSecrets || !isNew || survivors.length === 0 || !survivors.every(lacksKey))
     return [];
   return [
     {
-      problem: `the restore on the new machine ${first} would encrypt Secrets, which ${formatList(survivors)} cannot read yet`,
+      problem: `the restore on the new machine ${restoredHost} would encrypt Secrets, which ${formatList(survivors)} cannot read yet`,
       fix: "take two runs: restore without `profile: hardened`, and set the profile afterwards",
     },
   ];

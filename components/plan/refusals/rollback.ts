@@ -121,8 +121,8 @@ function olderEtcd({ state, kept, wanted: { spec }, isRestoring }: Situation): O
   // The last run had the section `rollback` if its step `check-members` got this parameter.
   const from = state.applied("check-members")?.ROLLBACK_FROM;
   const release = wantedEtcdRelease(spec);
-  const isRemoved = from !== undefined && spec.kubernetes.rollback === undefined;
-  if (!isRemoved || isRestoring || spec.etcd.topology !== "stacked" || !release) return [];
+  const removesSection = from !== undefined && spec.kubernetes.rollback === undefined;
+  if (!removesSection || isRestoring || spec.etcd.topology !== "stacked" || !release) return [];
   const running = namesOf(kept, "control-plane")
     .flatMap((name) => appliedRelease(state, spec, name) ?? [])
     .find((applied) => minor(applied) > minor(release));
