@@ -39,7 +39,7 @@ const downloadParameters = [
  * Compares each host's last preparation with the next.
  *
  * @param startsPods whether the run changes an add-on or the pod network, or drains a node.
- * @returns `undefined` if the run downloads nothing. Without a mirror, only a rollback is checked, and all other runs get `undefined`.
+ * @returns `undefined` if nothing is to be asked: the run downloads nothing, or it has neither a mirror nor a rollback.
  */
 export function downloadersOf(
   { state, wanted, kept, added, replaced, rollback }: Situation,
@@ -57,14 +57,13 @@ export function downloadersOf(
       config: wanted,
       clusterId: "",
     }).inputs;
-    const files = state.applied(`${name}-registries`)?.FILES ?? "";
-    // A host also downloads if it repeats its steps after an unfinished run, or if a node gets other files for registries. If a preview
-    // does not know these files, they count as unchanged.
-    return (
-      repeated.has(name) ||
-      downloadParameters.some((key) => before[key] !== after[key]) ||
-      (isKubernetesNode(entry.role) && files !== (wanted.registryFiles ?? files))
-    );
+    const previousFiles = state.applied(`${name}-registries`)?.FILES ?? "";
+    // If a preview does not know the files for registries, they count as unchanged.
+    const nextFiles = wanted.registryFiles ?? previousFiles;
+    const changesRegistries = isKubernetesNode(entry.role) && previousFiles !== nextFiles;
+    const changesDownloads = downloadParameters.some((key) => before[key] !== after[key]);
+    // `repeated` has the hosts that repeat their steps after an unfinished run.
+    return repeated.has(name) || changesDownloads || changesRegistries;
   };
   const newMachines = [...added, ...replaced];
   const prepared = [...kept.filter(downloadsAgain), ...newMachines].map(({ host }) => host.name);

@@ -2,8 +2,7 @@
 // hosts. A move takes two runs. In the first, the stack file keeps the old load balancer as `formerLoadBalancer`, and both endpoints work.
 // In the second, that section is removed, and the old endpoint is given up.
 //
-// For a move from A to B, A is the "abandoned" endpoint in the first run, and the "dropped" endpoint in the second. The step
-// `leave-endpoint` records how far the move has come.
+// The step `leave-endpoint` records how far the move has come.
 import type { Objection } from "../../config/common/failure";
 import { ingressAddon } from "../../config/constants/builtInAddons";
 import { formerEndpointText } from "../../config/facts/formerLoadBalancer";
@@ -25,7 +24,7 @@ import { formatList } from "./words";
 
 const page = "kubeadm-ha/docs/operate/endpoint.md";
 
-/** Returns the cluster's present endpoint if the stack file asks for another one. */
+/** In the first run of a move, returns the cluster's present endpoint, which the stack file no longer asks for. */
 function endpointBeingLeft({ state, wanted }: Situation): string | undefined {
   const was = establishedEndpoint(state);
   // A preview does not know the endpoint if it is the address of a machine that has yet to be created.
@@ -33,7 +32,7 @@ function endpointBeingLeft({ state, wanted }: Situation): string | undefined {
   return was === is || wanted.isUnknown(is) ? undefined : was;
 }
 
-/** Returns the former endpoint if this run gives it up, because `formerLoadBalancer` has left the stack file. */
+/** In the second run of a move, returns the former endpoint, which stops working because `formerLoadBalancer` has left the stack file. */
 function endpointBeingShutDown({ state, wanted }: Situation): string | undefined {
   // `state.applied` returns the parameters of a step's last success. KEPT is set if that run's stack file had `formerLoadBalancer`.
   const { KEPT, FORMER_ENDPOINT } = state.applied("leave-endpoint") ?? {};
@@ -113,8 +112,10 @@ export function endpointRefusals(situation: Situation): Objection[] {
   };
   const isAnnounced =
     former === present || (former === undefined && isApiServerAddress(situation, present));
+  // A preview that does not know the former endpoint cannot tell whether the move was announced.
+  const mayBeAnnounced = isAnnounced || wanted.isUnknown(former ?? "");
   return [
-    ...(isAnnounced || wanted.isUnknown(former ?? "") ? [] : [unannounced]),
+    ...(mayBeAnnounced ? [] : [unannounced]),
     ...maintenanceRefusals(situation),
     ...issuerRefusals(situation, present),
   ];

@@ -1,4 +1,7 @@
-/** Groups items by the text that `textOf` gives them, in the order of first appearance. Items with an empty or no text are left out. */
+/**
+ * Groups items by their keys, in the order of first appearance. An item whose key is empty or `undefined` is left out. For example, a plan
+ * groups hosts by the text of their change, and a host without a change gets no line.
+ */
 export function groupBy<T>(
   items: readonly T[],
   keyOf: (item: T) => string | undefined,

@@ -108,9 +108,12 @@ function staticPodSettings(
   const podPatches = Object.entries(patches).filter(([file]) => file.startsWith(name));
   // A change of the user's files only restarts the pods that mount their directory.
   const readsFiles = JSON.stringify(extraVolumes ?? []).includes(controlPlaneFilesPath);
-  // The plan names a changed setting without its values if one contains a space. So the leading space hides these values.
+  // A plan prints no value that contains a space, and only names its setting. The leading space keeps these values out of the plan.
   const unprintable = (value: unknown): string | undefined =>
     value === undefined ? undefined : ` ${JSON.stringify(value)}`;
+  const fileEntries = Object.entries(files).map(
+    ([file, text]) => [`the file ${file}`, unprintable(text)] as const,
+  );
   return flattened({
     ...argumentsByName(extraArgs),
     imageRepository: imageRepository ?? cluster["imageRepository"],
@@ -121,10 +124,7 @@ function staticPodSettings(
     patches: unprintable(
       podPatches.length === 0 ? undefined : podPatches.map(([, patch]) => patch),
     ),
-    ...(readsFiles &&
-      Object.fromEntries(
-        Object.entries(files).map(([file, text]) => [`the file ${file}`, unprintable(text)]),
-      )),
+    ...(readsFiles && Object.fromEntries(fileEntries)),
   });
 }
 

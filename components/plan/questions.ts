@@ -16,7 +16,7 @@ export interface Question<S extends Step> {
   readonly values: Values<S>;
 }
 
-/** Each question is only there if the run does such a thing. */
+/** The questions of one run. A question is left out if the run has no rollback, no restore, or nothing to ask about Ingresses. */
 export interface LiveQuestions {
   readonly rollback?: Question<"check-rollback"> | undefined;
   readonly restore?: Question<"preview-restore"> | undefined;
@@ -55,8 +55,8 @@ function aboutIngresses({ state, wanted, restores }: Situation): LiveQuestions["
   const digestIn = (addons: readonly AddonSummary[]): string | undefined =>
     addons.find(({ name }) => name === ingressAddon)?.digest;
   const changesTraefik = digestIn(appliedAddons(state).summaries) !== digestIn(summariesOf(wanted));
-  // `needsClass` is set if Traefik runs beside ingress-nginx.
-  if (!changesTraefik && !nginx.needsClass) return undefined;
+  const runsBesideIngressNginx = nginx.needsClass;
+  if (!changesTraefik && !runsBesideIngressNginx) return undefined;
   const isBehindProxies = (ingress?.trustedProxies ?? []).length > 0;
   const isDefault = ingress?.defaultClass !== false;
   return { host: member.name, refused: nginx.annotations, isBehindProxies, isDefault };

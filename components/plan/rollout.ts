@@ -76,16 +76,14 @@ export function rolloutOf(
   const { wanted, erased, lost, replaced, added, isRestoring } = situation;
   const { spec } = wanted;
   const nodes = nodesOf(spec);
-  // `setBack` has the hosts whose settings the user has reverted after a failed run. If that changes the minor version, the user has given
-  // up a rollback. That is an upgrade again, and gets all checks.
+  // `setBack` has the hosts whose settings the user has reverted after a failed run. A revert that changes the minor version does not count
+  // as a repair: it gives a rollback up, so it is an upgrade and gets all checks.
   const isReverted = (node: NodeSpec): boolean =>
     unfinished.setBack.has(node.name) && !changesMinor(situation, node);
   const repaired = nodes.filter((node) => isRestoring || isReverted(node)).map(({ name }) => name);
-  const isNode = ({ role }: { role: string }): boolean => /^(worker|control-plane)$/.test(role);
+  const isNode = ({ role }: { role: string }): boolean =>
+    role === "worker" || role === "control-plane";
   const addedNames = new Set(namesOf(added, "worker", "control-plane"));
-  // Only a control plane node has the setting `schedulable`.
-  const isDedicated = (node: NodeSpec): boolean =>
-    "schedulable" in node && node.schedulable === false;
   const repairedNames = new Set(repaired);
   return {
     turns: turnsOf(situation, actions, unfinished).filter(({ node }) => !repairedNames.has(node)),
@@ -95,20 +93,26 @@ export function rolloutOf(
       ...lost.filter(isNode).map(({ name }) => name),
       ...namesOf(replaced, "worker", "control-plane"),
     ],
-    // The preview of the turns needs the labels and taints of the new nodes, to tell which pods could move there.
     joining: nodes
       .filter(({ name }) => situation.exists && addedNames.has(name))
-      .map((node) => ({
-        name: node.name,
-        labels: {
-          "kubernetes.io/hostname": node.name,
-          "kubernetes.io/os": "linux",
-          ...nodeLabels(node),
-        },
-        taints: isDedicated(node) ? [...node.taints, controlPlaneTaint] : node.taints,
-      })),
+      .map(joiningNodeOf),
     // `true` selects the rules for a removal.
     rules: { turns: turnRulesOf(spec), removal: turnRulesOf(spec, true) },
+  };
+}
+
+/** The preview of the turns needs the labels and taints of a new node, to tell which pods could move there. */
+function joiningNodeOf(node: NodeSpec): Rollout["joining"][number] {
+  // Only a control plane node has the setting `schedulable`.
+  const isDedicated = "schedulable" in node && node.schedulable === false;
+  return {
+    name: node.name,
+    labels: {
+      "kubernetes.io/hostname": node.name,
+      "kubernetes.io/os": "linux",
+      ...nodeLabels(node),
+    },
+    taints: isDedicated ? [...node.taints, controlPlaneTaint] : node.taints,
   };
 }
 
@@ -213,9 +217,10 @@ function kubeletsToRollBack(situation: Situation, unfinished: Unfinished): strin
   const { version } = wanted.spec.kubernetes;
   return runningControlPlanes(situation).filter((name) => {
     const rolledBack = state.applied(`${name}-kubelet-rollback`);
-    // A kubelet that was rolled back is done, unless the step is due for a repetition: a failed upgrade may lie between it and this run.
+    // A kubelet that was rolled back is done, unless the step must be repeated because an upgrade has failed since.
     const repetition = unfinished.next.begun.repeats[name]?.toString();
-    if (rolledBack && rolledBack.REPEATED === repetition) return false;
+    const isDone = rolledBack !== undefined && rolledBack.REPEATED === repetition;
+    if (isDone) return false;
     return minor(state.applied(`${name}-update`)?.KUBERNETES_VERSION ?? version) > minor(version);
   });
 }
@@ -263,8 +268,8 @@ function nodesWithOutdatedKeys(
   restarted: readonly string[],
 ): string[] {
   const { former, next, hasEnded } = wanted.keys;
-  // This is the last stage that a run has completed: the present one, or the one before if a change begins or continues now.
-  const finishedStage = next.stage === former.stage && hasEnded ? next.stage : next.stage - 1;
+  const isChangeUnderWay = next.stage !== former.stage || !hasEnded;
+  const finishedStage = isChangeUnderWay ? next.stage - 1 : next.stage;
   return nodes.filter((name) => {
     const stage = Number(state.applied(`${name}-${step}`)?.KEYS_STAGE ?? 0);
     return stage < (restarted.includes(name) ? next.stage : finishedStage);

@@ -1,27 +1,26 @@
 // Prints a plan as plain text and as Markdown. The CLI uses it too, so it must not load Pulumi's library.
 import { objectionText, type Objection } from "../../config/common/failure";
 import { printableLine } from "../text/printable";
-import type { Plan } from "./plan";
+import type { Action, Plan } from "./plan";
 
 /** The beginning of the line about a cluster that was removed from the Pulumi program. */
 export const wholeCluster = "ERASE THE WHOLE CLUSTER";
 
+function mayRestartAnything({ kind, text, restarts, mayRestart }: Action): boolean {
+  if (kind === "restore" || kind === "restart" || text.startsWith(wholeCluster)) return true;
+  return restarts.length + mayRestart.length > 0;
+}
+
 /** Returns the lines after "This run will". If nothing restarts, a last line says so. */
 function linesOf({ actions, behind = [] }: Plan): string[] {
-  const restartsNothing = actions.every(
-    ({ kind, text, restarts, mayRestart }) =>
-      kind !== "restore" &&
-      kind !== "restart" &&
-      !text.startsWith(wholeCluster) &&
-      restarts.length + mayRestart.length === 0,
-  );
+  const restartsNothing = !actions.some(mayRestartAnything);
   const isNew = actions.some(({ text }) => text.startsWith("create a cluster"));
   const reassurance = `restart none of the cluster's services${actions.length === 0 ? ", and erase nothing" : ""}`;
   // `behind` has the pools of workers whose kubelets stay at an older version.
-  const held = behind.map(
-    ({ pool, kubeletVersion, hosts: { length } }) =>
-      `hold the pool ${pool} behind the control planes: ${length === 1 ? "1 kubelet" : `${length} kubelets`} at ${kubeletVersion}`,
-  );
+  const held = behind.map(({ pool, kubeletVersion, hosts }) => {
+    const kubelets = hosts.length === 1 ? "1 kubelet" : `${hosts.length} kubelets`;
+    return `hold the pool ${pool} behind the control planes: ${kubelets} at ${kubeletVersion}`;
+  });
   return [
     ...actions.map(({ text }) => text),
     ...held,
@@ -45,12 +44,12 @@ export function refusalText({ cluster, refusals }: Plan): string {
 }
 
 /**
- * Matches one of three things: a code span, a character of Markdown's markup, or an `@` that could begin a mention. A span only counts at
- * the beginning or after a space (and perhaps a parenthesis), so that no link or other backtick can take its first backtick.
+ * Matches a code span, a character of Markdown's markup, or an `@` that could begin a mention. A code span must begin the text, or follow a
+ * space or " (". Anywhere else, a link or an earlier backtick could swallow the span's opening backtick.
  */
 const codeOrMarkup = /(?<=^|\s\(?)`[^`]+`(?!`)|[\\`*_<>[\]|~#&]|(?<![a-z\d])@/gi;
 
-/** A backslash cannot escape these two: an automatic link would swallow it before a tag, and only a zero-width space stops a mention. */
+/** A backslash does not work for these two: an automatic link would swallow it before `<`, and only a zero-width space stops a mention. */
 const replacements: Readonly<Record<string, string>> = { "<": "&lt;", "@": "@&#8203;" };
 
 /**
@@ -71,15 +70,12 @@ export function markdownList(lines: readonly string[]): string {
 
 /** Writes the whole plan, for a comment on a pull request. */
 export function planMarkdown(plan: Plan): string {
-  const objectionBlocks = (heading: string, items: readonly Objection[]): string[] =>
-    items.length === 0
-      ? []
-      : [
-          heading,
-          items
-            .map(({ problem, fix }) => `- ${escaped(problem)}\n  - Fix: ${escaped(fix)}`)
-            .join("\n"),
-        ];
+  const objectionBlocks = (heading: string, objections: readonly Objection[]): string[] => {
+    const items = objections.map(
+      ({ problem, fix }) => `- ${escaped(problem)}\n  - Fix: ${escaped(fix)}`,
+    );
+    return items.length === 0 ? [] : [heading, items.join("\n")];
+  };
   const actions = ["This run will:", markdownList(linesOf(plan))];
   return [
     `### The plan for the cluster ${plan.cluster}`,

@@ -79,13 +79,13 @@ export function unfinishedOf(
   };
 }
 
-/** Blanks a setting out of a digest: JSON leaves out a key with this value. */
+/** Leaves a setting out of a digest, because JSON drops a key with this value. */
 const omitted = undefined;
 
 /** Returns the stack file without the settings of `kubernetes` that leave nothing on a host. */
 function withoutRunConditions(spec: Wanted["spec"]) {
-  // The other settings of `rollout` are the conditions for disturbing a node, which a user edits to continue after a stop. That must repeat
-  // no step. `drainSeconds` is fixed at its default, 300, only because the digests of earlier releases include that key.
+  // Except for `workersAtOnce`, `rollout` has the conditions for disturbing a node. A user edits those to continue after a stop, which must
+  // repeat no step. `drainSeconds` is fixed at its default only because the digests of earlier releases include that key.
   const rollout = { workersAtOnce: spec.kubernetes.rollout.workersAtOnce, drainSeconds: 300 };
   // `accept` only lists what a rollback may lose, so it is left empty.
   const rollback = spec.kubernetes.rollback && { ...spec.kubernetes.rollback, accept: [] };
@@ -93,8 +93,8 @@ function withoutRunConditions(spec: Wanted["spec"]) {
 }
 
 /**
- * Returns a digest of what a stack file asks of each part. A setting counts for every part, unless it is blanked out here with `none`. For
- * example, a worker's digest has no `backup`, so reverting a failed change of `backup` repeats no step on a worker.
+ * Returns a digest of what a stack file asks of each part. A setting counts for every part, unless it is `omitted` here. For example, a
+ * worker's digest has no `backup`, so reverting a failed change of `backup` repeats no step on a worker.
  */
 export function askedOf(wanted: Wanted): RunRecord["asked"] {
   const { cniManifest, secretFiles } = wanted;

@@ -56,8 +56,8 @@ export function updateEffects(before: NodeUpdate, after: NodeUpdate): UpdateEffe
  *
  * - The CPU or memory manager would refuse its checkpoint, the file in which it records what it has assigned to pods. That happens when its
  *   policy changes to or from `static`, or when the reservations change under that policy.
- * - Arguments of the kubelet decide which pods it admits, and these arguments or the limits change. The check before a restart only reads
- *   the KubeletConfiguration, and cannot predict the effect.
+ * - The kubelet has arguments that decide which pods it admits, and these arguments or its limits change. The check before a restart only
+ *   reads the KubeletConfiguration, so it could not predict which pods the kubelet would reject.
  */
 export function kubeletNeedsDrain(before: NodeUpdate, after: NodeUpdate): boolean {
   const was = kubeletSettings(before);
@@ -70,11 +70,14 @@ export function kubeletNeedsDrain(before: NodeUpdate, after: NodeUpdate): boolea
     (isStatic(is, policy) && differ(was, is, settings));
   const limitingArgumentsIn = ({ KUBELET_ARGUMENTS: line = "" }: NodeUpdate): string =>
     (line.match(limitingArguments) ?? []).sort().join(" ");
+  const changesArguments = limitingArgumentsIn(before) !== limitingArgumentsIn(after);
+  const mixesArgumentsAndNewLimits =
+    limitingArgumentsIn(after) !== "" && differ(was, is, limitSettings);
   return (
     refusesCheckpoint("cpuManagerPolicy", reservations) ||
     refusesCheckpoint("memoryManagerPolicy", ["reservedMemory"]) ||
-    limitingArgumentsIn(before) !== limitingArgumentsIn(after) ||
-    (limitingArgumentsIn(after) !== "" && differ(was, is, limitSettings))
+    changesArguments ||
+    mixesArgumentsAndNewLimits
   );
 }
 

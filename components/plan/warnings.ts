@@ -25,15 +25,15 @@ export function finishedSections({ state, wanted, isRestoring }: Situation): Obj
     problem: "the key rotation has ended",
     fix: fix("keys.replace"),
   };
-  // A rotation has ended if its last phase, `drop`, began in an earlier run (the stage stays), and has reached all hosts (`hasEnded`).
+  // Each change of keys raises the stage, so an equal stage means that the last phase, `drop`, began in an earlier run.
   const { former, next, hasEnded } = wanted.keys;
-  const isDropped = next.replacement?.phase === "drop" && next.stage === former.stage;
+  const hasRotated = next.replacement?.phase === "drop" && next.stage === former.stage && hasEnded;
   // A takeover has ended when a smoke test (`verify`) has passed.
   const hasAdopted = wanted.spec.adopt !== undefined && state.applied("verify") !== undefined;
   const warnings: Objection[] = [];
   if (wanted.spec.restore !== undefined && !isRestoring) warnings.push(restore);
   if (hasAdopted) warnings.push(adopt);
-  if (wanted.spec.keys?.replace?.phase === "drop" && isDropped && hasEnded) warnings.push(replace);
+  if (wanted.spec.keys?.replace?.phase === "drop" && hasRotated) warnings.push(replace);
   return warnings;
 }
 
@@ -50,10 +50,11 @@ export function removedInMaintenance({ state, erased }: Situation): Objection[] 
 
 /** Warns if the state has lost a record of the last runs. Without it, no run knows which steps have failed halfway. */
 export function lostRunRecords({ state }: Situation): Objection[] {
-  // Each run leaves a record when it begins and one when it ends. The first is lost if its resource, or the second, exists without it.
+  // Each run leaves a record when it begins, and another when it ends.
   const { begun, ended } = state.runs;
-  const hasBegun = state.has("run-begun") || ended !== undefined;
-  if (!hasBegun || begun !== undefined) return [];
+  const hasEverBegun = state.has("run-begun") || ended !== undefined;
+  const hasLostRecord = hasEverBegun && begun === undefined;
+  if (!hasLostRecord) return [];
   const problem =
     "the state has lost its record of the last run; if that run has failed, hosts may keep a part of its changes";
   return [{ problem, fix: "run `kubeadm-ha drift` after this run" }];

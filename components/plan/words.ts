@@ -49,13 +49,14 @@ export function differences(before: FlatSettings, after: FlatSettings): string[]
 /** Whether a value may be printed. A plan gets into pull requests and chats, and people put passwords into arguments and URLs. */
 function isShown(key: string, value = "default"): boolean {
   const mayBeSecret = /secret|password|token|auth\b|credential|header|key\b/i.test(key);
-  // A value must be one word of at most 40 characters, without the `@` or `?` of a URL with a login or a query. If its key sounds like a
-  // secret, it must also be `default`, `true` or `false`.
-  return /^[^\s@?]{1,40}$/.test(value) && (!mayBeSecret || /^(default|true|false)$/.test(value));
+  // A URL with a login or a query has an `@` or a `?`.
+  const isShortPlainWord = /^[^\s@?]{1,40}$/.test(value);
+  const isSwitch = ["default", "true", "false"].includes(value);
+  return mayBeSecret ? isSwitch : isShortPlainWord;
 }
 
 /** Joins up to four differences. Of five or more, it shows three, and counts the rest. */
 export function summarizeChanges(changes: readonly string[]): string {
-  const more = changes.length > 4 ? [`and ${changes.length - 3} more`] : [];
-  return [...changes.slice(0, more.length > 0 ? 3 : 4), ...more].join(", ");
+  if (changes.length <= 4) return changes.join(", ");
+  return `${changes.slice(0, 3).join(", ")}, and ${changes.length - 3} more`;
 }

@@ -43,13 +43,13 @@ function reapplyActions(
   return [action("change", `apply ${what}; fields that others have changed are reverted`, [])];
 }
 
-/** Lists the new, changed and removed bootstraps. A summary has an add-on's name, its digest, and a list of its objects. */
+/** Lists the new, changed and removed add-ons that have `bootstrap: true`. */
 function bootstrapAddonActions({ state }: Situation, summaries: readonly AddonSummary[]): Action[] {
   const previous = appliedAddons(state).summaries;
   const newOrChanged = summaries.flatMap(({ name, digest, bootstrap }) => {
     const before = previous.find((addon) => addon.name === name);
-    // An ordinary add-on gets no line here, and neither does an unchanged bootstrap.
-    if (!bootstrap || (before?.bootstrap && before.digest === digest)) return [];
+    const isUnchanged = before?.bootstrap && before.digest === digest;
+    if (!bootstrap || isUnchanged) return [];
     return before === undefined
       ? action("create", `install the bootstrap ${name} if the cluster does not have it`, [])
       : action("change", `leave the bootstrap ${name} to its owner, unless it is missing`, []);
@@ -120,8 +120,11 @@ function objectsBeforeAndAfter(
     ({ name, bootstrap }) => !bootstrap && !bootstraps.includes(name),
   );
   const applied = manifestObjects(managedAddons, state.applied("apply-manifests")?.METRICS_SERVER);
-  // An object belongs to the last add-on that has it. With the bootstraps first, a shared object belongs to the ordinary add-on.
-  const bootstrapsFirst = summaries.toSorted((a, b) => Number(!a.bootstrap) - Number(!b.bootstrap));
+  // If two add-ons have the same object, the later add-on owns it. The bootstraps come first, so that an ordinary add-on wins.
+  const bootstrapsFirst = [
+    ...summaries.filter(({ bootstrap }) => bootstrap),
+    ...summaries.filter(({ bootstrap }) => !bootstrap),
+  ];
   // This is the manifest that metrics-server will have, without its certificate, which the plan does not know.
   const { METRICS_SERVER } = manifestParameters(spec, [], metricsServerWithoutKeys);
   const wanted = manifestObjects(bootstrapsFirst, METRICS_SERVER);

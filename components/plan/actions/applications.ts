@@ -12,26 +12,36 @@ export function applicationActions(situation: Situation): Action[] {
   return [...portActions(situation), ...switchedOffActions(situation)];
 }
 
-function portActions({ state, wanted }: Situation): Action[] {
-  // Each load balancer's last step `configure` has a line for each port: its name, its number and its nodes, such as "http 80 w1 w2".
-  const previousPorts = new Map<number, { name: string; nodes: string[] }>();
+interface AppliedPort {
+  readonly name: string;
+  readonly nodes: readonly string[];
+}
+
+/** Returns the ports that the load balancers forward now, by number. */
+function appliedPorts(state: Situation["state"]): Map<number, AppliedPort> {
+  const ports = new Map<number, AppliedPort>();
   for (const host of state.hosts) {
+    // Each load balancer's last step `configure` has a line for each port: its name, its number and its nodes, such as "http 80 w1 w2".
     const lines = state.applied(`${host.name}-configure`)?.FORWARDED_PORTS?.split("\n") ?? [];
-    for (const [name = "", port, ...nodes] of lines.map((line) => line.split(" ")))
-      previousPorts.set(Number(port), { name, nodes });
+    for (const line of lines) {
+      const [name = "", port, ...nodes] = line.split(" ");
+      ports.set(Number(port), { name, nodes });
+    }
   }
+  return ports;
+}
+
+function portActions({ state, wanted }: Situation): Action[] {
+  const previousPorts = appliedPorts(state);
   const actions: Action[] = [];
   for (const { name, port, nodePort, nodes } of forwardedPortsOf(wanted.spec)) {
     const previousNodes = previousPorts.get(port)?.nodes ?? [];
     // The ports that remain in this map after the loop are no longer wanted.
     previousPorts.delete(port);
     const names = nodes.map((node) => node.name);
-    // A port gets no line if one of its nodes stays and keeps serving, or if it has no nodes before and after the run.
-    if (
-      names.some((node) => previousNodes.includes(node)) ||
-      names.length + previousNodes.length === 0
-    )
-      continue;
+    const keepsServing = names.some((node) => previousNodes.includes(node));
+    const staysWithoutNodes = names.length === 0 && previousNodes.length === 0;
+    if (keepsServing || staysWithoutNodes) continue;
     const text = `forward port ${port} (${name}) of the load balancers to port ${nodePort} of ${formatList(names, 3) || "no node"}`;
     const outage =
       "; none of its present nodes stays, so its clients get no answer until a new one works";

@@ -11,30 +11,38 @@ import type { Situation } from "../situation";
 import { formatList } from "../words";
 
 /**
- * Lists the hooks of new, changed and removed charts. This is a prediction from Pulumi's state. The step decides by the release's record in
- * the cluster, which is older than the state after a restore, and newer after a run that has failed at a later add-on.
+ * Lists the hooks of new, changed and removed charts. The list is only a prediction from Pulumi's state. The step `apply-manifests` goes by
+ * the release's record in the cluster, which can differ from the state after a restore or a failed run.
  */
 export function hookActions(situation: Situation): Action[] {
-  const changeActions = changedCharts(situation).flatMap(({ name, chart, change }) => {
-    const hooksOf = (event: typeof change): ListedObject[] =>
-      (["pre", "post"] as const).flatMap((when) => chart.contents.hooks[`${when}-${event}`] ?? []);
-    const hooks = hooksOf(change);
-    // A chart that is new to the stack may be a release that Helm has installed. Taking it over is an upgrade, which a new cluster
-    // (`!situation.exists`) cannot have.
-    const takeoverHooks = change === "install" ? hooksOf("upgrade") : [];
-    const text = `run the ${change} hooks of the chart ${name}: ${hookTitlesOf(hooks)}`;
-    const takeoverText = `run the upgrade hooks of the chart ${name} if it takes over a release of Helm's: ${hookTitlesOf(takeoverHooks)}`;
-    const actions: Action[] = [];
-    if (hooks.length > 0) actions.push(action("change", text, []));
-    if (takeoverHooks.length > 0 && situation.exists)
-      actions.push(action("change", takeoverText, []));
-    return actions;
-  });
+  const changeActions = changedCharts(situation).flatMap((changed) =>
+    changeHookActions(changed, situation.exists),
+  );
   const removalActions = removedCharts(situation).flatMap(({ name, titles, runs }) => {
     const text = `RUN THE UNINSTALL HOOKS of the chart ${name}, which may delete data: ${titles}`;
     return runs ? action("delete", text, [], { erases: true }) : [];
   });
   return [...changeActions, ...removalActions];
+}
+
+function changeHookActions({ name, chart, change }: ChangedChart, hasCluster: boolean): Action[] {
+  const hooksOf = (event: ChangedChart["change"]): ListedObject[] => [
+    ...(chart.contents.hooks[`pre-${event}`] ?? []),
+    ...(chart.contents.hooks[`post-${event}`] ?? []),
+  ];
+  const hooks = hooksOf(change);
+  const texts: string[] = [];
+  if (hooks.length > 0)
+    texts.push(`run the ${change} hooks of the chart ${name}: ${hookTitlesOf(hooks)}`);
+  // In a running cluster, Helm may already have installed a chart that is new to the stack. The step then upgrades Helm's release.
+  const mayTakeOver = change === "install" && hasCluster;
+  const upgradeHooks = hooksOf("upgrade");
+  if (mayTakeOver && upgradeHooks.length > 0) {
+    texts.push(
+      `run the upgrade hooks of the chart ${name} if it takes over a release of Helm's: ${hookTitlesOf(upgradeHooks)}`,
+    );
+  }
+  return texts.map((text) => action("change", text, []));
 }
 
 /** Warns of the uninstall hooks that a removal skips, and of what Helm could render differently in a new or changed chart. */

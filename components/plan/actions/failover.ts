@@ -10,7 +10,7 @@ import {
   nodeDnsFrom,
 } from "../../../config/facts/failover";
 import { timersOf } from "../../../config/presets/timers";
-import type { Spec } from "../../../config/schema/spec";
+import type { ControlPlaneSpec, Spec } from "../../../config/schema/spec";
 import {
   controlPlaneNamesInMaintenance,
   failoverParameters,
@@ -56,32 +56,32 @@ export function failoverActions(situation: Situation): Action[] {
 
 /** Lists the control plane nodes whose kubelet and controller manager may switch between their own API server and the load balancer. */
 export function serverMoveActions({ state, wanted: { spec }, kept }: Situation): Action[] {
-  // `kept` has the running hosts that stay. `state.applied` returns the parameters of a step's last success.
-  const members = namesOf(kept, "control-plane");
+  const runningNames = namesOf(kept, "control-plane");
   const hosts = spec.controlPlanes
-    .filter((node) => {
-      const before = state.applied(`${node.name}-use-load-balancer`);
-      const after = failoverParameters(spec, node);
-      if (!members.includes(node.name) || node.maintenance) return false;
-      // `FAILOVER_SERVER` is the address that the two components use. It is only set with `failover: fast`.
-      if (before?.FAILOVER_SERVER !== after.FAILOVER_SERVER) return true;
-      // Neither component may reach an older API server. So they use their own during an upgrade, and while a control plane node is in
-      // maintenance and may miss one. They switch back after the upgrade, or when the list of the nodes in maintenance has changed.
-      const previouslyInMaintenance = before?.IN_MAINTENANCE;
-      const hasReturned =
-        previouslyInMaintenance !== undefined &&
-        previouslyInMaintenance !== controlPlaneNamesInMaintenance(spec);
-      return (
-        hasFastFailover(spec) &&
-        (hasReturned || before?.KUBERNETES_VERSION !== after.KUBERNETES_VERSION)
-      );
-    })
+    .filter((node) => runningNames.includes(node.name) && !node.maintenance)
+    .filter((node) => maySwitchServer(state, spec, node))
     .map(({ name }) => name);
   if (hosts.length === 0) return [];
   const usesLoadBalancer = hasFastFailover(spec) && spec.loadBalancer.kind !== "none";
   const text = `point the kubelet and the controller manager of ${formatList(hosts)} at ${usesLoadBalancer ? "the load balancer" : "their own API server"}`;
   const mayRestart = onHosts(hosts, ["kubelet", "kube-controller-manager"]);
   return [action("restart", text, hosts, { mayRestart })];
+}
+
+function maySwitchServer(state: Situation["state"], spec: Spec, node: ControlPlaneSpec): boolean {
+  // `state.applied` returns the parameters of a step's last success.
+  const before = state.applied(`${node.name}-use-load-balancer`);
+  const after = failoverParameters(spec, node);
+  // `FAILOVER_SERVER` is the address that the kubelet and the controller manager use. It is only set with `failover: fast`.
+  if (before?.FAILOVER_SERVER !== after.FAILOVER_SERVER) return true;
+  if (!hasFastFailover(spec)) return false;
+  // Neither component may talk to an older API server. So both use their node's own API server during an upgrade, and also while a control
+  // plane node is in maintenance, because that node may miss an upgrade.
+  const changesVersion = before?.KUBERNETES_VERSION !== after.KUBERNETES_VERSION;
+  const changesMaintenance =
+    before?.IN_MAINTENANCE !== undefined &&
+    before.IN_MAINTENANCE !== controlPlaneNamesInMaintenance(spec);
+  return changesVersion || changesMaintenance;
 }
 
 /**
@@ -99,9 +99,8 @@ export function failoverWarnings(situation: Situation): Objection[] {
 /** The nodes move to a new endpoint one at a time. The first controller manager that has moved sees the other nodes as silent. */
 function endpointMoveWarnings({ state, wanted }: Situation): Objection[] {
   const { spec, kubeadm } = wanted;
-  // The endpoint stays, or a preview does not know the new one.
-  if (establishedEndpoint(state) === kubeadm.endpoint || wanted.isUnknown(kubeadm.endpoint))
-    return [];
+  const keepsEndpoint = establishedEndpoint(state) === kubeadm.endpoint;
+  if (keepsEndpoint || wanted.isUnknown(kubeadm.endpoint)) return [];
   const { grace, toleration } = timersOf(spec);
   return [
     {

@@ -24,7 +24,7 @@ export function firewallActions(situation: Situation): Action[] {
   );
 }
 
-/** Says how a host's firewall changes. The text is empty if nothing changes, and `groupBy` then leaves the host out. */
+/** Says how a host's firewall changes. The text is empty if nothing changes. */
 function firewallChangeOf(entry: HostEntry, { state, wanted }: Situation): string {
   // These are the parameters of the step's last success: the nftables `RULES`, and the addresses of the admitted `HOSTS`.
   const before = state.applied(`${entry.host.name}-firewall`);

@@ -1,10 +1,13 @@
 // Writes the lines of a plan about what Kubernetes depends on: the load balancers, etcd, and the preparation of nodes.
 //
-// Each function compares the parameters of a step's last success (`state.applied`) with those that the step will get, for the running
-// hosts that stay (`kept`). `reasonsFor` names the changed parameters that restart a service. `isAlone` says whether a service runs on
-// only one host, so that the API is unavailable while it restarts (`apiAway`).
+// Each function compares the parameters of a step's last success (`state.applied`) with the parameters that the step will get.
+// `reasonsFor` names the changed parameters that restart a service. `apiAway` marks a line during which the API is unavailable.
 import { specOfSeparateFormer } from "../../../config/facts/formerLoadBalancer";
-import { isKubernetesNode, loadBalancerHostsOf } from "../../../config/facts/topology";
+import {
+  isKubernetesNode,
+  loadBalancerHostsOf,
+  type HostEntry,
+} from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";
 import { etcdGuard } from "../../render/etcd/guard";
 import { memberParameters } from "../../render/etcd/parameters";
@@ -67,7 +70,7 @@ function loadBalancerActions({ state, wanted, kept, isAlone }: Situation, spec: 
 function etcdMemberActions({ state, wanted: { spec }, kept, isAlone }: Situation): Action[] {
   const { etcd } = spec;
   if (etcd.topology !== "external") return [];
-  const changeOf = ({ host }: (typeof kept)[number]): string => {
+  const changeOf = ({ host }: HostEntry): string => {
     const before = state.applied(`${host.name}-join`) ?? {};
     const after = memberParameters(spec, etcd, host, before.CLUSTER_ID);
     const previousVersion = before.ETCD_VERSION;
@@ -94,12 +97,11 @@ function etcdMemberActions({ state, wanted: { spec }, kept, isAlone }: Situation
 function etcdGuardActions({ state, wanted: { spec }, kept }: Situation): Action[] {
   const { etcd } = spec;
   if (etcd.topology !== "external") return [];
+  const hasOutdatedGuard = ({ host }: HostEntry): boolean =>
+    state.applied(`${host.name}-etcd-guard`)?.GUARD_PROGRAM !== etcdGuard(spec, etcd, host);
   const hosts = kept
     .filter(({ role, host }) => role === "control-plane" && !host.maintenance)
-    .filter(
-      ({ host }) =>
-        state.applied(`${host.name}-etcd-guard`)?.GUARD_PROGRAM !== etcdGuard(spec, etcd, host),
-    )
+    .filter(hasOutdatedGuard)
     .map(({ host }) => host.name);
   if (hosts.length === 0) return [];
   const text = `set up the guard against sick etcd members on ${formatList(hosts)}; connections stay open`;
@@ -118,7 +120,7 @@ function variablesIn(environment: string): FlatSettings {
 
 /** Lists the restarts of containerd that happen in a node's preparation, before its update. */
 export function preparationActions({ state, wanted, kept }: Situation): Action[] {
-  const reasonsOf = (entry: (typeof kept)[number]): string => {
+  const reasonsOf = (entry: HostEntry): string => {
     const before = state.applied(`${entry.host.name}-prepare`);
     if (before === undefined) return "";
     const clusterId = before.CLUSTER_ID ?? "";

@@ -8,6 +8,7 @@ import {
   type Role,
 } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";
+import type { StackHost } from "../../state/state";
 import type { Service } from "../../steps/definition";
 import { namesOf } from "../members";
 import { action, controlPlaneServices, onHosts, type Action, type Restart } from "../plan";
@@ -50,7 +51,7 @@ export function hostActions(situation: Situation): Action[] {
 /** `erased` has the hosts that have left the stack file. `lost` has those that are given up without contact, as with `gone: true`. */
 function removals({ erased, lost, wanted: { spec } }: Situation): Action[] {
   // A host that has never joined needs no drain.
-  const isJoinedNode = ({ role, isMember }: (typeof erased)[number]): boolean =>
+  const isJoinedNode = ({ role, isMember }: StackHost): boolean =>
     isMember && (role === "worker" || role === "control-plane");
   const nodes = erased.filter(isJoinedNode).map(({ name }) => name);
   const others = erased.filter((host) => !isJoinedNode(host)).map(({ name }) => name);
@@ -65,7 +66,7 @@ function removals({ erased, lost, wanted: { spec } }: Situation): Action[] {
       interrupts: true,
     }),
     action("erase", `erase ${formatList(others)}`, others),
-    // The remark that no node is left comes only once: here, if the first line is left out.
+    // The remark that no node is left must appear only once, so this line only gets it if there is no line about a drain.
     action("forget", lostHostsText(lost, spec) + (nodes.length === 0 ? noNodeLeft : ""), gone),
   ].filter(({ hosts }) => hosts.length > 0);
 }
@@ -75,9 +76,9 @@ function lostHostsText(lost: Situation["lost"], spec: Spec): string {
   const nodes = lost.filter(({ role }) => role === "worker" || role === "control-plane");
   const etcdRole = spec.etcd.topology === "stacked" ? "control-plane" : "etcd";
   const members = lost.filter(({ role }) => role === etcdRole);
-  const names = (hosts: typeof lost): string => formatList(hosts.map(({ name }) => name));
-  // If only some of the lost hosts have such a part, the text names them: "the etcd member of cp3" in place of "its etcd member".
-  const phraseFor = (noun: string, hosts: typeof lost): string => {
+  const names = (hosts: readonly StackHost[]): string => formatList(hosts.map(({ name }) => name));
+  // The phrase is "its etcd member" if all lost hosts have a member, and "the etcd member of cp3" if only some do.
+  const phraseFor = (noun: string, hosts: readonly StackHost[]): string => {
     const isPlural = hosts.length > 1;
     if (hosts.length < lost.length) return `the ${noun}${isPlural ? "s" : ""} of ${names(hosts)}`;
     return isPlural ? `their ${noun}s` : `its ${noun}`;

@@ -104,10 +104,9 @@ function nodeMetadataActions({ state, wanted: { spec }, nodes }: Situation): Act
     const is = after.get(name);
     // A node that the last run did not list gets no line.
     if (was === undefined || is === undefined || isDeepStrictEqual(was, is)) continue;
-    const evicts = is.taints.some(
-      (taint) => taint.endsWith(":NoExecute") && !was.taints.includes(taint),
-    );
-    (evicts ? evicting : changed).push(name);
+    const newTaints = is.taints.filter((taint) => !was.taints.includes(taint));
+    if (newTaints.some((taint) => taint.endsWith(":NoExecute"))) evicting.push(name);
+    else changed.push(name);
   }
   const noNodeLeft =
     nodesForPods(spec).length > 0 ? "" : "; no node takes pods without tolerations";
@@ -122,27 +121,22 @@ function nodeMetadataActions({ state, wanted: { spec }, nodes }: Situation): Act
   ].filter(({ hosts }) => hosts.length > 0);
 }
 
+interface NodeMetadata {
+  readonly labels: string;
+  readonly taints: readonly string[];
+  readonly isSchedulable: boolean;
+}
+
 /** Reads each node's labels and taints from the parameters of `reconcile-members`, by the node's name. */
-function metadataIn({
-  NODES = "",
-  CONTROL_PLANES = "",
-}: Applied<"reconcile-members">): Map<
-  string,
-  { labels: string; taints: string[]; isSchedulable: boolean }
-> {
+function metadataIn(parameters: Applied<"reconcile-members">): Map<string, NodeMetadata> {
+  const { NODES = "", CONTROL_PLANES = "" } = parameters;
   // A line of CONTROL_PLANES is "cp1 schedulable" for a node that runs the users' pods. A line of NODES is "NAME UID LABELS TAINTS".
-  const schedulable = new Set(CONTROL_PLANES.split("\n"));
-  return new Map(
-    NODES.split("\n").map((line) => {
-      const [name = "", , labels = "", taints = ""] = line.split(" ");
-      return [
-        name,
-        {
-          labels,
-          taints: taints.split(","),
-          isSchedulable: schedulable.has(`${name} schedulable`),
-        },
-      ];
-    }),
-  );
+  const controlPlaneLines = new Set(CONTROL_PLANES.split("\n"));
+  const byName = new Map<string, NodeMetadata>();
+  for (const line of NODES.split("\n")) {
+    const [name = "", , labels = "", taints = ""] = line.split(" ");
+    const isSchedulable = controlPlaneLines.has(`${name} schedulable`);
+    byName.set(name, { labels, taints: taints.split(","), isSchedulable });
+  }
+  return byName;
 }

@@ -32,8 +32,8 @@ function revocationActions({ wanted: { keys } }: Situation): Action[] {
 
 function keyChangeActions(situation: Situation): Action[] {
   const { former, next, hasEnded } = situation.wanted.keys;
-  // There is no new change, and the last one has reached all hosts.
-  if (next.stage === former.stage && hasEnded) return [];
+  const hasNothingToDo = next.stage === former.stage && hasEnded;
+  if (hasNothingToDo) return [];
   // `renewal` is the stage in which a CA last got a new certificate for its key.
   const extended = authorityNames.filter((name) => next.versions[name].renewal === next.stage);
   if (extended.length > 0) {
@@ -99,14 +99,11 @@ function restartAction(
     wanted.spec.etcd.topology === "stacked" ? controlPlanes : namesOf(kept, "etcd");
   const etcdHosts = keys.includes("etcd/ca") ? etcdMembers : [];
   // Of all keys, only the cluster's CA and the key of the service accounts (`sa`) concern the kubelets.
-  const kubeletHosts =
-    touchesKubelets && keys.some((key) => key === "ca" || key === "sa") ? nodes : [];
-  const furtherRestarts = [
-    etcdHosts.length > 0 && "etcd's members",
-    kubeletHosts.length > 0 && "all kubelets",
-  ]
-    .flatMap((part) => (part ? `; so do ${part}` : []))
-    .join("");
+  const concernsKubelets = keys.includes("ca") || keys.includes("sa");
+  const kubeletHosts = touchesKubelets && concernsKubelets ? nodes : [];
+  let furtherRestarts = "";
+  if (etcdHosts.length > 0) furtherRestarts += "; so do etcd's members";
+  if (kubeletHosts.length > 0) furtherRestarts += "; so do all kubelets";
   return action(
     "restart",
     `${text}; the control plane restarts on ${inTurn(controlPlanes)}${furtherRestarts}`,

@@ -35,24 +35,22 @@ function changesOf(before: Preparation, after: Preparation): string[] {
   const sysctls = sysctlsOf(after);
   const droppedSysctls = Object.keys(previousSysctls).filter((name) => !(name in sysctls));
   const untilBoot = " (kept until the next boot)";
-  add("install", "package", onlyIn(after, before, "NODE_PACKAGES"));
-  add("load", "kernel module", onlyIn(after, before, "NODE_MODULES"));
+  add("install", "package", namesOnlyIn(after.NODE_PACKAGES, before.NODE_PACKAGES));
+  add("load", "kernel module", namesOnlyIn(after.NODE_MODULES, before.NODE_MODULES));
   // The dropped sysctls are merged back in, so that only new and changed ones differ.
   add("set", "sysctl", differences(previousSysctls, { ...previousSysctls, ...sysctls }));
-  add("stop managing", "package", onlyIn(before, after, "NODE_PACKAGES"), " (not uninstalled)");
-  add("stop managing", "kernel module", onlyIn(before, after, "NODE_MODULES"), untilBoot);
+  const droppedPackages = namesOnlyIn(before.NODE_PACKAGES, after.NODE_PACKAGES);
+  const droppedModules = namesOnlyIn(before.NODE_MODULES, after.NODE_MODULES);
+  add("stop managing", "package", droppedPackages, " (not uninstalled)");
+  add("stop managing", "kernel module", droppedModules, untilBoot);
   add("stop managing", "sysctl", droppedSysctls, untilBoot);
   return changes;
 }
 
-/** Returns the names that `first` has in this list, and that `second` lacks. */
-function onlyIn(
-  first: Preparation,
-  second: Preparation,
-  list: "NODE_PACKAGES" | "NODE_MODULES",
-): string[] {
-  const namesOf = (preparation: Preparation): string[] => preparation[list]?.match(/\S+/g) ?? [];
-  return namesOf(first).filter((name) => !namesOf(second).includes(name));
+/** Returns the names that the first list has, and that the second list lacks. */
+function namesOnlyIn(first = "", second = ""): string[] {
+  const namesIn = (list: string): string[] => list.match(/\S+/g) ?? [];
+  return namesIn(first).filter((name) => !namesIn(second).includes(name));
 }
 
 /** Parses lines such as `vm.max_map_count=262144`. */

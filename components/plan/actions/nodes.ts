@@ -2,8 +2,8 @@
 // node's step `update` last succeeded with the parameters that the step will get.
 // For example, another `KUBERNETES_VERSION` gives the line "take Kubernetes from 1.35.4 to 1.36.3 on …".
 //
-// Only the running hosts that stay (`kept`) are compared. A line lists the services that `restarts` for certain, and those that
-// `mayRestart`. It has `apiAway` if the API is unavailable meanwhile, because the cluster has only one API server (`isAlone.apiServer`).
+// A line lists the services that restart for certain (`restarts`), and those that may (`mayRestart`). `apiAway` marks a line during which
+// the API is unavailable.
 import { minor } from "semver";
 
 import { limitingPoolsOf } from "../../../config/facts/pools";
@@ -42,12 +42,11 @@ export function nodeActions(situation: Situation): Action[] {
     const before = stayingNames.has(node.name) ? state.applied(`${node.name}-update`) : undefined;
     return before ? [{ host: node.name, before, after: wantedUpdate(state, wanted, node) }] : [];
   });
+  const heldUpdates = updates.filter(hasHeldKubelet);
+  const ordinaryUpdates = updates.filter((update) => !hasHeldKubelet(update));
   return [
-    ...upgrades(
-      situation,
-      updates.filter((update) => !hasHeldKubelet(update)),
-    ),
-    ...heldUpgrades(situation, updates.filter(hasHeldKubelet)),
+    ...upgrades(situation, ordinaryUpdates),
+    ...heldUpgrades(situation, heldUpdates),
     ...containerdChanges(situation, updates),
     ...restartActions(situation, updates),
     ...possibleRestarts(situation, updates),
@@ -166,8 +165,8 @@ function heldUpgrades(situation: Situation, updates: readonly Update[]): Action[
   const withNewKubelet = new Set(kubeletChanges.flatMap(({ hosts }) => hosts));
 
   const toolActions = toolChanges.map(({ span, hosts, isMinor }) => {
-    // A new minor version of kubeadm may convert the kubelet's files, as 1.34 does for containerd's socket. Later releases rely on that,
-    // so it cannot wait for the kubelet's own upgrade, and a kubelet that keeps its version may restart.
+    // A new minor version of kubeadm may convert the kubelet's files, as 1.34 does for containerd's socket. Later releases rely on the
+    // conversion, so it cannot wait for the kubelet's own upgrade. A kubelet may therefore restart although it keeps its version.
     const convertedHosts = isMinor ? hosts.filter((host) => !withNewKubelet.has(host)) : [];
     const note = "; that drains no node, but restarts a kubelet if kubeadm changes its files";
     const text = `take kubeadm, kubectl and kube-proxy ${span} on ${formatList(hosts)}${convertedHosts.length > 0 ? note : ""}`;
@@ -265,7 +264,10 @@ function restartActions(situation: Situation, updates: readonly Update[]): Actio
   });
 }
 
-/** Returns a function that lists the changed settings of one service. If the setting `profile` changes, it only counts them. */
+/**
+ * Returns a function that lists the changed settings of one service. If the setting `profile` changes, the list has a single phrase, such
+ * as "profile default → hardened (7 settings)".
+ */
 function serviceChangesOf({ before, after }: Update): (service: NodeService) => string[] {
   const was = nodeSettings(before);
   const is = nodeSettings(after);

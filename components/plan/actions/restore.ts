@@ -7,7 +7,7 @@ import { servicesOf } from "./hosts";
 
 /** Lists a new restore, or the rest of a restore that was interrupted. */
 export function restoreActions(situation: Situation): Action[] {
-  // `restores` is true until etcd's data are replaced. `isRestoring` lasts longer, until the restored cluster has passed the smoke test.
+  // `isRestoring` is true until the restored cluster has passed the smoke test.
   const { kept, restores, isRestoring, wanted } = situation;
   const { spec } = wanted;
   if (spec.restore === undefined || !isRestoring) return [];

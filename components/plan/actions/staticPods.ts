@@ -14,45 +14,60 @@ interface PodChange {
 
 /** Lists the static pods that start, restart or end, and the virtual IPs that removed control plane nodes give up. */
 export function staticPodActions(situation: Situation): Action[] {
-  const { state, wanted, kept, erased, isAlone } = situation;
+  const { wanted, kept } = situation;
   const { spec, secretFiles } = wanted;
-  // The parameter `PODS` has a line for each file of a pod, and a line of the kind `address` for a pod's virtual IP.
-  const appliedTo = (host: string): PodLine[] =>
-    readPodLines(state.applied(`${host}-static-pods`)?.PODS);
-  const addressesOf = (host: string): string[] =>
-    appliedTo(host).flatMap(({ kind, value }) => (kind === "address" ? value : []));
-
-  // `kept` has the running hosts that stay, and `erased` those that have left the stack file.
+  const knowsSecrets = secretFiles !== undefined;
   const changes = kept
     .filter(({ role }) => role === "control-plane")
     .flatMap(({ host }) => {
+      const before = appliedPodLines(situation, host.name);
       const after = readPodLines(podLines(spec, host, secretFiles ?? {}));
-      return changesOf(host.name, appliedTo(host.name), after, secretFiles !== undefined);
+      return changesOf(host.name, before, after, knowsSecrets);
     });
-  const leavingIpHolders = erased
+  const podActions = groupBy(changes, ({ text }) => text).map(([text, group]) =>
+    podAction(situation, text, group),
+  );
+  return [...handoverActions(situation), ...podActions];
+}
+
+/** Returns the lines of the step's last success on a host: one for each file of a pod, and one of the kind `address` for a virtual IP. */
+function appliedPodLines({ state }: Situation, host: string): PodLine[] {
+  return readPodLines(state.applied(`${host}-static-pods`)?.PODS);
+}
+
+function virtualIpsOf(situation: Situation, host: string): string[] {
+  const addressLines = appliedPodLines(situation, host).filter(({ kind }) => kind === "address");
+  return addressLines.map(({ value }) => value);
+}
+
+/** A control plane node that has left the stack file must give up its virtual IPs before it is removed. */
+function handoverActions(situation: Situation): Action[] {
+  const holders = situation.erased
     .map(({ name }) => name)
-    .filter((name) => addressesOf(name).length > 0);
-  const addresses = formatList([...new Set(leavingIpHolders.flatMap(addressesOf))]);
-  const handoverText = `let ${formatList(leavingIpHolders)} give up the virtual IP ${addresses} before the removal`;
-  return [
-    ...(leavingIpHolders.length > 0 ? [action("change", handoverText, leavingIpHolders)] : []),
-    ...groupBy(changes, ({ text }) => text).map(([text, group]) => {
-      const hosts = group.map(({ host }) => host);
-      const kind = group[0]?.kind ?? "change";
-      // If a pod with a virtual IP stops, another control plane node takes the address over. With only one node, the API is unavailable.
-      const movesVirtualIp =
-        kind !== "create" && hosts.some((host) => addressesOf(host).length > 0);
-      const also = movesVirtualIp && !isAlone.apiServer ? "; the virtual IP moves" : "";
-      const pods = onHosts(hosts, ["static-pod"]);
-      const kubelets = onHosts(hosts, ["kubelet"]);
-      return action(kind, text.replace("%", inTurn(hosts)) + also, hosts, {
-        restarts: kind === "restart" ? pods : [],
-        // A new static pod may replace a manifest that somebody has put there by hand.
-        mayRestart: kind === "restart" ? kubelets : [...pods, ...kubelets],
-        apiAway: movesVirtualIp && isAlone.apiServer,
-      });
-    }),
-  ];
+    .filter((name) => virtualIpsOf(situation, name).length > 0);
+  if (holders.length === 0) return [];
+  const addresses = new Set(holders.flatMap((name) => virtualIpsOf(situation, name)));
+  const text = `let ${formatList(holders)} give up the virtual IP ${formatList([...addresses])} before the removal`;
+  return [action("change", text, holders)];
+}
+
+/** Builds one line for the same change on several hosts. */
+function podAction(situation: Situation, text: string, changes: readonly PodChange[]): Action {
+  const { isAlone } = situation;
+  const hosts = changes.map(({ host }) => host);
+  const kind = changes[0]?.kind ?? "change";
+  // If a pod with a virtual IP stops, another control plane node takes the address over. With only one node, the API is unavailable.
+  const releasesVirtualIp =
+    kind !== "create" && hosts.some((host) => virtualIpsOf(situation, host).length > 0);
+  const remark = releasesVirtualIp && !isAlone.apiServer ? "; the virtual IP moves" : "";
+  const pods = onHosts(hosts, ["static-pod"]);
+  const kubelets = onHosts(hosts, ["kubelet"]);
+  return action(kind, text.replace("%", inTurn(hosts)) + remark, hosts, {
+    restarts: kind === "restart" ? pods : [],
+    // A new static pod may replace a manifest that somebody has put there by hand.
+    mayRestart: kind === "restart" ? kubelets : [...pods, ...kubelets],
+    apiAway: releasesVirtualIp && isAlone.apiServer,
+  });
 }
 
 /** Compares each pod's files. A preview may not know the secrets, and then leaves the files that contain any out of the comparison. */

@@ -6,7 +6,7 @@ import type { Spec } from "../../../config/schema/spec";
 import type { OwnKeyName } from "../../../config/sources/ownKeys";
 import type { KeyState, KeyVersion } from "../../state/keyState";
 
-/** The keys that a cluster has. */
+/** The keys that a cluster has before this run. */
 export interface FormerKeys {
   readonly state: KeyState;
   /** Whether a run has brought all hosts to `state`. */
@@ -30,7 +30,8 @@ export type KeyOutcome = KeyState | Objection[];
 /** Whether the stack manages this key. It has no key for Secrets without encryption, and no CA for an etcd that the user runs. */
 export function isManaged(key: ReplaceableKey, { spec, encryptsSecrets }: AskedKeys): boolean {
   if (key === "encryption") return encryptsSecrets;
-  return key !== "etcd/ca" || spec.etcd.topology !== "existing";
+  if (key === "etcd/ca") return spec.etcd.topology !== "existing";
+  return true;
 }
 
 /** Returns the certificate or the public key of a key; `undefined` if it is not known yet. */

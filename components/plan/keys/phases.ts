@@ -45,9 +45,10 @@ export function withPhase(state: KeyState, former: FormerKeys, asked: AskedKeys)
   // No rotation is in the phase `trust` or `switch`, so the stack file can only begin one.
   if (!isUnderWay(replacement)) {
     if (wanted === undefined) return state;
-    // The stack file may keep the phase `drop` of a finished rotation.
     const hasSameKeys = keys.join() === replacement?.keys.join();
-    if (wanted.phase === "drop" && replacement?.phase === "drop" && hasSameKeys) return state;
+    const namesFinishedRotation =
+      wanted.phase === "drop" && replacement?.phase === "drop" && hasSameKeys;
+    if (namesFinishedRotation) return state;
     if (wanted.phase !== "trust") return [notBegunRefusal(wanted.phase, replacement)];
     if (!former.hasEnded) return [unfinishedRefusal(replacement)];
     return beginRotation(state, keys, former, asked);
@@ -62,10 +63,9 @@ export function withPhase(state: KeyState, former: FormerKeys, asked: AskedKeys)
   const phase = wanted?.phase ?? "none";
   if (phase === replacement.phase) return state;
   const position = phases.indexOf(replacement.phase);
-  // A phase that has not reached all hosts can only be finished, or taken back to the phase before it.
-  const allowed = former.hasEnded
-    ? [phases[position + 1], phases[position - 1]]
-    : [replacement.from];
+  const neighbors = [phases[position + 1], phases[position - 1]];
+  // A phase that has not reached all hosts can only be finished, or taken back to the phase that the rotation came `from`.
+  const allowed = former.hasEnded ? neighbors : [replacement.from];
   return allowed.includes(phase)
     ? enterPhase(state, replacement, phase, former)
     : [skippedPhaseRefusal(replacement, former.hasEnded)];
@@ -95,7 +95,7 @@ function beginRotation(
     }));
   }
   const stage = state.stage + 1;
-  // The generation becomes a part of the new key's resource names. The first keys have 1, and a stage never comes twice, so it is unique.
+  // The generation becomes a part of the new key's resource names. The first keys have generation 1 in stage 0, and no stage comes twice.
   const version = (key: GivenKey | undefined): KeyVersion => ({
     generation: stage + 1,
     ...(key && { given: key }),

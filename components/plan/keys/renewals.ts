@@ -47,8 +47,8 @@ export function withRenewals(state: KeyState, former: FormerKeys, asked: AskedKe
       versions[name] = { ...newest, renewal: nextStage, ...(givenKey && { given: givenKey }) };
   }
   if (refusals.length > 0) return refusals;
-  // No CA gets a new certificate.
-  if (ownKeyNames.every((name) => versions[name] === state.versions[name])) {
+  const renewsNoCa = ownKeyNames.every((name) => versions[name] === state.versions[name]);
+  if (renewsNoCa) {
     if (!isExtended) return state;
     const problem = "keys.extensions only extends generated CAs, and all CAs are in the secret pki";
     const fix = `revert keys.extensions to ${state.extensions}, and set renewed certificates in pki (kubeadm-ha/docs/operate/replacing-keys.md)`;
@@ -78,7 +78,7 @@ function mistakeIn(
     fix,
   });
   // `version.given` is set if the cluster's key has come from the secret, which must then keep it.
-  if (key === undefined) return version.given && aboutFile("key", keyMistakes.removed);
+  if (key === undefined) return version.given ? aboutFile("key", keyMistakes.removed) : undefined;
   const { publicPart } = key;
   // The public part is no text if a preview does not know it.
   if (typeof publicPart !== "string") return aboutFile("key", keyMistakes.unknown);
@@ -94,14 +94,13 @@ function mistakeIn(
   });
 }
 
-/**
- * Returns a CA's subject and key identifier, by which its certificates name it. Node.js hides the identifier, so its OID is searched in the
- * DER.
- */
+/** Returns a CA's subject and key identifier, by which its certificates name it. Node.js has no field for the identifier. */
 function subjectAndKeyIdOf(certificate: string): string {
-  const { subject, raw } = new X509Certificate(certificate);
-  // The six bytes are the extension's OID, 2.5.29.14, and the tag of its value. The next byte is the value's length. If the certificate has
-  // no identifier, `indexOf` gives -1, so the offset is below 6.
-  const offset = raw.indexOf("0603551d0e04", 0, "hex") + 6;
-  return `${subject} ${offset < 6 ? "" : raw.toString("hex", offset, offset + 1 + raw.readUInt8(offset))}`;
+  const { subject, raw: der } = new X509Certificate(certificate);
+  // These bytes are the OID of the extension with the identifier, 2.5.29.14, and the tag of its value. The value's length follows.
+  const prefix = Buffer.from("0603551d0e04", "hex");
+  const prefixAt = der.indexOf(prefix);
+  if (prefixAt === -1) return `${subject} `;
+  const lengthAt = prefixAt + prefix.length;
+  return `${subject} ${der.toString("hex", lengthAt, lengthAt + 1 + der.readUInt8(lengthAt))}`;
 }

@@ -9,13 +9,16 @@ import { formatList } from "../words";
 /** Refuses new rules that would cut off a host which the same run removes. */
 export function firewallRefusals({ state, wanted, kept, erased }: Situation): Objection[] {
   if (erased.length === 0 || !hasFirewall(wanted.spec)) return [];
-  // For each host that stays (`kept`) and gets new rules, these are the addresses that it has admitted so far. A host admits those of its
-  // step `firewall`, and also keeps those of the last step `dismiss-hosts`, which ends a run, until that step runs again.
-  const admittedLists = kept.flatMap((entry) => {
-    const before = state.applied(`${entry.host.name}-firewall`);
-    if (before?.RULES === firewallParameters(entry, configOfHost(wanted, entry)).RULES) return [];
-    const lastDismissal = state.applied(`${entry.host.name}-dismiss-hosts`);
-    return [`${before?.HOSTS ?? ""} ${lastDismissal?.HOSTS ?? ""}`.split(" ")];
+  const hostsWithNewRules = kept.filter((entry) => {
+    const { RULES } = firewallParameters(entry, configOfHost(wanted, entry));
+    // `state.applied` returns the parameters of a step's last success.
+    return state.applied(`${entry.host.name}-firewall`)?.RULES !== RULES;
+  });
+  // A host admits the addresses of its last step `firewall`, and those of its last step `dismiss-hosts`, which ends a run.
+  const admittedLists = hostsWithNewRules.map(({ host }) => {
+    const lastFirewall = state.applied(`${host.name}-firewall`);
+    const lastDismissal = state.applied(`${host.name}-dismiss-hosts`);
+    return `${lastFirewall?.HOSTS ?? ""} ${lastDismissal?.HOSTS ?? ""}`.split(" ");
   });
   const cutOff = erased.filter(({ machine }) => {
     const address = machine?.address;

@@ -16,13 +16,14 @@ export function fixedSettingRefusals(situation: Situation): Objection[] {
   // The endpoint can move, and `endpointRefusals` checks that.
   is.delete("endpoint");
 
-  const [before, after] = ciliumSettings(situation);
+  const { before, after } = ciliumSettings(situation);
   // A run tries each change of the pod network on one node first. Another `routing` would cut that node off from the others, and another
   // `replaceKubeProxy` would leave it with two implementations of Services.
-  for (const key of ["routing", "replaceKubeProxy"] as const) {
-    if (before === undefined || after === undefined) continue;
-    was.set(`network.cni.${key}`, before[key]);
-    is.set(`network.cni.${key}`, after[key]);
+  if (before !== undefined && after !== undefined) {
+    for (const key of ["routing", "replaceKubeProxy"] as const) {
+      was.set(`network.cni.${key}`, before[key]);
+      is.set(`network.cni.${key}`, after[key]);
+    }
   }
 
   // A setting that the last run did not record, or whose value a preview does not know, cannot be compared.
@@ -44,9 +45,10 @@ export function fixedSettingRefusals(situation: Situation): Objection[] {
  * Warns of a change of Cilium's encryption. It is no refusal, because only the cluster knows whether the user has made it by hand already.
  */
 export function encryptionWarnings(situation: Situation): Objection[] {
-  const [before, after] = ciliumSettings(situation);
-  // Only with the tunnel does a different encryption cut nodes off from each other. Without Cilium so far, nothing changes.
-  if (after?.routing !== "tunnel" || (before ?? after).encryption === after.encryption) return [];
+  const { before, after } = ciliumSettings(situation);
+  if (before === undefined || after === undefined) return [];
+  // Only with the tunnel does a different encryption cut nodes off from each other.
+  if (after.routing !== "tunnel" || before.encryption === after.encryption) return [];
   return [
     {
       problem:
@@ -102,16 +104,21 @@ function isBuiltInPlugin(plugin: string): boolean {
 
 type CiliumSettings = Record<"version" | "routing" | "replaceKubeProxy" | "encryption", string>;
 
-/** Returns Cilium's settings in the cluster, and then those in the stack file. Each is `undefined` with another pod network. */
-function ciliumSettings(situation: Situation): (CiliumSettings | undefined)[] {
+/** Returns Cilium's settings in the cluster (`before`) and in the stack file (`after`). Each is `undefined` with another pod network. */
+function ciliumSettings(
+  situation: Situation,
+): Record<"before" | "after", CiliumSettings | undefined> {
   const { effective, cniManifest } = situation.wanted;
-  const { CILIUM_SETTINGS } = networkCheckParameters(effective, cniManifest);
-  // Each text has four words, or is empty with another pod network.
-  return [installedNetwork(situation).cilium, CILIUM_SETTINGS].map((words) => {
-    const [version = "", routing = "", replaceKubeProxy = "", encryption = ""] =
-      words?.split(" ") ?? [];
-    return encryption === "" ? undefined : { version, routing, replaceKubeProxy, encryption };
-  });
+  return {
+    before: parseCiliumSettings(installedNetwork(situation).cilium),
+    after: parseCiliumSettings(networkCheckParameters(effective, cniManifest).CILIUM_SETTINGS),
+  };
+}
+
+/** The parameter `CILIUM_SETTINGS` has four words, or is empty with another pod network. */
+function parseCiliumSettings(words = ""): CiliumSettings | undefined {
+  const [version = "", routing = "", replaceKubeProxy = "", encryption = ""] = words.split(" ");
+  return encryption === "" ? undefined : { version, routing, replaceKubeProxy, encryption };
 }
 
 /**
@@ -131,7 +138,7 @@ function podNetworkRefusals(situation: Situation): Objection[] {
 }
 
 function ciliumVersionRefusals(situation: Situation): Objection[] {
-  const [before, after] = ciliumSettings(situation);
+  const { before, after } = ciliumSettings(situation);
   if (before === undefined || after === undefined) return [];
   const minorDistance = minor(after.version) - minor(before.version);
   if (Math.abs(minorDistance) < 2) return [];

@@ -8,23 +8,26 @@ import { formatList } from "../words";
 /** Each phase of a rotation must reach all hosts. In an upgrade, kubeadm would take the second CA out of the kubeconfigs. */
 export function keyRefusals({ state, wanted, restores }: Situation): Objection[] {
   const { spec, keys } = wanted;
-  // `former` and `next` are the keys before and after this run. Their `replacement` is the rotation, and is the same object unless the
-  // phase changes. A run is "in a phase" if it begins one, or finishes one that has not reached all hosts (`hasEnded`).
+  // `former` and `next` are the keys before and after this run. Their `replacement` is the rotation, which stays the same object unless the
+  // phase changes. `hasEnded` says whether the last change of keys has reached all hosts.
   const { former, next, hasEnded } = keys;
   const changesPhase = next.replacement !== former.replacement;
-  const isInPhase = changesPhase || (!hasEnded && next.replacement !== undefined);
+  const resumesPhase = !hasEnded && next.replacement !== undefined;
+  const runsPhase = changesPhase || resumesPhase;
   const refusals: Objection[] = [];
 
   const inMaintenance = hostsOf(spec).flatMap(({ name, maintenance }) => (maintenance ? name : []));
-  if (isInPhase && inMaintenance.length > 0) {
+  if (runsPhase && inMaintenance.length > 0) {
     refusals.push({
       problem: `a phase of a key rotation must reach all hosts, but ${formatList(inMaintenance)} would miss it in maintenance, and be locked out`,
       fix: "bring each of them back and remove `maintenance: true`, or switch it off for good and set `gone: true`",
     });
   }
-  // This is the version of the last smoke test. `isUnderWay` is also true between two phases, until `drop`.
+  // The last smoke test (`verify`) has recorded the cluster's version.
   const running = state.applied("verify")?.KUBERNETES_VERSION ?? spec.kubernetes.version;
-  if ((isInPhase || isUnderWay(next.replacement)) && running !== spec.kubernetes.version) {
+  // A rotation is also under way between two phases.
+  const isRotating = runsPhase || isUnderWay(next.replacement);
+  if (isRotating && running !== spec.kubernetes.version) {
     refusals.push({
       problem: "Kubernetes cannot be upgraded during a key rotation",
       fix: isUnderWay(former.replacement)

@@ -49,8 +49,9 @@ function groupsOf({ state, kept, wanted: { spec } }: Situation): WorkerGroup[] {
 /** A kubelet can only go back together with the control plane, and only as far. rollback.ts checks an older `kubernetes.version`. */
 function downgradeRefusals({ wanted: { spec } }: Situation, group: WorkerGroup): Objection[] {
   const { hosts, pool = "", running, wanted } = group;
-  if (minor(wanted) >= minor(running) || minor(wanted) === minor(spec.kubernetes.version))
-    return [];
+  const goesBack = minor(wanted) < minor(running);
+  const followsControlPlane = minor(wanted) === minor(spec.kubernetes.version);
+  if (!goesBack || followsControlPlane) return [];
   return [
     {
       problem: `the pool ${pool} has the kubeletVersion ${wanted}, but the kubelet on ${hosts} has ${running} already, and cannot go back to an older minor version`,
@@ -73,10 +74,9 @@ function skewRefusals(
   const controlPlaneVersions = spec.controlPlanes.flatMap(
     ({ name }) => state.applied(`${name}-update`)?.KUBERNETES_VERSION ?? [],
   );
+  const newestMinor = Math.max(...controlPlaneVersions.map((running) => minor(running)));
   // A larger jump is refused in versions.ts.
-  const isMinorUpgrade =
-    Math.max(...controlPlaneVersions.map((presentVersion) => minor(presentVersion))) ===
-    minor(version) - 1;
+  const isMinorUpgrade = minor(version) === newestMinor + 1;
   if (!isMinorUpgrade || minor(running) >= oldest) return [];
   return [
     {

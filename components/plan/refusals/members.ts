@@ -11,13 +11,16 @@ const restoreInstead =
 /** Compares the old and the new lists of hosts. A restore needs no running member, so it may replace them all. */
 export function memberRefusals(situation: Situation): Objection[] {
   // With stacked etcd, both checks can find the same mistake, so only the first finding is reported.
-  const [first] = [...noControlPlaneStays(situation), ...etcdLosesQuorum(situation)];
-  return [...(first && !situation.isRestoring ? [first] : []), ...missingWorkers(situation)];
+  const quorumRefusals = [...noControlPlaneStays(situation), ...etcdLosesQuorum(situation)].slice(
+    0,
+    1,
+  );
+  return [...(situation.isRestoring ? [] : quorumRefusals), ...missingWorkers(situation)];
 }
 
 /**
- * Finds the members that match `isWanted`, and sorts them by whether the stack file still lists them. A member only counts as leaving if a
- * run has verified it: hosts that a failed run has added or removed must not make the plan refuse the previous stack file.
+ * Sorts the members with a certain role by whether the stack file still lists them. A member only counts as leaving if a run has verified
+ * it. Otherwise the hosts that a failed run has added would make the plan refuse the previous stack file.
  */
 function stayingAndLeaving(
   { state, wanted }: Situation,

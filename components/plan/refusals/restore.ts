@@ -12,7 +12,7 @@ import { formatList } from "../words";
 /** Most edits can be made in the same run as a restore. This refuses the few that cannot. */
 export function restoreRefusals(situation: Situation): Objection[] {
   if (situation.wanted.spec.restore === undefined) return abandonedRestore(situation);
-  // `restores` is true until etcd's data have been replaced. After that, these checks have nothing left to protect.
+  // Once etcd's data have been replaced, these checks have nothing left to protect.
   if (!situation.restores) return [];
   return [otherSource, minorUpgrade, removedQuorum, movedEtcd, newEncryption].flatMap((check) =>
     check(situation),
@@ -26,9 +26,8 @@ function abandonedRestore(situation: Situation): Objection[] {
   const { RESTORE: id } = acceptedSource(state);
   const hasRejoined = (name: string): boolean => state.applied(`${name}-join`)?.RESTORED === id;
   const isVerified = state.applied("verify")?.RESTORED === id;
-  // The restore has ended if the smoke test has passed since, or if all control plane nodes have joined again.
-  if (id === undefined || isVerified || namesOf(kept, "control-plane").every(hasRejoined))
-    return [];
+  const hasEnded = isVerified || namesOf(kept, "control-plane").every(isRestored);
+  if (id === undefined || hasEnded) return [];
   return [
     {
       problem:
@@ -44,9 +43,10 @@ function abandonedRestore(situation: Situation): Objection[] {
 function otherSource(situation: Situation): Objection[] {
   const { spec } = situation.wanted;
   const { RESTORE, FROM, HOST_NAME } = acceptedSource(situation.state);
-  const isSame = FROM === spec.restore?.from && HOST_NAME === restoredMember(spec);
-  // A restore's id is a digest of `restore.reason`, so another id means a new restore.
-  if (RESTORE !== restoreId(spec.restore) || isSame) return [];
+  const hasSameSource = FROM === spec.restore?.from && HOST_NAME === restoredMember(spec);
+  // A restore's id is a digest of `restore.reason`.
+  const isNewRestore = RESTORE !== restoreId(spec.restore);
+  if (isNewRestore || hasSameSource) return [];
   return [
     {
       problem: `the restore with this reason has begun from ${FROM} on ${HOST_NAME}, and the stack file now has another source or host`,
@@ -58,8 +58,8 @@ function otherSource(situation: Situation): Objection[] {
 /** Refuses a new minor version. If a host has that version already, an upgrade was interrupted, and the restore is accepted. */
 function minorUpgrade(situation: Situation): Objection[] {
   const check = (setting: string, version: string, running: readonly string[]): Objection[] => {
-    if (running.length === 0 || running.some((present) => minor(present) >= minor(version)))
-      return [];
+    const hasBegunUpgrade = running.some((present) => minor(present) >= minor(version));
+    if (running.length === 0 || hasBegunUpgrade) return [];
     return [
       {
         problem: `${setting} gets a new minor version in the same run as a restore`,
@@ -115,10 +115,11 @@ function newEncryption({ state, kept, wanted }: Situation): Objection[] {
   const survivors = namesOf(kept, "control-plane");
   const restoredHost = restoredMember(wanted.spec) ?? "";
   const lacksKey = (name: string): boolean => state.applied(`${name}-encrypt`) === undefined;
-  // The danger only exists if etcd is restored on a new control plane node, and none of the surviving nodes encrypts yet.
-  const isNew = wanted.spec.etcd.topology === "stacked" && !survivors.includes(restoredHost);
-  if (!wanted.encryptsSecrets || !isNew || survivors.length === 0 || !survivors.every(lacksKey))
-    return [];
+  const restoresOnNewNode =
+    wanted.spec.etcd.topology === "stacked" && !survivors.includes(restoredHost);
+  const survivorsLackKey = survivors.length > 0 && survivors.every(lacksKey);
+  const locksSurvivorsOut = wanted.encryptsSecrets && restoresOnNewNode && survivorsLackKey;
+  if (!locksSurvivorsOut) return [];
   return [
     {
       problem: `the restore on the new machine ${restoredHost} would encrypt Secrets, which ${formatList(survivors)} cannot read yet`,

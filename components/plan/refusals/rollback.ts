@@ -35,12 +35,14 @@ export function newerVersion(situation: Situation): string | undefined {
 function olderVersion(situation: Situation): Objection[] {
   const { version, rollback } = situation.wanted.spec.kubernetes;
   const running = newerVersion(situation);
+  if (running === undefined) return [];
   // A restore may come with reinstalled machines, whose versions only their preflights know.
-  if (running === undefined || (situation.isRestoring && rollback === undefined)) return [];
+  if (situation.isRestoring && rollback === undefined) return [];
   const finding = `control planes have Kubernetes ${running} already`;
   const stayAdvice = `set kubernetes.version to ${running} or later, and run \`pulumi up\``;
-  // The oldest version is the one with which the stack began, or the target of an earlier rollback. No rollback can go below it.
-  if (minor(oldestVersion(situation.state) ?? running) >= minor(running)) {
+  // No rollback can go below the version with which the stack began, or below the target of an earlier rollback.
+  const floor = oldestVersion(situation.state) ?? running;
+  if (minor(floor) >= minor(running)) {
     const problem = `${finding}, and cannot go back to an older minor version: only the last upgrade that this stack has made can be rolled back`;
     return [{ problem, fix: stayAdvice }];
   }
@@ -48,7 +50,8 @@ function olderVersion(situation: Situation): Objection[] {
     const problem = `${finding}, and can only go back to 1.${minor(running) - 1}, from which they have come`;
     return [{ problem, fix: `${stayAdvice}; or follow ${page}` }];
   }
-  if (rollback?.from === running) return [];
+  const isConfirmed = rollback?.from === running;
+  if (isConfirmed) return [];
   return [
     {
       problem: `${finding}, and a rollback to ${version} needs your confirmation`,
@@ -61,8 +64,8 @@ function olderVersion(situation: Situation): Objection[] {
 function unfinishedRestore(situation: Situation): Objection[] {
   const { state, kept, wanted, isRestoring, restores } = situation;
   const { kubernetes, restore } = wanted.spec;
-  // The middle of a restore is when its smoke test is still to come (`isRestoring`), but etcd's data are replaced already (`!restores`).
-  if (!kubernetes.rollback || !isRestoring || restores || !newerVersion(situation)) return [];
+  const isHalfRestored = isRestoring && !restores;
+  if (!kubernetes.rollback || !isHalfRestored || !newerVersion(situation)) return [];
   // If this restore has included the rollback from its beginning, it may go on.
   const isRolledBack = (name: string): boolean =>
     state.applied(`${name}-rollback-in-place`)?.RESTORED === restoreId(restore);
@@ -78,7 +81,6 @@ function unfinishedRestore(situation: Situation): Objection[] {
 /** The first control plane node of the stack file checks the rollback and tries kube-proxy. A new node cannot, because it joins last. */
 function newFirstNode({ rollback, nodes, wanted }: Situation): Objection[] {
   const { name } = firstControlPlaneOf(wanted.spec);
-  // `nodes` has the running nodes that stay.
   if (rollback !== "in-turns" || nodes.includes(name)) return [];
   return [
     {

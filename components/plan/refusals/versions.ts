@@ -16,9 +16,11 @@ import { newerVersion } from "./rollback";
  */
 export function versionRefusals(situation: Situation): Objection[] {
   if (situation.isRestoring) return [];
-  // rollback.ts already refuses an older version without the section `rollback`. A second refusal, of an older etcd, would mislead, because
-  // that section also lets etcd keep its version.
-  if (!situation.wanted.spec.kubernetes.rollback && newerVersion(situation)) return [];
+  // rollback.ts already refuses an older version without the section `rollback`. That section also lets etcd keep its version, so a second
+  // refusal about etcd would mislead.
+  const isUnconfirmedRollback =
+    !situation.wanted.spec.kubernetes.rollback && newerVersion(situation) !== undefined;
+  if (isUnconfirmedRollback) return [];
   return [
     ...kubernetesRefusals(situation),
     ...externalEtcdRefusals(situation),
@@ -30,11 +32,10 @@ function kubernetesRefusals(situation: Situation): Objection[] {
   const { version } = situation.wanted.spec.kubernetes;
   const [lowest] = runningVersions(situation).kubernetes.sort(compare);
   if (lowest === undefined) return [];
-  // From 1.34 to 1.37, these are "the newest 1.35" and "the newest 1.36".
-  const skippedVersions = Array.from(
-    { length: Math.max(0, minor(version) - minor(lowest) - 1) },
-    (_, i) => `the newest 1.${minor(lowest) + 1 + i}`,
-  );
+  const skippedVersions: string[] = [];
+  for (let skipped = minor(lowest) + 1; skipped < minor(version); skipped += 1) {
+    skippedVersions.push(`the newest 1.${skipped}`);
+  }
   if (skippedVersions.length === 0) return [];
   return [
     {
