@@ -116,7 +116,7 @@ export async function createCluster(
   // The smoke test shows that the cluster works. The steps that need a working cluster follow.
   const nodesDone = [ownSettingsApplied, kubeletsVerified];
   const verified = verifyCluster(cluster, members, nodesDone, etcdReconciled);
-  const working = [
+  const finalSteps = [
     verified,
     ...loadBalancer.verify(controlPlanes, verified),
     ...(formerLoadBalancer?.verify(controlPlanes, verified) ?? []),
@@ -127,10 +127,10 @@ export async function createCluster(
   protectCluster(cluster, verified);
 
   // Pulumi starts no step after a failure, so the user's manifests, which fail most easily, come last.
-  const manifestsApplied = applyManifests(cluster, working);
-  const endpointLeft = leaveEndpoint(cluster, members, [...working, manifestsApplied]);
-  checkRestoredPods(cluster, members, [...working, manifestsApplied]);
-  const done = [...working, manifestsApplied, endpointLeft];
+  const manifestsApplied = applyManifests(cluster, finalSteps);
+  const endpointLeft = leaveEndpoint(cluster, members, [...finalSteps, manifestsApplied]);
+  checkRestoredPods(cluster, members, [...finalSteps, manifestsApplied]);
+  const done = [...finalSteps, manifestsApplied, endpointLeft];
   // Only now may the firewalls stop admitting the removed hosts.
   const dismissed = await dismissFormerHosts(members.hosts.machines, done);
   return endRun(run, pki, verified, [...done, ...dismissed]);
@@ -211,17 +211,17 @@ async function joinWorkers(
 ): Promise<ClusterMembers> {
   // In a restore, the workers are only checked and prepared now. In any other run, this returns the cluster as it is.
   const { cluster, membersChecked, joinsAfter } = await admitWorkers(withoutWorkers, before);
-  const earlierWorkers = rolloutOrder(cluster.spec, cluster.spec.workers);
+  const predecessorsByWorker = rolloutOrder(cluster.spec, cluster.spec.workers);
   const updates = new Map<string, remote.Command>();
   // `inBatches` works like `map`, and saves memory in a preview. Its last argument picks the resource that each batch waits for.
   const nodes = await inBatches(
     cluster.spec.workers,
     (spec) => {
       const host = cluster.hosts.get(spec);
-      const earlier = earlierWorkers.get(spec.name) ?? [];
+      const predecessors = predecessorsByWorker.get(spec.name) ?? [];
       const updatesAfter = [
         before.networkInstalled,
-        ...earlier.flatMap((name) => updates.get(name) ?? []),
+        ...predecessors.flatMap((name) => updates.get(name) ?? []),
       ];
       const worker = new WorkerNode(
         host.resourceName,

@@ -134,9 +134,9 @@ export function command(
   const runValues =
     step === "host-key" ? {} : runParameters(step, target.host.name, target.repeats);
   const stdin = pulumi.concat(assignments(runValues), args.stdin);
-  const warns = connects && publicOutput === true;
+  const showsWarnings = connects && publicOutput === true;
   const outputOptions: pulumi.CustomResourceOptions = {
-    ...(warns && hooksOption(order.parent, (hooks) => hooks.warn())),
+    ...(showsWarnings && hooksOption(order.parent, (hooks) => hooks.warn())),
     // Standard error is always secret, and so is standard output unless the step says otherwise. Pulumi keeps no output of a deletion.
     ...(!hasDelete && {
       additionalSecretOutputs: publicOutput === true ? ["stderr"] : ["stdout", "stderr"],

@@ -68,10 +68,10 @@ export class Ledger {
     this.hook ??= new pulumi.ResourceHook(`kubeadm-ha-order-${this.cluster}`, async ({ name }) => {
       this.begun.add(name);
       const step = this.steps.get(name);
-      const missing = step && this.undone.size > 0 && (await this.undoneBefore(step));
-      if (missing) {
+      const undoneName = step && this.undone.size > 0 && (await this.undoneBefore(step));
+      if (undoneName) {
         throw new Error(
-          `${name} cannot run before ${missing}, which was left out\n${runWithoutTargetFix}`,
+          `${name} cannot run before ${undoneName}, which was left out\n${runWithoutTargetFix}`,
         );
       }
     });

@@ -62,7 +62,7 @@ export function runPreparation<S extends PrepareStep>(
     length === 0
       ? withoutComments(program.text)
       : assignments({
-          PROGRAM_FILE: remoteFile(target),
+          PROGRAM_FILE: remoteFileName(target),
           PROGRAM_DIGEST: program.digest,
           PROGRAM_UPLOAD: name,
         }) + uploadRunner(),
@@ -90,8 +90,8 @@ function upload(
     {
       connection: target.connection,
       // The state has only the digest of a file. It would have the whole text of a StringAsset.
-      source: new pulumi.asset.FileAsset(localFile(program)),
-      remotePath: remoteFile(target),
+      source: new pulumi.asset.FileAsset(writeLocalFile(program)),
+      remotePath: remoteFileName(target),
     },
     optionsOnHost(target, order, {
       name,
@@ -106,7 +106,7 @@ function upload(
  * Returns the upload's name in the login user's home. The plugin copies again only for another content or another name, so the name changes
  * with everything that may mean another machine or another home. `begin-teardown.sh` relies on the form of this name.
  */
-function remoteFile({ host: { login }, generation, machineId }: StepTarget): string {
+function remoteFileName({ host: { login }, generation, machineId }: StepTarget): string {
   const machine = [login.host, login.port, login.user, login.hostKey, generation];
   if (machineId !== undefined) machine.push(machineId);
   return `.kubeadm-ha-${digestOf(JSON.stringify(machine), 8)}.sh`;
@@ -115,7 +115,7 @@ function remoteFile({ host: { login }, generation, machineId }: StepTarget): str
 const filesByDigest = new Map<string, string>();
 
 /** Writes a program into a file that lasts as long as this process. Pulumi compares files by content, so its path may change. */
-function localFile({ text, digest }: Program): string {
+function writeLocalFile({ text, digest }: Program): string {
   const known = filesByDigest.get(digest);
   // A process that serves many runs may outlast its temporary files.
   if (known !== undefined && existsSync(known)) return known;

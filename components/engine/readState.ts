@@ -64,7 +64,7 @@ function stackName(): string {
 }
 
 /** The engine's function that lists a stack's resources is not public, and there is no other. So a later Pulumi may not have it. */
-function unreadableState(error: unknown): string {
+function unreadableStateText(error: unknown): string {
   const cause = error instanceof Error ? error.message : String(error);
   return failureText(
     `Pulumi does not say which resources the stack has; nothing was changed: ${cause}`,
@@ -81,7 +81,7 @@ async function askEngine(stackName: string, tries = 20): Promise<ResourcesByUrn>
     return (answer as { readonly outputs: ResourcesByUrn }).outputs;
   } catch (error) {
     if (tries === 1 || !String(error).includes("failed to load checkpoint")) {
-      throw new pulumi.RunError(unreadableState(error));
+      throw new pulumi.RunError(unreadableStateText(error));
     }
     await setTimeout(100);
     return askEngine(stackName, tries - 1);
