@@ -153,14 +153,14 @@ async function updateAndJoinNodes(
   cluster: Cluster,
   membersChecked: remote.Command,
 ): Promise<ChangedNodes> {
-  // No rollback is due here. The call only keeps the steps of a finished rollback in the state.
+  // No rollback is due here. The call only keeps the steps of a finished rollback in the state, and otherwise returns `membersChecked`.
   const lastRollback = rollBackKubelets(cluster, membersChecked);
   const updates = updateControlPlanes(cluster, lastRollback);
   const keysPublished = publishKeys(cluster, updates.last);
   const controlPlanes = joinControlPlanes(cluster, keysPublished);
 
-  // The pod network is installed from the first node, which runs one step at a time. So it waits for that node's join, which the next node
-  // needs sooner. In a restore it waits for all joins, so that its failure cannot keep a control plane node from returning.
+  // The pod network is installed from the first node, which runs one step at a time. That node's join goes first, because the next join
+  // waits for it. In a restore all joins go first, so that a failure of the pod network cannot keep a control plane node from returning.
   const awaited = cluster.spec.restore ? controlPlanes : [firstAvailable(controlPlanes)];
   const joins = awaited.map((node) => node.joined);
   const network = installClusterNetwork(cluster, joins);
@@ -176,7 +176,7 @@ async function rollBackNodes(
   cluster: Cluster,
   membersChecked: remote.Command,
 ): Promise<ChangedNodes> {
-  // This step also installs kube-proxy. The next one takes the control plane nodes' kubelets back, and the workers' updates follow.
+  // The step that installs the pod network also takes kube-proxy back. The control plane nodes' kubelets follow, and then the workers.
   const network = installClusterNetwork(cluster, [membersChecked, ...cluster.hosts.prepared]);
   const kubeletsBack = rollBackKubelets(cluster, network);
   const before = { membersChecked, readyForJoins: kubeletsBack, networkInstalled: kubeletsBack };

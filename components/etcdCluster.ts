@@ -97,14 +97,17 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
     this.members = this.joinAll(members, readyForJoins);
 
     this.apiServerClient = this.pki.apiServerClient;
-    this.takenOver = spec.adopt && initialized;
+    this.takenOver = spec.adopt === undefined ? undefined : initialized;
     this.registerOutputs();
   }
 
   /** A text that changes when members were removed, so that the API servers' updates run again. */
   get membersRemoved(): pulumi.Output<string> {
-    // The check prints the time, and after a space the names of the members that it has removed.
-    return outputOf(this.membersChecked).apply((printed) => (printed.includes(" ") ? printed : ""));
+    return outputOf(this.membersChecked).apply((printed) => {
+      // The check prints the time, and after a space the names of the members that it has removed.
+      const hasRemovedMembers = printed.includes(" ");
+      return hasRemovedMembers ? printed : "";
+    });
   }
 
   /** The members' joins, after which all members are healthy. */

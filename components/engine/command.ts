@@ -93,8 +93,8 @@ export function commandNameOf({ resourceName }: StepSite, step: Step, resource?:
 }
 
 /**
- * The steps that {@link runStep} can run: those whose script is installed on hosts (`roles`) or is short enough to be sent along, except
- * those that a host starts by itself. The others have their own functions in hostCommands.ts and preparation.ts.
+ * The steps that {@link runStep} can run: the script is installed on hosts (`roles`), or is short enough to be sent along. Steps that a
+ * host starts by itself are excluded. The remaining steps have their own functions in hostCommands.ts and preparation.ts.
  */
 type OrdinaryStep = Exclude<
   StepWith<{ roles: unknown } | { program: "short" }>,
@@ -112,9 +112,10 @@ export function runStep<S extends OrdinaryStep>(
   const { user } = target.host.login;
   const values = { ...parameters, ...runsAgainFor };
   // The script of a step with `roles` is installed on the hosts of these roles. Any other step sends its script after its parameters.
+  const isInstalled = roles !== undefined;
   return command(commandNameOf(site, step, resource), step, target, options, {
-    create: roles ? installedStep(step, user) : standardInputStep(step, user),
-    stdin: standardInput(step, target, values, { after: roles ? "" : programOf(step) }),
+    create: isInstalled ? installedStep(step, user) : standardInputStep(step, user),
+    stdin: standardInput(step, target, values, { after: isInstalled ? "" : programOf(step) }),
   });
 }
 
@@ -126,11 +127,11 @@ export function command(
   { secret, publicOutput, showsProgress, options, ...order }: StepOptions,
   { create, ...args }: { create?: string; delete?: string; stdin: pulumi.Output<string> },
 ): remote.Command {
-  // A Command without `create` is registered, but runs nothing now. The teardown is one, and so is each step of a host in maintenance.
+  // A Command without `create` is registered, but runs nothing now. Examples are the teardown, and the steps of a host in maintenance.
   const connects = create !== undefined && !target.isOutOfReach;
   const hasDelete = args.delete !== undefined;
-  // These are the parameters that all steps may get: the name of their baseline, and a number that repeats them after an unfinished run.
-  // The Command `host-key` only reads a file, and has no definition as a step.
+  // Any step may get two more parameters: the name of its baseline, and a number that repeats the step after an unfinished run.
+  // The Command `host-key` only reads a file, and gets neither.
   const runValues =
     step === "host-key" ? {} : runParameters(step, target.host.name, target.repeats);
   const stdin = pulumi.concat(assignments(runValues), args.stdin);
@@ -163,7 +164,7 @@ export function command(
     },
     merged,
   );
-  // The ledger later compares the Command's outputs with these inputs. That would be wrong for a Command that ignores changes.
+  // The ledger later compares the Command's outputs with these inputs, unless the Command ignores new inputs.
   const ignoresChanges = merged.ignoreChanges?.some((input) => ["*", "stdin"].includes(input));
   ledgerOf(order.parent).watch(name, registered, ignoresChanges ? undefined : { create, stdin });
   return registered;

@@ -139,12 +139,12 @@ function adviceIfHostStaysDown({ name, isLast = false, isRemoved = false }: SshH
  */
 export function isRetryable(error: string): boolean {
   // The plugin only says "after N failed attempts" if it could not connect or log in.
-  return (
-    /after \d+ failed attempts/.test(error) &&
-    !/Process exited with status|unable to authenticate|too many authentication|key mismatch/i.test(
-      error,
-    )
+  const failedToConnect = /after \d+ failed attempts/.test(error);
+  const hasRun = /Process exited with status/i.test(error);
+  const failedToAuthenticate = /unable to authenticate|too many authentication|key mismatch/i.test(
+    error,
   );
+  return failedToConnect && !hasRun && !failedToAuthenticate;
 }
 
 /** The plugin uses an SSH agent if there is one, even when it has a private key. */

@@ -68,7 +68,8 @@ export class Ledger {
     this.hook ??= new pulumi.ResourceHook(`kubeadm-ha-order-${this.cluster}`, async ({ name }) => {
       this.begun.add(name);
       const step = this.steps.get(name);
-      const undoneName = step && this.undone.size > 0 && (await this.undoneBefore(step));
+      if (step === undefined || this.undone.size === 0) return;
+      const undoneName = await this.undoneBefore(step);
       if (undoneName) {
         throw new Error(
           `${name} cannot run before ${undoneName}, which was left out\n${runWithoutTargetFix}`,
@@ -144,7 +145,10 @@ export class Ledger {
 async function isDone(step: remote.Command, asked: RequestedInputs | undefined): Promise<boolean> {
   const outputsMatch = pulumi
     .all([step.create, step.stdin, asked?.stdin])
-    .apply(([create, stdin, wanted]) => !asked || (create === asked.create && stdin === wanted));
+    .apply(([create, stdin, askedStdin]) => {
+      if (asked === undefined) return true;
+      return create === asked.create && stdin === askedStdin;
+    });
   return settle(outputsMatch).then(
     ({ known }) => known?.value === true,
     () => false,

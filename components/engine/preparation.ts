@@ -50,16 +50,18 @@ export function runPreparation<S extends PrepareStep>(
   const name = `${host}-upload`;
   // A host in maintenance is not contacted, so it keeps what the state has.
   const shouldUpload = target.isOutOfReach ? wasUploaded : acceptsUpload;
-  // `uploads` has the one upload, or is empty. A preview that does not know yet whether the host takes SFTP assumes an upload. That needs
-  // `settle`: `apply` is skipped for an unknown value, so the preview would lack the upload, and could not show the changed parameters.
-  const uploads = pulumi.output(
-    settle(pulumi.output(shouldUpload)).then(({ known }) =>
-      known?.value !== false ? [upload(name, target, program, { parent, dependsOn: [claim] })] : [],
-    ),
-  );
+  // The list has the one upload, or is empty.
+  const registerUploads = async (): Promise<remote.CopyToRemote[]> => {
+    // A preview may not know yet whether the host takes SFTP, and then assumes an upload. `apply` would skip its function for an unknown
+    // value, and the preview could not show the changed parameters. `settle` also resolves for such a value.
+    const { known } = await settle(pulumi.output(shouldUpload));
+    if (known?.value === false) return [];
+    return [upload(name, target, program, { parent, dependsOn: [claim] })];
+  };
+  const uploads = pulumi.output(registerUploads());
   // After an upload, standard input only has a short script that checks the file's digest and runs the file.
-  const programText = uploads.apply(({ length }) =>
-    length === 0
+  const programText = uploads.apply((registered) =>
+    registered.length === 0
       ? withoutComments(program.text)
       : assignments({
           PROGRAM_FILE: remoteFileName(target),

@@ -106,8 +106,9 @@ async function unaliasedUrn(
   component: pulumi.Resource,
   urns: readonly string[],
 ): Promise<string | undefined> {
-  // A refused run leaves the new component in the state, so only a component with the cluster's id counts. A URN is
-  // `urn:pulumi:STACK::PROJECT::PARENT_TYPE$TYPE::NAME`. So the id's URN, without the last two types and with `name`, is the component's.
+  // A refused run leaves the new component in the state, so the cluster's previous URN is derived from the URN of its child, the id:
+  //   the id       urn:pulumi:STACK::PROJECT::CLUSTER_TYPE$PKI_TYPE$RANDOM_ID_TYPE::NAME-id
+  //   the cluster  urn:pulumi:STACK::PROJECT::CLUSTER_TYPE::NAME
   const idSuffix = `$kubeadm-ha:index:ClusterPki$random:index/randomId:RandomId::${name}-id`;
   const previousUrns = urns
     .filter((urn) => urn.endsWith(clusterType + idSuffix))
@@ -116,19 +117,18 @@ async function unaliasedUrn(
   if (previousUrns.length === 0 || mayPassAliasesOn(internals.__parentResource)) return undefined;
   // Pulumi recognizes the cluster if its present URN, or one of its aliases, is in the state.
   const { known } = await settle(pulumi.all([component.urn, ...(internals.__aliases ?? [])]));
-  const isFound = known?.value.some((urn) =>
-    previousUrns.map(typesAndNameOf).includes(typesAndNameOf(urn)),
-  );
-  return isFound === false ? previousUrns[0] : undefined;
+  if (known === undefined) return undefined;
+  const previous = previousUrns.map(typesAndNameOf);
+  const isRecognized = known.value.some((urn) => previous.includes(typesAndNameOf(urn)));
+  return isRecognized ? undefined : previousUrns[0];
 }
 
-/**
- * Whether an ancestor has aliases, or hides them (`__aliases` is `undefined`). Only the engine works out what the alias of an ancestor
- * means for its descendants.
- */
+/** Whether an ancestor has aliases, or may have. Only the engine works out what the alias of an ancestor means for its descendants. */
 function mayPassAliasesOn(ancestor: PrivateResourceFields | undefined): boolean {
   if (ancestor === undefined) return false;
-  return ancestor.__aliases?.length !== 0 || mayPassAliasesOn(ancestor.__parentResource);
+  const aliases = ancestor.__aliases;
+  const mayHaveAliases = aliases === undefined || aliases.length > 0;
+  return mayHaveAliases || mayPassAliasesOn(ancestor.__parentResource);
 }
 
 /** Removes the stack and the project from a URN. */
