@@ -54,7 +54,9 @@ export function applyManifests(
   };
   // `forCluster` names the Command after the cluster, so that another control plane node can take the step over.
   const applied = runStep(first.forCluster, "apply-manifests", {
-    parameters: manifestParameters(spec, wanted, (nodes) => metricsServer(cluster, nodes, parent)),
+    parameters: manifestParameters(spec, wanted, (nodes) =>
+      createMetricsServerManifest(cluster, nodes, parent),
+    ),
     parent,
     dependsOn,
     secret: true,
@@ -93,9 +95,9 @@ export function applyManifests(
  * certificate of the cluster's CA as a user. That CA is replaced whenever the front proxy's CA, which serves the same connection, is
  * replaced or extended.
  */
-function metricsServer(
+function createMetricsServerManifest(
   { name: prefix, pki }: Cluster,
-  nodes: number,
+  nodeCount: number,
   parent: pulumi.Resource,
 ): pulumi.Output<string> {
   const certificates = new Certificates({ parent, prefix, isDeletable: true });
@@ -110,5 +112,5 @@ function metricsServer(
   });
   return pulumi
     .output({ ...leaf, caCertificate: ca.certificate })
-    .apply((tls) => metricsServerManifest(nodes, tls));
+    .apply((tls) => metricsServerManifest(nodeCount, tls));
 }

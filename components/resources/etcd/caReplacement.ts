@@ -52,7 +52,7 @@ export function replaceEtcdCa(args: CaReplacementArgs): remote.Command | undefin
   if (isDue) refuseMaintenance(hosts);
 
   let last: remote.Command | undefined;
-  const afterLastStep = (): StepOptions => ({
+  const optionsOfNextStep = (): StepOptions => ({
     parent,
     // The first step waits for the preparation of all hosts, so that a failure there ends the run before any certificate has changed.
     dependsOn: last ? [last] : [...hosts.map(({ prepared }) => prepared), ...args.endpointReady],
@@ -77,10 +77,10 @@ export function replaceEtcdCa(args: CaReplacementArgs): remote.Command | undefin
         FORMER: previousCa,
         GONE: args.lostHosts.map(({ host: { address } }) => address).join(" "),
       },
-      ...afterLastStep(),
+      ...optionsOfNextStep(),
     });
   const { certificate, key } = pki.apiServerClient;
-  const reissue = (host: Host): remote.Command =>
+  const reissueCertificates = (host: Host): remote.Command =>
     runStep(host, "certificates-reissued", {
       parameters: {
         ...(host.role === "etcd"
@@ -88,12 +88,12 @@ export function replaceEtcdCa(args: CaReplacementArgs): remote.Command | undefin
           : { CLIENT_CERTIFICATE: certificate, CLIENT_KEY: key }),
         ...commonParameters(host),
       },
-      ...afterLastStep(),
+      ...optionsOfNextStep(),
       secret: true,
     });
 
   for (const host of hosts) last = setTrustedCas(host, "trust-etcd-ca", "keep");
-  for (const host of hosts) last = reissue(host);
+  for (const host of hosts) last = reissueCertificates(host);
   for (const host of hosts) last = setTrustedCas(host, "drop-etcd-ca", "drop");
   return last;
 }

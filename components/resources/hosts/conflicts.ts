@@ -57,16 +57,17 @@ function identityLinesIn(printed: string): string[] {
 /** Returns a line for each peer that the host must reach, and seems to have no route to. */
 function missingRoutes(host: Peer, all: readonly Peer[]): string[] {
   const routes = networksOf(host, "route");
-  const blocked = networksOf(host, "no-route");
+  const unreachable = networksOf(host, "no-route");
   // A host that prints neither kind of line has a default route, and reaches everybody.
-  if (routes.length + blocked.length === 0) return [];
+  if (routes.length + unreachable.length === 0) return [];
   // `&` gives a signed number in JavaScript, and `>>> 0` makes it unsigned like `netLong`.
   const contains = (networks: readonly Netmask[], number: number): boolean =>
     networks.some(({ maskLong, netLong }) => (number & maskLong) >>> 0 === netLong);
   return all
-    .filter((peer) => peer !== host && communicate(host.role, peer.role))
+    .filter((peer) => peer !== host && talkToEachOther(host.role, peer.role))
     .filter(
-      ({ number }) => contains(blocked, number) || (routes.length > 0 && !contains(routes, number)),
+      ({ number }) =>
+        contains(unreachable, number) || (routes.length > 0 && !contains(routes, number)),
     )
     .map(({ name, address }) => `peer ${address} ${name}`);
 }
@@ -79,7 +80,7 @@ function networksOf({ printed }: CheckedHost, kind: string): Netmask[] {
 }
 
 /** Whether hosts of two roles talk to each other. etcd hosts only talk to etcd hosts and control plane nodes. All other pairs do. */
-function communicate(first: Role, second: Role): boolean {
+function talkToEachOther(first: Role, second: Role): boolean {
   const talksToEtcd = (role: Role): boolean => role === "etcd" || role === "control-plane";
   return (first !== "etcd" || talksToEtcd(second)) && (second !== "etcd" || talksToEtcd(first));
 }

@@ -85,15 +85,15 @@ async function loginWithHostKey(
       readHostKey(name, target, { parent, dependsOn: [], options: { ignoreChanges: ["*"] } });
     return login;
   }
-  const read = readHostKey(name, target, { parent, dependsOn: [] });
-  const { stdout } = read;
+  const keyReader = readHostKey(name, target, { parent, dependsOn: [] });
+  const { stdout } = keyReader;
   const { known } = await settle(stdout);
   // A preview runs no Command, so a placeholder stands in for the key.
   if (known === undefined && pulumi.runtime.isDryRun()) {
     return { ...login, hostKey: `ssh-ed25519 ${placeholderWordFor(stdout)}` };
   }
   const hostKey = /^ssh-ed25519 [A-Za-z0-9+/=]+/m.exec(known?.value ?? "")?.[0];
-  if (hostKey !== undefined && !(await isOfPreviousMachine(read, target)))
+  if (hostKey !== undefined && !(await isOfPreviousMachine(keyReader, target)))
     return { ...login, hostKey };
   throw runError(
     `${target.host.name}: its host key could not be read from ${hostKeyFile}; nothing was changed`,
@@ -102,9 +102,12 @@ async function loginWithHostKey(
 }
 
 /** A Command that `--target` leaves out keeps its outputs. The previous machine's key must not be pinned for the new machine. */
-async function isOfPreviousMachine(read: remote.Command, target: StepTarget): Promise<boolean> {
+async function isOfPreviousMachine(
+  keyReader: remote.Command,
+  target: StepTarget,
+): Promise<boolean> {
   const { host, port } = target.host.login;
-  const { known } = await settle(pulumi.all([read.stdin, read.connection]));
+  const { known } = await settle(pulumi.all([keyReader.stdin, keyReader.connection]));
   if (known === undefined) return false;
   const [stdin, connection] = known.value;
   // The outputs repeat the inputs of the Command's last run. Its `stdin` has the machine's generation and id.

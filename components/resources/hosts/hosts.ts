@@ -189,35 +189,37 @@ async function checkMachines(
 function checkTogether(machines: readonly Machine[], earlier?: CheckedMachines): PreflightOutputs {
   // Of two hosts with the same machine-id or hostname, the later one in the list is checked again. So hosts in maintenance, which cannot be
   // checked, come first. Hosts that were rechecked before come last, because their first output may show a conflict that has been fixed.
-  const rank = ({ target, wasRechecked }: Machine): number => {
+  const comparisonRank = ({ target, wasRechecked }: Machine): number => {
     if (target.isOutOfReach) return 0;
     return wasRechecked ? 2 : 1;
   };
-  const hosts = [...machines].sort((first, second) => rank(first) - rank(second));
+  const hosts = [...machines].sort(
+    (first, second) => comparisonRank(first) - comparisonRank(second),
+  );
   const outputs = pulumi.all(hosts.map(({ preflight }) => preflight.stdout));
   const earlierResults: PreflightOutputs =
     earlier?.results ?? pulumi.output<Record<string, string>>({});
-  return pulumi.all([outputs, earlierResults]).apply(([printed, before]) => {
-    const passed = (earlier?.machines ?? []).map(({ name, role, address }) => ({
+  return pulumi.all([outputs, earlierResults]).apply(([printed, earlierOutputs]) => {
+    const earlierHosts = (earlier?.machines ?? []).map(({ name, role, address }) => ({
       name,
       role,
       address,
-      printed: before[name] ?? "",
+      printed: earlierOutputs[name] ?? "",
     }));
-    const checked = hosts.map(({ name, role, address, target, wasRechecked }, i) => {
+    const presentHosts = hosts.map(({ name, role, address, target, wasRechecked }, i) => {
       // If a host in maintenance was rechecked before, its first output is out of date, and it cannot be asked again. So it is left out.
-      const isUnknown = target.isOutOfReach && wasRechecked;
-      return { name, role, address, printed: isUnknown ? "" : (printed[i] ?? "") };
+      const isOutdated = target.isOutOfReach && wasRechecked;
+      return { name, role, address, printed: isOutdated ? "" : (printed[i] ?? "") };
     });
     for (const [i, host] of hosts.entries()) warnOfUsersFirewall(host, printed[i] ?? "");
-    const conflicts = suspectedConflicts([...passed, ...checked]);
+    const conflicts = suspectedConflicts([...earlierHosts, ...presentHosts]);
     const results = hosts.map((host, i): [string, pulumi.Input<string>] => {
       // A host that was rechecked before keeps that step, with nothing suspected (""), because the recheck has the host's newer output.
       const suspected = conflicts.get(host.name) ?? (host.wasRechecked ? "" : undefined);
       if (suspected === undefined) return [host.name, printed[i] ?? ""];
       return [host.name, host.recheck(suspected).stdout];
     });
-    return pulumi.output({ ...before, ...Object.fromEntries(results) });
+    return pulumi.output({ ...earlierOutputs, ...Object.fromEntries(results) });
   });
 }
 
@@ -244,8 +246,8 @@ async function prepareMachines(
   const { name: firstName } = firstControlPlaneOf(config.spec);
   const isCanary = (machine: Machine): boolean => machine.name === firstName && machine.wasPrepared;
   // With the setting `firewall`, a new host is `awaiting`: the other hosts drop its packets until their preparations have admitted it.
-  const awaiting = awaitingAdmission(machines, state);
-  const admitted = machines.filter((machine) => !awaiting.has(machine));
+  const notAdmitted = awaitingAdmission(machines, state);
+  const admitted = machines.filter((machine) => !notAdmitted.has(machine));
   const canaries = admitted.filter(isCanary).map((machine) => prepare(machine));
   const canariesPrepared = canaries.map((host) => host.prepared);
   const others = await inBatches(
@@ -256,10 +258,10 @@ async function prepareMachines(
 
   // New hosts come last, when the firewalls of the other hosts admit them.
   const admissions = [...canaries, ...others].map((host) => host.prepared);
-  if (awaiting.size > 0)
+  if (notAdmitted.size > 0)
     admissions.push(...admitOnRemovedHosts(state, config, { parent, dependsOn: [ready] }));
   const newcomers = await inBatches(
-    [...awaiting],
+    [...notAdmitted],
     (machine) => prepare(machine, admissions),
     (host) => host.prepared,
   );

@@ -62,7 +62,7 @@ export function encryptOlderSecrets(
   if (!kubeadm.encryptsSecrets) return undefined;
   // A control plane node that went into maintenance before its step `encrypt` writes plain text until a later run has done that step. The
   // list `WAITING` then changes, so the Secrets are rewritten once more.
-  const waiting = spec.controlPlanes.filter(
+  const plainTextNodes = spec.controlPlanes.filter(
     (node) => node.maintenance && state.applied(`${node.name}-encrypt`) === undefined,
   );
   // `added` counts the keys that rotations have added, and `writer` is the number of the key that encrypts. Another key means a rewrite.
@@ -73,7 +73,7 @@ export function encryptOlderSecrets(
     dependsOn: [verified],
     runsAgainFor: {
       RESTORED: restoreId,
-      WAITING: waiting.map((node) => node.name).join(" "),
+      WAITING: plainTextNodes.map((node) => node.name).join(" "),
       KEY: added > 0 ? String(writer) : undefined,
     },
   });

@@ -102,15 +102,15 @@ function moveNodes(
     nodeStep("reach-endpoint", host, [host.prepared, ...endpointReady]),
   );
   // For each node, `order` names the nodes that must have switched before it.
-  const order = rolloutOrder(spec, nodes);
+  const predecessorsByNode = rolloutOrder(spec, nodes);
   const moved = new Map<string, remote.Command>();
   for (const host of nodes) {
-    const earlier = order.get(host.name)?.map((name) => moved.get(name)) ?? [];
+    const predecessors = predecessorsByNode.get(host.name)?.map((name) => moved.get(name)) ?? [];
     // Only the nodes that go first must depend on every `reach-endpoint`. The other nodes wait for them.
     const last = turns.take(
       host,
       "use-endpoint",
-      earlier.length > 0 ? earlier : reached,
+      predecessors.length > 0 ? predecessors : reached,
       (dependsOn) => nodeStep("use-endpoint", host, dependsOn),
     );
     moved.set(host.name, last);
@@ -179,11 +179,13 @@ function formerAddresses(spec: Spec): string[] {
   if (spec.network.hostsEntries) return [];
   const { virtualIp } = managedFormerOf(spec) ?? {};
   // `separate` has the former load balancers if they have other hosts than the present ones.
-  const separate = specOfSeparateFormer(spec);
-  const isAbandoned =
+  const separateFormerSpec = specOfSeparateFormer(spec);
+  const abandonsVirtualIp =
     virtualIp !== undefined && virtualIp !== managedLoadBalancerOf(spec)?.virtualIp;
   return [
-    ...(isAbandoned ? [virtualIp] : []),
-    ...(separate ? loadBalancerHostsOf(separate).map(({ address }) => address) : []),
+    ...(abandonsVirtualIp ? [virtualIp] : []),
+    ...(separateFormerSpec
+      ? loadBalancerHostsOf(separateFormerSpec).map(({ address }) => address)
+      : []),
   ];
 }

@@ -62,11 +62,11 @@ export class Turns {
 
     // `state.registered` returns the parameters that a Command has in the state. Each planned turn gets a new number, so that `begin-turn`
     // also runs again before the retry of a step that has failed.
-    const lastBeginning = state.registered(`begin-${key}`);
-    const lastNumber = Number(lastBeginning?.TURN_NUMBER ?? 0);
-    const number = String(isPlanned ? lastNumber + 1 : lastNumber);
+    const lastBeginParameters = state.registered(`begin-${key}`);
+    const lastNumber = Number(lastBeginParameters?.TURN_NUMBER ?? 0);
+    const turnNumber = String(isPlanned ? lastNumber + 1 : lastNumber);
     // This is never true for a planned turn, whose number is new.
-    const hasEnded = state.registered(`end-${key}`)?.TURN_NUMBER === number;
+    const hasEnded = state.registered(`end-${key}`)?.TURN_NUMBER === turnNumber;
     // These are the user's commands of `rollout.beforeNode` and `rollout.afterNode`.
     const { BEFORE_NODE, AFTER_NODE } = userCommandsOf(spec.kubernetes.rollout);
     const shared = { NODE: node.name, CALLER: "pulumi up", ...rulesParameter(turnRulesOf(spec)) };
@@ -86,7 +86,7 @@ export class Turns {
         // `begin-turn` only checks that it can parse these commands. `end-turn` runs them.
         AFTER_NODE,
       },
-      ...this.optionsOf(number, isPlanned, beforeBegin),
+      ...this.optionsOf(turnNumber, isPlanned, beforeBegin),
     });
 
     const disturbingStep = register([...dependencies, begin]);
@@ -99,17 +99,17 @@ export class Turns {
       resource: `end-${key}`,
       parameters: {
         ...shared,
-        KIND: isLeftOver ? (lastBeginning?.KIND as TurnKind) : kind,
+        KIND: isLeftOver ? (lastBeginParameters?.KIND as TurnKind) : kind,
         TURN_BEGUN: skipsWait ? "no" : begin.stdout.apply(hasBegun),
         AFTER_NODE,
       },
-      ...this.optionsOf(number, !hasEnded, [disturbingStep]),
+      ...this.optionsOf(turnNumber, !hasEnded, [disturbingStep]),
     });
   }
 
   /** Returns the options of `begin-turn` or `end-turn`. Unless `isDue`, Pulumi ignores the Command's new inputs, and does not run it. */
   private optionsOf(
-    number: string,
+    turnNumber: string,
     isDue: boolean,
     dependsOn: Dependencies,
   ): StepOptions & { readonly runsAgainFor: { readonly TURN_NUMBER: string } } {
@@ -118,7 +118,7 @@ export class Turns {
     return {
       parent: this.part,
       dependsOn,
-      runsAgainFor: { TURN_NUMBER: number },
+      runsAgainFor: { TURN_NUMBER: turnNumber },
       publicOutput: true,
       showsProgress: true,
       options: onlyIfDue(isDue),

@@ -141,8 +141,8 @@ export class ClusterPki extends RecordKeeper {
     this.clusterId = adoptedId === undefined ? id.hex : id.hex.apply(() => adoptedId);
     // Until the id has recorded the digests of the user's keys, the user may still exchange these keys. Certificates are never issued
     // again, so they must wait for the id.
-    const after = givenKeys.size > 0 ? [id] : [];
-    this.certificates = new Certificates({ parent: this, prefix: name, after });
+    const certificatesAfter = givenKeys.size > 0 ? [id] : [];
+    this.certificates = new Certificates({ parent: this, prefix: name, after: certificatesAfter });
 
     this.caCertificate = this.ca.bundle;
     this.frontProxyCertificate = this.frontProxyCa.bundle;

@@ -37,22 +37,26 @@ export function keyChangeIn(
 ): KeyChange {
   const { spec, pki: given = new Map<OwnKeyName, never>() } = config;
   // The cluster has its id and its keys early in the first run (`exists`), and only works after its first smoke test (`hasCluster`).
-  const exists = stack.identity !== undefined;
-  const recorded = exists ? recordedState(stack) : undefined;
+  const hasFirstKeys = stack.identity !== undefined;
+  const recorded = hasFirstKeys ? recordedState(stack) : undefined;
   refuseLostRecord(stack, recorded);
-  const state = recorded ?? initialKeyState(stack, config, exists);
+  const keyState = recorded ?? initialKeyState(stack, config, hasFirstKeys);
   // Each change of keys has a number, its stage. `keys-changed` is the last step of a change, so it has the stage that all hosts have.
   const endedStage = Number(stack.registered("keys-changed")?.KEYS_STAGE ?? 0);
   const generatedPublicPart: FormerKeys["generated"] = (name, version) =>
     stack.publicPart(generatedNames[name] + certificateSuffix(version));
-  const former = { state, hasEnded: endedStage === state.stage, generated: generatedPublicPart };
-  const hasCluster = stack.has("verify");
-  if (spec.keys?.replace !== undefined && !hasCluster) {
+  const former = {
+    state: keyState,
+    hasEnded: endedStage === keyState.stage,
+    generated: generatedPublicPart,
+  };
+  const hasPassedSmokeTest = stack.has("verify");
+  if (spec.keys?.replace !== undefined && !hasPassedSmokeTest) {
     const problem = "keys.replace is for a running cluster, and this stack has none yet";
     const refusals = [{ problem, fix: "remove keys.replace until `pulumi up` has succeeded" }];
-    return { former: state, next: state, hasEnded: true, refusals };
+    return { former: keyState, next: keyState, hasEnded: true, refusals };
   }
-  if (!exists) return { former: state, next: state, hasEnded: true, refusals: [] };
+  if (!hasFirstKeys) return { former: keyState, next: keyState, hasEnded: true, refusals: [] };
   return keyChangeOf(former, { spec, given, encryptsSecrets });
 }
 
@@ -84,7 +88,7 @@ function refuseLostRecord(stack: StackState, recorded: KeyState | undefined): vo
 function initialKeyState(
   stack: StackState,
   { spec, pki }: Pick<ClusterConfig, "spec" | "pki">,
-  exists: boolean,
+  hasFirstKeys: boolean,
 ): KeyState {
   const givenKeys = checkedGivenKeys(stack, pki);
   const firstVersionOf = (name: OwnKeyName): KeyVersion => {
@@ -92,7 +96,7 @@ function initialKeyState(
     return { generation: 1, ...(given && { given }) };
   };
   // A new cluster begins with the stack file's counters. An existing one begins with what it has, so that a higher counter is a change.
-  const settings = exists ? undefined : spec.keys;
+  const settings = hasFirstKeys ? undefined : spec.keys;
   return {
     stage: 0,
     versions: {
@@ -124,9 +128,9 @@ export async function passKeyGate(
   parent: pulumi.Resource,
 ): Promise<void> {
   const name = `key-change-${next.stage}-${next.credentials}`;
-  const changes = next.stage !== former.stage || next.credentials !== former.credentials;
+  const changesKeys = next.stage !== former.stage || next.credentials !== former.credentials;
   // The gate stays until the next change, so that the next run has nothing to delete.
-  if (!changes && !state.has(name)) return;
+  if (!changesKeys && !state.has(name)) return;
   const gate = new random.RandomId(
     `${state.cluster}-${name}`,
     { byteLength: 4 },

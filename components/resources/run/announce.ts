@@ -70,7 +70,7 @@ export async function announcePlan(
   const plan = JSON.parse(withPlaceholdersNamed(JSON.stringify(planned))) as Plan;
 
   // `kubeadm-ha plan` runs a preview, and names a file in this variable to get the plan as JSON.
-  const file = process.env[planFileVariable];
+  const planFile = process.env[planFileVariable];
   const written: WrittenPlan = {
     ...plan,
     run: {
@@ -80,7 +80,7 @@ export async function announcePlan(
       ...(downloaders && { downloads: withHostAccess(downloaders, config) }),
     },
   };
-  if (file) appendFileSync(file, `${JSON.stringify(written)}\n`);
+  if (planFile) appendFileSync(planFile, `${JSON.stringify(written)}\n`);
   if (plan.refusals.length > 0) throw new pulumi.RunError(refusalText(plan));
   // A program that passes the settings as arguments may have several clusters, so its plan names the cluster.
   if (!isMocked()) await pulumi.log.info(planText(plan, config.args !== undefined));
@@ -117,22 +117,22 @@ async function unreachableRepetitions(
   // The steps of the cluster and of the add-ons run on the first control plane node. Any other part is a host's name.
   const hostOf = (part: string): string =>
     [clusterPart, addonsPart].includes(part) ? first : part;
-  const silent = new Set<string>();
-  const ask = async (host: string): Promise<void> => {
+  const silentHosts = new Set<string>();
+  const noteIfSilent = async (host: string): Promise<void> => {
     const login = config.logins.get(host);
     const limits = { attempts: 2, pause: 1_000, answer: 5_000 };
-    if (login) await untilItAnswers(login, limits).catch(() => silent.add(host));
+    if (login) await untilItAnswers(login, limits).catch(() => silentHosts.add(host));
   };
   const inMaintenance = hostsOf(config.spec).filter(({ maintenance }) => maintenance);
   const hosts = new Set([...repeated].map(hostOf));
   await Promise.all(
-    [...hosts].filter((host) => !inMaintenance.some(({ name }) => name === host)).map(ask),
+    [...hosts].filter((host) => !inMaintenance.some(({ name }) => name === host)).map(noteIfSilent),
   );
-  for (const host of silent) {
+  for (const host of silentHosts) {
     void pulumi.log.warn(
       `${host} does not answer, and may have a part of the changes of the last run, which did not finish\n` +
         `  fix: when ${host} is back, run \`pulumi up\` again; if it stays down for a while, set \`maintenance: true\` in its entry`,
     );
   }
-  return [...repeated].filter((part) => silent.has(hostOf(part)));
+  return [...repeated].filter((part) => silentHosts.has(hostOf(part)));
 }

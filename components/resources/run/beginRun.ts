@@ -62,21 +62,25 @@ export interface Run {
  */
 export async function beginRun(
   name: string,
-  given: ClusterConfig,
+  givenConfig: ClusterConfig,
   state: StackState,
   parent: pulumi.Resource,
 ): Promise<Run> {
-  refuseRenamedCluster(state, given);
-  const adopted = adoptedId(state, given.spec, given.pki);
-  refuseOtherEtcdOwner(state, given.spec.etcd.topology);
-  refuseOtherEncryptionKey(state, given.encryptionKey);
-  const encrypts = encryptsSecrets(state, given.spec, given.encryptionKey !== undefined);
-  const keys = keyChangeIn(state, given, encrypts);
-  const withKnownHosts = withStoredHostKeys(state, given);
+  refuseRenamedCluster(state, givenConfig);
+  const adopted = adoptedId(state, givenConfig.spec, givenConfig.pki);
+  refuseOtherEtcdOwner(state, givenConfig.spec.etcd.topology);
+  refuseOtherEncryptionKey(state, givenConfig.encryptionKey);
+  const encrypts = encryptsSecrets(
+    state,
+    givenConfig.spec,
+    givenConfig.encryptionKey !== undefined,
+  );
+  const keys = keyChangeIn(state, givenConfig, encrypts);
+  const withKnownHosts = withStoredHostKeys(state, givenConfig);
   const plan = await announcePlan(name, state, withKnownHosts, encrypts, keys);
-  requireSshForAddons(state, given);
+  requireSshForAddons(state, givenConfig);
 
-  const pinned = {
+  const runConfig = {
     ...withKnownHosts,
     // These numbers make steps run once more after a run that did not finish.
     repeats: plan.begun.repeats,
@@ -85,8 +89,8 @@ export async function beginRun(
   };
   // These two components only store records in the state: the state's format, and the list of machines.
   new FormatMark(name, { parent });
-  new StoredSettings(name, "settings", pinned, { parent });
-  const config = await trustNewHostKeys(state, pinned, parent);
+  new StoredSettings(name, "settings", runConfig, { parent });
+  const config = await trustNewHostKeys(state, runConfig, parent);
   const lock = await lockForRun(parent, state, config, plan.hasWork);
   // This stops a change of keys if `--target` leaves the cluster out.
   await passKeyGate(state, keys, parent);
@@ -180,12 +184,12 @@ export function refuseRenamedCluster(state: StackState, settings: StackSettings)
     if (before === undefined || before.bastion?.host !== present.bastion?.host) continue;
     // The other cluster's record may list machines that it has never claimed. Only its `hosts` have a teardown.
     const claimed = before.machines.filter(({ name }) => hosts.some((host) => host.name === name));
-    const shared = present.machines.find((machine) =>
+    const sharedMachine = present.machines.find((machine) =>
       claimed.some((claimedMachine) => isSameMachine(claimedMachine, machine)),
     );
-    if (shared === undefined) continue;
+    if (sharedMachine === undefined) continue;
     throw runError(
-      `The cluster ${state.cluster} is new, but its host ${shared.name} belongs to the cluster ${otherCluster} of this stack. ` +
+      `The cluster ${state.cluster} is new, but its host ${sharedMachine.name} belongs to the cluster ${otherCluster} of this stack. ` +
         "A cluster's component cannot be renamed, not even with aliases; nothing was changed",
       `call the component ${otherCluster} again; to erase ${otherCluster} and create a new cluster on its hosts, remove ${otherCluster} in a run of its own first`,
     );
