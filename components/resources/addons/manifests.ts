@@ -24,8 +24,8 @@ import { sendingHooks } from "./send";
 /**
  * Applies metrics-server and the user's add-ons, and deletes the objects of removed add-ons.
  *
- * A stack that has never had either gets no resource. Any other stack keeps the step, because there may be objects left to delete, also
- * from a first run that failed, or from a restored snapshot.
+ * A stack that has never had metrics-server or an add-on gets no resource. Any other stack keeps the step, because objects may be left to
+ * delete, for example after a failed first run or a restore.
  *
  * @param dependsOn all other steps at the end of a run.
  */
@@ -35,9 +35,9 @@ export function applyManifests(
 ): remote.Command | undefined {
   const { name, spec, state, config } = cluster;
   const first = cluster.first.host;
-  // The state has the component `manifests`, which is created below, if an earlier run had metrics-server or an add-on.
-  if (!spec.metricsServer && config.addons.length === 0 && !state.has("manifests"))
-    return undefined;
+  const wantsManifests = spec.metricsServer || config.addons.length > 0;
+  const hadManifests = state.has("manifests");
+  if (!wantsManifests && !hadManifests) return undefined;
   const parent = new Part("Manifests", `${name}-manifests`, {}, { parent: cluster.parent });
   const wanted = summariesOf(config);
   // The delivery is the text with the manifests, which a hook of send.ts copies to the host right before the step. A new or replaced step
@@ -92,8 +92,8 @@ export function applyManifests(
 
 /**
  * Returns the manifest of metrics-server, with its certificate. metrics-server has a CA of its own, because Kubernetes would accept a
- * certificate of the cluster's CA as a user. That CA is replaced whenever the front proxy's CA, which serves the same connection, is
- * replaced or extended.
+ * certificate of the cluster's CA as a user. The front proxy's CA secures the same connection, so whenever the front proxy's CA is rotated
+ * or extended, metrics-server gets a new CA too.
  */
 function createMetricsServerManifest(
   { name: prefix, pki }: Cluster,

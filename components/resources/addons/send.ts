@@ -19,8 +19,8 @@ import type { StackState } from "../../state/state";
 import { printableLine } from "../../text/printable";
 
 /**
- * Bash reads only this line of its input, and `cat` reads the rest. The file is `DELIVERY_FILE` of scripts/addons/applied-addons.sh. It
- * may have secrets, so it is in memory, only root can read it, and the step deletes it.
+ * The script that receives the manifests. `bash -s` reads only this line of standard input, and `cat` writes the rest into the file that
+ * scripts/addons/applied-addons.sh reads. The file may have secrets, so it is in memory, only root can read it, and the step deletes it.
  */
 const receivingScript = "umask 077; mkdir -p /run/kubeadm-ha && cat >/run/kubeadm-ha/addons; exit";
 
@@ -32,7 +32,8 @@ const receivingScript = "umask 077; mkdir -p /run/kubeadm-ha && cat >/run/kubead
  */
 export function requireSshForAddons(state: StackState, config: ClusterConfig): void {
   if (isMocked() || pulumi.runtime.isDryRun()) return;
-  const fault = mustApplyManifests(state, config.spec, summariesOf(config)) && sshClientFault();
+  if (!mustApplyManifests(state, config.spec, summariesOf(config))) return;
+  const fault = sshClientFault();
   if (!fault) return;
   throw runError(
     `this run must send the manifests of add-ons or metrics-server with \`ssh\`, but ${fault.problem}; nothing was changed`,

@@ -43,10 +43,11 @@ export interface CaReplacementArgs {
  */
 export function replaceEtcdCa(args: CaReplacementArgs): remote.Command | undefined {
   const { authority, pki, state, parent } = args;
-  // The replacement is due if a takeover has had to generate the CA (only a generated CA has a `resource`), and has not got as far as
-  // `etcd-check-members`, which follows the replacement.
-  const isDue =
-    args.isAdopted && authority.resource !== undefined && !state.has("etcd-check-members");
+  // Only a generated CA has a `resource`.
+  const hasGeneratedCa = authority.resource !== undefined;
+  // The step `etcd-check-members` follows the replacement.
+  const hasFinished = state.has("etcd-check-members");
+  const isDue = args.isAdopted && hasGeneratedCa && !hasFinished;
   // The steps stay in the state, so that the next run has nothing to delete. They do nothing on a host that has the new CA.
   const hosts = args.hosts.filter((host) => isDue || state.has(`${host.name}-drop-etcd-ca`));
   if (isDue) refuseMaintenance(hosts);

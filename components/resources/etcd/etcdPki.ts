@@ -54,6 +54,8 @@ export class EtcdPki extends pulumi.ComponentResource {
         earlyRenewalHours,
       });
 
+    const serverIps = serverNames.filter(isIPv4);
+    const serverDnsNames = serverNames.filter((serverName) => !isIPv4(serverName));
     this.members = new Map(
       etcd.hosts.map(({ name, address }) => {
         const member = {
@@ -66,13 +68,8 @@ export class EtcdPki extends pulumi.ComponentResource {
         // The server certificate also has the user's `serverNames`, each as a DNS name or as an IP address.
         const server = {
           ...member,
-          dnsNames: [
-            ...new Set([
-              ...member.dnsNames,
-              ...serverNames.filter((serverName) => !isIPv4(serverName)),
-            ]),
-          ],
-          ipAddresses: [...new Set([...member.ipAddresses, ...serverNames.filter(isIPv4)])],
+          dnsNames: [...new Set([...member.dnsNames, ...serverDnsNames])],
+          ipAddresses: [...new Set([...member.ipAddresses, ...serverIps])],
         };
         return [
           name,

@@ -23,10 +23,7 @@ export interface PreparedRestore {
 
 interface RestoreOptions {
   readonly parent: pulumi.Resource;
-  /**
-   * The initialization of the cluster, which a restore does not repeat, and all steps that could otherwise fail while etcd is stopped.
-   * Pulumi starts no step after a failure.
-   */
+  /** The cluster's initialization, and all steps that must not fail while etcd is stopped: Pulumi starts no step after a failure. */
   readonly after: readonly pulumi.Resource[];
   readonly state: StackState;
 }
@@ -85,7 +82,7 @@ export function prepareRestore(
 
 /**
  * Registers the steps that report which data these hosts have. The data may change between two attempts, so the steps run in every run
- * until the restore's source is accepted. From then on, no such step runs again or is added.
+ * until the restore's source is accepted.
  */
 function inspectData(
   hosts: readonly Host[],
@@ -95,7 +92,7 @@ function inspectData(
   const inspections: remote.Command[] = [];
   for (const host of hosts) {
     const lastAttempt = state.registered(`${host.name}-inspect-etcd-data`)?.ATTEMPT;
-    // A higher number makes Pulumi run the step again. After the acceptance the number stays, and a host without a number gets no step.
+    // A higher number makes Pulumi run the step again. Once the source is accepted, the number stays, and no host gets a new step.
     const attempt = isAccepted ? lastAttempt : String(Number(lastAttempt ?? 0) + 1);
     if (attempt === undefined) continue;
     inspections.push(

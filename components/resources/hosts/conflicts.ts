@@ -28,8 +28,8 @@ const routeLine = /^(route|no-route) ([\d.]+(?:\/\d+)?)$/;
  * Finds hosts that seem to conflict with others: clones of one machine, and hosts without a route to another host. Only the host itself
  * can tell for certain, so a conflict only registers a second preflight, `<host>-recheck`.
  *
- * An error thrown here would last forever, because the first preflights' outputs stay in the state. Pulumi does not store a failed
- * Command, so the next run repeats a failed recheck.
+ * This function must not throw for a conflict. The first preflights' outputs stay in the state, so every later run would throw too, even
+ * after a fix. A failed recheck is not stored, so the next run repeats it.
  *
  * @returns the lines of the recheck's parameter `SUSPECTED`, by the name of the host. For example, `hostname node w1` says that w1 has
  *   this host's hostname `node` too, and `peer 10.0.2.5 w2` says that this host has no route to w2.
@@ -63,12 +63,12 @@ function missingRoutes(host: Peer, all: readonly Peer[]): string[] {
   // `&` gives a signed number in JavaScript, and `>>> 0` makes it unsigned like `netLong`.
   const contains = (networks: readonly Netmask[], number: number): boolean =>
     networks.some(({ maskLong, netLong }) => (number & maskLong) >>> 0 === netLong);
+  const hasDefaultRoute = routes.length === 0;
+  const hasRouteTo = ({ number }: Peer): boolean =>
+    !contains(unreachable, number) && (hasDefaultRoute || contains(routes, number));
   return all
     .filter((peer) => peer !== host && talkToEachOther(host.role, peer.role))
-    .filter(
-      ({ number }) =>
-        contains(unreachable, number) || (routes.length > 0 && !contains(routes, number)),
-    )
+    .filter((peer) => !hasRouteTo(peer))
     .map(({ name, address }) => `peer ${address} ${name}`);
 }
 
@@ -79,10 +79,10 @@ function networksOf({ printed }: CheckedHost, kind: string): Netmask[] {
   });
 }
 
-/** Whether hosts of two roles talk to each other. etcd hosts only talk to etcd hosts and control plane nodes. All other pairs do. */
+/** etcd hosts only talk to etcd hosts and control plane nodes. All other pairs of roles talk to each other. */
 function talkToEachOther(first: Role, second: Role): boolean {
-  const talksToEtcd = (role: Role): boolean => role === "etcd" || role === "control-plane";
-  return (first !== "etcd" || talksToEtcd(second)) && (second !== "etcd" || talksToEtcd(first));
+  if (first !== "etcd" && second !== "etcd") return true;
+  return [first, second].every((role) => role === "etcd" || role === "control-plane");
 }
 
 /**

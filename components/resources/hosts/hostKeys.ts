@@ -46,11 +46,9 @@ export async function trustNewHostKeys(
     (await loginWithHostKey(state, "jump_host", jumpHostTarget(pinned, pinned.bastion), parent));
   const config = { ...pinned, bastion };
   const logins = hostEntriesOf(spec).map(async (entry) => {
+    const { name } = entry.host;
     const target = targetOf({ ...entry, config }, retriesOfFirstLogin);
-    return [
-      entry.host.name,
-      await loginWithHostKey(state, entry.host.name, target, parent),
-    ] as const;
+    return [name, await loginWithHostKey(state, name, target, parent)] as const;
   });
   const withAllKeys = {
     ...config,
@@ -93,8 +91,8 @@ async function loginWithHostKey(
     return { ...login, hostKey: `ssh-ed25519 ${placeholderWordFor(stdout)}` };
   }
   const hostKey = /^ssh-ed25519 [A-Za-z0-9+/=]+/m.exec(known?.value ?? "")?.[0];
-  if (hostKey !== undefined && !(await isOfPreviousMachine(keyReader, target)))
-    return { ...login, hostKey };
+  const isUsable = hostKey !== undefined && !(await isOfPreviousMachine(keyReader, target));
+  if (isUsable) return { ...login, hostKey };
   throw runError(
     `${target.host.name}: its host key could not be read from ${hostKeyFile}; nothing was changed`,
     "run `pulumi up` without --target, or set the host's `hostKey`",

@@ -214,10 +214,10 @@ function checkTogether(machines: readonly Machine[], earlier?: CheckedMachines):
     for (const [i, host] of hosts.entries()) warnOfUsersFirewall(host, printed[i] ?? "");
     const conflicts = suspectedConflicts([...earlierHosts, ...presentHosts]);
     const results = hosts.map((host, i): [string, pulumi.Input<string>] => {
-      // A host that was rechecked before keeps that step, with nothing suspected (""), because the recheck has the host's newer output.
-      const suspected = conflicts.get(host.name) ?? (host.wasRechecked ? "" : undefined);
-      if (suspected === undefined) return [host.name, printed[i] ?? ""];
-      return [host.name, host.recheck(suspected).stdout];
+      const conflict = conflicts.get(host.name);
+      // A host that was rechecked before keeps that step even without a conflict, because the recheck has the host's newer output.
+      const needsRecheck = conflict !== undefined || host.wasRechecked;
+      return [host.name, needsRecheck ? host.recheck(conflict ?? "").stdout : (printed[i] ?? "")];
     });
     return pulumi.output({ ...earlierOutputs, ...Object.fromEntries(results) });
   });
@@ -245,7 +245,7 @@ async function prepareMachines(
   // and images are available, and whether containerd works with a new proxy.
   const { name: firstName } = firstControlPlaneOf(config.spec);
   const isCanary = (machine: Machine): boolean => machine.name === firstName && machine.wasPrepared;
-  // With the setting `firewall`, a new host is `awaiting`: the other hosts drop its packets until their preparations have admitted it.
+  // With the setting `firewall`, the other hosts drop a new host's packets until their preparations have admitted the new host.
   const notAdmitted = awaitingAdmission(machines, state);
   const admitted = machines.filter((machine) => !notAdmitted.has(machine));
   const canaries = admitted.filter(isCanary).map((machine) => prepare(machine));

@@ -16,11 +16,11 @@ import type { Machine } from "./machine";
 export function checkRollback(machine: Machine): remote.Command | undefined {
   const { state, config } = machine.args;
   const { spec } = config;
-  if (!spec.kubernetes.rollback || machine.name !== firstControlPlaneOf(spec).name)
-    return undefined;
+  const isFirstControlPlane = machine.name === firstControlPlaneOf(spec).name;
+  if (!spec.kubernetes.rollback || !isFirstControlPlane) return undefined;
   // `in-turns` is the rollback of a working cluster, node by node. A rollback as a part of a restore is not checked.
   const isDue = rollbackMode(state, spec) === "in-turns";
-  // The number of the attempt grows in each run, which makes Pulumi run the step again. Unless it is due, `onlyIfDue` prevents that.
+  // A higher ATTEMPT makes Pulumi run the step again. After the rollback, `onlyIfDue` makes Pulumi ignore the higher number.
   const lastAttempt = state.registered(`${machine.name}-rollback-check`)?.ATTEMPT;
   if (!isDue && lastAttempt === undefined) return undefined;
   return runStep(machine, "check-rollback", {

@@ -19,8 +19,10 @@ import type { Cluster } from "./cluster";
  * @throws RunError if the encryption would begin while a control plane node is in maintenance.
  */
 export function encryptsSecrets(state: StackState, spec: Spec, hasKey = false): boolean {
-  if (ownArguments(spec, "apiServer").some(([argument]) => argument === encryptionArgument))
-    return false;
+  const hasUsersConfiguration = ownArguments(spec, "apiServer").some(
+    ([argument]) => argument === encryptionArgument,
+  );
+  if (hasUsersConfiguration) return false;
   // If an earlier run has done any step of the encryption, the encryption stays on.
   const steps = [...spec.controlPlanes.map((node) => `${node.name}-encrypt`), "encrypt-secrets"];
   if (steps.some((step) => state.has(step))) return true;
@@ -60,8 +62,8 @@ export function encryptOlderSecrets(
   verified: remote.Command,
 ): remote.Command | undefined {
   if (!kubeadm.encryptsSecrets) return undefined;
-  // A control plane node that went into maintenance before its step `encrypt` writes plain text until a later run has done that step. The
-  // list `WAITING` then changes, so the Secrets are rewritten once more.
+  // A control plane node that went into maintenance before its step `encrypt` writes plain text. When a later run has done that step, the
+  // node leaves the list `WAITING`, and the changed list makes the rewrite run once more.
   const plainTextNodes = spec.controlPlanes.filter(
     (node) => node.maintenance && state.applied(`${node.name}-encrypt`) === undefined,
   );

@@ -101,17 +101,14 @@ function moveNodes(
   const reached = nodes.map((host) =>
     nodeStep("reach-endpoint", host, [host.prepared, ...endpointReady]),
   );
-  // For each node, `order` names the nodes that must have switched before it.
   const predecessorsByNode = rolloutOrder(spec, nodes);
   const moved = new Map<string, remote.Command>();
   for (const host of nodes) {
     const predecessors = predecessorsByNode.get(host.name)?.map((name) => moved.get(name)) ?? [];
     // Only the nodes that go first must depend on every `reach-endpoint`. The other nodes wait for them.
-    const last = turns.take(
-      host,
-      "use-endpoint",
-      predecessors.length > 0 ? predecessors : reached,
-      (dependsOn) => nodeStep("use-endpoint", host, dependsOn),
+    const turnAfter = predecessors.length > 0 ? predecessors : reached;
+    const last = turns.take(host, "use-endpoint", turnAfter, (dependsOn) =>
+      nodeStep("use-endpoint", host, dependsOn),
     );
     moved.set(host.name, last);
   }
@@ -167,8 +164,8 @@ export function leaveEndpoint(
     publicOutput: true,
     runsAgainFor: {
       MOVE: String(move.count),
-      // KEPT tells the next run's plan that the stack file still had the former load balancer. For that time, the search also runs again
-      // after each check of the members and each restore.
+      // KEPT tells the next run's plan that the stack file still had the former load balancer. As long as the stack file has it, the step
+      // also runs again after each check of the members and each restore.
       ...(keptEndpoint !== undefined && { KEPT: "yes", ...membershipOf(cluster, members) }),
     },
   });
@@ -178,7 +175,7 @@ export function leaveEndpoint(
 function formerAddresses(spec: Spec): string[] {
   if (spec.network.hostsEntries) return [];
   const { virtualIp } = managedFormerOf(spec) ?? {};
-  // `separate` has the former load balancers if they have other hosts than the present ones.
+  // The former load balancers only have settings of their own if they run on other hosts than the present load balancers.
   const separateFormerSpec = specOfSeparateFormer(spec);
   const abandonsVirtualIp =
     virtualIp !== undefined && virtualIp !== managedLoadBalancerOf(spec)?.virtualIp;

@@ -10,8 +10,8 @@ import type { JoinedNode } from "./join";
 
 /**
  * Points each control plane node's kubelet and controller manager at the load balancer instead of the node's own API server, one node at
- * a time (docs/develop/design.md#failover). Only a cluster that has `failover: fast` gets these steps, or one that had it and must undo
- * that.
+ * a time (docs/develop/design.md#failover). A cluster gets these steps if it has `failover: fast`, or if it had the setting and must switch
+ * back.
  *
  * @returns the last Command, which is `controlPlanesUpdated` without such steps.
  */
@@ -23,8 +23,9 @@ export function useLoadBalancer(
   let last = controlPlanesUpdated;
   for (const { host, uid, joined } of controlPlanes) {
     const parameters = failoverParameters(spec, host);
-    // `FAILOVER_SERVER` is only set with `failover: fast`. Without it, a node that has had the step runs the step to switch back.
-    if (!parameters.FAILOVER_SERVER && !state.has(`${host.name}-use-load-balancer`)) continue;
+    const isFast = Boolean(parameters.FAILOVER_SERVER);
+    const hadStep = state.has(`${host.name}-use-load-balancer`);
+    if (!isFast && !hadStep) continue;
     // The kubelet may restart, so `turns.take` puts the checks of the node's applications around the step.
     last = turns.take(host, "use-load-balancer", [last, joined], (dependsOn) =>
       runStep(host, "use-load-balancer", {

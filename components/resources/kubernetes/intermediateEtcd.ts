@@ -30,10 +30,11 @@ export function installIntermediateEtcd(
   if (intermediate === undefined) return checked;
   const { spec } = cluster;
   const { release } = intermediate;
-  return intermediate.hosts.reduce((previous, name) => {
+  let last = checked;
+  for (const name of intermediate.hosts) {
     const host = cluster.hosts.get({ name });
     // The kubelet is stopped meanwhile, so `turns.take` puts the checks of the node's applications around the step.
-    return cluster.turns.take(host, "intermediate-etcd", [previous, ...prepared], (dependsOn) =>
+    last = cluster.turns.take(host, "intermediate-etcd", [last, ...prepared], (dependsOn) =>
       runStep(host, "intermediate-etcd", {
         parameters: {
           ADDRESS: host.address,
@@ -47,5 +48,6 @@ export function installIntermediateEtcd(
         dependsOn,
       }),
     );
-  }, checked);
+  }
+  return last;
 }

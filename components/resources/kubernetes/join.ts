@@ -64,8 +64,9 @@ export function joinParameters(
   // These are kubeadm's patches for the static pods and the kubelet.
   const patches = firstPatches(cluster.spec, spec);
   const { kubernetes } = specOfHost(cluster.spec, spec);
-  // Only the workers of a cluster that is both restored and rolled back get the last three parameters.
-  const rollback = role === "worker" && cluster.restoreId !== "" ? kubernetes.rollback : undefined;
+  // A worker's join only needs the section `rollback` if the cluster has also been restored.
+  const isRestoredWorker = role === "worker" && cluster.restoreId !== "";
+  const rollback = isRestoredWorker ? kubernetes.rollback : undefined;
   return {
     ROLE: role,
     ADDRESS: host.address,

@@ -4,7 +4,7 @@ import type { remote } from "@pulumi/command";
 
 import { runStep } from "../../engine/command";
 import { keysParameters, tokenParameters } from "../../render/keys/parameters";
-import { isUnderWay } from "../../state/keyState";
+import { isUnderWay, type KeyState } from "../../state/keyState";
 import type { Cluster } from "./cluster";
 import type { JoinedNode } from "./join";
 
@@ -41,36 +41,40 @@ export function endKeyChange(
   reconciled: remote.Command,
 ): remote.Command {
   if (keys.stage === 0) return reconciled;
-  const kubeletsUpdated = controlPlanes.reduce(
-    (previous, { host, uid }) =>
-      // A kubelet may restart, so `turns.take` puts the checks of the node's applications around the step.
-      turns.take(host, "kubelet-keys", [previous], (dependsOn) =>
-        runStep(host, "kubelet-keys", {
-          parameters: { ...tokenParameters(keys), ...keysParameters(keys) },
-          parent,
-          runsAgainFor: { JOINED_AS: uid },
-          dependsOn,
-        }),
-      ),
-    reconciled,
-  );
-  // A rotation (`replacement`) is under way in its phases `trust` and `switch`. Its last phase is `drop`.
-  const { replacement } = keys;
-  const underWay = isUnderWay(replacement) ? replacement : undefined;
-  // The step looks for pods that depend on an old key. In the phase `trust` that is the CA, which pods read when they start. Once another
-  // key signs the tokens, it is the key of the service accounts (`sa`), because some pods never read their token again.
-  const hasNewTokens = tokenParameters(keys).NEW_TOKENS !== undefined;
-  const outdated = underWay?.phase === "trust" && !hasNewTokens ? "ca" : "sa";
+  let last = reconciled;
+  for (const { host, uid } of controlPlanes) {
+    // A kubelet may restart, so `turns.take` puts the checks of the node's applications around the step.
+    last = turns.take(host, "kubelet-keys", [last], (dependsOn) =>
+      runStep(host, "kubelet-keys", {
+        parameters: { ...tokenParameters(keys), ...keysParameters(keys) },
+        parent,
+        runsAgainFor: { JOINED_AS: uid },
+        dependsOn,
+      }),
+    );
+  }
+  const { replacement: rotation } = keys;
   return runStep(first.host.forCluster, "end-key-change", {
     parameters: {
       KEYS_STAGE: String(keys.stage),
-      PHASE: replacement?.phase ?? "none",
-      REPLACED: replacement?.keys.join(" ") ?? "",
-      PODS_DEPEND_ON: underWay?.keys.includes(outdated) === true ? outdated : "",
+      PHASE: rotation?.phase ?? "none",
+      REPLACED: rotation?.keys.join(" ") ?? "",
+      PODS_DEPEND_ON: oldKeyThatPodsMayUse(keys) ?? "",
     },
     parent,
     runsAgainFor: { RESTORED: restoreId },
-    dependsOn: [kubeletsUpdated],
+    dependsOn: [last],
     publicOutput: true,
   });
+}
+
+/** Returns the old key that running pods may still depend on, so that the step `end-key-change` can look for such pods. */
+function oldKeyThatPodsMayUse(keys: KeyState): "ca" | "sa" | undefined {
+  const { replacement: rotation } = keys;
+  // A rotation is under way in its phases `trust` and `switch`.
+  if (!isUnderWay(rotation)) return undefined;
+  const hasNewTokens = tokenParameters(keys).NEW_TOKENS !== undefined;
+  // Pods read the CA when they start. And once a new key of the service accounts (`sa`) signs, some pods never read their token again.
+  const key = rotation.phase === "trust" && !hasNewTokens ? "ca" : "sa";
+  return rotation.keys.includes(key) ? key : undefined;
 }

@@ -43,7 +43,7 @@ export function wantedMembers({ spec, hosts }: Cluster): pulumi.Output<string> {
  * members, and removes the entries of machines that were replaced.
  *
  * @param dependsOn the cluster's initialization, and the restore if there is one.
- * @param scope a restore repeats the check twice: for the `workers` that have waited, and at its end only for `pod-security`.
+ * @param scope `members` is the usual check. A restore adds two: `workers` for the workers that have waited, and `pod-security` at its end.
  */
 export function checkMembers(
   cluster: Cluster,
@@ -131,6 +131,7 @@ export function membershipOf(
 export function reconcileMembers(cluster: Cluster, members: ClusterMembers): remote.Command {
   const { spec, first } = cluster;
   const { nodes, updated } = members;
+  const nodeSpecs = nodes.map((node) => node.spec);
   const { rollout } = spec.kubernetes;
   const { drainSeconds, workersAtOnce } = rollout;
   const inMaintenance = nodes.flatMap(({ host }) =>
@@ -152,12 +153,9 @@ export function reconcileMembers(cluster: Cluster, members: ClusterMembers): rem
       // `true` selects the rules for the removal of a node.
       ...rulesParameter(turnRulesOf(spec, true)),
       ...userCommandsOf(rollout),
-      NODES: pulumi.all(nodes.map(({ uid }) => uid)).apply((uids) =>
-        metadataParameter(
-          nodes.map((node) => node.spec),
-          uids,
-        ),
-      ),
+      NODES: pulumi
+        .all(nodes.map(({ uid }) => uid))
+        .apply((uids) => metadataParameter(nodeSpecs, uids)),
       CONTROL_PLANES: schedulingParameter(spec),
     },
     parent: cluster.afterJoins,

@@ -65,16 +65,16 @@ export function restoreCluster(
     ],
   });
   // The nodes rejoin one after the other, because etcd accepts one new member at a time.
-  return controlPlanes.reduce(
-    (previous, node) =>
-      runStep(node.host, "join", {
-        resource: "return",
-        // With ONLY_RETURN, the join leaves a host alone that has never been a member.
-        parameters: { ...joinParameters(cluster, node), ONLY_RETURN: "yes" },
-        parent,
-        runsAgainFor: { RESTORED: cluster.restoreId },
-        dependsOn: [previous, node.secretsInstalled],
-      }),
-    restored,
-  );
+  let last = restored;
+  for (const node of controlPlanes) {
+    last = runStep(node.host, "join", {
+      resource: "return",
+      // With ONLY_RETURN, the join leaves a host alone that has never been a member.
+      parameters: { ...joinParameters(cluster, node), ONLY_RETURN: "yes" },
+      parent,
+      runsAgainFor: { RESTORED: cluster.restoreId },
+      dependsOn: [last, node.secretsInstalled],
+    });
+  }
+  return last;
 }

@@ -12,7 +12,7 @@ import type { Cluster } from "./cluster";
 /**
  * Installs the user's static pods on one control plane node after the other. A host that has not joined yet only stores them for its join.
  *
- * Removed nodes give their virtual IPs up first. Such a node would claim the address once the others no longer list it as a peer.
+ * Removed nodes give their virtual IPs up first. Otherwise a removed node would claim the address once the others stop listing it as a peer.
  *
  * @returns the Commands that every step that needs the API must wait for, because the pods may serve the endpoint.
  */
@@ -29,16 +29,16 @@ export function installStaticPods(cluster: Cluster): readonly remote.Command[] {
   } = cluster;
   const prepared = [...controlPlanes.map((node) => node.secretsInstalled), ...endpointReady];
   const steps = releaseVirtualIps(cluster, prepared);
-  for (const node of controlPlanes) {
+  const wantsPods = (spec.staticPods ?? []).length > 0;
+  for (const { host } of controlPlanes) {
     // A node that has had the step keeps it, because the step also removes the last pod.
-    if ((spec.staticPods ?? []).length === 0 && !state.has(`${node.host.name}-static-pods`))
-      continue;
+    const hadStep = state.has(`${host.name}-static-pods`);
+    if (!wantsPods && !hadStep) continue;
     const parameters = {
       CLUSTER_ID: pki.clusterId,
       ENDPOINT: kubeadm.endpoint,
-      PODS: config.secretFiles.apply((secrets) => podLines(spec, node.host, secrets)),
+      PODS: config.secretFiles.apply((secrets) => podLines(spec, host, secrets)),
     };
-    const { host } = node;
     // The kubelet may restart, so `turns.take` puts the checks of the node's applications around the step.
     const last = cluster.turns.take(host, "static-pods", [...prepared, steps.at(-1)], (dependsOn) =>
       runStep(host, "update-static-pods", {
@@ -64,20 +64,16 @@ function releaseVirtualIps(
   const { state, config, kubeadm, beforeJoins: parent } = cluster;
   const steps: remote.Command[] = [];
   for (const host of removedHostsWithVirtualIp(cluster)) {
-    const options = {
+    // The stack file no longer has the host's SSH login, so `siteOfRemoved` takes the login of `<host>-static-pods` from the state.
+    const step = runStep(siteOfRemoved(host, "static-pods", state, config), "leave", {
+      parameters: { ENDPOINT: kubeadm.endpoint },
       parent,
       dependsOn: [...dependsOn, steps.at(-1)],
-      // An unfinished run in between may have had this host in its stack file again, and started its pods. The cluster's number in
-      // `repeats` grows after such a run, and makes the step run again.
+      // Since this step last ran, an unfinished run may have listed the host again, and started its pods. The cluster's number in `repeats`
+      // grows after an unfinished run, and makes the step run again.
       runsAgainFor: { ATTEMPT: String(config.repeats?.[clusterPart] ?? 0) },
-    };
-    steps.push(
-      // The stack file no longer has the host's SSH login, so `siteOfRemoved` takes the login of `<host>-static-pods` from the state.
-      runStep(siteOfRemoved(host, "static-pods", state, config), "leave", {
-        parameters: { ENDPOINT: kubeadm.endpoint },
-        ...options,
-      }),
-    );
+    });
+    steps.push(step);
   }
   return steps;
 }

@@ -65,7 +65,7 @@ export class Turns {
     const lastBeginParameters = state.registered(`begin-${key}`);
     const lastNumber = Number(lastBeginParameters?.TURN_NUMBER ?? 0);
     const turnNumber = String(isPlanned ? lastNumber + 1 : lastNumber);
-    // This is never true for a planned turn, whose number is new.
+    // A planned turn has a new number, and so has not ended.
     const hasEnded = state.registered(`end-${key}`)?.TURN_NUMBER === turnNumber;
     // These are the user's commands of `rollout.beforeNode` and `rollout.afterNode`.
     const { BEFORE_NODE, AFTER_NODE } = userCommandsOf(spec.kubernetes.rollout);

@@ -110,7 +110,7 @@ export class ClusterPki extends RecordKeeper {
     this.keys = keys;
     this.droppedKeys = keys.dropped.length > 0 ? { DROPPED_KEYS: keys.dropped.join("\n") } : {};
     // A `Trust` has the versions of one key that are in use: the `signer` of what hosts get, the `newest`, and a `bundle` of all their
-    // certificates. These only differ during a rotation. An existing etcd has a foreign CA, whose key the stack does not have.
+    // certificates. The versions only differ during a rotation. Of an existing etcd's CA, the stack has only the certificates.
     this.ca = trustOf(certificates, keys, "ca");
     this.hasOwnCa = hasOwnCa(keys);
     this.frontProxyCa = trustOf(certificates, keys, "front-proxy-ca");
@@ -126,8 +126,8 @@ export class ClusterPki extends RecordKeeper {
     this.encryptsSecrets = encryptsSecrets;
     this.encryptionConfiguration = secretKeys?.configuration;
 
-    // The id depends on the keys, because `pulumi destroy --continue-on-error` keeps the id while a host has not been erased. That keeps
-    // the CAs too, so the host can join again.
+    // `pulumi destroy --continue-on-error` keeps the id as long as a host has not been erased. The id depends on the keys, so that the CAs
+    // stay too, and that host can join again.
     const keyResources = [this.ca, this.frontProxyCa, this.etcdTrust, this.serviceAccount].flatMap(
       ({ signer }) => signer.resource ?? [],
     );
@@ -139,8 +139,8 @@ export class ClusterPki extends RecordKeeper {
     this.isAdopted = adoptedId !== undefined;
     // An adopted cluster keeps its id. The `apply` only makes that value wait for the resource, which records it.
     this.clusterId = adoptedId === undefined ? id.hex : id.hex.apply(() => adoptedId);
-    // Until the id has recorded the digests of the user's keys, the user may still exchange these keys. Certificates are never issued
-    // again, so they must wait for the id.
+    // The user may exchange the keys of the secret `pki` until the id has recorded their digests. A certificate is never issued again, so
+    // certificates wait for the id.
     const certificatesAfter = givenKeys.size > 0 ? [id] : [];
     this.certificates = new Certificates({ parent: this, prefix: name, after: certificatesAfter });
 
@@ -161,7 +161,7 @@ export class ClusterPki extends RecordKeeper {
     // kubeadm binds this group to cluster-admin, so the steps have their rights in every cluster and in every snapshot.
     const stepsGroup = "kubeadm:cluster-admins";
     this.stepsKubeconfig = kubeconfigOf("administrator", signer, administratorName, stepsGroup);
-    // In a cluster from before version 0.8.0, the user has the steps' kubeconfig. Any other user gets a kubeconfig that can be revoked.
+    // In a cluster from before version 0.8.0, the user shares the steps' kubeconfig. Otherwise the user gets one that can be revoked.
     this.kubeconfig = keys.sharesKubeconfig
       ? this.stepsKubeconfig
       : kubeconfigOf(

@@ -3,7 +3,7 @@
 // A key is "given" if the user supplies it in the secret `pki`. The stack generates all other keys.
 import * as pulumi from "@pulumi/pulumi";
 
-import type { GivenEncryptionKey, GivenKeys } from "../../../config/clusterConfig";
+import type { GivenEncryptionKey, GivenKey, GivenKeys } from "../../../config/clusterConfig";
 import type { Objection } from "../../../config/common/failure";
 import type { Problem } from "../../../config/common/problem";
 import type { EtcdTopology, Spec } from "../../../config/schema/spec";
@@ -37,34 +37,39 @@ const otherCertificate: Objection = {
  * @throws RunError if a key differs. Pulumi deletes nothing after a program has failed.
  */
 export function checkedGivenKeys(state: StackState, given: GivenKeys = new Map()): GivenKeys {
-  const recorded = state.identity;
-  const problems = ownKeyNames.flatMap((name): Problem[] => {
-    const wasGiven = recorded !== undefined && `${name}.key` in recorded;
-    const key = given.get(name);
-    if (key === undefined)
-      return wasGiven ? [keyFileProblem(name, "key", keyMistakes.removed)] : [];
-    // A new stack accepts any given key, unless a failed first run has generated that key already.
-    if (recorded === undefined && !state.has(generatedNames[name])) return [];
-    // The public part is no text if it comes from a resource that a preview does not know yet.
-    if (typeof key.publicPart !== "string")
-      return [keyFileProblem(name, "key", keyMistakes.unknown)];
-    const previousDigests = wasGiven ? recorded : generatedDigests(state, name);
-    const presentDigests = digestsOf(name, key.publicPart);
-    const differs = (file: string): boolean => previousDigests[file] !== presentDigests[file];
-    if (differs(`${name}.key`)) {
-      return [keyFileProblem(name, "key", wasGiven ? keyMistakes.changed : keyMistakes.added)];
-    }
-    // The key is the same, so only its certificate can differ.
-    return pkiFileNamesOf(name).some(differs)
-      ? [keyFileProblem(name, "crt", otherCertificate)]
-      : [];
-  });
+  const problems = ownKeyNames.flatMap(
+    (name) => givenKeyProblem(state, name, given.get(name)) ?? [],
+  );
   if (problems.length > 0) {
     throw new pulumi.RunError(
       `${problemsText("The secret pki", problems)}\nBefore a key or a certificate can change, this version of kubeadm-ha must run once with the present ones.`,
     );
   }
   return new Map([...given].filter(([name]) => !state.has(generatedNames[name])));
+}
+
+function givenKeyProblem(
+  state: StackState,
+  name: OwnKeyName,
+  key: GivenKey | undefined,
+): Problem | undefined {
+  const recorded = state.identity;
+  const wasGiven = recorded !== undefined && `${name}.key` in recorded;
+  if (key === undefined)
+    return wasGiven ? keyFileProblem(name, "key", keyMistakes.removed) : undefined;
+  // A new stack accepts any given key, unless a failed first run has generated that key already.
+  if (recorded === undefined && !state.has(generatedNames[name])) return undefined;
+  // The public part is no text if it comes from a resource that a preview does not know yet.
+  if (typeof key.publicPart !== "string") return keyFileProblem(name, "key", keyMistakes.unknown);
+
+  const previousDigests = wasGiven ? recorded : generatedDigests(state, name);
+  const presentDigests = digestsOf(name, key.publicPart);
+  const differs = (file: string): boolean => previousDigests[file] !== presentDigests[file];
+  if (differs(`${name}.key`))
+    return keyFileProblem(name, "key", wasGiven ? keyMistakes.changed : keyMistakes.added);
+  // The key is the same, so only its certificate can differ.
+  if (pkiFileNamesOf(name).some(differs)) return keyFileProblem(name, "crt", otherCertificate);
+  return undefined;
 }
 
 /** Returns the digests of the given keys, which the id of a new cluster records. */
@@ -83,8 +88,9 @@ export function identityDigests(given: GivenKeys, encryption?: GivenEncryptionKe
  */
 export function refuseOtherEncryptionKey(state: StackState, given?: GivenEncryptionKey): void {
   const recorded = state.identity;
-  // There is nothing to compare in a new stack, or if a preview does not know the given key.
-  if (recorded === undefined || (given !== undefined && given.digest === undefined)) return;
+  const isNewStack = recorded === undefined;
+  const isUnknownInPreview = given !== undefined && given.digest === undefined;
+  if (isNewStack || isUnknownInPreview) return;
   const recordedDigest = recorded[encryptionKeyFile];
   if (given?.digest === recordedDigest) return;
   const message =
@@ -121,7 +127,8 @@ function digestsOf(name: OwnKeyName, publicPart: string): KeyDigests {
 export function refuseOtherEtcdOwner({ identity }: StackState, topology: EtcdTopology): void {
   if (identity === undefined) return;
   const wasExisting = identity["etcd"] === "existing";
-  if (wasExisting === (topology === "existing")) return;
+  const isExisting = topology === "existing";
+  if (wasExisting === isExisting) return;
   const message = `cannot change ${wasExisting ? "from" : "to"} existing; revert it, or run \`kubeadm-ha release\` and adopt the cluster in a new stack`;
   throw new pulumi.RunError(problemsText("The cluster", [{ path: "etcd.topology", message }]));
 }

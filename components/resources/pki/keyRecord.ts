@@ -36,7 +36,7 @@ export function keyChangeIn(
   encryptsSecrets: boolean,
 ): KeyChange {
   const { spec, pki: given = new Map<OwnKeyName, never>() } = config;
-  // The cluster has its id and its keys early in the first run (`exists`), and only works after its first smoke test (`hasCluster`).
+  // The cluster gets its id and its keys early in the first run.
   const hasFirstKeys = stack.identity !== undefined;
   const recorded = hasFirstKeys ? recordedState(stack) : undefined;
   refuseLostRecord(stack, recorded);
@@ -69,9 +69,8 @@ function recordedState({ keyRecord: text }: StackState): KeyState | undefined {
 }
 
 /**
- * A run of kubeadm-ha 0.7.0 or earlier drops the record, and 0.8.0 and 0.9.0 then write a record of the first keys. If such runs fail, the
- * state still has the steps of the change of keys, which reveal the loss. Going on would generate the first keys anew, and delete the
- * present keys.
+ * A run of kubeadm-ha 0.7.0 or earlier drops the record, and 0.8.0 and 0.9.0 then write a record of the first keys. The loss shows if the
+ * state still has a step with a later stage than the record's. Going on would generate the first keys anew, and delete the present keys.
  */
 function refuseLostRecord(stack: StackState, recorded: KeyState | undefined): void {
   const stages = (["publish-keys", "keys-changed"] as const).map((step) =>
@@ -137,7 +136,9 @@ export async function passKeyGate(
     { parent, protect: false },
   );
   // The gate's random value only serves as a sign: it stays unknown if Pulumi has not created the resource.
-  if (pulumi.runtime.isDryRun() || (await settle(gate.hex)).known !== undefined) return;
+  if (pulumi.runtime.isDryRun()) return;
+  const wasCreated = (await settle(gate.hex)).known !== undefined;
+  if (wasCreated) return;
   throw new pulumi.RunError(
     `the settings change the cluster's keys, and this run leaves the cluster out; nothing was changed\n${runWithoutTargetFix}`,
   );

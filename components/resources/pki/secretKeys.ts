@@ -38,20 +38,23 @@ export function secretKeysOf(
   options: pulumi.CustomResourceOptions,
 ): SecretKeys | undefined {
   const firstName = `${cluster}-encryption-key`;
-  if (given === undefined && !encryptsSecrets && !state.has("encryption-key")) return undefined;
+  const needsKeys = given !== undefined || encryptsSecrets || state.has("encryption-key");
+  if (!needsKeys) return undefined;
   const { added, writer } = keys.secretKeys;
   // The keys that rotations have added are called `…-encryption-key-2`, `…-encryption-key-3`, and so on.
   const laterNames = Array.from({ length: added }, (_, i) => `${firstName}-${i + 2}`);
+  const generatedNames = given ? laterNames : [firstName, ...laterNames];
   // RandomBytes would not do: its resource id may be its value, and ids are never secret.
-  const resources = [...(given ? [] : [firstName]), ...laterNames].map(
+  const resources = generatedNames.map(
     (name) => new random.RandomPassword(name, { length: 64, special: false }, options),
   );
   const generated = resources.map(({ result }) => result.apply(encryptionKeyOf));
-  const configuration = pulumi.all([...(given ? [given.key] : []), ...generated]).apply((texts) => {
-    // The given text may have several keys, separated by spaces. `writer` is 0 for the last key before the added ones. For example, with
-    // the given keys A and B and the added key C, `writer` 0 selects B (index 1), and `writer` 1 selects C.
+  const configuration = pulumi.all(given ? [given.key, ...generated] : generated).apply((texts) => {
+    // The given text may have several keys, separated by spaces.
     const allKeys = texts.flatMap((text) => text.split(" "));
-    return encryptionConfiguration(allKeys, allKeys.length - 1 - added + writer);
+    // `writer` counts from the last initial key. With the given keys A and B and the added key C, 0 selects B, and 1 selects C.
+    const lastInitialIndex = allKeys.length - 1 - added;
+    return encryptionConfiguration(allKeys, lastInitialIndex + writer);
   });
   return { configuration, resources };
 }

@@ -15,7 +15,7 @@ import type { Authority, Certificates } from "./certificates";
 
 /** A CA, or the key of the service accounts, whose `certificate` is its public key. */
 export interface Signer extends Authority {
-  /** The suffix of the resource names of the certificates that this signer issues. A new signer so gets new certificates. */
+  /** The suffix of the resource names of the certificates that this signer issues. With a new signer, the certificates are new resources. */
   readonly suffix: string;
 }
 
@@ -36,15 +36,16 @@ export function trustOf(certificates: Certificates, state: KeyState, name: OwnKe
   const { signer, newest, trusted } = keysInUse(state, name);
   // The run that ends a rotation deletes one of the two keys.
   const creator = trusted.length > 1 ? certificates.deletable() : certificates;
-  // `trusted` has one or two versions, and the signer is the first.
-  const [first, second] = trusted.map((version) => signerOf(creator, name, version)) as [
+  // `trusted` has the signing version, and during a rotation also the other version.
+  const [signing, other] = trusted.map((version) => signerOf(creator, name, version)) as [
     Signer,
     Signer?,
   ];
+  if (other === undefined) return { signer: signing, newest: signing, bundle: signing.certificate };
   return {
-    signer: first,
-    newest: newest === signer ? first : (second ?? first),
-    bundle: second ? pulumi.concat(first.certificate, second.certificate) : first.certificate,
+    signer: signing,
+    newest: newest === signer ? signing : other,
+    bundle: pulumi.concat(signing.certificate, other.certificate),
   };
 }
 

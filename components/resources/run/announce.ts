@@ -46,14 +46,12 @@ export async function announcePlan(
   encryptsSecrets: boolean,
   keys: KeyChange,
 ): Promise<AnnouncedPlan> {
-  // `settle` awaits an Output. Its `known` is `undefined` if a preview does not know the value.
+  const etcdCasDigest = config.etcdAccess?.authorities.apply((text) => digestOf(text));
   const wanted = wantedOf({
     ...config,
-    secretFiles: (await settle(config.secretFiles)).known?.value,
-    etcdCas:
-      config.etcdAccess &&
-      (await settle(config.etcdAccess.authorities.apply((text) => digestOf(text)))).known?.value,
-    registryFiles: (await settle(registryFilesOf(config))).known?.value,
+    secretFiles: await valueIfKnown(config.secretFiles),
+    etcdCas: etcdCasDigest && (await valueIfKnown(etcdCasDigest)),
+    registryFiles: await valueIfKnown(registryFilesOf(config)),
     encryptsSecrets,
     keys,
     hasOwnCa: hasOwnCa(keys.next),
@@ -85,9 +83,15 @@ export async function announcePlan(
   // A program that passes the settings as arguments may have several clusters, so its plan names the cluster.
   if (!isMocked()) await pulumi.log.info(planText(plan, config.args !== undefined));
   for (const warning of plan.warnings) void pulumi.log.warn(objectionText(warning));
-  // The records of this run are computed once more, now that it is known which repetitions have to wait for a silent host.
-  const { next } = unfinishedOf(runs, asked, await unreachableRepetitions(config, unfinished));
+  // The repetitions on a host that does not answer are postponed, which changes the records of this run.
+  const postponed = await unreachableRepetitions(config, unfinished);
+  const { next } = unfinishedOf(runs, asked, postponed);
   return { ...next, rollout, hasWork: plan.actions.length > 0 };
+}
+
+/** Awaits an Output. The result is `undefined` if a preview does not know the value. */
+async function valueIfKnown<T>(output: pulumi.Output<T>): Promise<T | undefined> {
+  return (await settle(output)).known?.value;
 }
 
 /** Adds what `kubeadm-ha plan --live` needs to reach the hosts that download. It must not take a placeholder for an address. */
@@ -123,11 +127,12 @@ async function unreachableRepetitions(
     const limits = { attempts: 2, pause: 1_000, answer: 5_000 };
     if (login) await untilItAnswers(login, limits).catch(() => silentHosts.add(host));
   };
-  const inMaintenance = hostsOf(config.spec).filter(({ maintenance }) => maintenance);
+  const inMaintenance = hostsOf(config.spec)
+    .filter(({ maintenance }) => maintenance)
+    .map(({ name }) => name);
   const hosts = new Set([...repeated].map(hostOf));
-  await Promise.all(
-    [...hosts].filter((host) => !inMaintenance.some(({ name }) => name === host)).map(noteIfSilent),
-  );
+  const hostsToAsk = [...hosts].filter((host) => !inMaintenance.includes(host));
+  await Promise.all(hostsToAsk.map(noteIfSilent));
   for (const host of silentHosts) {
     void pulumi.log.warn(
       `${host} does not answer, and may have a part of the changes of the last run, which did not finish\n` +

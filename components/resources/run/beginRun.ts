@@ -84,7 +84,7 @@ export async function beginRun(
     ...withKnownHosts,
     // These numbers make steps run once more after a run that did not finish.
     repeats: plan.begun.repeats,
-    // The steps get the SSH key in its shortest format, unless they have it in OpenSSH's: another format would run all steps again.
+    // The steps get the SSH key in its shortest format. A state that has the key in OpenSSH's format keeps it, or all steps would run again.
     shortensKey: !state.hasOpenSshKey,
   };
   // These two components only store records in the state: the state's format, and the list of machines.
@@ -176,8 +176,9 @@ export function clusterContextOf(
  * @throws RunError for such a cluster.
  */
 export function refuseRenamedCluster(state: StackState, settings: StackSettings): void {
-  // Only a new cluster is checked, and one that takes hosts over on purpose is not.
-  if (state.identity !== undefined || settings.spec.adopt !== undefined) return;
+  const isNewCluster = state.identity === undefined;
+  const takesHostsOver = settings.spec.adopt !== undefined;
+  if (!isNewCluster || takesHostsOver) return;
   const present = recordOf(settings);
   for (const { cluster: otherCluster, hosts, settings: before } of state.otherClusters()) {
     // Behind different jump hosts, the same address is another machine's.

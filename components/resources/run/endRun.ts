@@ -42,7 +42,9 @@ export function endRun(
     protect: config.spec.protect,
   });
   // After a complete run, the lock is released when Pulumi has registered the record of the end.
-  void hasEnded.then((isComplete) => isComplete && lock?.endsWith(end));
+  void hasEnded.then((isComplete) => {
+    if (isComplete) return lock?.endsWith(end);
+  });
   return {
     // The kubeconfig waits for the smoke test, because whatever uses the kubeconfig needs a cluster that works.
     kubeconfig: pulumi.all([pki.kubeconfig, verified.id]).apply(([text]) => text),
