@@ -217,7 +217,7 @@ function kubeletsToRollBack(situation: Situation, unfinished: Unfinished): strin
   const { version } = wanted.spec.kubernetes;
   return runningControlPlanes(situation).filter((name) => {
     const rolledBack = state.applied(`${name}-kubelet-rollback`);
-    // A kubelet that was rolled back is done, unless the step must be repeated because an upgrade has failed since.
+    // A kubelet that was rolled back is done, unless the step must be repeated because an upgrade may have failed since.
     const repetition = unfinished.next.begun.repeats[name]?.toString();
     const isDone = rolledBack !== undefined && rolledBack.REPEATED === repetition;
     if (isDone) return false;

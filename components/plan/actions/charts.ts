@@ -11,7 +11,7 @@ import type { Situation } from "../situation";
 import { formatList } from "../words";
 
 /**
- * Lists the hooks of new, changed and removed charts. The list is only a prediction from Pulumi's state. The step `apply-manifests` goes by
+ * Lists the hooks of new, changed and removed charts. The list is only a prediction from Pulumi's state. The run itself goes by
  * the release's record in the cluster, which can differ from the state after a restore or a failed run.
  */
 export function hookActions(situation: Situation): Action[] {

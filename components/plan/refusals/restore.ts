@@ -26,7 +26,7 @@ function abandonedRestore(situation: Situation): Objection[] {
   const { RESTORE: id } = acceptedSource(state);
   const hasRejoined = (name: string): boolean => state.applied(`${name}-join`)?.RESTORED === id;
   const isVerified = state.applied("verify")?.RESTORED === id;
-  const hasEnded = isVerified || namesOf(kept, "control-plane").every(isRestored);
+  const hasEnded = isVerified || namesOf(kept, "control-plane").every(hasRejoined);
   if (id === undefined || hasEnded) return [];
   return [
     {

@@ -43,7 +43,7 @@ export function endRun(
   });
   // After a complete run, the lock is released when Pulumi has registered the record of the end.
   void hasEnded.then((isComplete) => {
-    if (isComplete) return lock?.endsWith(end);
+    if (isComplete) lock?.endsWith(end);
   });
   return {
     // The kubeconfig waits for the smoke test, because whatever uses the kubeconfig needs a cluster that works.
