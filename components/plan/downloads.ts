@@ -42,7 +42,7 @@ const downloadParameters = [
  * @returns `undefined` if nothing is to be asked: the run downloads nothing, or it has neither a mirror nor a rollback.
  */
 export function downloadersOf(
-  { state, wanted, kept, added, replaced, rollback }: Situation,
+  { state, wanted, stayingHosts, addedHosts, replacedHosts, rollback }: Situation,
   { repeated }: Unfinished,
   startsPods: boolean,
 ): Downloaders | undefined {
@@ -65,9 +65,11 @@ export function downloadersOf(
     // `repeated` has the hosts that repeat their steps after an unfinished run.
     return repeated.has(name) || changesDownloads || changesRegistries;
   };
-  const newMachines = [...added, ...replaced];
-  const prepared = [...kept.filter(downloadsAgain), ...newMachines].map(({ host }) => host.name);
-  const withNewPods = [...(startsPods ? kept : []), ...newMachines]
+  const newMachines = [...addedHosts, ...replacedHosts];
+  const prepared = [...stayingHosts.filter(downloadsAgain), ...newMachines].map(
+    ({ host }) => host.name,
+  );
+  const withNewPods = [...(startsPods ? stayingHosts : []), ...newMachines]
     .filter(({ role }) => isKubernetesNode(role))
     .map(({ host }) => host.name);
   if (prepared.length + withNewPods.length === 0) return undefined;

@@ -52,8 +52,8 @@ function isApiServerAddress({ state }: Situation, endpoint: string): boolean {
 
 /** Lists the move itself, the end of the former endpoint, and control plane nodes that get or lose a load balancer. */
 export function endpointActions(situation: Situation): Action[] {
-  const { state, wanted, kept } = situation;
-  const controlPlanes = namesOf(kept, "control-plane");
+  const { state, wanted, stayingHosts } = situation;
+  const controlPlanes = namesOf(stayingHosts, "control-plane");
   const wantsBalancers = loadBalancerOfRole("control-plane", wanted.spec) !== undefined;
   const hasBalancer = (name: string): boolean => state.applied(`${name}-configure`) !== undefined;
   const changed = controlPlanes.filter((name) => hasBalancer(name) !== wantsBalancers);
@@ -75,7 +75,7 @@ export function endpointActions(situation: Situation): Action[] {
 }
 
 function moveActions(situation: Situation): Action[] {
-  const { state, wanted, kept, nodes } = situation;
+  const { state, wanted, stayingHosts, stayingNodeNames } = situation;
   const move = endpointMoveOf(state, wanted.spec, wanted.isUnknown);
   // The count is 0 if the stack file has `formerLoadBalancer`, but the endpoint has never changed.
   if (!move?.count) return [];
@@ -88,10 +88,13 @@ function moveActions(situation: Situation): Action[] {
       : "";
   const text = `move the endpoint from ${move.from} to ${wanted.kubeadm.endpoint}, and restart the kubelets that use it and kube-proxy${remark}`;
   const mayRestart = [
-    ...onHosts(nodes, ["kubelet", "kube-proxy"]),
-    ...onHosts(namesOf(kept, "control-plane"), ["kube-controller-manager", "kube-scheduler"]),
+    ...onHosts(stayingNodeNames, ["kubelet", "kube-proxy"]),
+    ...onHosts(namesOf(stayingHosts, "control-plane"), [
+      "kube-controller-manager",
+      "kube-scheduler",
+    ]),
   ];
-  return [action("restart", text, nodes, { mayRestart })];
+  return [action("restart", text, stayingNodeNames, { mayRestart })];
 }
 
 /** Refuses a move that is unsafe or was not announced with `formerLoadBalancer`, so that a typing error moves nothing. */
@@ -142,12 +145,16 @@ function dependentPodRefusals(situation: Situation): Objection[] {
 
 /** Refuses to move the load balancers unannounced under the same endpoint: the old hosts would stop before the new ones have taken over. */
 function movedLoadBalancerRefusals(situation: Situation): Objection[] {
-  const { state, wanted, kept, erased } = situation;
+  const { state, wanted, stayingHosts, erasedHosts } = situation;
   const isOnControlPlanes = loadBalancerOnControlPlanes(wanted.spec);
   // A control plane node only has the steps `<node>-configure` and `<node>-verify` if it has been a load balancer.
   const controlPlanesRan = (step: "configure" | "verify"): boolean =>
-    namesOf(kept, "control-plane").some((name) => state.applied(`${name}-${step}`) !== undefined);
-  const erasesBalancerHost = erased.some((host) => host.role === "load-balancer" && host.isMember);
+    namesOf(stayingHosts, "control-plane").some(
+      (name) => state.applied(`${name}-${step}`) !== undefined,
+    );
+  const erasesBalancerHost = erasedHosts.some(
+    (host) => host.role === "load-balancer" && host.isMember,
+  );
   const movesOntoControlPlanes =
     isOnControlPlanes && !controlPlanesRan("configure") && erasesBalancerHost;
   // In the second run of an announced move, the control plane nodes may lose their load balancers.
@@ -208,7 +215,7 @@ export function endpointWarnings(situation: Situation): Objection[] {
   const beingLeft = endpointBeingLeft(situation);
   const beingShutDown = endpointBeingShutDown(situation);
   const former = beingLeft ?? formerEndpointText(wanted.spec) ?? beingShutDown;
-  if (former === undefined || !situation.exists) return [];
+  if (former === undefined || !situation.clusterExists) return [];
   const files = mentioningFiles(situation, mentionPattern(former, endpoint));
   const inFiles = {
     problem: `these still mention the former endpoint ${former}: ${formatList(files, 10)}`,

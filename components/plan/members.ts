@@ -6,13 +6,13 @@ import type { Wanted } from "./wanted";
 /** The hosts of the stack, compared with those of the stack file. */
 export interface Members {
   /** Members that stay the same machine, and that are not in maintenance. */
-  readonly kept: readonly HostEntry[];
+  readonly stayingHosts: readonly HostEntry[];
   /** Entries of the stack file that are not members yet. */
-  readonly added: readonly HostEntry[];
+  readonly addedHosts: readonly HostEntry[];
   /** Members whose entry describes another machine. */
-  readonly replaced: readonly HostEntry[];
+  readonly replacedHosts: readonly HostEntry[];
   /** Hosts that have left the stack file, and will be cleaned. */
-  readonly erased: readonly StackHost[];
+  readonly erasedHosts: readonly StackHost[];
   /** Hosts that the stack gives up without contacting them: those with `gone: true`, and removed ones whose address has a new entry. */
   readonly lost: readonly StackHost[];
 }
@@ -23,25 +23,27 @@ export function membersOf(state: StackState, wanted: Wanted): Members {
   const stateHosts = new Map(state.hosts.map((host) => [host.name, host]));
   const listed = new Set(entries.map(({ host }) => host.name));
   const gone = new Set(wanted.lostHosts.map(({ host }) => host.name));
-  const kept: HostEntry[] = [];
-  const added: HostEntry[] = [];
-  const replaced: HostEntry[] = [];
+  const stayingHosts: HostEntry[] = [];
+  const addedHosts: HostEntry[] = [];
+  const replacedHosts: HostEntry[] = [];
   for (const entry of entries.filter(({ host }) => !host.maintenance)) {
     const before = stateHosts.get(entry.host.name);
-    if (before?.isMember !== true) added.push(entry);
-    else if (isAnotherMachine(before, entry, wanted)) replaced.push(entry);
-    else kept.push(entry);
+    if (before?.isMember !== true) addedHosts.push(entry);
+    else if (isAnotherMachine(before, entry, wanted)) replacedHosts.push(entry);
+    else stayingHosts.push(entry);
   }
-  const addresses = new Set([...kept, ...added, ...replaced].map(({ host }) => host.address));
+  const addresses = new Set(
+    [...stayingHosts, ...addedHosts, ...replacedHosts].map(({ host }) => host.address),
+  );
   const removed = state.hosts.filter(({ name }) => !listed.has(name));
   const isLost = ({ name, machine }: StackHost): boolean =>
     // The teardown of a removed host whose address has a new entry would reach the new machine.
     gone.has(name) || addresses.has(machine?.address ?? "");
   return {
-    kept,
-    added,
-    replaced,
-    erased: removed.filter((host) => !isLost(host)),
+    stayingHosts,
+    addedHosts,
+    replacedHosts,
+    erasedHosts: removed.filter((host) => !isLost(host)),
     lost: removed.filter(isLost),
   };
 }

@@ -161,7 +161,8 @@ function actionsOf(
 function refusalsOf(situation: Situation): Objection[] {
   const refusals = [...parentRefusals(situation), ...situation.wanted.keys.refusals];
   // Only a cluster that has been created or taken over can refuse a change.
-  if (situation.exists) refusals.push(...refusalSources.flatMap((refuse) => refuse(situation)));
+  if (situation.clusterExists)
+    refusals.push(...refusalSources.flatMap((refuse) => refuse(situation)));
   return refusals;
 }
 
@@ -177,17 +178,17 @@ function withUnsureRestarts(planned: Action, { parts }: Unfinished): Action {
 
 /** Builds the line about steps that run again to undo what an unfinished run has left: see unfinished.ts. */
 function repetitionActions(
-  { kept, wanted, isAlone }: Situation,
+  { stayingHosts, wanted, hasOnlyOne }: Situation,
   { repeated }: Unfinished,
 ): Action[] {
   // `repeated` has the names of hosts, and two special names for the steps of the whole cluster and for those of the add-ons.
-  const entries = kept.filter(({ host }) => repeated.has(host.name));
+  const entries = stayingHosts.filter(({ host }) => repeated.has(host.name));
   const hosts = entries.map(({ host }) => host.name);
   const otherParts = [clusterPart, addonsPart].filter((part) => repeated.has(part));
-  if (kept.length === 0 || hosts.length + otherParts.length === 0) return [];
+  if (stayingHosts.length === 0 || hosts.length + otherParts.length === 0) return [];
   // The steps of the whole cluster include the one that installs kube-proxy and the pod network.
   const networkRestarts = repeated.has(clusterPart)
-    ? servicesOf(kept, wanted.spec).filter(({ service }) => /proxy|network/.test(service))
+    ? servicesOf(stayingHosts, wanted.spec).filter(({ service }) => /proxy|network/.test(service))
     : [];
   const restarts = hosts.length > 0 ? "; what that run has changed restarts again" : "";
   const pruned = repeated.has(addonsPart) ? "; objects that only its add-ons had are pruned" : "";
@@ -195,7 +196,7 @@ function repetitionActions(
   return [
     action("repeat", text, hosts, {
       mayRestart: [...servicesOf(entries, wanted.spec), ...networkRestarts],
-      apiAway: isAlone.apiServer && entries.some(({ role }) => role === "control-plane"),
+      apiAway: hasOnlyOne.apiServer && entries.some(({ role }) => role === "control-plane"),
     }),
   ];
 }

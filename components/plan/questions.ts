@@ -43,7 +43,11 @@ export function liveQuestions(situation: Situation): LiveQuestions {
   };
 }
 
-function aboutIngresses({ state, wanted, restores }: Situation): LiveQuestions["ingresses"] {
+function aboutIngresses({
+  state,
+  wanted,
+  replacesEtcdData,
+}: Situation): LiveQuestions["ingresses"] {
   const { ingress, controlPlanes } = wanted.spec;
   const nginx = ingress?.enabled ? ingressRulesOf(ingress).nginx : undefined;
   // The question goes to a control plane node that is running already.
@@ -51,7 +55,7 @@ function aboutIngresses({ state, wanted, restores }: Situation): LiveQuestions["
     ({ name, maintenance }) => !maintenance && state.applied(`${name}-update`) !== undefined,
   );
   // A restore is about to replace the present Ingresses.
-  if (nginx === undefined || member === undefined || restores) return undefined;
+  if (nginx === undefined || member === undefined || replacesEtcdData) return undefined;
   const digestIn = (addons: readonly AddonSummary[]): string | undefined =>
     addons.find(({ name }) => name === ingressAddon)?.digest;
   const changesTraefik = digestIn(appliedAddons(state).summaries) !== digestIn(summariesOf(wanted));
@@ -75,10 +79,11 @@ function aboutRollback({
 }
 
 /** A restore from a member's own data has no snapshot to compare with. */
-function aboutRestore({ wanted, restores }: Situation): LiveQuestions["restore"] {
+function aboutRestore({ wanted, replacesEtcdData }: Situation): LiveQuestions["restore"] {
   const { spec } = wanted;
   const host = restoredMember(spec);
-  if (!spec.restore || !restores || spec.restore.from === "member" || !host) return undefined;
+  if (!spec.restore || !replacesEtcdData || spec.restore.from === "member" || !host)
+    return undefined;
   const ROLE = spec.etcd.topology === "external" ? "etcd" : "control-plane";
   // A preview does not know the address of a machine that has yet to be created.
   const knownMembers = etcdMembersOf(spec).filter(({ address }) => !wanted.isUnknown(address));

@@ -73,7 +73,7 @@ export function rolloutOf(
   actions: DisturbingActions,
   unfinished: Unfinished,
 ): Rollout {
-  const { wanted, erased, lost, replaced, added, isRestoring } = situation;
+  const { wanted, erasedHosts, lost, replacedHosts, addedHosts, isRestoring } = situation;
   const { spec } = wanted;
   const nodes = nodesOf(spec);
   // `setBack` has the hosts whose settings the user has reverted after a failed run. A revert that changes the minor version does not count
@@ -83,18 +83,18 @@ export function rolloutOf(
   const repaired = nodes.filter((node) => isRestoring || isReverted(node)).map(({ name }) => name);
   const isNode = ({ role }: { role: string }): boolean =>
     role === "worker" || role === "control-plane";
-  const addedNames = new Set(namesOf(added, "worker", "control-plane"));
+  const addedNames = new Set(namesOf(addedHosts, "worker", "control-plane"));
   const repairedNames = new Set(repaired);
   return {
     turns: turnsOf(situation, actions, unfinished).filter(({ node }) => !repairedNames.has(node)),
     repaired,
-    leaving: erased.filter((host) => isNode(host) && host.isMember).map(({ name }) => name),
+    leaving: erasedHosts.filter((host) => isNode(host) && host.isMember).map(({ name }) => name),
     lost: [
       ...lost.filter(isNode).map(({ name }) => name),
-      ...namesOf(replaced, "worker", "control-plane"),
+      ...namesOf(replacedHosts, "worker", "control-plane"),
     ],
     joining: nodes
-      .filter(({ name }) => situation.exists && addedNames.has(name))
+      .filter(({ name }) => situation.clusterExists && addedNames.has(name))
       .map(joiningNodeOf),
     // `true` selects the rules for a removal.
     rules: { turns: turnRulesOf(spec), removal: turnRulesOf(spec, true) },
@@ -176,9 +176,9 @@ function wasVerified({ state }: Situation): boolean {
 }
 
 /** The hosts that may run pods. In a takeover that includes the added hosts, which ran pods before the stack knew them. */
-function runningHosts(situation: Situation): Situation["kept"] {
-  const { kept, added } = situation;
-  return wasVerified(situation) ? kept : [...kept, ...added];
+function runningHosts(situation: Situation): Situation["stayingHosts"] {
+  const { stayingHosts, addedHosts } = situation;
+  return wasVerified(situation) ? stayingHosts : [...stayingHosts, ...addedHosts];
 }
 
 function runningControlPlanes(situation: Situation): string[] {
@@ -195,10 +195,13 @@ function nodesThatNeverRan(
 }
 
 /** Lists the nodes whose kubelets these actions restart, or may restart. */
-function restartedKubelets({ lost, replaced }: Situation, actions: readonly Action[]): string[] {
+function restartedKubelets(
+  { lost, replacedHosts }: Situation,
+  actions: readonly Action[],
+): string[] {
   // When a dead control plane node, etcd host or load balancer is replaced, the API servers or static pods that name it may restart. No
   // turn must block such a repair, so only the certain restarts count then.
-  const isRepair = [...lost, ...replaced].some(({ role }) => role !== "worker");
+  const isRepair = [...lost, ...replacedHosts].some(({ role }) => role !== "worker");
   return actions
     .flatMap(({ restarts, mayRestart }) => (isRepair ? restarts : [...restarts, ...mayRestart]))
     .flatMap(({ host, service }) => (service === "kubelet" ? host : []));
@@ -231,7 +234,7 @@ function nodesToUpdate(
   actions: DisturbingActions,
   unfinished: Unfinished,
 ): string[] {
-  const { state, nodes } = situation;
+  const { state, stayingNodeNames } = situation;
   const changes = actions.update.filter(({ kind }) => kind !== "repeat");
   const repetitions = actions.update.filter(({ kind }) => kind === "repeat");
   // A repetition stays in the plan until a run ends, also for the nodes that have had it.
@@ -245,7 +248,7 @@ function nodesToUpdate(
     ...restartedKubelets(situation, changes),
     ...restartedKubelets(situation, repetitions).filter(hasToRepeat),
     ...nodesThatNeverRan(situation, "update", adoptees),
-    ...nodesWithOutdatedKeys(situation, "update", nodes, restartedForKeys),
+    ...nodesWithOutdatedKeys(situation, "update", stayingNodeNames, restartedForKeys),
   ];
 }
 

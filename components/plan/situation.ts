@@ -11,43 +11,43 @@ export interface Situation extends Members {
   readonly state: StackState;
   readonly wanted: Wanted;
   /** Whether the stack has created its cluster, or has taken it over. */
-  readonly exists: boolean;
+  readonly clusterExists: boolean;
   /** Whether the stack file asks for a restore that has not replaced etcd's data yet. */
-  readonly restores: boolean;
-  /** Whether the stack file asks for a restore after which no run has verified the cluster yet. This lasts longer than `restores`. */
+  readonly replacesEtcdData: boolean;
+  /** Whether the stack file asks for a restore after which no run has verified the cluster yet. It outlasts `replacesEtcdData`. */
   readonly isRestoring: boolean;
   /** How this run rolls Kubernetes back: node by node, or as a part of a restore; `undefined` if it does not. */
   readonly rollback: RollbackMode | undefined;
-  /** The names of the nodes among {@link Members.kept}, control plane nodes first. */
-  readonly nodes: readonly string[];
-  /** For each service, whether only one of the kept hosts runs it. The API is unavailable while such a service restarts. */
-  readonly isAlone: Readonly<Record<"apiServer" | "etcd" | "loadBalancer", boolean>>;
+  /** The names of the nodes among {@link Members.stayingHosts}, control plane nodes first. */
+  readonly stayingNodeNames: readonly string[];
+  /** For each service, whether only one of the staying hosts runs it. The API is unavailable while such a service restarts. */
+  readonly hasOnlyOne: Readonly<Record<"apiServer" | "etcd" | "loadBalancer", boolean>>;
 }
 
 /** Compares the hosts, and finds out whether there is a cluster and a restore. */
 export function situationOf(state: StackState, wanted: Wanted): Situation {
   const { spec } = wanted;
   const members = membersOf(state, wanted);
-  const kept = new Set(members.kept.map(({ host }) => host.name));
-  const isAlone = (hosts: readonly { readonly name: string }[]): boolean =>
-    hosts.filter(({ name }) => kept.has(name)).length === 1;
+  const stayingNames = new Set(members.stayingHosts.map(({ host }) => host.name));
+  const hasOneStayingHost = (hosts: readonly { readonly name: string }[]): boolean =>
+    hosts.filter(({ name }) => stayingNames.has(name)).length === 1;
   // A step records the id of the last restore in which it has taken part. `state.applied` returns the parameters of its last success.
   const isPending = (reached: string | undefined): boolean =>
     spec.restore !== undefined && reached !== restoreId(spec.restore);
-  const restores = isPending(state.applied("restore")?.RESTORE);
+  const replacesEtcdData = isPending(state.applied("restore")?.RESTORE);
   return {
     ...members,
     state,
     wanted,
-    exists: state.applied("init") !== undefined,
-    restores,
-    isRestoring: restores || isPending(state.applied("verify")?.RESTORED),
+    clusterExists: state.applied("init") !== undefined,
+    replacesEtcdData,
+    isRestoring: replacesEtcdData || isPending(state.applied("verify")?.RESTORED),
     rollback: rollbackMode(state, spec),
-    nodes: namesOf(members.kept, "control-plane", "worker"),
-    isAlone: {
-      apiServer: isAlone(spec.controlPlanes),
-      etcd: isAlone(etcdMembersOf(spec)),
-      loadBalancer: isAlone(loadBalancerHostsOf(spec)),
+    stayingNodeNames: namesOf(members.stayingHosts, "control-plane", "worker"),
+    hasOnlyOne: {
+      apiServer: hasOneStayingHost(spec.controlPlanes),
+      etcd: hasOneStayingHost(etcdMembersOf(spec)),
+      loadBalancer: hasOneStayingHost(loadBalancerHostsOf(spec)),
     },
   };
 }
@@ -55,13 +55,13 @@ export function situationOf(state: StackState, wanted: Wanted): Situation {
 /** Returns the versions that the control plane nodes and the members of an external etcd have. */
 export function runningVersions({
   state,
-  kept,
+  stayingHosts,
 }: Situation): Record<"kubernetes" | "etcd", string[]> {
   return {
-    kubernetes: namesOf(kept, "control-plane").flatMap(
+    kubernetes: namesOf(stayingHosts, "control-plane").flatMap(
       (name) => state.applied(`${name}-update`)?.KUBERNETES_VERSION ?? [],
     ),
-    etcd: namesOf(kept, "etcd").flatMap(
+    etcd: namesOf(stayingHosts, "etcd").flatMap(
       (name) => state.applied(`${name}-join`)?.ETCD_VERSION ?? [],
     ),
   };

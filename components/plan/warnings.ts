@@ -38,9 +38,9 @@ export function finishedSections({ state, wanted, isRestoring }: Situation): Obj
 }
 
 /** Warns of removed entries that were in maintenance, because the removal contacts their hosts. */
-export function removedInMaintenance({ state, erased }: Situation): Objection[] {
+export function removedInMaintenance({ state, erasedHosts }: Situation): Objection[] {
   const inMaintenance = (state.applied("reconcile-members")?.NODES_IN_MAINTENANCE ?? "").split(" ");
-  return erased
+  return erasedHosts
     .filter(({ name }) => inMaintenance.includes(name))
     .map(({ name }) => ({
       problem: `${name} was in maintenance, and the run will fail at its end if it cannot reach ${name} to erase it`,

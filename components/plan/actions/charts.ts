@@ -16,7 +16,7 @@ import { formatList } from "../words";
  */
 export function hookActions(situation: Situation): Action[] {
   const changeActions = changedCharts(situation).flatMap((changed) =>
-    changeHookActions(changed, situation.exists),
+    changeHookActions(changed, situation.clusterExists),
   );
   const removalActions = removedCharts(situation).flatMap(({ name, titles, runs }) => {
     const text = `RUN THE UNINSTALL HOOKS of the chart ${name}, which may delete data: ${titles}`;

@@ -32,7 +32,7 @@ function appliedFailover({ state }: Situation): { isFast: boolean; hasNodeDns: b
 
 /** Lists the changes of a running cluster's timers and DNS. */
 export function failoverActions(situation: Situation): Action[] {
-  const { state, wanted, nodes } = situation;
+  const { state, wanted, stayingNodeNames } = situation;
   // A new cluster has nothing to switch.
   if (state.applied("addons") === undefined) return [];
   const applied = appliedFailover(situation);
@@ -42,7 +42,9 @@ export function failoverActions(situation: Situation): Action[] {
     const text =
       `switch the fast failover ${applied.isFast ? "off" : "on"}: a silent node is NotReady after ${grace} s, and new pods leave it ${toleration} s later; ` +
       `pods that exist keep their tolerations until you restart them (${page}#pods-that-exist)`;
-    actions.push(action("change", text, [], { mayRestart: onHosts(nodes, ["kube-proxy"]) }));
+    actions.push(
+      action("change", text, [], { mayRestart: onHosts(stayingNodeNames, ["kube-proxy"]) }),
+    );
   }
   if (applied.hasNodeDns !== hasNodeDns(wanted.spec)) {
     actions.push(
@@ -55,8 +57,8 @@ export function failoverActions(situation: Situation): Action[] {
 }
 
 /** Lists the control plane nodes whose kubelet and controller manager may switch between their own API server and the load balancer. */
-export function serverMoveActions({ state, wanted: { spec }, kept }: Situation): Action[] {
-  const runningNames = namesOf(kept, "control-plane");
+export function serverMoveActions({ state, wanted: { spec }, stayingHosts }: Situation): Action[] {
+  const runningNames = namesOf(stayingHosts, "control-plane");
   const hosts = spec.controlPlanes
     .filter((node) => runningNames.includes(node.name) && !node.maintenance)
     .filter((node) => maySwitchServer(state, spec, node))

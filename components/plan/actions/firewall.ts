@@ -13,7 +13,7 @@ const loadRulesText = "load its new rules";
 
 /** Returns a line for each group of existing hosts whose firewall changes in the same way. Nothing restarts. */
 export function firewallActions(situation: Situation): Action[] {
-  return groupBy(situation.kept, (entry) => firewallChangeOf(entry, situation)).map(
+  return groupBy(situation.stayingHosts, (entry) => firewallChangeOf(entry, situation)).map(
     ([change, entries]) => {
       const hosts = entries.map(({ host }) => host.name);
       const text = `change the firewall of ${formatList(hosts)}: ${change}`;
@@ -42,8 +42,13 @@ function firewallChangeOf(entry: HostEntry, { state, wanted }: Situation): strin
 }
 
 /** Warns of hosts in maintenance whose firewall does not learn of a new host. */
-export function firewallWarnings({ state, wanted, added, replaced }: Situation): Objection[] {
-  const [newcomer] = [...added, ...replaced];
+export function firewallWarnings({
+  state,
+  wanted,
+  addedHosts,
+  replacedHosts,
+}: Situation): Objection[] {
+  const [newcomer] = [...addedHosts, ...replacedHosts];
   if (newcomer === undefined || !hasFirewall(wanted.spec)) return [];
   // All hosts get the same list of addresses, so the parameters of any new host will do.
   const { HOSTS } = firewallParameters(newcomer, wanted);

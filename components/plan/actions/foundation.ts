@@ -32,7 +32,10 @@ export function foundationActions(situation: Situation): Action[] {
   ];
 }
 
-function loadBalancerActions({ state, wanted, kept, isAlone }: Situation, spec: Spec): Action[] {
+function loadBalancerActions(
+  { state, wanted, stayingHosts, hasOnlyOne }: Situation,
+  spec: Spec,
+): Action[] {
   const balancer = balancerOf(spec);
   // The user manages the load balancer, or there is none.
   if (balancer === undefined) return [];
@@ -40,7 +43,8 @@ function loadBalancerActions({ state, wanted, kept, isAlone }: Situation, spec: 
   const reloaded: string[] = [];
   for (const host of loadBalancerHostsOf(spec)) {
     const before = state.applied(`${host.name}-configure`);
-    if (before === undefined || !kept.some((entry) => entry.host.name === host.name)) continue;
+    if (before === undefined || !stayingHosts.some((entry) => entry.host.name === host.name))
+      continue;
     // The keys are left empty, because a change of keys has its own line.
     const keys = { caCertificate: "", hasOwnCa: wanted.hasOwnCa, droppedKeys: {} };
     const after = balancerParameters(balancer, spec, host, keys);
@@ -56,7 +60,7 @@ function loadBalancerActions({ state, wanted, kept, isAlone }: Situation, spec: 
       replaced,
       {
         restarts: onHosts(replaced, ["load-balancer"]),
-        apiAway: isAlone.loadBalancer,
+        apiAway: hasOnlyOne.loadBalancer,
       },
     ),
     action(
@@ -67,7 +71,12 @@ function loadBalancerActions({ state, wanted, kept, isAlone }: Situation, spec: 
   ].filter(({ hosts }) => hosts.length > 0);
 }
 
-function etcdMemberActions({ state, wanted: { spec }, kept, isAlone }: Situation): Action[] {
+function etcdMemberActions({
+  state,
+  wanted: { spec },
+  stayingHosts,
+  hasOnlyOne,
+}: Situation): Action[] {
   const { etcd } = spec;
   if (etcd.topology !== "external") return [];
   const changeOf = ({ host }: HostEntry): string => {
@@ -84,22 +93,22 @@ function etcdMemberActions({ state, wanted: { spec }, kept, isAlone }: Situation
       ...reasonsFor("etcd", "join-etcd", before, after),
     ]);
   };
-  const members = kept.filter(({ role }) => role === "etcd");
+  const members = stayingHosts.filter(({ role }) => role === "etcd");
   // Members with the same change share a line, and those without a change get none.
   return groupBy(members, changeOf).map(([why, entries]) => {
     const hosts = entries.map(({ host }) => host.name);
-    const effects = { restarts: onHosts(hosts, ["etcd"]), apiAway: isAlone.etcd };
+    const effects = { restarts: onHosts(hosts, ["etcd"]), apiAway: hasOnlyOne.etcd };
     const text = `restart ${ofHosts("etcd member", hosts)}: ${why}`;
     return action("restart", text, hosts, effects);
   });
 }
 
-function etcdGuardActions({ state, wanted: { spec }, kept }: Situation): Action[] {
+function etcdGuardActions({ state, wanted: { spec }, stayingHosts }: Situation): Action[] {
   const { etcd } = spec;
   if (etcd.topology !== "external") return [];
   const hasOutdatedGuard = ({ host }: HostEntry): boolean =>
     state.applied(`${host.name}-etcd-guard`)?.GUARD_PROGRAM !== etcdGuard(spec, etcd, host);
-  const hosts = kept
+  const hosts = stayingHosts
     .filter(({ role, host }) => role === "control-plane" && !host.maintenance)
     .filter(hasOutdatedGuard)
     .map(({ host }) => host.name);
@@ -119,7 +128,7 @@ function variablesIn(environment: string): FlatSettings {
 }
 
 /** Lists the restarts of containerd that happen in a node's preparation, before its update. */
-export function preparationActions({ state, wanted, kept }: Situation): Action[] {
+export function preparationActions({ state, wanted, stayingHosts }: Situation): Action[] {
   const reasonsOf = (entry: HostEntry): string => {
     const before = state.applied(`${entry.host.name}-prepare`);
     if (before === undefined) return "";
@@ -127,7 +136,7 @@ export function preparationActions({ state, wanted, kept }: Situation): Action[]
     const after = prepareParameters({ ...entry, config: wanted, clusterId }).inputs;
     return summarizeChanges(reasonsFor("containerd", "prepare-node", before, after));
   };
-  const nodes = kept.filter(({ role }) => isKubernetesNode(role));
+  const nodes = stayingHosts.filter(({ role }) => isKubernetesNode(role));
   return groupBy(nodes, reasonsOf).map(([why, entries]) => {
     const hosts = entries.map(({ host }) => host.name);
     const text = `restart containerd on ${formatList(hosts)} if the host has an HTTP proxy: ${why}`;
@@ -136,11 +145,16 @@ export function preparationActions({ state, wanted, kept }: Situation): Action[]
 }
 
 /** Lists the restarts of etcd's members for a patch release that they must run before the next minor version. */
-export function intermediateEtcdActions({ state, wanted, kept, isAlone }: Situation): Action[] {
+export function intermediateEtcdActions({
+  state,
+  wanted,
+  stayingHosts,
+  hasOnlyOne,
+}: Situation): Action[] {
   const { spec } = wanted;
   // `waiting` has the members that still need that release.
   const { release, waiting = [] } = intermediateEtcd(state, spec) ?? {};
-  const hosts = waiting.filter((name) => kept.some(({ host }) => host.name === name));
+  const hosts = waiting.filter((name) => stayingHosts.some(({ host }) => host.name === name));
   if (hosts.length === 0) return [];
   const isStacked = spec.etcd.topology === "stacked";
   const text = `first restart ${ofHosts("etcd member", hosts)}: etcd must run ${release} before ${wantedEtcdRelease(spec)}`;
@@ -149,7 +163,7 @@ export function intermediateEtcdActions({ state, wanted, kept, isAlone }: Situat
       restarts: onHosts(hosts, isStacked ? ["etcd", "kube-apiserver"] : ["etcd"]),
       // The kubelet is stopped while a static pod is replaced.
       mayRestart: onHosts(isStacked ? hosts : [], ["kubelet"]),
-      apiAway: isAlone.etcd,
+      apiAway: hasOnlyOne.etcd,
     }),
   ];
 }

@@ -48,15 +48,15 @@ export function hostActions(situation: Situation): Action[] {
   return [...removals(situation), ...replacements(situation), ...creations(situation)];
 }
 
-/** `erased` has the hosts that have left the stack file. `lost` has those that are given up without contact, as with `gone: true`. */
-function removals({ erased, lost, wanted: { spec } }: Situation): Action[] {
+/** `erasedHosts` has the hosts that have left the stack file. `lost` has those that are given up without contact, as with `gone: true`. */
+function removals({ erasedHosts, lost, wanted: { spec } }: Situation): Action[] {
   // A host that has never joined needs no drain.
   const isJoinedNode = ({ role, isMember }: StackHost): boolean =>
     isMember && (role === "worker" || role === "control-plane");
-  const nodes = erased.filter(isJoinedNode).map(({ name }) => name);
-  const others = erased.filter((host) => !isJoinedNode(host)).map(({ name }) => name);
+  const nodes = erasedHosts.filter(isJoinedNode).map(({ name }) => name);
+  const others = erasedHosts.filter((host) => !isJoinedNode(host)).map(({ name }) => name);
   const gone = lost.map(({ name }) => name);
-  const hadWorkers = [...erased, ...lost].some(
+  const hadWorkers = [...erasedHosts, ...lost].some(
     (host) => isJoinedNode(host) && host.role === "worker",
   );
   const noNodeLeft =
@@ -91,23 +91,23 @@ function lostHostsText(lost: Situation["lost"], spec: Spec): string {
   return parts.length === 0 ? removal : `${removal}: ${formatList(parts)}`;
 }
 
-/** `replaced` has the hosts whose entry describes another machine than before, and `kept` those that stay the same machine. */
-function replacements({ replaced, kept, wanted: { spec } }: Situation): Action[] {
-  const names = replaced.map(({ host }) => host.name);
+/** A host counts as replaced if its entry describes another machine than before. */
+function replacements({ replacedHosts, stayingHosts, wanted: { spec } }: Situation): Action[] {
+  const names = replacedHosts.map(({ host }) => host.name);
   if (names.length === 0) return [];
   const text = `set up ${formatList(names)} from scratch, if the machine${names.length > 1 ? "s are" : " is"} new or reinstalled`;
   const losesAllHostsOf = (role: Role): boolean =>
-    namesOf(replaced, role).length > 0 && namesOf(kept, role).length === 0;
+    namesOf(replacedHosts, role).length > 0 && namesOf(stayingHosts, role).length === 0;
   const apiAway =
     losesAllHostsOf("load-balancer") || losesAllHostsOf("control-plane") || losesAllHostsOf("etcd");
-  return [action("create", text, names, { mayRestart: servicesOf(replaced, spec), apiAway })];
+  return [action("create", text, names, { mayRestart: servicesOf(replacedHosts, spec), apiAway })];
 }
 
-function creations({ added, exists, state, wanted: { spec } }: Situation): Action[] {
-  const names = added.map(({ host }) => host.name);
+function creations({ addedHosts, clusterExists, state, wanted: { spec } }: Situation): Action[] {
+  const names = addedHosts.map(({ host }) => host.name);
   if (names.length === 0) return [];
   const phrasesByRole = Object.entries(roleNouns).flatMap(([role, noun]) => {
-    const hostsOfRole = namesOf(added, role as Role);
+    const hostsOfRole = namesOf(addedHosts, role as Role);
     return hostsOfRole.length === 0
       ? []
       : [`the ${noun}${hostsOfRole.length > 1 ? "s" : ""} ${formatList(hostsOfRole)}`];
@@ -117,8 +117,10 @@ function creations({ added, exists, state, wanted: { spec } }: Situation): Actio
     const order = inTurn(hostEntriesOf(spec).map(({ host }) => host.name));
     const text = `take over the running cluster, and restart what differs from the stack file on ${order}`;
     const apiAway = spec.controlPlanes.length === 1 || etcdMembersOf(spec).length === 1;
-    return [action("adopt", text, names, { mayRestart: servicesOf(added, spec), apiAway })];
+    return [action("adopt", text, names, { mayRestart: servicesOf(addedHosts, spec), apiAway })];
   }
-  const verb = exists ? "add" : `create a cluster with Kubernetes ${spec.kubernetes.version}:`;
+  const verb = clusterExists
+    ? "add"
+    : `create a cluster with Kubernetes ${spec.kubernetes.version}:`;
   return [action("create", `${verb} ${phrasesByRole.join("; ")}`, names)];
 }

@@ -29,7 +29,7 @@ export function inClusterActions(situation: Situation): Action[] {
   ];
 }
 
-function networkActions({ state, wanted, nodes }: Situation): Action[] {
+function networkActions({ state, wanted, stayingNodeNames }: Situation): Action[] {
   // The step `addons` installs kube-proxy, CoreDNS and the pod network. These are the parameters of its last success, if there was one.
   const before = state.applied("addons");
   if (before === undefined) return [];
@@ -49,7 +49,11 @@ function networkActions({ state, wanted, nodes }: Situation): Action[] {
   const actions: Action[] = [];
   if (hasProxy && proxyChanges.length > 0) {
     const text = `restart kube-proxy on one node at a time: ${summarizeChanges(proxyChanges)}`;
-    actions.push(action("restart", text, nodes, { restarts: onHosts(nodes, ["kube-proxy"]) }));
+    actions.push(
+      action("restart", text, stayingNodeNames, {
+        restarts: onHosts(stayingNodeNames, ["kube-proxy"]),
+      }),
+    );
   }
   if (isEnabled("dns") && dnsChanges.length > 0) {
     const text = `replace the pods of CoreDNS: ${summarizeChanges(dnsChanges)}`;
@@ -57,7 +61,11 @@ function networkActions({ state, wanted, nodes }: Situation): Action[] {
   }
   if (hasNewNetwork) {
     const text = "update the pod network, whose own pods may restart on one node at a time";
-    actions.push(action("restart", text, nodes, { mayRestart: onHosts(nodes, ["pod-network"]) }));
+    actions.push(
+      action("restart", text, stayingNodeNames, {
+        mayRestart: onHosts(stayingNodeNames, ["pod-network"]),
+      }),
+    );
   }
   return actions;
 }
@@ -78,19 +86,19 @@ function daemonSettings(parameters: Applied<"addons">): Record<"proxy" | "dns", 
   };
 }
 
-function encryptionActions({ state, wanted, kept, isAlone }: Situation): Action[] {
+function encryptionActions({ state, wanted, stayingHosts, hasOnlyOne }: Situation): Action[] {
   const doesNotEncryptYet = (name: string): boolean =>
     state.applied(`${name}-encrypt`) === undefined;
   const hosts = wanted.encryptsSecrets
-    ? namesOf(kept, "control-plane").filter(doesNotEncryptYet)
+    ? namesOf(stayingHosts, "control-plane").filter(doesNotEncryptYet)
     : [];
   if (hosts.length === 0) return [];
   const text = `restart ${ofHosts("API server", hosts)}, to encrypt all Secrets; that cannot be turned off`;
   const mayRestart = onHosts(hosts, ["kube-apiserver", "kubelet"]);
-  return [action("restart", text, hosts, { mayRestart, apiAway: isAlone.apiServer })];
+  return [action("restart", text, hosts, { mayRestart, apiAway: hasOnlyOne.apiServer })];
 }
 
-function nodeMetadataActions({ state, wanted: { spec }, nodes }: Situation): Action[] {
+function nodeMetadataActions({ state, wanted: { spec }, stayingNodeNames }: Situation): Action[] {
   const before = metadataIn(state.applied("reconcile-members") ?? {});
   // The Nodes' UIDs are not compared, so none are passed (`[]`).
   const after = metadataIn({
@@ -99,7 +107,7 @@ function nodeMetadataActions({ state, wanted: { spec }, nodes }: Situation): Act
   });
   const changed: string[] = [];
   const evicting: string[] = [];
-  for (const name of nodes) {
+  for (const name of stayingNodeNames) {
     const was = before.get(name);
     const is = after.get(name);
     // A node that the last run did not list gets no line.

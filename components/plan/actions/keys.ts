@@ -57,10 +57,10 @@ function keyChangeActions(situation: Situation): Action[] {
 }
 
 /** A node that returns from maintenance must catch up with a change of keys that the other nodes have finished. */
-function catchUpActions({ state, wanted, kept }: Situation): Action[] {
+function catchUpActions({ state, wanted, stayingHosts }: Situation): Action[] {
   const { former, next, hasEnded } = wanted.keys;
   if (next.stage !== former.stage || !hasEnded) return [];
-  const outdatedNodes = kept.filter(({ host }) => {
+  const outdatedNodes = stayingHosts.filter(({ host }) => {
     const before = state.applied(`${host.name}-update`);
     // A node's update records the stage that the node has reached.
     return before !== undefined && Number(before.KEYS_STAGE ?? 0) < next.stage;
@@ -85,22 +85,22 @@ function phaseText({ keys, phase }: Replacement): string {
 
 /** Builds a line with `text`, and adds what restarts to read these keys. */
 function restartAction(
-  { kept, nodes, wanted, isAlone }: Situation,
+  { stayingHosts, stayingNodeNames, wanted, hasOnlyOne }: Situation,
   text: string,
   keys: readonly ReplaceableKey[],
   { touchesKubelets, erases = false }: { touchesKubelets: boolean; erases?: boolean },
 ): Action {
   if (keys.length === 0) return action("change", text, []);
-  const controlPlanes = namesOf(kept, "control-plane");
+  const controlPlanes = namesOf(stayingHosts, "control-plane");
   const components: readonly Service[] = keys.every((key) => key === "encryption")
     ? ["kube-apiserver"]
     : controlPlaneServices;
   const etcdMembers =
-    wanted.spec.etcd.topology === "stacked" ? controlPlanes : namesOf(kept, "etcd");
+    wanted.spec.etcd.topology === "stacked" ? controlPlanes : namesOf(stayingHosts, "etcd");
   const etcdHosts = keys.includes("etcd/ca") ? etcdMembers : [];
   // Of all keys, only the cluster's CA and the key of the service accounts (`sa`) concern the kubelets.
   const concernsKubelets = keys.includes("ca") || keys.includes("sa");
-  const kubeletHosts = touchesKubelets && concernsKubelets ? nodes : [];
+  const kubeletHosts = touchesKubelets && concernsKubelets ? stayingNodeNames : [];
   let furtherRestarts = "";
   if (etcdHosts.length > 0) furtherRestarts += "; so do etcd's members";
   if (kubeletHosts.length > 0) furtherRestarts += "; so do all kubelets";
@@ -116,7 +116,7 @@ function restartAction(
       ],
       mayRestart: onHosts(kubeletHosts, ["kube-proxy", "pod-network"]),
       // The API is unavailable while the only API server, or the only member of etcd, restarts.
-      apiAway: isAlone.apiServer || (etcdHosts.length > 0 && isAlone.etcd),
+      apiAway: hasOnlyOne.apiServer || (etcdHosts.length > 0 && hasOnlyOne.etcd),
       erases,
     },
   );

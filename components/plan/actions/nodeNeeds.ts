@@ -11,8 +11,8 @@ import { differences, formatList, type FlatSettings } from "../words";
 type Preparation = Applied<PrepareStep>;
 
 /** Returns a line for each group of existing nodes that get the same changes. None of these changes restarts anything. */
-export function nodeNeedActions({ state, wanted, kept }: Situation): Action[] {
-  const nodes = kept.filter(({ role }) => isKubernetesNode(role)).map(({ host }) => host);
+export function nodeNeedActions({ state, wanted, stayingHosts }: Situation): Action[] {
+  const nodes = stayingHosts.filter(({ role }) => isKubernetesNode(role)).map(({ host }) => host);
   const groups = groupBy(nodes, (node) => {
     // These are the parameters with which the node was last prepared. Nodes with an empty text get no line.
     const before = state.applied(`${node.name}-prepare`);

@@ -36,8 +36,8 @@ interface Update {
 
 /** Lists what the updates of the nodes do. */
 export function nodeActions(situation: Situation): Action[] {
-  const { state, wanted, nodes } = situation;
-  const stayingNames = new Set(nodes);
+  const { state, wanted, stayingNodeNames } = situation;
+  const stayingNames = new Set(stayingNodeNames);
   const updates = nodesOf(wanted.spec).flatMap((node): Update[] => {
     const before = stayingNames.has(node.name) ? state.applied(`${node.name}-update`) : undefined;
     return before ? [{ host: node.name, before, after: wantedUpdate(state, wanted, node) }] : [];
@@ -63,9 +63,11 @@ function hostsByText<U extends Update>(
 }
 
 /** Says in which order these nodes are updated. Control plane nodes always go one at a time. */
-function orderText({ kept, wanted }: Situation, hosts: readonly string[]): string {
+function orderText({ stayingHosts, wanted }: Situation, hosts: readonly string[]): string {
   const { workersAtOnce } = wanted.spec.kubernetes.rollout;
-  const controlPlanes = namesOf(kept, "control-plane").filter((name) => hosts.includes(name));
+  const controlPlanes = namesOf(stayingHosts, "control-plane").filter((name) =>
+    hosts.includes(name),
+  );
   const workers = hosts.filter((name) => !controlPlanes.includes(name));
   if (workersAtOnce === 1 || workers.length === 0) return inTurn(hosts);
   const first = controlPlanes.length === 0 ? "" : `${inTurn(controlPlanes)}, then `;
@@ -104,12 +106,14 @@ function versionText(situation: Situation, from: string, hosts: readonly string[
 
 /** Returns one line for each version of Kubernetes that these nodes come from. */
 function upgrades(situation: Situation, updates: readonly Update[]): Action[] {
-  const { kept, wanted, isAlone } = situation;
+  const { stayingHosts, wanted, hasOnlyOne } = situation;
   const { version } = wanted.spec.kubernetes;
   const previousVersion = ({ before }: Update): string | undefined =>
     before.KUBERNETES_VERSION === version ? undefined : before.KUBERNETES_VERSION;
   return hostsByText(updates, previousVersion).map(([from, hosts]) => {
-    const controlPlanes = namesOf(kept, "control-plane").filter((name) => hosts.includes(name));
+    const controlPlanes = namesOf(stayingHosts, "control-plane").filter((name) =>
+      hosts.includes(name),
+    );
     return action("upgrade", versionText(situation, from, hosts), hosts, {
       restarts: [
         ...onHosts(controlPlanes, controlPlaneServices),
@@ -120,7 +124,7 @@ function upgrades(situation: Situation, updates: readonly Update[]): Action[] {
         ...onHosts(wanted.spec.etcd.topology === "stacked" ? controlPlanes : [], ["etcd"]),
         ...onHosts(hosts, ["containerd"]),
       ],
-      apiAway: controlPlanes.length > 0 && isAlone.apiServer,
+      apiAway: controlPlanes.length > 0 && hasOnlyOne.apiServer,
     });
   });
 }
@@ -252,7 +256,7 @@ function restartActions(situation: Situation, updates: readonly Update[]): Actio
       restarts: onHosts(hosts, companion ? [service, companion] : [service]),
       // The kubelet is stopped while static pods are replaced.
       mayRestart: onHosts(isStaticPod ? hosts : [], ["kubelet"]),
-      apiAway: servesApi && situation.isAlone.apiServer,
+      apiAway: servesApi && situation.hasOnlyOne.apiServer,
     });
   };
 
@@ -299,7 +303,7 @@ function serviceChangesOf({ before, after }: Update): (service: NodeService) => 
 }
 
 /** Lists changes of a control plane node for which only the run can find out which components restart. */
-function possibleRestarts({ wanted, isAlone }: Situation, updates: readonly Update[]): Action[] {
+function possibleRestarts({ wanted, hasOnlyOne }: Situation, updates: readonly Update[]): Action[] {
   const isStacked = wanted.spec.etcd.topology === "stacked";
   const reasonsOf = ({ before, after }: Update): string => {
     // These are the keys of kubeadm's ClusterConfiguration whose effect the plan does not know, such as `featureGates`.
@@ -320,7 +324,7 @@ function possibleRestarts({ wanted, isAlone }: Situation, updates: readonly Upda
         ...(isStacked ? (["etcd"] as const) : []),
         "kubelet",
       ]),
-      apiAway: isAlone.apiServer,
+      apiAway: hasOnlyOne.apiServer,
     }),
   );
 }

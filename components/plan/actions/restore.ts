@@ -8,15 +8,17 @@ import { servicesOf } from "./hosts";
 /** Lists a new restore, or the rest of a restore that was interrupted. */
 export function restoreActions(situation: Situation): Action[] {
   // `isRestoring` is true until the restored cluster has passed the smoke test.
-  const { kept, restores, isRestoring, wanted } = situation;
+  const { stayingHosts, replacesEtcdData, isRestoring, wanted } = situation;
   const { spec } = wanted;
   if (spec.restore === undefined || !isRestoring) return [];
   const hosts = etcdMembersOf(spec).map(({ name }) => name);
-  const mayRestart = servicesOf(kept, spec).filter(({ service }) => service !== "load-balancer");
-  const text = restores
+  const mayRestart = servicesOf(stayingHosts, spec).filter(
+    ({ service }) => service !== "load-balancer",
+  );
+  const text = replacesEtcdData
     ? restoreText(spec, spec.restore)
     : "finish the restore, whose data are in place already";
-  return [action("restore", text, hosts, { mayRestart, apiAway: restores })];
+  return [action("restore", text, hosts, { mayRestart, apiAway: replacesEtcdData })];
 }
 
 /** Returns the name of the etcd member that gets the restored data. The other members join it. */

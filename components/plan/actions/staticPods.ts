@@ -14,10 +14,10 @@ interface PodChange {
 
 /** Lists the static pods that start, restart or end, and the virtual IPs that removed control plane nodes give up. */
 export function staticPodActions(situation: Situation): Action[] {
-  const { wanted, kept } = situation;
+  const { wanted, stayingHosts } = situation;
   const { spec, secretFiles } = wanted;
   const knowsSecrets = secretFiles !== undefined;
-  const changes = kept
+  const changes = stayingHosts
     .filter(({ role }) => role === "control-plane")
     .flatMap(({ host }) => {
       const before = appliedPodLines(situation, host.name);
@@ -42,7 +42,7 @@ function virtualIpsOf(situation: Situation, host: string): string[] {
 
 /** A control plane node that has left the stack file must give up its virtual IPs before it is removed. */
 function handoverActions(situation: Situation): Action[] {
-  const holders = situation.erased
+  const holders = situation.erasedHosts
     .map(({ name }) => name)
     .filter((name) => virtualIpsOf(situation, name).length > 0);
   if (holders.length === 0) return [];
@@ -53,20 +53,20 @@ function handoverActions(situation: Situation): Action[] {
 
 /** Builds one line for the same change on several hosts. */
 function podAction(situation: Situation, text: string, changes: readonly PodChange[]): Action {
-  const { isAlone } = situation;
+  const { hasOnlyOne } = situation;
   const hosts = changes.map(({ host }) => host);
   const kind = changes[0]?.kind ?? "change";
   // If a pod with a virtual IP stops, another control plane node takes the address over. With only one node, the API is unavailable.
   const releasesVirtualIp =
     kind !== "create" && hosts.some((host) => virtualIpsOf(situation, host).length > 0);
-  const remark = releasesVirtualIp && !isAlone.apiServer ? "; the virtual IP moves" : "";
+  const remark = releasesVirtualIp && !hasOnlyOne.apiServer ? "; the virtual IP moves" : "";
   const pods = onHosts(hosts, ["static-pod"]);
   const kubelets = onHosts(hosts, ["kubelet"]);
   return action(kind, text.replace("%", inTurn(hosts)) + remark, hosts, {
     restarts: kind === "restart" ? pods : [],
     // A new static pod may replace a manifest that somebody has put there by hand.
     mayRestart: kind === "restart" ? kubelets : [...pods, ...kubelets],
-    apiAway: releasesVirtualIp && isAlone.apiServer,
+    apiAway: releasesVirtualIp && hasOnlyOne.apiServer,
   });
 }
 

@@ -7,9 +7,14 @@ import type { Situation } from "../situation";
 import { formatList } from "../words";
 
 /** Refuses new rules that would cut off a host which the same run removes. */
-export function firewallRefusals({ state, wanted, kept, erased }: Situation): Objection[] {
-  if (erased.length === 0 || !hasFirewall(wanted.spec)) return [];
-  const hostsWithNewRules = kept.filter((entry) => {
+export function firewallRefusals({
+  state,
+  wanted,
+  stayingHosts,
+  erasedHosts,
+}: Situation): Objection[] {
+  if (erasedHosts.length === 0 || !hasFirewall(wanted.spec)) return [];
+  const hostsWithNewRules = stayingHosts.filter((entry) => {
     const { RULES } = firewallParameters(entry, configOfHost(wanted, entry));
     // `state.applied` returns the parameters of a step's last success.
     return state.applied(`${entry.host.name}-firewall`)?.RULES !== RULES;
@@ -20,7 +25,7 @@ export function firewallRefusals({ state, wanted, kept, erased }: Situation): Ob
     const lastDismissal = state.applied(`${host.name}-dismiss-hosts`);
     return `${lastFirewall?.HOSTS ?? ""} ${lastDismissal?.HOSTS ?? ""}`.split(" ");
   });
-  const cutOff = erased.filter(({ machine }) => {
+  const cutOff = erasedHosts.filter(({ machine }) => {
     const address = machine?.address;
     // A host that has never joined has no recorded address, and the rules admit a trusted network without a list.
     if (address === undefined || isTrusted(address, wanted.spec)) return false;

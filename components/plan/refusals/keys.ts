@@ -6,7 +6,7 @@ import type { Situation } from "../situation";
 import { formatList } from "../words";
 
 /** Each phase of a rotation must reach all hosts. In an upgrade, kubeadm would take the second CA out of the kubeconfigs. */
-export function keyRefusals({ state, wanted, restores }: Situation): Objection[] {
+export function keyRefusals({ state, wanted, replacesEtcdData }: Situation): Objection[] {
   const { spec, keys } = wanted;
   // `former` and `next` are the keys before and after this run. Their `replacement` is the rotation, which stays the same object unless the
   // phase changes. `hasEnded` says whether the last change of keys has reached all hosts.
@@ -35,7 +35,7 @@ export function keyRefusals({ state, wanted, restores }: Situation): Objection[]
         : "make the two changes in separate runs",
     });
   }
-  if (changesPhase && restores) {
+  if (changesPhase && replacesEtcdData) {
     refusals.push({
       problem: "a run cannot both restore etcd and change the phase of a key rotation",
       fix: "restore with keys.replace as it was in the last run, and change it afterwards",

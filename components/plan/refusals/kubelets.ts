@@ -30,8 +30,8 @@ export function kubeletRefusals(situation: Situation): Objection[] {
   ]);
 }
 
-function groupsOf({ state, kept, wanted: { spec } }: Situation): WorkerGroup[] {
-  const names = new Set(namesOf(kept, "worker"));
+function groupsOf({ state, stayingHosts, wanted: { spec } }: Situation): WorkerGroup[] {
+  const names = new Set(namesOf(stayingHosts, "worker"));
   const workers = spec.workers.flatMap((worker) => {
     const { name, pool } = worker;
     const running = state.applied(`${name}-update`)?.KUBERNETES_VERSION;

@@ -87,8 +87,8 @@ function etcdLosesQuorum(situation: Situation): Objection[] {
 }
 
 /** A missing key `workers` is more likely a slip than the wish to erase all workers, so only an explicit empty list erases them. */
-function missingWorkers({ wanted, erased }: Situation): Objection[] {
-  const workers = erased.filter(({ role, isMember }) => role === "worker" && isMember);
+function missingWorkers({ wanted, erasedHosts }: Situation): Objection[] {
+  const workers = erasedHosts.filter(({ role, isMember }) => role === "worker" && isMember);
   if (wanted.listsWorkers || workers.length === 0) return [];
   return [
     {

@@ -13,7 +13,7 @@ import { formatList } from "../words";
 export function restoreRefusals(situation: Situation): Objection[] {
   if (situation.wanted.spec.restore === undefined) return abandonedRestore(situation);
   // Once etcd's data have been replaced, these checks have nothing left to protect.
-  if (!situation.restores) return [];
+  if (!situation.replacesEtcdData) return [];
   return [otherSource, minorUpgrade, removedQuorum, movedEtcd, newEncryption].flatMap((check) =>
     check(situation),
   );
@@ -21,12 +21,12 @@ export function restoreRefusals(situation: Situation): Objection[] {
 
 /** Refuses to remove the section `restore` while its restore has begun and has not ended. */
 function abandonedRestore(situation: Situation): Objection[] {
-  const { state, kept } = situation;
+  const { state, stayingHosts } = situation;
   // A restore has begun when its snapshot was accepted. The steps that follow record the restore's id in `RESTORED`.
   const { RESTORE: id } = acceptedSource(state);
   const hasRejoined = (name: string): boolean => state.applied(`${name}-join`)?.RESTORED === id;
   const isVerified = state.applied("verify")?.RESTORED === id;
-  const hasEnded = isVerified || namesOf(kept, "control-plane").every(hasRejoined);
+  const hasEnded = isVerified || namesOf(stayingHosts, "control-plane").every(hasRejoined);
   if (id === undefined || hasEnded) return [];
   return [
     {
@@ -78,9 +78,9 @@ function minorUpgrade(situation: Situation): Objection[] {
 }
 
 /** Refuses to remove a quorum of etcd's members. A restore only stops the members in the stack file, so the others would keep running. */
-function removedQuorum({ state, erased, wanted: { spec } }: Situation): Objection[] {
+function removedQuorum({ state, erasedHosts, wanted: { spec } }: Situation): Objection[] {
   const members = state.hosts.filter(({ role, isMember }) => isMember && hasEtcd(role, spec));
-  const removed = members.filter((host) => erased.includes(host)).map(({ name }) => name);
+  const removed = members.filter((host) => erasedHosts.includes(host)).map(({ name }) => name);
   if (removed.length === 0 || removed.length < quorumOf(members.length)) return [];
   return [
     {
@@ -91,7 +91,7 @@ function removedQuorum({ state, erased, wanted: { spec } }: Situation): Objectio
 }
 
 /** Refuses new addresses for all etcd hosts. API servers only learn them in their update, which needs a working API. */
-function movedEtcd({ state, kept, wanted }: Situation): Objection[] {
+function movedEtcd({ state, stayingHosts, wanted }: Situation): Objection[] {
   const { spec } = wanted;
   const knownAddresses = state.hosts.flatMap(
     ({ role, machine }) => (role === "etcd" && machine?.address) || [],
@@ -100,7 +100,11 @@ function movedEtcd({ state, kept, wanted }: Situation): Objection[] {
     ({ address }) => knownAddresses.includes(address) || wanted.isUnknown(address),
   );
   // If no control plane node survives, no API server knows the old addresses.
-  if (knownAddresses.length === 0 || keepsAnAddress || namesOf(kept, "control-plane").length === 0)
+  if (
+    knownAddresses.length === 0 ||
+    keepsAnAddress ||
+    namesOf(stayingHosts, "control-plane").length === 0
+  )
     return [];
   return [
     {
@@ -111,8 +115,8 @@ function movedEtcd({ state, kept, wanted }: Situation): Objection[] {
 }
 
 /** Refuses to begin encrypting on a new node. It would write Secrets with a key that the other nodes only get after their return. */
-function newEncryption({ state, kept, wanted }: Situation): Objection[] {
-  const survivors = namesOf(kept, "control-plane");
+function newEncryption({ state, stayingHosts, wanted }: Situation): Objection[] {
+  const survivors = namesOf(stayingHosts, "control-plane");
   const restoredHost = restoredMember(wanted.spec) ?? "";
   const lacksKey = (name: string): boolean => state.applied(`${name}-encrypt`) === undefined;
   const restoresOnNewNode =

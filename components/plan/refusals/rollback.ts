@@ -62,14 +62,14 @@ function olderVersion(situation: Situation): Objection[] {
 
 /** Refuses a rollback in the middle of a restore, whose remaining steps would take the API servers back before the kubelets, unchecked. */
 function unfinishedRestore(situation: Situation): Objection[] {
-  const { state, kept, wanted, isRestoring, restores } = situation;
+  const { state, stayingHosts, wanted, isRestoring, replacesEtcdData } = situation;
   const { kubernetes, restore } = wanted.spec;
-  const isHalfRestored = isRestoring && !restores;
+  const isHalfRestored = isRestoring && !replacesEtcdData;
   if (!kubernetes.rollback || !isHalfRestored || !newerVersion(situation)) return [];
   // If this restore has included the rollback from its beginning, it may go on.
   const isRolledBack = (name: string): boolean =>
     state.applied(`${name}-rollback-in-place`)?.RESTORED === restoreId(restore);
-  if (namesOf(kept, "control-plane").some(isRolledBack)) return [];
+  if (namesOf(stayingHosts, "control-plane").some(isRolledBack)) return [];
   return [
     {
       problem: "a restore has begun with the newer version of Kubernetes, and has not ended",
@@ -79,9 +79,9 @@ function unfinishedRestore(situation: Situation): Objection[] {
 }
 
 /** The first control plane node of the stack file checks the rollback and tries kube-proxy. A new node cannot, because it joins last. */
-function newFirstNode({ rollback, nodes, wanted }: Situation): Objection[] {
+function newFirstNode({ rollback, stayingNodeNames, wanted }: Situation): Objection[] {
   const { name } = firstControlPlaneOf(wanted.spec);
-  if (rollback !== "in-turns" || nodes.includes(name)) return [];
+  if (rollback !== "in-turns" || stayingNodeNames.includes(name)) return [];
   return [
     {
       problem: `a rollback begins on the first entry of controlPlanes, and ${name} is a new machine`,
@@ -119,13 +119,13 @@ function newerAddons({ rollback, wanted }: Situation): Objection[] {
 }
 
 /** Without the section `rollback`, a stacked etcd would get the older Kubernetes' etcd version. versions.ts checks an external etcd. */
-function olderEtcd({ state, kept, wanted: { spec }, isRestoring }: Situation): Objection[] {
+function olderEtcd({ state, stayingHosts, wanted: { spec }, isRestoring }: Situation): Objection[] {
   // The last run had the section `rollback` if its step `check-members` got this parameter.
   const from = state.applied("check-members")?.ROLLBACK_FROM;
   const release = wantedEtcdRelease(spec);
   const removesSection = from !== undefined && spec.kubernetes.rollback === undefined;
   if (!removesSection || isRestoring || spec.etcd.topology !== "stacked" || !release) return [];
-  const running = namesOf(kept, "control-plane")
+  const running = namesOf(stayingHosts, "control-plane")
     .flatMap((name) => appliedRelease(state, spec, name) ?? [])
     .find((applied) => minor(applied) > minor(release));
   if (running === undefined) return [];
