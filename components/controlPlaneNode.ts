@@ -23,7 +23,7 @@ export interface ControlPlaneNodeArgs {
  * A member of the control plane: an API server, a controller manager, a scheduler and, with stacked etcd, an etcd member.
  *
  * The component runs `kubeadm join` after the resources of `opts.dependsOn`. The join does nothing on a host that is a member already,
- * such as the host that has run `kubeadm init`. Running nodes are updated before any node joins, in resources/kubernetes/controlPlaneUpdates.ts.
+ * such as the host that has run `kubeadm init`. resources/kubernetes/controlPlaneUpdates.ts updates running nodes before any join.
  */
 export class ControlPlaneNode extends pulumi.ComponentResource implements JoinedNode {
   readonly spec: NodeSpec;

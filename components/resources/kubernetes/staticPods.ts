@@ -12,7 +12,7 @@ import type { Cluster } from "./cluster";
 /**
  * Installs the user's static pods on one control plane node after the other. A host that has not joined yet only stores them for its join.
  *
- * Removed nodes give their virtual IPs up first. Otherwise a removed node would claim the address once the others stop listing it as a peer.
+ * Removed nodes give their virtual IPs up first. Otherwise they would claim the address once the others stop listing them as peers.
  *
  * @returns the Commands that every step that needs the API must wait for, because the pods may serve the endpoint.
  */

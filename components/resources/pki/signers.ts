@@ -15,7 +15,7 @@ import type { Authority, Certificates } from "./certificates";
 
 /** A CA, or the key of the service accounts, whose `certificate` is its public key. */
 export interface Signer extends Authority {
-  /** The suffix of the resource names of the certificates that this signer issues. With a new signer, the certificates are new resources. */
+  /** The suffix of the resource names of the certificates that this signer issues. A new suffix means new certificates. */
   readonly suffix: string;
 }
 

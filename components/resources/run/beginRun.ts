@@ -84,7 +84,7 @@ export async function beginRun(
     ...withKnownHosts,
     // These numbers make steps run once more after a run that did not finish.
     repeats: plan.begun.repeats,
-    // The steps get the SSH key in its shortest format. A state that has the key in OpenSSH's format keeps it, or all steps would run again.
+    // Steps get the SSH key in its shortest format. A state with OpenSSH's format keeps that format, or all steps would run again.
     shortensKey: !state.hasOpenSshKey,
   };
   // These two components only store records in the state: the state's format, and the list of machines.
