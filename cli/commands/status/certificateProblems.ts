@@ -41,10 +41,10 @@ export function futureCertificates(seen: Observations): readonly string[] {
 }
 
 function expiringCertificates({ spec, answers, now }: Observations): readonly string[] {
-  const soon = expiryMarginOf(spec);
+  const margin = expiryMarginOf(spec);
   const expiring = [...answers.keys()].flatMap((name) => {
     const left = (factsOf(answers, name).certificatesExpire ?? Infinity) * 1000 - now.getTime();
-    return left < soon ? [{ name, left }] : [];
+    return left < margin ? [{ name, left }] : [];
   });
   if (expiring.length === 0) return [];
   const left = Math.min(...expiring.map((host) => host.left));

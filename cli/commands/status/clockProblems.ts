@@ -19,7 +19,7 @@ export function clockProblems(seen: Observations): readonly string[] {
   );
   // Each host is compared with the median of the hosts, within seconds. That median is compared with this machine, within minutes.
   const medianClock = medianOf(clocks.map(({ clockOffset }) => clockOffset));
-  const texts = clocks.flatMap(({ host, clockOffset }) => {
+  const messages = clocks.flatMap(({ host, clockOffset }) => {
     const gap = gapBetween(clockOffset, medianClock);
     if (Math.abs(gap) <= clockTolerance) return [];
     return failureText(
@@ -30,7 +30,7 @@ export function clockProblems(seen: Observations): readonly string[] {
   });
   const medianGap = gapBetween(medianClock, localClock);
   if (Math.abs(medianGap) > dateTolerance) {
-    texts.push(
+    messages.push(
       failureText(
         `the hosts' clocks are ${describeGap(medianGap)} the clock of this machine`,
         "synchronize the clocks that are wrong with `sudo timedatectl set-ntp true`, on this machine or on the hosts",
@@ -38,8 +38,8 @@ export function clockProblems(seen: Observations): readonly string[] {
     );
   }
   // If this machine's clock may be behind, it cannot tell which dates are in the future.
-  if (medianGap > dateTolerance) return texts;
-  return [...texts, ...futureCertificates(seen), ...futureBackups(seen)];
+  if (medianGap > dateTolerance) return messages;
+  return [...messages, ...futureCertificates(seen), ...futureBackups(seen)];
 }
 
 /** The clock that most hosts agree with. This machine's clock breaks a tie. */

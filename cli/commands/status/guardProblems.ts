@@ -14,7 +14,7 @@ export const takenOutReasons: Readonly<Record<Exclude<TakenOutReason, "held">, s
   "no-etcd": "it reaches no healthy etcd member",
 };
 
-const withoutGuard: Readonly<Record<Guard, string>> = {
+const stoppedGuardTexts: Readonly<Record<Guard, string>> = {
   etcd: "the guard of the etcd members does not run, so one that hangs would still get requests",
   api: "the guard of the API servers does not run, so one that hangs would still get requests",
   nodes: "the guard of the nodes does not run, so the connections to a dead node would hang",
@@ -41,7 +41,7 @@ export function serversOutIn(answers: Answers, cluster: Cluster): readonly Serve
       return [{ name, kind, server, reason }];
     }),
   );
-  const among = (kind: ServerOut["kind"], servers: readonly Part[]): ServerOut[] =>
+  const serversOutAmong = (kind: ServerOut["kind"], servers: readonly Part[]): ServerOut[] =>
     servers.flatMap((server) => {
       const reports = allReports.filter(
         (report) => report.kind === kind && report.server === server.name,
@@ -52,7 +52,10 @@ export function serversOutIn(answers: Answers, cluster: Cluster): readonly Serve
         ? []
         : [{ kind, server, reports: selfReports.length > 0 ? selfReports : reports }];
     });
-  return [...among("API server", cluster.apiServers), ...among("etcd member", cluster.etcd)];
+  return [
+    ...serversOutAmong("API server", cluster.apiServers),
+    ...serversOutAmong("etcd member", cluster.etcd),
+  ];
 }
 
 /** Returns the end of the message about a server that is down: who has taken it out, and why. The text is empty if nobody has. */
@@ -74,7 +77,7 @@ export function serversTakenOut({ answers, cluster }: Observations): readonly st
 export function stoppedGuards({ answers }: Observations): readonly string[] {
   return [...answers.keys()].flatMap((name) =>
     (factsOf(answers, name).stoppedGuards ?? []).map((guard) =>
-      failureText(withoutGuard[guard], `run \`kubeadm-ha repair ${name}\``, name),
+      failureText(stoppedGuardTexts[guard], `run \`kubeadm-ha repair ${name}\``, name),
     ),
   );
 }

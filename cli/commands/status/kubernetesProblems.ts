@@ -50,7 +50,7 @@ export const kubernetesRules = {
   PodRestarting: restartingPodTexts,
   PodsNotScheduled(seen) {
     // If etcd is full, or no scheduler leads, another problem already says why pods wait.
-    if (refusesWrites(seen) || missingLeaderTexts(seen, "kube-scheduler").length > 0) return [];
+    if (isEtcdFull(seen) || missingLeaderTexts(seen, "kube-scheduler").length > 0) return [];
     const pods = (seen.readings.waitingPods ?? []).filter(
       ({ age }) => age > limitsInSeconds.scheduling,
     );
@@ -99,7 +99,7 @@ function nodeNetworkTexts(seen: Observations): readonly string[] {
 /** Reports the pods in a restart loop, unless another problem names or explains them. */
 function restartingPodTexts(seen: Observations): readonly string[] {
   const { spec, cluster, readings } = seen;
-  if (refusesWrites(seen)) return [];
+  if (isEtcdFull(seen)) return [];
   const reported = new Set([
     ...missingDaemons(seen).map(({ pod }) => pod),
     ...(failedDns(seen) ?? []),
@@ -187,14 +187,14 @@ function missingLeaderTexts(seen: Observations, leader: Leader): readonly string
   const { age = null, seconds = null } = seen.readings.leases.get(leader) ?? {};
   // A leader that shuts down sets the lease's duration to one second, so the default is the minimum.
   const limit = Math.max(seconds ?? 0, limitsInSeconds.lease) + limitsInSeconds.lease;
-  if (age === null || age <= limit || refusesWrites(seen)) return [];
+  if (age === null || age <= limit || isEtcdFull(seen)) return [];
   return [
     `no ${leader} has renewed the leader's lease for ${age < 120 ? `${age} s` : duration(age * 1000)}`,
   ];
 }
 
 /** Whether etcd is full. No lease is renewed then, and no pod is placed. */
-function refusesWrites({ answers, cluster }: Observations): boolean {
+function isEtcdFull({ answers, cluster }: Observations): boolean {
   return cluster.etcd.some(({ name }) =>
     factsOf(answers, name).etcd?.errors.some((text) => text.includes("NOSPACE")),
   );
@@ -256,16 +256,16 @@ function missingDaemons(seen: Observations): readonly MissingDaemon[] {
   const hasProxy =
     isKubeadmAddonEnabled(spec, "proxy") &&
     (needsKubeProxy || pods.some(({ app }) => app === "kube-proxy"));
-  const everywhere = [...daemonSets, ...(hasProxy ? ["kube-proxy"] : [])];
-  const onNodes = groupsBy(pods, ({ node }) => node ?? undefined);
+  const requiredOnAllNodes = [...daemonSets, ...(hasProxy ? ["kube-proxy"] : [])];
+  const podsByNode = groupsBy(pods, ({ node }) => node ?? undefined);
   const nodes = workingNodes(seen);
-  return [...new Set([...everywhere, ...ownNetwork])].flatMap((app) =>
+  return [...new Set([...requiredOnAllNodes, ...ownNetwork])].flatMap((app) =>
     nodes.flatMap(({ name }) => {
-      const podsOfDaemon = onNodes.get(name)?.filter((pod) => pod.app === app) ?? [];
+      const podsOfDaemon = podsByNode.get(name)?.filter((pod) => pod.app === app) ?? [];
       // A DaemonSet of the user's manifest may be meant for some nodes only.
       const isFine =
         podsOfDaemon.length === 0
-          ? !everywhere.includes(app)
+          ? !requiredOnAllNodes.includes(app)
           : podsOfDaemon.some(({ ready }) => ready);
       return isFine ? [] : [{ name, app, pod: podsOfDaemon[0] }];
     }),

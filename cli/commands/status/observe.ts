@@ -89,7 +89,7 @@ export async function observeAgain(
     const withMoreTime = { ...values, READ_SECONDS: String(secondLookLimits.reading) };
     return [name, await askHost(hosts, name, withMoreTime, limit)] as const;
   });
-  return combined(first, new Map(second));
+  return combinedAnswers(first, new Map(second));
 }
 
 /** Asks a host about a single part. A host that fails, or takes more than these milliseconds, has no facts. */
@@ -173,7 +173,7 @@ export async function newerPatchOf({ kubernetes, mirror }: Spec): Promise<string
 }
 
 /** Combines the answers of two looks. What either look has read counts, unless etcd has no leader now: then the second look replaces it. */
-function combined(first: Answers, second: Answers): Answers {
+function combinedAnswers(first: Answers, second: Answers): Answers {
   const roles = [...second.keys()].flatMap((name) => factsOf(second, name).etcd?.role ?? []);
   if (roles.length > 0 && roles.every((role) => role === "leaderless"))
     return new Map([...first, ...second]);
@@ -189,10 +189,12 @@ function combined(first: Answers, second: Answers): Answers {
 /** Merges a host's two answers. The second wins, except for the readings that have timed out in it, which `slow` names. */
 function combinedFacts(before: HostFacts, after: HostFacts): HostFacts {
   const slow = after.slow ?? [];
-  const read = Object.entries(after).filter(([key]) => !slow.some((slowKey) => slowKey === key));
+  const timelyReadings = Object.entries(after).filter(
+    ([key]) => !slow.some((slowKey) => slowKey === key),
+  );
   return {
     ...before,
-    ...Object.fromEntries(read),
+    ...Object.fromEntries(timelyReadings),
     // A host does not mention a server that is back or a guard that runs again, so only the second answer counts here.
     takenOut: after.takenOut ?? [],
     stoppedGuards: after.stoppedGuards ?? [],

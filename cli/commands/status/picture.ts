@@ -24,7 +24,7 @@ const colors = { healthy: "green", degraded: "yellow", unavailable: "red" } as c
  */
 export function picture(status: Status, now: Date, paint: Paint): string {
   const { newestBackup, certificatesExpire, newerPatch, probe, unchecked } = status;
-  const until = (time: string): number => Date.parse(time) - now.getTime();
+  const millisecondsUntil = (time: string): number => Date.parse(time) - now.getTime();
   const validity = (left: number): string => (left > 0 ? `valid for ${duration(left)}` : "expired");
   const title = paint(colors[status.state], `${status.name} is ${status.state}`);
   const yellow = (text: string): string => paint("yellow", text);
@@ -35,8 +35,10 @@ export function picture(status: Status, now: Date, paint: Paint): string {
   addRow("ports", portLines(status.ports ?? []));
   if (status.operation) addRow("under way", [yellow(holderText(status.operation))]);
   addRow("behind", behindLines(status.behind ?? []));
-  if (newestBackup !== null) addRow("backup", [`${duration(-until(newestBackup))} ago`]);
-  if (certificatesExpire !== null) addRow("certificates", [validity(until(certificatesExpire))]);
+  if (newestBackup !== null)
+    addRow("backup", [`${duration(-millisecondsUntil(newestBackup))} ago`]);
+  if (certificatesExpire !== null)
+    addRow("certificates", [validity(millisecondsUntil(certificatesExpire))]);
   if (status.keyReplacement) addRow("keys", keyReplacementLines(status.keyReplacement));
   if (newerPatch !== null) addRow("upgrade", [`Kubernetes ${newerPatch} is available`]);
   addRow("slow disk", (status.slowDisks ?? []).map(slowDiskLine).map(yellow));
@@ -60,54 +62,54 @@ function layersOf({ loadBalancers, apiServers, etcd, nodes }: Status, paint: Pai
     apiServers.some((server) => server.name === name);
   const workers = nodes.filter((node) => !isControlPlane(node));
   // This draws the lines of one layer. `down` is its word for a part that is down, and `describe` gives the line of the working parts.
-  const layer = <P extends Part>(
+  const layerLines = <P extends Part>(
     label: string,
     parts: readonly P[],
-    down: string,
-    describe: (up: readonly P[]) => string,
+    wordForDown: string,
+    describeWorkingParts: (up: readonly P[]) => string,
   ): string[] => {
-    const others = (state: PartState, word: string, color: "red" | "dim"): string => {
+    const lineForState = (state: PartState, word: string, color: "red" | "dim"): string => {
       const inState = parts.filter((part) => part.state === state);
       return inState.length === 0 ? "" : paint(color, `${namesOf(inState)}: ${word}`);
     };
     const up = parts.filter(({ state }) => state === "up");
     return row(label, [
-      up.length === 0 ? "" : describe(up),
-      others("down", down, "red"),
-      others("unknown", "unknown", "red"),
-      others("maintenance", "in maintenance", "dim"),
+      up.length === 0 ? "" : describeWorkingParts(up),
+      lineForState("down", wordForDown, "red"),
+      lineForState("unknown", "unknown", "red"),
+      lineForState("maintenance", "in maintenance", "dim"),
     ]);
   };
   return [
-    ...layer("load balancers", loadBalancers, "down", (up) => {
-      const noted = up.map((balancer) => noteOf(balancer, balancer.hasVirtualIp, "virtual IP"));
+    ...layerLines("load balancers", loadBalancers, "down", (up) => {
+      const noted = up.map((balancer) => withNote(balancer, balancer.hasVirtualIp, "virtual IP"));
       return `${namesOf(noted)}: up`;
     }),
-    ...layer("control planes", apiServers, "not ready", (up) => {
+    ...layerLines("control planes", apiServers, "not ready", (up) => {
       const readyNodes = nodes.filter(({ name }) => up.some((server) => server.name === name));
-      return `${namesOf(up)}: ready${versions(readyNodes)}`;
+      return `${namesOf(up)}: ready${versionSuffix(readyNodes)}`;
     }),
     // The list of members is only empty if the user manages etcd.
-    ...(etcd.length === 0 ? row("etcd", [existingEtcd(apiServers.filter(isUp))]) : []),
-    ...layer("etcd", etcd, "down", (up) => {
+    ...(etcd.length === 0 ? row("etcd", [existingEtcdLine(apiServers.filter(isUp))]) : []),
+    ...layerLines("etcd", etcd, "down", (up) => {
       const used = sizeText(Math.max(...up.map(({ bytes = 0 }) => bytes)));
       const quota = up.find(({ quotaBytes }) => quotaBytes !== undefined)?.quotaBytes;
-      const noted = up.map((member) => noteOf(member, member.leader, "leader"));
+      const noted = up.map((member) => withNote(member, member.leader, "leader"));
       const ofQuota = quota === undefined ? "" : ` of ${sizeText(quota)}`;
-      return `${namesOf(noted)}: ${used}${ofQuota}${versions(up)}`;
+      return `${namesOf(noted)}: ${used}${ofQuota}${versionSuffix(up)}`;
     }),
-    ...layer(
+    ...layerLines(
       "workers",
       workers,
       "not Ready",
-      (up) => `${up.length} of ${workers.length} Ready${versions(up)}`,
+      (up) => `${up.length} of ${workers.length} Ready${versionSuffix(up)}`,
     ),
   ];
 }
 
 /** Returns one line for all hosts with the same pending updates, and lines for the hosts that were not checked. */
 function waitingLines({ hosts, unchecked, skipped }: Waiting, paint: Paint): string[] {
-  const texts = hosts.map(({ name, updates, restarts, reboot }) => {
+  const tasksByHost = hosts.map(({ name, updates, restarts, reboot }) => {
     const parts = [
       updates.length > 0 && `update ${updates.join(", ")}`,
       restarts.length > 0 && `restart ${restarts.join(", ")}`,
@@ -115,21 +117,21 @@ function waitingLines({ hosts, unchecked, skipped }: Waiting, paint: Paint): str
     ];
     return { name, text: parts.filter(Boolean).join("; ") };
   });
-  const lines = [...new Set(texts.map(({ text }) => text))]
+  const lines = [...new Set(tasksByHost.map(({ text }) => text))]
     .filter((text) => text !== "")
-    .map((text) => `${namesOf(texts.filter((host) => host.text === text))}: ${text}`);
-  const about = (names: readonly string[], text: string): string =>
+    .map((text) => `${namesOf(tasksByHost.filter((host) => host.text === text))}: ${text}`);
+  const dimLine = (names: readonly string[], text: string): string =>
     names.length === 0 ? "" : paint("dim", `${namesOf(names.map((name) => ({ name })))}: ${text}`);
   return [
     ...lines,
     lines.length === 0 ? "" : paint("yellow", "this waits for `kubeadm-ha maintenance`"),
-    about(unchecked, "not checked for updates"),
-    about(skipped, "only checked for updates with --all-workers"),
+    dimLine(unchecked, "not checked for updates"),
+    dimLine(skipped, "only checked for updates with --all-workers"),
   ];
 }
 
 /** Describes an etcd that the user manages. An API server is only ready while etcd serves it, and nothing else is known. */
-function existingEtcd(ready: readonly Part[]): string {
+function existingEtcdLine(ready: readonly Part[]): string {
   const serves = ready.length === 0 ? "" : `serves ${namesOf(ready)}; `;
   return `${serves}its members and backups are yours, and not checked`;
 }
@@ -163,12 +165,12 @@ function causeSection({ causes = [] }: Status, paint: Paint): string[] {
 }
 
 /** A part with a note behind its name, if it applies. */
-function noteOf({ name }: Part, applies: boolean, note: string): { readonly name: string } {
+function withNote({ name }: Part, applies: boolean, note: string): { readonly name: string } {
   return { name: applies ? `${name} (${note})` : name };
 }
 
 /** Lists the versions of some parts. There is only one, unless the cluster is being upgraded or a pool is held back. */
-function versions(parts: readonly { readonly version?: string | undefined }[]): string {
+function versionSuffix(parts: readonly { readonly version?: string | undefined }[]): string {
   const all = new Set(parts.flatMap(({ version }) => version ?? []));
   return all.size === 0 ? "" : `, ${[...all].sort().join(" and ")}`;
 }

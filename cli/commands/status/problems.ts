@@ -112,7 +112,7 @@ const rules: Readonly<Record<ClusterProblem, (seen: Observations) => readonly st
     const { etcd, apiServers } = cluster;
     // With an etcd that the user manages, `etcd` is empty, and the only sign is that no API server works, and some lack nothing but etcd.
     // A single member that hangs can cause that too, and is left to EtcdMemberDown.
-    const cutOff = withoutExistingEtcd(seen);
+    const cutOff = serversLackingExistingEtcd(seen);
     if (cutOff.length > 0 && !apiServers.some(mayWork) && stuckMembersIn(seen).length === 0)
       return [`your etcd does not serve the API server on ${namesOf(cutOff)}`];
     // At least one member must be known to be down. Hosts that merely do not answer are left to HostUnreachable.
@@ -219,7 +219,7 @@ function serversDownDespiteEtcd(seen: Observations): readonly string[] {
 /** Reports the API servers that are down in a cluster whose etcd the user manages. */
 function serversDownWithExistingEtcd(seen: Observations): readonly string[] {
   const { apiServers } = seen.cluster;
-  const cutOff = withoutExistingEtcd(seen);
+  const cutOff = serversLackingExistingEtcd(seen);
   const anyMayWork = apiServers.some(mayWork);
   // If no API server is ready, EtcdNoMajority names the servers that only lack etcd.
   const down = apiServers.filter(
@@ -260,7 +260,7 @@ function uncheckedTexts({ answers, unchecked }: Observations): readonly string[]
 }
 
 /** Returns the API servers that would be ready if the etcd that the user manages served them. */
-function withoutExistingEtcd({ spec, answers, cluster }: Observations): readonly Part[] {
+function serversLackingExistingEtcd({ spec, answers, cluster }: Observations): readonly Part[] {
   if (spec.etcd.topology !== "existing") return [];
   return cluster.apiServers.filter(
     (server) => isDown(server) && factsOf(answers, server.name).readyApartFromEtcd,

@@ -81,8 +81,8 @@ export interface StatusInput {
 }
 
 /** Prepares the collected answers for the rules that find problems. */
-export function observationsOf(known: StatusInput): Observations {
-  const { spec, answers, ownNetwork = [], probe, waiting, causes = [], now } = known;
+export function observationsOf(input: StatusInput): Observations {
+  const { spec, answers, ownNetwork = [], probe, waiting, causes = [], now } = input;
   const cluster = clusterOf(spec, answers);
   const readings = readingsOf(spec, answers, cluster);
   return {
@@ -90,10 +90,10 @@ export function observationsOf(known: StatusInput): Observations {
     answers,
     cluster,
     readings,
-    kubeletCrashes: known.kubeletCrashes ?? new Map(),
+    kubeletCrashes: input.kubeletCrashes ?? new Map(),
     ownNetwork,
-    lastRun: known.lastRun === "unknown" ? undefined : known.lastRun,
-    unchecked: [...readings.unchecked, ...(known.lastRun === "unknown" ? ["the last run"] : [])],
+    lastRun: input.lastRun === "unknown" ? undefined : input.lastRun,
+    unchecked: [...readings.unchecked, ...(input.lastRun === "unknown" ? ["the last run"] : [])],
     probe,
     waiting,
     causes,
@@ -102,8 +102,8 @@ export function observationsOf(known: StatusInput): Observations {
 }
 
 /** Evaluates what the hosts have answered. */
-export function statusOf(known: StatusInput): Status {
-  const seen = observationsOf(known);
+export function statusOf(input: StatusInput): Status {
+  const seen = observationsOf(input);
   const { spec, answers, cluster, readings, unchecked, probe, waiting, causes, now } = seen;
   const problems = problemsIn(seen);
   const keyReplacement = keyReplacementOf(spec, readings.keyReplacement);
@@ -128,7 +128,7 @@ export function statusOf(known: StatusInput): Status {
     newestBackup: newestBackupOf(answers, now)?.toISOString() ?? null,
     certificatesExpire:
       expiryTimes.length === 0 ? null : new Date(Math.min(...expiryTimes) * 1000).toISOString(),
-    newerPatch: known.newerPatch ?? null,
+    newerPatch: input.newerPatch ?? null,
     changing: [...answers.keys()].filter((name) => factsOf(answers, name).changing),
     ...(operation && { operation }),
     unchecked,

@@ -71,15 +71,18 @@ export async function waitingIn(
         );
   const available = wanted.filter(({ name, role }) => !isUnavailable(name, role));
   const facts = new Map(available.map(({ name }) => [name, factsOf(earlierAnswers, name)]));
-  const unasked = available.filter(({ name }) => !facts.get(name)?.waiting);
-  const volumes = volumesDirectoryOf(spec);
-  await inPool(unasked, async (host) =>
-    facts.set(host.name, await observePart(hosts, host, "waiting", answerTimeout, volumes)),
+  const withoutAnswer = available.filter(({ name }) => !facts.get(name)?.waiting);
+  const volumesDirectory = volumesDirectoryOf(spec);
+  await inPool(withoutAnswer, async (host) =>
+    facts.set(
+      host.name,
+      await observePart(hosts, host, "waiting", answerTimeout, volumesDirectory),
+    ),
   );
   // Where the disk for local volumes is nearly full, the node is also asked for its largest volumes, which the problem DiskSpaceLow names.
   const nearlyFull = available.filter(({ name }) => isVolumeDiskLow(facts.get(name) ?? {}));
   await inPool(nearlyFull, async (host) => {
-    const largest = await observePart(hosts, host, "volumes", measuringTimeout, volumes);
+    const largest = await observePart(hosts, host, "volumes", measuringTimeout, volumesDirectory);
     facts.set(host.name, { ...facts.get(host.name), ...largest });
   });
   const answered = [...facts].flatMap(([name, { waiting, dropInProblem }]) =>
