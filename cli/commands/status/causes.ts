@@ -8,7 +8,7 @@ import { maintainedHostsOf, type MaintainedHost } from "../../shared/hosts/maint
 import { inPool, loginsAtOnce } from "../../shared/hosts/pool";
 import type { StackHosts } from "../../shared/hosts/stackHosts";
 import { commandFor, type StackChoice } from "../../shared/terminal/commandFor";
-import { isUp, type Part } from "./cluster";
+import { isDown, isTooSlow, isUp } from "./cluster";
 import { cutOffFromEtcd, diagnose, isRepairable, manualFixes, type Finding } from "./diagnosis";
 import { etcdAlarmsOf } from "./etcdAlarms";
 import { stuckMembersIn } from "./existingMembers";
@@ -33,7 +33,7 @@ const diagnosisTimeout = 30_000;
  * The causes that need `kubeadm-ha repair` after their manual fix. A bad disk, a wrong clock or a second manifest may have left damage.
  * Without quorum, `repair` names the data to restore.
  */
-const repairFollows = /^(disk-|clock|second-manifest|no-quorum)/;
+const needsRepairAfterFix = /^(disk-|clock|second-manifest|no-quorum)/;
 
 /** Asks each host with a part that is down for its root cause. Hosts on which others depend, such as load balancers, come first. */
 export async function causesIn(
@@ -41,6 +41,7 @@ export async function causesIn(
   hosts: Pick<StackHosts, "run">,
   options: CauseOptions,
 ): Promise<readonly Cause[]> {
+  // A lost voter is an etcd member that some other members no longer count.
   const lostVoters = lostVotersOf(etcdMembersOf(seen.spec), seen.answers);
   const suspects = suspectsIn(seen, lostVoters);
   const workers = suspects.filter(({ role }) => role === "worker");
@@ -50,25 +51,28 @@ export async function causesIn(
   ];
   const causes = await inPool(asked, async (host): Promise<Cause[]> => {
     const findings = await findingsOn(seen.spec, hosts, host);
-    // A host lists its root cause first, and only that finding is shown. A lost voter is an etcd member that other members no longer count.
-    const [finding] = withLostVoters(host.name, findings, lostVoters);
-    // This host only suffers from a lost voter on another host, which reports the real cause itself.
-    if (finding === undefined || finding.code === "other-voter-lost") return [];
-    const { code } = finding;
-    // A host that sees no quorum while some member works is only cut off from the others. A repair would not help there.
-    if (code === "no-quorum" && seen.cluster.etcd.some(isUp))
-      return [{ host: host.name, ...finding, code: "cut-off", ...cutOffFromEtcd, command: null }];
-    const repairHelps = isRepairable(code) || repairFollows.test(code);
-    return [
-      {
-        host: host.name,
-        ...finding,
-        fix: isRepairable(code) ? null : manualFixes[code],
-        command: repairHelps ? commandFor(options, "repair", host.name) : null,
-      },
-    ];
+    // A host lists its root cause first.
+    const [rootCause] = withLostVoters(host.name, findings, lostVoters);
+    // A lost voter on another host is reported for that host.
+    if (rootCause === undefined || rootCause.code === "other-voter-lost") return [];
+    return [withAdvice(seen, host.name, rootCause, options)];
   });
   return withoutSymptoms(seen, [...stuckMembersIn(seen), ...causes.flat()]);
+}
+
+/** Adds to a finding what the user has to do. */
+function withAdvice(seen: Observations, host: string, finding: Finding, stack: StackChoice): Cause {
+  const { code } = finding;
+  // A host that sees no quorum while some member works is only cut off from the others. A repair would not help there.
+  if (code === "no-quorum" && seen.cluster.etcd.some(isUp))
+    return { host, ...finding, code: "cut-off", ...cutOffFromEtcd, command: null };
+  const repairHelps = isRepairable(code) || needsRepairAfterFix.test(code);
+  return {
+    host,
+    ...finding,
+    fix: isRepairable(code) ? null : manualFixes[code],
+    command: repairHelps ? commandFor(stack, "repair", host) : null,
+  };
 }
 
 /** Returns the hosts to ask, in the order for repairing them. Unreachable hosts are left out: HostUnreachable already has their reason. */
@@ -77,20 +81,24 @@ function suspectsIn(
   lostVoters: readonly LostVoter[],
 ): readonly MaintainedHost[] {
   const { spec, answers, cluster } = seen;
-  // A part is `unread` if it was too slow to answer.
-  const down = (parts: readonly Part[]): string[] =>
-    parts.flatMap(({ name, state, unread }) => (state === "down" || unread ? [name] : []));
-  const failed = [...answers].flatMap(([name, answer]) =>
-    answer instanceof Failure && !answer.isUnreachable ? [name] : [],
-  );
+  const parts = [
+    ...cluster.loadBalancers,
+    ...cluster.etcd,
+    ...cluster.apiServers,
+    ...cluster.nodes,
+  ];
+  const failingParts = parts.filter((part) => isDown(part) || isTooSlow(part));
+  const failedHosts = [...answers.keys()].filter((name) => answers.get(name) instanceof Failure);
+  // These servers work, but a guard on another host keeps requests away from them.
+  const avoidedServers = serversOutIn(answers, cluster)
+    .map(({ server }) => server)
+    .filter(isUp);
+  const corruptions = etcdAlarmsOf(answers).filter(({ alarm }) => alarm === "CORRUPT");
   const names = new Set([
-    ...down([...cluster.loadBalancers, ...cluster.etcd, ...cluster.apiServers, ...cluster.nodes]),
-    ...failed,
-    // These servers work, but a guard on another host keeps requests away from them.
-    ...serversOutIn(answers, cluster).flatMap(({ server }) => (isUp(server) ? [server.name] : [])),
+    ...[...failingParts, ...avoidedServers].map(({ name }) => name),
+    ...failedHosts,
     ...failingNodes(seen),
-    ...lostVoters.map(({ host }) => host),
-    ...etcdAlarmsOf(answers).flatMap(({ alarm, host }) => (alarm === "CORRUPT" && host) || []),
+    ...[...lostVoters, ...corruptions].map(({ host }) => host),
   ]);
   const isUnreachable = (name: string): boolean => {
     const answer = answers.get(name);
@@ -109,8 +117,8 @@ async function findingsOn(
   { name, role, address }: MaintainedHost,
 ): Promise<readonly Finding[]> {
   const members = etcdMembersOf(spec);
-  // The step only gets the list of etcd's members if this host has a member.
-  const MEMBERS = members.some((member) => member.name === name) ? hostLines(members) : "";
+  const hasMember = members.some((member) => member.name === name);
+  const MEMBERS = hasMember ? hostLines(members) : "";
   const values = { ROLE: role, ADDRESS: address, MEMBERS };
   const answer = await diagnose(hosts, name, values, AbortSignal.timeout(diagnosisTimeout)).catch(
     asFailure,

@@ -22,15 +22,15 @@ export function futureCertificates(seen: Observations): readonly string[] {
   const { spec, answers, now } = seen;
   return hostFactsOf(seen).flatMap(([host, { kubeletCertificate }]) => {
     const isControlPlane = spec.controlPlanes.some(({ name }) => name === host);
+    const isWorker = !answers.has(host);
     const describe = (what: string, begins: number | undefined): readonly string[] => {
       if (begins === undefined || !isInFuture(begins, now)) return [];
       const problem = `${what} only becomes valid in ${duration(begins * 1000 - now.getTime())}`;
       // A control plane node renews its own certificates. A worker gets a new certificate by a repair.
       const renewal = isControlPlane ? renewalAdvice(host) : repairAdvice(host);
-      // An etcd host's certificates got their dates on the machine that runs Pulumi, so the host's clock is not the cause.
-      // `answers` has no workers, and load balancers have no certificates. That leaves the etcd hosts.
-      const isEtcdHost = !isControlPlane && answers.has(host);
-      const fix = isEtcdHost ? undefined : `when the host's clock is right, ${renewal}`;
+      // Any other host with certificates is an etcd host. Pulumi has dated those, so that host's clock is not the cause.
+      const fix =
+        isControlPlane || isWorker ? `when the host's clock is right, ${renewal}` : undefined;
       return [failureText(problem, fix, host)];
     };
     return [

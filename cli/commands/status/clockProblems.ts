@@ -17,7 +17,7 @@ export function clockProblems(seen: Observations): readonly string[] {
   const clocks = hostFactsOf(seen).flatMap(([host, { clockOffset }]) =>
     clockOffset === undefined ? [] : [{ host, clockOffset }],
   );
-  // Each host is compared with the median of the hosts, within seconds. That median is compared with this machine, within minutes.
+  // A host may differ from the hosts' median by a few seconds. The median may differ from this machine's clock by a few minutes.
   const medianClock = medianOf(clocks.map(({ clockOffset }) => clockOffset));
   const messages = clocks.flatMap(({ host, clockOffset }) => {
     const gap = gapBetween(clockOffset, medianClock);

@@ -1,5 +1,5 @@
 // Turns the hosts' answers into the state of each part of the cluster: load balancers, API servers, etcd members and nodes. The rest of
-// `kubeadm-ha status` finds its problems in these states. A part is "unread" if it was only too slow, which does not prove that it is down.
+// `kubeadm-ha status` finds its problems in these states. A part that is too slow to answer may still work, so it is not called down.
 import { Failure } from "../../../config/common/failure";
 import {
   etcdMembersOf,
@@ -11,14 +11,14 @@ import {
 import type { Spec } from "../../../config/schema/spec";
 import type { Answers, HostFacts } from "./facts";
 
-/** Whether a part works. The state is `unknown` if the part is unread, or if its host (for a Node: the API) does not answer. */
+/** Whether a part works. The state is `unknown` if the part is too slow, or if its host (for a Node: the API) does not answer. */
 export type PartState = "up" | "down" | "unknown" | "maintenance";
 
 /** A part of the cluster. */
 export interface Part {
   readonly name: string;
   readonly state: PartState;
-  /** Only there if the part, or its host, has accepted the connection and has not answered in time. */
+  /** Marks a part that is too slow: the part, or its host, has accepted the connection and has not answered in time. */
   readonly unread?: true;
 }
 
@@ -29,6 +29,12 @@ export interface LoadBalancerPart extends Part {
 
 /** Whether a part works. */
 export const isUp = ({ state }: Part): boolean => state === "up";
+
+/** Whether a part is known not to work. */
+export const isDown = ({ state }: Part): boolean => state === "down";
+
+/** Whether a part has not answered in time, so that it may work or not. */
+export const isTooSlow = ({ unread }: Part): boolean => unread === true;
 
 /** An etcd member. */
 export interface EtcdPart extends Part {
@@ -78,6 +84,11 @@ export function isSlowHost(answer: HostFacts | Failure | undefined): boolean {
   return answer instanceof Failure && answer.code === "slow";
 }
 
+/** Whether asking a host has failed for another reason than a slow answer. */
+export function isFailedHost(answer: HostFacts | Failure | undefined): answer is Failure {
+  return answer instanceof Failure && !isSlowHost(answer);
+}
+
 /** Whether the API is known not to answer. */
 export function isApiDown({ apiAnswers, apiUnread }: Cluster): boolean {
   return !apiAnswers && apiUnread === undefined;
@@ -89,14 +100,14 @@ export function clusterOf(spec: Spec, answers: Answers): Cluster {
   const nodes = [...answers.keys()].map((name) => factsOf(answers, name).nodes).find(Boolean);
   const apiAnswers = nodes !== undefined;
   const isEtcdLost = !apiAnswers && hasEtcdNoQuorum(spec, answers);
-  const etcd = etcdMembersOf(spec).map((host) => etcdPartOf(answers, host, isEtcdLost));
+  const etcd = etcdMembersOf(spec).map((host) => etcdPartOf(answers, host, { isEtcdLost }));
   const apiServers = spec.controlPlanes.map((host) => {
-    // An API server that is slow because its etcd is down does not count as unread: it is known not to work.
+    // A slow API server whose etcd is down cannot work, so it counts as down.
     const lacksEtcd =
-      isEtcdLost || etcd.some(({ name, state }) => name === host.name && state === "down");
+      isEtcdLost || etcd.some((member) => member.name === host.name && isDown(member));
     const works = factsOf(answers, host.name).apiServerReady;
-    const isUnread = !lacksEtcd && isSlowReading(answers, host.name, "apiServerReady");
-    return partOf(answers, host, { works, isUnread });
+    const isOnlySlow = !lacksEtcd && isSlowReading(answers, host.name, "apiServerReady");
+    return partOf(answers, host, { works, isOnlySlow });
   });
   const apiUnread = !apiAnswers && !isEtcdLost && isApiOnlySlow(answers, apiServers);
   return {
@@ -124,11 +135,11 @@ function isSlowReading(answers: Answers, name: string, reading: keyof HostFacts)
 function partOf(
   answers: Answers,
   { name, maintenance }: Entry,
-  { works, isUnread }: { readonly works: boolean | undefined; readonly isUnread: boolean },
+  { works, isOnlySlow }: { readonly works: boolean | undefined; readonly isOnlySlow: boolean },
 ): Part {
   const answer = answers.get(name);
   if (maintenance) return { name, state: "maintenance" };
-  if (isUnread || isSlowHost(answer)) return { name, state: "unknown", unread: true };
+  if (isOnlySlow || isSlowHost(answer)) return { name, state: "unknown", unread: true };
   if (answer instanceof Failure) return { name, state: "unknown" };
   return { name, state: works ? "up" : "down" };
 }
@@ -141,17 +152,22 @@ function knowsLeader(answers: Answers, { name }: Entry): boolean {
 function hasEtcdNoQuorum(spec: Spec, answers: Answers): boolean {
   const members = etcdMembersOf(spec);
   if (members.length === 0 || members.some((host) => knowsLeader(answers, host))) return false;
-  // `false` stands for "etcd is not known to be lost", which is what this function has yet to find out.
-  const unreadMembers = members.filter((host) => etcdPartOf(answers, host, false).unread);
-  return unreadMembers.length < quorumOf(members.length);
+  const slowMembers = members
+    .map((host) => etcdPartOf(answers, host, { isEtcdLost: false }))
+    .filter(isTooSlow);
+  return slowMembers.length < quorumOf(members.length);
 }
 
 /** A member that starts without quorum accepts connections and never answers. So if etcd is lost, a slow member counts as down. */
-function etcdPartOf(answers: Answers, host: Entry, isEtcdLost: boolean): EtcdPart {
+function etcdPartOf(
+  answers: Answers,
+  host: Entry,
+  { isEtcdLost }: { readonly isEtcdLost: boolean },
+): EtcdPart {
   const { etcd: member } = factsOf(answers, host.name);
-  const isUnread = !isEtcdLost && isSlowReading(answers, host.name, "etcd");
+  const isOnlySlow = !isEtcdLost && isSlowReading(answers, host.name, "etcd");
   return {
-    ...partOf(answers, host, { works: knowsLeader(answers, host), isUnread }),
+    ...partOf(answers, host, { works: knowsLeader(answers, host), isOnlySlow }),
     leader: member?.role === "leader",
     version: member?.version,
     bytes: member?.bytes,
@@ -159,16 +175,13 @@ function etcdPartOf(answers: Answers, host: Entry, isEtcdLost: boolean): EtcdPar
   };
 }
 
-/**
- * Whether the API may work, although no host has listed the Nodes. At least one API server must be up or unread. Also, either no control
- * plane node has answered at all, so that nobody has tried the API, or a node's request for the Nodes has timed out.
- */
+/** Whether the API may work, although no host has listed the Nodes. */
 function isApiOnlySlow(answers: Answers, apiServers: readonly Part[]): boolean {
-  if (!apiServers.some((server) => isUp(server) || server.unread)) return false;
-  const answering = apiServers.filter(({ name }) => Object.keys(factsOf(answers, name)).length > 0);
-  return (
-    answering.length === 0 || answering.some(({ name }) => isSlowReading(answers, name, "nodes"))
-  );
+  const anyServerMayWork = apiServers.some((server) => isUp(server) || isTooSlow(server));
+  const hasReported = ({ name }: Part): boolean => Object.keys(factsOf(answers, name)).length > 0;
+  const nobodyHasTriedApi = !apiServers.some(hasReported);
+  const listHasTimedOut = apiServers.some(({ name }) => isSlowReading(answers, name, "nodes"));
+  return anyServerMayWork && (nobodyHasTriedApi || listHasTimedOut);
 }
 
 function loadBalancerPartOf(spec: Spec, answers: Answers, host: Entry): LoadBalancerPart {
@@ -176,9 +189,9 @@ function loadBalancerPartOf(spec: Spec, answers: Answers, host: Entry): LoadBala
   const needsKeepalived = managedLoadBalancerOf(spec)?.virtualIp !== undefined;
   const keepalivedWorks = balancer?.keepalived && !balancer.fault;
   const works = balancer?.answers && (keepalivedWorks || !needsKeepalived);
-  const isUnread = isSlowReading(answers, host.name, "loadBalancer");
+  const isOnlySlow = isSlowReading(answers, host.name, "loadBalancer");
   return {
-    ...partOf(answers, host, { works, isUnread }),
+    ...partOf(answers, host, { works, isOnlySlow }),
     hasVirtualIp: balancer?.virtualIp === true,
   };
 }

@@ -1,7 +1,7 @@
 // A guard is our service on a host that keeps requests away from an etcd member, an API server or a node that hangs: it "takes the server
 // out" (docs/develop/design.md#the-guards). `kubeadm-ha status` reports such servers, and the guards that do not run.
 import { failureText } from "../../../config/common/failure";
-import { factsOf, isUp, namesOf, type Cluster, type Part } from "./cluster";
+import { factsOf, isTooSlow, isUp, namesOf, type Cluster, type Part } from "./cluster";
 import type { Answers, Guard, TakenOutReason } from "./facts";
 import { groupsBy } from "./kubernetesProblems";
 import type { Observations } from "./observations";
@@ -46,7 +46,7 @@ export function serversOutIn(answers: Answers, cluster: Cluster): readonly Serve
       const reports = allReports.filter(
         (report) => report.kind === kind && report.server === server.name,
       );
-      // An API server that takes itself out resets the connections of nginx, so the reports of nginx's guards only follow from that.
+      // An API server that has taken itself out for lack of etcd resets all connections. What other guards report only follows from that.
       const selfReports = reports.filter(({ reason }) => reason === "no-etcd");
       return reports.length === 0
         ? []
@@ -67,7 +67,7 @@ export function takenOutNote({ answers, cluster }: Observations, part: Part): st
 /** Returns the messages of ServerTakenOut. Other problems already name a server that is down, or whose host does not answer. */
 export function serversTakenOut({ answers, cluster }: Observations): readonly string[] {
   return serversOutIn(answers, cluster)
-    .filter(({ server }) => isUp(server) || server.unread)
+    .filter(({ server }) => isUp(server) || isTooSlow(server))
     .map((out) =>
       failureText(`the ${out.kind} on ${out.server.name} is taken out ${byWhom(out)}`, fixFor(out)),
     );

@@ -1,8 +1,8 @@
 // The checks of `kubeadm-ha status` on Kubernetes' own components: the leaders of the control plane, the kubelets, the pod network's
 // DaemonSets and CoreDNS. `Observations` has what the hosts have reported.
 //
-// Each check only looks at the nodes that the checks before it have found in order, so that one fault gives one message:
-// `readyNodes` includes `workingNodes` (the kubelet answers), which includes `networkedNodes` (the pod network runs).
+// One fault should give one message, so the checks narrow the nodes down in three stages: the nodes that are Ready (`readyNodes`), of
+// these the nodes whose kubelet answers (`workingNodes`), and of these the nodes whose pod network runs (`networkedNodes`).
 import { podNetworkOf } from "../../../components/network/podNetwork";
 import { Failure } from "../../../config/common/failure";
 import { duration } from "../../shared/terminal/duration";
@@ -13,8 +13,10 @@ import type { PodFacts } from "./facts";
 import type { Observations } from "./observations";
 
 const limitsInSeconds = {
-  /** For how long a lease holds by default. When a lease has ended, another component gets as long again to take it over. */
+  /** For how long a lease holds by default. */
   lease: 15,
+  /** How long another instance may take to get a lease that has ended. */
+  takeover: 15,
   /** For how long a pod may wait for the scheduler. */
   scheduling: 60,
 };
@@ -39,8 +41,8 @@ export const kubernetesRules = {
   KubeletUnreachable: unreachableKubeletTexts,
   NodeNetworkDown: nodeNetworkTexts,
   DnsDown(seen) {
-    const pods = failedDns(seen);
-    if (pods === undefined) return [];
+    if (!isDnsDown(seen)) return [];
+    const pods = dnsPodsOf(seen);
     return [
       pods.length === 0
         ? "there is no CoreDNS pod"
@@ -50,7 +52,7 @@ export const kubernetesRules = {
   PodRestarting: restartingPodTexts,
   PodsNotScheduled(seen) {
     // If etcd is full, or no scheduler leads, another problem already says why pods wait.
-    if (isEtcdFull(seen) || missingLeaderTexts(seen, "kube-scheduler").length > 0) return [];
+    if (isEtcdFull(seen) || lacksLeader(seen, "kube-scheduler")) return [];
     const pods = (seen.readings.waitingPods ?? []).filter(
       ({ age }) => age > limitsInSeconds.scheduling,
     );
@@ -102,7 +104,7 @@ function restartingPodTexts(seen: Observations): readonly string[] {
   if (isEtcdFull(seen)) return [];
   const reported = new Set([
     ...missingDaemons(seen).map(({ pod }) => pod),
-    ...(failedDns(seen) ?? []),
+    ...(isDnsDown(seen) ? dnsPodsOf(seen) : []),
   ]);
   const working = new Set(workingNodes(seen).map(({ name }) => name));
   // The other pods of a control plane node fail together with its etcd member.
@@ -132,9 +134,7 @@ export function restartingKubelets({
   const starts = new Map(Object.entries(readings.kubeletStarts ?? {}));
   const loops = ({ name, state }: Part): boolean => {
     if (state === "maintenance" || answers.get(name) instanceof Failure) return false;
-    const answersNow = statusesByServer.every(
-      (statuses) => kubeletFailureOf(statuses[name]) === undefined,
-    );
+    const answersNow = statusesByServer.every((statuses) => isKubeletFine(statuses[name]));
     return kubeletLoops(starts.get(name) ?? [], answersNow, kubeletCrashes.get(name));
   };
   return new Set(cluster.nodes.filter(loops).map(({ name }) => name));
@@ -144,21 +144,24 @@ export function restartingKubelets({
 export function failingNodes(seen: Observations): readonly string[] {
   const { cluster, readings } = seen;
   const statusesByServer = [...readings.kubelets.values()];
-  const hasFault = ({ name }: Part): boolean =>
-    statusesByServer.some((statuses) => kubeletFailureOf(statuses[name]) !== undefined) ||
-    readings.nodes?.find((node) => node.name === name)?.pressure !== undefined;
-  const looping = (readings.pods ?? []).filter(
+  const isInTrouble = ({ name }: Part): boolean => {
+    const failsRequests = statusesByServer.some((statuses) => !isKubeletFine(statuses[name]));
+    const pressure = readings.nodes?.find((node) => node.name === name)?.pressure;
+    return failsRequests || pressure !== undefined;
+  };
+  const loopingControllers = (readings.pods ?? []).filter(
     (pod) => leaders.some((leader) => leader === pod.app) && podLoops(pod),
   );
-  return [
+  const names = [
     ...restartingKubelets(seen),
-    ...[...cluster.nodes.filter(hasFault), ...missingControllers(seen)].map(({ name }) => name),
-    ...looping.flatMap(({ node }) => node ?? []),
-    // If a component has no leader, any control plane node may be at fault.
-    ...(leaders.some((leader) => missingLeaderTexts(seen, leader).length > 0)
-      ? cluster.apiServers.map(({ name }) => name)
-      : []),
+    ...cluster.nodes.filter(isInTrouble).map(({ name }) => name),
+    ...missingControllers(seen).map(({ name }) => name),
+    ...loopingControllers.flatMap(({ node }) => node ?? []),
   ];
+  // If a component has no leader, any control plane node may be at fault.
+  if (leaders.some((leader) => lacksLeader(seen, leader)))
+    names.push(...cluster.apiServers.map(({ name }) => name));
+  return names;
 }
 
 /** Returns the controller managers and schedulers of working control plane nodes for which the API has no pod. */
@@ -183,17 +186,22 @@ export function unapprovedKubelets({ cluster, readings }: Observations): readonl
 }
 
 function missingLeaderTexts(seen: Observations, leader: Leader): readonly string[] {
-  // `age` is the time since the lease was renewed, and `seconds` is how long it holds. A lease that was not read gives no message.
-  const { age = null, seconds = null } = seen.readings.leases.get(leader) ?? {};
+  const lease = seen.readings.leases.get(leader);
+  const age = lease?.age ?? null;
   // A leader that shuts down sets the lease's duration to one second, so the default is the minimum.
-  const limit = Math.max(seconds ?? 0, limitsInSeconds.lease) + limitsInSeconds.lease;
-  if (age === null || age <= limit || isEtcdFull(seen)) return [];
+  const leaseDuration = Math.max(lease?.seconds ?? 0, limitsInSeconds.lease);
+  const hasLapsed = age !== null && age > leaseDuration + limitsInSeconds.takeover;
+  if (!hasLapsed || isEtcdFull(seen)) return [];
   return [
     `no ${leader} has renewed the leader's lease for ${age < 120 ? `${age} s` : duration(age * 1000)}`,
   ];
 }
 
-/** Whether etcd is full. No lease is renewed then, and no pod is placed. */
+function lacksLeader(seen: Observations, leader: Leader): boolean {
+  return missingLeaderTexts(seen, leader).length > 0;
+}
+
+/** While etcd is full, no lease is renewed, and no pod is placed. */
 function isEtcdFull({ answers, cluster }: Observations): boolean {
   return cluster.etcd.some(({ name }) =>
     factsOf(answers, name).etcd?.errors.some((text) => text.includes("NOSPACE")),
@@ -218,7 +226,7 @@ function workingNodes(seen: Observations): readonly Part[] {
     ({ name }) =>
       // If no API server could ask the kubelets, nothing speaks against them.
       statusesByServer.length === 0 ||
-      statusesByServer.some((statuses) => kubeletFailureOf(statuses[name]) === undefined),
+      statusesByServer.some((statuses) => isKubeletFine(statuses[name])),
   );
 }
 
@@ -235,6 +243,10 @@ function kubeletFailureOf(code: number | undefined): string | undefined {
   return code === 401 || code === 403 ? "access denied" : `HTTP status ${code}`;
 }
 
+function isKubeletFine(httpStatus: number | undefined): boolean {
+  return kubeletFailureOf(httpStatus) === undefined;
+}
+
 /** A node without a ready pod of a DaemonSet. */
 interface MissingDaemon {
   readonly name: string;
@@ -244,15 +256,12 @@ interface MissingDaemon {
 
 /** Finds the working nodes that lack a ready pod of the pod network or of kube-proxy. */
 function missingDaemons(seen: Observations): readonly MissingDaemon[] {
-  const {
-    spec,
-    ownNetwork,
-    readings: { pods },
-  } = seen;
+  const { spec, ownNetwork } = seen;
+  const { pods } = seen.readings;
   if (pods === undefined) return [];
   // `daemonSets` are those of a pod network that kubeadm-ha installs, and `ownNetwork` those of the user's manifest or chart.
   const { daemonSets, needsKubeProxy } = podNetworkOf(spec);
-  // Another pod network may replace kube-proxy.
+  // A pod network that does not need kube-proxy may still run it.
   const hasProxy =
     isKubeadmAddonEnabled(spec, "proxy") &&
     (needsKubeProxy || pods.some(({ app }) => app === "kube-proxy"));
@@ -272,26 +281,26 @@ function missingDaemons(seen: Observations): readonly MissingDaemon[] {
   );
 }
 
-/** Returns CoreDNS's pods, which may be none, if DNS is down. Returns `undefined` if a pod is ready, or another problem explains it all. */
-function failedDns(seen: Observations): readonly PodFacts[] | undefined {
-  const pods = seen.readings.pods?.filter(({ app }) => app === "kube-dns");
-  if (
-    pods === undefined ||
-    !isKubeadmAddonEnabled(seen.spec, "dns") ||
-    pods.some(({ ready }) => ready)
-  )
-    return undefined;
-  const working = new Set(networkedNodes(seen).map(({ name }) => name));
+function dnsPodsOf({ readings }: Observations): readonly PodFacts[] {
+  return readings.pods?.filter(({ app }) => app === "kube-dns") ?? [];
+}
+
+/** Whether no CoreDNS pod is ready, for a reason that no other problem names. */
+function isDnsDown(seen: Observations): boolean {
+  if (seen.readings.pods === undefined || !isKubeadmAddonEnabled(seen.spec, "dns")) return false;
+  const pods = dnsPodsOf(seen);
+  if (pods.length === 0) return true;
+  if (pods.some(({ ready }) => ready)) return false;
+  const networked = new Set(networkedNodes(seen).map(({ name }) => name));
   const isExplained = ({ node }: PodFacts): boolean => {
     // A pod without a node has not been scheduled.
-    if (node === null)
-      return working.size === 0 || missingLeaderTexts(seen, "kube-scheduler").length > 0;
+    if (node === null) return networked.size === 0 || lacksLeader(seen, "kube-scheduler");
     const isInService = seen.cluster.nodes.some(
       ({ name, state }) => name === node && state !== "maintenance",
     );
-    return isInService && !working.has(node);
+    return isInService && !networked.has(node);
   };
-  return pods.length > 0 && pods.every(isExplained) ? undefined : pods;
+  return !pods.every(isExplained);
 }
 
 /** Says in parentheses why pods do not run; empty if that is unknown. */
@@ -318,8 +327,8 @@ export function groupsBy<T>(
   return groups;
 }
 
-// Counts of restarts say little, because runs, reboots and restores raise them, too. A process is in a loop if its last lifetimes were
-// short, and until it has run for longer than those. Times are in seconds.
+// Counts of restarts say little, because runs, reboots and restores raise them, too. So a process only counts as looping if its last
+// lifetimes were short. Times are in seconds.
 /** The longest time from one start of a kubelet to the next that belongs to a loop. */
 const maxKubeletLifetime = 300;
 /** The longest life of a container that belongs to a loop. The kubelet itself reports slower loops, as `CrashLoopBackOff`. */

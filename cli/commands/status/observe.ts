@@ -1,8 +1,5 @@
 // Collects the facts for `kubeadm-ha status`, by running the step `observe` on the hosts. The first look has short time limits. If its
 // result is in doubt (secondLook.ts), some hosts get a second look with longer limits.
-//
-// A check that has timed out counts neither as failed nor as passed. The pod network is tested with the nodes' own addresses in that
-// network, and not with the user's pods: a NetworkPolicy that drops the packets would look like a broken network.
 import { gt, minor } from "semver";
 
 import { haproxyBackend } from "../../../components/render/loadBalancer/haproxy";
@@ -21,17 +18,17 @@ import type { HostAddress, HostSpec, Spec } from "../../../config/schema/spec";
 import { inPool } from "../../shared/hosts/pool";
 import type { StackHosts } from "../../shared/hosts/stackHosts";
 import { newestUpstreamRelease } from "../../shared/project/upstreamReleases";
-import { factsOf, isSlowHost } from "./cluster";
+import { factsOf, isFailedHost } from "./cluster";
 import { factsIn, type Answers, type HostFacts } from "./facts";
 import type { NetworkDaemon } from "./networkDaemons";
 import { partFactsIn } from "./partAnswer";
 
 /**
- * The time limits of the first look, in seconds. Until one host has answered, `first` applies. From then on, the other hosts get that
- * host's time twice, or its time plus `others` if that is more: 5 s after an answer in 1 s, and 12 s after an answer in 6 s. So a silent
- * host delays the status only a little, and slow connections to all hosts are no problem.
+ * The time limits of the first look, in seconds. As soon as one host has answered, the others get that host's time plus a grace period:
+ * as long again, but at least `minGrace`. That makes 5 s after an answer in 1 s, and 12 s after an answer in 6 s. So a silent host delays
+ * the status only a little, and slow connections to all hosts are no problem.
  */
-const firstLookLimits = { first: 10, others: 4 };
+const firstLookLimits = { untilAnyAnswer: 10, minGrace: 4 };
 
 /** The limits of a second look, in seconds: for each reading, for a host, and for a host that has not even accepted the first login. */
 const secondLookLimits = { reading: 6, host: 20, silentHost: 6 };
@@ -48,25 +45,29 @@ export async function observe(
   ownNetwork: readonly NetworkDaemon[] = [],
   withWaiting = false,
 ): Promise<Answers> {
-  // Each host that is asked adds a function here, which replaces its limit `first`. The next answer of any host calls and removes all of
-  // these functions. A limit counts from the moment when its own host was asked.
+  // Each host that still has the initial limit leaves a function here, which replaces that limit.
   const limitSetters: ((milliseconds: number) => void)[] = [];
   const answers = await inPool(
     valuesByHost(spec, ownNetwork, withWaiting),
     async ([name, values]) => {
       const timeLimit = new AbortController();
-      const begin = Date.now();
-      const endAfter = (milliseconds: number): NodeJS.Timeout =>
-        setTimeout(() => timeLimit.abort(), Math.max(0, begin + milliseconds - Date.now())).unref();
-      const untilFirst = endAfter(firstLookLimits.first * 1000);
+      const askedAt = Date.now();
+      const abortAfter = (milliseconds: number): NodeJS.Timeout =>
+        setTimeout(
+          () => timeLimit.abort(),
+          Math.max(0, askedAt + milliseconds - Date.now()),
+        ).unref();
+      const initialTimer = abortAfter(firstLookLimits.untilAnyAnswer * 1000);
       limitSetters.push((milliseconds) => {
-        clearTimeout(untilFirst);
-        endAfter(milliseconds);
+        clearTimeout(initialTimer);
+        abortAfter(milliseconds);
       });
       const answer = await askHost(hosts, name, values, timeLimit.signal);
-      const needed = Date.now() - begin;
-      const allowed = needed + Math.max(firstLookLimits.others * 1000, needed);
-      if (!(answer instanceof Failure)) for (const set of limitSetters.splice(0)) set(allowed);
+      if (!(answer instanceof Failure)) {
+        const elapsed = Date.now() - askedAt;
+        const grace = Math.max(firstLookLimits.minGrace * 1000, elapsed);
+        for (const setLimit of limitSetters.splice(0)) setLimit(elapsed + grace);
+      }
       return [name, answer] as const;
     },
   );
@@ -83,8 +84,7 @@ export async function observeAgain(
 ): Promise<Answers> {
   const wanted = valuesByHost(spec, ownNetwork).filter(([name]) => names.includes(name));
   const second = await inPool(wanted, async ([name, values]) => {
-    const before = first.get(name);
-    const wasSilent = before instanceof Failure && !isSlowHost(before);
+    const wasSilent = isFailedHost(first.get(name));
     const limit = AbortSignal.timeout(secondLookLimits[wasSilent ? "silentHost" : "host"] * 1000);
     const withMoreTime = { ...values, READ_SECONDS: String(secondLookLimits.reading) };
     return [name, await askHost(hosts, name, withMoreTime, limit)] as const;
@@ -92,7 +92,7 @@ export async function observeAgain(
   return combinedAnswers(first, new Map(second));
 }
 
-/** Asks a host about a single part. A host that fails, or takes more than these milliseconds, has no facts. */
+/** Asks a host about a single part. A host that fails, or exceeds the time limit, has no facts. */
 export async function observePart(
   hosts: Pick<StackHosts, "run">,
   { name, address }: HostAddress,
@@ -103,7 +103,7 @@ export async function observePart(
   // The step requires these parameters, but a single part does not use them.
   const unused = { BACKEND: "", VIRTUAL_IP: "", NODE_NAMES: "", NETWORK_PODS: "" };
   const values = { ADDRESS: address, PARTS: part, VOLUMES_DIRECTORY, ...unused };
-  // Workers are trusted less, so `partFactsIn` validates every field. It does not know the part "etcd", which no worker is asked for.
+  // Workers are trusted less, so `partFactsIn` validates every field. No worker is asked for the part "etcd".
   const read = part === "etcd" ? factsIn : partFactsIn;
   const answer = await askHost(hosts, name, values, AbortSignal.timeout(milliseconds), read);
   return answer instanceof Failure ? {} : answer;
@@ -172,11 +172,12 @@ export async function newerPatchOf({ kubernetes, mirror }: Spec): Promise<string
   return newest !== undefined && gt(newest, version) ? newest : undefined;
 }
 
-/** Combines the answers of two looks. What either look has read counts, unless etcd has no leader now: then the second look replaces it. */
-function combinedAnswers(first: Answers, second: Answers): Answers {
+/** Combines the answers of two looks. What either look has read counts. */
+function combined(first: Answers, second: Answers): Answers {
   const roles = [...second.keys()].flatMap((name) => factsOf(second, name).etcd?.role ?? []);
-  if (roles.length > 0 && roles.every((role) => role === "leaderless"))
-    return new Map([...first, ...second]);
+  const hasLostLeader = roles.length > 0 && roles.every((role) => role === "leaderless");
+  // If etcd has no leader now, the second answers replace the first ones.
+  if (hasLostLeader) return new Map([...first, ...second]);
   return new Map(
     [...first].map(([name, before]) => {
       const after = second.get(name) ?? before;

@@ -10,6 +10,7 @@ import { slowDiskLine } from "./diskProblems";
 import { expiringLines } from "./ingressCertificates";
 import { keyReplacementLines } from "./keyReplacement";
 import { portLines } from "./ports";
+import type { SmokeTestResult } from "./probe";
 import type { Status } from "./status";
 import type { Waiting } from "./waiting";
 
@@ -45,23 +46,22 @@ export function picture(status: Status, now: Date, paint: Paint): string {
   addRow("ingress", expiringLines(status.expiringCertificates ?? [], now.getTime()).map(yellow));
   addRow("version", status.warnings?.map(({ problem }) => yellow(problem)) ?? []);
   if (status.waiting) addRow("maintenance", waitingLines(status.waiting, paint));
-  if (probe !== null) {
-    const result =
-      probe.failure === null
-        ? `passed ${isPartial(probe.warnings) ? "only in part " : ""}on ${probe.host}`
-        : paint("red", `failed on ${probe.host}`);
-    addRow("probe", [result, ...probe.warnings.flatMap((text) => `warning: ${text}`.split("\n"))]);
-  }
+  if (probe !== null) addRow("probe", smokeTestLines(probe, paint));
   if (unchecked.length > 0) addRow("not checked", [yellow(unchecked.join(", "))]);
   lines.push(...problemSection(status, paint), ...causeSection(status, paint));
   return `${lines.join("\n")}\n`;
+}
+
+function smokeTestLines({ host, failure, warnings }: SmokeTestResult, paint: Paint): string[] {
+  const passed = `passed ${isPartial(warnings) ? "only in part " : ""}on ${host}`;
+  const result = failure === null ? passed : paint("red", `failed on ${host}`);
+  return [result, ...warnings.flatMap((text) => `warning: ${text}`.split("\n"))];
 }
 
 function layersOf({ loadBalancers, apiServers, etcd, nodes }: Status, paint: Paint): string[] {
   const isControlPlane = ({ name }: Part): boolean =>
     apiServers.some((server) => server.name === name);
   const workers = nodes.filter((node) => !isControlPlane(node));
-  // This draws the lines of one layer. `down` is its word for a part that is down, and `describe` gives the line of the working parts.
   const layerLines = <P extends Part>(
     label: string,
     parts: readonly P[],
@@ -144,20 +144,23 @@ function row(label: string, texts: readonly string[]): string[] {
 
 /** Lists the problems. The link to a runbook follows the last problem of each name. */
 function problemSection({ problems }: Status, paint: Paint): string[] {
-  return problems.flatMap(({ name, text, runbook }, i) => [
-    ...(i === 0 ? [""] : []),
-    `  ${paint("red", name)}  ${text.replaceAll("\n", "\n  ")}`,
-    ...(problems[i + 1]?.name === name ? [] : [`    ${runbook}`]),
-  ]);
+  const lines = problems.flatMap(({ name, text, runbook }, i) => {
+    const line = `  ${paint("red", name)}  ${text.replaceAll("\n", "\n  ")}`;
+    const isLastOfName = problems[i + 1]?.name !== name;
+    return isLastOfName ? [line, `    ${runbook}`] : [line];
+  });
+  return lines.length === 0 ? [] : ["", ...lines];
 }
 
 /** Lists the cause on each host with the host's error, and then the commands to run. */
 function causeSection({ causes = [] }: Status, paint: Paint): string[] {
-  const lines = causes.flatMap((cause, i) => {
+  if (causes.length === 0) return [];
+  const lines = ["", "Causes:"];
+  for (const cause of causes) {
     const [text = "", ...error] = findingLines(cause.host, cause);
-    const fix = cause.fix === null ? [] : [`    fix: ${cause.fix}`];
-    return [...(i === 0 ? ["", "Causes:"] : []), `  ${paint("red", text)}`, ...error, ...fix];
-  });
+    lines.push(`  ${paint("red", text)}`, ...error);
+    if (cause.fix !== null) lines.push(`    fix: ${cause.fix}`);
+  }
   const commands = causes.flatMap(({ command }) => (command === null ? [] : [`  ${command}`]));
   if (commands.length === 0) return lines;
   const hasFixes = causes.some(({ fix, command }) => fix !== null && command !== null);

@@ -22,51 +22,59 @@ export const podRules = {
     const reasons = [...groupsBy(nodes, obstacleOf)].map(
       ([why, affected]) => `${namesOf(affected)}: ${why}`,
     );
-    if (
-      nodes.every(({ name }) =>
-        spec.controlPlanes.some((controlPlane) => controlPlane.name === name),
-      )
-    )
-      reasons.unshift("there is no worker");
+    const isControlPlane = ({ name }: NodeFacts): boolean =>
+      spec.controlPlanes.some((controlPlane) => controlPlane.name === name);
+    if (nodes.every(isControlPlane)) reasons.unshift("there is no worker");
     const pods = namesOf(unplacedPods.map((name) => ({ name })));
     return [`no node accepts ordinary pods (${reasons.join("; ")}), and these wait: ${pods}`];
   },
-  // Each control plane node tries to reach every node through the pod network. A path is one such attempt.
-  PodsUnreachable(seen) {
-    // Nodes whose kubelet or network pod is known to fail are left out, because other problems name them.
-    const nodes = networkedNodes(seen).map(({ name }) => name);
-    const paths = [...seen.readings.podsReached].flatMap(([from, reached]) =>
-      nodes
-        .filter((to) => nodes.includes(from) && Object.hasOwn(reached, to))
-        .map((to) => ({ from, to, works: reached[to] === true })),
-    );
-    const working = paths.filter(({ works }) => works);
-    // A node is connected if at least one path from it or to it works.
-    const connected = new Set(working.flatMap(({ from, to }) => [from, to]));
-    // A control plane node that is cut off reaches no node, which says nothing about those nodes. But if no path works, all paths count.
-    const broken = paths.filter(
-      ({ from, works }) => !works && (connected.has(from) || connected.size === 0),
-    );
-    const targets = [...groupsBy(broken, ({ to }) => to)].map(([name, pathsToNode]) => ({
-      name,
-      sources: pathsToNode.map(({ from }) => ({ name: from })),
-    }));
-    // Nodes that the same control plane nodes miss share one message.
-    return [...groupsBy(targets, ({ sources }) => namesOf(sources))].map(([sources, unreached]) => {
-      // A node that nobody reaches, while other paths work, is the only suspect. Otherwise either end may have lost its route.
-      const ends = unreached.flatMap((target) =>
-        connected.size > 0 && !connected.has(target.name) ? [target] : [target, ...target.sources],
-      );
-      const suspects = [...new Set(ends.map(({ name }) => name))];
-      const isIpv6 = unreached.every((target) =>
-        target.sources.every(({ name }) =>
-          seen.readings.reachedOnlyByIpv4.get(name)?.includes(target.name),
-        ),
-      );
-      return `the pods on ${namesOf(unreached)} cannot be reached from ${sources}${isIpv6 ? " by IPv6" : ""}\n  fix: ${networkRestartAdvice(seen, suspects)}`;
-    });
-  },
+  PodsUnreachable: unreachablePodTexts,
 } satisfies Partial<Record<ClusterProblem, (seen: Observations) => readonly string[]>>;
+
+/** A control plane node's attempt to reach a node through the pod network. */
+interface NetworkPath {
+  readonly from: string;
+  readonly to: string;
+  readonly works: boolean;
+}
+
+/** Returns the tested paths. Nodes whose kubelet or network pod is known to fail are left out, because other problems name them. */
+function networkPathsOf(seen: Observations): readonly NetworkPath[] {
+  const nodes = networkedNodes(seen).map(({ name }) => name);
+  return [...seen.readings.podsReached].flatMap(([from, reached]) =>
+    nodes
+      .filter((to) => nodes.includes(from) && Object.hasOwn(reached, to))
+      .map((to) => ({ from, to, works: reached[to] === true })),
+  );
+}
+
+function unreachablePodTexts(seen: Observations): readonly string[] {
+  const paths = networkPathsOf(seen);
+  const workingPaths = paths.filter(({ works }) => works);
+  // A node is cut off if some paths work, but none from or to that node.
+  const connected = new Set(workingPaths.flatMap(({ from, to }) => [from, to]));
+  const isCutOff = (node: string): boolean => connected.size > 0 && !connected.has(node);
+  // A control plane node that is cut off reaches no node, which says nothing about those nodes.
+  const brokenPaths = paths.filter(({ from, works }) => !works && !isCutOff(from));
+  const targets = [...groupsBy(brokenPaths, ({ to }) => to)].map(([name, pathsToNode]) => ({
+    name,
+    sources: pathsToNode.map(({ from }) => ({ name: from })),
+  }));
+  // Nodes that the same control plane nodes miss share one message.
+  return [...groupsBy(targets, ({ sources }) => namesOf(sources))].map(([sources, unreached]) => {
+    // A node that is cut off is the only suspect. Otherwise either end may have lost its route.
+    const ends = unreached.flatMap((target) =>
+      isCutOff(target.name) ? [target] : [target, ...target.sources],
+    );
+    const suspects = [...new Set(ends.map(({ name }) => name))];
+    const onlyIpv6Fails = unreached.every((target) =>
+      target.sources.every(({ name }) =>
+        seen.readings.reachedOnlyByIpv4.get(name)?.includes(target.name),
+      ),
+    );
+    return `the pods on ${namesOf(unreached)} cannot be reached from ${sources}${onlyIpv6Fails ? " by IPv6" : ""}\n  fix: ${networkRestartAdvice(seen, suspects)}`;
+  });
+}
 
 function obstacleOf({ ready, closedBy }: NodeFacts): string | undefined {
   return ready ? closedBy : "not Ready";

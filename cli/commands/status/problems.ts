@@ -1,5 +1,5 @@
 // The rules with which `kubeadm-ha status` finds problems in what the hosts have reported (`Observations`). clusterProblems.ts has the
-// meaning of each problem. A part is `unread` if it was too slow to answer, so it may work or not.
+// meaning of each problem. A part that is too slow to answer counts neither as up nor as down.
 //
 // A rule is silent about what another problem explains. For example, if a stacked etcd member is down, the API server beside it is not
 // reported, and neither is its Node.
@@ -14,7 +14,18 @@ import { duration } from "../../shared/terminal/duration";
 import { oldBackups } from "./backupProblems";
 import { certificateProblems } from "./certificateProblems";
 import { clockProblems } from "./clockProblems";
-import { factsOf, isApiDown, isSlowHost, isUp, namesOf, type Cluster, type Part } from "./cluster";
+import {
+  factsOf,
+  isApiDown,
+  isDown,
+  isFailedHost,
+  isSlowHost,
+  isTooSlow,
+  isUp,
+  namesOf,
+  type Cluster,
+  type Part,
+} from "./cluster";
 import { clusterProblems, runbookOf, type ClusterProblem } from "./clusterProblems";
 import { deadNodeRules } from "./deadNodeProblems";
 import { diskProblems } from "./diskProblems";
@@ -46,9 +57,8 @@ const withoutVote: Readonly<Record<string, string>> = {
   leaderless: "does not reach the other members",
 };
 
-const isDown = ({ state }: Part): boolean => state === "down";
 const hasAnswered = (part: Part): boolean => isUp(part) || isDown(part);
-const mayWork = (part: Part): boolean => isUp(part) || part.unread === true;
+const mayWork = (part: Part): boolean => isUp(part) || isTooSlow(part);
 
 /** For each problem, a function that returns its messages. What only follows from another problem is left out. */
 const rules: Readonly<Record<ClusterProblem, (seen: Observations) => readonly string[]>> = {
@@ -62,7 +72,7 @@ const rules: Readonly<Record<ClusterProblem, (seen: Observations) => readonly st
   HostUnreachable: ({ answers, cluster }) =>
     [...answers].flatMap(([name, answer]) => {
       // A host that has accepted the login and is only slow is left to StatusIncomplete.
-      if (!(answer instanceof Failure) || isSlowHost(answer)) return [];
+      if (!isFailedHost(answer)) return [];
       const [reason = ""] = answer.problem.split("\n");
       const isMember = cluster.etcd.some((member) => member.name === name);
       return [failureText(reason + (isMember ? quorumWarning(cluster) : ""), answer.fix, name)];
@@ -80,10 +90,9 @@ const rules: Readonly<Record<ClusterProblem, (seen: Observations) => readonly st
     const virtualIp = managedLoadBalancerOf(spec)?.virtualIp;
     if (virtualIp === undefined || loadBalancers.some(({ hasVirtualIp }) => hasVirtualIp))
       return [];
-    // A load balancer that has not answered may have the address. But if the API is down, and none of them was merely slow, it is lost.
-    const isCertain =
-      loadBalancers.every(hasAnswered) ||
-      (isApiDown(cluster) && !loadBalancers.some(({ unread }) => unread));
+    // A load balancer that has not answered may have the address, unless the API is down too.
+    const allSilentOnesAreLost = isApiDown(cluster) && !loadBalancers.some(isTooSlow);
+    const isCertain = loadBalancers.every(hasAnswered) || allSilentOnesAreLost;
     return isCertain ? [`no load balancer has the virtual IP ${virtualIp}`] : [];
   },
   VirtualIpDuplicate({ cluster }) {
@@ -108,17 +117,13 @@ const rules: Readonly<Record<ClusterProblem, (seen: Observations) => readonly st
       ? serversDownWithExistingEtcd(seen)
       : serversDownDespiteEtcd(seen),
   EtcdNoMajority(seen) {
-    const { answers, cluster } = seen;
-    const { etcd, apiServers } = cluster;
-    // With an etcd that the user manages, `etcd` is empty, and the only sign is that no API server works, and some lack nothing but etcd.
-    // A single member that hangs can cause that too, and is left to EtcdMemberDown.
-    const cutOff = serversLackingExistingEtcd(seen);
-    if (cutOff.length > 0 && !apiServers.some(mayWork) && stuckMembersIn(seen).length === 0)
-      return [`your etcd does not serve the API server on ${namesOf(cutOff)}`];
+    const { spec, answers, cluster } = seen;
+    const { etcd } = cluster;
+    if (spec.etcd.topology === "existing") return existingEtcdOutage(seen);
     // At least one member must be known to be down. Hosts that merely do not answer are left to HostUnreachable.
     if (!lacksQuorum(cluster) || !etcd.some(isDown)) return [];
-    const running = etcd.filter(({ name }) => factsOf(answers, name).etcd !== undefined);
-    return [`etcd has no leader: ${running.length} of ${etcd.length} members run`];
+    const runs = ({ name }: Part): boolean => factsOf(answers, name).etcd !== undefined;
+    return [`etcd has no leader: ${etcd.filter(runs).length} of ${etcd.length} members run`];
   },
   EtcdMemberDown(seen) {
     const { spec, answers, cluster } = seen;
@@ -149,15 +154,13 @@ const rules: Readonly<Record<ClusterProblem, (seen: Observations) => readonly st
   ...deadNodeRules,
   ...volumeRules,
   NodeNotReady(seen) {
-    const {
-      answers,
-      cluster: { apiServers, nodes },
-    } = seen;
+    const { answers, cluster } = seen;
+    const { apiServers, nodes } = cluster;
     const restarting = restartingKubelets(seen);
-    // The kubelet of a control plane node uses the API server on the same node.
     const isExplained = ({ name }: Part): boolean =>
-      (answers.get(name) instanceof Failure && !isSlowHost(answers.get(name))) ||
+      isFailedHost(answers.get(name)) ||
       restarting.has(name) ||
+      // The kubelet of a control plane node uses the API server on the same node.
       apiServers.some((server) => server.name === name && isDown(server));
     const down = nodes.filter((node) => isDown(node) && !isExplained(node));
     return down.length === 0 ? [] : [`not Ready: ${namesOf(down)}`];
@@ -216,6 +219,15 @@ function serversDownDespiteEtcd(seen: Observations): readonly string[] {
     .map((server) => `the API server on ${server.name} is not ready${takenOutNote(seen, server)}`);
 }
 
+/** Reports that an etcd which the user manages serves nobody. Its members are not asked, so only the API servers can show that. */
+function existingEtcdOutage(seen: Observations): readonly string[] {
+  const cutOff = serversLackingExistingEtcd(seen);
+  if (cutOff.length === 0 || seen.cluster.apiServers.some(mayWork)) return [];
+  // A single member that hangs can stop all API servers too, and is left to EtcdMemberDown.
+  if (stuckMembersIn(seen).length > 0) return [];
+  return [`your etcd does not serve the API server on ${namesOf(cutOff)}`];
+}
+
 /** Reports the API servers that are down in a cluster whose etcd the user manages. */
 function serversDownWithExistingEtcd(seen: Observations): readonly string[] {
   const { apiServers } = seen.cluster;
@@ -235,14 +247,14 @@ function serversDownWithExistingEtcd(seen: Observations): readonly string[] {
 function slowAnswerTexts({ spec, answers, cluster }: Observations): readonly string[] {
   const slowHosts = [...answers.keys()].filter((name) => isSlowHost(answers.get(name)));
   const slow = slowHosts.map((name) => `the host ${name}`);
-  const addUnread = (what: string, parts: readonly Part[]): void => {
-    const unreadParts = parts.filter(({ name, unread }) => unread && !slowHosts.includes(name));
-    if (unreadParts.length > 0) slow.push(`${what} on ${namesOf(unreadParts)}`);
+  const addSlowParts = (what: string, parts: readonly Part[]): void => {
+    const slowParts = parts.filter((part) => isTooSlow(part) && !slowHosts.includes(part.name));
+    if (slowParts.length > 0) slow.push(`${what} on ${namesOf(slowParts)}`);
   };
-  addUnread(spec.loadBalancer.kind, cluster.loadBalancers);
+  addSlowParts(spec.loadBalancer.kind, cluster.loadBalancers);
   if (cluster.apiUnread) slow.push(`the Kubernetes API at https://${endpointText(spec)}`);
-  addUnread("the API server", cluster.apiServers);
-  addUnread("the etcd member", cluster.etcd);
+  addSlowParts("the API server", cluster.apiServers);
+  addSlowParts("the etcd member", cluster.etcd);
   return slow.map((what) => `${what} has not answered in time`);
 }
 

@@ -33,8 +33,14 @@ export interface Readings extends Pick<
   readonly unchecked: readonly string[];
 }
 
+/** The facts of a control plane node whose API server works. */
+type Source = HostFacts & { readonly name: string };
+
+const allLeaders: readonly Leader[] = ["kube-controller-manager", "kube-scheduler"];
+
 /** Combines the answers of the control plane nodes that work. */
 export function readingsOf(spec: Spec, answers: Answers, cluster: Cluster): Readings {
+  const hosts = [...answers.keys()].map((name) => ({ name, ...factsOf(answers, name) }));
   // An API server that has lost etcd stays ready for some seconds, and answers from its cache. Only a server that has read leases counts.
   const sources = cluster.apiServers
     .filter((server) => cluster.apiAnswers && isUp(server))
@@ -42,39 +48,13 @@ export function readingsOf(spec: Spec, answers: Answers, cluster: Cluster): Read
     .filter(({ leases }) => leases !== undefined);
   const first = <K extends keyof HostFacts>(key: K): HostFacts[K] | undefined =>
     sources.find((source) => source[key] !== undefined)?.[key];
-  const leaders = (["kube-controller-manager", "kube-scheduler"] as const).filter((leader) =>
-    usesLease(spec, leader),
-  );
-  const leases = new Map(
-    leaders.flatMap((leader) =>
-      sources
-        .flatMap((source) => source.leases?.filter(({ name }) => name === leader) ?? [])
-        // Each host computes a lease's age with its own clock. The lowest age counts, so a clock that is ahead raises no false alarm.
-        .sort((a, b) => (a.age ?? Infinity) - (b.age ?? Infinity))
-        .slice(0, 1)
-        .map((lease) => [leader, lease] as const),
-    ),
-  );
-  const kubelets = new Map(
-    sources.flatMap(({ name, kubelets: statuses, slow = [] }) => {
-      if (statuses === undefined) return [];
-      // The status 0 means that a kubelet has not answered. If the API server is slow itself, that says nothing, and the entry is dropped.
-      // A slow list of Ingress certificates is no such sign, because a cluster may have more than a quick API server can list in time.
-      const isSlow = slow.some((reading) => reading !== "ingressCertificates");
-      const answered = Object.entries(statuses).filter(([, code]) => code !== 0 || !isSlow);
-      return [[name, Object.fromEntries(answered)] as const];
-    }),
-  );
+  const leaders = allLeaders.filter((leader) => usesLease(spec, leader));
+  const leases = newestLeasesOf(leaders, sources);
+  const kubelets = kubeletStatusesOf(sources);
   const podsReached = new Map(
-    [...answers.keys()].flatMap((name) => {
-      const { podsReached: reached } = factsOf(answers, name);
-      return reached === undefined ? [] : [[name, reached] as const];
-    }),
+    hosts.flatMap((host) => (host.podsReached ? [[host.name, host.podsReached] as const] : [])),
   );
-  const reachedOnlyByIpv4 = new Map(
-    [...answers.keys()].map((name) => [name, factsOf(answers, name).reachedOnlyByIpv4 ?? []]),
-  );
-  const hosts = [...answers.keys()].map((name) => factsOf(answers, name));
+  const reachedOnlyByIpv4 = new Map(hosts.map((host) => [host.name, host.reachedOnlyByIpv4 ?? []]));
   const readings = {
     nodes: first("nodes") ?? hosts.find(({ nodes }) => nodes !== undefined)?.nodes,
     unplacedPods: first("unplacedPods"),
@@ -118,8 +98,36 @@ export function readingsOf(spec: Spec, answers: Answers, cluster: Cluster): Read
       spec.etcd.topology === "existing" ||
       hosts.some(({ newestBackup }) => newestBackup !== undefined),
   };
-  const unchecked = Object.entries(checked).flatMap(([what, isChecked]) =>
-    isChecked || !cluster.apiAnswers ? [] : [what],
-  );
+  const missing = Object.entries(checked).flatMap(([what, isChecked]) => (isChecked ? [] : [what]));
+  const unchecked = cluster.apiAnswers ? missing : [];
   return { ...readings, leases, kubelets, podsReached, reachedOnlyByIpv4, unchecked };
+}
+
+/** Each host computes a lease's age with its own clock. The lowest age counts, so that a clock that is ahead raises no false alarm. */
+function newestLeasesOf(
+  leaders: readonly Leader[],
+  sources: readonly Source[],
+): Readings["leases"] {
+  const allLeases = sources.flatMap(({ leases = [] }) => leases);
+  const newestLeases = new Map<Leader, LeaseFacts>();
+  for (const leader of leaders) {
+    const [newest] = allLeases
+      .filter(({ name }) => name === leader)
+      .sort((a, b) => (a.age ?? Infinity) - (b.age ?? Infinity));
+    if (newest !== undefined) newestLeases.set(leader, newest);
+  }
+  return newestLeases;
+}
+
+/** Collects the kubelets' HTTP statuses. The status 0 (no answer) is dropped if the API server that has asked is slow itself. */
+function kubeletStatusesOf(sources: readonly Source[]): Readings["kubelets"] {
+  const statusesByServer = new Map<string, Record<string, number>>();
+  for (const { name, kubelets, slow = [] } of sources) {
+    if (kubelets === undefined) continue;
+    // Even a quick API server may be unable to list all certificates of Ingresses in time.
+    const isServerSlow = slow.some((reading) => reading !== "ingressCertificates");
+    const meaningful = Object.entries(kubelets).filter(([, code]) => !(isServerSlow && code === 0));
+    statusesByServer.set(name, Object.fromEntries(meaningful));
+  }
+  return statusesByServer;
 }

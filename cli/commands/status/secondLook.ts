@@ -1,6 +1,6 @@
 // Chooses the hosts that `kubeadm-ha status` asks a second time. A cluster in trouble is slow, so a single timeout proves nothing.
 import { Failure } from "../../../config/common/failure";
-import { factsOf, isSlowHost, isUp } from "./cluster";
+import { factsOf, isFailedHost, isUp } from "./cluster";
 import type { ClusterProblem } from "./clusterProblems";
 import type { Answers } from "./facts";
 import { serversOutIn } from "./guardProblems";
@@ -15,38 +15,41 @@ const doubtfulProblems: readonly ClusterProblem[] = [
 ];
 
 /** The hosts to ask again after a first look. There are none if the cluster is healthy, or if its problems are certain. */
-export function hostsInDoubt(
-  { problems, nodes, etcd }: Status,
-  answers: Answers,
-): readonly string[] {
-  const isDoubtful =
-    problems.some(({ name }) => doubtfulProblems.includes(name)) ||
-    // `etcd` is empty if the user manages etcd. A member of such an etcd counts as down as soon as one read has timed out.
-    (etcd.length === 0 && problems.some(({ name }) => name === "EtcdMemberDown")) ||
-    // An unavailable API is doubtful if no other problem explains it.
-    (problems.length > 0 && problems.every(({ name }) => name === "ApiUnavailable"));
-  const reached = [...answers].flatMap(([name, answer]) =>
-    !(answer instanceof Failure) || isSlowHost(answer) ? [name] : [],
-  );
+export function hostsInDoubt(status: Status, answers: Answers): readonly string[] {
+  const reachedHosts = [...answers.keys()].filter((name) => !isFailedHost(answers.get(name)));
   // If no host has answered, all of them have already had the longest time limit.
-  if (reached.length === 0) return [];
-  // A host is known to be down if etcd has lost quorum, if its Node is not Ready, or if no API server reaches its kubelet.
-  // The last sign only counts if the answers are not in doubt themselves.
+  if (reachedHosts.length === 0) return [];
+  const isDoubtful = hasDoubtfulProblem(status);
+
   const isKnownDown = (host: string): boolean => {
-    const kubeletStatuses = reached.flatMap(
+    if (hasProblem(status, "EtcdNoMajority")) return true;
+    if (status.nodes.some(({ name, state }) => name === host && state === "down")) return true;
+    const httpStatuses = reachedHosts.flatMap(
       (name) => factsOf(answers, name).kubelets?.[host] ?? [],
     );
-    return (
-      problems.some(({ name }) => name === "EtcdNoMajority") ||
-      nodes.some(({ name, state }) => name === host && state === "down") ||
-      (!isDoubtful && kubeletStatuses.length > 0 && !kubeletStatuses.includes(200))
-    );
+    const nobodyReachesKubelet = httpStatuses.length > 0 && !httpStatuses.includes(200);
+    return nobodyReachesKubelet && !isDoubtful;
   };
-  // The code "silent" means that a host has not accepted the login in time. It gets a second chance unless it is known to be down.
-  const silent = [...answers].flatMap(([name, answer]) =>
-    answer instanceof Failure && answer.code === "silent" && !isKnownDown(name) ? [name] : [],
+  // A silent host has not accepted the login in time.
+  const silentHosts = [...answers].flatMap(([name, answer]) =>
+    answer instanceof Failure && answer.code === "silent" ? [name] : [],
   );
-  return [...(isDoubtful ? reached : []), ...silent];
+  const maybeAlive = silentHosts.filter((name) => !isKnownDown(name));
+  return isDoubtful ? [...reachedHosts, ...maybeAlive] : maybeAlive;
+}
+
+function hasDoubtfulProblem(status: Status): boolean {
+  if (doubtfulProblems.some((problem) => hasProblem(status, problem))) return true;
+  // A member of an etcd that the user manages counts as down after a single timeout.
+  const userManagesEtcd = status.etcd.length === 0;
+  if (userManagesEtcd && hasProblem(status, "EtcdMemberDown")) return true;
+  // An unavailable API is doubtful if no other problem explains it.
+  const { problems } = status;
+  return problems.length > 0 && problems.every(({ name }) => name === "ApiUnavailable");
+}
+
+function hasProblem({ problems }: Status, problem: ClusterProblem): boolean {
+  return problems.some(({ name }) => name === problem);
 }
 
 /**

@@ -147,10 +147,12 @@ export function statusOf(input: StatusInput): Status {
 /** Finds the cluster's lock among the leases that the control plane nodes have read; `undefined` if the lock is free. */
 function operationOf(answers: Answers): HeldLock | undefined {
   const leases = [...answers.keys()].flatMap((name) => factsOf(answers, name).leases ?? []);
-  // Only the lock's lease is reported with a holder. It counts until it expires. Its age is negative if the holder's clock is ahead.
-  const lock = leases.find(
-    ({ holder, age, seconds }) => holder && Math.abs(age ?? Infinity) < (seconds ?? 0),
-  );
+  const lock = leases.find(({ holder, age, seconds }) => {
+    // The age is negative if the holder's clock is ahead.
+    const isValid = Math.abs(age ?? Infinity) < (seconds ?? 0);
+    // Hosts report a holder only for the lock's lease.
+    return holder && isValid;
+  });
   const { holder, since } = lock ?? {};
   return holder && since ? { holder: withSafeCharacters(holder), since } : undefined;
 }

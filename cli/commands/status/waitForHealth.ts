@@ -9,16 +9,16 @@ import type { StackHosts } from "../../shared/hosts/stackHosts";
 import type { Stack } from "../../shared/project/stack";
 import { note } from "../../shared/terminal/print";
 import { causesIn, type CauseOptions } from "./causes";
-import { clusterOf, isUp } from "./cluster";
+import { clusterOf, isDown, isTooSlow, isUp } from "./cluster";
 import type { Answers, KubeletCrashes } from "./facts";
 import { restartingKubelets } from "./kubernetesProblems";
 import { lastRunOf } from "./lastRun";
-import { customNetworkDaemonsOf } from "./networkDaemons";
+import { customNetworkDaemonsOf, type NetworkDaemon } from "./networkDaemons";
 import { newerPatchOf, observe, observeAgain, observePart } from "./observe";
 import { probe } from "./probe";
 import { readingsOf } from "./readings";
 import { guardsInDoubt, hostsInDoubt, guardRecoveryTime } from "./secondLook";
-import { observationsOf, statusOf, type Status } from "./status";
+import { observationsOf, statusOf, type Status, type StatusInput } from "./status";
 import { waitingIn } from "./waiting";
 
 /** The optional checks that a caller wants. */
@@ -47,79 +47,91 @@ export async function waitForHealth(
   const { spec } = stack.settings;
   const newerPatchLookup = newerPatchOf(spec);
   const daemons = await customNetworkDaemonsOf(spec, stack);
-  const ownNetwork = daemons.map(({ name }) => name);
-  let reported = "";
+  let printedProblems = "";
   for (;;) {
-    // The first look has short time limits. `known` collects all that this round learns, and `status` is computed anew after each addition.
     const [answers, newerPatch, lastRun] = await Promise.all([
       observe(spec, hosts, daemons, checks.waiting !== undefined),
       newerPatchLookup,
       checks.lastRun ? lastRunOf(stack) : undefined,
     ]);
     const kubeletCrashes = await kubeletCrashesOf(spec, hosts, answers);
-    let known = { spec, answers, kubeletCrashes, newerPatch, ownNetwork, lastRun, now: new Date() };
-    let status = statusOf(known);
-    // Hosts whose answers may only have been too slow get a second look, with more time.
-    const inDoubt = hostsInDoubt(status, answers);
-    if (inDoubt.length > 0) {
-      const [combinedAnswers, run] = await Promise.all([
-        observeAgain(spec, hosts, daemons, answers, inDoubt),
-        lastRun === "unknown" ? lastRunOf(stack) : lastRun,
-      ]);
-      const crashes = new Map([
-        ...kubeletCrashes,
-        ...(await kubeletCrashesOf(spec, hosts, combinedAnswers)),
-      ]);
-      known = {
-        ...known,
-        answers: combinedAnswers,
-        kubeletCrashes: crashes,
-        lastRun: run,
-        now: new Date(),
-      };
-      status = statusOf(known);
-    }
-    // A guard keeps requests away from a server that hangs. If that server works now, the guard gets time to notice, and is asked again.
-    const guards = guardsInDoubt(status, known.answers);
-    if (guards.length > 0) {
-      await sleep(guardRecoveryTime);
-      const later = await observeAgain(spec, hosts, daemons, known.answers, guards);
-      known = { ...known, answers: later, now: new Date() };
-      status = statusOf(known);
-    }
-    const isOver = Date.now() >= deadline;
+    const ownNetwork = daemons.map(({ name }) => name);
+    let input: StatusInput = {
+      spec,
+      answers,
+      kubeletCrashes,
+      newerPatch,
+      ownNetwork,
+      lastRun,
+      now: new Date(),
+    };
+    input = await askSlowHostsAgain(stack, hosts, daemons, input);
+    input = await askGuardsAgain(hosts, daemons, input);
+    let status = statusOf(input);
+
+    let isLastRound = Date.now() >= deadline;
     // In a cluster that does not work, the smoke test takes minutes, so it only runs when there is nothing else to wait for.
-    if (checks.probe && status.state !== "unavailable" && (status.state === "healthy" || isOver)) {
-      status = statusOf({
-        ...known,
-        probe: await probe(spec, hosts, { names: smokeTestHostsOf(status) }),
-      });
+    const isSmokeTestDue =
+      status.state === "healthy" || (status.state === "degraded" && isLastRound);
+    let smokeTest;
+    if (checks.probe && isSmokeTestDue) {
+      smokeTest = await probe(spec, hosts, { names: smokeTestHostsOf(status) });
+      status = statusOf({ ...input, probe: smokeTest });
+      isLastRound ||= Date.now() >= deadline;
     }
-    // The smoke test may have used up the remaining time.
-    const isLast = isOver || (status.probe !== null && Date.now() >= deadline);
-    if (status.state === "healthy" || isLast) {
+
+    if (status.state === "healthy" || isLastRound) {
       const [waiting, causes] = await Promise.all([
-        checks.waiting && waitingIn(spec, status, hosts, checks.waiting.allWorkers, known.answers),
-        checks.causes && causesIn(observationsOf(known), hosts, checks.causes),
+        checks.waiting && waitingIn(spec, status, hosts, checks.waiting.allWorkers, input.answers),
+        checks.causes && causesIn(observationsOf(input), hosts, checks.causes),
       ]);
-      const all = { ...known, probe: status.probe ?? undefined, causes };
       // A cause can add a problem, such as ControllerDown, and then the loop goes on. Pending updates are only added to the final status.
-      status = statusOf(all);
-      if (status.state === "healthy" || isLast) return statusOf({ ...all, waiting });
+      input = { ...input, probe: smokeTest, causes };
+      status = statusOf(input);
+      if (status.state === "healthy" || isLastRound) return statusOf({ ...input, waiting });
     }
     const problems = [...new Set(status.problems.map(({ name }) => name))].join(", ");
-    if (problems !== reported) note(`waiting: ${problems}`);
-    reported = problems;
+    if (problems !== printedProblems) note(`waiting: ${problems}`);
+    printedProblems = problems;
     await sleep(5000);
   }
+}
+
+/** The first question has short time limits, so the hosts that may only have been too slow are asked again, with more time. */
+async function askSlowHostsAgain(
+  stack: Pick<Stack, "history">,
+  hosts: Pick<StackHosts, "run">,
+  daemons: readonly NetworkDaemon[],
+  input: StatusInput,
+): Promise<StatusInput> {
+  const inDoubt = hostsInDoubt(statusOf(input), input.answers);
+  if (inDoubt.length === 0) return input;
+  const [answers, lastRun] = await Promise.all([
+    observeAgain(input.spec, hosts, daemons, input.answers, inDoubt),
+    input.lastRun === "unknown" ? lastRunOf(stack) : input.lastRun,
+  ]);
+  const newCrashes = await kubeletCrashesOf(input.spec, hosts, answers);
+  const kubeletCrashes = new Map([...(input.kubeletCrashes ?? []), ...newCrashes]);
+  return { ...input, answers, kubeletCrashes, lastRun, now: new Date() };
+}
+
+/** A guard keeps requests away from a server that hangs. If that server works now, the guard gets time to notice, and is asked again. */
+async function askGuardsAgain(
+  hosts: Pick<StackHosts, "run">,
+  daemons: readonly NetworkDaemon[],
+  input: StatusInput,
+): Promise<StatusInput> {
+  const guardHosts = guardsInDoubt(statusOf(input), input.answers);
+  if (guardHosts.length === 0) return input;
+  await sleep(guardRecoveryTime);
+  const answers = await observeAgain(input.spec, hosts, daemons, input.answers, guardHosts);
+  return { ...input, answers, now: new Date() };
 }
 
 /** Returns the control plane nodes that have answered or were only slow. The best come first: they work, and no step is changing them. */
 function smokeTestHostsOf({ apiServers, changing }: Status): readonly string[] {
   const best = apiServers.filter((server) => isUp(server) && !changing.includes(server.name));
-  const others = apiServers.filter(
-    ({ state, unread }) => state === "up" || state === "down" || unread,
-  );
+  const others = apiServers.filter((server) => isUp(server) || isDown(server) || isTooSlow(server));
   return [...new Set([...best, ...others])].map(({ name }) => name);
 }
 

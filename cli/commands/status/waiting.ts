@@ -1,6 +1,6 @@
 // Asks the hosts what waits for `kubeadm-ha maintenance`: updates of packages, restarts of services, and reboots. `kubeadm-ha status`
-// shows the answers. A login is slow, so a host that the health check (observe.ts) has asked already answers in that login if it can. It
-// only gets a second login if apt must be asked.
+// shows the answers. Logins are slow, so most hosts have already answered during the health check (observe.ts). This file logs in to the
+// workers, and to the hosts that had to ask apt first.
 import { volumesDirectoryOf } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";
 import { maintainedHostsOf } from "../../shared/hosts/maintainedHosts";
