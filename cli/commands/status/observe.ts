@@ -173,7 +173,7 @@ export async function newerPatchOf({ kubernetes, mirror }: Spec): Promise<string
 }
 
 /** Combines the answers of two looks. What either look has read counts. */
-function combined(first: Answers, second: Answers): Answers {
+function combinedAnswers(first: Answers, second: Answers): Answers {
   const roles = [...second.keys()].flatMap((name) => factsOf(second, name).etcd?.role ?? []);
   const hasLostLeader = roles.length > 0 && roles.every((role) => role === "leaderless");
   // If etcd has no leader now, the second answers replace the first ones.

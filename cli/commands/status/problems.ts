@@ -3,7 +3,7 @@
 //
 // A rule is silent about what another problem explains. For example, if a stacked etcd member is down, the API server beside it is not
 // reported, and neither is its Node.
-import { Failure, failureText } from "../../../config/common/failure";
+import { failureText } from "../../../config/common/failure";
 import {
   endpointText,
   etcdMembersOf,
@@ -91,8 +91,8 @@ const rules: Readonly<Record<ClusterProblem, (seen: Observations) => readonly st
     if (virtualIp === undefined || loadBalancers.some(({ hasVirtualIp }) => hasVirtualIp))
       return [];
     // A load balancer that has not answered may have the address, unless the API is down too.
-    const allSilentOnesAreLost = isApiDown(cluster) && !loadBalancers.some(isTooSlow);
-    const isCertain = loadBalancers.every(hasAnswered) || allSilentOnesAreLost;
+    const nobodyServesAddress = isApiDown(cluster) && !loadBalancers.some(isTooSlow);
+    const isCertain = loadBalancers.every(hasAnswered) || nobodyServesAddress;
     return isCertain ? [`no load balancer has the virtual IP ${virtualIp}`] : [];
   },
   VirtualIpDuplicate({ cluster }) {

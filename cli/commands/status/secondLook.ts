@@ -1,6 +1,6 @@
 // Chooses the hosts that `kubeadm-ha status` asks a second time. A cluster in trouble is slow, so a single timeout proves nothing.
 import { Failure } from "../../../config/common/failure";
-import { factsOf, isFailedHost, isUp } from "./cluster";
+import { factsOf, isFailedHost, isUp, type Cluster } from "./cluster";
 import type { ClusterProblem } from "./clusterProblems";
 import type { Answers } from "./facts";
 import { serversOutIn } from "./guardProblems";
@@ -59,7 +59,7 @@ function hasProblem({ problems }: Status, problem: ClusterProblem): boolean {
 export const guardRecoveryTime = 3000;
 
 /** Returns the hosts whose guard has taken out a server that works. The server may just have recovered, so they are asked again later. */
-export function guardsInDoubt(status: Status, answers: Answers): readonly string[] {
-  const working = serversOutIn(answers, status).filter(({ server }) => isUp(server));
+export function guardsInDoubt(cluster: Cluster, answers: Answers): readonly string[] {
+  const working = serversOutIn(answers, cluster).filter(({ server }) => isUp(server));
   return [...new Set(working.flatMap(({ reports }) => reports.map(({ name }) => name)))];
 }

@@ -15,7 +15,7 @@ import { restartingKubelets } from "./kubernetesProblems";
 import { lastRunOf } from "./lastRun";
 import { customNetworkDaemonsOf, type NetworkDaemon } from "./networkDaemons";
 import { newerPatchOf, observe, observeAgain, observePart } from "./observe";
-import { probe } from "./probe";
+import { probe, type SmokeTestResult } from "./probe";
 import { readingsOf } from "./readings";
 import { guardsInDoubt, hostsInDoubt, guardRecoveryTime } from "./secondLook";
 import { observationsOf, statusOf, type Status, type StatusInput } from "./status";
@@ -73,7 +73,7 @@ export async function waitForHealth(
     // In a cluster that does not work, the smoke test takes minutes, so it only runs when there is nothing else to wait for.
     const isSmokeTestDue =
       status.state === "healthy" || (status.state === "degraded" && isLastRound);
-    let smokeTest;
+    let smokeTest: SmokeTestResult | undefined;
     if (checks.probe && isSmokeTestDue) {
       smokeTest = await probe(spec, hosts, { names: smokeTestHostsOf(status) });
       status = statusOf({ ...input, probe: smokeTest });
@@ -121,7 +121,7 @@ async function askGuardsAgain(
   daemons: readonly NetworkDaemon[],
   input: StatusInput,
 ): Promise<StatusInput> {
-  const guardHosts = guardsInDoubt(statusOf(input), input.answers);
+  const guardHosts = guardsInDoubt(clusterOf(input.spec, input.answers), input.answers);
   if (guardHosts.length === 0) return input;
   await sleep(guardRecoveryTime);
   const answers = await observeAgain(input.spec, hosts, daemons, input.answers, guardHosts);
