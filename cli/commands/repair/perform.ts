@@ -38,20 +38,23 @@ export async function performAction(context: RepairContext, action: Action): Pro
   const { hosts, patient } = context;
   if (action === "metadata") return applyMetadata(context);
   const step = stepOf(action);
-  const call = step === undefined ? undefined : patient.callOf(step);
-  if (call === undefined) return applyRemedies(context, action, valuesFor(patient, action));
+  const recordedCall = step === undefined ? undefined : patient.callOf(step);
+  if (recordedCall === undefined) return applyRemedies(context, action, valuesFor(patient, action));
   // RUN_AGAIN is the advice in the step's error messages, which would otherwise tell the user to run `pulumi up` again.
   const RUN_AGAIN = `run \`kubeadm-ha repair ${patient.name}\` again`;
-  await hosts.repeat(patient.name, { ...call, input: assignments({ RUN_AGAIN }) + call.input });
+  await hosts.repeat(patient.name, {
+    ...recordedCall,
+    input: assignments({ RUN_AGAIN }) + recordedCall.input,
+  });
 }
 
 /** Runs the step `repair`, and notes the directories into which it has moved damaged files, even if the step then fails. */
 async function applyRemedies(
   { hosts, patient, report }: RepairContext,
   REMEDIES: string,
-  more: Partial<Values<"repair">> = {},
+  furtherValues: Partial<Values<"repair">> = {},
 ): Promise<void> {
-  const values = { ...patient.values, REMEDIES, ...more };
+  const values = { ...patient.values, REMEDIES, ...furtherValues };
   const result = await hosts.run(patient.name, "repair", values).catch(asFailure);
   const printed = result instanceof Failure ? result.printed : result;
   // The step prints "aside", a tab and the directory.

@@ -84,13 +84,13 @@ function showPutAside({ patient, report, say }: RepairContext): void {
 async function nextPlan(
   context: RepairContext,
   diagnosis: Diagnosis,
-  demands: ForcedActions,
+  forcedActions: ForcedActions,
 ): Promise<RepairPlan> {
   const { patient, report } = context;
   const { findings } = diagnosis;
   const obstacle = obstacleIn(findings);
   if (obstacle !== undefined) throw await unfixableFailure(context, obstacle);
-  const fullPlan = planRepair(patient, diagnosis, await findDifferences(context), demands);
+  const fullPlan = planRepair(patient, diagnosis, await findDifferences(context), forcedActions);
   // `report.actions` has the actions of all earlier plans, and none of them is tried twice.
   const isNew = (action: Action): boolean => report.actions.every(({ name }) => name !== action);
   const plan = { ...fullPlan, actions: fullPlan.actions.filter(isNew) };

@@ -8,7 +8,7 @@ import type { EtcdCopy, RepairReport, RestoreSection } from "./report";
 
 type WithoutQuorum = NonNullable<RepairReport["withoutQuorum"]>;
 
-const manual = "kubeadm-ha/docs/repair/disaster-recovery.md";
+const recoveryPage = "kubeadm-ha/docs/repair/disaster-recovery.md";
 
 /** Whether another host sees an etcd member that serves. The damaged host may only be cut off from the members. */
 export async function othersSeeQuorum(context: RepairContext): Promise<boolean> {
@@ -101,10 +101,12 @@ export function quorumFailure({ copies, restore }: WithoutQuorum, memberCount: n
     );
   }
   if (restore === null) {
-    advice.push(`no host has intact data, so restore a snapshot from the repository (${manual})`);
+    advice.push(
+      `no host has intact data, so restore a snapshot from the repository (${recoveryPage})`,
+    );
   } else {
     advice.push(
-      `${restore.host} has the newest intact data. Add this section below \`config:\` in the stack file, and run \`pulumi up\` (${manual}):`,
+      `${restore.host} has the newest intact data. Add this section below \`config:\` in the stack file, and run \`pulumi up\` (${recoveryPage}):`,
       "  restore:",
       `    from: ${restore.from}`,
       `    host: ${restore.host}`,
