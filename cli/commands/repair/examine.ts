@@ -12,6 +12,7 @@ import { diagnose, findingLines, type Diagnosis } from "../status/diagnosis";
 import { lostVotersOf, withLostVoters, type LostVoter } from "../status/lostVoters";
 import { observePart } from "../status/observe";
 import type { RepairContext } from "./context";
+import { hasEtcdMember } from "./patient";
 
 const limitsInSeconds = {
   /** How long a host's services may take to start after a repair. */
@@ -77,13 +78,13 @@ async function diagnoseHost(context: RepairContext, waitSeconds: string): Promis
   return { ...diagnosis, findings: withLostVoters(patient.name, diagnosis.findings, lostVoters) };
 }
 
-/** Asks all members of etcd which voters they lack, if the damaged host has a member. `MEMBERS` is empty if it has none. */
+/** Asks all members of etcd which voters they lack, if the damaged host has a member. */
 async function askForLostVoters({
   spec,
   hosts,
   patient,
 }: RepairContext): Promise<readonly LostVoter[]> {
-  if (patient.values.MEMBERS === "") return [];
+  if (!hasEtcdMember(patient)) return [];
   const inService = etcdMembersOf(spec).filter(({ maintenance }) => !maintenance);
   const asked = patient.members.filter(({ name }) => inService.some((host) => host.name === name));
   const answers = await inPool(asked, async (member) => {

@@ -16,7 +16,7 @@ export interface Patient {
   readonly name: string;
   readonly isNode: boolean;
   readonly clusterId: string;
-  /** What the steps `diagnose` and `repair` need to know about the host. `MEMBERS` lists etcd's members, and is empty if it has none. */
+  /** What the steps `diagnose` and `repair` need to know about the host. `MEMBERS` lists etcd's members if this host has a member. */
   readonly values: Pick<Values<"repair">, "ROLE" | "ADDRESS" | "MEMBERS">;
   /** The hosts with an etcd member. */
   readonly members: readonly HostAddress[];
@@ -24,8 +24,13 @@ export interface Patient {
   readonly applied: StackState;
   /** Returns the last successful call of one of the host's steps, such as `prepare`; `undefined` if the host has no such step. */
   callOf(step: string): RecordedCall | undefined;
-  /** What a run has left unfinished: a restore, or a change that has begun on the cluster or this host and has not reached its `update`. */
+  /** What `pulumi up` has left unfinished: a restore of etcd, or a change that this host has only received in part. */
   readonly unfinished: "change" | "restore" | undefined;
+}
+
+/** Whether the host runs an etcd member. */
+export function hasEtcdMember({ values }: Patient): boolean {
+  return values.MEMBERS !== "";
 }
 
 /** Looks a host up in Pulumi's state. @throws Failure if the host is in maintenance, or has never joined. */
@@ -65,10 +70,11 @@ function etcdMemberIn(
   applied: StackState,
   { name, role, machine }: StackHost,
 ): HostAddress | undefined {
-  const isStacked =
+  const hasStackedMember =
     role === "control-plane" && applied.applied(`${name}-join`)?.ETCD_TOPOLOGY === "stacked";
-  if (machine?.address === undefined || (role !== "etcd" && !isStacked)) return undefined;
-  return { name, address: machine.address };
+  const hasMember = role === "etcd" || hasStackedMember;
+  const address = machine?.address;
+  return hasMember && address !== undefined ? { name, address } : undefined;
 }
 
 /** Reads a step's command line and input from the outputs of its Pulumi resource, which repeat the inputs of its last success. */
@@ -86,33 +92,39 @@ function callIn(
   return { step, command: create, input: stdin };
 }
 
-function unfinishedWorkOf(applied: StackState, name: string): Patient["unfinished"] {
-  // A run records what it asks of each host when it begins, and again when it ends. `parts` names those whose two records differ.
-  const { parts } = unfinishedOf(applied.runs, applied.runs.begun?.asked ?? {});
-  // A restore is unfinished if its snapshot was accepted (RESTORE is its id), and the final step `verify` has not seen that id yet.
-  const restore = acceptedSource(applied).RESTORE;
-  if (parts.size > 0 && restore !== undefined && restore !== applied.applied("verify")?.RESTORED)
-    return "restore";
-  return parts.has(name) && lagsBehind(applied, name) ? "change" : undefined;
+function unfinishedWorkOf(state: StackState, name: string): Patient["unfinished"] {
+  // A run records what it asks of each host when it begins, and again when it ends. A host whose two records differ is unfinished.
+  const { parts: unfinishedParts } = unfinishedOf(state.runs, state.runs.begun?.asked ?? {});
+  if (unfinishedParts.size > 0 && hasUnverifiedRestore(state)) return "restore";
+  const lagsBehind = (): boolean => hasOldKeys(state, name) || hasOldSoftware(state, name);
+  return unfinishedParts.has(name) && lagsBehind() ? "change" : undefined;
 }
 
-/** Whether a run has begun to change this host's versions, settings or keys, and has not reached the host's last step. */
-function lagsBehind(applied: StackState, name: string): boolean {
-  const prepare = applied.applied(`${name}-prepare`);
-  const update = applied.applied(`${name}-update`);
+/** Whether a run has accepted a snapshot for a restore, and its final step `verify` has not seen that restore yet. */
+function hasUnverifiedRestore(state: StackState): boolean {
+  const restoreId = acceptedSource(state).RESTORE;
+  return restoreId !== undefined && restoreId !== state.applied("verify")?.RESTORED;
+}
+
+/** Whether the cluster's keys have changed since the host's last step. Each change of the keys is one "stage". */
+function hasOldKeys(state: StackState, name: string): boolean {
   // A node's last step is `update`. An etcd host has none, and ends with `join`.
-  const last = update ?? applied.applied(`${name}-join`);
-  // `stage` counts the changes of the cluster's keys, and KEYS_STAGE is the count that the host has got.
-  const { stage = 0 } = JSON.parse(applied.keyRecord ?? "{}") as { stage?: number };
-  if (last !== undefined && Number(last.KEYS_STAGE ?? 0) !== stage) return true;
+  const lastStep = state.applied(`${name}-update`) ?? state.applied(`${name}-join`);
+  const { stage = 0 } = JSON.parse(state.keyRecord ?? "{}") as { stage?: number };
+  return lastStep !== undefined && Number(lastStep.KEYS_STAGE ?? 0) !== stage;
+}
+
+/** Whether a run has begun to change versions or containerd's settings, and has not reached the host's last step. */
+function hasOldSoftware(state: StackState, name: string): boolean {
+  const prepare = state.applied(`${name}-prepare`);
+  const update = state.applied(`${name}-update`);
   if (update === undefined)
-    return prepare?.ETCD_VERSION !== applied.applied(`${name}-join`)?.ETCD_VERSION;
-  // CLUSTER_VERSION is only given to a worker whose kubelet is held at an older version. The node lags if `check-members`, an earlier
-  // step for the whole cluster, has another version, or if its own `prepare` has installed something that `update` has not applied.
-  const version = update.CLUSTER_VERSION ?? update.KUBERNETES_VERSION;
-  const shared = ["KUBERNETES_VERSION", "CONTAINERD_PACKAGE", "CONTAINERD_CONFIG"] as const;
-  return (
-    version !== (applied.applied("check-members")?.KUBERNETES_VERSION ?? version) ||
-    shared.some((parameter) => prepare?.[parameter] !== update[parameter])
-  );
+    return prepare?.ETCD_VERSION !== state.applied(`${name}-join`)?.ETCD_VERSION;
+  // CLUSTER_VERSION is only given to a worker whose kubelet is held at an older version.
+  const versionOnHost = update.CLUSTER_VERSION ?? update.KUBERNETES_VERSION;
+  // `check-members` is an early step for the whole cluster.
+  const versionOfRun = state.applied("check-members")?.KUBERNETES_VERSION;
+  if (versionOfRun !== undefined && versionOfRun !== versionOnHost) return true;
+  const inBothSteps = ["KUBERNETES_VERSION", "CONTAINERD_PACKAGE", "CONTAINERD_CONFIG"] as const;
+  return inBothSteps.some((parameter) => prepare?.[parameter] !== update[parameter]);
 }

@@ -17,12 +17,12 @@ export async function checkActions(
   actions: readonly Action[],
 ): Promise<void> {
   // Only these two actions take an etcd member down: "etcd" replaces its data, and "containerd" ends all containers.
-  const guarded = actions.filter((action) => action === "containerd" || action === "etcd");
-  if (guarded.length === 0) return;
+  const risky = actions.filter((action) => action === "containerd" || action === "etcd");
+  if (risky.length === 0) return;
   const { spec, hosts, patient, say } = context;
   // An etcd that the user manages may have a member on this host too, and must be able to do without it.
-  if (guarded.includes("containerd")) await guardExistingEtcd(spec, hosts, patient.name, "restart");
-  const values = { ...patient.values, REMEDIES: guarded.join(" "), ONLY_CHECK: "yes" } as const;
+  if (risky.includes("containerd")) await guardExistingEtcd(spec, hosts, patient.name, "restart");
+  const values = { ...patient.values, REMEDIES: risky.join(" "), ONLY_CHECK: "yes" } as const;
   for (const text of warningsIn(await hosts.run(patient.name, "repair", values)))
     say(`warning: ${text}`);
 }

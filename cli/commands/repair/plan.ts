@@ -5,7 +5,7 @@ import type { Difference, HostAnswer } from "../drift/hostAnswer";
 import { isManualUpgrade, stepsThatUndo } from "../drift/repair";
 import { isRepairable, type RepairableCode, type Diagnosis } from "../status/diagnosis";
 import { actionNames, staticPodRestarts, stepOf, type Action } from "./actions";
-import type { Patient } from "./patient";
+import { hasEtcdMember, type Patient } from "./patient";
 
 /** The parts whose data a repair can put aside. */
 export const partsWithData = ["etcd", "containerd", "kubelet"] as const;
@@ -46,8 +46,8 @@ const actionsForCause: Readonly<Record<RepairableCode, (part: string) => readonl
   credential: () => ["credential", "metadata"],
   certificate: () => ["certificates", "restart:etcd", ...staticPodRestarts],
   "lost-voter": () => ["etcd", "step:join"],
-  // A lost voter is an etcd member that other members no longer count. If it is the leader, another member must lead first, because the
-  // others can only show their quorum under a leader that they count. The next diagnosis then finds `lost-voter`.
+  // A lost voter is an etcd member that other members no longer count. If it is the leader, another member must lead before its repair,
+  // so that the others can show their quorum. The next diagnosis then finds `lost-voter`.
   "lost-leader": () => ["leadership"],
   "node-missing": () => ["registration", "metadata"],
   "pod-network": () => ["pod-network"],
@@ -64,46 +64,61 @@ const versionedSteps = ["update", "static-pods", "join"];
  */
 export function planRepair(
   patient: Patient,
-  { findings, unfinished }: Diagnosis,
+  diagnosis: Diagnosis,
   drift: HostAnswer | undefined,
   { allSteps, putAside }: ForcedActions,
 ): RepairPlan {
-  const wanted = findings.flatMap(({ code, part }) =>
-    isRepairable(code) ? actionsForCause[code](part) : [],
-  );
-  const differences = [...(drift?.baselines ?? [])].flatMap(([baseline, ofBaseline]) =>
-    ofBaseline.map((difference) => ({ baseline, difference })),
-  );
-  for (const { baseline, difference } of differences) {
-    if (isLeftToDiagnosis(difference)) continue;
-    wanted.push(...stepsThatUndo(baseline, difference).map((step) => `step:${step}`));
-  }
-  // A kubelet that starts registers its Node again if it was deleted meanwhile. That new Node lacks the stack's labels and taints.
-  if (findings.some(({ part }) => part === "kubelet" || part === "containerd"))
-    wanted.push("metadata");
-  if (drift === undefined) wanted.push("step:prepare");
+  const wanted = [...actionsForDiagnosis(diagnosis), ...actionsForDrift(drift)];
   if (allSteps) wanted.push(...actionNames.filter(stepOf), "metadata");
   if (putAside !== undefined) wanted.push(...forcedActionsFor(patient, putAside));
-  // `unfinished` lists the actions at which an earlier repair was interrupted. They are done again, with the steps that must follow them.
-  if (unfinished !== undefined)
-    wanted.push(...unfinished.flatMap((remedy) => actionsForDamage[remedy] ?? remedy), "metadata");
-
   // Filtering the list of all actions also removes duplicates, and puts the actions in their proper order.
   const possible = actionNames.filter(
     (action) => wanted.includes(action) && appliesTo(patient, action),
   );
-  const isHeldBack = (step: string): boolean =>
-    // After a manual upgrade, a repeated step could take the control plane back to an older minor version. Only a run checks for that.
-    differences.some(({ difference }) => isManualUpgrade(difference)) ||
-    // An unfinished run may have installed another version, other keys or other settings of containerd. The step as it was last applied
-    // would not fit the packages and files that the host has now.
-    (patient.unfinished === "change" && versionedSteps.includes(step)) ||
-    (patient.unfinished === "restore" && step !== "prepare");
-  const leftToPulumi = possible.flatMap((action) => stepOf(action) ?? []).filter(isHeldBack);
-  return {
-    actions: possible.filter((action) => !leftToPulumi.includes(stepOf(action) ?? "")),
-    leftToPulumi,
-  };
+  const actions: Action[] = [];
+  const leftToPulumi: string[] = [];
+  for (const action of possible) {
+    const step = stepOf(action);
+    if (step === undefined || mayRepeat(step, patient, drift)) actions.push(action);
+    else leftToPulumi.push(step);
+  }
+  return { actions, leftToPulumi };
+}
+
+function actionsForDiagnosis({ findings, unfinished: interruptedActions }: Diagnosis): string[] {
+  const actions = findings.flatMap(({ code, part }) =>
+    isRepairable(code) ? actionsForCause[code](part) : [],
+  );
+  // A kubelet that starts registers its Node again if it was deleted meanwhile. That new Node lacks the stack's labels and taints.
+  if (findings.some(({ part }) => part === "kubelet" || part === "containerd"))
+    actions.push("metadata");
+  if (interruptedActions !== undefined) {
+    // What an interrupted repair has begun is done again, with the steps that must follow.
+    const resumed = interruptedActions.flatMap((action) => actionsForDamage[action] ?? action);
+    actions.push(...resumed, "metadata");
+  }
+  return actions;
+}
+
+function actionsForDrift(drift: HostAnswer | undefined): string[] {
+  if (drift === undefined) return ["step:prepare"];
+  const steps = [...drift.baselines].flatMap(([baseline, differences]) =>
+    differences
+      .filter((difference) => !isLeftToDiagnosis(difference))
+      .flatMap((difference) => stepsThatUndo(baseline, difference)),
+  );
+  return steps.map((step) => `step:${step}`);
+}
+
+/** Whether it is safe to repeat a step with the parameters of its last success. */
+function mayRepeat(step: string, patient: Patient, drift: HostAnswer | undefined): boolean {
+  const differences = [...(drift?.baselines.values() ?? [])].flat();
+  // After a manual upgrade, a repeated step could take the control plane back to an older minor version. Only a run checks for that.
+  if (differences.some(isManualUpgrade)) return false;
+  // An unfinished run may have installed other packages or keys, which the step's old parameters would not fit.
+  if (patient.unfinished === "change") return !versionedSteps.includes(step);
+  if (patient.unfinished === "restore") return step === "prepare";
+  return true;
 }
 
 /** The diagnosis finds these differences too, and has a gentler remedy than the step. */
@@ -111,12 +126,13 @@ function isLeftToDiagnosis({ kind, name, expected }: Difference): boolean {
   return kind === "credential" || (kind === "unit" && name === "kubelet" && expected === "active");
 }
 
-/** The actions for `--put-aside PART`. @throws Failure if the host lacks that part. `MEMBERS` is empty on a host without an etcd member. */
+/** The actions for `--put-aside PART`. @throws Failure if the host lacks that part. */
 function forcedActionsFor(
   patient: Patient,
   part: NonNullable<ForcedActions["putAside"]>,
 ): readonly string[] {
-  if (part === "etcd" ? patient.values.MEMBERS === "" : !patient.isNode) {
+  const hasPart = part === "etcd" ? hasEtcdMember(patient) : patient.isNode;
+  if (!hasPart) {
     const what = part === "etcd" ? "etcd member" : part;
     throw new Failure(`has no ${what}; nothing was changed`, { host: patient.name });
   }
@@ -131,6 +147,7 @@ function appliesTo(patient: Patient, action: Action): boolean {
   const step = stepOf(action);
   if (action === "step:join") return !patient.isNode && patient.callOf("join") !== undefined;
   if (step !== undefined) return patient.callOf(step) !== undefined;
-  if (action === "restart:etcd") return patient.values.MEMBERS !== "";
-  return (action !== "metadata" && action !== "registration") || patient.isNode;
+  if (action === "restart:etcd") return hasEtcdMember(patient);
+  if (action === "metadata" || action === "registration") return patient.isNode;
+  return true;
 }

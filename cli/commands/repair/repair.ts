@@ -7,6 +7,7 @@ import { fullText, shortText, type Action } from "./actions";
 import type { RepairContext } from "./context";
 import { lostEmptyDirs } from "./emptyDirs";
 import { examine, examineAgain, findDifferences } from "./examine";
+import { hasEtcdMember } from "./patient";
 import { checkActions, setRepairMarker, performAction } from "./perform";
 import { planRepair, type ForcedActions, type RepairPlan } from "./plan";
 import { unfixableFailure, leftToPulumiFailure, obstacleIn, refuseDuringRestore } from "./refusals";
@@ -30,16 +31,22 @@ export async function repair(context: RepairContext): Promise<void> {
     say(isNeeded ? "nothing was changed" : noFinding);
     return;
   }
-  // An interrupted repair leaves a marker on the host. If nothing is left to do, only that marker is removed.
-  if (isNeeded) await carryOutPlans(context, plan).finally(() => showPutAside(context));
-  else if (diagnosis.unfinished !== undefined) await setRepairMarker(context, "end");
-  if (isNeeded) say(`${patient.name} works again`);
-  // The smoke test always runs, and throws if it fails. It returns false if it had to skip checks, and then proves less.
-  const verdict = (await runSmokeTest(context))
-    ? `${patient.name} needs no repair`
-    : `nothing to repair was found on ${patient.name}, but the smoke test has not run completely`;
-  if (!isNeeded) say(verdict);
-  report.state = isNeeded ? "repaired" : "healthy";
+  if (isNeeded) {
+    await carryOutPlans(context, plan).finally(() => showPutAside(context));
+    say(`${patient.name} works again`);
+    await runSmokeTest(context);
+    report.state = "repaired";
+    return;
+  }
+  // An interrupted repair has left its marker on the host, although nothing is left to do.
+  if (diagnosis.unfinished !== undefined) await setRepairMarker(context, "end");
+  const hasRunAllChecks = await runSmokeTest(context);
+  say(
+    hasRunAllChecks
+      ? `${patient.name} needs no repair`
+      : `nothing to repair was found on ${patient.name}, but the smoke test has not run completely`,
+  );
+  report.state = "healthy";
 }
 
 /**
@@ -47,13 +54,14 @@ export async function repair(context: RepairContext): Promise<void> {
  * its marker of an unfinished repair, from which the next repair continues.
  */
 async function carryOutPlans(context: RepairContext, first: RepairPlan): Promise<void> {
-  // A repair that gives up has not been interrupted, so its marker goes. But if no action is done yet, the marker is left as it is.
   const giveUp = async (error: unknown): Promise<never> => {
-    if (context.report.actions.some(({ done }) => done))
-      await setRepairMarker(context, "end").catch(ignoreFailure);
+    // The marker is only for interruptions, so a repair that has done something and then gives up removes it.
+    const hasActed = context.report.actions.some(({ done }) => done);
+    if (hasActed) await setRepairMarker(context, "end").catch(ignoreFailure);
     throw error;
   };
-  for (let plan = first; ;) {
+  let plan = first;
+  for (;;) {
     if (plan.actions.length > 0) {
       await context.confirm();
       await setRepairMarker(context, "begin");
@@ -99,10 +107,10 @@ async function nextPlan(
   const noQuorum = findings.find(({ code }) => code === "no-quorum");
   if (noQuorum !== undefined && plan.actions.includes("etcd"))
     throw await unfixableFailure(context, noQuorum);
-  // If something is wrong and nothing is left to try, the repair gives up. A lost quorum then explains more than any other finding.
+  const hasNothingToTry = remediesOf(plan).length === 0 && plan.leftToPulumi.length === 0;
+  // A lost quorum explains more than any other finding.
   const cause = noQuorum ?? findings[0];
-  if (cause !== undefined && remediesOf(plan).length + plan.leftToPulumi.length === 0)
-    throw await unfixableFailure(context, cause);
+  if (cause !== undefined && hasNothingToTry) throw await unfixableFailure(context, cause);
   await checkActions(context, plan.actions);
   await showPlan(context, plan, diagnosis);
   return plan;
@@ -122,8 +130,8 @@ async function showPlan(
   if (plan.leftToPulumi.length > 0)
     say(`These steps are left to \`pulumi up\`: ${plan.leftToPulumi.join(", ")}.`);
   if (plan.actions.length === 0) return;
-  // `MEMBERS` is only set on a host with an etcd member. An etcd with one or two members needs all of them for its quorum.
-  const isNeededForQuorum = patient.values.MEMBERS !== "" && patient.members.length <= 2;
+  // An etcd with one or two members needs all of them for its quorum.
+  const isNeededForQuorum = hasEtcdMember(patient) && patient.members.length <= 2;
   if (plan.actions.includes("containerd") && isNeededForQuorum)
     say("The API is unavailable meanwhile, because etcd has no member to spare.");
   const lost = await lostEmptyDirs(context, diagnosis);

@@ -79,7 +79,7 @@ export function quorumFailure({ copies, restore }: WithoutQuorum, memberCount: n
     ...copies.map((copy) => `    ${copy.host}: ${describe(copy)}`),
   ].join("\n");
   const silent = copies.filter(({ state }) => state === "unanswered").map(({ host }) => host);
-  // A member may come back if its database is intact, or if its host has not answered. If those are a quorum, no restore may be needed.
+  // A member may come back if its database is intact, or if its host has not answered. If enough come back, no restore is needed.
   const mayReturn = copies.filter(
     ({ from, state }) => state === "unanswered" || (from === "member" && state === "intact"),
   );
