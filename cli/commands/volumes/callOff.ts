@@ -27,15 +27,15 @@ export async function planCallOff(
   recorded: Move,
 ): Promise<CallOffPlan> {
   const { from, to } = recorded;
-  const deleted = deletedClaimsOf(inventory, recorded);
+  const deletedClaims = deletedClaimsOf(inventory, recorded);
   // Binding the volume of a deleted claim again could let Kubernetes delete its directory, which the user may have meant to keep.
   const volumes = recorded.volumes.map((volume) =>
-    deleted.includes(volume.claim) ? retained(volume) : volume,
+    deletedClaims.includes(volume.claim) ? withRetainPolicy(volume) : volume,
   );
   const move = { ...recorded, volumes };
   const claims = claimsOf(volumes);
   const paths = volumes.map(({ path }) => path);
-  const source = await copiesOn(site, from, paths);
+  const source = await directoryStatesOn(site, from, paths);
   const sourceHasAllAs = (...states: string[]): boolean =>
     paths.every((_, i) => source[i]?.some((state) => states.includes(state)));
 
@@ -48,9 +48,9 @@ export async function planCallOff(
   // Otherwise the source has handed a volume over, or has lost it. The target's directories then decide.
   const hasSource = sourceHasAllAs("live", "outgoing", `sent-to-${to}`);
   const targetPaths = volumes.map(({ targetPath }) => targetPath);
-  const target = await copiesOn(site, to, targetPaths);
+  const target = await directoryStatesOn(site, to, targetPaths);
   const isVerified = targetPaths.every((_, i) => target[i]?.includes("verified"));
-  const canFinish = isVerified && deleted.length === 0;
+  const canFinish = isVerified && deletedClaims.length === 0;
   const isBoundToTarget = claims.some((claim) => isBound(inventory, to, claim));
   const refusal = (reason: string): Failure =>
     new Failure(
@@ -73,13 +73,13 @@ export async function planCallOff(
 }
 
 /** Gives a volume the reclaim policy `Retain`, so that its directory outlives its claim. */
-function retained(volume: MovingVolume): MovingVolume {
+function withRetainPolicy(volume: MovingVolume): MovingVolume {
   const spec = { ...volume.object.spec, persistentVolumeReclaimPolicy: "Retain" };
   return { ...volume, object: { ...volume.object, spec } };
 }
 
 /** Returns the states of a node's directories for each volume. A node that has left the stack has none. */
-async function copiesOn(
+async function directoryStatesOn(
   site: VolumeSite,
   node: string,
   paths: readonly string[],
@@ -123,7 +123,7 @@ export async function unrecordedMoveOf(
   const from = volumes[0]?.node;
   if (from === undefined) return undefined;
   const paths = volumes.map(({ path }) => path);
-  const copies = await copiesOn(site, from, paths);
+  const copies = await directoryStatesOn(site, from, paths);
   const aside = volumes.filter((_, i) => copies[i]?.includes("outgoing"));
   return aside.length === 0 ? undefined : { from, to: "", volumes: aside, running: 0, ready: [] };
 }

@@ -81,15 +81,17 @@ export class ClusterClaims {
     const lines = (await this.run("list", {})).split("\n").filter(Boolean);
     const entries = lines.map((line) => JSON.parse(line) as ListLine);
     const claims = entries.flatMap(({ claim }) => claim ?? []);
-    const lasting = new Set(claims.flatMap(({ uid, isScratch }) => (isScratch ? [] : uid)));
+    const lastingClaimUids = new Set(
+      claims.flatMap(({ uid, isScratch }) => (isScratch ? [] : uid)),
+    );
     const volumes = entries
       .flatMap(({ volume }) => (volume && localVolumeOf(volume)) ?? [])
-      .filter(({ object }) => lasting.has(object.spec.claimRef?.uid ?? ""));
+      .filter(({ object }) => lastingClaimUids.has(object.spec.claimRef?.uid ?? ""));
     return {
       volumes: volumes.toSorted((a, b) => a.claim.localeCompare(b.claim, "en")),
       pods: entries.flatMap(({ pod }) => pod ?? []),
       moves: entries.flatMap(({ move }) => move ?? []),
-      claims: lasting,
+      claims: lastingClaimUids,
     };
   }
 

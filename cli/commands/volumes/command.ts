@@ -139,26 +139,26 @@ async function runEmpty(node: string, options: Options): Promise<void> {
 async function moveClaims(
   session: Session,
   options: Options,
-  nothingToMove: string,
+  messageIfNone: string,
   choose: (inventory: Inventory) => readonly string[],
 ): Promise<void> {
   const { site } = session;
   const inventory = await site.claims.list();
   const planning = planMoves(site, inventory, choose(inventory), options.to);
   const moves = await withProgress("checking the volumes and the nodes", planning);
-  const staying = moves.filter(({ refusal }) => refusal !== undefined);
-  if (staying.length > 0) process.exitCode = 1;
+  const refused = moves.filter(({ refusal }) => refusal !== undefined);
+  if (refused.length > 0) process.exitCode = 1;
   if (options.json) return write(jsonText({ version: 1, moves }));
-  if (moves.length === 0) return print(nothingToMove);
+  if (moves.length === 0) return print(messageIfNone);
   print(...moves.flatMap(plannedLines));
-  if (options.dryRun || staying.length === moves.length) return;
+  if (options.dryRun || refused.length === moves.length) return;
   const question = "This stops the pods of each volume until its data are copied. Go on?";
   await confirm({ cluster: site.spec, question, yes: options.yes, withoutTerminal: "go on" });
   // The moves were planned without the cluster's lock, so `carryOutAll` plans each again before it begins.
   await session.lock();
   await carryOutAll(site, moves);
-  if (staying.length > 0)
-    print("", `not moved: ${formatList(staying.flatMap(({ claims }) => claims))}`);
+  if (refused.length > 0)
+    print("", `not moved: ${formatList(refused.flatMap(({ claims }) => claims))}`);
 }
 
 async function runCancel(claim: string, options: Options): Promise<void> {

@@ -107,12 +107,12 @@ export function plannedLines(planned: PlannedMove): string[] {
 export async function carryOutAll(site: VolumeSite, moves: readonly PlannedMove[]): Promise<void> {
   for (const { claims, to } of moves.filter(({ refusal }) => refusal === undefined)) {
     print("");
-    await carryOutMove(site, await awaitClearance(site, { claim: claims[0] ?? "", to }));
+    await carryOutMove(site, await planWhenPodsMayStop(site, { claim: claims[0] ?? "", to }));
   }
 }
 
 /** Plans a move again, and waits while only a starting pod is in the way, such as a pod of the move before. */
-async function awaitClearance(site: VolumeSite, request: MoveRequest): Promise<MovePlan> {
+async function planWhenPodsMayStop(site: VolumeSite, request: MoveRequest): Promise<MovePlan> {
   // 600 seconds is the default of the setting `readySeconds`.
   const deadline = Date.now() + (site.rules.readySeconds ?? 600) * 1000;
   let reported = "";
