@@ -35,9 +35,9 @@ export async function planCallOff(
   const move = { ...recorded, volumes };
   const claims = claimsOf(volumes);
   const paths = volumes.map(({ path }) => path);
-  const source = await directoryStatesOn(site, from, paths);
+  const sourceStates = await directoryStatesOn(site, from, paths);
   const sourceHasAllAs = (...states: string[]): boolean =>
-    paths.every((_, i) => source[i]?.some((state) => states.includes(state)));
+    paths.every((_, i) => sourceStates[i]?.some((state) => states.includes(state)));
 
   // In the usual case the source has handed nothing over, so no pod can have written on the target.
   if (sourceHasAllAs("live", "outgoing")) {
@@ -48,8 +48,8 @@ export async function planCallOff(
   // Otherwise the source has handed a volume over, or has lost it. The target's directories then decide.
   const hasSource = sourceHasAllAs("live", "outgoing", `sent-to-${to}`);
   const targetPaths = volumes.map(({ targetPath }) => targetPath);
-  const target = await directoryStatesOn(site, to, targetPaths);
-  const isVerified = targetPaths.every((_, i) => target[i]?.includes("verified"));
+  const targetStates = await directoryStatesOn(site, to, targetPaths);
+  const isVerified = targetPaths.every((_, i) => targetStates[i]?.includes("verified"));
   const canFinish = isVerified && deletedClaims.length === 0;
   const isBoundToTarget = claims.some((claim) => isBound(inventory, to, claim));
   const refusal = (reason: string): Failure =>
@@ -58,10 +58,9 @@ export async function planCallOff(
       `finish it with ${site.command("move", claims[0] ?? "", "--to", to)}`,
     );
 
-  // Pods may have written to a `live` directory on the target. Claims that are bound to a verified copy there also count as taken over.
-  const isLiveOnTarget = target.flat().includes("live");
-  if (isLiveOnTarget || (isBoundToTarget && canFinish))
-    throw refusal(`${to} has taken the data over`);
+  const mayHaveNewWrites = targetStates.flat().includes("live");
+  const isHandedOver = isBoundToTarget && canFinish;
+  if (mayHaveNewWrites || isHandedOver) throw refusal(`${to} has taken the data over`);
   if (!hasSource && canFinish) {
     // A verified copy may be the only copy. But it is stale if a third node has the data, as after a restore of etcd.
     const otherHolders = (await holdersOf(site, volumes)).flat();
@@ -85,8 +84,9 @@ async function directoryStatesOn(
   paths: readonly string[],
 ): Promise<string[][]> {
   const places = site.hasNode(node) ? await site.directories.look(node, paths) : [];
-  if (places.every(({ disk }) => !disk.isMissing)) return places.map(({ copies }) => copies);
-  throw new Failure("the disk for its volumes is not mounted", { host: node, fix: "mount it" });
+  if (places.some(({ disk }) => disk.isMissing))
+    throw new Failure("the disk for its volumes is not mounted", { host: node, fix: "mount it" });
+  return places.map(({ copies }) => copies);
 }
 
 /** Gives the volumes back to the pods on the source. @throws Failure */

@@ -118,13 +118,14 @@ async function runList(options: Options): Promise<void> {
 
 async function runMove(claim: string, options: Options): Promise<void> {
   const session = await openSession(options, options.to);
-  await moveClaims(session, options, `${claim} is on ${options.to} already`, (inventory) => {
-    const isThere = inventory.volumes.some(
+  const claimsToMove = (inventory: Inventory): string[] => {
+    const isOnTarget = inventory.volumes.some(
       (volume) => volume.claim === claim && volume.node === options.to,
     );
-    // A claim that is bound to the target still needs work if the cluster has the record of its unfinished move.
-    return isThere && recordedMoveOf(inventory, claim) === undefined ? [] : [claim];
-  });
+    const hasUnfinishedMove = recordedMoveOf(inventory, claim) !== undefined;
+    return isOnTarget && !hasUnfinishedMove ? [] : [claim];
+  };
+  await moveClaims(session, options, `${claim} is on ${options.to} already`, claimsToMove);
 }
 
 async function runEmpty(node: string, options: Options): Promise<void> {

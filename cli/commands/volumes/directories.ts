@@ -40,7 +40,7 @@ export type Place = z.infer<typeof placeSchema>;
 export type Size = z.infer<typeof sizeSchema>;
 
 /** The actions that rename or delete directories, each with the side of the move on which it runs. */
-const changes = {
+const sideOfAction = {
   // The source goes from `live` to `outgoing` (put-aside) and `sent-to-NODE` (hand-over). Then it is `live` again, or deleted.
   "put-aside": "from",
   "hand-over": "from",
@@ -67,8 +67,8 @@ export class Directories {
   }
 
   /** Renames or deletes a directory of each volume of a move. */
-  async change(action: keyof typeof changes, move: Move): Promise<void> {
-    const side = changes[action];
+  async change(action: keyof typeof sideOfAction, move: Move): Promise<void> {
+    const side = sideOfAction[action];
     const paths = move.volumes.map(({ path, targetPath }) => (side === "to" ? targetPath : path));
     const values = { ACTION: action, PATHS: paths.join("\n"), TARGET: move.to };
     await this.hosts.run(move[side], "volume-directories", values);
@@ -88,26 +88,27 @@ export class Directories {
     });
     sender.input.end();
     // The first failure is the cause of the others.
-    let cause: Failure | undefined;
-    const fail = (failure: unknown): void => {
-      // Other values are a step's success, or a broken pipe, whose reason the step at that end reports.
-      if (!(failure instanceof Failure)) return;
-      cause ??= failure;
+    let firstFailure: Failure | undefined;
+    // A broken pipe is no Failure, and is ignored here: the step that has broken it reports the reason.
+    const stopIfFailed = (outcome: unknown): void => {
+      if (!(outcome instanceof Failure)) return;
+      firstFailure ??= outcome;
       sender.stop();
       receiver.stop();
     };
-    async function* counted(): AsyncGenerator<Buffer> {
-      for await (const part of sender.output) {
-        onBytes(part.length);
-        yield part;
+    async function* countedChunks(): AsyncGenerator<Buffer> {
+      for await (const chunk of sender.output) {
+        onBytes(chunk.length);
+        yield chunk;
       }
       // The receiver must not see the end of a broken archive before the sender has said why it is broken.
-      fail(await sender.failure);
+      stopIfFailed(await sender.failure);
     }
-    // If the receiver stops reading, the pipe breaks without a reason. The reason comes from `receiver.failure`, so both are awaited.
-    const piped = pipeline(counted, receiver.input).catch(fail);
-    await Promise.all([piped, receiver.failure.then(fail)]);
-    if (cause !== undefined) throw cause;
+    await Promise.all([
+      pipeline(countedChunks, receiver.input).catch(stopIfFailed),
+      receiver.failure.then(stopIfFailed),
+    ]);
+    if (firstFailure !== undefined) throw firstFailure;
   }
 
   /** Flushes a copy to the target's disk, and compares it with the source. */

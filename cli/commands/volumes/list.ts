@@ -29,85 +29,96 @@ export interface ListedVolume {
   readonly problem?: { readonly text: string; readonly fix: string | null };
 }
 
+/** What a node says about a volume that is bound to it. */
+type Lookup =
+  | { readonly kind: "found"; readonly bytes: number }
+  | { readonly kind: "absent" }
+  | { readonly kind: "failed"; readonly failure: Failure };
+
+const failed = (failure: Failure): Lookup => ({ kind: "failed", failure });
+
 /** Lists the volumes, and asks their nodes for the data. */
 export async function listVolumes(site: VolumeSite, inventory: Inventory): Promise<ListedVolume[]> {
   const moving = inventory.moves.flatMap(({ volumes }) => volumes);
-  // Only the volumes that are not in an unfinished move, and that could be moved, are looked up on their nodes.
-  const resting = inventory.volumes.filter(({ claim }) => !recordedMoveOf(inventory, claim));
-  const movable = resting.filter((volume) => whyUnmovable(volume) === undefined);
-  const nodes = [...new Set(movable.map(({ node }) => node))];
-  const answers = await inPool(nodes, (node) =>
-    askNode(
-      site,
-      node,
-      movable.filter((volume) => volume.node === node),
-    ),
-  );
-  const answerByClaim = new Map(answers.flat());
-  // If a volume's node lacks the data or does not answer, all other nodes are searched.
-  const absent = movable.filter(({ claim }) => {
-    const answer = answerByClaim.get(claim);
-    return answer === undefined || (answer instanceof Failure && answer.isUnreachable);
-  });
-  const holders = await holdersOf(site, absent);
-  for (const [i, volume] of absent.entries()) {
-    // The volume's node has either not answered (a Failure), or lacks the data (no entry).
-    const isSilent = answerByClaim.get(volume.claim) !== undefined;
-    const nodes = holders[i] ?? [];
-    // If the node is silent and nobody else has the data, its own failure stays as the volume's problem.
-    if (!isSilent || nodes.length > 0)
-      answerByClaim.set(volume.claim, misplacedDataFailure(site, volume, nodes, isSilent));
-  }
-  return [...moving, ...resting].map((volume) => {
+  const notMoving = inventory.volumes.filter(({ claim }) => !recordedMoveOf(inventory, claim));
+  const movable = notMoving.filter((volume) => whyUnmovable(volume) === undefined);
+  const lookups = await lookUp(site, movable);
+  return [...moving, ...notMoving].map((volume) => {
     const { claim, node, path, object } = volume;
     const move = recordedMoveOf(inventory, claim);
-    const answer =
-      move === undefined ? answerByClaim.get(claim) : unfinishedMoveFailure(site, move);
+    const lookup = move ? failed(unfinishedMoveFailure(site, move)) : lookups.get(claim);
     const fixed = whyUnmovable(volume);
     return {
       claim,
       volume: object.metadata.name,
       node,
       path,
-      bytes: typeof answer === "number" ? answer : null,
+      bytes: lookup?.kind === "found" ? lookup.bytes : null,
       pods: podsOf(inventory, [volume]).map(({ name }) => name),
       ...(fixed !== undefined && { fixed }),
-      ...(answer instanceof Failure && {
-        problem: {
-          text: failureText(answer.problem, undefined, answer.host),
-          fix: answer.fix ?? null,
-        },
-      }),
+      ...(lookup?.kind === "failed" && { problem: listedProblemOf(lookup.failure) }),
     };
   });
 }
 
-/** Returns for each claim its size in bytes, a Failure that says why the size is unknown, or `undefined` if the node lacks the data. */
+function listedProblemOf({ problem, host, fix }: Failure): NonNullable<ListedVolume["problem"]> {
+  return { text: failureText(problem, undefined, host), fix: fix ?? null };
+}
+
+/** Asks each volume's node, by claim. If that node lacks the data or does not answer, all other nodes are searched. */
+async function lookUp(
+  site: VolumeSite,
+  volumes: readonly LocalVolume[],
+): Promise<Map<string, Lookup>> {
+  const nodes = [...new Set(volumes.map(({ node }) => node))];
+  const answers = await inPool(nodes, (node) => {
+    const volumesOfNode = volumes.filter((volume) => volume.node === node);
+    return askNode(site, node, volumesOfNode);
+  });
+  const lookups = new Map(answers.flat());
+  const isAbsent = ({ claim }: LocalVolume): boolean => lookups.get(claim)?.kind === "absent";
+  const isOnSilentNode = ({ claim }: LocalVolume): boolean => {
+    const lookup = lookups.get(claim);
+    return lookup?.kind === "failed" && lookup.failure.isUnreachable;
+  };
+  const sought = volumes.filter((volume) => isAbsent(volume) || isOnSilentNode(volume));
+  const holdersByVolume = await holdersOf(site, sought);
+  for (const [i, volume] of sought.entries()) {
+    const holders = holdersByVolume[i] ?? [];
+    const isSilent = isOnSilentNode(volume);
+    // If no other node has the data, the silent node stays the volume's problem.
+    if (isSilent && holders.length === 0) continue;
+    lookups.set(volume.claim, failed(misplacedDataFailure(site, volume, holders, isSilent)));
+  }
+  return lookups;
+}
+
+/** Returns each volume's claim with the node's answer. A node that has left the stack is not asked, and has no data. */
 async function askNode(
   site: VolumeSite,
   node: string,
   volumes: readonly LocalVolume[],
-): Promise<(readonly [string, number | Failure | undefined])[]> {
-  if (!site.hasNode(node)) return [];
+): Promise<(readonly [string, Lookup])[]> {
+  if (!site.hasNode(node)) return volumes.map(({ claim }) => [claim, { kind: "absent" }]);
   const paths = volumes.map(({ path }) => path);
   const answers = await Promise.all([
     site.directories.look(node, paths),
     site.directories.measure(node, paths),
   ]).catch(asFailure);
-  return volumes.map(({ claim }, i) => {
-    if (answers instanceof Failure) return [claim, answers];
+  const lookupOf = (claim: string, i: number): Lookup => {
+    if (answers instanceof Failure) return failed(answers);
     const [places, sizes] = answers;
     const { copies = [], disk } = places[i] ?? {};
-    if (copies.includes("live")) return [claim, sizes[i]?.bytes];
+    if (copies.includes("live")) return { kind: "found", bytes: sizes[i]?.bytes ?? 0 };
     if (disk?.isMissing)
-      return [claim, new Failure(`${node} has not mounted the disk for its volumes`, "mount it")];
-    if (!copies.includes("outgoing")) return [claim, undefined];
+      return failed(new Failure(`${node} has not mounted the disk for its volumes`, "mount it"));
+    if (!copies.includes("outgoing")) return { kind: "absent" };
     const fix = `run ${site.command("cancel", claim)}`;
-    return [
-      claim,
+    return failed(
       new Failure("a move of which the cluster has no record has put the data aside", fix),
-    ];
-  });
+    );
+  };
+  return volumes.map(({ claim }, i) => [claim, lookupOf(claim, i)]);
 }
 
 /** Describes a volume whose own node lacks the data or does not answer. @param holders the other nodes that have the data. */

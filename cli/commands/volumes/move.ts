@@ -23,7 +23,7 @@ export async function carryOutMove(site: VolumeSite, plan: MovePlan): Promise<vo
   const begin = performance.now();
   // The cluster keeps a record of the move until it ends, so that the same command can continue it after an interruption.
   if (!plan.isRecorded) {
-    // A verified copy that an earlier move has left must go first. Once this move is recorded, that copy would count as its own.
+    // A verified copy from an earlier move must go first. After the recording, it would pass for the copy of this move.
     if (plan.toCopy.length > 0)
       await directories.change("drop-copy", { ...move, volumes: plan.toCopy });
     await claims.record(move);
@@ -34,7 +34,7 @@ export async function carryOutMove(site: VolumeSite, plan: MovePlan): Promise<vo
     );
   }
   // From here on, the target has a verified copy. A failure no longer calls the move off, but asks the user to finish it.
-  const finish = site.command("move", claim, "--to", move.to);
+  const finishCommand = site.command("move", claim, "--to", move.to);
   try {
     say(`binding to ${move.to}`);
     await claims.bind(move, "to");
@@ -54,7 +54,7 @@ export async function carryOutMove(site: VolumeSite, plan: MovePlan): Promise<vo
     say(`now on ${move.to}${knowsDowntime ? `; the pods were down for at most ${seconds} s` : ""}`);
   } catch (error) {
     const { problem, host, fix } = asFailure(error);
-    const howToFinish = `no data are lost; ${finish} finishes the move`;
+    const howToFinish = `no data are lost; ${finishCommand} finishes the move`;
     throw new Failure(problem, {
       host,
       fix: fix === undefined ? howToFinish : `${fix}; ${howToFinish}`,
@@ -74,11 +74,12 @@ async function copyData(
   await directories.change("put-aside", copying);
   await claims.stop(move);
   say(`copying ${sizeText(bytes)} to ${move.to}`);
+  // The source may send more than it has announced. The 64 further headers are a margin.
+  const maxArchiveBytes = room + (files + 64) * headerBytes;
   let sent = 0;
-  const countBytes = (part: number): void => {
-    sent += part;
-    // The source may send more than it has announced. The limit is the target's room, plus the archive's headers with a margin of 64.
-    if (sent <= room + (files + 64) * headerBytes) return;
+  const countBytes = (chunkBytes: number): void => {
+    sent += chunkBytes;
+    if (sent <= maxArchiveBytes) return;
     throw new Failure(
       `${move.from} sends more than the ${sizeText(room)} for which ${move.to} has room`,
       `make room on ${move.to}, or choose another node`,
@@ -95,12 +96,19 @@ async function copyData(
 }
 
 /** Waits until as many pods run and are Ready as before, but for no more pods than exist: the user may have scaled down meanwhile. */
-async function awaitPods({ claims, rules }: VolumeSite, { move, pods }: MovePlan): Promise<void> {
+async function awaitPods(
+  { claims, rules }: VolumeSite,
+  { move, pods: podCount }: MovePlan,
+): Promise<void> {
   if (rules.emergency) return;
   // The applications that the user lets be interrupted (`mayInterrupt`) need not become Ready.
   const ready = move.ready.filter((application) => !rules.mayInterrupt?.includes(application));
   try {
-    await claims.awaitPods(move, Math.min(move.running, pods), Math.min(ready.length, pods));
+    await claims.awaitPods(
+      move,
+      Math.min(move.running, podCount),
+      Math.min(ready.length, podCount),
+    );
   } catch (error) {
     const { problem, host, fix, code } = asFailure(error);
     // If no control plane node answers, the pods are not at fault, and nobody should be advised to give up the source.
@@ -113,13 +121,12 @@ async function awaitPods({ claims, rules }: VolumeSite, { move, pods }: MovePlan
 /** Calls a move off after its copy has failed. @throws Failure with that cause, and with whether the pods have their data back. */
 async function callOffAfter(site: VolumeSite, move: Move, cause: Failure): Promise<never> {
   const [claim = ""] = claimsOf(move.volumes);
-  const outcome = await site.claims
-    .list()
-    .then(async (inventory) => callOff(site, await planCallOff(site, inventory, move)))
-    .then(
-      () => `the move is called off, and the pods start again on ${move.from}`,
-      (error: unknown) =>
-        `no data are lost, but the pods are down until you repeat this command, or run ${site.command("cancel", claim)}, which has just failed: ${asFailure(error).problem}`,
-    );
+  let outcome: string;
+  try {
+    await callOff(site, await planCallOff(site, await site.claims.list(), move));
+    outcome = `the move is called off, and the pods start again on ${move.from}`;
+  } catch (error) {
+    outcome = `no data are lost, but the pods are down until you repeat this command, or run ${site.command("cancel", claim)}, which has just failed: ${asFailure(error).problem}`;
+  }
   throw new Failure(`${cause.problem}\n${outcome}`, { host: cause.host, fix: cause.fix });
 }

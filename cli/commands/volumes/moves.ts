@@ -49,7 +49,8 @@ export async function planMoves(
     const refusalOf = ({ problem, fix, host }: Failure): NonNullable<PlannedMove["refusal"]> => {
       const cancel = site.command("cancel", claim);
       const fixes = fix === undefined ? [] : [fix];
-      if (recordedMoveOf(inventory, claim) !== undefined && !fix?.includes(cancel))
+      const lacksCancel = !fix?.includes(cancel);
+      if (lacksCancel && recordedMoveOf(inventory, claim) !== undefined)
         fixes.push(`its pods may be down until then, unless you call the move off with ${cancel}`);
       return { problem: failureText(problem, undefined, host), fix: fixes.join("; ") || null };
     };
@@ -58,7 +59,7 @@ export async function planMoves(
       continue;
     }
     const { move, bytes, files, applications } = plan;
-    // An application "blocks" if stopping its pods is not allowed. One that only "waits" is left to `awaitClearance`.
+    // The effect "blocks" means that the pods may not be stopped. The effect "waits" ends by itself, and so refuses nothing here.
     const blocked = blockingFailureOf(applications.filter(({ effect }) => effect === "blocks"));
     if (blocked === undefined) promised.set(move.to, (promised.get(move.to) ?? 0) + bytes);
     planned.push({
@@ -93,7 +94,8 @@ export function plannedLines(planned: PlannedMove): string[] {
   const names = formatList(claims);
   if (refusal !== undefined)
     return [failureText(`${names} stays: ${refusal.problem}`, refusal.fix ?? undefined)];
-  if (files === 0)
+  const isCopied = files === 0;
+  if (isCopied)
     return [
       `${names}: ${to} has the data already, so the move from ${from} only has to be finished`,
     ];

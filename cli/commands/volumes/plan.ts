@@ -1,8 +1,9 @@
-// Finds out what the move of a local volume still has to do, and whether that is safe, for `kubeadm-ha volumes move`. The cluster keeps a
-// record of an unfinished move, but a restore of etcd rolls back both that record and the PersistentVolume. So only the nodes' directories
-// say where the data are: pods can mount a `live` directory. During a move, the source's is `outgoing` and then `sent-to-NODE`, and the
-// target's copy is `incoming` and then `verified`.
-// For example, with `sent-to-w2` on the source and `verified` on w2, nothing is left to copy, even if the move has lost its record.
+// Finds out what the move of a local volume still has to do, and whether that is safe, for `kubeadm-ha volumes move`.
+//
+// The cluster keeps a record of an unfinished move, but a restore of etcd can undo that record. So only the states of the nodes'
+// directories say where the data are. Pods can only mount a `live` directory, and a move goes through these states:
+//   source: live -> outgoing -> sent-to-TARGET -> deleted
+//   target: incoming -> verified -> live
 import { formatList } from "../../../components/plan/words";
 import { asFailure, Failure } from "../../../config/common/failure";
 import type { AffectedApplication } from "../../shared/turns/preview";
@@ -52,30 +53,39 @@ export async function planMove(
   const to = request.to ?? recorded?.to;
   if (recorded !== undefined && to !== recorded.to) throw unfinishedMoveFailure(site, recorded);
 
-  // The source's directories say which volumes are still to copy. The target must have all others.
-  const source = await copiesOnSource(site, inventory, volumes, recorded);
-  const toCopy = volumes.filter((_, i) => source[i]?.some(isUnsent));
+  const sourceStates = await directoryStatesOnSource(site, inventory, volumes, recorded);
+  const toCopy = volumes.filter((_, i) => sourceStates[i]?.some(isUnsent));
   const sent = volumes.filter((volume) => !toCopy.includes(volume));
-  const isLiveOnTarget = await checkSent(site, { from, to, sent, volumes, source, recorded });
+  const handedOver = volumes.filter((_, i) => sourceStates[i]?.includes(`sent-to-${to}`));
+  const places =
+    to === undefined || sent.length === 0
+      ? []
+      : await site.directories.look(
+          to,
+          sent.map(({ targetPath }) => targetPath),
+        );
+  const targetStates = places.map(({ copies }) => copies);
+  await requireSentOnTarget(site, { from, to, sent, handedOver, targetStates, recorded });
+  const isLiveOnTarget = targetStates.flat().includes("live");
   // If the user has deleted a claim meanwhile, the move must be called off, unless the target has already taken over.
   if (recorded !== undefined && !isLiveOnTarget) refuseDeletedClaims(site, inventory, recorded);
 
   const allPods = podsOf(inventory, volumes);
   const pods = allPods.filter(({ isEnding }) => !isEnding);
   // If the target has all data already, nothing needs to be measured, and no pod needs to be stopped.
-  const { node, ...copy } =
+  const { node: target, ...copyPlan } =
     to !== undefined && toCopy.length === 0
       ? { node: to, room: 0, bytes: 0, files: 0, applications: [] }
       : await planCopy(site, toCopy, volumes, { ...request, to });
   const move = recorded ?? {
     from,
-    to: node,
+    to: target,
     volumes,
     // Pending pods count if nothing is left to copy: after a restore of etcd, they are waiting for their data.
     running: pods.filter(({ isPending }) => !isPending || toCopy.length === 0).length,
     ready: pods.filter(({ isReady }) => isReady).map(({ application }) => application),
   };
-  return { move, isRecorded: recorded !== undefined, toCopy, pods: allPods.length, ...copy };
+  return { move, isRecorded: recorded !== undefined, toCopy, pods: allPods.length, ...copyPlan };
 }
 
 /** Returns the failure for a claim whose earlier move is in the way. */
@@ -88,7 +98,7 @@ export function unfinishedMoveFailure(site: VolumeSite, { from, to, volumes }: M
 }
 
 /** Whether a directory of the source in this state has data that the target does not have yet. */
-const isUnsent = (copy: string): boolean => copy === "live" || copy === "outgoing";
+const isUnsent = (state: string): boolean => state === "live" || state === "outgoing";
 
 /** Returns the volume of a claim, and those that a pod uses together with it. @throws Failure if one of them cannot move now. */
 function movingVolumesOf(site: VolumeSite, inventory: Inventory, claim: string): MovingVolume[] {
@@ -105,8 +115,8 @@ function movingVolumesOf(site: VolumeSite, inventory: Inventory, claim: string):
   });
 }
 
-/** Returns the source's directories of each volume. A move whose claims are bound to the target goes on if the source does not answer. */
-async function copiesOnSource(
+/** Returns the states of each volume on the source. Once the claims are bound to the target, the source need not answer. */
+async function directoryStatesOnSource(
   site: VolumeSite,
   inventory: Inventory,
   volumes: readonly MovingVolume[],
@@ -140,32 +150,24 @@ interface SentVolumes {
   readonly to: string | undefined;
   /** The volumes that the source no longer has to send. */
   readonly sent: readonly MovingVolume[];
-  readonly volumes: readonly MovingVolume[];
-  /** The source's directories of each of `volumes`. */
-  readonly source: readonly (readonly string[])[];
+  /** The volumes that the source has marked as `sent-to-TARGET`. */
+  readonly handedOver: readonly MovingVolume[];
+  /** The states of each of `sent` on the target. */
+  readonly targetStates: readonly (readonly string[])[];
   readonly recorded: Move | undefined;
 }
 
-/**
- * Checks that the target has the data that have left the source. A `live` directory there always counts. A `verified` copy may be a stale
- * leftover of a move that was called off. So it only counts if the source says `sent-to-TARGET`, or if the cluster has a record of this
- * move and no node has other data.
- *
- * @returns whether pods can use any of these volumes on the target already.
- */
-async function checkSent(
+/** Checks that the target has the data that have left the source. @throws Failure */
+async function requireSentOnTarget(
   site: VolumeSite,
-  { from, to, sent, volumes, source, recorded }: SentVolumes,
-): Promise<boolean> {
-  if (sent.length === 0) return false;
-  const paths = sent.map(({ targetPath }) => targetPath);
-  const places = to === undefined ? [] : await site.directories.look(to, paths);
+  { from, to, sent, handedOver, targetStates, recorded }: SentVolumes,
+): Promise<void> {
   for (const [i, volume] of sent.entries()) {
-    const copies = places[i]?.copies ?? [];
-    if (copies.includes("live")) continue;
-    if (copies.includes("verified")) {
-      const isHandedOver = source[volumes.indexOf(volume)]?.includes(`sent-to-${to}`);
-      if (isHandedOver) continue;
+    const states = targetStates[i] ?? [];
+    if (states.includes("live")) continue;
+    // A verified copy may be a stale leftover of a move that was called off, so it needs a second sign.
+    if (states.includes("verified")) {
+      if (handedOver.includes(volume)) continue;
       const isLastCopy = recorded && (await holdersOf(site, [volume])).flat().length === 0;
       if (isLastCopy) continue;
     }
@@ -179,7 +181,6 @@ async function checkSent(
       `${callOff}${site.command("list")} looks for them on all nodes`,
     );
   }
-  return places.some(({ copies }) => copies.includes("live"));
 }
 
 function refuseDeletedClaims(site: VolumeSite, inventory: Inventory, move: Move): void {

@@ -19,12 +19,11 @@ export async function holdersOf(
   const places = await inPool(nodes, (node) =>
     site.directories.look(node, paths).catch(ignoreFailure),
   );
-  // `places` has an entry for each node, and in it one for each volume. `bound` is the node that the PersistentVolume names.
-  return volumes.map(({ node: bound }, i) => {
-    const copiesOn = (node: string): readonly string[] =>
-      places[nodes.indexOf(node)]?.[i]?.copies ?? [];
-    return nodes.filter(
-      (node) => copiesOn(node).includes("live") || copiesOn(bound).includes(`sent-to-${node}`),
-    );
+  const statesOf = (node: string, volumeIndex: number): readonly string[] =>
+    places[nodes.indexOf(node)]?.[volumeIndex]?.copies ?? [];
+  return volumes.map(({ node: boundNode }, i) => {
+    const hasData = (node: string): boolean =>
+      statesOf(node, i).includes("live") || statesOf(boundNode, i).includes(`sent-to-${node}`);
+    return nodes.filter(hasData);
   });
 }

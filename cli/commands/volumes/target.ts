@@ -41,50 +41,53 @@ export async function chooseTarget(
   const nodes = podCheck.applications.length === 0 ? nodesForPods(site.spec) : nodesOf(site.spec);
   const others = nodes.filter(({ name, maintenance }) => name !== from && !maintenance);
   const names = to === undefined ? others.map(({ name }) => name) : [to];
-  const answers = await inPool(names, (node) => checkNode(site, node, requirements));
-  const [best] = answers
-    .filter((answer) => typeof answer !== "string")
-    .toSorted((a, b) => b.room - a.room);
+  const checks = await inPool(names, (node) => checkNode(site, node, requirements));
+  const suitable = checks.filter((check) => "room" in check);
+  const [best] = suitable.toSorted((a, b) => b.room - a.room);
   if (best !== undefined) return best;
-  const reasons = answers.filter((answer) => typeof answer === "string").slice(0, 10);
+  const reasons = checks.flatMap((check) => ("reason" in check ? check.reason : [])).slice(0, 10);
   const fix = "remove that obstacle, or choose or add another node";
   if (to !== undefined) throw new Failure(reasons.join(""), fix);
   throw new Failure(["no other node can take the data", ...reasons].join("\n    "), fix);
 }
 
-/** @returns the node as a target, or a text that says why it is not suitable. */
+/** Returns the node as a target, or the reason why it is not suitable. */
 async function checkNode(
   site: VolumeSite,
   node: string,
   requirements: TargetRequirements,
-): Promise<MoveTarget | string> {
+): Promise<MoveTarget | { readonly reason: string }> {
   const { podCheck, paths, bytes, files, promised } = requirements;
-  // `null` means that the node can run the pods. A node without an entry is unknown to Kubernetes.
-  const obstacle = new Map(Object.entries(podCheck.obstacles)).get(node);
-  if (obstacle !== null)
-    return `${node} cannot run the pods: ${obstacle ?? "it has not joined the cluster"}`;
+  const hasJoined = Object.hasOwn(podCheck.obstacles, node);
+  const obstacle = hasJoined ? podCheck.obstacles[node] : "it has not joined the cluster";
+  if (obstacle !== null) return { reason: `${node} cannot run the pods: ${obstacle}` };
   const places = await site.directories.look(node, paths).catch(asFailure);
-  if (places instanceof Failure) return places.message;
-  // The copy that an interrupted move has left is deleted first, so its space counts as free.
-  const isResumed = places.some(({ copies }) => copies.some(isCopy));
+  if (places instanceof Failure) return { reason: places.message };
+  // The copy that an interrupted move has left is deleted first, so its space and its inodes count as free.
+  const hasOldCopy = places.some(({ copies }) => copies.some(isUnusedCopy));
   const room =
-    Math.min(...places.map(roomIn)) - (promised.get(node) ?? 0) + (isResumed ? bytes : 0);
+    Math.min(...places.map(roomIn)) - (promised.get(node) ?? 0) + (hasOldCopy ? bytes : 0);
   for (const { copies, disk } of places) {
-    if (disk.isMissing) return `${node} has not mounted the disk for its volumes`;
+    if (disk.isMissing) return { reason: `${node} has not mounted the disk for its volumes` };
     if (copies.includes("live"))
-      return `${node} has a directory of this volume already: move it away, if it does not have the newest data`;
-    if (disk.inodes > 0 && disk.freeInodes < files && !isResumed)
-      return `${node} has ${disk.freeInodes} free inodes, and the data need ${files}`;
+      return {
+        reason: `${node} has a directory of this volume already: move it away, if it does not have the newest data`,
+      };
+    const limitsInodes = disk.inodes > 0;
+    if (limitsInodes && disk.freeInodes < files && !hasOldCopy)
+      return { reason: `${node} has ${disk.freeInodes} free inodes, and the data need ${files}` };
   }
   if (room >= bytes) return { node, room };
   const reserve = places.some(({ disk }) => disk.isKubelets)
     ? `, besides the ${kubeletsShare * 100} % that its kubelet wants to be free`
     : "";
-  return `${node} has room for ${sizeText(Math.max(0, room))}${reserve}, and the data need ${sizeText(bytes)}`;
+  return {
+    reason: `${node} has room for ${sizeText(Math.max(0, room))}${reserve}, and the data need ${sizeText(bytes)}`,
+  };
 }
 
 /** Whether a directory in this state is a copy that a move has made, and that no pod uses yet. */
-const isCopy = (name: string): boolean => name === "incoming" || name === "verified";
+const isUnusedCopy = (state: string): boolean => state === "incoming" || state === "verified";
 
 /** The free bytes that volumes may take. On a file system that the kubelet shares, its reserve is left free. */
 function roomIn({ disk }: Place): number {

@@ -56,10 +56,9 @@ export function localVolumeOf(object: PersistentVolume): LocalVolume | undefined
   const onHosts = terms[0]?.matchExpressions?.find(
     ({ key, operator }) => key === hostnameLabel && operator === "In",
   );
-  const [node, ...others] = onHosts?.values ?? [];
-  // There must be exactly one term, with exactly one host.
-  if (claimRef === undefined || node === undefined || terms.length + others.length > 1)
-    return undefined;
+  const [node, ...otherNodes] = onHosts?.values ?? [];
+  const allowsOtherNodes = terms.length > 1 || otherNodes.length > 0;
+  if (claimRef === undefined || node === undefined || allowsOtherNodes) return undefined;
   const path = (local ?? hostPath)?.path ?? "";
   return { claim: `${claimRef.namespace}/${claimRef.name}`, node, path, object };
 }
@@ -71,10 +70,11 @@ export function whyUnmovable({ object, path }: LocalVolume): string | undefined 
     return "its volume has the type hostPath, so a pod could start on an empty directory during the move";
   if (metadata.annotations?.["pv.kubernetes.io/provisioned-by"] !== localPathProvisioner)
     return "local-path-provisioner has not created its volume, so kubeadm-ha does not know where another node would keep the data";
-  // Root will rename and delete this directory, so only the provisioner's usual paths are accepted.
-  // Such a path is /srv/volumes/pvc-1f2e_shop_data: it has at least two parts, none begins with a dot, and the last begins with the name.
-  const isUsual = /^(\/\w[\w.-]*){2,}$/.test(path) && /^pvc-[0-9a-f-]+$/.test(metadata.name);
-  if (isUsual && posix.basename(path).startsWith(`${metadata.name}_`)) return undefined;
+  // Root will rename and delete this directory, so only the provisioner's usual paths are accepted, such as /srv/volumes/pvc-1f2e_shop_data.
+  const isPlainSubdirectory = /^(\/\w[\w.-]*){2,}$/.test(path);
+  const isNamedAfterVolume =
+    /^pvc-[0-9a-f-]+$/.test(metadata.name) && posix.basename(path).startsWith(`${metadata.name}_`);
+  if (isPlainSubdirectory && isNamedAfterVolume) return undefined;
   return `its directory ${path} does not have the name that the provisioner usually gives`;
 }
 
