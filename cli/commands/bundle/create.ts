@@ -54,7 +54,7 @@ export async function createBundle(directory: string, options: CreateOptions): P
   }
   requirePrograms([...packagePrograms, "curl", "skopeo", "tar"]);
   try {
-    const manifest = await fill(path.resolve(directory), source, options);
+    const manifest = await fillBundle(path.resolve(directory), source, options);
     const { apt, images, charts, pulumi } = manifest;
     const counts = `packages: ${apt.packages.length}, images: ${images.length}, charts: ${charts.length}, size: ${sizeText(manifest)}`;
     const lines = [
@@ -74,7 +74,7 @@ export async function createBundle(directory: string, options: CreateOptions): P
 }
 
 /** Downloads all that the directory lacks, and then writes its manifest. */
-async function fill(
+async function fillBundle(
   directory: string,
   source: BundleSettings,
   options: CreateOptions,
@@ -85,15 +85,15 @@ async function fill(
   // An option that is not given keeps its value from the previous bundle in this directory.
   const wanted = options.architecture ?? previous?.architectures ?? ["amd64" as const];
   const architectures = [...new Set(wanted)].sort();
-  const further = {
+  const extras = {
     images: [...(options.image ?? previous?.further.images ?? [])],
     packages: [...(options.package ?? previous?.further.packages ?? [])],
   };
   const logins = { registries: spec.registries, passwords };
   // New values of `--image` are checked first, so that a typo fails before the long downloads.
-  const added = further.images.filter((image) => !previous?.further.images.includes(image));
-  await requireImages(added, architectures, logins);
-  const kubernetes = await versionsOf(spec.kubernetes.version, options);
+  const newExtraImages = extras.images.filter((image) => !previous?.further.images.includes(image));
+  await requireImages(newExtraImages, architectures, logins);
+  const kubernetes = await kubernetesVersionsOf(spec.kubernetes.version, options);
   const needs = bundleNeedsOf(source, kubernetes, architectures);
 
   const { repository, files: packageFiles } = await gatherPackages(
@@ -103,20 +103,21 @@ async function fill(
       architectures,
       kubernetes,
       kubelets: needs.kubelets,
-      names: [...new Set([...needs.packages, ...servePackages, ...further.packages])],
+      names: [...new Set([...needs.packages, ...servePackages, ...extras.packages])],
       ...(options.archive !== undefined && { archive: options.archive }),
       ...(options.keyring !== undefined && { keyring: path.resolve(options.keyring) }),
     },
     previous?.apt,
   );
-  const sources = new Set([...needs.images, ...further.images]);
+  const imageReferences = new Set([...needs.images, ...extras.images]);
   // For a release whose images kubeadm-ha does not know, that release's own kubeadm is downloaded and asked.
   for (const version of kubernetes.filter((release) => !areImagesKnown(release))) {
-    for (const image of await kubeadmImagesOf(version, spec.kubernetes.cluster)) sources.add(image);
+    for (const image of await kubeadmImagesOf(version, spec.kubernetes.cluster))
+      imageReferences.add(image);
   }
   const { images, files: imageFiles } = await gatherImages(
     directory,
-    [...sources],
+    [...imageReferences],
     architectures,
     logins,
     previous?.images ?? [],
@@ -131,7 +132,7 @@ async function fill(
     system: options.system,
     architectures,
     kubernetes,
-    further,
+    further: extras,
     apt: repository,
     images,
     archives,
@@ -142,12 +143,12 @@ async function fill(
   const names = [...packageFiles, ...imageFiles, ...otherFiles, pulumi.project];
   const listing = listFiles(directory, names, previous?.files ?? {}, begin);
   const files = await withProgress("computing the digests", listing);
-  const texts = {
+  const generatedFiles = {
     ...serveFiles(contents),
     // For a cluster that has no stack file yet, the bundle carries the settings for `kubeadm-ha init` to the site.
     ...(planned && { [layout.settings]: dump(planned.settings) }),
   };
-  const manifest = finish(directory, { ...contents, files }, texts);
+  const manifest = finishBundle(directory, { ...contents, files }, generatedFiles);
   // The warning about unknown images of a release no longer applies, because that release's kubeadm has listed them above.
   const obsoleteWarnings = kubernetes.map(unknownReleaseWarning);
   for (const warning of needs.warnings) {
@@ -157,7 +158,10 @@ async function fill(
 }
 
 /** The cluster's version, and those through which `kubeadm-ha upgrade` will take it. */
-async function versionsOf(from: string, { upgradeTo, via = [] }: CreateOptions): Promise<string[]> {
+async function kubernetesVersionsOf(
+  from: string,
+  { upgradeTo, via = [] }: CreateOptions,
+): Promise<string[]> {
   if (upgradeTo === undefined && via.length > 0)
     throw new Failure("--via is only for an upgrade", "add --upgrade-to");
   if (upgradeTo === undefined || upgradeTo === from) return [from];
@@ -195,7 +199,7 @@ function openBundle(directory: string): Manifest | undefined {
 }
 
 /** Writes these texts, the manifest, CONTENTS.md and SHA256SUMS, and deletes the files that only the previous bundle needed. */
-function finish(directory: string, draft: Manifest, texts: Record<string, string>): Manifest {
+function finishBundle(directory: string, draft: Manifest, texts: Record<string, string>): Manifest {
   const added = Object.entries(texts).map(
     ([name, text]) => [name, { bytes: Buffer.byteLength(text), sha256: sha256Of(text) }] as const,
   );

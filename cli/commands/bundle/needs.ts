@@ -35,7 +35,7 @@ export function bundleNeedsOf(
   withCharts = true,
 ): BundleNeeds {
   const specs = versions.map((version) => withVersion(spec, version));
-  const lists: Downloads[] = specs.map((current, i) => {
+  const downloadsByVersion: Downloads[] = specs.map((current, i) => {
     const previous = specs[i - 1];
     const etcdBefore = previous && wantedEtcdRelease(previous);
     const etcdAfter = wantedEtcdRelease(current);
@@ -45,9 +45,9 @@ export function bundleNeedsOf(
     return downloadsOf(current, intermediate, charts);
   });
   // For a cluster without a stack file, `kubeadm-ha init` may still choose either pod network, so the bundle also covers the other one.
-  if (planned !== undefined) lists.push(downloadsOf(planned.alternative));
+  if (planned !== undefined) downloadsByVersion.push(downloadsOf(planned.alternative));
   const distinct = (pick: (list: Downloads) => readonly string[]): string[] => [
-    ...new Set(lists.flatMap(pick)),
+    ...new Set(downloadsByVersion.flatMap(pick)),
   ];
   // Only Kubernetes' packages have a version. A version that is not in `versions` is therefore that of a pool's kubelets.
   const kubelets = distinct(({ packages }) => packages.flatMap(({ version }) => version ?? []));

@@ -65,7 +65,7 @@ export async function gatherForPulumi(
     await withProgress(`packing ${name}`, packing);
   };
   const root = projectRoot();
-  const installation = digestOf(root);
+  const installation = installationDigestOf(root);
   const packages = packagesIn(path.join(root, "node_modules"));
   const plugins = new Map<string, Manifest["pulumi"]["plugins"][number]>();
   for (const { pulumi, ...npm } of packages) {
@@ -77,7 +77,7 @@ export async function gatherForPulumi(
     await pack(file, false, async () => [
       "-h",
       "-C",
-      await pluginDirectory(name, version, server),
+      await installedPluginDirectory(name, version, server),
       ".",
     ]);
     plugins.set(file, { name, version, file });
@@ -127,7 +127,7 @@ function projectRoot(): string {
 }
 
 /** A digest that changes whenever an installation changes a package. @throws Failure if one of the files has a URL with a login. */
-function digestOf(root: string): string {
+function installationDigestOf(root: string): string {
   const hash = createHash("sha256").update(platform);
   for (const name of [...packageFiles, "node_modules/.package-lock.json"]) {
     const text = readLocalFile(path.join(root, name)) ?? "";
@@ -158,7 +158,11 @@ function packagesIn(directory: string): NpmPackage[] {
 }
 
 /** Returns the directory of a plugin, after Pulumi has downloaded it if this machine lacks it. */
-async function pluginDirectory(name: string, version: string, server?: string): Promise<string> {
+async function installedPluginDirectory(
+  name: string,
+  version: string,
+  server?: string,
+): Promise<string> {
   const home = process.env["PULUMI_HOME"] || path.join(homedir(), ".pulumi");
   const from = server === undefined ? [] : ["--server", server];
   await runPulumi(["plugin", "install", "resource", name, version, "--exact", ...from]);

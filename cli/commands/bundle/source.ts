@@ -60,11 +60,11 @@ export interface BundleSettings {
 export async function readBundleSettings(
   options: SourceOptions,
 ): Promise<BundleSettings | undefined> {
-  if (options.settings !== undefined) return plannedSource(options.settings);
+  if (options.settings !== undefined) return settingsOfFutureCluster(options.settings);
   const project = projectAt(process.cwd());
   // Outside a project there are no settings. But if the user has named a stack, `appliedSource` is left to read it or to fail.
   if (project === undefined && (options.stack ?? options.configFile) === undefined) return;
-  if (project === undefined || project.readsStackFile === false) return appliedSource(options);
+  if (project === undefined || project.readsStackFile === false) return settingsFromState(options);
   const stack = options.stack ?? selectedStack(project) ?? onlyStackOf(project, options);
   // A stack's full name may be organization/project/prod. The last part names the stack file, and by default the cluster.
   const defaultName = stack.slice(stack.lastIndexOf("/") + 1);
@@ -75,7 +75,7 @@ export async function readBundleSettings(
     : undefined;
   // `readsStackFile` is undefined if the program's source does not tell. Then a stack file that lists control plane nodes counts as used.
   if (file === undefined || !(project.readsStackFile ?? "controlPlanes" in file.values))
-    return appliedSource(options);
+    return settingsFromState(options);
   resolvePathsFrom(project.programDirectory);
   const spec = validated(file);
   const hasLogins = spec.registries.some(({ username }) => username !== undefined);
@@ -84,7 +84,7 @@ export async function readBundleSettings(
 }
 
 /** Reads the settings from the state of the last run, which is where a program that passes them as arguments has them. */
-async function appliedSource(options: StackOptions): Promise<BundleSettings> {
+async function settingsFromState(options: StackOptions): Promise<BundleSettings> {
   const { name, settings, registryPasswords } = await readStack(options);
   return { name: `the stack ${name}`, spec: settings.spec, passwords: registryPasswords };
 }
@@ -116,7 +116,7 @@ async function passwordsOf(
 }
 
 /** Makes up the stack file that `kubeadm-ha init` would write with these files of `--settings`. */
-function plannedSource(files: readonly string[]): BundleSettings {
+function settingsOfFutureCluster(files: readonly string[]): BundleSettings {
   const overrides = new Overrides(files);
   // This is the version of Kubernetes that `init` would propose. A version in the user's files overrides it.
   const version = knownProposal(podNetworkFor([], overrides), new Date());

@@ -52,10 +52,10 @@ export function parseManifest(text: string): ImageManifest {
 /**
  * The platforms of an image, such as `linux/amd64`.
  *
- * @param described the `platform` of each entry of an index, or the configuration of a single image.
+ * @param platformFields the `platform` of each entry of an index, or the configuration of a single image.
  */
-export function platformsOf(described: readonly unknown[]): string[] {
-  const names = described.flatMap((value) => {
+export function platformsOf(platformFields: readonly unknown[]): string[] {
+  const names = platformFields.flatMap((value) => {
     const { data } = platform.safeParse(value);
     // Attestations have the system "unknown".
     return data === undefined || data.os === "unknown" ? [] : `${data.os}/${data.architecture}`;
@@ -66,18 +66,18 @@ export function platformsOf(described: readonly unknown[]): string[] {
 /** Verifies a copy. @returns `undefined` unless the directory has the manifest with this digest, and all its parts with their sizes. */
 export function readCopy(directory: string, digest: string): Copy | undefined {
   const files = new Set<string>();
-  const read = (name: string): string => {
+  const readAndList = (name: string): string => {
     files.add(name);
     return readFileSync(path.join(directory, name), "utf8");
   };
   // This checks one manifest and all that it refers to, and throws at the first fault. For speed, layers are only checked by their sizes.
-  const visit = (name: string, wanted: string): ImageManifest => {
-    const text = read(name);
-    if (ociDigestOf(text) !== wanted) throw new Error(`${name} is damaged`);
+  const verifyManifest = (name: string, expectedDigest: string): ImageManifest => {
+    const text = readAndList(name);
+    if (ociDigestOf(text) !== expectedDigest) throw new Error(`${name} is damaged`);
     const found = parseManifest(text);
     if ("manifests" in found) {
       for (const child of found.manifests)
-        visit(`${hexOf(child.digest)}.manifest.json`, child.digest);
+        verifyManifest(`${hexOf(child.digest)}.manifest.json`, child.digest);
       return found;
     }
     for (const descriptor of [found.config, ...(found.layers ?? [])]) {
@@ -90,13 +90,13 @@ export function readCopy(directory: string, digest: string): Copy | undefined {
   };
   try {
     // skopeo's file `version` names the directory's format. Reading it checks that it exists, and adds it to `files`.
-    read("version");
-    const top = visit("manifest.json", digest);
-    const described: unknown[] =
+    readAndList("version");
+    const top = verifyManifest("manifest.json", digest);
+    const platformFields: unknown[] =
       "manifests" in top
         ? top.manifests.map((child) => child.platform)
-        : [JSON.parse(read(hexOf(top.config.digest)))];
-    return { platforms: platformsOf(described), files: [...files] };
+        : [JSON.parse(readAndList(hexOf(top.config.digest)))];
+    return { platforms: platformsOf(platformFields), files: [...files] };
   } catch {
     return undefined;
   }

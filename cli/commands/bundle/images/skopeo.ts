@@ -62,11 +62,11 @@ export class Skopeo {
 
   /** Copies an image with all its platforms: from an origin into the directory, or from the directory into a mirror. */
   async copy(image: Remote, directory: string): Promise<void> {
-    const keep = (await this.preservesDigests()) ? ["--preserve-digests"] : [];
+    const digestFlags = (await this.preservesDigests()) ? ["--preserve-digests"] : [];
     const args = ["--command-timeout=6h", "copy", "--all", "--quiet", "--remove-signatures"];
     const ends = [referenceOf(image), `dir:${path.resolve(directory)}`];
-    if (this.side === "origin") await this.run(image, "--src-", [...args, ...keep, ...ends]);
-    else await this.run(image, "--dest-", [...args, ...keep, ...ends.reverse()]);
+    if (this.side === "origin") await this.run(image, "--src-", [...args, ...digestFlags, ...ends]);
+    else await this.run(image, "--dest-", [...args, ...digestFlags, ...ends.reverse()]);
   }
 
   /** Whether skopeo has `--preserve-digests`, which came with 1.6. Ubuntu 22.04 has 1.4. */
@@ -82,8 +82,8 @@ export class Skopeo {
    */
   private async run(image: Remote, prefix: string, args: readonly string[]): Promise<string> {
     const { host } = image;
-    const known = this.down.get(host);
-    if (known !== undefined) throw known;
+    const earlierFault = this.down.get(host);
+    if (earlierFault !== undefined) throw earlierFault;
     const { flags, secrets } = this.accessTo(image);
     const access = flags.map((flag) => prefix + flag);
     try {
@@ -113,19 +113,23 @@ export class Skopeo {
   private accessTo({ host, isPlainHttp }: Remote): { flags: string[]; secrets: string[] } {
     if (isPlainHttp) return { flags: ["tls-verify=false"], secrets: [] };
     const { registries, passwords } = this.logins;
-    const { host: key = "", username, caFile } = registryEntryFor(originOf(host), registries) ?? {};
+    const {
+      host: entryHost = "",
+      username,
+      caFile,
+    } = registryEntryFor(originOf(host), registries) ?? {};
     // Each call has its own files, because other calls are reading theirs.
     const directory = mkdtempSync(path.join(this.directory, "call-"));
     const flags = [];
     if (caFile !== undefined) {
       const ca = readCaFile(caFile);
       if (ca === undefined)
-        throw new Failure(`${caFile}, the caFile of ${key}, has no certificate`);
+        throw new Failure(`${caFile}, the caFile of ${entryHost}, has no certificate`);
       mkdirSync(path.join(directory, "certs"));
       writeFileSync(path.join(directory, "certs", "ca.crt"), ca);
       flags.push(`cert-dir=${path.join(directory, "certs")}`);
     }
-    const password = Object.hasOwn(passwords, key) ? passwords[key] : undefined;
+    const password = Object.hasOwn(passwords, entryHost) ? passwords[entryHost] : undefined;
     if (username === undefined || !password) return { flags, secrets: [] };
     const auth = Buffer.from(`${username}:${password}`).toString("base64");
     const file = path.join(directory, "auth.json");

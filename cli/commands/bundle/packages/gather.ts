@@ -45,16 +45,16 @@ export async function gatherPackages(
   // The previous index was signed after all its packages had been checked, so older files need no second check.
   const checkedAt =
     previous && modifiedAt(path.join(directory, layout.apt, previous.suite, "InRelease"));
-  const pool = new Map<string, ResolvedPackage>();
+  const packageByPath = new Map<string, ResolvedPackage>();
   for (const architecture of architectures) {
     await withApt(sourcesOf(wanted, architecture), architecture, async (apt) => {
       for (const entry of await resolveCached(apt, groups)) {
-        const inPool = `pool/${system}/${fileNameOf(entry)}`;
+        const poolPath = `pool/${system}/${fileNameOf(entry)}`;
         // A package of the architecture "all" comes up once for each architecture.
-        if (pool.has(inPool)) continue;
-        pool.set(inPool, entry);
-        const file = path.resolve(directory, layout.apt, inPool);
-        if (await isWhole(file, entry, checkedAt ?? 0)) continue;
+        if (packageByPath.has(poolPath)) continue;
+        packageByPath.set(poolPath, entry);
+        const file = path.resolve(directory, layout.apt, poolPath);
+        if (await isUndamaged(file, entry, checkedAt ?? 0)) continue;
         note(`downloading ${entry.name} ${entry.version} (${entry.architecture})`);
         fs.mkdirSync(path.dirname(file), { recursive: true });
         await apt.download(entry.origin, file, entry.sha256);
@@ -62,15 +62,15 @@ export async function gatherPackages(
     });
   }
 
-  const sorted = [...pool].sort(([a], [b]) => (a < b ? -1 : 1));
-  const text = sorted.map(([inPool, { record }]) => recordFor(inPool, record)).join("");
+  const sorted = [...packageByPath].sort(([a], [b]) => (a < b ? -1 : 1));
+  const indexText = sorted.map(([poolPath, { record }]) => recordFor(poolPath, record)).join("");
   // Each new index has a new key, which users must put into their stack files. So an index that still fits is kept.
   const { suite, fingerprint } =
-    previous !== undefined && (await hasIndex(directory, previous, text))
+    previous !== undefined && (await hasIndex(directory, previous, indexText))
       ? previous
-      : await writeIndex(directory, system, architectures, text);
-  const packages = sorted.map(([inPool, { name, version, architecture, origin }]) => {
-    return { name, version, architecture, origin, file: `${layout.apt}/${inPool}` };
+      : await writeIndex(directory, system, architectures, indexText);
+  const packages = sorted.map(([poolPath, { name, version, architecture, origin }]) => {
+    return { name, version, architecture, origin, file: `${layout.apt}/${poolPath}` };
   });
   const index = indexFiles.map((name) => `${layout.apt}/${suite}/${name}`);
   return {
@@ -96,11 +96,12 @@ function groupsOf({ names, kubernetes, kubelets }: WantedPackages): string[][] {
 async function resolveCached(apt: Apt, groups: readonly string[][]): Promise<ResolvedPackage[]> {
   const file = path.join(apt.cache, "resolved");
   // The file has two lines: a digest of the sources and the groups, and the result as JSON.
-  const question = sha256Of(JSON.stringify([apt.state, groups]));
-  const [asked, answer] = readLocalFile(file)?.split("\n") ?? [];
-  if (asked === question && answer !== undefined) return JSON.parse(answer) as ResolvedPackage[];
+  const cacheKey = sha256Of(JSON.stringify([apt.state, groups]));
+  const [cachedKey, cachedJson] = readLocalFile(file)?.split("\n") ?? [];
+  if (cachedKey === cacheKey && cachedJson !== undefined)
+    return JSON.parse(cachedJson) as ResolvedPackage[];
   const packages = await withProgress("resolving dependencies", withDependencies(apt, groups));
-  writeToCache(file, Buffer.from(`${question}\n${JSON.stringify(packages)}`));
+  writeToCache(file, Buffer.from(`${cacheKey}\n${JSON.stringify(packages)}`));
   return packages;
 }
 
@@ -112,11 +113,11 @@ function fileNameOf({ name, version, architecture, sha256 }: ResolvedPackage): s
 }
 
 /** A package's paragraph for our index: the origin's, with our path. Ubuntu's phasing is dropped, as a host has no other version. */
-function recordFor(inPool: string, record: string): string {
+function recordFor(poolPath: string, record: string): string {
   const kept = record
     .split("\n")
     .filter((line) => !/^(Filename|Phased-Update-Percentage):/.test(line));
-  return `${kept.join("\n")}\nFilename: ${inPool}\n\n`;
+  return `${kept.join("\n")}\nFilename: ${poolPath}\n\n`;
 }
 
 function modifiedAt(file: string): number | undefined {
@@ -124,7 +125,7 @@ function modifiedAt(file: string): number | undefined {
 }
 
 /** Whether a package's file is undamaged. @param checkedAt when the files were last found whole. Only a newer file is hashed again. */
-async function isWhole(
+async function isUndamaged(
   file: string,
   { bytes, sha256 }: ResolvedPackage,
   checkedAt: number,

@@ -31,8 +31,8 @@ export async function withDependencies(
   groups: readonly (readonly string[])[],
 ): Promise<ResolvedPackage[]> {
   const urls: Urls = new Map();
-  for (const group of groups) await addClosure(apt, group, urls);
-  let usualPackages = recordsIn(await apt.run("apt-cache", ["dumpavail"])).filter(isOrdinary);
+  for (const group of groups) await addWithDependencies(apt, group, urls);
+  let usualPackages = recordsIn(await apt.run("apt-cache", ["dumpavail"])).filter(isUsualOnServers);
   // Siblings bring dependencies, which may have siblings in turn. So this repeats until no new sibling is found.
   for (;;) {
     const siblings = usualPackages.filter(
@@ -40,7 +40,7 @@ export async function withDependencies(
     );
     if (siblings.length === 0) return describePackages(apt, urls);
     usualPackages = usualPackages.filter((record) => !siblings.includes(record));
-    await addClosure(apt, siblings.map(idOf), urls);
+    await addWithDependencies(apt, siblings.map(idOf), urls);
   }
 }
 
@@ -49,30 +49,30 @@ export async function withoutDependencies(apt: Apt, wanted: string): Promise<Res
   const printed = await apt
     .run("apt-get", ["download", "--print-uris", "-qq", wanted])
     .catch((error: unknown) => {
-      throw unavailable(wanted, error);
+      throw explainedError(wanted, error);
     });
   return describePackages(apt, urlsIn(printed));
 }
 
 /** Adds these packages and all their dependencies to `urls`. With `--print-uris`, apt installs nothing. */
-async function addClosure(apt: Apt, wanted: readonly string[], urls: Urls): Promise<void> {
+async function addWithDependencies(apt: Apt, wanted: readonly string[], urls: Urls): Promise<void> {
   const [first, ...more] = wanted;
   if (first === undefined) return;
   try {
     const printed = await apt.run("apt-get", ["install", "--print-uris", "-y", ...wanted]);
     for (const [id, url] of urlsIn(printed)) urls.set(id, url);
   } catch (error) {
-    if (more.length === 0) throw unavailable(first, error);
+    if (more.length === 0) throw explainedError(first, error);
     // Packages for different hosts may conflict, as containerd and containerd.io do, so each half is resolved by itself.
     // If a package is really unavailable, the halving goes on until that package stands alone, and the error names it.
     const half = Math.ceil(wanted.length / 2);
-    await addClosure(apt, wanted.slice(0, half), urls);
-    await addClosure(apt, wanted.slice(half), urls);
+    await addWithDependencies(apt, wanted.slice(0, half), urls);
+    await addWithDependencies(apt, wanted.slice(half), urls);
   }
 }
 
 /** Turns apt's error into a Failure that names the package and its unmet dependencies. Any other error is returned as it is. */
-function unavailable(wanted: string, error: unknown): unknown {
+function explainedError(wanted: string, error: unknown): unknown {
   if (!isProgramFailure(error) || isDiskFull(error)) return error;
   const unmet = error.printed.match(/^ .*(Depends|Conflicts|Breaks): .*/gm) ?? [];
   const details = [error.message, ...unmet].join("\n").replace(/^ */gm, "  ");
@@ -127,7 +127,7 @@ function idOf(record: string): string {
 }
 
 /** Whether a server has the package without anybody asking for it. */
-function isOrdinary(record: string): boolean {
+function isUsualOnServers(record: string): boolean {
   return (
     /^Priority: (required|important|standard)$/m.test(record) ||
     /^Task: (.*, )?(minimal|standard|server|server-minimal|cloud-image|cloud-minimal)(,|$)/m.test(
