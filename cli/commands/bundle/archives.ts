@@ -25,20 +25,20 @@ export async function gatherArchives(
   spec: Spec,
 ): Promise<Manifest["archives"]> {
   const gathered = new Map<string, string>();
-  // This downloads a URL unless the bundle has its file, records the file for the manifest, and returns the file's full path.
-  const fetchOnce = async (origin: string): Promise<string> => {
-    const name = `${layout.files}/etcd${origin.slice(etcdReleases.length)}`;
+  const bundleFileFrom = async (url: string): Promise<string> => {
+    const name = `${layout.files}/etcd${url.slice(etcdReleases.length)}`;
     const file = path.join(directory, name);
-    gathered.set(origin, name);
-    if (sizeOf(file) === undefined) await download(origin, file);
+    gathered.set(url, name);
+    const isPresent = sizeOf(file) !== undefined;
+    if (!isPresent) await download(url, file);
     return file;
   };
   for (const url of urls) {
     // The name etcd-v3.6.5-linux-amd64.tar.gz gives the release 3.6.5 and the architecture amd64.
     const [, release = "", suffix = ""] = /etcd-v([\d.]+)-linux-(\w+)\.tar\.gz$/.exec(url) ?? [];
     const architecture = suffix as Architecture;
-    const sums = await fetchOnce(url.replace(/[^/]*$/, "SHA256SUMS"));
-    const file = await fetchOnce(url);
+    const sums = await bundleFileFrom(url.replace(/[^/]*$/, "SHA256SUMS"));
+    const file = await bundleFileFrom(url);
     const actualDigest = await sha256OfFile(file);
     if (actualDigest !== parseChecksums(readFileSync(sums, "utf8"), release)[architecture]) {
       for (const damaged of [sums, file]) rmSync(damaged);
@@ -46,8 +46,8 @@ export async function gatherArchives(
         fix: "run this command again; if that happens again, find out who changes the archive",
       });
     }
-    // If `etcd.checksumsFile` has no checksum for this archive, the digest is compared with itself, and so passes.
-    if (actualDigest !== (etcdChecksumsOf(spec, release)[architecture] ?? actualDigest)) {
+    const pinnedDigest = etcdChecksumsOf(spec, release)[architecture];
+    if (pinnedDigest !== undefined && pinnedDigest !== actualDigest) {
       throw new Failure(
         `${url} fits its own SHA256SUMS, but etcd.checksumsFile has another checksum`,
         "find out which of the two has changed before you trust the archive",

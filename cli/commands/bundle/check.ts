@@ -16,11 +16,11 @@ import { readBundleSettings, type BundleSettings, type SourceOptions } from "./s
 export async function checkBundle(directory: string, options: SourceOptions): Promise<boolean> {
   const manifest = readManifest(directory);
   const damage = await withProgress("checking the files", damageIn(directory, manifest));
-  const report = (heading: string, lines: readonly string[], fix: string): void => {
+  const printIfAny = (heading: string, lines: readonly string[], fix: string): void => {
     if (lines.length > 0)
       print(`${heading}:`, ...[...lines, `fix: ${fix}`].map((line) => `  ${line}`));
   };
-  report(`${directory} is damaged`, damageLines(damage, manifest), copyAgain);
+  printIfAny(`${directory} is damaged`, damageLines(damage, manifest), copyAgain);
   if (damage.size === 0) print(`${directory} is whole. It is for ${purposeOf(manifest)}.`);
   if (manifest.pulumi.platform !== platform) {
     warn(
@@ -37,13 +37,13 @@ export async function checkBundle(directory: string, options: SourceOptions): Pr
   // `lackingIn` renders the charts to find their images. Without internet access, the charts must be in this machine's cache for that.
   cacheCharts(directory, charts);
   const lacking = lackingIn({ ...manifest, charts }, source);
-  report(
+  printIfAny(
     `${source.name} needs what the bundle lacks`,
     lacking,
     "run `kubeadm-ha bundle create` with these settings, on the machine with internet access",
   );
   if (lacking.length === 0) print(`It has all that ${source.name} needs on such hosts.`);
-  return damage.size + lacking.length === 0;
+  return damage.size === 0 && lacking.length === 0;
 }
 
 /** What the manifest lacks for the settings, both at their version of Kubernetes and at the bundle's later versions. */
@@ -53,23 +53,25 @@ function lackingIn(manifest: Manifest, source: BundleSettings): string[] {
   const lackingCharts = chartsToBundle(source.spec).filter(
     ({ digest }) => !manifest.charts.some((bundled) => bundled.digest === digest),
   );
-  // Charts are only rendered for their images if the bundle has all of them.
-  const needs = bundleNeedsOf(source, versions, manifest.architectures, lackingCharts.length === 0);
-  // A package's version is the release and a revision, such as 1.37.2-1.1.
-  const hasPackage = (name: string, wanted?: string): boolean =>
-    manifest.apt.packages.some(
-      (bundled) =>
-        bundled.name === name && (wanted === undefined || bundled.version.startsWith(`${wanted}-`)),
-    );
-  // These are pairs of a name and a release. For the names in `needs.packages`, any version will do.
-  const pinned = [
-    ...versions.flatMap((release) => kubernetesPackages.map((name) => [name, release])),
-    ...needs.kubelets.map((release) => ["kubelet", release]),
+  const canRenderCharts = lackingCharts.length === 0;
+  const needs = bundleNeedsOf(source, versions, manifest.architectures, canRenderCharts);
+  const bundledVersionsOf = (name: string): string[] =>
+    manifest.apt.packages
+      .filter((bundled) => bundled.name === name)
+      .map((bundled) => bundled.version);
+  const pinnedPackages = [
+    ...versions.flatMap((release) => kubernetesPackages.map((name) => ({ name, release }))),
+    ...needs.kubelets.map((release) => ({ name: "kubelet", release })),
   ];
+  // A package's version is the release and a revision, such as 1.37.2-1.1.
+  const lackingReleases = pinnedPackages.filter(
+    ({ name, release }) => !bundledVersionsOf(name).some((full) => full.startsWith(`${release}-`)),
+  );
   return [
-    ...[...pinned, ...needs.packages.map((name) => [name])]
-      .filter(([name = "", wanted]) => !hasPackage(name, wanted))
-      .map((words) => `the package ${words.join(" ")}`),
+    ...lackingReleases.map(({ name, release }) => `the package ${name} ${release}`),
+    ...needs.packages
+      .filter((name) => bundledVersionsOf(name).length === 0)
+      .map((name) => `the package ${name}`),
     ...needs.images
       .filter((image) => !manifest.images.some(({ source }) => source === image))
       .map((image) => `the image ${image}`),

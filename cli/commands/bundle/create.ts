@@ -183,7 +183,8 @@ async function kubernetesVersionsOf(
 function openBundle(directory: string): Manifest | undefined {
   mkdirSync(directory, { recursive: true });
   // A bundle is recognized by the title in its CONTENTS.md, which is written before anything is downloaded.
-  if (readLocalFile(path.join(directory, layout.contents))?.startsWith(`${title}\n`) !== true) {
+  const contents = readLocalFile(path.join(directory, layout.contents)) ?? "";
+  if (!contents.startsWith(`${title}\n`)) {
     // The root of a USB disk may have hidden files, lost+found and "System Volume Information", which do not count.
     const [other] = readdirSync(directory).filter(
       (name) => !/^(\.|lost\+found$|System Vol)/.test(name),
@@ -198,18 +199,22 @@ function openBundle(directory: string): Manifest | undefined {
   return existsSync(path.join(directory, layout.manifest)) ? readManifest(directory) : undefined;
 }
 
-/** Writes these texts, the manifest, CONTENTS.md and SHA256SUMS, and deletes the files that only the previous bundle needed. */
-function finishBundle(directory: string, draft: Manifest, texts: Record<string, string>): Manifest {
-  const added = Object.entries(texts).map(
-    ([name, text]) => [name, { bytes: Buffer.byteLength(text), sha256: sha256Of(text) }] as const,
-  );
-  const manifest = { ...draft, files: { ...draft.files, ...Object.fromEntries(added) } };
-  const lists: Record<string, string> = {
+/** Writes the generated files, the manifest, CONTENTS.md and SHA256SUMS, and deletes the files that only the previous bundle needed. */
+function finishBundle(
+  directory: string,
+  draft: Manifest,
+  generatedFiles: Record<string, string>,
+): Manifest {
+  const files = { ...draft.files };
+  for (const [name, text] of Object.entries(generatedFiles))
+    files[name] = { bytes: Buffer.byteLength(text), sha256: sha256Of(text) };
+  const manifest = { ...draft, files };
+  const listings: Record<string, string> = {
     [layout.contents]: contentsOf(manifest),
     [layout.manifest]: jsonText(manifest),
   };
-  const sums = sumsOf(manifest, (name) => lists[name] ?? "");
-  writeTexts(directory, { ...texts, [layout.sums]: sums, ...lists });
+  const sums = sumsOf(manifest, (name) => listings[name] ?? "");
+  writeTexts(directory, { ...generatedFiles, [layout.sums]: sums, ...listings });
   prune(directory, manifest);
   return manifest;
 }

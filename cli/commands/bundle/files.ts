@@ -72,17 +72,17 @@ export async function listFiles(
       files[name] = { bytes, sha256 };
       continue;
     }
-    const known = previous[name];
+    const previousEntry = previous[name];
     // Some file systems round times down to two seconds.
-    const isKnown = known?.bytes === bytes && mtimeMs < since - 2000;
-    files[name] = isKnown
-      ? known
+    const isFromEarlierBundle = previousEntry?.bytes === bytes && mtimeMs < since - 2000;
+    files[name] = isFromEarlierBundle
+      ? previousEntry
       : { bytes, sha256: await sha256OfFile(path.join(directory, name)) };
   }
   return files;
 }
 
-/** The paths of the downloads and of settings.yaml, also while unfinished. `prune` deletes nothing else, so a user's own files stay. */
+/** Matches the paths that `bundle create` downloads to, and settings.yaml. `prune` deletes nothing else, so a user's own files stay. */
 const bundleFilePattern =
   /^(web\/(apt|files\/etcd)\/|images\/[\da-f]{64}|charts\/.*-[\da-f]{12}\.tgz|pulumi\/plugin-.*\.tar\.gz|settings\.yaml$)/;
 
@@ -92,9 +92,9 @@ export function prune(directory: string, { files }: Manifest): void {
     const fullPath = path.join(directory, name);
     if (fs.statSync(fullPath, { throwIfNoEntry: false })?.isDirectory()) {
       for (const inner of fs.readdirSync(fullPath)) visit(`${name}/${inner}`);
-      // A subdirectory may be a link to another disk. `statSync` above follows such a link, and `lstatSync` keeps it from being removed.
-      const isEmpty = fs.lstatSync(fullPath).isDirectory() && fs.readdirSync(fullPath).length === 0;
-      if (isEmpty && bundleFilePattern.test(name)) fs.rmdirSync(fullPath);
+      const isLinkToOtherDisk = fs.lstatSync(fullPath).isSymbolicLink();
+      const isRemovable = !isLinkToOtherDisk && fs.readdirSync(fullPath).length === 0;
+      if (isRemovable && bundleFilePattern.test(name)) fs.rmdirSync(fullPath);
     } else if (bundleFilePattern.test(name) && !Object.hasOwn(files, name)) {
       fs.rmSync(fullPath, { force: true });
     }
@@ -127,8 +127,9 @@ export async function damageIn(
     if (size === undefined) damage.set(name, "is missing");
     else if (size !== bytes) damage.set(name, `has ${size} bytes instead of ${bytes}`);
     else {
-      const found = await sha256OfFile(file).catch(() => undefined);
-      if (found !== sha256) damage.set(name, found ? "is damaged" : "cannot be read");
+      const actualDigest = await sha256OfFile(file).catch(() => undefined);
+      if (actualDigest === undefined) damage.set(name, "cannot be read");
+      else if (actualDigest !== sha256) damage.set(name, "is damaged");
     }
   }
   return damage;

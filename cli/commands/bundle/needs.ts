@@ -49,8 +49,10 @@ export function bundleNeedsOf(
   const distinct = (pick: (list: Downloads) => readonly string[]): string[] => [
     ...new Set(downloadsByVersion.flatMap(pick)),
   ];
-  // Only Kubernetes' packages have a version. A version that is not in `versions` is therefore that of a pool's kubelets.
-  const kubelets = distinct(({ packages }) => packages.flatMap(({ version }) => version ?? []));
+  // Only Kubernetes' packages have a version.
+  const packageVersions = distinct(({ packages }) =>
+    packages.flatMap(({ version }) => version ?? []),
+  );
   return {
     images: distinct(({ images }) => images.map(({ source }) => source)),
     // Nodes that change to Docker's package also download the distribution's containerd, in case they must be rolled back.
@@ -62,7 +64,7 @@ export function bundleNeedsOf(
         ...userPackagesOf(spec),
       ]),
     ],
-    kubelets: kubelets.filter((version) => !versions.includes(version)),
+    kubelets: packageVersions.filter((version) => !versions.includes(version)),
     archives: distinct(({ archives }) => archives.map(({ source }) => source)).filter((url) =>
       architectures.some((architecture) => url.endsWith(`-${architecture}.tar.gz`)),
     ),

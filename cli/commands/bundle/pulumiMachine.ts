@@ -48,19 +48,18 @@ export async function gatherForPulumi(
   hasCharts: boolean,
   previous: Manifest | undefined,
 ): Promise<Manifest["pulumi"]> {
-  // This makes an archive with tar. `args` is a function, because finding a plugin's directory may download the plugin.
-  const pack = async (
-    name: string,
-    isStale: boolean,
-    args: () => Promise<string[]>,
-  ): Promise<void> => {
-    const file = path.resolve(directory, name);
-    const size = sizeOf(file);
-    // An existing archive stays, unless it is stale, or its size differs from the size in the previous manifest.
-    if (!isStale && size !== undefined && size === (previous?.files[name]?.bytes ?? size)) return;
+  // The bundle's archive stays, unless its size differs from the size in the previous manifest.
+  const hasArchive = (name: string): boolean => {
+    const size = sizeOf(path.resolve(directory, name));
+    const recordedSize = previous?.files[name]?.bytes;
+    return size !== undefined && (recordedSize === undefined || recordedSize === size);
+  };
+  const pack = async (name: string, tarArguments: string[] | Promise<string[]>): Promise<void> => {
     const anonymous = ["--owner=0", "--group=0", "--numeric-owner"];
-    const packing = writeWhole(file, async (to) =>
-      run("tar", ["-czf", to, ...anonymous, ...(await args())]),
+    const packing = Promise.resolve(tarArguments).then((args) =>
+      writeWhole(path.resolve(directory, name), (to) =>
+        run("tar", ["-czf", to, ...anonymous, ...args]),
+      ),
     );
     await withProgress(`packing ${name}`, packing);
   };
@@ -73,21 +72,20 @@ export async function gatherForPulumi(
     if (pulumi?.resource !== true) continue;
     const { name = npm.name.replace(/.*\//, ""), version = npm.version, server } = pulumi;
     const file = `${layout.pulumi}/plugin-${name}-${version}-${platform}.tar.gz`;
-    // A plugin's archive is never stale, because its name has the version. With -h, tar follows links.
-    await pack(file, false, async () => [
-      "-h",
-      "-C",
-      await installedPluginDirectory(name, version, server),
-      ".",
-    ]);
+    // With -h, tar follows links.
+    if (!hasArchive(file))
+      await pack(
+        file,
+        pluginDirectory(name, version, server).then((from) => ["-h", "-C", from, "."]),
+      );
     plugins.set(file, { name, version, file });
   }
   // The project is packed last: its archive always has the same name, so replacing it invalidates the previous bundle's manifest.
   const members = packageFiles.filter((name) => existsSync(path.join(root, name)));
   const project = `${layout.pulumi}/project.tar.gz`;
-  await pack(project, installation !== previous?.pulumi.installation, () =>
-    Promise.resolve(["-C", root, "--exclude=node_modules/.cache", ...members, "node_modules"]),
-  );
+  const isStale = installation !== previous?.pulumi.installation;
+  if (isStale || !hasArchive(project))
+    await pack(project, ["-C", root, "--exclude=node_modules/.cache", ...members, "node_modules"]);
   return {
     platform,
     project,
@@ -109,15 +107,13 @@ export async function gatherForPulumi(
 /** The directory whose node_modules has kubeadm-ha, or the clone of kubeadm-ha if that is the project. */
 function projectRoot(): string {
   const installed = path.resolve(installedPackage() ?? "");
-  // `packageDirectory` has the kubeadm-ha that is running. Outside of any node_modules, that is a clone.
-  if (installed === packageDirectory && path.basename(path.dirname(installed)) !== "node_modules")
-    return installed;
-  const modules = path.dirname(installed);
+  const parent = path.dirname(installed);
+  const isInNodeModules = path.basename(parent) === "node_modules";
+  const isRunningClone = installed === packageDirectory && !isInNodeModules;
+  if (isRunningClone) return installed;
   // A link that leads out of node_modules, as `npm link` makes one, would point to nothing at the site.
-  const isInside =
-    path.basename(modules) === "node_modules" &&
-    realpathSync(installed).startsWith(realpathSync(modules) + path.sep);
-  if (isInside) return path.dirname(modules);
+  if (isInNodeModules && realpathSync(installed).startsWith(realpathSync(parent) + path.sep))
+    return path.dirname(parent);
   throw new Failure(
     "this directory's node_modules has no copy of kubeadm-ha, which the site needs",
     {

@@ -62,9 +62,9 @@ export async function readBundleSettings(
 ): Promise<BundleSettings | undefined> {
   if (options.settings !== undefined) return settingsOfFutureCluster(options.settings);
   const project = projectAt(process.cwd());
-  // Outside a project there are no settings. But if the user has named a stack, `appliedSource` is left to read it or to fail.
-  if (project === undefined && (options.stack ?? options.configFile) === undefined) return;
-  if (project === undefined || project.readsStackFile === false) return settingsFromState(options);
+  const namesStack = options.stack !== undefined || options.configFile !== undefined;
+  if (project === undefined) return namesStack ? settingsFromState(options) : undefined;
+  if (project.readsStackFile === false) return settingsFromState(options);
   const stack = options.stack ?? selectedStack(project) ?? onlyStackOf(project, options);
   // A stack's full name may be organization/project/prod. The last part names the stack file, and by default the cluster.
   const defaultName = stack.slice(stack.lastIndexOf("/") + 1);
@@ -73,9 +73,10 @@ export async function readBundleSettings(
   const file = existsSync(fileName)
     ? sealedStackFile(project, path.resolve(fileName), { fileName, defaultName })
     : undefined;
-  // `readsStackFile` is undefined if the program's source does not tell. Then a stack file that lists control plane nodes counts as used.
-  if (file === undefined || !(project.readsStackFile ?? "controlPlanes" in file.values))
-    return settingsFromState(options);
+  if (file === undefined) return settingsFromState(options);
+  // If the program's source does not tell whether it reads the stack file, a file that lists control plane nodes counts as used.
+  const usesStackFile = project.readsStackFile ?? "controlPlanes" in file.values;
+  if (!usesStackFile) return settingsFromState(options);
   resolvePathsFrom(project.programDirectory);
   const spec = validated(file);
   const hasLogins = spec.registries.some(({ username }) => username !== undefined);
@@ -91,7 +92,8 @@ async function settingsFromState(options: StackOptions): Promise<BundleSettings>
 
 /** The stack to use if none is selected: the project's only stack. With `--config-file`, the name "cluster" stands in. */
 function onlyStackOf(project: Project, { configFile }: StackOptions): string {
-  const [first, ...others] = configFile === undefined ? stacksOf(project) : ["cluster"];
+  if (configFile !== undefined) return "cluster";
+  const [first, ...others] = stacksOf(project);
   if (first !== undefined && others.length === 0) return first;
   throw new Failure("no stack is selected", {
     fix: "choose a stack with --stack; for a cluster that has no stack file yet, use --settings",
@@ -162,8 +164,8 @@ function proposal(settings: Tree, plugin: string): Tree {
 
 /** Validates the settings. Of the local files that they name, only those that name images must exist on this machine. */
 function validated(file: StackFile): Spec {
-  // `false` skips the checks of all local files, such as the SSH key. The next line makes up for those of the pod network and the add-ons.
-  const { spec } = resolveSettings(file, false);
+  const checksAllLocalFiles = false;
+  const { spec } = resolveSettings(file, checksAllLocalFiles);
   const problems = localFileProblems({ network: spec.network, addons: spec.addons }, null);
   if (problems.length === 0) return spec;
   throw new Failure(problemsText(file.fileName, problems));

@@ -70,7 +70,7 @@ export function readCopy(directory: string, digest: string): Copy | undefined {
     files.add(name);
     return readFileSync(path.join(directory, name), "utf8");
   };
-  // This checks one manifest and all that it refers to, and throws at the first fault. For speed, layers are only checked by their sizes.
+  // This throws at the first fault in a manifest or in what it refers to. For speed, layers are only checked by their sizes.
   const verifyManifest = (name: string, expectedDigest: string): ImageManifest => {
     const text = readAndList(name);
     if (ociDigestOf(text) !== expectedDigest) throw new Error(`${name} is damaged`);
@@ -89,7 +89,7 @@ export function readCopy(directory: string, digest: string): Copy | undefined {
     return found;
   };
   try {
-    // skopeo's file `version` names the directory's format. Reading it checks that it exists, and adds it to `files`.
+    // Every whole copy has skopeo's file `version`.
     readAndList("version");
     const top = verifyManifest("manifest.json", digest);
     const platformFields: unknown[] =

@@ -34,35 +34,15 @@ export function gatherImages(
   return Skopeo.with(logins, "origin", async (skopeo) => {
     // Several references may have the same digest, and are handled in parallel. The map has promises, so that they share one download.
     const copyByDigest = new Map<string, Promise<Copy>>();
-    const imageByMirrorName = new Map<string, { source: string; digest: string }>();
+    const imageByMirrorName = new Map<string, SourceAndDigest>();
     const files = new Set<string>();
-
-    // If the origin fails, this falls back to the previous bundle's copy of the image. Without a whole copy, it rethrows the error.
-    const earlierDigest = (source: string, error: unknown): string => {
-      const { digest } = previous.find((image) => image.source === source) ?? {};
-      if (!(error instanceof RegistryFault) || digest === undefined) throw error;
-      if (readCopy(path.join(directory, imageDirectoryOf(digest)), digest) === undefined)
-        throw error;
-      warn(`the bundle keeps its earlier ${source}, because ${error.problem}`);
-      return digest;
-    };
 
     const wanted = [...new Set(sources)].map((source) => ({ source }));
     const images = await forEachImage(wanted, "downloaded", async ({ source }) => {
       const digest = await digestToCopy(skopeo, source, architectures).catch((error: unknown) =>
-        earlierDigest(source, error),
+        previousDigestOrThrow(directory, previous, source, error),
       );
-      // An image's name in the site's mirror lacks the registry, so docker.io/team/app:1 and quay.io/team/app:1 both become team/app:1.
-      // That is only allowed if both have the same digest. The first image with a name is compared with itself, and passes.
-      const name = nameInMirror({ source, digest });
-      const firstWithName = imageByMirrorName.get(name) ?? { source, digest };
-      if (firstWithName.digest !== digest) {
-        throw new Failure(
-          `${firstWithName.source} is another image, but a mirror would have both as ${name}`,
-          "refer to one of them by its digest",
-        );
-      }
-      imageByMirrorName.set(name, firstWithName);
+      reserveMirrorName(imageByMirrorName, { source, digest });
 
       const imageDirectory = imageDirectoryOf(digest);
       const copying =
@@ -78,6 +58,38 @@ export function gatherImages(
     });
     return { images, files: [...files].sort() };
   });
+}
+
+type SourceAndDigest = Pick<BundledImage, "source" | "digest">;
+
+/** After an origin has failed, falls back to the previous bundle's copy of the image. Without a whole copy, the error is thrown again. */
+function previousDigestOrThrow(
+  directory: string,
+  previous: readonly BundledImage[],
+  source: string,
+  error: unknown,
+): string {
+  const { digest } = previous.find((image) => image.source === source) ?? {};
+  if (!(error instanceof RegistryFault) || digest === undefined) throw error;
+  if (readCopy(path.join(directory, imageDirectoryOf(digest)), digest) === undefined) throw error;
+  warn(`the bundle keeps its earlier ${source}, because ${error.problem}`);
+  return digest;
+}
+
+/** In a mirror, docker.io/team/app:1 and quay.io/team/app:1 are both team/app:1. @throws Failure if two such images differ. */
+function reserveMirrorName(
+  imageByName: Map<string, SourceAndDigest>,
+  image: SourceAndDigest,
+): void {
+  const name = nameInMirror(image);
+  const namesake = imageByName.get(name);
+  if (namesake === undefined) imageByName.set(name, image);
+  else if (namesake.digest !== image.digest) {
+    throw new Failure(
+      `${namesake.source} is another image, but a mirror would have both as ${name}`,
+      "refer to one of them by its digest",
+    );
+  }
 }
 
 /**
@@ -128,12 +140,12 @@ async function digestToCopy(
   const found = parseManifest(text);
   if (!("manifests" in found)) return ociDigestOf(text);
   requireArchitectures(platformsOf(found.manifests.map((entry) => entry.platform)), architectures);
-  // `every` can only hold if exactly one architecture is wanted. With two, nothing is found, and the whole index is copied.
-  // An index may have several builds for an architecture. Only the baseline (amd64/v1, arm64/v8, or no variant) runs on all its processors.
+  if (new Set(architectures).size > 1) return ociDigestOf(text);
+  // An index may have several builds for an architecture. Only the oldest variant (amd64/v1, arm64/v8, or none) runs on all its processors.
   const singleImage = found.manifests.find(
     ({ platform }) =>
       platform?.os === "linux" &&
-      architectures.every((wanted) => wanted === platform.architecture) &&
+      platform.architecture === architectures[0] &&
       [undefined, "v1", "v8"].includes(platform.variant),
   );
   return singleImage?.digest ?? ociDigestOf(text);

@@ -15,7 +15,7 @@ import { note } from "../../../shared/terminal/print";
 import { withProgress } from "../../../shared/terminal/progress";
 import type { BundledImage } from "../manifest";
 import { forEachImage } from "./batch";
-import { parseManifest, platformsOf, readCopy } from "./content";
+import { parseManifest, platformsOf, readCopy, type Copy } from "./content";
 import { RegistryFault } from "./faults";
 import { nameInMirror } from "./names";
 import { Skopeo, type Remote } from "./skopeo";
@@ -66,7 +66,7 @@ function targetOf(image: BundledImage, sources: ImageSources): Remote {
   };
 }
 
-/** Pushes one image, unless the mirror has it, or has a tag of that name with more platforms. @returns whether it was pushed. */
+/** Pushes one image, unless the mirror has it. @returns whether it was pushed. */
 async function pushImage(
   skopeo: Skopeo,
   from: string,
@@ -84,24 +84,8 @@ async function pushImage(
     throw error;
   });
   if (mirrorManifest !== undefined) {
-    // Nothing is pushed if the mirror's tag points to this very image, or to an index that contains it.
-    if (ociDigestOf(mirrorManifest) === digest) return false;
-    const found = parseManifest(mirrorManifest);
-    if ("manifests" in found && found.manifests.some((entry) => entry.digest === digest))
-      return false;
-    // The tag points to another image. An index lists its platforms, and a single image has its platform in its configuration.
-    const described: unknown[] =
-      "manifests" in found
-        ? found.manifests.map((entry) => entry.platform)
-        : [JSON.parse(await skopeo.inspect(target, "--config"))];
-    // A push never drops a tag's platform, because other clusters may use the mirror.
-    const lost = platformsOf(described).filter((platform) => !copy.platforms.includes(platform));
-    if (lost.length > 0) {
-      throw new Failure(
-        `${target.host} has another image under this tag, which stays because the bundle's lacks ${lost.join(", ")}`,
-        "create the bundle with --architecture amd64 --architecture arm64, or delete the tag in the registry",
-      );
-    }
+    if (containsImage(mirrorManifest, digest)) return false;
+    await requireNoLostPlatform(skopeo, target, mirrorManifest, copy);
   }
   const upload = async (): Promise<void> => {
     // An old skopeo compresses layers, which changes the digest, unless it pushes to a digest or the registry has the layers already.
@@ -120,4 +104,32 @@ async function pushImage(
     note(`${target.host}/${target.name} was ${ociDigestOf(mirrorManifest)} before`);
   }
   return true;
+}
+
+/** Whether a manifest is that of this very image, or is an index that lists the image. */
+function containsImage(manifestText: string, digest: string): boolean {
+  if (ociDigestOf(manifestText) === digest) return true;
+  const manifest = parseManifest(manifestText);
+  return "manifests" in manifest && manifest.manifests.some((entry) => entry.digest === digest);
+}
+
+/** Refuses to replace the mirror's image by a copy with fewer platforms, because other clusters may use the mirror. */
+async function requireNoLostPlatform(
+  skopeo: Skopeo,
+  target: Remote,
+  mirrorManifest: string,
+  copy: Copy,
+): Promise<void> {
+  const manifest = parseManifest(mirrorManifest);
+  // An index lists its platforms, and a single image has its platform in its configuration.
+  const platformFields: unknown[] =
+    "manifests" in manifest
+      ? manifest.manifests.map((entry) => entry.platform)
+      : [JSON.parse(await skopeo.inspect(target, "--config"))];
+  const lost = platformsOf(platformFields).filter((platform) => !copy.platforms.includes(platform));
+  if (lost.length === 0) return;
+  throw new Failure(
+    `${target.host} has another image under this tag, which stays because the bundle's lacks ${lost.join(", ")}`,
+    "create the bundle with --architecture amd64 --architecture arm64, or delete the tag in the registry",
+  );
 }

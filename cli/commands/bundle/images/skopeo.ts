@@ -64,9 +64,11 @@ export class Skopeo {
   async copy(image: Remote, directory: string): Promise<void> {
     const digestFlags = (await this.preservesDigests()) ? ["--preserve-digests"] : [];
     const args = ["--command-timeout=6h", "copy", "--all", "--quiet", "--remove-signatures"];
-    const ends = [referenceOf(image), `dir:${path.resolve(directory)}`];
-    if (this.side === "origin") await this.run(image, "--src-", [...args, ...digestFlags, ...ends]);
-    else await this.run(image, "--dest-", [...args, ...digestFlags, ...ends.reverse()]);
+    const remote = referenceOf(image);
+    const local = `dir:${path.resolve(directory)}`;
+    if (this.side === "origin")
+      await this.run(image, "--src-", [...args, ...digestFlags, remote, local]);
+    else await this.run(image, "--dest-", [...args, ...digestFlags, local, remote]);
   }
 
   /** Whether skopeo has `--preserve-digests`, which came with 1.6. Ubuntu 22.04 has 1.4. */

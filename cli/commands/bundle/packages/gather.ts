@@ -32,7 +32,7 @@ export const packagePrograms: readonly Program[] = [
 /**
  * Downloads the packages that the bundle lacks, and signs an index of them.
  *
- * @param previous the repository in the bundle's previous manifest. Its index's name (the suite) and key stay if the packages are the same.
+ * @param previous the repository in the bundle's previous manifest. Its index and key stay if the packages are the same.
  * @returns the repository, and its files relative to the bundle's directory.
  */
 export async function gatherPackages(
@@ -106,7 +106,7 @@ async function resolveCached(apt: Apt, groups: readonly string[][]): Promise<Res
 }
 
 function fileNameOf({ name, version, architecture, sha256 }: ResolvedPackage): string {
-  // Each minor version of Kubernetes has its own build of these under the same version, and a mirror's file must never change.
+  // Each minor version of Kubernetes builds these two packages anew under the same version. The digest keeps the builds' names apart.
   const build = ["cri-tools", "kubernetes-cni"].includes(name) ? `.${sha256.slice(0, 8)}` : "";
   // As in Debian's archive, the name leaves out the version's epoch: the "1:" of 1:2.8.5.
   return `${name}_${version.replace(/^\d+:/, "")}_${architecture}${build}.deb`;

@@ -45,29 +45,42 @@ export function sourcesOf(wanted: WantedPackages, architecture: Architecture): A
   }
   const id = system.startsWith("debian") ? "debian" : "ubuntu";
   const key = keyringOf(id, wanted.keyring);
-  const copy = wanted.archive?.replace(/\/+$/, "");
+  const { main, security } = archiveUrlsOf(id, architecture, wanted.archive);
+  const components = id === "debian" ? "main" : "main universe";
+  const sources = [
+    { key, entry: `${main} ${codename} ${components}` },
+    { key, entry: `${main} ${codename}-updates ${components}` },
+    { key, entry: `${security} ${codename}-security ${components}` },
+    ...kubernetesSources([...kubernetes, ...kubelets].map((version) => minor(version))),
+  ];
+  if (names.includes("containerd.io")) {
+    const docker = `https://download.docker.com/linux/${id}`;
+    sources.push({ key: `${docker}/gpg`, entry: `${docker} ${codename} stable` });
+  }
+  return sources;
+}
+
+/** The URLs of the distribution's archive and of its security updates. @param archive the user's copy of the archive, if any. */
+function archiveUrlsOf(
+  id: "debian" | "ubuntu",
+  architecture: Architecture,
+  archive: string | undefined,
+): { main: string; security: string } {
+  const copy = archive?.replace(/\/+$/, "");
   // The URL must have no login, because the bundle's manifest records the URL of each package.
   if (copy !== undefined && !/^https?:\/\/[^\s@#]+$/.test(copy)) {
     throw new Failure("the archive's URL cannot be used", {
       fix: "give an http or https URL without a login",
     });
   }
+  if (id === "debian") {
+    const security = `${copy ?? "http://security.debian.org/debian"}-security`;
+    return { main: copy ?? "http://deb.debian.org/debian", security };
+  }
   const ubuntu =
     architecture === "amd64" ? "archive.ubuntu.com/ubuntu" : "ports.ubuntu.com/ubuntu-ports";
-  const url = copy ?? `http://${id === "debian" ? "deb.debian.org/debian" : ubuntu}`;
-  const security =
-    id === "debian" ? `${copy ?? "http://security.debian.org/debian"}-security` : url;
-  const components = id === "debian" ? "main" : "main universe";
-  const docker = `https://download.docker.com/linux/${id}`;
-  return [
-    { key, entry: `${url} ${codename} ${components}` },
-    { key, entry: `${url} ${codename}-updates ${components}` },
-    { key, entry: `${security} ${codename}-security ${components}` },
-    ...kubernetesSources([...kubernetes, ...kubelets].map((version) => minor(version))),
-    ...(names.includes("containerd.io")
-      ? [{ key: `${docker}/gpg`, entry: `${docker} ${codename} stable` }]
-      : []),
-  ];
+  const main = copy ?? `http://${ubuntu}`;
+  return { main, security: main };
 }
 
 /** The Kubernetes project's repositories for some minor versions (34 means 1.34). */
