@@ -82,17 +82,17 @@ function memberRules(spec: NamedSpec, onReachableHost: string): Rules {
   const quorum = quorumOf(members);
   const hasLeader = etcdHealthOf(spec);
   // Each member that knows a leader reports 1, so the sum counts the working members. Without any answer, `or vector(0)` below gives 0.
-  const working = `sum(${hasLeader})`;
+  const workingCount = `sum(${hasLeader})`;
   return {
     EtcdNoMajority: {
-      expr: `(${working} or vector(0)) < ${quorum}`,
+      expr: `(${workingCount} or vector(0)) < ${quorum}`,
       for: "1m",
       severity: "critical",
       summary: `{{ $value }} of ${members} etcd members have a leader, and ${quorum} are needed`,
     },
     EtcdMemberDown: {
       // A member cannot be scraped or has no leader, while the others still have quorum. Otherwise EtcdNoMajority fires.
-      expr: `(${series("up", ofJob(jobs.etcd))} == 0 ${onReachableHost} or ${hasLeader} == 0) and on () ${working} >= ${quorum}`,
+      expr: `(${series("up", ofJob(jobs.etcd))} == 0 ${onReachableHost} or ${hasLeader} == 0) and on () ${workingCount} >= ${quorum}`,
       for: "3m",
       severity: "warning",
       summary: `the etcd member on ${host} does not work`,

@@ -33,14 +33,14 @@ export function nodeAndPodRules(spec: NamedSpec): Rules {
   // its API server answers. So the alerts wait six minutes, for three values.
   const podReady = (...matchers: string[]): string => series("kubeadm_ha_pod_ready", ...matchers);
   // This selects the reachable nodes without a ready pod of an app. `label_replace` copies `node` to `host`, so that both sides match.
-  const withoutPod = (app: string): string =>
+  const nodesWithoutPod = (app: string): string =>
     `${reachableNodes} unless on (host) label_replace(${podReady(`app="${app}"`)} == 1, "host", "$1", "node", "(.*)")`;
   const { daemonSets, needsKubeProxy } = podNetworkOf(spec);
-  const withoutNetwork = daemonSets.map(withoutPod);
+  const withoutNetwork = daemonSets.map(nodesWithoutPod);
   if (isKubeadmAddonEnabled(spec, "proxy")) {
     // Another pod network may replace kube-proxy. Then a node only lacks it if some other node has it.
     const ifAnyNodeHasIt = needsKubeProxy ? "" : ` and on () ${podReady('app="kube-proxy"')}`;
-    withoutNetwork.push(withoutPod("kube-proxy") + ifAnyNodeHasIt);
+    withoutNetwork.push(nodesWithoutPod("kube-proxy") + ifAnyNodeHasIt);
   }
   return {
     ...(usesLease(spec, jobs.controllerManager) && {

@@ -52,8 +52,8 @@ export function reportText(report: UpgradeReport, spec: Spec & { readonly name: 
     `Kubernetes ${kubernetes}`,
     etcd === null ? "" : `etcd ${intermediateEtcd ? `${intermediateEtcd}, then ` : ""}${etcd}`,
   ]);
-  const file = spec.etcd.topology === "external" ? (spec.etcd.checksumsFile ?? "") : "";
-  const places = (all: readonly Download[]): string =>
+  const checksumsFile = spec.etcd.topology === "external" ? (spec.etcd.checksumsFile ?? "") : "";
+  const downloadTable = (all: readonly Download[]): string =>
     table(all.map(({ source, mirror }) => [source, mirror === null ? "" : `belongs at ${mirror}`]));
   const lines = (all: readonly string[]): string => table(all.map((line) => [line]));
   const hasGaps = downloads && downloads.missing.length + downloads.unchecked.length > 0;
@@ -65,15 +65,17 @@ export function reportText(report: UpgradeReport, spec: Spec & { readonly name: 
   return [
     section(`The cluster ${spec.name} goes from Kubernetes ${from} in ${count}:`, table(rows)),
     section(
-      `${file} lacks checksums of etcd; these commands add them:`,
-      lines(missing.checksums.map((release) => addChecksumsCommand(release, shellPath(file)))),
+      `${checksumsFile} lacks checksums of etcd; these commands add them:`,
+      lines(
+        missing.checksums.map((release) => addChecksumsCommand(release, shellPath(checksumsFile))),
+      ),
     ),
     section(
       `${spec.mirror.apt?.url ?? "pkgs.k8s.io"} does not offer these packages to the nodes:`,
       table(missing.packages.map(({ name, version }) => [name, version])),
     ),
-    section("The nodes cannot pull these images:", places(missing.images)),
-    section("etcd's hosts cannot fetch these archives:", places(missing.archives)),
+    section("The nodes cannot pull these images:", downloadTable(missing.images)),
+    section("etcd's hosts cannot fetch these archives:", downloadTable(missing.archives)),
     hasGaps ? section("Downloads of the first run:", lines(gapLines(downloads))) : "",
     isComplete ? "No checksum, package or image is missing.\n" : "",
     section("Clients use APIs that the route removes:", lines(removedApis)),

@@ -82,7 +82,7 @@ export class UpgradeSurvey {
     const downloads = hops.map(({ spec, intermediate }) => releaseDownloads(spec, intermediate));
     const images = distinct(downloads.flatMap((hop) => hop.images));
     const archives = distinct(downloads.flatMap((hop) => hop.archives));
-    const [noImages, { architecture, noArchives }] = await Promise.all([
+    const [missingImages, { architecture, noArchives }] = await Promise.all([
       this.missingImages(images),
       this.missingArchives(archives),
     ]);
@@ -97,7 +97,7 @@ export class UpgradeSurvey {
         .filter((version) => version !== from)
         .flatMap((version) => kubernetesPackages.map((name) => ({ name, version })))
         .filter(({ name, version }) => !offer.has(name, version)),
-      images: noImages,
+      images: missingImages,
       archives: noArchives,
     };
   }
@@ -123,10 +123,10 @@ export class UpgradeSurvey {
     );
     // The host prints its architecture, and "has NAME" for each image in its containerd. Only the other images are looked up in registries.
     const [architecture = ""] = linesAfter("architecture", lines);
-    const has = linesAfter("has", lines);
+    const presentImages = linesAfter("has", lines);
     const check = new ImageCheck(probe, architecture, this.spec, this.passwordsFor(probe.name));
     const findings = await check.ofImages(
-      images.map(({ source }) => source).filter((image) => isAbsent(image, has)),
+      images.map(({ source }) => source).filter((image) => isAbsent(image, presentImages)),
     );
     return images.filter(({ source }) => this.isGap(findings.get(source)));
   }

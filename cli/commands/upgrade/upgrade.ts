@@ -52,8 +52,8 @@ export interface UpgradeOptions extends StackOptions {
 export async function upgrade(wanted: string, options: UpgradeOptions): Promise<void> {
   const stack = await readStack(options);
   const { spec } = stack.settings;
-  const selected = options.stack === undefined ? [] : ["--stack", options.stack];
-  const { stackFile } = await readConfiguration(stack.name, selected, options.configFile);
+  const stackFlags = options.stack === undefined ? [] : ["--stack", options.stack];
+  const { stackFile } = await readConfiguration(stack.name, stackFlags, options.configFile);
   if (!("controlPlanes" in stackFile.values)) {
     throw new Failure(
       "your program passes the cluster's settings as arguments, which this command cannot change",
@@ -77,8 +77,8 @@ export async function upgrade(wanted: string, options: UpgradeOptions): Promise<
   // kubeletVersion has since been raised or removed, a run is still needed.
   const havePoolsFollowed =
     state.applied("verify")?.["HELD_KUBELETS"] === heldKubeletsParameter(spec).HELD_KUBELETS;
-  if (isAtTarget && havePoolsFollowed && hasEnded(cluster)) {
-    print(options.json ? jsonText(withoutRuns(target)) : doneText);
+  if (isAtTarget && havePoolsFollowed && hasLastRunEnded(cluster)) {
+    print(options.json ? jsonText(emptyReportAt(target)) : doneText);
     return;
   }
 
@@ -90,7 +90,10 @@ export async function upgrade(wanted: string, options: UpgradeOptions): Promise<
   try {
     if (isClear(report)) {
       const text = file.textWith(versions[0] ?? target);
-      const first = await withProgress("running the preview", firstRunOf(text, stackFile, options));
+      const first = await withProgress(
+        "running the preview",
+        previewFirstRun(text, stackFile, options),
+      );
       plans = first.plans;
       report = { ...report, downloads: first.downloads };
     }
@@ -112,7 +115,7 @@ export async function upgrade(wanted: string, options: UpgradeOptions): Promise<
   // The cluster's lock is held across all runs, so that nobody gets in between. Before each run, `confirm` checks that we still have it.
   const lock = await hosts.lock("kubeadm-ha upgrade");
   const { configFile } = options;
-  const flags = [...selected, ...(configFile === undefined ? [] : ["--config-file", configFile])];
+  const flags = [...stackFlags, ...(configFile === undefined ? [] : ["--config-file", configFile])];
   const up = (): Promise<boolean> => lock.confirm().then(() => pulumiUp(flags, lock.holder));
   await runInTurn({ versions, file, print, up });
   print(`\n${doneText}`);
@@ -170,20 +173,20 @@ async function reportOf(request: UpgradeRequest, survey: UpgradeSurvey): Promise
   };
 }
 
-function withoutRuns(from: string): UpgradeReport {
+function emptyReportAt(from: string): UpgradeReport {
   const missing = { checksums: [], packages: [], images: [], archives: [] };
   return { version: 1, from, runs: [], missing, removedApis: [], warnings: [] };
 }
 
 /** Whether the last run that has begun to change hosts has reached its end. Such a run stores the same record at its begin and its end. */
-function hasEnded({ component, resources }: ClusterState): boolean {
+function hasLastRunEnded({ component, resources }: ClusterState): boolean {
   const recordOf = (point: string): unknown =>
     resources.find(({ name }) => name === `${component}-run-${point}`)?.outputs["record"];
   return recordOf("begun") === recordOf("ended");
 }
 
 /** Previews the first run on a copy of the stack file with this text. The plans also show the user's other edits. */
-async function firstRunOf(
+async function previewFirstRun(
   text: string,
   file: StackFile,
   { stack }: StackOptions,
