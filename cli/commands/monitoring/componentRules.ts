@@ -22,6 +22,9 @@ export function componentRules(spec: NamedSpec): Rules {
   );
   // A host that does not answer at all is left to the alert HostUnreachable.
   const onReachableHost = `and on (host) ${series("up", ofHosts)} == 1`;
+  const notReadyCount = `sum(${series("node_collector_unhealthy_nodes_in_zone")})`;
+  const nodeTargets = series("up", `job=~"${jobs.host}|${jobs.apiServer}"`, `host=~"${nodes}"`);
+  const downCount = `(count(count by (host) (${nodeTargets} == 0)) or vector(0))`;
   return {
     ApiUnavailable: {
       expr: `${series("up", ofJob(jobs.endpoint))} == 0`,
@@ -39,9 +42,8 @@ export function componentRules(spec: NamedSpec): Rules {
       ? existingEtcdRules(spec)
       : memberRules(spec, onReachableHost)),
     NodeNotReady: {
-      // The controller manager only counts the nodes that are not Ready. The alert fires if they are more than the nodes whose host or API
-      // server is down, which have alerts of their own. (A control plane node's kubelet uses the API server beside it.)
-      expr: `sum(${series("node_collector_unhealthy_nodes_in_zone")}) > (count(count by (host) (${series("up", `job=~"${jobs.host}|${jobs.apiServer}"`, `host=~"${nodes}"`)} == 0)) or vector(0))`,
+      // A node whose host or API server is down has an alert of its own. Only counts can be compared, as the metric names no nodes.
+      expr: `${notReadyCount} > ${downCount}`,
       for: "5m",
       severity: "warning",
       summary: "{{ $value }} nodes are not Ready",
@@ -83,6 +85,7 @@ function memberRules(spec: NamedSpec, onReachableHost: string): Rules {
   const hasLeader = etcdHealthOf(spec);
   // Each member that knows a leader reports 1, so the sum counts the working members. Without any answer, `or vector(0)` below gives 0.
   const workingCount = `sum(${hasLeader})`;
+  const isMemberDown = `${series("up", ofJob(jobs.etcd))} == 0 ${onReachableHost} or ${hasLeader} == 0`;
   return {
     EtcdNoMajority: {
       expr: `(${workingCount} or vector(0)) < ${quorum}`,
@@ -91,8 +94,8 @@ function memberRules(spec: NamedSpec, onReachableHost: string): Rules {
       summary: `{{ $value }} of ${members} etcd members have a leader, and ${quorum} are needed`,
     },
     EtcdMemberDown: {
-      // A member cannot be scraped or has no leader, while the others still have quorum. Otherwise EtcdNoMajority fires.
-      expr: `(${series("up", ofJob(jobs.etcd))} == 0 ${onReachableHost} or ${hasLeader} == 0) and on () ${workingCount} >= ${quorum}`,
+      // Without quorum, EtcdNoMajority fires instead.
+      expr: `(${isMemberDown}) and on () ${workingCount} >= ${quorum}`,
       for: "3m",
       severity: "warning",
       summary: `the etcd member on ${host} does not work`,

@@ -20,14 +20,15 @@ import { host, namePattern, ofHosts, type Rule, type Rules } from "./rule";
 export function hostRules(spec: NamedSpec): Rules {
   const series = seriesOf(spec);
   const balancer = managedLoadBalancerOf(spec);
-  // `written` is when a host last wrote its text file, and `writers` are the hosts that must have such a file.
-  const written = series("node_textfile_mtime_seconds", ofHosts);
-  const writers = namePattern([...etcdHostsOf(spec), ...spec.controlPlanes]);
+  const textFileTime = series("node_textfile_mtime_seconds", ofHosts);
+  const hostsWithTextFile = namePattern([...etcdHostsOf(spec), ...spec.controlPlanes]);
+  const textFileIsOld = `time() - ${textFileTime} > 3600`;
+  const textFileIsMissing = `${series("up", ofHosts, `host=~"${hostsWithTextFile}"`)} == 1 unless on (host) ${textFileTime}`;
   const foundByStatus = (problem: string): string =>
     `${series(problemMetric, `problem="${problem}"`)} == 1`;
-  // This compares what is free with the total, on file systems that are real disks.
-  const isLow = (free: string, all: string): string =>
-    `${series(`node_filesystem_${free}`, 'fstype!~"tmpfs|overlay|squashfs|ramfs|iso9660"', ofHosts)} / ${series(`node_filesystem_${all}`)} < ${lowDisk.share}`;
+  const onRealDisks = 'fstype!~"tmpfs|overlay|squashfs|ramfs|iso9660"';
+  const isLow = (free: string, total: string): string =>
+    `${series(`node_filesystem_${free}`, onRealDisks, ofHosts)} / ${series(`node_filesystem_${total}`)} < ${lowDisk.share}`;
   return {
     HostUnreachable: {
       expr: `${series("up", ofHosts)} == 0`,
@@ -154,8 +155,7 @@ export function hostRules(spec: NamedSpec): Rules {
       summary: `the clock of ${host} is not synchronized`,
     },
     MetricsOutdated: {
-      // Either a host's text file is older than an hour, or a host that must write one answers and has none.
-      expr: `time() - ${written} > 3600 or on (host) (${series("up", ofHosts, `host=~"${writers}"`)} == 1 unless on (host) ${written})`,
+      expr: `${textFileIsOld} or on (host) (${textFileIsMissing})`,
       for: "15m",
       severity: "warning",
       summary: `${host} does not update its metrics about certificates and backups`,
@@ -198,17 +198,20 @@ function guardRules(series: SeriesOf): Rules {
   // A host writes its metrics every two minutes, so it may still name a server that has come back.
   const wasZero = (health: string): string => `min_over_time(${health}[3m]) == 0`;
   const scraped = series("up", `job=~"${jobs.host}|${jobs.apiServer}|${jobs.etcd}"`);
-  const down = `${wasZero(scraped)} or ${wasZero(series("etcd_server_has_leader"))}`;
+  const downHosts = `${wasZero(scraped)} or ${wasZero(series("etcd_server_has_leader"))}`;
+  // `label_replace` copies the label `host` to `server`, by which the guards name a server.
+  const downServers = `label_replace(${downHosts}, "server", "$1", "host", "(.*)")`;
+  const outForLackOfEtcd = takenOut('reason="no-etcd"');
+  // "held" means that a command holds the server out on purpose.
+  const outForFault = takenOut('reason!="held"');
   // Prometheus expands these templates, which turn the label `reason` into words.
   const reasons = Object.entries(takenOutReasons).map(
     ([reason, words]) => `{{ if eq $labels.reason "${reason}" }}${words}{{ end }}`,
   );
   return {
     ServerTakenOut: {
-      // A server that is down has an alert of its own, so `unless` leaves it out; `label_replace` copies `host` to `server` for that match.
-      // An API server that has taken itself out ("no-etcd") always counts, because its own alert would not say why.
-      // A server that a command holds out on purpose ("held") never counts.
-      expr: `${takenOut('reason="no-etcd"')} or (${takenOut('reason!="held"')} unless on (server) label_replace(${down}, "server", "$1", "host", "(.*)"))`,
+      // A server that is down has an alert of its own. But that alert would not say that an API server lacks etcd.
+      expr: `${outForLackOfEtcd} or (${outForFault} unless on (server) ${downServers})`,
       for: "5m",
       severity: "warning",
       summary: `${host} has taken the {{ if or (eq $labels.guard "api") (eq $labels.reason "no-etcd") }}API server{{ else }}etcd member{{ end }} on {{ $labels.server }} out, because ${reasons.join("")}`,

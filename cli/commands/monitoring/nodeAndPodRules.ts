@@ -13,9 +13,10 @@ export function nodeAndPodRules(spec: NamedSpec): Rules {
   const series = seriesOf(spec);
   const leading = (job: string): string =>
     `${series("leader_election_master_status", ofJob(job), `name="${job}"`)} == 1`;
+  const apiAndEtcdWork = `${series("up", ofJob(jobs.endpoint))} == 1 and on () sum(${etcdHealthOf(spec)}) > 0`;
   const noLeader = (job: Leader): Rule => ({
-    // The API answers and etcd works, but nobody leads. Without the API or etcd, nobody could be the leader, and other alerts say so.
-    expr: `${series("up", ofJob(jobs.endpoint))} == 1 and on () sum(${etcdHealthOf(spec)}) > 0 unless on () ${leading(job)}`,
+    // Without the API or etcd, nobody could be the leader, and other alerts say so.
+    expr: `${apiAndEtcdWork} unless on () ${leading(job)}`,
     for: "2m",
     severity: "critical",
     summary: `no ${job} is the leader`,
@@ -23,12 +24,15 @@ export function nodeAndPodRules(spec: NamedSpec): Rules {
   // This ending silences an alert while any node is not Ready, which has an alert of its own.
   const unlessNodesDown = `unless on () sum(${series("node_collector_unhealthy_nodes_in_zone")}) > 0`;
   const reachableNodes = `${series("up", ofHosts, `host=~"${namePattern(nodesOf(spec))}"`)} == 1`;
-  const failedAtKubelets = series(
+  const failedKubeletRequests = series(
     "apiserver_request_total",
     ofJob(jobs.apiServer),
     'subresource=~"log|exec|attach|portforward"',
     'code=~"5.."',
   );
+  const kubeletIsSilent = `${series("up", ofJob(jobs.kubelet))} == 0 and on (host) ${reachableNodes}`;
+  const kubeletRequestsFail = `sum by (host) (increase(${failedKubeletRequests}[15m])) > 3`;
+  const kubeletRestarts = `increase(${series("node_systemd_service_restart_total", 'name="kubelet.service"')}[5m]) > 3`;
   // This metric is 1 for each ready system pod, with the labels `app` and `node`. Each control plane node writes it every two minutes, if
   // its API server answers. So the alerts wait six minutes, for three values.
   const podReady = (...matchers: string[]): string => series("kubeadm_ha_pod_ready", ...matchers);
@@ -60,9 +64,8 @@ export function nodeAndPodRules(spec: NamedSpec): Rules {
       summary: "{{ $value }} pods wait, and no node accepts ordinary pods",
     },
     KubeletUnreachable: {
-      // A kubelet cannot be scraped although its host can, or requests such as `kubectl logs` fail. Nodes that are not Ready, and kubelets
-      // that restart, have alerts of their own.
-      expr: `(${series("up", ofJob(jobs.kubelet))} == 0 and on (host) ${reachableNodes} or sum by (host) (increase(${failedAtKubelets}[15m])) > 3) ${unlessNodesDown} unless on () increase(${series("node_systemd_service_restart_total", 'name="kubelet.service"')}[5m]) > 3`,
+      // A kubelet that restarts has an alert of its own.
+      expr: `(${kubeletIsSilent} or ${kubeletRequestsFail}) ${unlessNodesDown} unless on () ${kubeletRestarts}`,
       for: "10m",
       severity: "warning",
       summary: `${host}: its kubelet does not answer, or its API server does not reach kubelets`,

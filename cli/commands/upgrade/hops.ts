@@ -16,13 +16,15 @@ import type { Spec } from "../../../config/schema/spec";
 import { InvalidStackFile, resolveSettings } from "../../../config/settings/stackSettings";
 import type { StackFile } from "../../../config/sources/stackFile";
 
+const tagSetting = "kubernetes.cluster.etcd.local.imageTag";
+
 /** One hop of a route: one run of `pulumi up`. */
 export interface Hop {
   /** The settings of that run. */
   readonly spec: Spec;
   /** The release of etcd afterwards; `undefined` if it is not known. */
   readonly etcd: string | undefined;
-  /** A late patch release of its old minor version, which etcd must run before it can get the new one; `undefined` if it needs none. */
+  /** A patch release of etcd's old minor version that must run before the new one; `undefined` if none is needed. */
   readonly intermediate: string | undefined;
 }
 
@@ -36,13 +38,12 @@ export function hopsOf(file: StackFile, state: StackState, versions: readonly st
   for (const version of versions) {
     const previous = hops.at(-1);
     const spec = specWith(file, version, previous?.spec.kubernetes.version);
-    // `unknownMinor` is the minor version after the newest that kubeadm-ha knows. Unless the user has set etcd's image tag, only that
-    // version's kubeadm can tell which release a stacked etcd gets.
-    const isGuess =
+    // For a version that is newer than kubeadm-ha, only kubeadm can tell which release a stacked etcd gets, unless the user has set it.
+    const isEtcdUnknown =
       minor(version) === unknownMinor &&
       spec.etcd.topology === "stacked" &&
       valueAt(spec, tagSetting) === undefined;
-    const etcd = isGuess ? undefined : wantedEtcdRelease(spec);
+    const etcd = isEtcdUnknown ? undefined : wantedEtcdRelease(spec);
     // The first hop starts from the etcd that the state records, and each later hop from the etcd of the hop before it.
     const intermediate =
       previous === undefined
@@ -68,58 +69,78 @@ function specWith(file: StackFile, version: string, previous: string | undefined
       `correct the file${stop}`,
     );
   };
+  let spec: Spec;
   try {
     // `false` skips the checks of local files: etcd's checksums are checked later, for all hops at once. The secret `pki` is skipped too.
-    const { spec } = resolveSettings({ ...file, values, unreadSecrets: ["pki"] }, false);
-    // From 1.36 on, kubeadm renders arguments that etcd 3.5 does not have.
-    const isTooOld = minor(version) >= 36 && wantedEtcdRelease(spec)?.startsWith("3.5.") === true;
-    if (spec.etcd.topology !== "stacked" || !isTooOld) return spec;
-    throw refusal([`${tagSetting}: kubeadm ${version} cannot start etcd 3.5; remove this setting`]);
+    spec = resolveSettings({ ...file, values, unreadSecrets: ["pki"] }, false).spec;
   } catch (error) {
     if (!(error instanceof InvalidStackFile)) throw error;
     throw refusal(error.problems.map(({ path, message }) => `${path}: ${message}`));
   }
+  // From 1.36 on, kubeadm renders arguments that etcd 3.5 does not have.
+  const isEtcdTooOld = minor(version) >= 36 && wantedEtcdRelease(spec)?.startsWith("3.5.");
+  if (isEtcdTooOld && spec.etcd.topology === "stacked")
+    throw refusal([`${tagSetting}: kubeadm ${version} cannot start etcd 3.5; remove this setting`]);
+  return spec;
 }
-
-const tagSetting = "kubernetes.cluster.etcd.local.imageTag";
 
 /** Warnings about a route: what does not follow the upgrade, and what may make a run fail. @param from the cluster's version. */
 export function remarksOn(from: string, hops: readonly Hop[]): string[] {
   const specs = hops.map(({ spec }) => spec);
-  const [first] = specs;
-  if (first === undefined) return [];
-  const tag = valueAt(first.kubernetes.cluster, "etcd.local.imageTag");
-  // Tags with a "v" are those of etcd's own repositories, such as quay.io/coreos. These have none of kubeadm's tags, so a user who
-  // removes the tag must remove the repository too.
-  const repository = valueAt(first.kubernetes.cluster, "etcd.local.imageRepository");
-  const hasOtherTags = String(tag).startsWith("v") && repository !== undefined;
-  const versionWhere = (applies: (spec: Spec) => boolean): string | undefined =>
-    specs.find(applies)?.kubernetes.version;
-  // Each of the next three values is the first version on the route to which a warning applies, or else falsy.
-  // From 1.35 on, the kubelet refuses cgroup v1 by default. Only the distribution's package "containerd" may still be containerd 1.
-  const firstWithoutCgroupV1 = minor(from) < 35 && versionWhere((spec) => !startsOnCgroupV1(spec));
-  const firstNeedingContainerd2 =
-    lowestContainerdFor(from) === undefined &&
-    first.containerd.package === "containerd" &&
-    versionWhere(({ kubernetes }) => lowestContainerdFor(kubernetes.version) !== undefined);
-  const firstWithUnknownImages = versionWhere(
-    ({ kubernetes }) => !areImagesKnown(kubernetes.version),
+  const last = specs.at(-1);
+  return last === undefined ? [] : [...pinnedVersionRemarks(last), ...riskRemarks(from, specs)];
+}
+
+function pinnedVersionRemarks(spec: Spec): string[] {
+  const remarks = heldPoolsOf(spec).map(
+    ({ pool, kubeletVersion }) =>
+      `the pool ${pool} keeps its kubelets at ${kubeletVersion} of its kubeletVersion; without that setting, they follow Kubernetes`,
   );
-  return [
-    ...heldPoolsOf(specs.at(-1) ?? first).map(
-      ({ pool, kubeletVersion }) =>
-        `the pool ${pool} keeps its kubelets at ${kubeletVersion} of its kubeletVersion; without that setting, they follow Kubernetes`,
-    ),
-    typeof tag === "string" &&
-      `etcd keeps the tag ${tag} of ${tagSetting}; without that setting${hasOtherTags ? " and imageRepository" : ""}, etcd follows Kubernetes`,
-    first.etcd.topology === "external" &&
-      first.etcd.version !== undefined &&
-      `etcd keeps ${first.etcd.version} of etcd.version; without that setting, etcd follows Kubernetes`,
-    firstWithoutCgroupV1 &&
-      `the run for ${firstWithoutCgroupV1} is refused if a node has cgroup v1`,
-    firstNeedingContainerd2 &&
-      `the run for ${firstNeedingContainerd2} is refused if a node has containerd 1 (kubeadm-ha/docs/configure/containerd.md)`,
-    firstWithUnknownImages &&
-      `kubeadm-ha does not know which images of etcd, CoreDNS and pause Kubernetes ${firstWithUnknownImages} has, so the hosts may need others than those that were checked`,
-  ].filter((remark) => typeof remark === "string");
+  const tag = valueAt(spec.kubernetes.cluster, "etcd.local.imageTag");
+  if (typeof tag === "string") {
+    const repository = valueAt(spec.kubernetes.cluster, "etcd.local.imageRepository");
+    // A tag with a "v" belongs to one of etcd's own repositories, such as quay.io/coreos, which lack kubeadm's tags.
+    const repositoryMustGoToo = tag.startsWith("v") && repository !== undefined;
+    remarks.push(
+      `etcd keeps the tag ${tag} of ${tagSetting}; without that setting${repositoryMustGoToo ? " and imageRepository" : ""}, etcd follows Kubernetes`,
+    );
+  }
+  if (spec.etcd.topology === "external" && spec.etcd.version !== undefined)
+    remarks.push(
+      `etcd keeps ${spec.etcd.version} of etcd.version; without that setting, etcd follows Kubernetes`,
+    );
+  return remarks;
+}
+
+function riskRemarks(from: string, specs: readonly Spec[]): string[] {
+  const remarks: string[] = [];
+  const remarkOnFirst = (
+    applies: (spec: Spec) => boolean,
+    text: (version: string) => string,
+  ): void => {
+    const spec = specs.find(applies);
+    if (spec !== undefined) remarks.push(text(spec.kubernetes.version));
+  };
+  // From 1.35 on, the kubelet refuses cgroup v1 by default.
+  if (minor(from) < 35) {
+    remarkOnFirst(
+      (spec) => !startsOnCgroupV1(spec),
+      (version) => `the run for ${version} is refused if a node has cgroup v1`,
+    );
+  }
+  const needsContainerd2 = (version: string): boolean => lowestContainerdFor(version) !== undefined;
+  // Only the distribution's package "containerd" may still be containerd 1.
+  if (!needsContainerd2(from) && specs[0]?.containerd.package === "containerd") {
+    remarkOnFirst(
+      ({ kubernetes }) => needsContainerd2(kubernetes.version),
+      (version) =>
+        `the run for ${version} is refused if a node has containerd 1 (kubeadm-ha/docs/configure/containerd.md)`,
+    );
+  }
+  remarkOnFirst(
+    ({ kubernetes }) => !areImagesKnown(kubernetes.version),
+    (version) =>
+      `kubeadm-ha does not know which images of etcd, CoreDNS and pause Kubernetes ${version} has, so the hosts may need others than those that were checked`,
+  );
+  return remarks;
 }

@@ -28,19 +28,22 @@ export interface UpgradeReport {
   readonly removedApis: readonly string[];
   readonly warnings: readonly string[];
   /**
-   * What each host cannot download for the first run ("gaps"), or could not check. For `missing`, only one host of each kind is asked.
+   * What each host cannot download for the first run, or could not check. (`missing` covers all runs, but asks one host of each kind.)
    * This is only present if the stack has a mirror, and nothing else stands against the route.
    */
   readonly downloads?: Gaps | undefined;
 }
 
-/** Whether nothing stands against the route. Of `downloads`, only packages count, because an add-on may never use a missing image. */
-export function isClear({ missing, removedApis, downloads }: UpgradeReport): boolean {
+/** Whether nothing stands against the route. */
+export function isClear(report: UpgradeReport): boolean {
+  return !lacksDownloads(report) && report.removedApis.length === 0;
+}
+
+function lacksDownloads({ missing, downloads }: UpgradeReport): boolean {
   const { checksums, packages, images, archives } = missing;
-  return (
-    [checksums, packages, images, archives, removedApis].every(({ length }) => length === 0) &&
-    !downloads?.missing.some(({ kind }) => kind === "package" || kind === "conflict")
-  );
+  if ([checksums, packages, images, archives].some(({ length }) => length > 0)) return true;
+  // For the first run, only packages count, because an add-on may never use a missing image.
+  return (downloads?.missing ?? []).some(({ kind }) => kind === "package" || kind === "conflict");
 }
 
 /** The report as text: the runs, what is missing for them, and the warnings. */
@@ -57,11 +60,8 @@ export function reportText(report: UpgradeReport, spec: Spec & { readonly name: 
     table(all.map(({ source, mirror }) => [source, mirror === null ? "" : `belongs at ${mirror}`]));
   const lines = (all: readonly string[]): string => table(all.map((line) => [line]));
   const hasGaps = downloads && downloads.missing.length + downloads.unchecked.length > 0;
-  // "Nothing is missing" is only printed if everything could be checked. Removed APIs do not count here, because they are no downloads.
-  const isComplete =
-    isClear({ ...report, removedApis: [] }) &&
-    !hasGaps &&
-    !warnings.some((warning) => warning.startsWith(uncheckedLabel));
+  const hasUnchecked = warnings.some((warning) => warning.startsWith(uncheckedLabel));
+  const isComplete = !lacksDownloads(report) && !hasGaps && !hasUnchecked;
   return [
     section(`The cluster ${spec.name} goes from Kubernetes ${from} in ${count}:`, table(rows)),
     section(

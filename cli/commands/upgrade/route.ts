@@ -95,24 +95,22 @@ export function versionsOnRoute(position: Position, target: string, choices: Cho
   const unfinished = begun !== undefined && lt(begun, target) ? begun : undefined;
   const between = minorsBetween(position, target).flatMap((minorVersion) => {
     const named = choices.via.find((version) => minor(version) === minorVersion);
-    if (unfinished === undefined || minor(unfinished) !== minorVersion)
-      return named ?? releaseOf(minorVersion, choices);
-    // The unfinished upgrade already covers this minor version, unless the user has named a later release of it.
+    const isCoveredByUnfinished = unfinished !== undefined && minor(unfinished) === minorVersion;
+    if (!isCoveredByUnfinished) return named ?? releaseOf(minorVersion, choices);
+    // This minor version only needs a second run if the user has named a later release of it.
     return named !== undefined && gt(named, unfinished) ? named : [];
   });
   return unfinished === undefined ? [...between, target] : [unfinished, ...between, target];
 }
 
-/**
- * The newest offered release of a minor version. A release that kubeadm-ha does not know yet is only chosen if no other is offered.
- * If none is offered, this returns the newest known release, or else 1.MINOR.0. The caller then finds that its packages are missing.
- */
+/** The newest offered release of a minor version. A release that kubeadm-ha does not know yet is only chosen if no other is offered. */
 function releaseOf(minorVersion: number, { offered }: Choices): string {
   const candidates = offered.filter((version) => minor(version) === minorVersion).sort(compare);
-  const first = `1.${minorVersion}.0`;
-  const newestKnown = knownMinorOf(first)?.newest;
-  if (newestKnown === undefined) return candidates.at(-1) ?? first;
-  return (
-    candidates.findLast((version) => lte(version, newestKnown)) ?? candidates.at(-1) ?? newestKnown
+  const firstRelease = `1.${minorVersion}.0`;
+  const newestKnown = knownMinorOf(firstRelease)?.newest;
+  const known = candidates.filter(
+    (version) => newestKnown !== undefined && lte(version, newestKnown),
   );
+  // If nothing is offered, the caller gets a release whose packages it then reports as missing.
+  return known.at(-1) ?? candidates.at(-1) ?? newestKnown ?? firstRelease;
 }

@@ -41,7 +41,7 @@ export interface Offer {
 
 /** Asks the hosts. One control plane node answers for all nodes, and one etcd host for all etcd hosts. */
 export class UpgradeSurvey {
-  /** Warnings: what could not be checked, and why an image or an archive is missing if the server does not simply lack it. */
+  /** The warnings so far: what could not be checked, and problems such as a refused login. */
   readonly causes = new Set<string>();
 
   constructor(
@@ -82,7 +82,7 @@ export class UpgradeSurvey {
     const downloads = hops.map(({ spec, intermediate }) => releaseDownloads(spec, intermediate));
     const images = distinct(downloads.flatMap((hop) => hop.images));
     const archives = distinct(downloads.flatMap((hop) => hop.archives));
-    const [missingImages, { architecture, noArchives }] = await Promise.all([
+    const [missingImages, { architecture, missingArchives }] = await Promise.all([
       this.missingImages(images),
       this.missingArchives(archives),
     ]);
@@ -98,7 +98,7 @@ export class UpgradeSurvey {
         .flatMap((version) => kubernetesPackages.map((name) => ({ name, version })))
         .filter(({ name, version }) => !offer.has(name, version)),
       images: missingImages,
-      archives: noArchives,
+      archives: missingArchives,
     };
   }
 
@@ -108,8 +108,10 @@ export class UpgradeSurvey {
    */
   async removedApis(from: string, target: string): Promise<string[]> {
     if (minor(from) === minor(target) || this.ignores("RemovedAPIs")) return [];
-    return (await this.askFirstHost(this.spec.controlPlanes, (host) => host.ask("apis", [target])))
-      .lines;
+    const { lines } = await this.askFirstHost(this.spec.controlPlanes, (host) =>
+      host.ask("apis", [target]),
+    );
+    return lines;
   }
 
   private ignores(check: string): boolean {
@@ -128,13 +130,16 @@ export class UpgradeSurvey {
     const findings = await check.ofImages(
       images.map(({ source }) => source).filter((image) => isAbsent(image, presentImages)),
     );
-    return images.filter(({ source }) => this.isGap(findings.get(source)));
+    return this.missingAmong(
+      images,
+      images.map(({ source }) => findings.get(source)),
+    );
   }
 
   private async missingArchives(
     archives: readonly Download[],
-  ): Promise<{ readonly architecture: string; readonly noArchives: Download[] }> {
-    if (archives.length === 0) return { architecture: "", noArchives: [] };
+  ): Promise<{ readonly architecture: string; readonly missingArchives: Download[] }> {
+    if (archives.length === 0) return { architecture: "", missingArchives: [] };
     const { probe, lines } = await this.askFirstHost(etcdMembersOf(this.spec), (host) =>
       host.ask("host", []),
     );
@@ -145,18 +150,25 @@ export class UpgradeSurvey {
     const findings = await Promise.all(
       forArchitecture.map(({ source, mirror }) => archiveFinding(probe, mirror ?? source)),
     );
-    return { architecture, noArchives: forArchitecture.filter((_, i) => this.isGap(findings[i])) };
+    return { architecture, missingArchives: this.missingAmong(forArchitecture, findings) };
   }
 
-  /**
-   * Whether a download counts as missing. No finding means that it is available, and the kind "unchecked" means that nobody could tell.
-   * `isAbsent` means that the server simply lacks it. Any other problem, such as a refused login, is also recorded for a warning.
-   */
-  private isGap(finding: DownloadFinding | undefined): boolean {
-    if (finding === undefined) return false;
-    const { kind, problem, isAbsent } = finding;
-    if (!isAbsent) this.causes.add(kind === "unchecked" ? uncheckedLabel + problem : problem);
-    return kind !== "unchecked";
+  /** Returns the missing downloads, and records warnings. @param findings what is wrong with each download, if anything. */
+  private missingAmong(
+    downloads: readonly Download[],
+    findings: readonly (DownloadFinding | undefined)[],
+  ): Download[] {
+    const missing: Download[] = [];
+    for (const [i, download] of downloads.entries()) {
+      const finding = findings[i];
+      if (finding === undefined) continue;
+      const wasChecked = finding.kind !== "unchecked";
+      if (wasChecked) missing.push(download);
+      // A file that the server simply lacks needs no explanation.
+      if (!finding.isAbsent)
+        this.causes.add(wasChecked ? finding.problem : uncheckedLabel + finding.problem);
+    }
+    return missing;
   }
 
   /** The first of these hosts that answers a question, and its answer. New hosts come last, because they have no containerd. */

@@ -69,35 +69,28 @@ export async function upgrade(wanted: string, options: UpgradeOptions): Promise<
   // `wanted` is an exact release, such as 1.37.4, or a minor version, such as 1.37, for which a release must be chosen.
   const target = valid(wanted) ?? (await chooseRelease(minorOfTarget(wanted), position, survey));
   const doneText = arrivalText(spec, target);
-  // The cluster, any unfinished upgrade, and the stack file must all have the target.
-  const isAtTarget = [position.verified, position.begun ?? target, spec.kubernetes.version].every(
-    (version) => version === target,
-  );
-  // A worker pool can hold its kubelets at an older version, which the step `verify` records as HELD_KUBELETS. If the pool's
-  // kubeletVersion has since been raised or removed, a run is still needed.
-  const havePoolsFollowed =
-    state.applied("verify")?.["HELD_KUBELETS"] === heldKubeletsParameter(spec).HELD_KUBELETS;
-  if (isAtTarget && havePoolsFollowed && hasLastRunEnded(cluster)) {
+  if (needsNoRun(target, spec, position, cluster)) {
     print(options.json ? jsonText(emptyReportAt(target)) : doneText);
     return;
   }
 
   const request = { target, via: options.via ?? [], position, stackFile, state };
-  let report = await withProgress("asking the hosts", reportOf(request, survey));
-  const versions = report.runs.map(({ kubernetes }) => kubernetes);
+  const routeReport = await withProgress("asking the hosts", reportOf(request, survey));
+  const versions = routeReport.runs.map(({ kubernetes }) => kubernetes);
+  let report = routeReport;
   let plans: Plan[] = [];
-  // The report is printed even if the preview fails. The preview can add missing downloads to it, so `isClear` is asked again below.
   try {
-    if (isClear(report)) {
-      const text = file.textWith(versions[0] ?? target);
-      const first = await withProgress(
+    if (isClear(routeReport)) {
+      const firstStackText = file.textWith(versions[0] ?? target);
+      const preview = await withProgress(
         "running the preview",
-        previewFirstRun(text, stackFile, options),
+        previewFirstRun(firstStackText, stackFile, options),
       );
-      plans = first.plans;
-      report = { ...report, downloads: first.downloads };
+      plans = preview.plans;
+      report = { ...routeReport, downloads: preview.downloads };
     }
   } finally {
+    // The report is printed even if the preview fails.
     print(options.json ? jsonText(report) : reportText(report, spec));
   }
   if (!isClear(report)) {
@@ -112,13 +105,29 @@ export async function upgrade(wanted: string, options: UpgradeOptions): Promise<
   const question = "Only the last minor version can be rolled back. Go on?";
   await confirm({ cluster: spec, question, yes: options.yes, withoutTerminal: "refuse" });
 
-  // The cluster's lock is held across all runs, so that nobody gets in between. Before each run, `confirm` checks that we still have it.
+  // The cluster's lock is held across all runs, so that nobody gets in between. `lock.confirm` checks that it has not been lost.
   const lock = await hosts.lock("kubeadm-ha upgrade");
   const { configFile } = options;
   const flags = [...stackFlags, ...(configFile === undefined ? [] : ["--config-file", configFile])];
   const up = (): Promise<boolean> => lock.confirm().then(() => pulumiUp(flags, lock.holder));
   await runInTurn({ versions, file, print, up });
   print(`\n${doneText}`);
+}
+
+/** Whether the stack file and the whole cluster have the target, and no run is unfinished. */
+function needsNoRun(
+  target: string,
+  spec: NamedSpec,
+  position: Position,
+  cluster: ClusterState,
+): boolean {
+  const { verified, begun } = position;
+  const isAtTarget =
+    verified === target && begun === undefined && spec.kubernetes.version === target;
+  // A worker pool can hold its kubelets at an older version. If the stack file has raised or removed that version, a run is needed.
+  const verifiedHolds = appliedIn(cluster).applied("verify")?.["HELD_KUBELETS"];
+  const havePoolsFollowed = verifiedHolds === heldKubeletsParameter(spec).HELD_KUBELETS;
+  return isAtTarget && havePoolsFollowed && hasLastRunEnded(cluster);
 }
 
 async function chooseRelease(
@@ -178,7 +187,7 @@ function emptyReportAt(from: string): UpgradeReport {
   return { version: 1, from, runs: [], missing, removedApis: [], warnings: [] };
 }
 
-/** Whether the last run that has begun to change hosts has reached its end. Such a run stores the same record at its begin and its end. */
+/** A run that changes hosts stores a record when it begins, and the same record again when it ends. */
 function hasLastRunEnded({ component, resources }: ClusterState): boolean {
   const recordOf = (point: string): unknown =>
     resources.find(({ name }) => name === `${component}-run-${point}`)?.outputs["record"];

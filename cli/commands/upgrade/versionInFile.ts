@@ -60,14 +60,14 @@ export class VersionInFile {
     )?.value;
     const version = isMap(section) ? section.get("version", true) : undefined;
     const [begin = 0, end = 0] = (isScalar(version) && version.range) || [];
-    // `quote` is empty for a version without quotes, and undefined if the text is no version at all, such as a YAML alias.
-    const [, quote] = /^(["']?)v?\d+\.\d+\.\d+\1$/.exec(text.slice(begin, end)) ?? [];
-    if (quote === undefined) {
+    const match = /^(["']?)v?\d+\.\d+\.\d+\1$/.exec(text.slice(begin, end));
+    if (match === null) {
       throw new Failure(
         `${this.file} does not have kubernetes.version as a plain value in UTF-8, so this command cannot change it`,
         "write the version into that file, below `config` and `kubernetes`",
       );
     }
+    const [, quote = ""] = match;
     return [text.slice(0, begin + quote.length), text.slice(end - quote.length)];
   }
 }
