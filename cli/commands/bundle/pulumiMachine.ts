@@ -76,7 +76,7 @@ export async function gatherForPulumi(
     if (!hasArchive(file))
       await pack(
         file,
-        pluginDirectory(name, version, server).then((from) => ["-h", "-C", from, "."]),
+        installedPluginDirectory(name, version, server).then((from) => ["-h", "-C", from, "."]),
       );
     plugins.set(file, { name, version, file });
   }

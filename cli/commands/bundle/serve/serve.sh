@@ -20,9 +20,9 @@ readonly ADDED=$ROOT/registry/added.txt
 readonly LOG=/run/kubeadm-ha-mirror.log
 # These are the names of the mirror's two systemd services.
 readonly WEB=kubeadm-ha-mirror-web REGISTRY=kubeadm-ha-mirror-registry
-readonly FULL="free some space, or move $ROOT to a larger disk that is mounted there, and run this script again"
-# check_additions fills the two lists. $writer is the process id of the temporary registry that add_images starts.
-new_files=() new_images=() writer=
+readonly FULL_DISK_FIX="free some space, or move $ROOT to a larger disk that is mounted there, and run this script again"
+# The two lists say what the mirror lacks. add_images sets the process id of its temporary registry.
+new_files=() new_images=() registry_pid=
 
 die() { # CAUSE FIX
   printf 'error: %s\n  fix: %s\n' "$1" "$2" >&2
@@ -31,13 +31,13 @@ die() { # CAUSE FIX
 
 # Shows a command's output only if the command fails.
 try() { # CAUSE FIX COMMAND...
-  local said
-  if said=$("${@:3}" 2>&1 </dev/null); then return; fi
-  said=$(tail -n 15 <<<"$said" | sed 's/^/    /')
-  if [[ ${said,,} =~ "no space left"|"enough free space" ]] || grep -qsi "no space left" "$LOG"; then
-    die "$1, because a disk is full:"$'\n'"$said" "$FULL"
+  local cause=$1 fix=$2 output
+  if output=$("${@:3}" 2>&1 </dev/null); then return; fi
+  output=$(tail -n 15 <<<"$output" | sed 's/^/    /')
+  if [[ ${output,,} =~ "no space left"|"enough free space" ]] || grep -qsi "no space left" "$LOG"; then
+    die "$cause, because a disk is full:"$'\n'"$output" "$FULL_DISK_FIX"
   fi
-  die "$1:"$'\n'"$said" "$2"
+  die "$cause:"$'\n'"$output" "$fix"
 }
 
 # Replaces a file atomically, unless it has this text already.
@@ -46,13 +46,14 @@ put() { # FILE [MODE [GROUP]] < TEXT
   text=$(cat)
   if [[ -f $1 && $(<"$1") == "$text" ]]; then return; fi
   install -D -m "${2:-644}" -g "${3:-root}" /dev/null "$1.new"
-  printf '%s\n' "$text" >"$1.new" || die "$1 cannot be written" "$FULL"
+  printf '%s\n' "$text" >"$1.new" || die "$1 cannot be written" "$FULL_DISK_FIX"
   sync "$1.new"
   mv "$1.new" "$1"
 }
 
 # Prints the values of a key in serve.txt, the bundle's list of facts: `fact system` may print "ubuntu-24.04".
 fact() { sed -n "s/^$1 //p" serve.txt; }
+cat_if_present() { [[ ! -f $1 ]] || cat "$1"; }
 listeners() { ss -Hltnp "sport = :$1"; }
 free_mb() { if [[ -e $1 ]]; then df -P -B1M "$1" | awk 'NR == 2 { print $4 }'; else free_mb "$(dirname "$1")"; fi; }
 
@@ -98,38 +99,49 @@ check_port() { # PORT SERVICE
     die "another service has port $1: $(tr -s ' \n' ' ' <<<"$found")" "stop and disable that service, or use another host"
 }
 
-# Collects what the mirror lacks in new_files and new_images. Checks that there is room, and that nothing needed is replaced.
-check_additions() {
-  local file folder name digest architectures had old one needed=0 sizes=()
-  # A line of SHA256SUMS has a digest and a path. The files are added in this order, so apt never sees an index without its packages.
+# Collects the files that the mirror lacks in new_files. Fails if the mirror has one of the bundle's files with other content.
+collect_new_files() {
+  local file
+  # A line of SHA256SUMS has a digest and a path. The signed index (InRelease) comes last, so apt never sees it without its packages.
   while read -r _ file; do
     [[ $file == web/* ]] || continue
     if [[ ! -e $ROOT/$file ]]; then
-      new_files+=("$file") sizes+=("$file")
+      new_files+=("$file")
     elif ! cmp -s "$file" "$ROOT/$file"; then
       die "the mirror has $ROOT/$file with other content than the bundle" "if that file is damaged, or no cluster needs it, delete it"
     fi
-  done < <(grep -v '/InRelease$' SHA256SUMS && grep '/InRelease$' SHA256SUMS) # The signed index comes last.
-  # $old and $had are the digest and the architectures that the mirror has under an image's name now: those of its last line in $ADDED.
-  # A new image may take over the name, but only if it has all those architectures. In new_images, "-" stands for no old digest.
-  while read -r folder name digest architectures; do
-    old='' had=''
-    [[ ! -f $ADDED ]] || read -r _ old had < <(awk -v name="$name" '$1 == name { last = $0 } END { print last }' "$ADDED")
-    for one in $had; do
-      [[ $old == "$digest" || " $architectures " == *" $one "* ]] ||
-        die "the mirror has $name for $one, and the bundle would replace it by an image without that architecture" \
-          "add \`--architecture $one\` to \`kubeadm-ha bundle create\`"
+  done < <(grep -v '/InRelease$' SHA256SUMS && grep '/InRelease$' SHA256SUMS)
+}
+
+# Collects the images that the mirror lacks in new_images, each as "DIRECTORY NAME DIGEST OLD_DIGEST ARCHITECTURE...", with "-" for no
+# old digest. An image may only take over a name if it has all architectures of the image that has the name now.
+collect_new_images() {
+  local directory name digest architectures old_digest old_architectures architecture
+  while read -r directory name digest architectures; do
+    old_digest='' old_architectures=''
+    if [[ -f $ADDED ]]; then
+      read -r _ old_digest old_architectures < <(awk -v name="$name" '$1 == name { last = $0 } END { print last }' "$ADDED")
+    fi
+    if [[ $old_digest == "$digest" ]]; then continue; fi
+    for architecture in $old_architectures; do
+      [[ " $architectures " == *" $architecture "* ]] ||
+        die "the mirror has $name for $architecture, and the bundle would replace it by an image without that architecture" \
+          "add \`--architecture $architecture\` to \`kubeadm-ha bundle create\`"
     done
-    [[ $old == "$digest" ]] || new_images+=("$folder $name $digest ${old:--} $architectures") sizes+=("$folder")
+    new_images+=("$directory $name $digest ${old_digest:--} $architectures")
   done < <(fact image)
+}
+
+check_room() {
+  local needed=0 paths=("${new_files[@]}" "${new_images[@]%% *}")
   # The last line of du has the total in MB. The 20 MB are a margin.
-  ((${#sizes[@]} == 0)) || needed=$(du -cm --apparent-size "${sizes[@]}" | awk 'END { print $1 + 20 }')
+  ((${#paths[@]} == 0)) || needed=$(du -cm --apparent-size "${paths[@]}" | awk 'END { print $1 + 20 }')
   # 200 MB is enough for the packages that we install, on any of the supported systems.
   if ! command -v docker-registry >/dev/null; then
     (($(free_mb /usr) >= 200)) || die "the packages need 200 MB in /usr, but only $(free_mb /usr) MB are free" "free some space there"
     needed=$((needed + 200))
   fi
-  (($(free_mb "$ROOT") >= needed)) || die "the mirror needs $needed MB more in $ROOT, but only $(free_mb "$ROOT") MB are free" "$FULL"
+  (($(free_mb "$ROOT") >= needed)) || die "the mirror needs $needed MB more in $ROOT, but only $(free_mb "$ROOT") MB are free" "$FULL_DISK_FIX"
 }
 
 # Copies new_files into the mirror. Each file appears there complete, by a rename.
@@ -163,7 +175,7 @@ install_packages() {
 }
 
 # Prints a configuration for docker-registry. HTTP is the YAML of its section `http`.
-registry_settings() { # FOLDER READ_ONLY HTTP
+registry_settings() { # DIRECTORY READ_ONLY HTTP
   printf '%s\n' "version: 0.1" "log: { level: warn }" "http: $3" "storage:" "  filesystem: { rootdirectory: $1 }" \
     "  maintenance: { uploadpurging: { enabled: false }, readonly: { enabled: $2 } }"
 }
@@ -171,7 +183,7 @@ registry_settings() { # FOLDER READ_ONLY HTTP
 # A registry that runs out of space leaves half-written files. So the images are pushed to a temporary registry, in a network namespace
 # that only root can enter. It fills an empty directory, whose files then move into the mirror.
 add_images() {
-  local image folder name digest old architectures target part file
+  local image directory name digest old_digest architectures target part file
   echo "Adding ${#new_images[@]} images"
   ((${#new_images[@]} > 0)) || return 0
   # The validation would refuse an index whose image for Windows names layers by their URLs.
@@ -179,17 +191,17 @@ add_images() {
   # --pdeathsig ends the registry if this script is killed. `9>&-` keeps the registry from inheriting this script's lock.
   OTEL_TRACES_EXPORTER=none unshare --net sh -c "ip link set lo up && exec setpriv --pdeathsig KILL docker-registry serve $WORK/registry.yml" \
     >"$LOG" 2>&1 9>&- &
-  writer=$!
-  listens 5001 "$writer" nsenter --target "$writer" --net ||
+  registry_pid=$!
+  wait_for_port 5001 "$registry_pid" nsenter --target "$registry_pid" --net ||
     die "the registry does not start: $(tail -n 5 "$LOG")" "correct that, and run this script again"
   for image in "${new_images[@]}"; do
-    read -r folder name digest old architectures <<<"$image"
+    read -r directory name digest old_digest architectures <<<"$image"
     echo "  $name"
-    [[ $old == - ]] || echo "    its tag moves to $digest; the mirror keeps the earlier image as $old"
+    [[ $old_digest == - ]] || echo "    its tag moves to $digest; the mirror keeps the earlier image as $old_digest"
     # The image is pushed by digest first, so that skopeo converts nothing: before version 1.6 it has no --preserve-digests.
     for target in "${name%%[:@]*}@$digest" "$name"; do
-      try "$name cannot be added" "check the bundle with \`kubeadm-ha bundle check\`" nsenter --target "$writer" --net skopeo --insecure-policy \
-        copy --quiet --all --dest-tls-verify=false --digestfile "$WORK/digest" "dir:$folder" "docker://127.0.0.1:5001/$target"
+      try "$name cannot be added" "check the bundle with \`kubeadm-ha bundle check\`" nsenter --target "$registry_pid" --net skopeo --insecure-policy \
+        copy --quiet --all --dest-tls-verify=false --digestfile "$WORK/digest" "dir:$directory" "docker://127.0.0.1:5001/$target"
       [[ $(<"$WORK/digest") == "$digest" ]] || die "skopeo has changed the digest of $name" "report this to kubeadm-ha, with \`skopeo --version\`"
     done
   done
@@ -203,7 +215,7 @@ add_images() {
   done
   sync --file-system "$WORK"
   # The new images are appended to $ADDED, with the fields 2, 3 and 5 onward: name, digest and architectures.
-  { [[ ! -f $ADDED ]] || cat "$ADDED" && printf '%s\n' "${new_images[@]}" | cut -d ' ' -f 2,3,5-; } | put "$ADDED"
+  { cat_if_present "$ADDED" && printf '%s\n' "${new_images[@]}" | cut -d ' ' -f 2,3,5-; } | put "$ADDED"
 }
 
 # Prints a new key and its certificate. The certificate is self-signed, unless the options name a CA.
@@ -235,7 +247,7 @@ make_certificates() {
 }
 
 # Waits up to a minute until a process listens on a port. Fails if the process ends before that.
-listens() { # PORT PID [COMMAND THAT ENTERS A NAMESPACE...]
+wait_for_port() { # PORT PID [COMMAND THAT ENTERS A NAMESPACE...]
   local deadline=$((SECONDS + 60))
   until [[ $("${@:3}" ss -Hltnp "sport = :$1" 2>/dev/null) == *"pid=$2,"* ]]; do
     [[ -d /proc/$2 ]] && ((SECONDS < deadline)) || return 1
@@ -246,18 +258,18 @@ listens() { # PORT PID [COMMAND THAT ENTERS A NAMESPACE...]
 # Installs and starts a systemd service. A running service is only restarted if its unit, its program or one of the FILEs has changed.
 # NAME.started keeps the digest of those files from the last start.
 run_service() { # NAME PORT USER COMMAND FILE...
-  local unit=/etc/systemd/system/$1.service state
-  printf '%s\n' "# Written by kubeadm-ha" "[Unit]" "Description=Mirror of kubeadm-ha, port $2" "After=network.target" "RequiresMountsFor=$ROOT" \
-    "[Service]" "Type=exec" "User=$3" "Environment=OTEL_TRACES_EXPORTER=none" "ExecStart=$4" "Restart=always" "RestartSec=2" \
+  local name=$1 port=$2 user=$3 command=$4 unit=/etc/systemd/system/$1.service digest
+  printf '%s\n' "# Written by kubeadm-ha" "[Unit]" "Description=Mirror of kubeadm-ha, port $port" "After=network.target" "RequiresMountsFor=$ROOT" \
+    "[Service]" "Type=exec" "User=$user" "Environment=OTEL_TRACES_EXPORTER=none" "ExecStart=$command" "Restart=always" "RestartSec=2" \
     "[Install]" "WantedBy=multi-user.target" | put "$unit"
-  state=$(cat "$unit" "${4%% *}" "${@:5}" | sha256sum)
+  digest=$(cat "$unit" "${command%% *}" "${@:5}" | sha256sum)
   systemctl daemon-reload
-  systemctl enable --quiet --no-reload "$1"
-  if systemctl is-active --quiet "$1" && grep -qsxF "$state" "$ETC/$1.started"; then return; fi
-  if ! systemctl restart "$1" || ! listens "$2" "$(systemctl show --value --property MainPID "$1")"; then
-    die "$1 does not start" "see why with \`journalctl -u $1\`, correct that, and run this script again"
+  systemctl enable --quiet --no-reload "$name"
+  if systemctl is-active --quiet "$name" && grep -qsxF "$digest" "$ETC/$name.started"; then return; fi
+  if ! systemctl restart "$name" || ! wait_for_port "$port" "$(systemctl show --value --property MainPID "$name")"; then
+    die "$name does not start" "see why with \`journalctl -u $name\`, correct that, and run this script again"
   fi
-  put "$ETC/$1.started" <<<"$state"
+  put "$ETC/$name.started" <<<"$digest"
 }
 
 serve() {
@@ -300,8 +312,10 @@ main() {
   check_port 5000 "$REGISTRY"
   # The lock is ours, so whatever is left here comes from a script that was killed.
   rm -rf "$WORK" "$LOG"
-  check_additions
-  trap '[[ -z $writer ]] || kill "$writer" 2>/dev/null || true; rm -rf "$WORK" "$LOG"' EXIT
+  collect_new_files
+  collect_new_images
+  check_room
+  trap '[[ -z $registry_pid ]] || kill "$registry_pid" 2>/dev/null || true; rm -rf "$WORK" "$LOG"' EXIT
   # Subshells inherit this trap. Only the main shell reports the error, so that it is printed once.
   trap '((BASH_SUBSHELL > 0)) || die "\`$BASH_COMMAND\` has failed" "correct the cause above, such as a full disk, and run this script again"' ERR
   mkdir -p "$WORK" "$ROOT/registry"
