@@ -53,25 +53,7 @@ export async function withApt<T>(
   const etc = fs.mkdtempSync(path.join(tmpdir(), "kubeadm-ha-apt-"));
   try {
     const env = { APT_CONFIG: await configure(etc, cache, architecture) };
-    const download = async (url: string, file: string, sha256?: string): Promise<void> => {
-      const partial = `${file}.partial`;
-      const digest = sha256 === undefined ? [] : [`SHA256:${sha256}`];
-      const args = ["download-file", url, partial, ...digest];
-      try {
-        fs.rmSync(partial, { force: true });
-        await run("/usr/lib/apt/apt-helper", args, { env }).catch(
-          explained(`${url} cannot be downloaded`, "check the connection, and run this again"),
-        );
-        fs.renameSync(partial, file);
-      } finally {
-        for (const leftover of [partial, `${partial}.FAILED`]) fs.rmSync(leftover, { force: true });
-      }
-    };
-    await writeSources(etc, sources, async (key, file) => {
-      if (typeof key !== "string") await downloadKeyring(key.ofKubernetes, file, env);
-      else if (/^https?:\/\//.test(key)) await download(key, file);
-      else fs.copyFileSync(key, file);
-    });
+    await writeSources(etc, sources, env);
     const update = ["update", "--error-on=any", "-o", "pkgCacheFile::Generate=false"];
     await withProgress(
       `reading the lists of packages for ${architecture}`,
@@ -85,9 +67,36 @@ export async function withApt<T>(
     // A source's Release or InRelease file has the digests of all its lists, so it changes whenever the source does.
     const signed = fs.readdirSync(lists).filter((name) => name.endsWith("Release"));
     const state = sha256Of(signed.map((name) => fs.readFileSync(path.join(lists, name))).join());
-    return await work({ cache, state, download, run: (name, args) => run(name, args, { env }) });
+    return await work({
+      cache,
+      state,
+      run: (name, args) => run(name, args, { env }),
+      download: (url, file, sha256) => download(url, file, env, sha256),
+    });
   } finally {
     fs.rmSync(etc, { recursive: true, force: true });
+  }
+}
+
+/** The environment that points apt's programs to our configuration. */
+type AptEnvironment = Readonly<Record<"APT_CONFIG", string>>;
+
+async function download(
+  url: string,
+  file: string,
+  env: AptEnvironment,
+  sha256?: string,
+): Promise<void> {
+  const partial = `${file}.partial`;
+  const digest = sha256 === undefined ? [] : [`SHA256:${sha256}`];
+  try {
+    fs.rmSync(partial, { force: true });
+    await run("/usr/lib/apt/apt-helper", ["download-file", url, partial, ...digest], { env }).catch(
+      explained(`${url} cannot be downloaded`, "check the connection, and run this again"),
+    );
+    fs.renameSync(partial, file);
+  } finally {
+    for (const leftover of [partial, `${partial}.FAILED`]) fs.rmSync(leftover, { force: true });
   }
 }
 
@@ -130,7 +139,7 @@ async function configure(etc: string, cache: string, architecture: Architecture)
 async function downloadKeyring(
   repository: string,
   file: string,
-  env: Readonly<Record<string, string>>,
+  env: AptEnvironment,
 ): Promise<void> {
   await run("bash", ["-s", repository, file], { env, input: keyringProgram() }).catch(
     explained(
@@ -144,12 +153,14 @@ async function downloadKeyring(
 async function writeSources(
   etc: string,
   sources: readonly AptRepository[],
-  fetchKey: (key: AptRepository["key"], file: string) => Promise<void>,
+  env: AptEnvironment,
 ): Promise<void> {
   const lines = [];
   for (const [i, key] of [...new Set(sources.map((source) => source.key))].entries()) {
     const copy = path.join(etc, `key-${i}`);
-    await fetchKey(key, copy);
+    if (typeof key !== "string") await downloadKeyring(key.ofKubernetes, copy, env);
+    else if (/^https?:\/\//.test(key)) await download(key, copy, env);
+    else fs.copyFileSync(key, copy);
     // apt tells the two formats of keys by the file's name.
     const file = `${copy}.${fs.readFileSync(copy).includes("-----BEGIN PGP") ? "asc" : "gpg"}`;
     fs.renameSync(copy, file);
