@@ -70,7 +70,7 @@ export function whyUnmovable({ object, path }: LocalVolume): string | undefined 
     return "its volume has the type hostPath, so a pod could start on an empty directory during the move";
   if (metadata.annotations?.["pv.kubernetes.io/provisioned-by"] !== localPathProvisioner)
     return "local-path-provisioner has not created its volume, so kubeadm-ha does not know where another node would keep the data";
-  // Root will rename and delete this directory, so only the provisioner's usual paths are accepted, such as /srv/volumes/pvc-1f2e_shop_data.
+  // Root will rename and delete this directory, so it must have the provisioner's usual form, such as /srv/volumes/pvc-1f2e_shop_data.
   const isPlainSubdirectory = /^(\/\w[\w.-]*){2,}$/.test(path);
   const isNamedAfterVolume =
     /^pvc-[0-9a-f-]+$/.test(metadata.name) && posix.basename(path).startsWith(`${metadata.name}_`);

@@ -59,14 +59,16 @@ export async function withApt<T>(
       `reading the lists of packages for ${architecture}`,
       run("apt-get", update, { env }),
     ).catch(
-      explained(
+      rethrowWithFix(
         "the lists of packages cannot be read",
         "check that this machine reaches these addresses, and that the archive's keyring is current",
       ),
     );
     // A source's Release or InRelease file has the digests of all its lists, so it changes whenever the source does.
-    const signed = fs.readdirSync(lists).filter((name) => name.endsWith("Release"));
-    const state = sha256Of(signed.map((name) => fs.readFileSync(path.join(lists, name))).join());
+    const releaseFiles = fs.readdirSync(lists).filter((name) => name.endsWith("Release"));
+    const state = sha256Of(
+      releaseFiles.map((name) => fs.readFileSync(path.join(lists, name))).join(),
+    );
     return await work({
       cache,
       state,
@@ -92,7 +94,7 @@ async function download(
   try {
     fs.rmSync(partial, { force: true });
     await run("/usr/lib/apt/apt-helper", ["download-file", url, partial, ...digest], { env }).catch(
-      explained(`${url} cannot be downloaded`, "check the connection, and run this again"),
+      rethrowWithFix(`${url} cannot be downloaded`, "check the connection, and run this again"),
     );
     fs.renameSync(partial, file);
   } finally {
@@ -142,7 +144,7 @@ async function downloadKeyring(
   env: AptEnvironment,
 ): Promise<void> {
   await run("bash", ["-s", repository, file], { env, input: keyringProgram() }).catch(
-    explained(
+    rethrowWithFix(
       "the key of Kubernetes' packages cannot be downloaded",
       "check that this version of Kubernetes is released, and that this machine reaches that address",
     ),
@@ -191,7 +193,7 @@ const knownFixes: readonly (readonly [RegExp, string])[] = [
 ];
 
 /** Returns an error handler that adds a cause and a fix to apt's message. A full disk is passed on, because the fix would be wrong. */
-function explained(what: string, fix: string): (error: unknown) => never {
+function rethrowWithFix(what: string, fix: string): (error: unknown) => never {
   return (error) => {
     if (!isProgramFailure(error) || isDiskFull(error)) throw error;
     const advice = knownFixes.find(([pattern]) => pattern.test(error.message))?.[1] ?? fix;

@@ -20,8 +20,8 @@ export interface ResolvedPackage {
 type Urls = Map<string, string>;
 
 /**
- * Resolves packages with their dependencies and their siblings. For example, most servers have bind9-dnsutils, which needs the exact version
- * of bind9-libs. So a host can only update bind9-libs together with that "sibling".
+ * Resolves packages with their dependencies and their siblings. For example, most servers have bind9-dnsutils, which needs the exact
+ * version of bind9-libs. So a host can only update bind9-libs together with that "sibling".
  *
  * @param groups apt's arguments, for each set of packages that a host installs together.
  * @throws Failure if a package is unknown, or cannot be installed.
