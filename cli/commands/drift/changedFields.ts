@@ -56,18 +56,23 @@ export function changedFields({ live, applied }: DryRun, manager: string): Chang
     }
     return childKeys.flatMap((key) => {
       // An entry of a list may have different positions in the two objects.
-      const placeInCluster = placeOf(found, key);
-      const placeInDryRun = placeOf(wanted, key);
+      const placeInCluster = propertyOrIndexOf(found, key);
+      const placeInDryRun = propertyOrIndexOf(wanted, key);
       const inner = [childOf(found, placeInCluster), childOf(wanted, placeInDryRun)] as const;
-      return visit(fields[key] as Tree, [...keys, key], path + suffixOf(placeInCluster), ...inner);
+      return visit(
+        fields[key] as Tree,
+        [...keys, key],
+        path + pathSuffixOf(placeInCluster),
+        ...inner,
+      );
     });
   };
-  const fields = fieldsOf(applied, manager);
+  const fields = manifestFieldsOf(applied, manager);
   return Object.keys(fields).length === 0 ? [] : visit(fields, [], "", live, applied);
 }
 
 /** Returns the tree of the fields that the manifest sets, without the object's status. */
-function fieldsOf(applied: Tree, manager: string): Tree {
+function manifestFieldsOf(applied: Tree, manager: string): Tree {
   const managersEntry = managedFieldsOf(applied).find(
     (entry) => entry.manager === manager && entry.operation === "Apply",
   );
@@ -84,7 +89,7 @@ function managedFieldsOf(object: Tree): readonly ManagedFields[] {
 }
 
 /** Translates a key of the fields' tree into a property's name, or into an index of the list `value`; -1 if the list lacks the entry. */
-function placeOf(value: unknown, key: string): string | number {
+function propertyOrIndexOf(value: unknown, key: string): string | number {
   if (key.startsWith("f:")) return key.slice(2);
   const sought: unknown = JSON.parse(key.slice(2));
   const matches = (entry: unknown): boolean =>
@@ -102,7 +107,7 @@ function childOf(value: unknown, place: string | number): unknown {
 }
 
 /** Returns what a place adds to a path: `.name`, `[0]` or `["example.com/key"]`, and nothing for an entry that the cluster lacks. */
-function suffixOf(place: string | number): string {
+function pathSuffixOf(place: string | number): string {
   if (place === -1) return "";
   return typeof place === "string" && /^[\w-]+$/.test(place)
     ? `.${place}`

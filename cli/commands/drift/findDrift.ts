@@ -68,13 +68,15 @@ const secondsPerHost = 180;
 export async function findDrift(source: DriftSource, names: readonly string[]): Promise<Drift> {
   const applied = appliedHosts(source.state);
   // The hosts of the settings and of the state both count, so that a host which waits for its addition or removal is reported.
-  const all = [...new Set([...hostsOf(source.spec).map(({ name }) => name), ...applied.keys()])];
-  const unknown = names.filter((name) => !all.includes(name));
+  const allNames = [
+    ...new Set([...hostsOf(source.spec).map(({ name }) => name), ...applied.keys()]),
+  ];
+  const unknown = names.filter((name) => !allNames.includes(name));
   if (unknown.length > 0)
-    throw new Failure(`there is no host ${unknown.join(", ")}`, `choose of ${all.join(", ")}`);
+    throw new Failure(`there is no host ${unknown.join(", ")}`, `choose of ${allNames.join(", ")}`);
   // These secrets are removed from the diffs of files.
   const secrets = knownSecretsIn(source.state, source.spec);
-  const wanted = all.filter((name) => names.length === 0 || names.includes(name));
+  const wanted = allNames.filter((name) => names.length === 0 || names.includes(name));
   const checked = await inPool(wanted, (name) =>
     checkHost(source, name, applied.get(name), secrets),
   );
@@ -107,13 +109,13 @@ function commandsFor(
   checked: readonly CheckedHost[],
   inCluster: CheckedObjects | undefined,
 ): readonly string[] {
-  const hosts = checked.filter(
+  const forRepairCommand = checked.filter(
     ({ state, differences, repairs }) =>
       state === "drifted" && repairs.length > 0 && !differences.some(isManualUpgrade),
   );
-  const others = [...checked.filter((host) => !hosts.includes(host)), inCluster];
-  const leftToPulumi = others.flatMap((part) => part?.repairs ?? []);
-  const commands = hosts.map(({ name }) => commandFor(target, "repair", name));
+  const forPulumi = [...checked.filter((host) => !forRepairCommand.includes(host)), inCluster];
+  const leftToPulumi = forPulumi.flatMap((part) => part?.repairs ?? []);
+  const commands = forRepairCommand.map(({ name }) => commandFor(target, "repair", name));
   return leftToPulumi.length === 0 ? commands : [...commands, repairCommand(target, leftToPulumi)];
 }
 
@@ -210,25 +212,27 @@ function reasonIn({ code, message }: Failure, host: string): string {
 
 /** Combines a host's answer with the state. The host is `incomplete` if a step has never succeeded there, or its baseline is missing. */
 function resultOfHost(name: string, applied: AppliedHost, answer: HostAnswer): CheckedHost {
-  const found = [...answer.baselines].flatMap(([baseline, differences]) =>
+  const findings = [...answer.baselines].flatMap(([baseline, differences]) =>
     differences.map((difference) => ({ baseline, difference })),
   );
   // Duplicates are dropped: a package is expected with and without its version, and a control plane node with a load balancer gets its CA
   // from two steps.
-  const differences = found
+  const differences = findings
     .map(({ difference }) => difference)
     .filter((difference, i, all) => i === all.findLastIndex((other) => isSame(difference, other)))
     .map((difference) => ({ ...difference, ...noteOn(difference, answer) }));
-  const lacking = applied.withBaseline.filter((step) => !answer.baselines.has(step));
+  const stepsWithoutBaseline = applied.withBaseline.filter((step) => !answer.baselines.has(step));
   const repairs = [
-    ...found.flatMap(({ baseline, difference }) => resourcesThatUndo(name, baseline, difference)),
-    ...lacking.map((step) => `${name}-${step}`),
+    ...findings.flatMap(({ baseline, difference }) =>
+      resourcesThatUndo(name, baseline, difference),
+    ),
+    ...stepsWithoutBaseline.map((step) => `${name}-${step}`),
   ];
   const reasons = [
     applied.missing.length > 0 &&
       `these steps have never succeeded: ${applied.missing.join(", ")}\n  fix: run \`pulumi up\``,
-    lacking.length > 0 &&
-      `these steps have not noted what they put there: ${lacking.join(", ")}\n  fix: run the repair, which overwrites manual changes of their files`,
+    stepsWithoutBaseline.length > 0 &&
+      `these steps have not noted what they put there: ${stepsWithoutBaseline.join(", ")}\n  fix: run the repair, which overwrites manual changes of their files`,
   ].filter((reason) => reason !== false);
   if (reasons.length > 0)
     return { name, state: "incomplete", reason: reasons.join("\n"), differences, repairs };

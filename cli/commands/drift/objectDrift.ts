@@ -84,7 +84,9 @@ export async function compareObjects(
       repairs.add(step);
     };
     if (answer.result === "different") {
-      const changed = changedFields(answer, manager).filter((field) => !isExpected(answer, field));
+      const changed = changedFields(answer, manager).filter(
+        (field) => !differsByDesign(answer, field),
+      );
       const taken = changed.filter((field) => isTakenOver(field, manager));
       const fields = [
         ...new Set(changed.filter((field) => !taken.includes(field)).map(({ path }) => path)),
@@ -140,9 +142,9 @@ function isTakenOver({ managers }: ChangedField, ourManager: string): boolean {
 }
 
 /** Whether the field also differs in a cluster that nobody has touched. */
-function isExpected(answer: ObjectAnswer, { path, isOmittedZero }: ChangedField): boolean {
+function differsByDesign(answer: ObjectAnswer, { path, isOmittedZero }: ChangedField): boolean {
   // A controller that writes a custom resource back often leaves out the fields that are `false`, `0` or empty.
-  if (isOmittedZero && isCustom(typeOf(answer))) return true;
+  if (isOmittedZero && isCustom(groupKindOf(answer))) return true;
   // Our own step `addons` raises `maxUnavailable` of the pod network's DaemonSet if a node is down.
   return (
     path === "spec.updateStrategy.rollingUpdate.maxUnavailable" &&
@@ -156,17 +158,17 @@ function isExpected(answer: ObjectAnswer, { path, isOmittedZero }: ChangedField)
 
 /** Returns a function that names an object. Only the manifests tell which kinds have no namespace. */
 function objectNamer(manifests: readonly AppliedManifest[]): (answer: ObjectAnswer) => string {
-  let known: readonly AppliedObject[] | undefined;
+  let objectsOfManifests: readonly AppliedObject[] | undefined;
   return (answer) => {
     // Large manifests take seconds to parse, and most clusters have no object to name.
-    known ??= manifestObjects(
+    objectsOfManifests ??= manifestObjects(
       manifests.map(({ manifest = "", objects }) => ({
         name: "",
         objects: objects ?? readContents({ name: "", manifest }).objects,
       })),
     );
-    const { kind, group } = typeOf(answer);
-    const hasNoNamespace = known.some(
+    const { kind, group } = groupKindOf(answer);
+    const hasNoNamespace = objectsOfManifests.some(
       (object) => object.kind === kind && object.group === group && object.namespace === "",
     );
     return [
@@ -177,6 +179,6 @@ function objectNamer(manifests: readonly AppliedManifest[]): (answer: ObjectAnsw
   };
 }
 
-function typeOf({ kind, apiVersion }: ObjectAnswer): GroupKind {
+function groupKindOf({ kind, apiVersion }: ObjectAnswer): GroupKind {
   return { kind, group: groupOf(apiVersion) };
 }

@@ -57,23 +57,26 @@ export function costsIn(printed: string): ApplicationCosts {
       failed: result === "failed",
     }),
   );
-  const outage = longestOutage(attempts.filter(({ kind }) => kind === "replica"));
+  const replicaOutage = longestOutage(attempts.filter(({ kind }) => kind === "replica"));
   const attemptsSinceFault = (kind: string): ClientAttempt[] =>
-    attempts.filter((attempt) => attempt.kind === kind && attempt.end > outage.from);
+    attempts.filter((attempt) => attempt.kind === kind && attempt.end > replicaOutage.from);
   const failures = (kind: string): ClientAttempt[] =>
     attemptsSinceFault(kind).filter(({ failed }) => failed);
   // `lastFailure` gives the seconds from the fault to the start of the last failed attempt; 0 if no attempt has failed.
-  const lastFailure = (kind: string): number =>
-    (Math.max(outage.from, ...failures(kind).map(({ begin }) => begin)) - outage.from) / 1000;
+  const secondsUntilLastFailure = (kind: string): number =>
+    (Math.max(replicaOutage.from, ...failures(kind).map(({ begin }) => begin)) -
+      replicaOutage.from) /
+    1000;
   const hangs = attemptsSinceFault("ingress").map(({ begin, end }) => (end - begin) / 1000);
   return {
     dns: {
       failed: failures("dns").length,
       asked: attemptsSinceFault("dns").length,
-      seconds: lastFailure("dns"),
+      seconds: secondsUntilLastFailure("dns"),
     },
-    service: lastFailure("service"),
-    replica: outage.to === undefined ? undefined : (outage.to - outage.from) / 1000,
+    service: secondsUntilLastFailure("service"),
+    replica:
+      replicaOutage.to === undefined ? undefined : (replicaOutage.to - replicaOutage.from) / 1000,
     ingress: hangs.length === 0 ? undefined : hangs.reduce((a, b) => Math.max(a, b)),
   };
 }

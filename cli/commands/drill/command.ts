@@ -67,15 +67,15 @@ async function run(fault: Fault, node: string | undefined, options: Options): Pr
     : faults[fault];
   const question = `This drill ${what}. Go on?`;
   await confirm({ cluster: spec, question, yes: options.yes, withoutTerminal: "go on" });
-  const access = apiCredentialsOf(await stack.kubeconfig());
+  const credentials = apiCredentialsOf(await stack.kubeconfig());
   await hosts.lock("kubeadm-ha drill");
   const clients: Client[] = [];
   try {
-    const before = await withProgress(
+    const statusBefore = await withProgress(
       "checking that the cluster is healthy",
       waitForHealth(stack, hosts, Date.now() + limits.health * 1000),
     );
-    const planned = planFault(fault, spec, before, node);
+    const planned = planFault(fault, spec, statusBefore, node);
     // `PEERS` are the hosts from which the fault disconnects its host. If the user manages etcd, a member may run on that host, so etcd's
     // quorum is checked before the fault, and the member's return after it.
     const isolates = planned.parameters.PEERS !== "";
@@ -84,8 +84,8 @@ async function run(fault: Fault, node: string | undefined, options: Options): Pr
     // One client opens a new connection for each write. The others keep theirs, and there are as many of them as API servers: the load
     // balancer spreads their connections, so the failing API server probably has one of these clients.
     clients.push(
-      new Client(access, "new-connections", false),
-      ...spec.controlPlanes.map(({ name }) => new Client(access, name, true)),
+      new Client(credentials, "new-connections", false),
+      ...spec.controlPlanes.map(({ name }) => new Client(credentials, name, true)),
     );
     await runDrill(planned, {
       hosts,

@@ -63,11 +63,11 @@ export function planFault(fault: Fault, spec: Spec, status: Status, node = ""): 
     seconds: faultSecondsOf(fault, spec),
   });
   const disconnect = (host: string, action: Action): PlannedFault => {
-    const has = (parts: readonly Part[]): boolean => parts.some(({ name }) => name === host);
-    if (has(apiServers)) requireOthers(apiServers, 1, "API server");
-    if (has(etcd)) requireOthers(etcd, quorum, "etcd member");
+    const runsOneOf = (parts: readonly Part[]): boolean => parts.some(({ name }) => name === host);
+    if (runsOneOf(apiServers)) requireSurvivors(apiServers, 1, "API server");
+    if (runsOneOf(etcd)) requireSurvivors(etcd, quorum, "etcd member");
     // A disconnected load balancer must not keep the virtual IP, so its keepalived is stopped too.
-    const hasKeepalived = balancer?.virtualIp !== undefined && has(loadBalancers);
+    const hasKeepalived = balancer?.virtualIp !== undefined && runsOneOf(loadBalancers);
     return plan(host, action, hasKeepalived ? "keepalived" : "", peersOf(host, spec));
   };
   switch (fault) {
@@ -78,15 +78,15 @@ export function planFault(fault: Fault, spec: Spec, status: Status, node = ""): 
         throw new Failure(
           "this stack has no virtual IP, which another load balancer could take over",
         );
-      requireOthers(loadBalancers, 1, "load balancer");
+      requireSurvivors(loadBalancers, 1, "load balancer");
       return plan(holder.name, "stop", fault === "virtual-ip" ? "keepalived" : balancer.kind);
     }
     case "api-server":
-      requireOthers(apiServers, 1, "API server");
+      requireSurvivors(apiServers, 1, "API server");
       return plan(randomWorkingHost(apiServers), "kill", "kube-apiserver");
     case "etcd-leader": {
       refuseExistingEtcd(spec, "causes no faults in it", "choose another fault");
-      requireOthers(etcd, quorum, "etcd member");
+      requireSurvivors(etcd, quorum, "etcd member");
       const leader = etcd.find((member) => member.leader);
       if (leader === undefined) throw new Failure("etcd has no leader now; try again");
       return plan(leader.name, "kill", "etcd");
@@ -129,7 +129,7 @@ function requireHealth({ state, problems, changing }: Status): void {
 }
 
 /** Requires that enough parts work without the one that will fail. Parts in maintenance are no health problem, but cannot take over. */
-function requireOthers(parts: readonly Part[], needed: number, what: string): void {
+function requireSurvivors(parts: readonly Part[], needed: number, what: string): void {
   const others = parts.filter(isUp).length - 1;
   if (others >= needed) return;
   throw new Failure(

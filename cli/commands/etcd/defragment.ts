@@ -27,16 +27,16 @@ export async function defragment(hosts: StackHosts, spec: Spec, host: string): P
     withProgress(`${host}: ${what}`, runAndPrint(hosts, host, { MEMBERS, ...values }));
 
   // The action `begin` prints the members in the order in which they are to be defragmented, the leader last.
-  const begun = await step("preparing etcd's members", { ACTION: "begin" });
-  const members = [...begun.matchAll(memberLine)];
-  const nodes = nodesThatHold(spec, members.length);
+  const memberList = await step("preparing etcd's members", { ACTION: "begin" });
+  const members = [...memberList.matchAll(memberLine)];
+  const holdingNodes = nodesThatHold(spec, members.length);
   const STACKED = yesIf(spec.etcd.topology === "stacked");
   for (const [, MEMBER_ID, address, name] of members) {
     const work = () => step(`defragmenting ${name}`, { ACTION: "member", MEMBER_ID, STACKED });
     // The guards know a member by its name in the stack file, which may differ from its name in etcd.
-    const member = etcdHostsOf(spec).find((etcdHost) => etcdHost.address === address);
+    const etcdHost = etcdHostsOf(spec).find((etcdHost) => etcdHost.address === address);
     // A member that is on none of the stack's etcd hosts, as with stacked etcd, cannot be held.
-    await (member === undefined ? work() : whileHeld(hosts, nodes, member, work));
+    await (etcdHost === undefined ? work() : whileHeld(hosts, holdingNodes, etcdHost, work));
   }
   await step("checking etcd's alarms", { ACTION: "end" });
 }
@@ -75,31 +75,31 @@ async function whileHeld(
   member: HostAddress,
   work: () => Promise<unknown>,
 ): Promise<void> {
-  const held = { MEMBER_NAME: member.name, MEMBER_ADDRESS: member.address };
-  const release = { ...held, ACTION: "release" } as const;
+  const memberValues = { MEMBER_NAME: member.name, MEMBER_ADDRESS: member.address };
+  const release = { ...memberValues, ACTION: "release" } as const;
   /**
    * By node, how many connections its API server had to the member before the hold. The release waits until they are back. A node that has
    * not confirmed its hold is missing here, but may have the hold anyway, and so is released too.
    */
-  const connections = new Map<string, string>();
+  const connectionsBeforeHold = new Map<string, string>();
 
   const holdOn = async (node: string): Promise<void> => {
-    const values = { ...held, ACTION: "hold" } as const;
+    const values = { ...memberValues, ACTION: "hold" } as const;
     const result = await runHold(hosts, node, values, 60);
     if (result instanceof Failure) {
       const problem = `requests may not be kept away from ${member.name}: ${result.problem}`;
       return warn(failureText(problem, result.fix, node));
     }
     const [, count] = /^connections (\d{1,9})$/m.exec(result) ?? [];
-    if (count !== undefined) connections.set(node, count);
+    if (count !== undefined) connectionsBeforeHold.set(node, count);
   };
-  const releaseOn = async (node: string, waits: boolean): Promise<void> => {
-    const CONNECTIONS = waits ? connections.get(node) : undefined;
+  const releaseOn = async (node: string, waitsForConnections: boolean): Promise<void> => {
+    const CONNECTIONS = waitsForConnections ? connectionsBeforeHold.get(node) : undefined;
     // The time limit covers the 180 seconds for which the step waits for these connections.
     const seconds = CONNECTIONS === undefined ? 30 : 240;
     const result = await runHold(hosts, node, { ...release, CONNECTIONS }, seconds);
     // A failed release is only worth a warning where the hold was confirmed. A hold that nobody releases expires after 15 minutes.
-    if (!(result instanceof Failure) || !connections.has(node)) return;
+    if (!(result instanceof Failure) || !connectionsBeforeHold.has(node)) return;
     const problem = `its API server may avoid ${member.name} for up to 15 minutes: ${result.problem}`;
     warn(failureText(problem, result.fix, node));
   };

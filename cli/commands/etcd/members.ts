@@ -40,40 +40,40 @@ export function membersIn(printed: string, hosts: readonly HostAddress[]): reado
       ([, id, name, address = "", learner]) => [address, { id, name, learner }],
     ),
   );
-  const reports = reportsIn(printed);
+  const reports = statusLinesIn(printed);
   // A member's status names the alarms, such as `memberID:123 alarm:NOSPACE`. Ids are decimal in a status, and hexadecimal in the list.
   const alarms = [...printed.matchAll(/memberID:(\d+)\s+alarm:(\w+)/g)];
   const names = new Map(hosts.map(({ name, address }) => [address, name]));
   return [...new Set([...names.keys(), ...listed.keys()])].map((address): Member => {
-    const entry = listed.get(address);
-    const report = reports.get(address);
-    const field = (name: string): string | undefined => report?.fields.get(name);
-    const id = entry?.id ?? hexadecimal(field("MemberID"));
+    const listEntry = listed.get(address);
+    const status = reports.get(address);
+    const field = (name: string): string | undefined => status?.fields.get(name);
+    const id = listEntry?.id ?? hexadecimal(field("MemberID"));
     const alarmNames = alarms
       .filter(([, memberId]) => hexadecimal(memberId) === id)
       .map(([, , name = ""]) => name);
-    const isLearner = (entry?.learner ?? field("IsLearner")) === "true";
+    const isLearner = (listEntry?.learner ?? field("IsLearner")) === "true";
     // The leader's id is 0 if the member knows of no leader.
     const leader = field("Leader") ?? "0";
     const voterRole = leader === "0" ? null : hexadecimal(leader) === id ? "leader" : "follower";
     return {
-      name: names.get(address) ?? entry?.name ?? "-",
+      name: names.get(address) ?? listEntry?.name ?? "-",
       address,
       id,
       // A host only counts as absent if there is a list that could have named it.
-      state: entry === undefined && listed.size > 0 ? "absent" : stateOf(report),
+      state: listEntry === undefined && listed.size > 0 ? "absent" : stateOf(status),
       role: isLearner ? "learner" : voterRole,
       inStack: names.has(address),
       version: field("Version") ?? null,
       bytes: numberOf(field("DBSize")),
-      bytesInUse: numberOf(report?.used),
-      quotaBytes: numberOf(report?.quota),
+      bytesInUse: numberOf(status?.used),
+      quotaBytes: numberOf(status?.quota),
       alarms: [...new Set(alarmNames)],
     };
   });
 }
 
-function reportsIn(printed: string): ReadonlyMap<string, StatusLine> {
+function statusLinesIn(printed: string): ReadonlyMap<string, StatusLine> {
   return new Map(
     [...printed.matchAll(/^status (\S+) (\S+) (\S+) (\S+) (.*)$/gm)].map(
       ([, address = "", health, quota = "", used = "", rest = ""]) => {
@@ -86,9 +86,9 @@ function reportsIn(printed: string): ReadonlyMap<string, StatusLine> {
   );
 }
 
-function stateOf(report: StatusLine | undefined): Member["state"] {
-  if (report === undefined) return "unreachable";
-  return report.isHealthy ? "healthy" : "unhealthy";
+function stateOf(status: StatusLine | undefined): Member["state"] {
+  if (status === undefined) return "unreachable";
+  return status.isHealthy ? "healthy" : "unhealthy";
 }
 
 function hexadecimal(decimal: string | undefined): string | null {

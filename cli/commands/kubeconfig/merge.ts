@@ -51,38 +51,39 @@ export function mergeKubeconfig(kubeconfig: string, paths: readonly string[]): M
 
 /** Merges the new kubeconfig, `access`. New entries go into `target`, and an existing entry is changed in the file that has it. */
 function mergeInto(
-  access: KubeconfigEntries,
+  incoming: KubeconfigEntries,
   target: KubeconfigFile,
   others: readonly KubeconfigFile[],
 ): Merged {
   const files = [target, ...others];
   const fileWith = (list: List, name: string): KubeconfigFile | undefined =>
     files.find((file) => file.find(list, name) !== undefined);
-  const { cluster, context } = namesFor(access, (list, name) =>
+  const { cluster, context } = namesFor(incoming, (list, name) =>
     fileWith(list, name)?.find(list, name),
   );
   // An existing cluster or context keeps its other fields: the user may have given it a tunnel's address or a namespace.
   const clusterFile = fileWith("clusters", cluster) ?? target;
-  const known = clusterFile.find("clusters", cluster);
+  const existingCluster = clusterFile.find("clusters", cluster);
   const caData = "certificate-authority-data";
   // This is also true for a cluster that is not there yet, which then gets all its fields.
-  const hasOtherCas = known?.[caData] !== access.cluster[caData];
+  const hasOtherCas = existingCluster?.[caData] !== incoming.cluster[caData];
   if (hasOtherCas) {
     clusterFile.set("clusters", cluster, {
-      ...(known ?? access.cluster),
-      [caData]: access.cluster[caData],
+      ...(existingCluster ?? incoming.cluster),
+      [caData]: incoming.cluster[caData],
     });
   }
-  const existing = fileWith("contexts", context)?.find("contexts", context);
-  if (existing === undefined) target.set("contexts", context, { cluster, user: context });
+  const existingContext = fileWith("contexts", context)?.find("contexts", context);
+  if (existingContext === undefined) target.set("contexts", context, { cluster, user: context });
   // A new user's entry has the context's name. An existing context keeps the user that it names.
-  const user = existing === undefined ? context : String(existing["user"]);
-  const holder = fileWith("users", user) ?? target;
-  holder.set("users", user, access.user);
+  const user = existingContext === undefined ? context : String(existingContext["user"]);
+  const userFile = fileWith("users", user) ?? target;
+  userFile.set("users", user, incoming.user);
   const formerContext = files.map((file) => file.currentContext).find(Boolean) ?? "";
   if (formerContext !== context) target.currentContext = context;
-  for (const file of new Set([holder, ...(hasOtherCas ? [clusterFile] : []), target])) file.save();
-  return { file: holder.path, context, formerContext };
+  for (const file of new Set([userFile, ...(hasOtherCas ? [clusterFile] : []), target]))
+    file.save();
+  return { file: userFile.path, context, formerContext };
 }
 
 /**
@@ -90,11 +91,11 @@ function mergeInto(
  * context's name, because all clusters of kubeadm call their administrator the same.
  */
 function namesFor(
-  access: KubeconfigEntries,
+  incoming: KubeconfigEntries,
   find: (list: List, name: string) => Fields | undefined,
 ): { readonly cluster: string; readonly context: string } {
-  const cas = authoritiesIn(access.cluster);
-  const newCertificate = certificateIn(access.user);
+  const cas = authoritiesIn(incoming.cluster);
+  const newCertificate = certificateIn(incoming.user);
   // A cluster is ours if it shares the key of any CA with us. A CA keeps its key when its validity is extended, and stays beside its
   // successor during a rotation.
   const isOurCluster = (fields: Fields): boolean =>
@@ -107,8 +108,8 @@ function namesFor(
     return certificate.toLegacyObject().subject.CN === newCertificate?.toLegacyObject().subject.CN;
   };
   for (let count = 1; ; count++) {
-    const cluster = count === 1 ? access.clusterName : `${access.clusterName}-${count}`;
-    const user = `${access.userName}@${cluster}`;
+    const cluster = count === 1 ? incoming.clusterName : `${incoming.clusterName}-${count}`;
+    const user = `${incoming.userName}@${cluster}`;
     // A name fits if it is free, or if its entry is ours already.
     const fits = (list: List, name: string, isOurs: (fields: Fields) => boolean): boolean => {
       const fields = find(list, name);

@@ -58,12 +58,12 @@ export async function maintain(
   print: (line: string) => void,
   wait: RebootWait = defaultRebootWait,
 ): Promise<void> {
-  const round = new Round(spec, options, hosts, turns, print, wait);
-  const survey = await withProgress("asking the hosts what they need", round.askAllHosts());
-  await round.finishInterruptedHosts(survey);
+  const maintenance = new Maintenance(spec, options, hosts, turns, print, wait);
+  const survey = await withProgress("asking the hosts what they need", maintenance.askAllHosts());
+  await maintenance.finishInterruptedHosts(survey);
   requireAnswers(survey);
-  if (options.always) await round.askForReboots(survey);
-  await round.maintainWantedHosts();
+  if (options.always) await maintenance.askForReboots(survey);
+  await maintenance.maintainWantedHosts();
   // The smoke test also runs if no host needed anything, because the call before may have failed here.
   await requireSmokeTest(spec, hosts, print).catch(stopWith(repeatSmokeTest));
 }
@@ -95,7 +95,7 @@ function stopWith(line: string): (error: unknown) => never {
 }
 
 /** The phases of one call of {@link maintain}. */
-class Round {
+class Maintenance {
   private readonly wanted: readonly MaintainedHost[];
 
   constructor(
@@ -124,12 +124,12 @@ class Round {
   /** Returns the hosts of an interrupted call to service, even if they are not wanted now. */
   async finishInterruptedHosts({ plans }: NeedsOfHosts): Promise<void> {
     // The API may be down until an interrupted host is back.
-    const inTurn = (await this.turns.unfinished().catch(ignoreFailure)) ?? [];
+    const drainedNodes = (await this.turns.unfinished().catch(ignoreFailure)) ?? [];
     for (const host of maintainedHostsOf(this.spec)) {
       // `begun` says that the host itself has left service, and is `undefined` if the host has not answered. A node that is only in
       // `inTurn` was interrupted before or after that, while it was drained.
       const begun = plans.get(host.name)?.begun;
-      if (begun === undefined || !(begun || inTurn.includes(host.name))) continue;
+      if (begun === undefined || !(begun || drainedNodes.includes(host.name))) continue;
       this.print(`${host.name}: an earlier call was interrupted here`);
       await this.finish(host, begun);
       this.print(`${host.name}: back in service`);
@@ -175,9 +175,9 @@ class Round {
       PACKAGES,
       REBOOT: options.always ? "always" : "needed",
     });
-    const plan = await withProgress(`${name}: looking for updates and a reason to reboot`, asking);
-    const { restarts = [] } = plan;
-    if (!needsWork(plan)) return print(`${name}: nothing to do`);
+    const needs = await withProgress(`${name}: looking for updates and a reason to reboot`, asking);
+    const { restarts = [] } = needs;
+    if (!needsWork(needs)) return print(`${name}: nothing to do`);
     const begin = Date.now();
     const outage = outageOf(spec, host);
     if (outage !== undefined)
@@ -187,10 +187,10 @@ class Round {
     await guardExistingEtcd(spec, hosts, name, "restart");
     if (isNode(host)) {
       print(`${name}: draining`);
-      await this.turns.begin(name, "drain", { reboots: mayReboot(plan, options) });
+      await this.turns.begin(name, "drain", { reboots: mayReboot(needs, options) });
     }
-    if (plan.updates > 0) print(`${name}: installing package updates: ${plan.updates}`);
-    if (!plan.reboot && restarts.length > 0) print(`${name}: restarting ${restarts.join(", ")}`);
+    if (needs.updates > 0) print(`${name}: installing package updates: ${needs.updates}`);
+    if (!needs.reboot && restarts.length > 0) print(`${name}: restarting ${restarts.join(", ")}`);
     try {
       // This step takes the host out of service, installs the updates, and then reboots or restarts the outdated services. With
       // `REBOOT: "no"`, the host still reboots if it needs to. The step prints something only if the host reboots.
@@ -198,12 +198,12 @@ class Round {
         ...maintenanceParametersOf(spec, host),
         ...existingEtcdParameters(spec),
         ...servedPortsParameter(spec, name),
-        PACKAGES: plan.updates > 0 ? PACKAGES : "no",
+        PACKAGES: needs.updates > 0 ? PACKAGES : "no",
         REBOOT: options.always ? "yes" : "no",
         DRAIN_SECONDS: String(spec.kubernetes.rollout.drainSeconds),
         PORT: String(endpointOf(spec).port),
       });
-      const what = plan.updates > 0 ? "leaving service and updating" : "leaving service";
+      const what = needs.updates > 0 ? "leaving service and updating" : "leaving service";
       const printed = await withProgress(`${name}: ${what}`, beginning);
       if (printed !== "") print(`${name}: rebooting`);
     } catch (error) {

@@ -75,9 +75,11 @@ function lossIn({ op, urn, oldState }: PreviewStep): Loss | undefined {
 
 /** Puts an action for each loss at the beginning of a plan. Hosts that the plan erases anyway are not named again. */
 function withLosses(plan: CheckedPlan, losses: readonly Loss[]): CheckedPlan {
-  const alreadyPlanned = plan.actions.flatMap(({ kind, hosts }) => (kind === "erase" ? hosts : []));
+  const plannedErasures = plan.actions.flatMap(({ kind, hosts }) =>
+    kind === "erase" ? hosts : [],
+  );
   const hosts = losses
-    .flatMap(({ host }) => (host && !alreadyPlanned.includes(host) ? host : []))
+    .flatMap(({ host }) => (host && !plannedErasures.includes(host) ? host : []))
     .sort();
   const keys = replaceableKeys.filter((candidate) => losses.some(({ key }) => key === candidate));
   const deletedCluster = losses.find(({ isWhole }) => isWhole)?.component;

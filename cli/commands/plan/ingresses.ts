@@ -57,7 +57,7 @@ export function findingsOf(
   question: Omit<Question, "host">,
   externalServices: ReadonlySet<string>,
 ): IngressFinding[] {
-  const differs = ({ metadata }: Ingress, why: string): IngressFinding => ({
+  const differenceFinding = ({ metadata }: Ingress, why: string): IngressFinding => ({
     ingress: nameOf(metadata),
     annotation: null,
     effect: "differs",
@@ -74,13 +74,13 @@ export function findingsOf(
   return [
     ...served.flatMap((ingress) => findingsOfIngress(ingress, question, externalServices)),
     ...shadowedPaths(served).map(({ ingress, path, by }) =>
-      differs(
+      differenceFinding(
         ingress,
         `the requests for ${path} may go to the path ${by.path} of ${nameOf(by.ingress.metadata)}, without a login or an allow list of their own path`,
       ),
     ),
     ...withoutClass.map((ingress) =>
-      differs(
+      differenceFinding(
         ingress,
         `it has no class, so Traefik ignores its annotations or the whole Ingress; set spec.ingressClassName: ${nginxClass}`,
       ),
@@ -130,7 +130,7 @@ function findingsOfIngress(
 function refuses(rule: AnnotationRule, ingress: Ingress, key: string, value: string): boolean {
   const { defaultBackend, rules = [] } = ingress.spec;
   // A rule with `onlyWith` applies only to the Ingresses that have this feature. `any-host` means a host that is missing or a wildcard.
-  const has = {
+  const hasFeature = {
     "default-backend": defaultBackend !== undefined,
     "any-host": rules.some(({ host = "*" }) => host.startsWith("*")),
     passthrough:
@@ -138,7 +138,7 @@ function refuses(rule: AnnotationRule, ingress: Ingress, key: string, value: str
       "false",
   };
   return (
-    (rule.onlyWith === undefined || has[rule.onlyWith]) &&
+    (rule.onlyWith === undefined || hasFeature[rule.onlyWith]) &&
     !rule.exempt.includes(ingress.metadata.namespace) &&
     regExpOf(rule.key).test(key) &&
     regExpOf(rule.value).test(value) &&

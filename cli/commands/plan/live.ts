@@ -102,11 +102,11 @@ async function askAboutTurns(
   // `leaving` nodes are drained and then removed. `lost` nodes are gone or reinstalled, so they get no turn, but their volumes matter.
   // `joining` nodes join before any node leaves, and so can take pods.
   const { leaving, lost, joining, rules } = rollout;
-  const nothing: TurnPreview = { turns: [], volumes: [], unfinished: [] };
-  if (rollout.turns.length + leaving.length + lost.length === 0) return nothing;
+  const emptyPreview: TurnPreview = { turns: [], volumes: [], unfinished: [] };
+  if (rollout.turns.length + leaving.length + lost.length === 0) return emptyPreview;
   const { spec, hosts } = await connect();
   // Several steps may restart the same kubelet. The map keeps such equal turns only once.
-  const turns = new Map(
+  const uniqueTurns = new Map(
     rollout.turns.map(({ node, kind, kubelet }) => [
       JSON.stringify([node, kind, kubelet]),
       { nodes: [node], kind, kubelet },
@@ -114,16 +114,19 @@ async function askAboutTurns(
   );
   // The cluster is asked twice, because the nodes that stay (`rules.turns`) and the nodes that leave (`rules.removal`) have different
   // rules.
-  const updates =
-    turns.size === 0
-      ? nothing
-      : await previewTurns(spec, hosts, { turns: [...turns.values()] }, rules.turns);
-  if (leaving.length + lost.length === 0) return updates;
-  const removal = leaving.length === 0 ? [] : [{ nodes: leaving, kind: "remove" } as const];
-  const question = { turns: removal, leaving, lost, joining };
-  const removals = await previewTurns(spec, hosts, question, rules.removal);
+  const answerAboutUpdates =
+    uniqueTurns.size === 0
+      ? emptyPreview
+      : await previewTurns(spec, hosts, { turns: [...uniqueTurns.values()] }, rules.turns);
+  if (leaving.length + lost.length === 0) return answerAboutUpdates;
+  const removalTurns = leaving.length === 0 ? [] : [{ nodes: leaving, kind: "remove" } as const];
+  const question = { turns: removalTurns, leaving, lost, joining };
+  const answerAboutRemovals = await previewTurns(spec, hosts, question, rules.removal);
   // The answer about the removals also has the volumes, so only the turns are taken from the first answer.
-  return { ...removals, turns: [...updates.turns, ...removals.turns] };
+  return {
+    ...answerAboutRemovals,
+    turns: [...answerAboutUpdates.turns, ...answerAboutRemovals.turns],
+  };
 }
 
 function turnLines(preview: TurnPreview): string[] {

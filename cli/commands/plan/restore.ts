@@ -40,7 +40,7 @@ export function newerObjectsIn(printed: string): NewerObjects {
   const objects = [...printed.matchAll(/^(created|changed) \/[^/]+\/(.+)$/gm)].map(
     ([, change, path = ""]) => ({ isNew: change === "created", ...objectAt(path) }),
   );
-  const created = (wanted: string): string[] =>
+  const namesOfCreated = (wanted: string): string[] =>
     objects.filter(({ isNew, resource }) => isNew && resource === wanted).map(({ name }) => name);
   const resources = groupBy(objects, ({ resource }) => resource).map(([resource, all]) => {
     const count = all.filter(({ isNew }) => isNew).length;
@@ -49,9 +49,9 @@ export function newerObjectsIn(printed: string): NewerObjects {
   return {
     snapshot: /^snapshot (.+)$/m.exec(printed)?.[1] ?? "",
     resources: resources.sort((a, b) => a.resource.localeCompare(b.resource)),
-    namespaces: created("namespaces"),
-    volumes: created("persistentvolumes"),
-    claims: created("persistentvolumeclaims"),
+    namespaces: namesOfCreated("namespaces"),
+    volumes: namesOfCreated("persistentvolumes"),
+    claims: namesOfCreated("persistentvolumeclaims"),
   };
 }
 

@@ -20,11 +20,11 @@ interface Route {
 }
 
 /** These annotations make a rule longer, because an alias, and a canary's header or cookie, are part of it. */
-const lengthening = /^nginx\.ingress\.kubernetes\.io\/(server-alias|canary-by-.*)$/;
+const lengtheningAnnotation = /^nginx\.ingress\.kubernetes\.io\/(server-alias|canary-by-.*)$/;
 
 function routesOf(ingress: Ingress): Route[] {
-  const isLong = Object.keys(ingress.metadata.annotations ?? {}).some((key) =>
-    lengthening.test(key),
+  const hasLengthenedRules = Object.keys(ingress.metadata.annotations ?? {}).some((key) =>
+    lengtheningAnnotation.test(key),
   );
   return (ingress.spec.rules ?? []).flatMap(({ host = "", http }) =>
     (http?.paths ?? []).map(({ path = "/", pathType }) => {
@@ -33,7 +33,7 @@ function routesOf(ingress: Ingress): Route[] {
       const prefix =
         path === "/" ? 'PathPrefix("/")' : `(Path("${path}") || PathPrefix("${path}/"))`;
       // How much an annotation adds is not computed: such a rule is assumed to be longer than all others.
-      const rank = isLong ? Infinity : (isExact ? `Path("${path}")` : prefix).length;
+      const rank = hasLengthenedRules ? Infinity : (isExact ? `Path("${path}")` : prefix).length;
       return { ingress, host, path, isExact, rank };
     }),
   );

@@ -55,7 +55,10 @@ export async function collect(
 ): Promise<Collected> {
   const { spec } = stack.settings;
   const missing: string[] = [];
-  const attempt = async <T>(what: string, work: () => Promise<T>): Promise<T | undefined> => {
+  const tryOrNoteMissing = async <T>(
+    what: string,
+    work: () => Promise<T>,
+  ): Promise<T | undefined> => {
     try {
       return await work();
     } catch (error) {
@@ -63,15 +66,15 @@ export async function collect(
       return undefined;
     }
   };
-  const state = await attempt("Pulumi's state", () => withTimeLimit(stack.state()));
+  const state = await tryOrNoteMissing("Pulumi's state", () => withTimeLimit(stack.state()));
   // Without the state, the user's own secrets are unknown, and only what looks like a secret is redacted.
   const redact = redactor(state === undefined ? [] : knownSecretsIn(state, spec));
   const archive = new Archive(name, redact);
   // `add` stores one file. `addAll` stores the files that a step has printed as sections of one output.
-  const add = (file: string, text: () => Promise<string>): Promise<unknown> =>
-    attempt(file, async () => archive.add(file, await withTimeLimit(text())));
-  const addAll = (directory: string, printed: () => Promise<string>): Promise<unknown> =>
-    attempt(directory, async () => {
+  const addFile = (file: string, text: () => Promise<string>): Promise<unknown> =>
+    tryOrNoteMissing(file, async () => archive.add(file, await withTimeLimit(text())));
+  const addSections = (directory: string, printed: () => Promise<string>): Promise<unknown> =>
+    tryOrNoteMissing(directory, async () => {
       for (const [file, text] of sectionsIn(await printed()))
         archive.add(`${directory}/${file}`, text);
     });
@@ -79,19 +82,19 @@ export async function collect(
   archive.add("settings.yaml", settingsText(stack.settings));
   if (state !== undefined) archive.add("pulumi/resources.txt", resourcesText(state));
   // The status comes first, because the collection keeps the hosts busy.
-  await add("status.json", async () => {
+  await addFile("status.json", async () => {
     // The deadline 0 has passed, so the cluster is looked at only once.
     const status = await waitForHealth(stack, hosts, 0, { lastRun: true });
     return jsonText(status);
   });
   const readingCluster = Promise.all([
-    add("versions.txt", versionsText),
-    add("pulumi/runs.txt", async () => runsText(await stack.history())),
-    addAll("cluster", () => describeCluster(spec, hosts)),
+    addFile("versions.txt", versionsText),
+    addFile("pulumi/runs.txt", async () => runsText(await stack.history())),
+    addSections("cluster", () => describeCluster(spec, hosts)),
   ]);
   await withProgress("reading the cluster's objects", readingCluster);
   const readingHosts = inPool(wanted, (entry) =>
-    addAll(`hosts/${entry.host.name}`, () =>
+    addSections(`hosts/${entry.host.name}`, () =>
       hosts.run(entry.host.name, "describe-host", hostParameters(entry, spec), hostLimit()),
     ),
   );
