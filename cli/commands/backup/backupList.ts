@@ -22,6 +22,18 @@ export interface Backup {
  * `restore.from: latest`.
  */
 export function backupsIn(printed: readonly string[], now: Date): readonly Backup[] {
+  const byDate = sortedByDate(mergedBackupsIn(printed), now);
+  const isSnapshot = ({ name }: Backup): boolean => revisionOf(name) !== undefined;
+  // etcd's revision says which snapshot has the newer data, even if a host's clock was wrong.
+  const byRevision = byDate
+    .filter(isSnapshot)
+    .sort((a, b) => Number(revisionOf(b.name)) - Number(revisionOf(a.name)));
+  // The snapshots change places among each other. The copies of the stack stay where their dates put them.
+  return byDate.map((backup) => (isSnapshot(backup) ? (byRevision.shift() ?? backup) : backup));
+}
+
+/** Merges the lines that have the same name into one backup with several places. */
+function mergedBackupsIn(printed: readonly string[]): Backup[] {
   const byName = new Map<string, { bytes: number; places: Set<string>; beforeUpgrade?: string }>();
   for (const line of printed.flatMap((text) => text.split("\n")).filter(Boolean)) {
     const [place = "", name = "", bytes = "", upgrade] = line.split(" ");
@@ -30,19 +42,16 @@ export function backupsIn(printed: readonly string[], now: Date): readonly Backu
     entry.places.add(place);
     if (upgrade !== undefined) entry.beforeUpgrade = upgrade;
   }
-  // Names begin with their time, so they sort by date. The leading 0 puts a name that is dated in the future behind all others.
-  const rankOf = ({ name }: Backup): string => `${isInFuture(name, now) ? 0 : 1}${name}`;
-  const byDate = [...byName]
-    .map(([name, entry]) => ({ name, ...entry, places: [...entry.places].sort() }))
-    .sort((a, b) => (rankOf(a) < rankOf(b) ? 1 : -1));
-  // etcd's revision says which snapshot has the newer data, even if a host's clock was wrong.
-  const snapshots = byDate
-    .filter(({ name }) => revisionOf(name) !== undefined)
-    .sort((a, b) => Number(revisionOf(b.name)) - Number(revisionOf(a.name)));
-  // The snapshots change places among each other. The copies of the stack have no revision, and stay where their dates put them.
-  return byDate.map((backup) =>
-    revisionOf(backup.name) === undefined ? backup : (snapshots.shift() ?? backup),
-  );
+  return [...byName].map(([name, entry]) => ({ name, ...entry, places: [...entry.places].sort() }));
+}
+
+function sortedByDate(backups: readonly Backup[], now: Date): Backup[] {
+  // Names begin with their time, so they sort by date.
+  const newestFirst = backups.toSorted((a, b) => (a.name < b.name ? 1 : -1));
+  return [
+    ...newestFirst.filter(({ name }) => !isInFuture(name, now)),
+    ...newestFirst.filter(({ name }) => isInFuture(name, now)),
+  ];
 }
 
 /** Formats the backups as a table. */

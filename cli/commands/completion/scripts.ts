@@ -31,46 +31,15 @@ const takesHosts = ({ registeredArguments: [first], options }: Command): boolean
  */
 function bash(program: Command): string {
   const commands = commandsIn(program);
-  // For commander, `required` means that the option takes a value.
-  const optionsWithValue = commands.flatMap((command) =>
-    optionsOf(command)
-      .filter(({ required }) => required)
-      .map((option) => ({
-        option,
-        pattern: flagsOf(option)
-          .map((flag) => shellQuote(`${fullCommandName(command)} ${flag}`))
-          .join(" | "),
-      })),
-  );
-  const offer = (pattern: string, words: readonly string[]): string[] =>
-    words.length === 0 ? [] : [`    ${pattern}) words=${shellQuote(words.join(" "))} ;;`];
-  // Each offer is a branch of the script's last `case`. The pattern is a command, a space, and what is being typed: `--stack` for the value
-  // of that option, `-` for an option, or nothing for an argument.
+  const optionsWithValue = commands.flatMap(optionsWithValueOf);
   const offers = [
-    ...optionsWithValue.flatMap(({ option, pattern }) =>
-      option.long === "--stack"
-        ? [`    ${pattern}) words=$(_kubeadm_ha_stacks) ;;`]
-        : offer(pattern, option.argChoices ?? []),
-    ),
-    ...commands.filter(takesHosts).map((command) => {
-      // A command that takes only one host is offered no further host once it has an argument.
-      const onlyFirst = command.registeredArguments[0]?.variadic ? "" : "[[ -n $argument ]] || ";
-      return `    ${shellQuote(`${fullCommandName(command)} `)}) ${onlyFirst}words=$(kubeadm-ha completion bash --hosts "$stack" 2>/dev/null) ;;`;
-    }),
-    ...commands.flatMap((command) => [
-      ...offer(
-        shellQuote(`${fullCommandName(command)} -`),
-        optionsOf(command).flatMap(({ long }) => long ?? []),
-      ),
-      ...offer(shellQuote(`${fullCommandName(command)} `), [
-        ...command.commands.map((subcommand) => subcommand.name()),
-        ...choicesOf(command),
-      ]),
-    ]),
+    ...optionsWithValue.flatMap(valueBranchesOf),
+    ...commands.filter(takesHosts).map(hostBranchOf),
+    ...commands.flatMap(wordBranchesOf),
   ];
-  // The first command is `kubeadm-ha` itself. In the script, `${"${x}"}` writes the shell's `${x}`, which TypeScript would otherwise
-  // expand.
+  // The first command is `kubeadm-ha` itself.
   const commandPatterns = commands.slice(1).map((command) => shellQuote(fullCommandName(command)));
+  // Below, `${"${x}"}` writes the shell's `${x}`, which TypeScript would otherwise expand.
   return String.raw`_kubeadm_ha_stacks() {
   # compgen runs what it finds in its words, so only names that Pulumi accepts are passed on.
   command ls | sed -n 's/^Pulumi\.\([A-Za-z0-9_.-]*\)\.yaml$/\1/p'
@@ -110,41 +79,91 @@ complete -o default -F _kubeadm_ha kubeadm-ha
 `;
 }
 
+/** An option that takes a value, and its `case` pattern, such as `'kubeadm-ha status -s' | 'kubeadm-ha status --stack'`. */
+interface OptionWithValue {
+  readonly option: Option;
+  readonly pattern: string;
+}
+
+function optionsWithValueOf(command: Command): OptionWithValue[] {
+  // For commander, `required` means that the option takes a value.
+  return optionsOf(command)
+    .filter(({ required }) => required)
+    .map((option) => {
+      const patterns = flagsOf(option).map((flag) => casePatternOf(command, flag));
+      return { option, pattern: patterns.join(" | ") };
+    });
+}
+
+/** @param typing what is being typed: `--stack` for the value of that option, `-` for an option, or nothing for an argument. */
+function casePatternOf(command: Command, typing: string): string {
+  return shellQuote(`${fullCommandName(command)} ${typing}`);
+}
+
+/** Returns the branch of bash's last `case` that offers these words, or no branch if there are no words. */
+function branchOffering(pattern: string, words: readonly string[]): string[] {
+  return words.length === 0 ? [] : [`    ${pattern}) words=${shellQuote(words.join(" "))} ;;`];
+}
+
+function valueBranchesOf({ option, pattern }: OptionWithValue): string[] {
+  if (option.long === "--stack") return [`    ${pattern}) words=$(_kubeadm_ha_stacks) ;;`];
+  return branchOffering(pattern, option.argChoices ?? []);
+}
+
+function hostBranchOf(command: Command): string {
+  // A command that takes only one host is offered no further host once it has an argument.
+  const onlyFirst = command.registeredArguments[0]?.variadic ? "" : "[[ -n $argument ]] || ";
+  return `    ${casePatternOf(command, "")}) ${onlyFirst}words=$(kubeadm-ha completion bash --hosts "$stack" 2>/dev/null) ;;`;
+}
+
+/** Returns the branches that offer a command's options, and its subcommands and arguments. */
+function wordBranchesOf(command: Command): string[] {
+  const longFlags = optionsOf(command).flatMap(({ long }) => long ?? []);
+  const subcommands = command.commands.map((subcommand) => subcommand.name());
+  return [
+    ...branchOffering(casePatternOf(command, "-"), longFlags),
+    ...branchOffering(casePatternOf(command, ""), [...subcommands, ...choicesOf(command)]),
+  ];
+}
+
+const fishQuote = (text: string): string => `'${text.replace(/['\\]/g, "\\$&")}'`;
+
 /**
- * Generates the script for fish: a line `complete` for each subcommand, list of arguments and option. In such a line, `-n` is the
- * condition, `-a` the words to offer, and `-d` their description. `-f` offers no files, `-r` demands a value, and `-x` does both.
+ * Returns a line `complete` for each subcommand, list of arguments and option of a command. In such a line, `-n` is the condition, `-a`
+ * the words to offer, and `-d` their description. `-f` offers no files, `-r` demands a value, and `-x` does both.
  */
+function fishLinesOf(command: Command): string[] {
+  const [, topCommand, ...nestedCommands] = fullCommandName(command).split(" ");
+  const conditions = [
+    topCommand === undefined ? "__fish_use_subcommand" : `__kubeadm_ha_runs ${topCommand}`,
+    ...nestedCommands.map((name) => `__fish_seen_subcommand_from ${name}`),
+  ];
+  const completeLine = (offer: string, ...moreConditions: string[]): string =>
+    `complete -c kubeadm-ha -n ${fishQuote([...conditions, ...moreConditions].join("; and "))} ${offer}`;
+  const names = command.commands.map((subcommand) => subcommand.name());
+  const noneYet = `not __fish_seen_subcommand_from ${names.join(" ")}`;
+  const lines = command.commands.map((subcommand) =>
+    completeLine(`-f -a ${subcommand.name()} -d ${fishQuote(subcommand.summary())}`, noneYet),
+  );
+  const choices = choicesOf(command);
+  if (choices.length > 0) lines.push(completeLine(`-f -a ${fishQuote(choices.join(" "))}`));
+  if (takesHosts(command)) lines.push(completeLine("-f -a '(__kubeadm_ha_hosts)'"));
+  return [...lines, ...optionsOf(command).map((option) => completeLine(fishOfferOf(option)))];
+}
+
+function fishOfferOf(option: Option): string {
+  // fish names `--stack` as `-l stack`, and `-s` as `-s s`.
+  const flags = flagsOf(option).map((flag) =>
+    flag.startsWith("--") ? `-l ${flag.slice(2)}` : `-s ${flag.slice(1)}`,
+  );
+  const choices =
+    option.long === "--stack" ? "(__kubeadm_ha_stacks)" : option.argChoices?.join(" ");
+  const valueOffer = choices === undefined ? " -r" : ` -x -a ${fishQuote(choices)}`;
+  return `${flags.join(" ")}${option.required ? valueOffer : ""} -d ${fishQuote(option.description)}`;
+}
+
 function fish(program: Command): string {
-  const quote = (text: string): string => `'${text.replace(/['\\]/g, "\\$&")}'`;
-  const lines = commandsIn(program).flatMap((command) => {
-    const [, first, ...more] = fullCommandName(command).split(" ");
-    const conditions = [
-      first === undefined ? "__fish_use_subcommand" : `__kubeadm_ha_runs ${first}`,
-      ...more.map((name) => `__fish_seen_subcommand_from ${name}`),
-    ];
-    const line = (rest: string, ...others: string[]): string =>
-      `complete -c kubeadm-ha -n ${quote([...conditions, ...others].join("; and "))} ${rest}`;
-    const names = command.commands.map((subcommand) => subcommand.name());
-    const choices = choicesOf(command);
-    const noneYet = `not __fish_seen_subcommand_from ${names.join(" ")}`;
-    return [
-      ...command.commands.map((subcommand) =>
-        line(`-f -a ${subcommand.name()} -d ${quote(subcommand.summary())}`, noneYet),
-      ),
-      ...(choices.length === 0 ? [] : [line(`-f -a ${quote(choices.join(" "))}`)]),
-      ...(takesHosts(command) ? [line("-f -a '(__kubeadm_ha_hosts)'")] : []),
-      ...optionsOf(command).map((option) => {
-        // fish names `--stack` as `-l stack`, and `-s` as `-s s`. The dashes in front of `l` and `s` are added below.
-        const flags = flagsOf(option).map((flag) => flag.replace(/^--/, "l ").replace(/^-/, "s "));
-        const values =
-          option.long === "--stack" ? "(__kubeadm_ha_stacks)" : option.argChoices?.join(" ");
-        const value = values === undefined ? " -r" : ` -x -a ${quote(values)}`;
-        return line(
-          `-${flags.join(" -")}${option.required ? value : ""} -d ${quote(option.description)}`,
-        );
-      }),
-    ];
-  });
+  const lines = commandsIn(program).flatMap(fishLinesOf);
   return String.raw`function __kubeadm_ha_runs
     set -l words (commandline -opc)
     test "$words[2]" = $argv[1]

@@ -47,10 +47,7 @@ export function changedFields({ live, applied }: DryRun, manager: string): Chang
     const childKeys = Object.keys(fields).filter((key) => key !== ".");
     // A leaf is reported as a changed field, and so is a whole branch that the cluster lacks.
     if (childKeys.length === 0 || found === undefined) {
-      // A manager has set this field if the same keys lead somewhere in that manager's tree.
-      const managers = managedFieldsOf(live)
-        .filter(({ fieldsV1 }) => keys.reduce<unknown>(childOf, fieldsV1) !== undefined)
-        .map((entry) => entry.manager);
+      const managers = managersOfField(live, keys);
       const isOmittedZero = found === undefined && isZero(wanted);
       return [{ path: path.replace(/^\./, ""), managers, isOmittedZero }];
     }
@@ -58,12 +55,12 @@ export function changedFields({ live, applied }: DryRun, manager: string): Chang
       // An entry of a list may have different positions in the two objects.
       const placeInCluster = propertyOrIndexOf(found, key);
       const placeInDryRun = propertyOrIndexOf(wanted, key);
-      const inner = [childOf(found, placeInCluster), childOf(wanted, placeInDryRun)] as const;
       return visit(
         fields[key] as Tree,
         [...keys, key],
         path + pathSuffixOf(placeInCluster),
-        ...inner,
+        childOf(found, placeInCluster),
+        childOf(wanted, placeInDryRun),
       );
     });
   };
@@ -84,6 +81,13 @@ function manifestFieldsOf(applied: Tree, manager: string): Tree {
   return fields;
 }
 
+/** Returns the managers whose trees have a field. @param keys the way to the field, such as `["f:spec", "f:replicas"]`. */
+function managersOfField(object: Tree, keys: readonly string[]): string[] {
+  return managedFieldsOf(object)
+    .filter(({ fieldsV1 }) => keys.reduce<unknown>(childOf, fieldsV1) !== undefined)
+    .map(({ manager }) => manager);
+}
+
 function managedFieldsOf(object: Tree): readonly ManagedFields[] {
   return (valueAt(object, "metadata.managedFields") ?? []) as readonly ManagedFields[];
 }
@@ -92,13 +96,12 @@ function managedFieldsOf(object: Tree): readonly ManagedFields[] {
 function propertyOrIndexOf(value: unknown, key: string): string | number {
   if (key.startsWith("f:")) return key.slice(2);
   const sought: unknown = JSON.parse(key.slice(2));
-  const matches = (entry: unknown): boolean =>
-    key.startsWith("k:")
-      ? Object.entries(sought as Tree).every(
-          ([name, keyValue]) => childOf(entry, name) === keyValue,
-        )
-      : isDeepStrictEqual(entry, sought);
-  return Array.isArray(value) ? value.findIndex(matches) : -1;
+  if (!Array.isArray(value)) return -1;
+  if (!key.startsWith("k:")) return value.findIndex((entry) => isDeepStrictEqual(entry, sought));
+  const soughtKeys = Object.entries(sought as Tree);
+  return value.findIndex((entry) =>
+    soughtKeys.every(([name, keyValue]) => childOf(entry, name) === keyValue),
+  );
 }
 
 function childOf(value: unknown, place: string | number): unknown {

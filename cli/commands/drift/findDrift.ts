@@ -83,9 +83,8 @@ export async function findDrift(source: DriftSource, names: readonly string[]): 
   const inCluster = names.length === 0 ? await checkObjects(source, checked) : undefined;
   const repairs = [...checked, inCluster].flatMap((result) => result?.repairs ?? []);
   const target = { ...source, component: source.state.component };
-  const worst = (["incomplete", "drifted"] as const).find((state) =>
-    [...checked, inCluster?.objects].some((part) => part?.state === state),
-  );
+  const states = [...checked, inCluster?.objects].map((result) => result?.state);
+  const worst = (["incomplete", "drifted"] as const).find((state) => states.includes(state));
   return {
     state: worst ?? "clean",
     hosts: checked.map(({ name, state, reason, differences }) => ({
@@ -137,9 +136,9 @@ async function checkObjects(
     );
   if (controlPlanesThatAre("skipped").length === spec.controlPlanes.length)
     return unchecked("skipped", "all control planes are in maintenance");
-  const applied = appliedIn(state);
-  // The step `addons` installs the pod network, which has the first of these objects.
-  if (applied.applied("addons") === undefined)
+  const appliedState = appliedIn(state);
+  // Despite its name, the step `addons` installs the pod network. No object is applied before that step.
+  if (appliedState.applied("addons") === undefined)
     return unchecked(
       "incomplete",
       failureText("no run has got as far as the pod network", "run `pulumi up`"),
@@ -155,7 +154,7 @@ async function checkObjects(
     return (await onFirstWorkingHost(controlPlanes, run)).printed;
   };
   try {
-    return await compareObjects(appliedManifests(applied), ask);
+    return await compareObjects(appliedManifests(appliedState), ask);
   } catch (error) {
     return unchecked(
       "incomplete",
@@ -215,12 +214,9 @@ function resultOfHost(name: string, applied: AppliedHost, answer: HostAnswer): C
   const findings = [...answer.baselines].flatMap(([baseline, differences]) =>
     differences.map((difference) => ({ baseline, difference })),
   );
-  // Duplicates are dropped: a package is expected with and without its version, and a control plane node with a load balancer gets its CA
-  // from two steps.
-  const differences = findings
-    .map(({ difference }) => difference)
-    .filter((difference, i, all) => i === all.findLastIndex((other) => isSame(difference, other)))
-    .map((difference) => ({ ...difference, ...noteOn(difference, answer) }));
+  const differences = withoutDuplicates(findings.map(({ difference }) => difference)).map(
+    (difference) => ({ ...difference, ...noteOn(difference, answer) }),
+  );
   const stepsWithoutBaseline = applied.withBaseline.filter((step) => !answer.baselines.has(step));
   const repairs = [
     ...findings.flatMap(({ baseline, difference }) =>
@@ -239,10 +235,17 @@ function resultOfHost(name: string, applied: AppliedHost, answer: HostAnswer): C
   return { name, state: differences.length > 0 ? "drifted" : "clean", differences, repairs };
 }
 
-function isSame(a: Difference, b: Difference): boolean {
-  // A unit may be both stopped and disabled.
-  const aspect = ({ kind, expected }: Difference): string => (kind === "unit" ? expected : "");
-  return a.kind === b.kind && a.name === b.name && aspect(a) === aspect(b);
+/**
+ * Keeps the last of several differences about the same thing. Two baselines may have the same package, with and without its version, or
+ * the same CA, on a control plane node with a load balancer.
+ */
+function withoutDuplicates(differences: readonly Difference[]): Difference[] {
+  // A unit may be both stopped and disabled, and these are two differences.
+  const subjects = differences.map(({ kind, name, expected }) =>
+    JSON.stringify([kind, name, kind === "unit" ? expected : ""]),
+  );
+  const isLastOfSubject = subjects.map((subject, i) => subjects.lastIndexOf(subject) === i);
+  return differences.filter((_, i) => isLastOfSubject[i]);
 }
 
 /** Returns advice for the differences that a repair alone would not undo, or would undo in a surprising way. */

@@ -43,13 +43,17 @@ export interface HostAnswer {
 export function hostAnswerIn(printed: string, secrets: readonly string[]): HostAnswer {
   const lines = printed.split("\n");
   const baselines = new Map<string, Difference[]>();
-  let current: Difference[] = [];
+  let ofCurrentBaseline: Difference[] = [];
   for (const line of lines) {
-    const [word, kind = "", name = "", expected = "", found = "", diff] = line.split("\t");
-    // In a line `baseline`, the second field is the step's name. The lines that follow fill this baseline's new list.
-    if (word === "baseline") baselines.set(kind, (current = []));
+    const [word, ...fields] = line.split("\t");
+    if (word === "baseline") {
+      const [step = ""] = fields;
+      ofCurrentBaseline = [];
+      baselines.set(step, ofCurrentBaseline);
+    }
     if (word !== "differs") continue;
-    current.push({
+    const [kind = "", name = "", expected = "", found = "", diff] = fields;
+    ofCurrentBaseline.push({
       kind: kind as Difference["kind"],
       name,
       expected,
@@ -78,8 +82,8 @@ export function withoutSecrets(diff: string, secrets: readonly string[]): string
     // The rules for settings such as `password: x` match at the beginning of a line, so each line is redacted without its leading +, - or
     // space.
     .replace(/(?<=^.).+/gm, (line) => redact(line))
-    // Every `value:` of a container's variable is hidden. The variable's name, which would show a secret, is in a line that the diff may
-    // lack.
+    // Every `value:` of a container's variable is hidden. Only the variable's name tells whether it is secret, and the diff may lack the
+    // line with the name.
     .replace(/^(.\s*(?:- )?value: ).*/gm, "$1[redacted]");
   // A private key spans several lines, so the whole text is redacted once more.
   return redact(lines);

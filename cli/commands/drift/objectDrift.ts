@@ -72,34 +72,34 @@ export async function compareObjects(
   const unchecked: string[] = [];
   const repairs = new Set<string>();
 
-  // Each object is unchanged, has drifted, or could not be checked. An object with changed fields may be in both `differences` and
-  // `ignored`, because only some of its fields may have been taken over. `repairs` gets the step that applies a drifted object's manifest.
   for (const answer of answers) {
-    const source = manifests[answer.source];
-    if (source === undefined || answer.result === "same") continue;
-    const { owner, addon, manager, step } = source;
+    const manifest = manifests[answer.source];
+    if (manifest === undefined || answer.result === "same") continue;
+    const { owner, addon, manager, step } = manifest;
     const object = { name: nameOf(answer), owner, ...(addon !== undefined && { addon }) };
     const addDifference = (how: Omit<ObjectDifference, keyof NamedObject>): void => {
       differences.push({ ...object, ...how });
       repairs.add(step);
     };
-    if (answer.result === "different") {
-      const changed = changedFields(answer, manager).filter(
-        (field) => !differsByDesign(answer, field),
-      );
-      const taken = changed.filter((field) => isTakenOver(field, manager));
-      const fields = [
-        ...new Set(changed.filter((field) => !taken.includes(field)).map(({ path }) => path)),
-      ];
-      const managers = [...new Set(taken.flatMap((field) => field.managers))];
-      if (fields.length > 0) addDifference({ found: "changed", fields });
-      if (taken.length > 0)
-        ignored.push({ ...object, fields: taken.map(({ path }) => path), managers });
-    } else if (answer.result === "missing") addDifference({ found: "missing", fields: [] });
-    // `invalid` is drift too: the API refuses to give the object its manifest's values again, as for an immutable field.
-    else if (answer.result === "invalid")
-      addDifference({ found: "changed", fields: [], note: cannotBeSetBack });
-    else unchecked.push(`${object.name}: ${refusals[answer.result]}`);
+    switch (answer.result) {
+      case "different": {
+        const { drifted, takenOver, managers } = classifyFields(answer, manager);
+        if (drifted.length > 0) addDifference({ found: "changed", fields: drifted });
+        if (takenOver.length > 0) ignored.push({ ...object, fields: takenOver, managers });
+        break;
+      }
+      case "missing":
+        addDifference({ found: "missing", fields: [] });
+        break;
+      case "invalid":
+        // This is drift too: the API refuses to give the object its manifest's values again, as for an immutable field.
+        addDifference({ found: "changed", fields: [], note: cannotBeSetBack });
+        break;
+      case "webhook":
+      case "denied":
+      case "failed":
+        unchecked.push(`${object.name}: ${refusals[answer.result]}`);
+    }
   }
 
   const compared = answers.length - unchecked.length;
@@ -108,6 +108,23 @@ export async function compareObjects(
   const state = unchecked.length > 0 ? "incomplete" : differences.length > 0 ? "drifted" : "clean";
   const reason = unchecked.length > 0 && { reason: unchecked.join("\n") };
   return { objects: { state, ...reason, compared, differences, ignored }, repairs: [...repairs] };
+}
+
+/** Splits the paths of an object's changed fields into drift, and the fields that other programs (`managers`) have taken over. */
+function classifyFields(
+  answer: Extract<ObjectAnswer, { result: "different" }>,
+  ourManager: string,
+): { drifted: string[]; takenOver: string[]; managers: string[] } {
+  const changed = changedFields(answer, ourManager).filter(
+    (field) => !differsByDesign(answer, field),
+  );
+  const takenOver = changed.filter((field) => isTakenOver(field, ourManager));
+  const drifted = changed.filter((field) => !isTakenOver(field, ourManager));
+  return {
+    drifted: [...new Set(drifted.map(({ path }) => path))],
+    takenOver: takenOver.map(({ path }) => path),
+    managers: [...new Set(takenOver.flatMap((field) => field.managers))],
+  };
 }
 
 function lostManifest(source: AppliedManifest | undefined): string {
@@ -130,15 +147,12 @@ const refusals: Readonly<Record<Exclude<Refusal, "invalid">, string>> = {
   failed: failureText("the API does not answer for it", `try again; ${dryRunAdvice}`),
 };
 
-/**
- * Whether only other programs have set the field. A change by kubectl or Helm is a person's, and so is drift. kubectl has several managers,
- * such as `kubectl-edit`.
- */
+/** Whether only other programs have set the field. kubectl and Helm do not count as such, because a person has run them. */
 function isTakenOver({ managers }: ChangedField, ourManager: string): boolean {
-  return (
-    managers.length > 0 &&
-    !managers.some((manager) => manager === ourManager || /^(kubectl|helm$)/.test(manager))
-  );
+  // kubectl has several managers, such as `kubectl-edit`.
+  const isPerson = (manager: string): boolean =>
+    manager.startsWith("kubectl") || manager === "helm";
+  return managers.length > 0 && !managers.includes(ourManager) && !managers.some(isPerson);
 }
 
 /** Whether the field also differs in a cluster that nobody has touched. */
@@ -156,7 +170,7 @@ function differsByDesign(answer: ObjectAnswer, { path, isOmittedZero }: ChangedF
   );
 }
 
-/** Returns a function that names an object. Only the manifests tell which kinds have no namespace. */
+/** Returns a function that names an object. An answer always has a namespace, so the manifests must tell which kinds have none. */
 function objectNamer(manifests: readonly AppliedManifest[]): (answer: ObjectAnswer) => string {
   let objectsOfManifests: readonly AppliedObject[] | undefined;
   return (answer) => {

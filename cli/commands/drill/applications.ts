@@ -62,11 +62,10 @@ export function costsIn(printed: string): ApplicationCosts {
     attempts.filter((attempt) => attempt.kind === kind && attempt.end > replicaOutage.from);
   const failures = (kind: string): ClientAttempt[] =>
     attemptsSinceFault(kind).filter(({ failed }) => failed);
-  // `lastFailure` gives the seconds from the fault to the start of the last failed attempt; 0 if no attempt has failed.
-  const secondsUntilLastFailure = (kind: string): number =>
-    (Math.max(replicaOutage.from, ...failures(kind).map(({ begin }) => begin)) -
-      replicaOutage.from) /
-    1000;
+  const secondsUntilLastFailure = (kind: string): number => {
+    const lastFailure = Math.max(replicaOutage.from, ...failures(kind).map(({ begin }) => begin));
+    return (lastFailure - replicaOutage.from) / 1000;
+  };
   const hangs = attemptsSinceFault("ingress").map(({ begin, end }) => (end - begin) / 1000);
   return {
     dns: {
@@ -83,11 +82,13 @@ export function costsIn(printed: string): ApplicationCosts {
 
 /** Finds the longest time between two successes. `to` is missing if that outage lasts until the last attempt. */
 function longestOutage(attempts: readonly ClientAttempt[]): { from: number; to?: number } {
-  const successes = attempts.filter(({ failed }) => !failed).map(({ end }) => end);
-  const last = attempts.at(-1)?.end ?? 0;
-  const gaps = successes.map((from, i) => ({ from, to: successes[i + 1] }));
-  const lengthOf = ({ from, to = last }: (typeof gaps)[number]): number => to - from;
-  return gaps.toSorted((a, b) => lengthOf(b) - lengthOf(a))[0] ?? { from: 0 };
+  const successTimes = attempts.filter(({ failed }) => !failed).map(({ end }) => end);
+  const endOfWatch = attempts.at(-1)?.end ?? 0;
+  const outages = successTimes.map((from, i) => ({ from, to: successTimes[i + 1] }));
+  const longestFirst = outages.toSorted(
+    (a, b) => (b.to ?? endOfWatch) - b.from - ((a.to ?? endOfWatch) - a.from),
+  );
+  return longestFirst[0] ?? { from: 0 };
 }
 
 /** Formats the costs as a table. */

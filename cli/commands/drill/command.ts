@@ -57,7 +57,7 @@ async function run(fault: Fault, node: string | undefined, options: Options): Pr
   checkArguments(spec, fault, node, options);
   const seconds = faultSecondsOf(fault, spec);
   const hosts = new StackHosts(stack, `interrupted; a fault ends after ${seconds} s\n`);
-  // Only the fault `node` also watches applications. It first names those that have all their pods on one node, which is all of a dry run.
+  // Only the fault `node` also watches applications. Its dry run only names the applications that have all their pods on one node.
   const nodeDrill = fault === "node" ? new NodeDrill(spec, hosts, node) : undefined;
   for (const line of (await nodeDrill?.crowdedApplications()) ?? []) print(line);
   if (options.dryRun === true) return;
@@ -76,8 +76,8 @@ async function run(fault: Fault, node: string | undefined, options: Options): Pr
       waitForHealth(stack, hosts, Date.now() + limits.health * 1000),
     );
     const planned = planFault(fault, spec, statusBefore, node);
-    // `PEERS` are the hosts from which the fault disconnects its host. If the user manages etcd, a member may run on that host, so etcd's
-    // quorum is checked before the fault, and the member's return after it.
+    // If the user manages etcd, a member may run on a host that is disconnected. So etcd's quorum is checked before the fault, and the
+    // member's return after it.
     const isolates = planned.parameters.PEERS !== "";
     if (isolates) await guardExistingEtcd(spec, hosts, planned.host, "fault");
     await nodeDrill?.begin(planned);
@@ -118,8 +118,9 @@ function checkArguments(
     );
   }
   const names = nodesOf(spec).map(({ name }) => name);
-  // The fault `node` needs a valid name. Only a dry run, which then looks at all nodes, can do without a name.
-  if (node === undefined ? dryRun === true : names.includes(node)) return;
+  const isDryRunOfAllNodes = node === undefined && dryRun === true;
+  const isKnownNode = node !== undefined && names.includes(node);
+  if (isDryRunOfAllNodes || isKnownNode) return;
   throw new Failure(
     node === undefined ? "the node's name is missing" : `the cluster has no node ${node}`,
     `choose one of ${names.join(", ")}`,

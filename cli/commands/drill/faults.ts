@@ -106,11 +106,14 @@ export function faultSecondsOf(fault: Fault, spec: Spec): number {
   // Kubernetes evicts a silent node's pods after `grace` (until the node is NotReady) plus `toleration`. If the controller manager's leader
   // was on that node, the election of another leader adds `leaderLease`. All three are in seconds.
   const { leaderLease, grace, toleration } = timersOf(spec);
+  if (fault === "node") {
+    const untilEviction = Math.ceil(leaderLease + grace + toleration);
+    const forReplacementsToStart = shortFault;
+    return Math.min(untilEviction + forReplacementsToStart, longestFault);
+  }
   // A node that returns needs up to 25 seconds to be Ready, and must keep its pods. With very short timers, a fault still lasts 10 seconds.
-  if (fault !== "node")
-    return Math.min(shortFault, Math.max(10, Math.floor(grace + toleration) - 25));
-  // The further `shortFault` seconds are the time in which the replacement pods start.
-  return Math.min(Math.ceil(leaderLease + grace + toleration) + shortFault, longestFault);
+  const longestWithoutEviction = Math.floor(grace + toleration) - 25;
+  return Math.min(shortFault, Math.max(10, longestWithoutEviction));
 }
 
 type Action = PlannedFault["parameters"]["ACTION"];

@@ -34,9 +34,10 @@ export async function defragment(hosts: StackHosts, spec: Spec, host: string): P
   for (const [, MEMBER_ID, address, name] of members) {
     const work = () => step(`defragmenting ${name}`, { ACTION: "member", MEMBER_ID, STACKED });
     // The guards know a member by its name in the stack file, which may differ from its name in etcd.
-    const etcdHost = etcdHostsOf(spec).find((etcdHost) => etcdHost.address === address);
+    const etcdHost = etcdHostsOf(spec).find((candidate) => candidate.address === address);
     // A member that is on none of the stack's etcd hosts, as with stacked etcd, cannot be held.
-    await (etcdHost === undefined ? work() : whileHeld(hosts, holdingNodes, etcdHost, work));
+    if (etcdHost === undefined) await work();
+    else await whileHeld(hosts, holdingNodes, etcdHost, work);
   }
   await step("checking etcd's alarms", { ACTION: "end" });
 }
@@ -77,10 +78,7 @@ async function whileHeld(
 ): Promise<void> {
   const memberValues = { MEMBER_NAME: member.name, MEMBER_ADDRESS: member.address };
   const release = { ...memberValues, ACTION: "release" } as const;
-  /**
-   * By node, how many connections its API server had to the member before the hold. The release waits until they are back. A node that has
-   * not confirmed its hold is missing here, but may have the hold anyway, and so is released too.
-   */
+  // This map has each node that has confirmed its hold, with the number of connections that its API server had to the member.
   const connectionsBeforeHold = new Map<string, string>();
 
   const holdOn = async (node: string): Promise<void> => {
@@ -98,8 +96,10 @@ async function whileHeld(
     // The time limit covers the 180 seconds for which the step waits for these connections.
     const seconds = CONNECTIONS === undefined ? 30 : 240;
     const result = await runHold(hosts, node, { ...release, CONNECTIONS }, seconds);
-    // A failed release is only worth a warning where the hold was confirmed. A hold that nobody releases expires after 15 minutes.
-    if (!(result instanceof Failure) || !connectionsBeforeHold.has(node)) return;
+    if (!(result instanceof Failure)) return;
+    const hasConfirmedHold = connectionsBeforeHold.has(node);
+    if (!hasConfirmedHold) return;
+    // A hold that nobody releases expires after 15 minutes.
     const problem = `its API server may avoid ${member.name} for up to 15 minutes: ${result.problem}`;
     warn(failureText(problem, result.fix, node));
   };
@@ -112,6 +112,7 @@ async function whileHeld(
     await work();
     hasSucceeded = true;
   } finally {
+    // Every node is released, because a node may have the hold without having confirmed it.
     await withProgress(
       `waiting for the API servers to use ${member.name} again`,
       Promise.all(nodes.map((node) => releaseOn(node, hasSucceeded))),

@@ -34,35 +34,28 @@ interface StatusLine {
 
 /** Reads what the step `list-etcd-members` has printed. @param hosts the hosts that have a member according to the stack's settings. */
 export function membersIn(printed: string, hosts: readonly HostAddress[]): readonly Member[] {
-  // etcd's own list has a line `member ID NAME PEER-URL IS-LEARNER` for each member. Without quorum, etcd gives no list.
-  const listed = new Map(
-    [...printed.matchAll(/^member (\S+) (\S+) https?:\/\/([^\s:]+)\S* (true|false)$/gm)].map(
-      ([, id, name, address = "", learner]) => [address, { id, name, learner }],
-    ),
-  );
-  const reports = statusLinesIn(printed);
+  const listed = listedMembersIn(printed);
+  const statusLines = statusLinesIn(printed);
   // A member's status names the alarms, such as `memberID:123 alarm:NOSPACE`. Ids are decimal in a status, and hexadecimal in the list.
   const alarms = [...printed.matchAll(/memberID:(\d+)\s+alarm:(\w+)/g)];
   const names = new Map(hosts.map(({ name, address }) => [address, name]));
   return [...new Set([...names.keys(), ...listed.keys()])].map((address): Member => {
     const listEntry = listed.get(address);
-    const status = reports.get(address);
+    const status = statusLines.get(address);
     const field = (name: string): string | undefined => status?.fields.get(name);
     const id = listEntry?.id ?? hexadecimal(field("MemberID"));
     const alarmNames = alarms
       .filter(([, memberId]) => hexadecimal(memberId) === id)
       .map(([, , name = ""]) => name);
     const isLearner = (listEntry?.learner ?? field("IsLearner")) === "true";
-    // The leader's id is 0 if the member knows of no leader.
-    const leader = field("Leader") ?? "0";
-    const voterRole = leader === "0" ? null : hexadecimal(leader) === id ? "leader" : "follower";
+    // A host only counts as absent if there is a list that could have named it.
+    const isAbsent = listed.size > 0 && listEntry === undefined;
     return {
       name: names.get(address) ?? listEntry?.name ?? "-",
       address,
       id,
-      // A host only counts as absent if there is a list that could have named it.
-      state: listEntry === undefined && listed.size > 0 ? "absent" : stateOf(status),
-      role: isLearner ? "learner" : voterRole,
+      state: isAbsent ? "absent" : stateOf(status),
+      role: isLearner ? "learner" : voterRoleOf(id, field("Leader")),
       inStack: names.has(address),
       version: field("Version") ?? null,
       bytes: numberOf(field("DBSize")),
@@ -71,6 +64,24 @@ export function membersIn(printed: string, hosts: readonly HostAddress[]): reado
       alarms: [...new Set(alarmNames)],
     };
   });
+}
+
+/** Reads etcd's own list, by address: a line `member ID NAME PEER-URL IS-LEARNER` for each member. Without quorum, etcd gives no list. */
+function listedMembersIn(
+  printed: string,
+): ReadonlyMap<string, Record<"id" | "name" | "learner", string | undefined>> {
+  const lines = [
+    ...printed.matchAll(/^member (\S+) (\S+) https?:\/\/([^\s:]+)\S* (true|false)$/gm),
+  ];
+  return new Map(
+    lines.map(([, id, name, address = "", learner]) => [address, { id, name, learner }]),
+  );
+}
+
+/** @param leaderId the decimal id of the leader, which is 0 if the member knows of no leader. */
+function voterRoleOf(id: string | null, leaderId = "0"): Member["role"] {
+  if (leaderId === "0") return null;
+  return hexadecimal(leaderId) === id ? "leader" : "follower";
 }
 
 function statusLinesIn(printed: string): ReadonlyMap<string, StatusLine> {

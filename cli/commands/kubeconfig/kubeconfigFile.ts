@@ -30,9 +30,10 @@ export class KubeconfigFile {
     // kubectl reads YAML 1.1, in which a name such as `no` needs quotes.
     this.document = parseDocument(text, { version: "1.1", uniqueKeys: false });
     const { errors, range } = this.document;
-    // A second document is no error here. If the parser has reported one, `rest` gets the text from the end of the first document on.
+    // The parser reports a second document as an error, which is none here. `range[2]` is the offset at which the first document ends.
+    const hasMoreDocuments = errors.some(({ code }) => code === "MULTIPLE_DOCS");
     this.document.errors = errors.filter(({ code }) => code !== "MULTIPLE_DOCS");
-    this.rest = this.document.errors.length < errors.length ? text.slice(range?.[2]) : "";
+    this.rest = hasMoreDocuments ? text.slice(range?.[2]) : "";
     // Only the error's line number is shown. The parser's message quotes the line, which may have a private key.
     const [error] = this.document.errors;
     if (error !== undefined)
@@ -53,10 +54,12 @@ export class KubeconfigFile {
 
   /** The fields of an entry; `undefined` if there is none with this name. */
   find(list: List, name: string): Fields | undefined {
-    // `lists` names the key that has an entry's fields: `cluster` in the list `clusters`, and so on.
-    const all = this.value() as Partial<Record<List, (Fields | null)[] | null>>;
-    const entry = all[list]?.find((candidate) => candidate?.["name"] === name);
-    return entry === undefined ? undefined : ((entry?.[lists[list]] ?? {}) as Fields);
+    const kubeconfig = this.value() as Partial<Record<List, (Fields | null)[] | null>>;
+    const entry = kubeconfig[list]?.find((candidate) => candidate?.["name"] === name);
+    if (!entry) return undefined;
+    // An entry of `clusters` has its fields under the key `cluster`, and so on.
+    const fieldsKey = lists[list];
+    return (entry[fieldsKey] ?? {}) as Fields;
   }
 
   /** Adds an entry, or sets these fields of the existing entry with this name. */

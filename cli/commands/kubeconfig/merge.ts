@@ -49,7 +49,7 @@ export function mergeKubeconfig(kubeconfig: string, paths: readonly string[]): M
   });
 }
 
-/** Merges the new kubeconfig, `access`. New entries go into `target`, and an existing entry is changed in the file that has it. */
+/** Adds the incoming entries. New entries go into `target`, and an existing entry is changed in the file that has it. */
 function mergeInto(
   incoming: KubeconfigEntries,
   target: KubeconfigFile,
@@ -65,9 +65,8 @@ function mergeInto(
   const clusterFile = fileWith("clusters", cluster) ?? target;
   const existingCluster = clusterFile.find("clusters", cluster);
   const caData = "certificate-authority-data";
-  // This is also true for a cluster that is not there yet, which then gets all its fields.
-  const hasOtherCas = existingCluster?.[caData] !== incoming.cluster[caData];
-  if (hasOtherCas) {
+  const isClusterNewOrChanged = existingCluster?.[caData] !== incoming.cluster[caData];
+  if (isClusterNewOrChanged) {
     clusterFile.set("clusters", cluster, {
       ...(existingCluster ?? incoming.cluster),
       [caData]: incoming.cluster[caData],
@@ -81,8 +80,8 @@ function mergeInto(
   userFile.set("users", user, incoming.user);
   const formerContext = files.map((file) => file.currentContext).find(Boolean) ?? "";
   if (formerContext !== context) target.currentContext = context;
-  for (const file of new Set([userFile, ...(hasOtherCas ? [clusterFile] : []), target]))
-    file.save();
+  const filesToSave = isClusterNewOrChanged ? [userFile, clusterFile, target] : [userFile, target];
+  for (const file of new Set(filesToSave)) file.save();
   return { file: userFile.path, context, formerContext };
 }
 
@@ -107,26 +106,25 @@ function namesFor(
       return false;
     return certificate.toLegacyObject().subject.CN === newCertificate?.toLegacyObject().subject.CN;
   };
+  const isFreeOrOurs = (list: List, name: string, isOurs: (fields: Fields) => boolean): boolean => {
+    const fields = find(list, name);
+    return fields === undefined || isOurs(fields);
+  };
   for (let count = 1; ; count++) {
     const cluster = count === 1 ? incoming.clusterName : `${incoming.clusterName}-${count}`;
-    const user = `${incoming.userName}@${cluster}`;
-    // A name fits if it is free, or if its entry is ours already.
-    const fits = (list: List, name: string, isOurs: (fields: Fields) => boolean): boolean => {
-      const fields = find(list, name);
-      return fields === undefined || isOurs(fields);
+    const context = `${incoming.userName}@${cluster}`;
+    const isOurContext = (fields: Fields): boolean => {
+      // In a kubeconfig that was copied rather than merged, the user's entry has a short name instead of the context's name.
+      const user = find("users", String(fields["user"]));
+      const hasOurUser = fields["user"] === context || (user !== undefined && isOurUser(user));
+      return fields["cluster"] === cluster && hasOurUser;
     };
     if (
-      fits("clusters", cluster, isOurCluster) &&
-      fits("users", user, isOurUser) &&
-      fits("contexts", user, (context) => {
-        // In a kubeconfig that was copied rather than merged, the context has the user's short name.
-        const named = find("users", String(context["user"]));
-        const isOurs = context["user"] === user || (named !== undefined && isOurUser(named));
-        return context["cluster"] === cluster && isOurs;
-      })
-    ) {
-      return { cluster, context: user };
-    }
+      isFreeOrOurs("clusters", cluster, isOurCluster) &&
+      isFreeOrOurs("users", context, isOurUser) &&
+      isFreeOrOurs("contexts", context, isOurContext)
+    )
+      return { cluster, context };
   }
 }
 

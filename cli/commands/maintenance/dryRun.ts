@@ -46,12 +46,13 @@ export async function previewMaintenance(
     host,
     needs: await askNeeds(hosts, host, { PACKAGES, REBOOT: "needed" }),
   }));
-  // `--reboot always` first marks all hosts (`asked`), and each host loses its mark when it reboots. So a mark on the last host shows that
-  // such a call was interrupted. The next call then only reboots the hosts that are still marked, and otherwise all hosts.
-  const isContinued = answers.at(-1)?.needs.asked === true;
+  // `--reboot always` first marks all hosts (`asked`), and a host loses its mark when it reboots. So a mark on the last host shows that an
+  // earlier call was interrupted. In that case only the marked hosts reboot.
+  const continuesEarlierCall = answers.at(-1)?.needs.asked === true;
   const due = answers
     .map(({ host, needs }) => {
-      const reboot = needs.reboot || (options.always && (needs.asked || !isContinued));
+      const isRebootForced = options.always && (continuesEarlierCall ? needs.asked : true);
+      const reboot = needs.reboot || isRebootForced;
       return { host, needs: { ...needs, reboot } };
     })
     .filter(({ needs }) => needsWork(needs));

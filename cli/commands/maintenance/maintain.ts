@@ -62,7 +62,7 @@ export async function maintain(
   const survey = await withProgress("asking the hosts what they need", maintenance.askAllHosts());
   await maintenance.finishInterruptedHosts(survey);
   requireAnswers(survey);
-  if (options.always) await maintenance.askForReboots(survey);
+  if (options.always) await maintenance.markForReboots(survey);
   await maintenance.maintainWantedHosts();
   // The smoke test also runs if no host needed anything, because the call before may have failed here.
   await requireSmokeTest(spec, hosts, print).catch(stopWith(repeatSmokeTest));
@@ -74,7 +74,7 @@ const repeatSmokeTest =
 /** What each host needs, or why it has not answered. */
 interface NeedsOfHosts {
   /** The answer of each host that has answered, by the host's name. */
-  readonly plans: ReadonlyMap<string, Needs>;
+  readonly needsByHost: ReadonlyMap<string, Needs>;
   /** The errors of the hosts that are to be maintained. Other hosts may fail to answer. */
   readonly failures: readonly string[];
 }
@@ -111,44 +111,44 @@ class Maintenance {
 
   /** Asks every host, also those that are not wanted, because an interrupted call may have left any host out of service. */
   async askAllHosts(): Promise<NeedsOfHosts> {
-    const plans = new Map<string, Needs>();
+    const needsByHost = new Map<string, Needs>();
     const failures: string[] = [];
     await inPool(maintainedHostsOf(this.spec), async (host) => {
-      const answer = await this.askInRound(host, "needed").catch(asFailure);
-      if (!(answer instanceof Failure)) plans.set(host.name, answer);
+      const answer = await this.askWithoutUpdates(host, "needed").catch(asFailure);
+      if (!(answer instanceof Failure)) needsByHost.set(host.name, answer);
       else if (this.wanted.some(({ name }) => name === host.name)) failures.push(answer.message);
     });
-    return { plans, failures };
+    return { needsByHost, failures };
   }
 
   /** Returns the hosts of an interrupted call to service, even if they are not wanted now. */
-  async finishInterruptedHosts({ plans }: NeedsOfHosts): Promise<void> {
+  async finishInterruptedHosts({ needsByHost }: NeedsOfHosts): Promise<void> {
     // The API may be down until an interrupted host is back.
     const drainedNodes = (await this.turns.unfinished().catch(ignoreFailure)) ?? [];
     for (const host of maintainedHostsOf(this.spec)) {
-      // `begun` says that the host itself has left service, and is `undefined` if the host has not answered. A node that is only in
-      // `inTurn` was interrupted before or after that, while it was drained.
-      const begun = plans.get(host.name)?.begun;
-      if (begun === undefined || !(begun || drainedNodes.includes(host.name))) continue;
+      const needs = needsByHost.get(host.name);
+      if (needs === undefined) continue;
+      // A node is drained before its host leaves service, and is uncordoned after the host's return.
+      const hasLeftService = needs.begun;
+      if (!hasLeftService && !drainedNodes.includes(host.name)) continue;
       this.print(`${host.name}: an earlier call was interrupted here`);
-      await this.finish(host, begun);
+      await this.finish(host, hasLeftService);
       this.print(`${host.name}: back in service`);
     }
   }
 
-  /**
-   * Marks each host for a reboot; a host loses its mark when it has rebooted. The last host is marked last, so if it has a mark, an
-   * interrupted call has marked all hosts, and the hosts without a mark have been rebooted since.
-   */
-  async askForReboots({ plans }: NeedsOfHosts): Promise<void> {
-    const last = this.wanted.slice(-1);
-    if (last.some(({ name }) => plans.get(name)?.asked === true)) {
+  /** Marks each host for a reboot, unless an interrupted call has done so. A host loses its mark when it has rebooted. */
+  async markForReboots({ needsByHost }: NeedsOfHosts): Promise<void> {
+    // The last host is marked last and rebooted last. So its mark shows that an interrupted call has marked all hosts.
+    const lastHost = this.wanted.at(-1);
+    if (lastHost === undefined) return;
+    if (needsByHost.get(lastHost.name)?.asked === true) {
       return this.print(
         "continuing an interrupted `--reboot always`: hosts that it has rebooted are not rebooted again",
       );
     }
-    for (const group of [this.wanted.slice(0, -1), last])
-      await inPool(group, (host) => this.askInRound(host, "ask"));
+    for (const group of [this.wanted.slice(0, -1), [lastHost]])
+      await inPool(group, (host) => this.askWithoutUpdates(host, "ask"));
   }
 
   async maintainWantedHosts(): Promise<void> {
@@ -159,8 +159,8 @@ class Maintenance {
     }
   }
 
-  /** Asks a host without looking for updates. With `ask`, the host also marks itself for a reboot. */
-  private askInRound(host: MaintainedHost, REBOOT: "needed" | "ask"): Promise<Needs> {
+  /** Asks a host what it needs, apart from updates. With `REBOOT` set to `ask`, the host also marks itself for a reboot. */
+  private askWithoutUpdates(host: MaintainedHost, REBOOT: "needed" | "ask"): Promise<Needs> {
     // `ROUND` identifies this set of hosts, so that the marks of a call for other hosts do not count.
     const ROUND = sha256Of(this.wanted.map(({ name }) => name).join(" "));
     return askNeeds(this.hosts, host, { PACKAGES: "no", REBOOT, ROUND });
@@ -192,8 +192,8 @@ class Maintenance {
     if (needs.updates > 0) print(`${name}: installing package updates: ${needs.updates}`);
     if (!needs.reboot && restarts.length > 0) print(`${name}: restarting ${restarts.join(", ")}`);
     try {
-      // This step takes the host out of service, installs the updates, and then reboots or restarts the outdated services. With
-      // `REBOOT: "no"`, the host still reboots if it needs to. The step prints something only if the host reboots.
+      // This step takes the host out of service, installs the updates, and then reboots or restarts the outdated services.
+      // `REBOOT: "no"` only means that no reboot is forced. The step prints something only if the host reboots.
       const beginning = hosts.run(name, "begin-maintenance", {
         ...maintenanceParametersOf(spec, host),
         ...existingEtcdParameters(spec),
@@ -204,8 +204,8 @@ class Maintenance {
         PORT: String(endpointOf(spec).port),
       });
       const what = needs.updates > 0 ? "leaving service and updating" : "leaving service";
-      const printed = await withProgress(`${name}: ${what}`, beginning);
-      if (printed !== "") print(`${name}: rebooting`);
+      const isRebooting = (await withProgress(`${name}: ${what}`, beginning)) !== "";
+      if (isRebooting) print(`${name}: rebooting`);
     } catch (error) {
       // The host is returned to service if it can be reached. The first failure is reported, whether or not that works.
       const isUnreachable = error instanceof Failure && error.isUnreachable;

@@ -59,16 +59,18 @@ async function onControlPlane(
   { spec, host, hosts }: DeadNode,
   ACTION: Values<"out-of-service">["ACTION"],
 ): Promise<string> {
-  // The dead node cannot be asked, except at the end of the declaration, when it runs again.
-  const others = spec.controlPlanes.filter(
-    ({ name, maintenance }) => !maintenance && (name !== host.name || ACTION === "end"),
+  // The node itself can only be asked at the end of the declaration, when it runs again.
+  const isStillDead = (name: string): boolean => name === host.name && ACTION !== "end";
+  const candidates = spec.controlPlanes.filter(
+    ({ name, maintenance }) => !maintenance && !isStillDead(name),
   );
-  if (others.length === 0)
+  if (candidates.length === 0)
     throw new Failure(
       `${host.name} is the only control plane node, so no other node can get its pods`,
     );
   const values = { ACTION, NODE: host.name, NODE_ADDRESS: host.address };
   const run = ({ name }: HostSpec): Promise<string> => hosts.run(name, "out-of-service", values);
-  // A refusal by one control plane node is final, even if another one would not reach the node.
-  return (await onFirstWorkingHost(others, run, ({ isUnreachable }) => isUnreachable)).printed;
+  // A refusal by one control plane node is final, even if another one would not reach the dead node.
+  const mayTryNext = ({ isUnreachable }: Failure): boolean => isUnreachable;
+  return (await onFirstWorkingHost(candidates, run, mayTryNext)).printed;
 }

@@ -47,28 +47,35 @@ export function checkedPlans({ plans, steps }: Preview): CheckedPlan[] {
 /** Returns what one operation of the preview would lose; `undefined` for most operations. */
 function lossIn({ op, urn, oldState }: PreviewStep): Loss | undefined {
   if (oldState === undefined || (op !== "delete" && op !== "replace")) return undefined;
-  const { type, parent = "", inputs = {}, retainOnDelete } = oldState;
+  const { type, parent = "" } = oldState;
   const name = nameIn(urn);
   if (type === clusterType) return op === "delete" ? { component: name, isWhole: true } : undefined;
   // A URN lists the types of all the resource's parents, each followed by `$`. Resources outside our clusters do not matter here.
   if (!urn.includes(`${clusterType}$`)) return undefined;
-  if (type === "command:remote:Command" && name.endsWith("-teardown")) {
-    // Deleting a teardown resource erases its host. A teardown that is only replaced erases nothing, because the stack's claim on the host
-    // forbids that. The teardown of a host that is gone has `retainOnDelete`, and is dropped without running.
-    if (op === "replace" || retainOnDelete === true) return undefined;
-    // The teardown's parent is called COMPONENT-HOST. Both parts may have dashes, so the host's name is read from the step's parameters.
-    const machine = nameIn(parent);
-    const { stdin } = inputs;
-    const { HOST_NAME: host } = readAssignments(typeof stdin === "string" ? stdin : "");
-    // If the preview does not show the parameters, the loss is reported under the parent's whole name.
-    if (host === undefined) return { component: machine, host: machine };
-    return { component: machine.slice(0, -`-${host}`.length), host };
-  }
-  // The only other loss is a PrivateKey or a RandomPassword whose parent is the component ClusterPki, which is called COMPONENT-pki.
-  if (!/:ClusterPki\$[^$]*:(PrivateKey|RandomPassword)::/.test(urn)) return undefined;
-  const component = nameIn(parent).replace(/-pki$/, "");
-  // A key's resource is called COMPONENT-NAME, perhaps with a number at the end.
-  const keyResource = name.slice(`${component}-`.length).replace(/-\d+$/, "");
+  // A teardown that is only replaced erases nothing, because the stack's claim on the host forbids that.
+  if (type === "command:remote:Command" && name.endsWith("-teardown"))
+    return op === "delete" ? erasedHostOf(oldState) : undefined;
+  const isKeyOfClusterPki = /:ClusterPki\$[^$]*:(PrivateKey|RandomPassword)::/.test(urn);
+  return isKeyOfClusterPki ? deletedKeyOf(name, nameIn(parent)) : undefined;
+}
+
+/** Returns the host that the deletion of a teardown resource erases. */
+function erasedHostOf(teardown: NonNullable<PreviewStep["oldState"]>): Loss | undefined {
+  const { parent = "", inputs: { stdin } = {}, retainOnDelete } = teardown;
+  // The teardown of a host that is gone is dropped without running.
+  if (retainOnDelete === true) return undefined;
+  // The parent is called COMPONENT-HOST. Both parts may have dashes, so the host's name is read from the step's parameters.
+  const parentName = nameIn(parent);
+  const { HOST_NAME: host } = readAssignments(typeof stdin === "string" ? stdin : "");
+  // If the preview does not show the parameters, the loss is reported under the parent's whole name.
+  if (host === undefined) return { component: parentName, host: parentName };
+  return { component: parentName.slice(0, -`-${host}`.length), host };
+}
+
+/** Returns the key of a resource. The resource is called COMPONENT-KEY, perhaps with a number at the end, and its parent COMPONENT-pki. */
+function deletedKeyOf(resourceName: string, parentName: string): Loss | undefined {
+  const component = parentName.replace(/-pki$/, "");
+  const keyResource = resourceName.slice(`${component}-`.length).replace(/-\d+$/, "");
   const key = replaceableKeys.find((candidate) => keyResources[candidate] === keyResource);
   return key && { component, key };
 }

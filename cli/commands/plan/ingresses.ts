@@ -129,13 +129,13 @@ function findingsOfIngress(
 /** Whether a rule refuses this annotation. The cluster's admission policy must come to the same result. */
 function refuses(rule: AnnotationRule, ingress: Ingress, key: string, value: string): boolean {
   const { defaultBackend, rules = [] } = ingress.spec;
+  const passthroughValue =
+    ingress.metadata.annotations?.[`${nginxAnnotationPrefix}ssl-passthrough`] ?? "false";
   // A rule with `onlyWith` applies only to the Ingresses that have this feature. `any-host` means a host that is missing or a wildcard.
   const hasFeature = {
     "default-backend": defaultBackend !== undefined,
     "any-host": rules.some(({ host = "*" }) => host.startsWith("*")),
-    passthrough:
-      (ingress.metadata.annotations?.[`${nginxAnnotationPrefix}ssl-passthrough`] ?? "false") !==
-      "false",
+    passthrough: passthroughValue !== "false",
   };
   return (
     (rule.onlyWith === undefined || hasFeature[rule.onlyWith]) &&

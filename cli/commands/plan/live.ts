@@ -83,10 +83,10 @@ export function sectionsOf(
 ): [string, string[]][] {
   const { live, rollback, restore, ingresses, downloads, actions = [] } = plan;
   const sections: [string, string[]][] = [];
-  // A restore stops pods without any turn, so an empty preview must not say that no application is interrupted.
+  // A restore stops pods without any turn. The text for an empty preview would wrongly say that no application is interrupted.
   const restores = actions.some(({ kind }) => kind === "restore");
-  if (live && !(restores && isEmptyPreview(live)))
-    sections.push(["In the running cluster", turnLines(live)]);
+  const wouldMislead = restores && live !== undefined && isEmptyPreview(live);
+  if (live && !wouldMislead) sections.push(["In the running cluster", turnLines(live)]);
   if (rollback) sections.push(["Rollback", rollbackLines(rollback)]);
   if (restore) sections.push(["Restore", restoreLines(restore)]);
   if (ingresses) sections.push(["Ingresses of the class nginx", ingressLines(ingresses)]);

@@ -67,14 +67,15 @@ const storedNames = new Map([
 /**
  * Splits an etcd key into the resource and the object's name.
  *
- * @param path the key without its prefix, such as `secrets/shop/db`. A custom resource's key begins with its group, which has a dot.
+ * @param path the key without its prefix, such as `secrets/shop/db`.
  */
 function objectAt(path: string): { resource: string; name: string } {
-  // The pattern takes an optional group, the resource, and the rest as the name: `example.com/widgets/shop/w` gives `widgets.example.com`
-  // and `shop/w`. Kubernetes' own `services/specs` and `services/endpoints` are the only resources with two parts.
-  const [, group, stored = path, name = ""] =
-    /^(?:([^/]*\.[^/]*)\/)?((?<!\/)services\/[^/]+|[^/]+)\/(.*)$/.exec(path) ?? [];
-  return { resource: group ? `${stored}.${group}` : (storedNames.get(stored) ?? stored), name };
+  // A custom resource's key begins with its group, which has a dot: `example.com/widgets/shop/w`.
+  const [, group, plural, customName = ""] = /^([^/]*\.[^/]*)\/([^/]+)\/(.*)$/.exec(path) ?? [];
+  if (group !== undefined) return { resource: `${plural}.${group}`, name: customName };
+  // `services/specs` and `services/endpoints` are the only stored names with two parts.
+  const [, stored = path, name = ""] = /^(services\/[^/]+|[^/]+)\/(.*)$/.exec(path) ?? [];
+  return { resource: storedNames.get(stored) ?? stored, name };
 }
 
 /** Formats the preview as lines of text. */

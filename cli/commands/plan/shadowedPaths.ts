@@ -43,18 +43,19 @@ function routesOf(ingress: Ingress): Route[] {
 export function shadowedPaths(ingresses: readonly Ingress[]): ShadowedPath[] {
   const routes = ingresses.flatMap(routesOf);
   return routes.flatMap((route) => {
-    // Another route of the same host shadows this route if it is a prefix of this path, and its rule is at least as long. Two prefixes with
-    // the same path do not count, and a route of the rank Infinity is never shadowed.
-    const by = routes.find(
-      (other) =>
-        other !== route &&
-        other.host === route.host &&
-        !other.isExact &&
-        (route.isExact || other.path !== route.path) &&
-        `${route.path}/`.startsWith(other.path.replace(/\/?$/, "/")) &&
-        other.rank >= route.rank &&
-        route.rank !== Infinity,
-    );
+    const by = routes.find((other) => other !== route && shadows(other, route));
     return by ? [{ ingress: route.ingress, path: route.path, by }] : [];
   });
+}
+
+/** Whether Traefik may give the requests for `route` to `rival`. */
+function shadows(rival: Route, route: Route): boolean {
+  if (rival.host !== route.host || rival.isExact) return false;
+  const isSamePrefix = !route.isExact && rival.path === route.path;
+  if (isSamePrefix) return false;
+  const rivalPrefix = rival.path.endsWith("/") ? rival.path : `${rival.path}/`;
+  const rivalMatches = `${route.path}/`.startsWith(rivalPrefix);
+  // A lengthened rule, whose rank is Infinity, is assumed to win.
+  const rivalMayWin = route.rank !== Infinity && rival.rank >= route.rank;
+  return rivalMatches && rivalMayWin;
 }

@@ -70,7 +70,7 @@ export async function collect(
   // Without the state, the user's own secrets are unknown, and only what looks like a secret is redacted.
   const redact = redactor(state === undefined ? [] : knownSecretsIn(state, spec));
   const archive = new Archive(name, redact);
-  // `add` stores one file. `addAll` stores the files that a step has printed as sections of one output.
+  // A step prints several files as the sections of one output. `addSections` stores each section as a file.
   const addFile = (file: string, text: () => Promise<string>): Promise<unknown> =>
     tryOrNoteMissing(file, async () => archive.add(file, await withTimeLimit(text())));
   const addSections = (directory: string, printed: () => Promise<string>): Promise<unknown> =>
@@ -117,8 +117,8 @@ export function hostParameters({ role, host }: HostEntry, spec: Spec): Values<"d
     etcd: hasEtcd(role, spec),
   };
   const parts = Object.entries(has).flatMap(([part, isThere]) => (isThere ? [part] : []));
-  // Each line is `NAME journal OPTION...` or `NAME files PATTERN...`. A log that has both gets a second name, so that neither is
-  // overwritten.
+  // Each line is `NAME journal OPTION...` or `NAME files PATTERN...`. If a log has both, its files are called NAME-files, so that they do
+  // not overwrite its journal in the archive.
   const logs = [...logsOf(role, spec)].flatMap(([name, { journal, files }]) => [
     ...(journal ? [`${name} journal ${journal.join(" ")}`] : []),
     ...(files ? [`${name}${journal ? "-files" : ""} files ${files.join(" ")}`] : []),
