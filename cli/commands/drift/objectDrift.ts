@@ -95,9 +95,7 @@ export async function compareObjects(
         // This is drift too: the API refuses to give the object its manifest's values again, as for an immutable field.
         addDifference({ found: "changed", fields: [], note: cannotBeSetBack });
         break;
-      case "webhook":
-      case "denied":
-      case "failed":
+      default:
         unchecked.push(`${object.name}: ${refusals[answer.result]}`);
     }
   }
