@@ -81,11 +81,11 @@ export function downloadsOf(spec: Spec, intermediate?: string, charts?: Rendered
     version: 1,
     images: [...images].map((source) => ({
       source,
-      mirror: inMirror(source, spec),
+      mirror: nameInMirror(source, spec),
     })),
     packages: [
       ...kubernetesPackages.map((name) => ({ name, version: kubernetes.version })),
-      ...heldVersionsOf(spec).map((version) => ({ name: "kubelet", version })),
+      ...olderKubeletVersionsOf(spec).map((version) => ({ name: "kubelet", version })),
       ...systemPackages.map((name) => ({ name, version: null })),
     ],
     archives: forRelease.archives,
@@ -100,27 +100,27 @@ export function releaseDownloads(
 ): Pick<Downloads, "images" | "archives"> {
   const { etcd, mirror } = spec;
   const { version, cluster } = spec.kubernetes;
-  const intermediates = intermediate === undefined ? [] : [intermediate];
+  const intermediateEtcdReleases = intermediate === undefined ? [] : [intermediate];
   // An external etcd comes as an archive, and so needs no image. The sandbox image is `pause`, whose version follows a node's kubelet.
   const images = new Set([
     ...expectedImages(version, cluster, etcd.topology !== "external"),
-    ...heldVersionsOf(spec).map((held) => sandboxImageOf(held, cluster)),
+    ...olderKubeletVersionsOf(spec).map((held) => sandboxImageOf(held, cluster)),
     ...(etcd.topology === "stacked"
-      ? intermediates.map((release) => etcdImageOf(release, version, cluster))
+      ? intermediateEtcdReleases.map((release) => etcdImageOf(release, version, cluster))
       : []),
   ]);
-  const releases =
-    etcd.topology === "external" ? [...intermediates, etcdVersionOf(spec, etcd)] : [];
+  const externalEtcdReleases =
+    etcd.topology === "external" ? [...intermediateEtcdReleases, etcdVersionOf(spec, etcd)] : [];
   return {
-    images: [...images].map((source) => ({ source, mirror: inMirror(source, spec) })),
-    archives: releases.flatMap((release) => archivesOf(release, mirror.files)),
+    images: [...images].map((source) => ({ source, mirror: nameInMirror(source, spec) })),
+    archives: externalEtcdReleases.flatMap((release) => archivesOf(release, mirror.files)),
   };
 }
 
 /**
  * The versions of the worker pools that stay at an older kubelet (`kubeletVersion`). A new worker of such a pool downloads that version.
  */
-function heldVersionsOf(spec: Spec): string[] {
+function olderKubeletVersionsOf(spec: Spec): string[] {
   return [...new Set(heldPoolsOf(spec).map(({ kubeletVersion }) => kubeletVersion))];
 }
 
@@ -135,7 +135,7 @@ function archivesOf(version: string, files: string | undefined): readonly Downlo
 }
 
 /** An image's name in the first mirror of its registry. containerd asks a mirror for the image's path without the registry. */
-function inMirror(image: string, spec: Spec): string | null {
+function nameInMirror(image: string, spec: Spec): string | null {
   const { registry, path, tag, digest } = parseReference(image);
   const url = firstMirrorOf(registry, spec);
   const version = (tag === undefined ? "" : `:${tag}`) + (digest === undefined ? "" : `@${digest}`);

@@ -3,7 +3,7 @@ import { isTree, valueAt, type Tree } from "../../../config/common/tree";
 import { groupOf, isCustom } from "../../../config/facts/kinds";
 
 /** What we take for an image in a custom resource. It needs a `/` or a `:`, because a single word there is more often something else. */
-const reference =
+const imageReferencePattern =
   /^(?=.*[/:])[a-z0-9][\w.-]*(:\d+)?(\/[a-z0-9][\w.-]*)*(:\w[\w.-]*)?(@sha256:[\da-f]{64})?$/;
 
 /**
@@ -25,7 +25,7 @@ export function imagesIn(value: unknown, isInCustom = false): string[] {
   const customImages = Object.entries(isCustomPart ? value : {})
     .filter(([key]) => /(^i|I)mage(Name|Ref)?$/.test(key))
     .map(([, field]) => (isTree(field) ? joinedReference(field) : field))
-    .filter((field) => typeof field === "string" && reference.test(field));
+    .filter((field) => typeof field === "string" && imageReferencePattern.test(field));
   return [
     // The image `auto` is a placeholder, which Istio's webhook replaces when a pod is created.
     ...[...podImages, ...customImages].flatMap((image) =>

@@ -39,20 +39,20 @@ export async function packageFileFinding(
   if (!/^https?:/.test(url) || !URL.canParse(url))
     return unchecked("the files of packages that do not come by HTTP");
   const { origin, username, password } = new URL(url);
-  const doubt = (why: string): DownloadFinding =>
+  const uncheckedBecause = (why: string): DownloadFinding =>
     unchecked(`the packages' files at ${origin}: ${why}`);
-  if (username || password) return doubt("their address has a login");
+  if (username || password) return uncheckedBecause("their address has a login");
   const answer = await host.get(url);
   const isThere = answer.status === 200 || answer.status === 206;
-  if (!isThere && answer.status !== 404) return doubt(answer.reason);
+  if (!isThere && answer.status !== 404) return uncheckedBecause(answer.reason);
   // The answer for the first byte has the whole size in its header, as in `Content-Range: bytes 0-0/4711`.
   const actualSize =
     answer.header("content-range")?.split("/")[1] ?? answer.header("content-length");
   if (isThere && (actualSize === undefined || actualSize === size)) return undefined;
   // The file is missing, or has another size. That proves nothing after a redirect, which may lead to a login page, or without a mirror
   // whose index we can read.
-  if ((isThere && answer.url !== url) || !apt || !(await givesIndex(host, apt)))
-    return doubt("the server may want a login that only apt has");
+  if ((isThere && answer.url !== url) || !apt || !(await canReadIndex(host, apt)))
+    return uncheckedBecause("the server may want a login that only apt has");
   const problem = isThere
     ? `${url} has ${actualSize} bytes, and the index says ${size}`
     : `${url} is in the index, but the file is missing`;
@@ -60,7 +60,7 @@ export async function packageFileFinding(
 }
 
 /** Whether the apt mirror gives its index to our kind of request. */
-async function givesIndex(
+async function canReadIndex(
   host: HostProbe,
   { url, suite }: NonNullable<Spec["mirror"]["apt"]>,
 ): Promise<boolean> {

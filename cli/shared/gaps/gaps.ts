@@ -106,12 +106,12 @@ class GapSearch {
     const { spec, prepared, withNewPods } = this.site;
     const downloaders = [...prepared, ...withNewPods];
     const entries = hostEntriesOf(spec).filter(({ host }) => downloaders.includes(host.name));
-    const answers = new Map<HostEntry, AskedHost>();
+    const answerByHost = new Map<HostEntry, AskedHost>();
     await inPool(entries, (entry) => {
-      const asking = this.askHost(entry).then((answer) => answers.set(entry, answer));
+      const asking = this.askHost(entry).then((answer) => answerByHost.set(entry, answer));
       return this.orUnchecked([entry.host.name], asking);
     });
-    return entries.flatMap((entry) => answers.get(entry) ?? []);
+    return entries.flatMap((entry) => answerByHost.get(entry) ?? []);
   }
 
   /** Adds the gaps in a host's packages, and returns what else the host would download. */

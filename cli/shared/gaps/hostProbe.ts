@@ -65,9 +65,9 @@ export class HostProbe {
   }
 
   /** Sends a GET request from the host, and follows redirects. Requests that are made at the same time share one SSH login. */
-  async get(url: string, access: RequestCredentials = {}, redirects = 5): Promise<HttpAnswer> {
+  async get(url: string, credentials: RequestCredentials = {}, redirects = 5): Promise<HttpAnswer> {
     // A request is a line `URL CA AUTHORIZATION`. The host answers with the number of that line and the response in base64.
-    const encoded = [access.ca, access.authorization].map((text) =>
+    const encoded = [credentials.ca, credentials.authorization].map((text) =>
       text ? Buffer.from(text).toString("base64") : "-",
     );
     const { items, lines } = (this.batch ??= this.nextBatch());
@@ -80,8 +80,9 @@ export class HostProbe {
     const next = new URL(location, url);
     // A redirect is only followed to an HTTP or HTTPS URL without a login. Another server does not get the authorization.
     if (!/^https?:$/.test(next.protocol) || next.username || next.password) return answer;
-    const kept = next.origin === new URL(url).origin ? access : { ca: access.ca };
-    return this.get(next.href, kept, redirects - 1);
+    const forwardedCredentials =
+      next.origin === new URL(url).origin ? credentials : { ca: credentials.ca };
+    return this.get(next.href, forwardedCredentials, redirects - 1);
   }
 
   /** Begins a batch, which is sent in the next round of the event loop. Until then, `get` adds its requests to `items`. */

@@ -80,8 +80,8 @@ export class ImageCheck {
     const withCaOrLogin = registries.filter(
       ({ caFile, username }) => (caFile ?? username) !== undefined,
     );
-    const all = [...mirrors, ...withCaOrLogin.map(({ host }) => `${originOf(host)}/v2`)];
-    const found = await Promise.all(all.map((api) => this.ofServer(api)));
+    const apis = [...mirrors, ...withCaOrLogin.map(({ host }) => `${originOf(host)}/v2`)];
+    const findings = await Promise.all(apis.map((api) => this.ofServer(api)));
     const mirrored = withCaOrLogin.filter(
       ({ host }) => mirrorApisOf(host, this.sources).length > 0,
     );
@@ -91,7 +91,7 @@ export class ImageCheck {
       .filter((server) => !getsTokens && this.withTokens.has(server));
     return [
       // A server's fault counts as missing only if it stops the run. Otherwise `ofImages` shows whether any image needs that server.
-      ...found.flatMap((finding) => {
+      ...findings.flatMap((finding) => {
         if (finding === undefined || finding.needsLogin) return [];
         return finding.stopsRun ? finding : unchecked(finding.problem);
       }),
@@ -110,7 +110,7 @@ export class ImageCheck {
     // hosts.toml that the user has written counts, because the run replaces ours.
     const items = failed.flatMap(([image, { isForOthers }]) => {
       const { registry, full } = partsOf(image);
-      if (isForOthers || !isValid(image)) return [];
+      if (isForOthers || !isValidImage(image)) return [];
       const isInStackFile =
         mirrorApisOf(registry, this.sources).length > 0 ||
         this.sources.registries.some(({ host }) => host === registry);
@@ -122,7 +122,7 @@ export class ImageCheck {
 
   /** Like containerd, this asks the mirrors in their order, and then the registry itself. */
   private async ofImage(image: string): Promise<ImageFinding | undefined> {
-    if (!isValid(image)) return unchecked(`${image}, which is not the name of an image`);
+    if (!isValidImage(image)) return unchecked(`${image}, which is not the name of an image`);
     const { registry } = partsOf(image);
     const findings: ImageFinding[] = [];
     for (const api of [...mirrorApisOf(registry, this.sources), `${originOf(registry)}/v2`]) {
@@ -144,7 +144,7 @@ export class ImageCheck {
     const get = (what: string): Promise<HttpAnswer> =>
       this.get(`${api}/${path}/${what}`, `repository:${repository}:pull`);
     const answer = await get(`manifests/${reference}`);
-    if (answer.status === 0 || answer.isDoubtful) return unusable(server, answer);
+    if (answer.status === 0 || answer.isDoubtful) return unusableServerFinding(server, answer);
     if (answer.status === 200) return this.ofArchitecture(image, server, answer, get);
     const problem = `the image ${image} is missing at ${server} (${answer.reason})`;
     const needsLogin = isRefusal(answer) && !this.userAt(answer.url);
@@ -161,19 +161,19 @@ export class ImageCheck {
    * Checks that an image is built for the node. An index lists one image for each architecture, and a single image has its architecture in
    * its configuration.
    *
-   * @param top the server's answer for the image's tag or digest: an index, or the manifest of a single image.
+   * @param firstAnswer the server's answer for the image's tag or digest: an index, or the manifest of a single image.
    * @param get fetches another document of the same repository.
    */
   private async ofArchitecture(
     image: string,
     server: string,
-    top: HttpAnswer,
+    firstAnswer: HttpAnswer,
     get: (what: string) => Promise<HttpAnswer>,
   ): Promise<ImageFinding | undefined> {
     const { architecture } = this;
     const problem = `the image ${image} at ${server} lacks the architecture ${architecture}`;
-    const { manifests, config } = documentIn(top);
-    let answer = top;
+    const { manifests, config } = documentIn(firstAnswer);
+    let answer = firstAnswer;
     if (manifests) {
       const matching = manifests.find(({ platform }) => platform?.architecture === architecture);
       if (!matching) return { kind: "image", problem, isForOthers: true };
@@ -204,7 +204,10 @@ export class ImageCheck {
     // Only a fault of the server itself stops a run. A fault behind a redirect does not.
     const isDirect = answer.url === `${root}/`;
     if (answer.status === 0 || answer.isDoubtful)
-      return { ...unusable(splitUrl(root)[0], answer), stopsRun: isDirect && answer.isUntrusted };
+      return {
+        ...unusableServerFinding(splitUrl(root)[0], answer),
+        stopsRun: isDirect && answer.isUntrusted,
+      };
     if (!isRefusal(answer)) return undefined;
     const [server] = splitUrl(answer.url);
     const user = this.userAt(answer.url);
@@ -220,22 +223,26 @@ export class ImageCheck {
   private async get(url: string, defaultScope?: string): Promise<HttpAnswer> {
     const caFileAt = (at: string): string | undefined =>
       registryEntryFor(at, this.sources.registries)?.caFile;
-    const accessAt = (at: string): RequestCredentials => {
+    const credentialsAt = (at: string): RequestCredentials => {
       const caFile = caFileAt(at) ?? caFileAt(url);
       return { ca: caFile && readCaFile(caFile), authorization: this.loginAt(at) };
     };
-    let answer = await this.host.get(url, accessAt(url));
+    let answer = await this.host.get(url, credentialsAt(url));
     if (answer.status === 401 && answer.url !== url)
-      answer = await this.host.get(answer.url, accessAt(answer.url));
-    const access = accessAt(answer.url);
-    const service = tokenServiceIn(answer, defaultScope);
-    if (service === undefined) return answer;
+      answer = await this.host.get(answer.url, credentialsAt(answer.url));
+    const credentials = credentialsAt(answer.url);
+    const tokenService = tokenServiceIn(answer, defaultScope);
+    if (tokenService === undefined) return answer;
     // The login never goes to a token service over plain HTTP.
-    const granted = await this.host.get(service.href, service.protocol === "https:" ? access : {});
-    const { access_token: accessToken, token = accessToken } = documentIn(granted);
-    if (token === undefined) return granted.status === 0 || granted.isDoubtful ? granted : answer;
-    if (access.authorization !== undefined) this.withTokens.add(splitUrl(answer.url)[0]);
-    return this.host.get(answer.url, { ...access, authorization: `Bearer ${token}` });
+    const tokenAnswer = await this.host.get(
+      tokenService.href,
+      tokenService.protocol === "https:" ? credentials : {},
+    );
+    const { access_token: accessToken, token = accessToken } = documentIn(tokenAnswer);
+    if (token === undefined)
+      return tokenAnswer.status === 0 || tokenAnswer.isDoubtful ? tokenAnswer : answer;
+    if (credentials.authorization !== undefined) this.withTokens.add(splitUrl(answer.url)[0]);
+    return this.host.get(answer.url, { ...credentials, authorization: `Bearer ${token}` });
   }
 
   /** The finding for a server that has a username in the stack file, but whose password we may not send. */
@@ -276,11 +283,14 @@ function tokenServiceIn(answer: HttpAnswer, defaultScope: string | undefined): U
   return service;
 }
 
-function isValid(image: string): boolean {
+function isValidImage(image: string): boolean {
   return isReference(image) && URL.canParse(originOf(partsOf(image).registry));
 }
 
-function unusable(server: string, { reason, isDoubtful }: HttpAnswer): DownloadFinding {
+function unusableServerFinding(
+  server: string,
+  { reason, isDoubtful }: HttpAnswer,
+): DownloadFinding {
   if (isDoubtful) return unchecked(`${server} and its images: ${reason}`);
   return { kind: "source", problem: `${server} cannot be used: ${reason}` };
 }

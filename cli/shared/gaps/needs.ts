@@ -33,14 +33,23 @@ export function hostDownloadsOf(
 ): HostDownloads {
   // etcd's checksums and the cluster id do not change what is downloaded, so they stay empty.
   const config = { spec, aptKey: aptKeyOf(spec), etcdChecksums: {} };
-  const step: Applied<PrepareStep> = prepareParameters({ ...entry, config, clusterId: "" }).inputs;
-  const { APT_SOURCE = "", PACKAGES = "", CONTAINERD_PACKAGE = "", KUBERNETES_VERSION } = step;
+  const parameters: Applied<PrepareStep> = prepareParameters({
+    ...entry,
+    config,
+    clusterId: "",
+  }).inputs;
+  const {
+    APT_SOURCE = "",
+    PACKAGES = "",
+    CONTAINERD_PACKAGE = "",
+    KUBERNETES_VERSION,
+  } = parameters;
   const { version, cluster } = spec.kubernetes;
-  const repositories = [step["KUBERNETES_REPOSITORY"], step["KUBELET_REPOSITORY"]];
+  const repositories = [parameters["KUBERNETES_REPOSITORY"], parameters["KUBELET_REPOSITORY"]];
   const SOURCES = repositories.flatMap((url) => (url ? `deb ${url} /` : [])).join("\n");
   const sources = { APT_SOURCE, APT_KEY: config.aptKey, SOURCES, CONTAINERD_PACKAGE };
   const packages = [
-    ...new Set([...PACKAGES.split(" "), ...(step.NODE_PACKAGES?.split(" ") ?? [])]),
+    ...new Set([...PACKAGES.split(" "), ...(parameters.NODE_PACKAGES?.split(" ") ?? [])]),
   ];
   // Only Kubernetes nodes get the parameter `KUBERNETES_VERSION`. Any other host is a dedicated host for etcd or a load balancer.
   if (KUBERNETES_VERSION === undefined) {
@@ -49,11 +58,13 @@ export function hostDownloadsOf(
     return { packages, sources, images: [], archives: urls };
   }
   // `KUBEADM_IMAGES` names those of kubeadm's images that this role needs, separated by `|`. With `true`, etcd's image is a candidate too.
-  const imagesOfRole = new RegExp(`/(${step["KUBEADM_IMAGES"] ?? ""}):`);
+  const imagesOfRole = new RegExp(`/(${parameters["KUBEADM_IMAGES"] ?? ""}):`);
   const images = [
     ...expectedImages(version, cluster, true).filter((image) => imagesOfRole.test(image)),
-    ...`${step["SANDBOX_IMAGE"] ?? ""}\n${step["IMAGES"] ?? ""}`.split("\n").filter(Boolean),
-    ...(intermediate && step["HAS_ETCD"] === "yes"
+    ...`${parameters["SANDBOX_IMAGE"] ?? ""}\n${parameters["IMAGES"] ?? ""}`
+      .split("\n")
+      .filter(Boolean),
+    ...(intermediate && parameters["HAS_ETCD"] === "yes"
       ? [etcdImageOf(intermediate, version, cluster)]
       : []),
   ];

@@ -13,7 +13,7 @@ import { unchecked, uncheckedLabel } from "./finding";
 import { findGaps, mergedGaps, type Gap, type Gaps } from "./gaps";
 import { hostDownloadsOf } from "./needs";
 
-type StackAccess = Pick<Stack, "name" | "settings" | "sshPrivateKey" | "registryPasswords">;
+type SettingsAndSecrets = Pick<Stack, "name" | "settings" | "sshPrivateKey" | "registryPasswords">;
 
 /** Asks the hosts for the gaps. @returns `undefined`, without contacting a host, if the plan names no downloads. @throws Failure */
 export async function gapsOf(
@@ -22,18 +22,21 @@ export async function gapsOf(
 ): Promise<Gaps | undefined> {
   const { downloads } = run;
   if (downloads === undefined) return undefined;
-  const stack = await accessOf(run, options);
+  const stack = await settingsAndSecretsOf(run, options);
   const { spec } = stack.settings;
   const { ssh } = spec;
   if (!ssh.agent && (stack.sshPrivateKey ?? ssh.privateKeyFile) === undefined) {
     const why = "all downloads, because only your program has the SSH key before the first run";
     return mergedGaps([{ ...unchecked(why), hosts: [] }]);
   }
-  const notes: Gap[] = [];
+  const uncheckedGaps: Gap[] = [];
   // `unknown` names the hosts whose addresses the preview does not know, because the run has yet to create their machines.
   const isKnown = (name: string): boolean => !downloads.unknown.includes(name);
   if (downloads.unknown.length > 0)
-    notes.push({ ...unchecked("the run creates the machine first"), hosts: downloads.unknown });
+    uncheckedGaps.push({
+      ...unchecked("the run creates the machine first"),
+      hosts: downloads.unknown,
+    });
   // The step `prepare` pulls some images itself. All others are `podImages`, which a node only pulls when a pod starts there.
   const pulledByPreparation = new Set(
     hostEntriesOf(spec).flatMap((entry) => hostDownloadsOf(entry, spec, undefined).images),
@@ -48,12 +51,12 @@ export async function gapsOf(
     podImages: allImages.filter((image) => !pulledByPreparation.has(image)),
     passwordsFor: (host) => passwordsFor(stack, host),
   });
-  return mergedGaps([...found, ...notes]);
+  return mergedGaps([...found, ...uncheckedGaps]);
 }
 
 /** The passwords of `registries` that may be sent to a host. A host whose SSH key is only trusted on first use gets none from us. */
 export function passwordsFor(
-  { settings: { spec, logins }, registryPasswords }: StackAccess,
+  { settings: { spec, logins }, registryPasswords }: SettingsAndSecrets,
   host: string,
 ): Stack["registryPasswords"] {
   return spec.ssh.trustOnFirstUse && logins.get(host)?.hostKey === undefined
@@ -61,7 +64,7 @@ export function passwordsFor(
     : registryPasswords;
 }
 
-function imagesOf({ name, settings: { spec }, registryPasswords }: StackAccess): string[] {
+function imagesOf({ name, settings: { spec }, registryPasswords }: SettingsAndSecrets): string[] {
   const charts = shownCharts(spec, `the stack ${name}`, registryPasswords);
   return downloadsOf(spec, undefined, charts).images.map(({ source }) => source);
 }
@@ -71,10 +74,10 @@ function imagesOf({ name, settings: { spec }, registryPasswords }: StackAccess):
  * from the preview, because the state only has those of the last run. The SSH key then comes from the state, and is missing before the
  * first run.
  */
-async function accessOf(
+async function settingsAndSecretsOf(
   { component, downloads }: WrittenPlan["run"],
   options: StackOptions,
-): Promise<StackAccess> {
+): Promise<SettingsAndSecrets> {
   if (downloads?.settings === undefined) return readStack(options);
   const settings = settingsIn(downloads.settings);
   if (settings === undefined) throw new Failure("the settings of the preview cannot be read");

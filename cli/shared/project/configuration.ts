@@ -56,7 +56,7 @@ export async function readConfiguration(
   const projectValues = Object.entries(JSON.parse(listed) as Record<string, ConfigValue>)
     .filter(([key]) => key.startsWith(prefix))
     .map(([key, value]) => [key.slice(prefix.length), value] as const);
-  const texts = projectValues.flatMap(([key, { value }]) =>
+  const plainValues = projectValues.flatMap(([key, { value }]) =>
     value === undefined ? [] : [[key, value]],
   );
   const text = readLocalFile(path.resolve(fileName)) ?? "";
@@ -68,7 +68,7 @@ export async function readConfiguration(
       text: parseStackText(text, project.name),
       tags: stackTagsIn(text, project.name),
     },
-    Object.fromEntries(texts) as Record<string, string>,
+    Object.fromEntries(plainValues) as Record<string, string>,
   );
   return { stackFile, text };
 }

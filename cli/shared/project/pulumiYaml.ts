@@ -23,11 +23,11 @@ const scalar = (name: string, pattern: RegExp, construct: (text: string) => unkn
   });
 
 /** Go accepts `_` anywhere after the first character, and takes `0644` for an octal number. */
-const integer =
+const integerPattern =
   /^(?:[-+]_*)?(?:0_*x_*[\da-f][\da-f_]*|0_*o_*[0-7][0-7_]*|0_*b_*[01][01_]*|\d[\d_]*)$/i;
-const float = /^[-+]?(?:\.\d[\d_]*|\d[\d_]*(?:\.[\d_]*)?)(?:e[-+]?\d+)?$/i;
+const floatPattern = /^[-+]?(?:\.\d[\d_]*|\d[\d_]*(?:\.[\d_]*)?)(?:e[-+]?\d+)?$/i;
 /** A date such as `2027-3-1`, perhaps with a time: after a space without a time zone, or after a `T` with one. */
-const time =
+const timePattern =
   /^(\d{4})-(0?[1-9]|1[0-2])-(0?[1-9]|[12]\d|3[01])(?:(?: (?=[\d:.]+$)|[Tt](?=.*(?:Z|[-+]\d\d:\d\d)$))(\d\d:\d\d:\d\d(?:\.\d+)?)(Z|[-+]\d\d:\d\d)?)?$/;
 
 function numberOf(text: string): number {
@@ -38,7 +38,8 @@ function numberOf(text: string): number {
 
 /** Writes a date as Go prints it, such as `2027-03-01 00:00:00 +0000 UTC`. For a zone without a name, Go repeats the offset. */
 function timeOf(text: string): string {
-  const [, year = "", month = "", day = "", clock = "00:00:00", zone = "Z"] = time.exec(text) ?? [];
+  const [, year = "", month = "", day = "", clock = "00:00:00", zone = "Z"] =
+    timePattern.exec(text) ?? [];
   const offset = zone.replace(":", "");
   const date = `${year}-${month.padStart(2, "0")}-${day.padStart(2, "0")}`;
   return `${date} ${clock} ${zone === "Z" ? "+0000 UTC" : `${offset} ${offset}`}`;
@@ -48,10 +49,12 @@ const schema = FAILSAFE_SCHEMA.extend({
   implicit: [
     scalar("null", /^(?:|~|null|Null|NULL)$/, () => null),
     scalar("bool", /^(?:true|True|TRUE|false|False|FALSE)$/, (text) => /^t/i.test(text)),
-    scalar("int", integer, numberOf),
+    scalar("int", integerPattern, numberOf),
     // Go keeps a number that is too large as a string, so Pulumi writes an id such as 12e4567890123456 without quotes.
-    scalar("float", float, (text) => (Number.isFinite(numberOf(text)) ? numberOf(text) : text)),
-    scalar("timestamp", time, timeOf),
+    scalar("float", floatPattern, (text) =>
+      Number.isFinite(numberOf(text)) ? numberOf(text) : text,
+    ),
+    scalar("timestamp", timePattern, timeOf),
     scalar("merge", /^<<$/, (text) => text),
   ],
   explicit: [
@@ -133,32 +136,32 @@ function goSyntaxFault(text: string): SyntaxFault | undefined {
   let offset = 0;
   // `brackets` is the depth inside [ ] and { }. `isScalar` says that this token is the text of a value without quotes. `isAfterComment`
   // says that the last token other than white space was a comment on a line of its own.
-  let brackets = 0;
-  let isScalar = false;
-  let isAfterComment = false;
+  let bracketDepth = 0;
+  let isUnquotedValue = false;
+  let followsCommentLine = false;
   for (const token of new Lexer().lex(text)) {
     // The lexer announces a value without quotes by a token of the type `scalar`. The text that follows has no type, whatever it looks
     // like.
-    const type: ReturnType<typeof CST.tokenType> = isScalar ? null : CST.tokenType(token);
-    if (isScalar && brackets > 0 && /^:|\?/.test(token)) {
+    const type: ReturnType<typeof CST.tokenType> = isUnquotedValue ? null : CST.tokenType(token);
+    if (isUnquotedValue && bracketDepth > 0 && /^:|\?/.test(token)) {
       const what = "a value inside [ ] or { } that has a `?`, or begins with `:`";
       return { offset, what, fix: "put it in quotes" };
     }
     const beginsWithTab = type === "space" && text[offset - 1] === "\n" && token.startsWith("\t");
-    if (beginsWithTab && brackets === 0 && !isAfterComment) {
+    if (beginsWithTab && bracketDepth === 0 && !followsCommentLine) {
       return { offset, what: "a line that begins with a tab", fix: "remove the tab" };
     }
-    if (type === "flow-map-start" || type === "flow-seq-start") brackets += 1;
-    if (type === "flow-map-end" || type === "flow-seq-end") brackets -= 1;
+    if (type === "flow-map-start" || type === "flow-seq-start") bracketDepth += 1;
+    if (type === "flow-map-end" || type === "flow-seq-end") bracketDepth -= 1;
     if (type !== "space" && type !== "newline") {
       // Go skips tabs between lines that are only comments.
-      isAfterComment =
+      followsCommentLine =
         type === "comment" && text.slice(text.lastIndexOf("\n", offset) + 1, offset).trim() === "";
     }
     // Tokens of these three types are only marks of the lexer, and are not in the text.
     if (type !== "scalar" && type !== "doc-mode" && type !== "flow-error-end")
       offset += token.length;
-    isScalar = type === "scalar";
+    isUnquotedValue = type === "scalar";
   }
   return undefined;
 }

@@ -46,7 +46,7 @@ export function sealedStackFile(
   ]);
   const encryptedKeys = new Set<string>();
   // Pulumi passes every setting as a text, and a list or a map as JSON.
-  const texts = [...written].map(([key, value]) => {
+  const passedValues = [...written].map(([key, value]) => {
     const passed = asPassedToProgram(value, key) ?? "";
     return [key, typeof passed === "string" ? passed : JSON.stringify(passed)] as const;
   });
@@ -58,7 +58,7 @@ export function sealedStackFile(
         text: parseStackText(text, project.name),
         tags: stackTagsIn(text, project.name),
       },
-      Object.fromEntries(texts),
+      Object.fromEntries(passedValues),
     ),
     // The contents of an "unread" secret are not validated. A secret is unread if it is encrypted as a whole. If its entries are encrypted
     // one by one, as in `secretFiles`, their names can still be checked. `pki` is unread even then, because its checks need the contents.

@@ -126,14 +126,14 @@ async function settingsOf(
   state: () => Promise<ClusterState | undefined>,
   cluster: string | undefined,
 ): Promise<Pick<Stack, "settings" | "sshPrivateKey">> {
-  const fromFile = validated(file);
+  const fromFile = settingsOrProblemsOf(file);
   const isValid = !(fromFile instanceof InvalidStackFile);
   // The state is needed if the file is invalid, because the settings may then be arguments. It also has the host keys that were trusted on
   // first use (`pins`), and it tells which cluster `--cluster` means.
   const needsState = !isValid || fromFile.spec.ssh.trustOnFirstUse || cluster !== undefined;
-  const stored = settingsOutputsIn(needsState ? await state() : undefined);
-  const record = recordIn(stored);
-  const pins = pinsIn(stored);
+  const storedOutputsOf = settingsOutputsIn(needsState ? await state() : undefined);
+  const record = recordIn(storedOutputsOf);
+  const pins = pinsIn(storedOutputsOf);
 
   // Only the record of a cluster whose settings were arguments has `args`. For every other cluster, the stack file counts.
   if (record?.args === undefined) {
@@ -150,7 +150,7 @@ async function settingsOf(
   if (settings !== undefined) {
     return {
       settings: withPinnedKeys(settings, pins),
-      sshPrivateKey: stored("settings").sshPrivateKey,
+      sshPrivateKey: storedOutputsOf("settings").sshPrivateKey,
     };
   }
   throw new Failure("this release refuses the settings of the last run", {
@@ -163,7 +163,7 @@ function settingsOutputsIn(state: ClusterState | undefined): (kind: RecordKind) 
   return (kind) => outputsOf(state, settingsType, kind);
 }
 
-function validated(file: StackFile): StackSettings | InvalidStackFile {
+function settingsOrProblemsOf(file: StackFile): StackSettings | InvalidStackFile {
   try {
     // No command uses the keys in `pki`, and `status` must work when a CA has expired, so `pki` is not validated.
     return resolveSettings({ ...file, unreadSecrets: ["pki"] });

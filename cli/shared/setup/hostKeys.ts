@@ -84,21 +84,21 @@ async function checkedKey(
   }
   const known = entries.filter(({ isRevoked }) => !isRevoked);
   const matching = known.find((entry) => entry.key === key);
-  const differing = known.find(({ type }) => type === ed25519) ?? known[0];
-  if (matching !== undefined || differing === undefined)
+  const expected = known.find(({ type }) => type === ed25519) ?? known[0];
+  if (matching !== undefined || expected === undefined)
     return { server, key, knownIn: matching?.file };
   // known_hosts has only other keys for this server. If one is an ed25519 key, the server's key has changed. Otherwise the server is asked
   // for its key of the known type. A mismatch reveals another machine, but a match cannot vouch for the ed25519 key, which stays new.
   // An RSA key has three names, one for each hash of its signatures.
   const algorithms =
-    differing.type === "ssh-rsa" ? "rsa-sha2-512,rsa-sha2-256,ssh-rsa" : differing.type;
-  const presented = differing.type === ed25519 ? key : await scan(algorithms);
+    expected.type === "ssh-rsa" ? "rsa-sha2-512,rsa-sha2-256,ssh-rsa" : expected.type;
+  const presented = expected.type === ed25519 ? key : await scan(algorithms);
   if (presented === undefined || known.some((entry) => entry.key === presented)) {
     return { server, key, knownIn: undefined };
   }
   throw new Failure(
-    `${targetText(server)}: its host key is ${fingerprint(presented)}, but ${differing.file} has ${fingerprint(differing.key)}`,
-    `check that it is the right machine. If it was reinstalled: ssh-keygen -R ${shellQuote(differing.name)} -f ${shellQuote(differing.file)}`,
+    `${targetText(server)}: its host key is ${fingerprint(presented)}, but ${expected.file} has ${fingerprint(expected.key)}`,
+    `check that it is the right machine. If it was reinstalled: ssh-keygen -R ${shellQuote(expected.name)} -f ${shellQuote(expected.file)}`,
   );
 }
 

@@ -14,7 +14,7 @@ import type { Overrides } from "./overrides";
 /** The file with a private key; `undefined` for the SSH agent. */
 export type LoginKey = string | undefined;
 
-const addToAgent = (file: string): string =>
+const addToAgentAdvice = (file: string): string =>
   `run \`${process.platform === "win32" ? "Start-Service ssh-agent" : 'eval "$(ssh-agent)"'}\` unless an agent is running, and \`ssh-add ${shellPath(file)}\``;
 
 /**
@@ -28,7 +28,7 @@ export function loginKeys(files: readonly string[], overrides: Overrides): Login
   if (overrides.get("ssh.agent", z.boolean()) === true) {
     // In a list of keys, `undefined` stands for the agent.
     if (hasAgent) return [undefined];
-    throw new Failure("no SSH agent is running", addToAgent("KEY"));
+    throw new Failure("no SSH agent is running", addToAgentAdvice("KEY"));
   }
   const chosen = overrides.get("ssh.privateKeyFile", localPath);
   if (chosen !== undefined) {
@@ -50,8 +50,8 @@ export function loginKeys(files: readonly string[], overrides: Overrides): Login
   );
 }
 
-function passphraseFailure(file: string, then = ""): Failure {
-  const fix = addToAgent(file) + then;
+function passphraseFailure(file: string, furtherAdvice = ""): Failure {
+  const fix = addToAgentAdvice(file) + furtherAdvice;
   return new Failure(`${file} has a passphrase, which Pulumi cannot ask for`, fix);
 }
 

@@ -40,26 +40,28 @@ export async function planStack(
 ): Promise<NewStack> {
   const needsLogin = !project.hasBackend && !isLoggedIn();
   if (needsLogin) await agreeOnLocalState(questions);
-  const stacks = await (needsLogin ? localResourceCountsOf(project) : resourceCountsOf(project));
+  const resourceCounts = await (needsLogin
+    ? localResourceCountsOf(project)
+    : resourceCountsOf(project));
   const question = {
     message: "What is the name of the cluster and its Pulumi stack?",
     flag: "--stack NAME",
     proposal: process.env["PULUMI_STACK"] || proposedStack,
   };
   // The prompt shows only the problem, without the second line that has the fix.
-  const check = (answer: string): string | undefined =>
-    checkOf(dnsLabel)(answer) ?? whyTaken(answer, stacks)?.split("\n")[0];
-  const reference = stack ?? (await questions.text(question, check)) ?? proposedStack;
+  const checkName = (answer: string): string | undefined =>
+    checkOf(dnsLabel)(answer) ?? whyTaken(answer, resourceCounts)?.split("\n")[0];
+  const reference = stack ?? (await questions.text(question, checkName)) ?? proposedStack;
   // The name is STACK, ORGANIZATION/STACK or ORGANIZATION/PROJECT/STACK.
   if (!/^(\w[\w.-]*\/){0,2}\w[\w.-]*$/.test(reference)) {
     throw new Failure(`${JSON.stringify(reference)} is not the name of a stack`, {
       fix: "use one such as prod",
     });
   }
-  const taken = whyTaken(reference, stacks);
+  const taken = whyTaken(reference, resourceCounts);
   if (taken !== undefined) throw new Failure(taken);
   const name = path.basename(reference);
-  const exists = resourceCountOf(reference, stacks) !== undefined;
+  const exists = resourceCountOf(reference, resourceCounts) !== undefined;
   const needsPassphrase = !exists && secretsProvider === "passphrase" && !hasPassphrase();
   const passphrase = needsPassphrase ? await askForPassphrase(questions) : undefined;
   return {
@@ -86,15 +88,15 @@ export async function createStack(
   if (hasSettings(fileName)) throw new Failure(fileExistsMessage(reference));
   if (stack.needsLogin) await runPulumi(["login", "--local"]);
   if (passphrase !== undefined) process.env["PULUMI_CONFIG_PASSPHRASE"] = passphrase;
-  const creation = ["init", reference, `--secrets-provider=${secretsProvider}`];
-  await runPulumi(["stack", ...(stack.exists ? ["select", reference] : creation)]);
+  const initArguments = ["init", reference, `--secrets-provider=${secretsProvider}`];
+  await runPulumi(["stack", ...(stack.exists ? ["select", reference] : initArguments)]);
   // Pulumi has written into the file how secrets are encrypted. Our text is added only now, because Pulumi would drop its comments.
   const encryption = existsSync(fileName) ? readFileSync(fileName, "utf8") : "";
   const isEmpty = /^(\{\})?$/.test(encryption.trim());
   const heading =
     "\n# How Pulumi encrypts the stack's secrets. Keep it: the state cannot be read without it.\n";
-  const whole = isEmpty ? text : text + heading + encryption.replace(/^---\n/m, "");
-  writeFileSync(fileName, await withSecrets(whole, reference, secrets));
+  const textWithEncryption = isEmpty ? text : text + heading + encryption.replace(/^---\n/m, "");
+  writeFileSync(fileName, await withSecrets(textWithEncryption, reference, secrets));
 }
 
 /** Whether Pulumi's commands find a passphrase without asking. */
@@ -124,8 +126,8 @@ async function agreeOnLocalState(questions: Questions): Promise<void> {
 /** Returns the number of resources in each stack. Projects of the same name in other directories have their stacks in this list, too. */
 async function resourceCountsOf({ name }: SetupProject): Promise<ReadonlyMap<string, number>> {
   const listed = await runPulumi(["stack", "ls", "--all", "--project", name, "--json"]);
-  const stacks = JSON.parse(listed) as readonly { name: string; resourceCount?: number }[];
-  return new Map(stacks.map((stack) => [stack.name, stack.resourceCount ?? 0]));
+  const resourceCounts = JSON.parse(listed) as readonly { name: string; resourceCount?: number }[];
+  return new Map(resourceCounts.map((stack) => [stack.name, stack.resourceCount ?? 0]));
 }
 
 /** Counts in the backend on this machine without logging in to it. That backend may have stacks from before a logout. */
@@ -141,19 +143,22 @@ async function localResourceCountsOf(project: SetupProject): Promise<ReadonlyMap
 /** Compares only the last part of the names, since some have an organization and a project. @returns `undefined` for an unknown stack. */
 function resourceCountOf(
   reference: string,
-  stacks: ReadonlyMap<string, number>,
+  resourceCounts: ReadonlyMap<string, number>,
 ): number | undefined {
-  const counts = [...stacks].flatMap(([name, count]) =>
+  const counts = [...resourceCounts].flatMap(([name, count]) =>
     path.basename(name) === path.basename(reference) ? count : [],
   );
   return counts.length === 0 ? undefined : Math.max(...counts);
 }
 
 /** Says why a name cannot be used for the new stack; `undefined` if it can. */
-function whyTaken(reference: string, stacks: ReadonlyMap<string, number>): string | undefined {
+function whyTaken(
+  reference: string,
+  resourceCounts: ReadonlyMap<string, number>,
+): string | undefined {
   const fileName = stackFileName(path.basename(reference));
   if (hasSettings(fileName)) return fileExistsMessage(reference);
-  const resources = resourceCountOf(reference, stacks);
+  const resources = resourceCountOf(reference, resourceCounts);
   // An empty stack is only taken over if its file is here. Otherwise it may belong to a project in another directory.
   if (resources === undefined || (resources === 0 && existsSync(fileName))) return undefined;
   const removal =
