@@ -31,18 +31,12 @@ export function validateFile(
 ): ValidationResult {
   const { fileName } = names;
   // A Pulumi program may pass the settings as arguments instead of reading the stack file. There is nothing to check then.
-  const sealed =
-    project.readsStackFile === false
-      ? undefined
-      : sealedStackFile(project, path.resolve(fileName), names);
+  if (project.readsStackFile === false) return { file: fileName, verdict: "unchecked" };
+  const sealed = sealedStackFile(project, path.resolve(fileName), names);
   // If the program's source does not tell whether it reads the stack file, the setting `controlPlanes` shows that it does.
-  if (sealed === undefined || !(project.readsStackFile ?? "controlPlanes" in sealed.values)) {
-    return { file: fileName, verdict: "unchecked" };
-  }
+  const hasClusterSettings = project.readsStackFile === true || "controlPlanes" in sealed.values;
+  if (!hasClusterSettings) return { file: fileName, verdict: "unchecked" };
   const file = localFiles ? withDecryptedPki(sealed, project, stack) : sealed;
-  // `pki` is the only secret that may have been decrypted. A secret that is absent needs no note.
-  const isChecked = (key: SecretKey): boolean =>
-    file[key] === undefined || (key === "pki" && file.unreadSecrets?.includes(key) !== true);
   // A stack file's key `environment` imports settings from Pulumi ESC, which only Pulumi can read.
   const hasEnvironment = file.text !== undefined && "environment" in file.text.top;
   const previousDirectory = process.cwd();
@@ -67,13 +61,19 @@ export function validateFile(
     process.chdir(previousDirectory);
   }
   const unchecked = secretKeys
-    .filter((key) => !isChecked(key))
+    .filter((key) => hasUncheckedSecret(file, key))
     .map((key) => `the content of ${key}`);
   if (hasEnvironment) unchecked.push("what `environment` adds");
   if (!localFiles) unchecked.push("the SSH key and local files");
   if (hasCharts) unchecked.push("the charts and their digests");
   unchecked.push("the hosts", "changes to a running cluster");
   return { file: fileName, verdict: "valid", warnings, unchecked };
+}
+
+function hasUncheckedSecret(file: StackFile, key: SecretKey): boolean {
+  // `pki` is the only secret that may have been decrypted.
+  const isDecrypted = key === "pki" && !file.unreadSecrets?.includes(key);
+  return file[key] !== undefined && !isDecrypted;
 }
 
 /** Decrypts the secret `pki` in a stack file. If Pulumi is missing or cannot do that without asking, the secret stays unread. */

@@ -54,7 +54,7 @@ export interface Downloads {
 /**
  * What a cluster with these settings needs. It contacts no host.
  *
- * @param intermediate a release that etcd gets on the way to the wanted one, because it cannot skip a minor version.
+ * @param intermediate a late patch release of etcd's old minor version, which etcd needs before it can go to the next minor version.
  * @param charts the rendered charts of these settings, if they have any.
  */
 export function downloadsOf(spec: Spec, intermediate?: string, charts?: RenderedCharts): Downloads {
@@ -101,10 +101,12 @@ export function releaseDownloads(
   const { etcd, mirror } = spec;
   const { version, cluster } = spec.kubernetes;
   const intermediateEtcdReleases = intermediate === undefined ? [] : [intermediate];
-  // An external etcd comes as an archive, and so needs no image. The sandbox image is `pause`, whose version follows a node's kubelet.
+  // An external etcd comes as an archive, and so needs no image.
+  const needsEtcdImage = etcd.topology !== "external";
   const images = new Set([
-    ...expectedImages(version, cluster, etcd.topology !== "external"),
-    ...olderKubeletVersionsOf(spec).map((held) => sandboxImageOf(held, cluster)),
+    ...expectedImages(version, cluster, needsEtcdImage),
+    // The version of the sandbox image, `pause`, follows a node's kubelet.
+    ...olderKubeletVersionsOf(spec).map((kubelet) => sandboxImageOf(kubelet, cluster)),
     ...(etcd.topology === "stacked"
       ? intermediateEtcdReleases.map((release) => etcdImageOf(release, version, cluster))
       : []),

@@ -15,27 +15,32 @@ export function imagesIn(value: unknown, isInCustom = false): string[] {
   if (Array.isArray(value)) return value.flatMap((item) => imagesIn(item, isInCustom));
   if (!isTree(value)) return [];
   const isCustomPart = isInCustom || isCustomResource(value);
-  const podImages = [
-    ...[value["initContainers"], value["containers"]]
-      .flat()
-      .map((container) => valueAt(container, "image")),
-    ...[value["volumes"]].flat().map((volume) => valueAt(volume, "image.reference")),
+  const candidates = [...podImageFieldsOf(value), ...(isCustomPart ? customImagesOf(value) : [])];
+  // The image `auto` is a placeholder, which Istio's webhook replaces when a pod is created.
+  const images = candidates
+    .filter((image) => typeof image === "string")
+    .filter((image) => image !== "auto");
+  // In a custom resource's `metadata`, a label or an annotation called `image` does not count.
+  const deeperImages = Object.entries(value).flatMap(([key, inner]) =>
+    imagesIn(inner, isCustomPart && key !== "metadata"),
+  );
+  return [...images, ...deeperImages];
+}
+
+/** Returns the image field of each container and volume, if the value is a pod's spec. A missing field is `undefined`. */
+function podImageFieldsOf({ initContainers, containers, volumes }: Tree): unknown[] {
+  return [
+    ...[initContainers, containers].flat().map((container) => valueAt(container, "image")),
+    ...[volumes].flat().map((volume) => valueAt(volume, "image.reference")),
   ];
-  // These are the fields called `image`, `imageName` or `imageRef`, also with a prefix, as in `sidecarImage`.
-  const customImages = Object.entries(isCustomPart ? value : {})
+}
+
+/** Returns the images in the fields called `image`, `imageName` or `imageRef`, also with a prefix, as in `sidecarImage`. */
+function customImagesOf(fields: Tree): unknown[] {
+  return Object.entries(fields)
     .filter(([key]) => /(^i|I)mage(Name|Ref)?$/.test(key))
     .map(([, field]) => (isTree(field) ? joinedReference(field) : field))
     .filter((field) => typeof field === "string" && imageReferencePattern.test(field));
-  return [
-    // The image `auto` is a placeholder, which Istio's webhook replaces when a pod is created.
-    ...[...podImages, ...customImages].flatMap((image) =>
-      typeof image === "string" && image !== "auto" ? image : [],
-    ),
-    // The search goes on at every depth. In a custom resource's `metadata`, a label or an annotation called `image` does not count.
-    ...Object.entries(value).flatMap(([key, inner]) =>
-      imagesIn(inner, isCustomPart && key !== "metadata"),
-    ),
-  ];
 }
 
 function isCustomResource({ apiVersion, kind }: Tree): boolean {

@@ -49,10 +49,10 @@ export async function packageFileFinding(
   const actualSize =
     answer.header("content-range")?.split("/")[1] ?? answer.header("content-length");
   if (isThere && (actualSize === undefined || actualSize === size)) return undefined;
-  // The file is missing, or has another size. That proves nothing after a redirect, which may lead to a login page, or without a mirror
-  // whose index we can read.
-  if ((isThere && answer.url !== url) || !apt || !(await canReadIndex(host, apt)))
-    return uncheckedBecause("the server may want a login that only apt has");
+  // The file is missing, or has another size. A redirect may have led to a login page, whose size proves nothing.
+  const mayBeLoginPage = isThere && answer.url !== url;
+  const isConclusive = !mayBeLoginPage && apt !== undefined && (await canReadIndex(host, apt));
+  if (!isConclusive) return uncheckedBecause("the server may want a login that only apt has");
   const problem = isThere
     ? `${url} has ${actualSize} bytes, and the index says ${size}`
     : `${url} is in the index, but the file is missing`;

@@ -30,7 +30,7 @@ export interface Gaps {
 
 /**
  * A run, and the means to ask its hosts. `Downloaders` adds the hosts that get new packages, images or archives (`prepared`), the nodes on
- * which new pods may start (`withNewPods`), and a release that etcd gets on the way to the wanted one (`intermediate`).
+ * which new pods may start (`withNewPods`), and a patch release that etcd needs before its next minor version (`intermediate`).
  */
 export interface Site extends Downloaders {
   readonly spec: Spec;
@@ -50,7 +50,7 @@ interface AskedHost extends Pick<HostDownloads, "images" | "archives"> {
   readonly containerd: string;
   readonly podImages: readonly string[];
   /** The URL and the size of each package that the host would download. */
-  readonly files: readonly string[];
+  readonly packageFiles: readonly string[];
 }
 
 /** Asks each host which packages it would install. Then one host of each architecture checks the files and images for all of them. */
@@ -71,7 +71,10 @@ class GapSearch {
     const asked = await this.askHosts();
     for (const [, group] of groupBy(asked, ({ architecture }) => architecture)) {
       const nodes = group.filter(({ isNode }) => isNode);
-      await this.orUnchecked(namesOf(group), this.checkFiles(group, "files", packageFileFinding));
+      await this.orUnchecked(
+        namesOf(group),
+        this.checkFiles(group, "packageFiles", packageFileFinding),
+      );
       await this.orUnchecked(namesOf(group), this.checkFiles(group, "archives", archiveFinding));
       await this.orUnchecked(namesOf(nodes), this.checkImages(nodes));
     }
@@ -128,15 +131,17 @@ class GapSearch {
     const architecture = linesAfter("architecture", lines)[0] ?? "";
     const present = linesAfter("has", lines);
     const lacksImage = (image: string): boolean => isAbsent(image, present);
-    // An archive's URL has its release as the last directory, and ends with its architecture.
-    const lacksArchive = (url: string): boolean =>
-      url.endsWith(`-${architecture}.tar.gz`) && !present.includes(url.split("/").at(-2) ?? "");
+    // `has` also names the host's releases of etcd. An archive's URL ends with `/RELEASE/etcd-RELEASE-linux-ARCHITECTURE.tar.gz`.
+    const lacksArchive = (url: string): boolean => {
+      const release = url.split("/").at(-2) ?? "";
+      return url.endsWith(`-${architecture}.tar.gz`) && !present.includes(release);
+    };
     return {
       probe,
       architecture,
       isNode: isKubernetesNode(entry.role),
       containerd: linesAfter("containerd", lines)[0] ?? "",
-      files: linesAfter("file", lines),
+      packageFiles: linesAfter("file", lines),
       images: isPrepared ? needs.images.filter(lacksImage) : [],
       podImages: site.withNewPods.includes(name) ? site.podImages.filter(lacksImage) : [],
       archives: needs.archives.filter(lacksArchive),
@@ -146,7 +151,7 @@ class GapSearch {
   /** Lets one host check the packages' files, or the archives, of all hosts with its architecture. */
   private async checkFiles(
     group: readonly AskedHost[],
-    list: "files" | "archives",
+    list: "packageFiles" | "archives",
     findingOf: typeof packageFileFinding,
   ): Promise<void> {
     const checker = group.find((host) => host[list].length > 0);
@@ -165,9 +170,10 @@ class GapSearch {
   private async checkImages(nodes: readonly AskedHost[]): Promise<void> {
     const passwordsOf = ({ probe }: AskedHost): RegistryPasswords =>
       this.site.passwordsFor(probe.name);
+    const hasPasswords = (node: AskedHost): boolean => Object.keys(passwordsOf(node)).length > 0;
     // The best node to ask is one that may get the registries' passwords, and then one that has containerd.
-    const ranked = [...nodes.filter(({ containerd }) => containerd !== ""), ...nodes];
-    const checker = ranked.find((node) => Object.keys(passwordsOf(node)).length > 0) ?? ranked[0];
+    const containerdFirst = [...nodes.filter(({ containerd }) => containerd !== ""), ...nodes];
+    const checker = containerdFirst.find(hasPasswords) ?? containerdFirst[0];
     if (checker === undefined) return;
     const check = new ImageCheck(
       checker.probe,
@@ -237,13 +243,14 @@ function packageFindings(lines: readonly string[], { mirror: { apt } }: Spec): D
     findings.push({ kind: "conflict", problem: `apt refuses the installation: ${reasons}` });
   const doubts = linesAfter("unchecked", lines).map((why) => `packages, because ${why}`);
   if (complaint !== undefined) {
-    const key = apt && /GPG|PGP|signed/.test(complaint) ? ` with the key ${apt.keyFile}` : "";
+    const hasMirror = apt !== undefined;
+    const hasFindings = findings.length > 0;
+    const key = hasMirror && /GPG|PGP|signed/.test(complaint) ? ` with the key ${apt.keyFile}` : "";
     const problem = `apt cannot use ${source}${key}: ${complaint}`;
-    // If apt cannot use the mirror, only that is reported, because it explains the other findings.
-    if (apt && findings.length > 0) return [{ kind: "package", problem }];
-    // A complaint that has caused no finding only matters for a mirror. Without a mirror, a host may have sources that the run does not
-    // need.
-    if (apt || findings.length > 0) doubts.push(problem);
+    // An unusable mirror explains the other findings, and so is reported alone.
+    if (hasMirror && hasFindings) return [{ kind: "package", problem }];
+    // Without a mirror and without findings, the complaint may be about a source that the run does not need.
+    if (hasMirror || hasFindings) doubts.push(problem);
   }
   return [...findings, ...doubts.map(unchecked)];
 }

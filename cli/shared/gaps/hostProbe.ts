@@ -66,16 +66,9 @@ export class HostProbe {
 
   /** Sends a GET request from the host, and follows redirects. Requests that are made at the same time share one SSH login. */
   async get(url: string, credentials: RequestCredentials = {}, redirects = 5): Promise<HttpAnswer> {
-    // A request is a line `URL CA AUTHORIZATION`. The host answers with the number of that line and the response in base64.
-    const encoded = [credentials.ca, credentials.authorization].map((text) =>
-      text ? Buffer.from(text).toString("base64") : "-",
-    );
-    const { items, lines } = (this.batch ??= this.nextBatch());
-    const number = items.push([new URL(url).href, ...encoded].join(" ")) - 1;
-    const line = (await lines).find((printed) => printed.split(" ")[0] === String(number));
-    if (line === undefined) throw new Failure(`could not ask for ${url}`, { host: this.name });
-    const answer = answerIn(url, Buffer.from(line.split(" ")[1] ?? "", "base64").toString());
-    const location = answer.status >= 300 && answer.status < 400 && answer.header("location");
+    const answer = await this.requestInBatch(url, credentials);
+    const isRedirect = answer.status >= 300 && answer.status < 400;
+    const location = isRedirect ? answer.header("location") : undefined;
     if (!location || redirects === 0 || !URL.canParse(location, url)) return answer;
     const next = new URL(location, url);
     // A redirect is only followed to an HTTP or HTTPS URL without a login. Another server does not get the authorization.
@@ -85,7 +78,23 @@ export class HostProbe {
     return this.get(next.href, forwardedCredentials, redirects - 1);
   }
 
-  /** Begins a batch, which is sent in the next round of the event loop. Until then, `get` adds its requests to `items`. */
+  private async requestInBatch(
+    url: string,
+    { ca, authorization }: RequestCredentials,
+  ): Promise<HttpAnswer> {
+    const encode = (text = ""): string => (text ? Buffer.from(text).toString("base64") : "-");
+    this.batch ??= this.nextBatch();
+    const { items, lines } = this.batch;
+    // A request is a line `URL CA AUTHORIZATION`. The host answers with a line `INDEX RESPONSE`, with the response in base64.
+    const index = String(items.length);
+    items.push(`${new URL(url).href} ${encode(ca)} ${encode(authorization)}`);
+    const line = (await lines).find((printed) => printed.split(" ")[0] === index);
+    if (line === undefined) throw new Failure(`could not ask for ${url}`, { host: this.name });
+    const [, response = ""] = line.split(" ");
+    return answerIn(url, Buffer.from(response, "base64").toString());
+  }
+
+  /** Begins a batch, which is sent in the next round of the event loop. Until then, more requests can be added to `items`. */
   private nextBatch(): NonNullable<HostProbe["batch"]> {
     const items: string[] = [];
     const lines = new Promise((resolve) => setImmediate(resolve)).then(() => {
@@ -107,10 +116,11 @@ function answerIn(url: string, text: string): HttpAnswer {
   // The first form is openssl's message about a certificate that it does not trust, and the second is curl's.
   const untrusted = /(?:verify error:num=\d+:|^curl: \(60\) )(.*)/m.exec(text)?.[1];
   // Without a response, the reason is the sixth field of openssl's `ID:error:…`, or else what follows the last colon in a line.
-  const fault = /^[0-9A-F]+:error:(?:[^:]*:){3}([^:\n]*)|([^:\n]+)$/m.exec(text);
+  const [, opensslReason, otherReason] =
+    /^[0-9A-F]+:error:(?:[^:]*:){3}([^:\n]*)|([^:\n]+)$/m.exec(text) ?? [];
   const whyNoAnswer = untrusted
     ? `its certificate is not trusted: ${untrusted}`
-    : (fault?.[1] ?? fault?.[2]?.trim() ?? "no answer in 15 s");
+    : (opensslReason ?? otherReason?.trim() ?? "no answer in 15 s");
   return {
     url,
     // Doubtful are a redirect that was not followed, a proxy's login (407), a timeout (408), a rate limit (429) and a server's error.

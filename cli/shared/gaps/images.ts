@@ -53,9 +53,9 @@ export function isAbsent(image: string, listed: readonly string[]): boolean {
 /** Asks registries from one node. It fetches manifests, and no layers. */
 export class ImageCheck {
   /** The result of each server's check, by its API. */
-  private readonly servers = new Map<string, Promise<ImageFinding | undefined>>();
+  private readonly findingByServer = new Map<string, Promise<ImageFinding | undefined>>();
   /** The servers that have exchanged a login for a token. */
-  private readonly withTokens = new Set<string>();
+  private readonly serversWithTokens = new Set<string>();
 
   /** @param passwords the passwords that may be sent. A registry whose password is missing here counts as not checked. */
   constructor(
@@ -81,14 +81,15 @@ export class ImageCheck {
       ({ caFile, username }) => (caFile ?? username) !== undefined,
     );
     const apis = [...mirrors, ...withCaOrLogin.map(({ host }) => `${originOf(host)}/v2`)];
-    const findings = await Promise.all(apis.map((api) => this.ofServer(api)));
+    const findings = await Promise.all(apis.map((api) => this.checkServerOnce(api)));
     const mirrored = withCaOrLogin.filter(
       ({ host }) => mirrorApisOf(host, this.sources).length > 0,
     );
     // An older containerd would pull from these servers without the login: they are mirrors or mirrored, and have demanded a token.
-    const withoutLogin = [...mirrors, ...mirrored.map(({ host }) => originOf(host))]
+    const tokenServers = [...mirrors, ...mirrored.map(({ host }) => originOf(host))]
       .map((api) => splitUrl(api)[0])
-      .filter((server) => !getsTokens && this.withTokens.has(server));
+      .filter((server) => this.serversWithTokens.has(server));
+    const withoutLogin = getsTokens ? [] : tokenServers;
     return [
       // A server's fault counts as missing only if it stops the run. Otherwise `ofImages` shows whether any image needs that server.
       ...findings.flatMap((finding) => {
@@ -103,30 +104,37 @@ export class ImageCheck {
 
   /** Returns a finding for each of these images that cannot be pulled. */
   async ofImages(images: readonly string[]): Promise<Map<string, ImageFinding>> {
-    const all = await Promise.all(images.map((image) => this.ofImage(image)));
-    const failed = images.flatMap((image, i) => (all[i] ? [[image, all[i]] as const] : []));
-    // The node's containerd gets the last word on each failure: the user may have given it a mirror or a login that the stack file lacks.
-    // With `any`, every way in which containerd finds the image counts. With `own`, for a registry that the stack file configures, only a
-    // hosts.toml that the user has written counts, because the run replaces ours.
-    const items = failed.flatMap(([image, { isForOthers }]) => {
-      const { registry, full } = partsOf(image);
-      if (isForOthers || !isValidImage(image)) return [];
-      const isInStackFile =
-        mirrorApisOf(registry, this.sources).length > 0 ||
-        this.sources.registries.some(({ host }) => host === registry);
-      return `${full} ${isInStackFile ? "own" : "any"}`;
-    });
-    const found = items.length === 0 ? [] : await this.host.ask("images", items);
-    return new Map(failed.filter(([image]) => !found.includes(partsOf(image).full)));
+    const findings = await Promise.all(images.map((image) => this.checkImage(image)));
+    const failed = images.flatMap((image, i) =>
+      findings[i] ? [[image, findings[i]] as const] : [],
+    );
+    // The node's containerd gets the last word: the user may have given it a mirror or a login that the stack file lacks.
+    const questions = failed
+      .filter(([image, { isForOthers }]) => !isForOthers && isValidImage(image))
+      .map(([image]) => this.questionForContainerd(image));
+    const pullable = questions.length === 0 ? [] : await this.host.ask("images", questions);
+    return new Map(failed.filter(([image]) => !pullable.includes(partsOf(image).full)));
+  }
+
+  /**
+   * Returns `IMAGE any` if every way in which containerd finds the image counts. Returns `IMAGE own` for a registry that the stack file
+   * configures: only a hosts.toml that the user has written counts then, because the run replaces ours.
+   */
+  private questionForContainerd(image: string): string {
+    const { registry, full } = partsOf(image);
+    const isInStackFile =
+      mirrorApisOf(registry, this.sources).length > 0 ||
+      this.sources.registries.some(({ host }) => host === registry);
+    return `${full} ${isInStackFile ? "own" : "any"}`;
   }
 
   /** Like containerd, this asks the mirrors in their order, and then the registry itself. */
-  private async ofImage(image: string): Promise<ImageFinding | undefined> {
+  private async checkImage(image: string): Promise<ImageFinding | undefined> {
     if (!isValidImage(image)) return unchecked(`${image}, which is not the name of an image`);
     const { registry } = partsOf(image);
     const findings: ImageFinding[] = [];
     for (const api of [...mirrorApisOf(registry, this.sources), `${originOf(registry)}/v2`]) {
-      const finding = (await this.ofServer(api)) ?? (await this.ofImageAt(api, image));
+      const finding = (await this.checkServerOnce(api)) ?? (await this.checkImageAt(api, image));
       // The first server that has the image decides, even if it has the image only for other processors.
       if (finding === undefined || finding.isForOthers) return finding;
       findings.push(finding);
@@ -136,16 +144,16 @@ export class ImageCheck {
   }
 
   /** Checks that one server has the image for the node's architecture. @param api the server's URL up to /v2, and perhaps a project. */
-  private async ofImageAt(api: string, image: string): Promise<ImageFinding | undefined> {
+  private async checkImageAt(api: string, image: string): Promise<ImageFinding | undefined> {
     const { path, reference } = partsOf(image);
     const [server] = splitUrl(api);
     // A mirror's project is a part of the repository's name: https://mirror/v2/k8s and "pause" give "k8s/pause".
     const repository = `${api}/${path}`.replace(/^.+?\/v2\//, "");
     const get = (what: string): Promise<HttpAnswer> =>
-      this.get(`${api}/${path}/${what}`, `repository:${repository}:pull`);
+      this.getWithLogin(`${api}/${path}/${what}`, `repository:${repository}:pull`);
     const answer = await get(`manifests/${reference}`);
     if (answer.status === 0 || answer.isDoubtful) return unusableServerFinding(server, answer);
-    if (answer.status === 200) return this.ofArchitecture(image, server, answer, get);
+    if (answer.status === 200) return this.checkArchitecture(image, server, answer, get);
     const problem = `the image ${image} is missing at ${server} (${answer.reason})`;
     const needsLogin = isRefusal(answer) && !this.userAt(answer.url);
     const missing = {
@@ -154,7 +162,9 @@ export class ImageCheck {
       needsLogin,
       isAbsent: answer.status === 404,
     } as const;
-    return this.withheld(api) ?? this.withheld(answer.url) ?? missing;
+    return (
+      this.uncheckedWithoutPassword(api) ?? this.uncheckedWithoutPassword(answer.url) ?? missing
+    );
   }
 
   /**
@@ -164,7 +174,7 @@ export class ImageCheck {
    * @param firstAnswer the server's answer for the image's tag or digest: an index, or the manifest of a single image.
    * @param get fetches another document of the same repository.
    */
-  private async ofArchitecture(
+  private async checkArchitecture(
     image: string,
     server: string,
     firstAnswer: HttpAnswer,
@@ -189,18 +199,17 @@ export class ImageCheck {
     return actual === architecture ? undefined : { kind: "image", problem, isForOthers: true };
   }
 
-  /** Checks that a server answers and accepts the login. Each server is asked only once. */
-  private ofServer(api: string): Promise<ImageFinding | undefined> {
-    // A mirror's project, which follows `/v2`, is cut off. The map keeps promises, so that checks which run at the same time share one
-    // request.
+  /** Checks that a server answers and accepts the login. Checks that run at the same time share one request, too. */
+  private checkServerOnce(api: string): Promise<ImageFinding | undefined> {
+    // A mirror's project, which follows `/v2`, is cut off.
     const root = api.replace(/^(\w+:\/\/.+?\/v2)\/.*$/, "$1");
-    const finding = this.servers.get(root) ?? this.tryServer(root);
-    this.servers.set(root, finding);
+    const finding = this.findingByServer.get(root) ?? this.checkServer(root);
+    this.findingByServer.set(root, finding);
     return finding;
   }
 
-  private async tryServer(root: string): Promise<ImageFinding | undefined> {
-    const answer = await this.get(`${root}/`);
+  private async checkServer(root: string): Promise<ImageFinding | undefined> {
+    const answer = await this.getWithLogin(`${root}/`);
     // Only a fault of the server itself stops a run. A fault behind a redirect does not.
     const isDirect = answer.url === `${root}/`;
     if (answer.status === 0 || answer.isDoubtful)
@@ -211,16 +220,20 @@ export class ImageCheck {
     if (!isRefusal(answer)) return undefined;
     const [server] = splitUrl(answer.url);
     const user = this.userAt(answer.url);
-    // Without a login, a refusal only proves something with Basic authentication. Some token services answer only for a repository.
-    if (user === undefined && !/^basic/i.test(answer.header("www-authenticate") ?? "")) return;
-    if (user === undefined)
+    if (user === undefined) {
+      // Without a login, a refusal only proves something with Basic authentication. Some token services answer only for a repository.
+      const wantsBasicLogin = /^basic/i.test(answer.header("www-authenticate") ?? "");
+      if (!wantsBasicLogin) return undefined;
       return { kind: "source", problem: `${server} asks for a login`, needsLogin: true };
+    }
     const problem = `${server} refuses the password of ${user}`;
-    return this.withheld(answer.url) ?? { kind: "source", problem, stopsRun: isDirect };
+    return (
+      this.uncheckedWithoutPassword(answer.url) ?? { kind: "source", problem, stopsRun: isDirect }
+    );
   }
 
   /** Sends the login, and then a token if the server wants one. After a redirect, only the login of the new server is used. */
-  private async get(url: string, defaultScope?: string): Promise<HttpAnswer> {
+  private async getWithLogin(url: string, defaultScope?: string): Promise<HttpAnswer> {
     const caFileAt = (at: string): string | undefined =>
       registryEntryFor(at, this.sources.registries)?.caFile;
     const credentialsAt = (at: string): RequestCredentials => {
@@ -239,16 +252,19 @@ export class ImageCheck {
       tokenService.protocol === "https:" ? credentials : {},
     );
     const { access_token: accessToken, token = accessToken } = documentIn(tokenAnswer);
-    if (token === undefined)
-      return tokenAnswer.status === 0 || tokenAnswer.isDoubtful ? tokenAnswer : answer;
-    if (credentials.authorization !== undefined) this.withTokens.add(splitUrl(answer.url)[0]);
+    if (token === undefined) {
+      const hasServiceFailed = tokenAnswer.status === 0 || tokenAnswer.isDoubtful;
+      return hasServiceFailed ? tokenAnswer : answer;
+    }
+    if (credentials.authorization !== undefined)
+      this.serversWithTokens.add(splitUrl(answer.url)[0]);
     return this.host.get(answer.url, { ...credentials, authorization: `Bearer ${token}` });
   }
 
-  /** The finding for a server that has a username in the stack file, but whose password we may not send. */
-  private withheld(url: string): DownloadFinding | undefined {
-    // A server has a user but no login here if its password is missing in `passwords`.
-    if (this.userAt(url) === undefined || this.loginAt(url) !== undefined) return undefined;
+  /** Returns a finding if the server has a username in the stack file, but its password is not among those that we may send. */
+  private uncheckedWithoutPassword(url: string): DownloadFinding | undefined {
+    const lacksPassword = this.userAt(url) !== undefined && this.loginAt(url) === undefined;
+    if (!lacksPassword) return undefined;
     return unchecked(
       `${splitUrl(url)[0]} and its images, because only the run can send its password`,
     );

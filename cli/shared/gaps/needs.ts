@@ -25,7 +25,7 @@ export function aptKeyOf({ mirror: { apt } }: Spec): string {
   return (apt && readLocalFile(apt.keyFile)?.trim()) ?? "";
 }
 
-/** What this host needs. @param intermediate a release that etcd gets on the way to the wanted one. */
+/** What this host needs. @param intermediate a patch release that etcd needs before its next minor version. */
 export function hostDownloadsOf(
   entry: HostEntry,
   spec: Spec,
@@ -57,17 +57,17 @@ export function hostDownloadsOf(
     const urls = archives.map(({ source, mirror }) => mirror ?? source);
     return { packages, sources, images: [], archives: urls };
   }
-  // `KUBEADM_IMAGES` names those of kubeadm's images that this role needs, separated by `|`. With `true`, etcd's image is a candidate too.
+  // `KUBEADM_IMAGES` names those of kubeadm's images that this role needs, separated by `|`.
   const imagesOfRole = new RegExp(`/(${parameters["KUBEADM_IMAGES"] ?? ""}):`);
+  const kubeadmImagesWithEtcd = expectedImages(version, cluster, true);
   const images = [
-    ...expectedImages(version, cluster, true).filter((image) => imagesOfRole.test(image)),
+    ...kubeadmImagesWithEtcd.filter((image) => imagesOfRole.test(image)),
     ...`${parameters["SANDBOX_IMAGE"] ?? ""}\n${parameters["IMAGES"] ?? ""}`
       .split("\n")
       .filter(Boolean),
-    ...(intermediate && parameters["HAS_ETCD"] === "yes"
-      ? [etcdImageOf(intermediate, version, cluster)]
-      : []),
   ];
+  if (intermediate && parameters["HAS_ETCD"] === "yes")
+    images.push(etcdImageOf(intermediate, version, cluster));
   // The kubelet has a version of its own, because a pool of workers may stay behind the cluster.
   const kubernetesPackages = [
     `kubelet=${KUBERNETES_VERSION}`,

@@ -25,7 +25,8 @@ export async function gapsOf(
   const stack = await settingsAndSecretsOf(run, options);
   const { spec } = stack.settings;
   const { ssh } = spec;
-  if (!ssh.agent && (stack.sshPrivateKey ?? ssh.privateKeyFile) === undefined) {
+  const hasSshKey = ssh.agent || (stack.sshPrivateKey ?? ssh.privateKeyFile) !== undefined;
+  if (!hasSshKey) {
     const why = "all downloads, because only your program has the SSH key before the first run";
     return mergedGaps([{ ...unchecked(why), hosts: [] }]);
   }

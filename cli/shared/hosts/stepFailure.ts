@@ -16,10 +16,10 @@ export function stackStepFailure(
   timedOut = false,
 ): Failure {
   const reason = reasonIn(step, result);
-  // 255 is ssh's own exit code, and is also set when the caller's time limit ends ssh. If the host has printed something by then, it has
-  // accepted the login, and is `slow`. Otherwise it is `silent`.
+  // 255 is ssh's own exit code, and is also set when the caller's time limit ends ssh.
   if (result.code === 255) {
-    if (timedOut && result.stdout !== "") return new Failure(reason, { host, code: "slow" });
+    const hasAcceptedLogin = result.stdout !== "";
+    if (timedOut && hasAcceptedLogin) return new Failure(reason, { host, code: "slow" });
     if (reason.includes("Host key verification failed")) return changedHostKey(host, reason);
     const code = timedOut ? "silent" : "unreachable";
     return new Failure(`cannot connect by SSH: ${reason}`, { host, code });
@@ -28,10 +28,14 @@ export function stackStepFailure(
   // With 127, the `timeout` in front of the step says that it has not found our program.
   if (result.code === 127)
     return new Failure("kubeadm-ha is not installed there", { host, fix, code: "not-installed" });
-  // A host that has our scripts, but not the script of this step, was prepared by an older release.
-  if (!reason.includes(`/steps/${step}.sh: No such file`)) return stepFailure(host, step, result);
-  const code = "older-scripts";
-  return new Failure("has the scripts of an older kubeadm-ha", { host, fix, code });
+  const lacksOnlyThisScript = reason.includes(`/steps/${step}.sh: No such file`);
+  if (lacksOnlyThisScript)
+    return new Failure("has the scripts of an older kubeadm-ha", {
+      host,
+      fix,
+      code: "older-scripts",
+    });
+  return stepFailure(host, step, result);
 }
 
 /** Makes a Failure of what a step or sudo has printed. The messages of steps begin with `host: step: `. */

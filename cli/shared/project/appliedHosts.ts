@@ -50,10 +50,12 @@ export function appliedHosts({ component, resources }: ClusterState): Map<string
     const hasBalancer = stepParameter(stdin, "HAS_LOAD_BALANCER") === "yes";
     const needed = [...requiredSteps[role], ...(hasBalancer ? ["configure"] : [])];
     const steps = [...new Set(["prepare", ...needed, ...optionalSteps])].filter(hasRun);
-    // On an etcd host, every step has a baseline. A node's `join` has none of its own: it writes the baseline of `update`, which therefore
-    // only exists after the join.
-    const hasBaseline = (step: string): boolean =>
-      role === "etcd" || (step !== "join" && (step !== "update" || hasRun("join")));
+    const hasBaseline = (step: string): boolean => {
+      if (role === "etcd") return true;
+      // A node's `join` has no baseline of its own. It writes the baseline of `update`, which therefore only exists after the join.
+      if (step === "join") return false;
+      return step === "update" ? hasRun("join") : true;
+    };
     hosts.set(host, {
       clusterId: stepParameter(stdin, "CLUSTER_ID"),
       isOfOlderVersion: stepParameter(stdin, "BASELINE") === "",

@@ -37,20 +37,7 @@ export async function readConfiguration(
   if (!exists && configFile !== undefined)
     throw new Failure(`there is no ${fileName} here`, "correct the path after --config-file");
   resolvePathsFrom(project.programDirectory);
-  const listed = exists
-    ? await runPulumi([
-        "config",
-        "--json",
-        "--show-secrets",
-        ...selected,
-        "--config-file",
-        fileName,
-      ]).catch((error: unknown) => {
-        // If the file is not valid YAML, this call throws a message that names the cause. Pulumi's message does not.
-        readPulumiYaml(path.resolve(fileName), fileName);
-        throw error;
-      })
-    : "{}";
+  const listed = exists ? await listConfiguration(selected, fileName) : "{}";
   // Pulumi lists each key as PROJECT:NAME. Keys with another prefix configure providers, and are no settings of ours.
   const prefix = `${project.name}:`;
   const projectValues = Object.entries(JSON.parse(listed) as Record<string, ConfigValue>)
@@ -71,6 +58,23 @@ export async function readConfiguration(
     Object.fromEntries(plainValues) as Record<string, string>,
   );
   return { stackFile, text };
+}
+
+async function listConfiguration(selected: readonly string[], fileName: string): Promise<string> {
+  try {
+    return await runPulumi([
+      "config",
+      "--json",
+      "--show-secrets",
+      ...selected,
+      "--config-file",
+      fileName,
+    ]);
+  } catch (error) {
+    // If the file is not valid YAML, this call throws a message that names the cause. Pulumi's message does not.
+    readPulumiYaml(path.resolve(fileName), fileName);
+    throw error;
+  }
 }
 
 /** The command-line options that choose a stack and a cluster. */

@@ -131,11 +131,14 @@ interface SyntaxFault {
   readonly fix: string;
 }
 
+function isFirstInLine(text: string, offset: number): boolean {
+  const lineStart = text.lastIndexOf("\n", offset) + 1;
+  return text.slice(lineStart, offset).trim() === "";
+}
+
 /** Finds the first piece of valid YAML that Go's library, and so Pulumi, refuses. Only mistakes that people are likely to make count. */
 function goSyntaxFault(text: string): SyntaxFault | undefined {
   let offset = 0;
-  // `brackets` is the depth inside [ ] and { }. `isScalar` says that this token is the text of a value without quotes. `isAfterComment`
-  // says that the last token other than white space was a comment on a line of its own.
   let bracketDepth = 0;
   let isUnquotedValue = false;
   let followsCommentLine = false;
@@ -153,14 +156,11 @@ function goSyntaxFault(text: string): SyntaxFault | undefined {
     }
     if (type === "flow-map-start" || type === "flow-seq-start") bracketDepth += 1;
     if (type === "flow-map-end" || type === "flow-seq-end") bracketDepth -= 1;
-    if (type !== "space" && type !== "newline") {
-      // Go skips tabs between lines that are only comments.
-      followsCommentLine =
-        type === "comment" && text.slice(text.lastIndexOf("\n", offset) + 1, offset).trim() === "";
-    }
-    // Tokens of these three types are only marks of the lexer, and are not in the text.
-    if (type !== "scalar" && type !== "doc-mode" && type !== "flow-error-end")
-      offset += token.length;
+    // Go skips tabs between lines that are only comments.
+    if (type !== "space" && type !== "newline")
+      followsCommentLine = type === "comment" && isFirstInLine(text, offset);
+    const isOnlyLexerMark = type === "scalar" || type === "doc-mode" || type === "flow-error-end";
+    if (!isOnlyLexerMark) offset += token.length;
     isUnquotedValue = type === "scalar";
   }
   return undefined;

@@ -44,10 +44,12 @@ export function sealedStackFile(
     ...projectEntriesOf(defaultsOf(project), project),
     ...projectEntriesOf(config, project),
   ]);
-  const encryptedKeys = new Set<string>();
+  const encryptedKeys = new Set(
+    [...written].filter(([, value]) => hasSecret(value)).map(([key]) => key),
+  );
   // Pulumi passes every setting as a text, and a list or a map as JSON.
   const passedValues = [...written].map(([key, value]) => {
-    const passed = asPassedToProgram(value, key) ?? "";
+    const passed = withSealedSecrets(value) ?? "";
     return [key, typeof passed === "string" ? passed : JSON.stringify(passed)] as const;
   });
   return {
@@ -66,18 +68,22 @@ export function sealedStackFile(
       key === "pki" ? encryptedKeys.has(key) : isSecret(written.get(key)),
     ),
   };
+}
 
-  /** Seals the secrets in a value, and notes its key in `encryptedKeys`. Maps get sorted keys, because Go writes them that way. */
-  function asPassedToProgram(value: unknown, key: string): unknown {
-    if (isSecret(value)) {
-      encryptedKeys.add(key);
-      return sealedValue;
-    }
-    if (Array.isArray(value)) return value.map((element) => asPassedToProgram(element, key));
-    if (!isTree(value)) return value;
-    const inner = Object.keys(value).sort();
-    return Object.fromEntries(inner.map((name) => [name, asPassedToProgram(value[name], key)]));
-  }
+/** Replaces each secret in a value with the placeholder. Maps get sorted keys, because Go writes them that way. */
+function withSealedSecrets(value: unknown): unknown {
+  if (isSecret(value)) return sealedValue;
+  if (Array.isArray(value)) return value.map(withSealedSecrets);
+  if (!isTree(value)) return value;
+  const keys = Object.keys(value).sort();
+  return Object.fromEntries(keys.map((key) => [key, withSealedSecrets(value[key])]));
+}
+
+/** Whether a value is encrypted, as a whole or in any of its parts. */
+function hasSecret(value: unknown): boolean {
+  if (isSecret(value)) return true;
+  if (Array.isArray(value)) return value.some(hasSecret);
+  return isTree(value) && Object.values(value).some(hasSecret);
 }
 
 /** Whether a value is encrypted, which Pulumi writes as `{ secure: TEXT }`. */

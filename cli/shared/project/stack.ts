@@ -80,12 +80,10 @@ export async function readStack(
   const credentials = async (): Promise<Credentials> => {
     // The component ClusterPki, which has the cluster's keys, has the credentials as its outputs.
     const pkiOutputs: Credentials = outputsOf(await state(), "kubeadm-ha:index:ClusterPki", "pki");
+    if (pkiOutputs.kubeconfig !== undefined) return pkiOutputs;
     // If a program passes the settings as arguments, the stack's outputs may belong to another cluster, so they are no fallback.
-    if (
-      pkiOutputs.kubeconfig !== undefined ||
-      recordIn(settingsOutputsIn(await state()))?.args !== undefined
-    )
-      return pkiOutputs;
+    const hasSettingsAsArguments = recordIn(settingsOutputsIn(await state()))?.args !== undefined;
+    if (hasSettingsAsArguments) return pkiOutputs;
     // Earlier releases have the credentials only in the stack's outputs.
     return JSON.parse(
       await runPulumi(["stack", "output", "--json", "--show-secrets", ...selected]),
@@ -135,27 +133,28 @@ async function settingsOf(
   const record = recordIn(storedOutputsOf);
   const pins = pinsIn(storedOutputsOf);
 
-  // Only the record of a cluster whose settings were arguments has `args`. For every other cluster, the stack file counts.
-  if (record?.args === undefined) {
-    if (isValid)
-      return { settings: withPinnedKeys(fromFile, pins), sshPrivateKey: file.sshPrivateKey };
-    const hint =
-      "controlPlanes" in file.values
-        ? ""
-        : "\nIf your program passes the settings as arguments, run `pulumi up` first.";
-    const missing = `there is no ${file.fileName} here; run this command in the project's directory`;
-    throw new Failure((existsSync(file.fileName) ? fromFile.message : missing) + hint);
+  // `args` is only recorded if a program has passed the settings as arguments.
+  if (record?.args !== undefined) {
+    const settings = settingsIn(record);
+    if (settings === undefined) {
+      throw new Failure("this release refuses the settings of the last run", {
+        fix: "`pulumi preview` says why; then run `pulumi up`",
+      });
+    }
+    const { sshPrivateKey } = storedOutputsOf("settings");
+    return { settings: withPinnedKeys(settings, pins), sshPrivateKey };
   }
-  const settings = settingsIn(record);
-  if (settings !== undefined) {
-    return {
-      settings: withPinnedKeys(settings, pins),
-      sshPrivateKey: storedOutputsOf("settings").sshPrivateKey,
-    };
-  }
-  throw new Failure("this release refuses the settings of the last run", {
-    fix: "`pulumi preview` says why; then run `pulumi up`",
-  });
+  if (!isValid) throw stackFileFailure(file, fromFile);
+  return { settings: withPinnedKeys(fromFile, pins), sshPrivateKey: file.sshPrivateKey };
+}
+
+function stackFileFailure(file: StackFile, invalid: InvalidStackFile): Failure {
+  const hint =
+    "controlPlanes" in file.values
+      ? ""
+      : "\nIf your program passes the settings as arguments, run `pulumi up` first.";
+  const missing = `there is no ${file.fileName} here; run this command in the project's directory`;
+  return new Failure((existsSync(file.fileName) ? invalid.message : missing) + hint);
 }
 
 /** Returns a function that looks up the outputs of the cluster's `Settings` components, `settings` and `trusted-keys`. */

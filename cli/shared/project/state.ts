@@ -46,8 +46,8 @@ export function clusterIn(exported: string, wanted?: string): ClusterState | und
   refuseNewerState(all);
   const clusters = all.filter(({ type }) => type === clusterType);
   if (clusters.length === 0) return undefined;
-  // Without `wanted`, every cluster matches.
-  const [root, ...more] = clusters.filter(({ urn }) => (wanted ?? nameIn(urn)) === nameIn(urn));
+  const [root, ...more] =
+    wanted === undefined ? clusters : clusters.filter(({ urn }) => nameIn(urn) === wanted);
   if (root === undefined || more.length > 0) {
     const problem = root === undefined ? `no cluster ${wanted ?? ""}` : "several clusters";
     const names = clusters.map(({ urn }) => nameIn(urn)).join(", ");

@@ -84,15 +84,12 @@ async function checkedKey(
   }
   const known = entries.filter(({ isRevoked }) => !isRevoked);
   const matching = known.find((entry) => entry.key === key);
+  if (matching !== undefined) return { server, key, knownIn: matching.file };
   const expected = known.find(({ type }) => type === ed25519) ?? known[0];
-  if (matching !== undefined || expected === undefined)
-    return { server, key, knownIn: matching?.file };
-  // known_hosts has only other keys for this server. If one is an ed25519 key, the server's key has changed. Otherwise the server is asked
-  // for its key of the known type. A mismatch reveals another machine, but a match cannot vouch for the ed25519 key, which stays new.
-  // An RSA key has three names, one for each hash of its signatures.
-  const algorithms =
-    expected.type === "ssh-rsa" ? "rsa-sha2-512,rsa-sha2-256,ssh-rsa" : expected.type;
-  const presented = expected.type === ed25519 ? key : await scan(algorithms);
+  if (expected === undefined) return { server, key, knownIn: undefined };
+  // If known_hosts has only keys of other types, the server is asked for such a key. A mismatch reveals another machine. A match cannot
+  // vouch for the ed25519 key, which stays new.
+  const presented = expected.type === ed25519 ? key : await scan(algorithmsOf(expected.type));
   if (presented === undefined || known.some((entry) => entry.key === presented)) {
     return { server, key, knownIn: undefined };
   }
@@ -100,6 +97,11 @@ async function checkedKey(
     `${targetText(server)}: its host key is ${fingerprint(presented)}, but ${expected.file} has ${fingerprint(expected.key)}`,
     `check that it is the right machine. If it was reinstalled: ssh-keygen -R ${shellQuote(expected.name)} -f ${shellQuote(expected.file)}`,
   );
+}
+
+function algorithmsOf(keyType: string): string {
+  // An RSA key has three names, one for each hash of its signatures.
+  return keyType === "ssh-rsa" ? "rsa-sha2-512,rsa-sha2-256,ssh-rsa" : keyType;
 }
 
 /** Leaves the search to `ssh-keygen`, because the names in known_hosts may be hashed, or be patterns. */

@@ -8,12 +8,15 @@ interface Proxy {
   readonly proxyCommand?: string | undefined;
 }
 
+/** The name of an option whose value is anything but a single jump host. */
+type UnsupportedOption = "ProxyJump" | "ProxyCommand";
+
 /**
  * Returns the jump host that the options name: `jump` for both `ProxyJump jump` and `ProxyCommand ssh -W %h:%p jump`.
  *
- * @returns the option's name if the option is anything but a single jump host; `undefined` if neither option is set.
+ * @returns `undefined` if neither option is set.
  */
-export function jumpIn({ proxyJump, proxyCommand }: Proxy): Target | string | undefined {
+export function jumpIn({ proxyJump, proxyCommand }: Proxy): Target | UnsupportedOption | undefined {
   // `ssh -G` puts an address into brackets.
   if (proxyJump !== undefined) return targetIn(proxyJump.replace(/[[\]]/g, "")) ?? "ProxyJump";
   if (proxyCommand === undefined) return undefined;
@@ -29,7 +32,7 @@ export function jumpIn({ proxyJump, proxyCommand }: Proxy): Target | string | un
 }
 
 /** Works like {@link jumpIn} on arguments of ssh, such as `-J jump` or `-o ProxyCommand="…"`. */
-export function jumpInArguments(text: string): Target | string | undefined {
+export function jumpInArguments(text: string): Target | UnsupportedOption | undefined {
   const { options } = sshOptionsOf(wordsOf(text) ?? []);
   const proxyJump = options.get("J") ?? options.get("proxyjump");
   return jumpIn({ proxyJump, proxyCommand: options.get("proxycommand") });
@@ -49,9 +52,10 @@ function sshOptionsOf(args: readonly string[]): {
     if (!word.startsWith("-")) operands.push(word);
     if (letter === undefined) continue;
     const value = attached || (rest.shift() ?? "");
-    const [, name = "", setting = ""] = /^(\w+)[\s=]+(.*)$/.exec(value) ?? [];
-    if (letter === "o") options.set(name.toLowerCase(), setting);
-    else options.set(letter, value);
+    if (letter === "o") {
+      const [, name = "", setting = ""] = /^(\w+)[\s=]+(.*)$/.exec(value) ?? [];
+      options.set(name.toLowerCase(), setting);
+    } else options.set(letter, value);
   }
   return { options, operands };
 }

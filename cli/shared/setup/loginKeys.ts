@@ -14,6 +14,8 @@ import type { Overrides } from "./overrides";
 /** The file with a private key; `undefined` for the SSH agent. */
 export type LoginKey = string | undefined;
 
+const sshAgent: LoginKey = undefined;
+
 const addToAgentAdvice = (file: string): string =>
   `run \`${process.platform === "win32" ? "Start-Service ssh-agent" : 'eval "$(ssh-agent)"'}\` unless an agent is running, and \`ssh-add ${shellPath(file)}\``;
 
@@ -26,8 +28,7 @@ const addToAgentAdvice = (file: string): string =>
 export function loginKeys(files: readonly string[], overrides: Overrides): LoginKey[] {
   const hasAgent = mayHaveSshAgent();
   if (overrides.get("ssh.agent", z.boolean()) === true) {
-    // In a list of keys, `undefined` stands for the agent.
-    if (hasAgent) return [undefined];
+    if (hasAgent) return [sshAgent];
     throw new Failure("no SSH agent is running", addToAgentAdvice("KEY"));
   }
   const chosen = overrides.get("ssh.privateKeyFile", localPath);
@@ -40,7 +41,7 @@ export function loginKeys(files: readonly string[], overrides: Overrides): Login
   }
   // The file of a hardware security key, such as `id_ed25519_sk`, only refers to the device, which Pulumi reaches through the agent.
   const usable = files.filter((file) => keyFileFault(file) === undefined && !file.endsWith("_sk"));
-  const keys = [...new Set(usable.map(withTilde)), ...(hasAgent ? [undefined] : [])];
+  const keys = [...new Set(usable.map(withTilde)), ...(hasAgent ? [sshAgent] : [])];
   if (keys.length > 0) return keys;
   const encrypted = files.find((file) => keyFileFault(file) === "encrypted");
   if (encrypted !== undefined) throw passphraseFailure(encrypted);
@@ -68,7 +69,7 @@ function keyFileFault(file: string): string | undefined {
 /** Puts back the `~` that the shell has expanded, so that the stack file also works in another user's home directory. */
 function withTilde(file: string): string {
   const home = `${homedir()}/`;
-  // A relative path stays as it is.
-  const isInHome = !/^[^/~]/.test(file) && absolutePath(file).startsWith(home);
+  const isRelative = /^[^/~]/.test(file);
+  const isInHome = !isRelative && absolutePath(file).startsWith(home);
   return isInHome ? `~/${absolutePath(file).slice(home.length)}` : file;
 }

@@ -7,8 +7,10 @@ import type { SshRoute } from "./connections";
 
 /** Returns the section `ssh` with the user and the port that most hosts have. */
 export function commonLogin(logins: readonly SshLogin[]): Tree {
-  const port = commonest(logins.map((login) => login.port));
-  return { user: commonest(logins.map(({ user }) => user)), ...(port !== 22 && { port }) };
+  const ports = logins.map((login) => login.port);
+  const allPortsDiffer = ports.length > 1 && new Set(ports).size === ports.length;
+  const port = allPortsDiffer ? 22 : mostFrequent(ports);
+  return { user: mostFrequent(logins.map(({ user }) => user)), ...(port !== 22 && { port }) };
 }
 
 /** Adds the key and the jump host that have worked to the settings, and removes the defaults from each host's `ssh`. */
@@ -22,11 +24,9 @@ export function withAccess(settings: Tree, { keyFile, bastion }: SshRoute): Tree
   return withShortLogins(merge(settings, { ssh }));
 }
 
-/** Returns the most frequent value. If every host has a different port, the result is ssh's default, 22. */
-function commonest<T extends string | number>(values: readonly T[]): T | 22 | undefined {
+function mostFrequent<T>(values: readonly T[]): T | undefined {
   const count = (value: T): number => values.filter((other) => other === value).length;
-  const [first] = [...new Set(values)].sort((a, b) => count(b) - count(a));
-  return typeof first === "number" && values.length > 1 && count(first) === 1 ? 22 : first;
+  return [...new Set(values)].sort((a, b) => count(b) - count(a))[0];
 }
 
 /** Removes the values that equal the defaults from each host's `ssh`. The defaults are only final once the user's changes are applied. */

@@ -159,8 +159,9 @@ function whyTaken(
   const fileName = stackFileName(path.basename(reference));
   if (hasSettings(fileName)) return fileExistsMessage(reference);
   const resources = resourceCountOf(reference, resourceCounts);
+  if (resources === undefined) return undefined;
   // An empty stack is only taken over if its file is here. Otherwise it may belong to a project in another directory.
-  if (resources === undefined || (resources === 0 && existsSync(fileName))) return undefined;
+  if (resources === 0 && existsSync(fileName)) return undefined;
   const removal =
     resources === 0 ? `, or if no other directory uses it: pulumi stack rm ${reference}` : "";
   return `Pulumi already has a stack ${reference}\n  fix: choose another name with --stack${removal}`;
