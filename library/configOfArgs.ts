@@ -39,17 +39,17 @@ export async function configOfArgs(
   const { values, problems } = settled;
   const fileName = `The cluster ${name}`;
   // A real run must know every secret.
-  const missing = pulumi.runtime.isDryRun() || isMocked() ? [] : secrets.unread;
+  const missingSecrets = pulumi.runtime.isDryRun() || isMocked() ? [] : secrets.unread;
   const allProblems = [
     ...problems,
-    ...missing.map((path) => ({
+    ...missingSecrets.map((path) => ({
       path,
       message: "is not known, because its resource has failed or was left out",
     })),
   ];
   if (allProblems.length > 0) throw new pulumi.RunError(problemsText(fileName, allProblems));
 
-  const config = resolveArgs({
+  const config = validatedConfigOf({
     fileName,
     defaultName: pulumi.getStack(),
     values,
@@ -104,7 +104,7 @@ function unreadKeys(pki: NonNullable<HighlyAvailableClusterArgs["pki"]>): GivenK
 }
 
 /** Validates the arguments. The messages about secrets are written for a stack file, so they get a hint for programs. */
-function resolveArgs(file: StackFile): ClusterConfig {
+function validatedConfigOf(file: StackFile): ClusterConfig {
   try {
     return resolveConfig(file);
   } catch (error) {

@@ -18,31 +18,34 @@ import type { StackSettings } from "../config/settings/stackSettings";
  */
 export function refuseLossOfEtcd(name: string, state: StackState, settings: StackSettings): void {
   // A record lists the machine behind each host's name: `previous` as of the last run, and `present` as of this run.
-  const previous = state.settings;
-  const present = recordOf(settings);
+  const previousRecord = state.settings;
+  const presentRecord = recordOf(settings);
   // Before the step `init` has created the cluster, there is no data to lose.
-  if (previous === undefined || !state.has("init")) return;
+  if (previousRecord === undefined || !state.has("init")) return;
   // `restore` is the setting's `reason`. A new reason starts a restore.
-  const restores = present.restore !== undefined && present.restore !== previous.restore;
-  if (restores) return;
+  const startsRestore =
+    presentRecord.restore !== undefined && presentRecord.restore !== previousRecord.restore;
+  if (startsRestore) return;
 
   const { etcd } = settings.spec;
   // An existing etcd is managed by the user. It has a member for each endpoint, but only some of these may run on the stack's hosts.
-  const isExisting = etcd.topology === "existing";
-  const members = previous.machines.filter((machine) =>
-    isExisting ? isAtEndpoint(machine, etcd) : machine.hasEtcd,
+  const isExistingEtcd = etcd.topology === "existing";
+  const members = previousRecord.machines.filter((machine) =>
+    isExistingEtcd ? isAtEndpoint(machine, etcd) : machine.hasEtcd,
   );
-  const size = isExisting ? etcd.endpoints.length : members.length;
+  const etcdSize = isExistingEtcd ? etcd.endpoints.length : members.length;
   const replaced = members.filter((member) =>
-    present.machines.some((machine) => machine.name === member.name && isReplaced(member, machine)),
+    presentRecord.machines.some(
+      (machine) => machine.name === member.name && isReplaced(member, machine),
+    ),
   );
   // A member that is both absent and replaced counts only once, as replaced.
   const absent = [...settings.lostHosts, ...hostEntriesOf(settings.spec)]
     .filter(({ host }) => host.gone || host.maintenance)
     .map(({ host }) => host.name)
     .filter((host) => members.some((member) => member.name === host && !replaced.includes(member)));
-  const replaceable = Math.max(0, size - quorumOf(size) - absent.length);
-  if (replaced.length <= replaceable) return;
+  const spareMembers = Math.max(0, etcdSize - quorumOf(etcdSize) - absent.length);
+  if (replaced.length <= spareMembers) return;
 
   const outcome = pulumi.runtime.isDryRun()
     ? "nothing was changed"
@@ -52,11 +55,11 @@ export function refuseLossOfEtcd(name: string, state: StackState, settings: Stac
     absent.length > 0
       ? `replace or bring back ${absent.join(", ")} first`
       : "add two members before you replace this one";
-  const fix = replaceable > 0 ? `replace at most ${replaceable} in a run` : fixWithoutSpare;
+  const fix = spareMembers > 0 ? `replace at most ${spareMembers} in a run` : fixWithoutSpare;
   throw runError(
     `The cluster ${name} would lose its data: this run replaces the machines of ${replaced.map((member) => member.name).join(", ")}, ` +
-      `which are ${replaced.length} of etcd's ${size} members${absentText}; ${outcome}`,
+      `which are ${replaced.length} of etcd's ${etcdSize} members${absentText}; ${outcome}`,
     `${fix}; ignoreChanges for image and user data keeps Pulumi from replacing the others\n` +
-      `  if no machine is replaced, give each host a machineId; if they are lost already, ${isExisting ? "restore your etcd, and leave them out of etcd.endpoints for this run" : "set restore, with a new reason"}`,
+      `  if no machine is replaced, give each host a machineId; if they are lost already, ${isExistingEtcd ? "restore your etcd, and leave them out of etcd.endpoints for this run" : "set restore, with a new reason"}`,
   );
 }

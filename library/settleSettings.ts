@@ -27,25 +27,25 @@ export async function settleSettings(settings: object): Promise<SettledSettings>
   // which the placeholders avoid those addresses.
   const outputs = new Map<string, pulumi.Output<unknown>>();
   mapLeaves(settings, (value, path) => {
-    const isLate = pulumi.Output.isInstance(value) || value instanceof Promise;
-    if (isLate) outputs.set(path, pulumi.output<unknown>(value));
+    const isOutputOrPromise = pulumi.Output.isInstance(value) || value instanceof Promise;
+    if (isOutputOrPromise) outputs.set(path, pulumi.output<unknown>(value));
   });
   const pending = [...outputs].map(async ([path, output]) => [path, await settle(output)] as const);
   const settled = new Map(await Promise.all(pending));
-  const known = mapLeaves(settings, (value, path) =>
+  const knownSettings = mapLeaves(settings, (value, path) =>
     outputs.has(path) ? settled.get(path)?.known?.value : value,
   );
 
   const problems: Problem[] = [];
-  const network = unusedNetwork(known);
+  const placeholderNetwork = unusedNetwork(knownSettings);
   const values = mapLeaves(settings, (value, path) => {
     const output = outputs.get(path);
-    const result = settled.get(path)?.known;
+    const known = settled.get(path)?.known;
     if (output === undefined) return trimmedIfHostKey(value, path);
     // A known Output may be a whole list or object, with host keys inside.
-    if (result !== undefined) return mapLeaves(result.value, trimmedIfHostKey, path);
+    if (known !== undefined) return mapLeaves(known.value, trimmedIfHostKey, path);
     const placeholder = pulumi.runtime.isDryRun()
-      ? placeholderFor(output, path, network)
+      ? placeholderFor(output, path, placeholderNetwork)
       : undefined;
     if (placeholder === undefined) problems.push({ path, message: whyUnknown() });
     return placeholder;

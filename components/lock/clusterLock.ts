@@ -92,7 +92,7 @@ export class ClusterLock {
     // This listener must be first: other exit listeners delete the files that `ssh` needs.
     process.prependOnceListener("exit", this.atExit);
     if (answer.state === "unavailable") {
-      this.options.warn(withoutLock(answer));
+      this.options.warn(withoutLockWarning(answer));
       return false;
     }
     // The answer names who had the Lease before. That name is empty if the previous holder has finished.
@@ -104,12 +104,12 @@ export class ClusterLock {
   /**
    * Checks that the caller still has the lock. Call it before each step that disturbs the cluster.
    *
-   * @param givesWay whether the caller stops for another holder. With `false`, this only notes that hosts are being changed.
+   * @param stopsIfLockIsLost whether the caller stops for another holder. With `false`, this only notes that hosts are being changed.
    * @throws the refusal if another operation has taken the lock meanwhile.
    */
-  async confirm(givesWay = true): Promise<void> {
+  async confirm(stopsIfLockIsLost = true): Promise<void> {
     this.hasBegun = true;
-    if (!givesWay) return;
+    if (!stopsIfLockIsLost) return;
     // Timers do not run while a laptop sleeps, so the Lease may have expired. If a renewal was missed, the Lease is requested now.
     if (Date.now() - this.askedAt > 2 * this.times.renewal) await this.renew();
     if (this.successor === undefined) return;
@@ -231,7 +231,7 @@ export class ClusterLock {
 }
 
 /** The warning for a caller that goes on without the lock. */
-function withoutLock({ reasons, hasAskedApi }: Unavailable): string {
+function withoutLockWarning({ reasons, hasAskedApi }: Unavailable): string {
   const fault = hasAskedApi ? undefined : sshClientFault();
   const failure = hasAskedApi
     ? "no API server stores it"

@@ -38,8 +38,8 @@ export async function lockForRun(
 ): Promise<RunLock | undefined> {
   const engine = pulumi.runtime.getEngine();
   // The cluster exists if its step `init` has succeeded, or if the stack takes an existing cluster over. Tests with mocks have no engine.
-  const exists = state.applied("init") !== undefined || config.spec.adopt !== undefined;
-  if (engine === undefined || pulumi.runtime.isDryRun() || !exists) return undefined;
+  const clusterExists = state.applied("init") !== undefined || config.spec.adopt !== undefined;
+  if (engine === undefined || pulumi.runtime.isDryRun() || !clusterExists) return undefined;
   const noAgent = hasWork && config.spec.ssh.agent ? missingSshAgent() : undefined;
   if (noAgent !== undefined) throw new pulumi.RunError(noAgent);
   // The key may be a Pulumi Output. `settle` awaits its value.
@@ -58,15 +58,15 @@ export async function lockForRun(
   // All steps share one attempt to take the lock. If the run ends without reaching `endsWith`, it has failed, and the lock is released as
   // unfinished.
   let taken: Promise<boolean> | undefined;
-  const take = (): Promise<boolean> =>
+  const takeOnce = (): Promise<boolean> =>
     (taken ??= lock.take().finally(() => whenEngineEnds(engine, () => lock.close(false))));
   beforeEachStep(component, async (step) => {
-    const hasLock = await take();
+    const hasLock = await takeOnce();
     // `confirm(true)` stops the run if another operation has taken the lock. A run that began without the lock repairs a cluster that is
     // down. Neither such a run nor a restore may be stopped halfway.
     if (!readOnlySteps.includes(step))
       await lock.confirm(hasLock && config.spec.restore === undefined);
   });
-  if (hasWork) await take();
+  if (hasWork) await takeOnce();
   return { endsWith: ({ urn }) => void urn.apply(() => lock.close(true)) };
 }

@@ -32,7 +32,7 @@ const pathByName = new Map(
  * Returns the text of a script by its name without `.sh`. The scripts about pod networks get further variables at their end.
  * `NAME.jq` becomes a script that sets `JQ_NAME` to the file's text, because a program on standard input has no files on the host.
  */
-function script(name: string): string {
+function scriptText(name: string): string {
   const file = pathByName.get(basename(name));
   if (file === undefined) throw new Error(`${scriptsDirectory} has no script ${basename(name)}`);
   const text = readFileSync(file, "utf8");
@@ -60,29 +60,29 @@ export function formatGuard(): string {
 export function installedScripts(...roles: readonly Role[]): ReadonlyMap<string, string> {
   const { shared, steps: stepScripts } = scriptsOf(roles);
   return new Map([
-    ["run", script("run")],
-    ["check-format", `FORMAT=${storedFormat}\n${script("check-format")}`],
-    ["load.sh", script("load")],
+    ["run", scriptText("run")],
+    ["check-format", `FORMAT=${storedFormat}\n${scriptText("check-format")}`],
+    ["load.sh", scriptText("load")],
     ["load-order", shared.map((name) => `shared/${name}.sh\n`).join("")],
-    ...shared.map((name) => [`shared/${name}.sh`, script(name)] as const),
-    ...stepScripts.map((name) => [`steps/${name}.sh`, script(name)] as const),
+    ...shared.map((name) => [`shared/${name}.sh`, scriptText(name)] as const),
+    ...stepScripts.map((name) => [`steps/${name}.sh`, scriptText(name)] as const),
   ]);
 }
 
 /** Returns the program that checks a host before anything is installed there. It only works with exactly these parameters. */
 export function preflightProgram(parameters: object): string {
-  return `${formatGuard()}${compact(preflightText(script, { ...parameters }))}run_step preflight\n`;
+  return `${formatGuard()}${compact(preflightText(scriptText, { ...parameters }))}run_step preflight\n`;
 }
 
-function joined(names: readonly string[]): string {
-  return names.map(script).join("");
+function joinedScripts(names: readonly string[]): string {
+  return names.map(scriptText).join("");
 }
 
 /** Joins scripts, and notes the line before each. With these notes, `unexpected` in lib.sh names the file and the line of a failure. */
 function joinedWithFileStarts(names: readonly string[]): string {
   const fileStart = (name: string): string =>
     name.endsWith(".jq") ? "" : `FILE_STARTS+=("$LINENO ${name}.sh")\n`;
-  return names.map((name) => fileStart(name) + script(name)).join("");
+  return names.map((name) => fileStart(name) + scriptText(name)).join("");
 }
 
 /** The shared scripts of the inspections, the steps that only read a host. */
@@ -105,29 +105,31 @@ const inspectionScripts = [
 export function programOf(step: Step, role: Role = "control-plane"): string {
   // `program` is the kind of the step's program, and `needs` names further shared scripts (`StepDefinition` in steps/definition.ts).
   const { program, needs = [] } = steps[step];
-  const namesWith = (...first: readonly string[]): string[] => [...first, ...needs, step];
-  const run = `run_step ${step}\n`;
+  const stepAfter = (...first: readonly string[]): string[] => [...first, ...needs, step];
+  const runLine = `run_step ${step}\n`;
   switch (program) {
     case "role":
       // The step gets all shared scripts of a role.
-      return formatGuard() + joinedWithFileStarts(namesWith(...scriptsOf([role]).shared)) + run;
+      return formatGuard() + joinedWithFileStarts(stepAfter(...scriptsOf([role]).shared)) + runLine;
     case "inspection":
       // The step only reads, and gets a few helpers.
-      return `${joined(namesWith(...inspectionScripts))}main; exit\n`;
+      return `${joinedScripts(stepAfter(...inspectionScripts))}main; exit\n`;
     case "conversion": {
       // The step gets a control plane node's shared scripts, and those of `kubeadm-ha convert`.
       const { shared } = scriptsOf(["control-plane"]);
-      return joinedWithFileStarts(namesWith(...shared, "services", "conversion", "layout")) + run;
+      return (
+        joinedWithFileStarts(stepAfter(...shared, "services", "conversion", "layout")) + runLine
+      );
     }
     case "short":
       // Pulumi's state keeps this program, so it has no comments.
-      return formatGuard() + compact(joined(namesWith())) + run;
+      return formatGuard() + compact(joinedScripts(stepAfter())) + runLine;
     case "lock":
       // The step runs every few seconds, so it is called without `run_step`, and writes nothing to the journal.
-      return `${joined(namesWith())}main </dev/null; exit\n`;
+      return `${joinedScripts(stepAfter())}main </dev/null; exit\n`;
     case "stream":
       // Data may follow this program on standard input. With the `exit` in its last line, bash never takes the data for commands.
-      return `${formatGuard()}${joinedWithFileStarts(namesWith())}run_step ${step}; exit\n`;
+      return `${formatGuard()}${joinedWithFileStarts(stepAfter())}run_step ${step}; exit\n`;
     case undefined:
       throw new Error(`the step ${step} brings no program`);
   }
@@ -142,7 +144,7 @@ export function preparationProgram(step: PrepareStep, ...roles: readonly Role[])
   );
   return [
     formatGuard(),
-    script("launch/install"),
+    scriptText("launch/install"),
     ...texts,
     `source "$NEW_SCRIPTS/load.sh" "$NEW_SCRIPTS" ${step}\n`,
     `run_step ${step}\n`,
@@ -171,7 +173,7 @@ export function preparationOf(step: PrepareStep, roles: readonly Role[]): Progra
 
 /** Returns the short program that checks the digest of an uploaded program, and runs it. */
 export function uploadRunner(): string {
-  return compact(script("run-upload"));
+  return compact(scriptText("run-upload"));
 }
 
 /**
@@ -180,15 +182,15 @@ export function uploadRunner(): string {
  * @param hasRegistries adds the removal of the registries' files from a host whose preparation never began, and which so has no teardown.
  */
 export function teardownProgram(hasRegistries = false): string {
-  const registries = `${script("files")}${script("registry-files")}undo_early_registries\n`;
-  return formatGuard() + compact((hasRegistries ? registries : "") + script("begin-teardown"));
+  const registries = `${scriptText("files")}${scriptText("registry-files")}undo_early_registries\n`;
+  return formatGuard() + compact((hasRegistries ? registries : "") + scriptText("begin-teardown"));
 }
 
 /** Returns the program with which `kubeadm-ha bundle create` gets Kubernetes' keyring as a host does. It takes a repository and a file. */
 export function keyringProgram(): string {
   // The shell function `apt_kubernetes_keyring` takes the command with which it downloads as its first argument.
   const download = 'download() { /usr/lib/apt/apt-helper download-file "$@" >/dev/null; }';
-  return `${script("debian-repositories")}${download}\napt_kubernetes_keyring download "$@"\n`;
+  return `${scriptText("debian-repositories")}${download}\napt_kubernetes_keyring download "$@"\n`;
 }
 
 /**
@@ -203,11 +205,11 @@ export function guardProgram(
   // Another order in the stack file must not restart the guard.
   const SERVERS = hostLines(servers.toSorted((a, b) => a.name.localeCompare(b.name, "en")));
   const header = "#!/bin/bash\n# Written by kubeadm-ha.\n";
-  const text = compact(script(program) + script("close-connections"));
+  const text = compact(scriptText(program) + scriptText("close-connections"));
   return `${header}${assignments({ ...settings, SERVERS })}${text}main\n`;
 }
 
 /** Returns the program that sets or removes a host's claim, the file that keeps a teardown from erasing a host that the stack still has. */
 export function claimProgram(): string {
-  return formatGuard() + compact(script("claim"));
+  return formatGuard() + compact(scriptText("claim"));
 }

@@ -2,7 +2,7 @@
 // line of blanks and tabs (components/scripts/launch/run.sh). The line is invisible, because Pulumi shows all output of a step that fails.
 
 /** Matches that line, or the words that earlier releases print instead. Pulumi removes the line break if nothing follows. */
-const beginning = /(?: \t \t\t \t|kubeadm-ha:begin)(?:\n|$)/;
+const beginningPattern = /(?: \t \t\t \t|kubeadm-ha:begin)(?:\n|$)/;
 
 const beginningLine = " \t \t\t \t\n";
 
@@ -29,7 +29,7 @@ export async function* ownBytes(printed: AsyncIterable<Buffer>): AsyncGenerator<
 
 /** Returns whether a step's standard output shows that the step has begun. If not, the login or sudo has failed. */
 export function isBegun(printed: string): boolean {
-  return beginning.test(printed);
+  return beginningPattern.test(printed);
 }
 
 /**
@@ -38,5 +38,5 @@ export function isBegun(printed: string): boolean {
  * @param printed the standard output, which is `undefined` for a Command that has never run.
  */
 export function ownOutput(printed = ""): string {
-  return printed.split(beginning).at(-1) ?? "";
+  return printed.split(beginningPattern).at(-1) ?? "";
 }

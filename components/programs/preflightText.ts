@@ -23,7 +23,7 @@ const withoutAdoption = "is_adoptee() { false; }\nhas_changed_since_adopt() { fa
 const libraries = ["versions", "debian", "local-volumes"];
 
 /** Matches a function of several lines, as shfmt writes it. */
-const definition = /^(\w+)\(\) \{\n[^]*?^\}\n/gm;
+const functionDefinition = /^(\w+)\(\) \{\n[^]*?^\}\n/gm;
 /**
  * Matches a call that a parameter can switch off: `[[ -z $NAME ]] || function` or `[[ $NAME == word ]] || function`, perhaps with one
  * argument. The first form fills the first group with NAME. The second form fills the other two groups with NAME and the word.
@@ -42,30 +42,32 @@ export function preflightText(
   parameters: Readonly<Record<string, unknown>>,
 ): string {
   const read = (name: string): string => withoutComments(script(name));
-  const whole = [
-    ...libraries.flatMap((name) => read(name).match(definition) ?? []),
+  const wholeText = [
+    ...libraries.flatMap((name) => read(name).match(functionDefinition) ?? []),
     parameters["ADOPT"] === undefined ? withoutAdoption : adoptionFiles.map(read).join(""),
     ...preflightFiles.map(read),
   ].join("");
   // A script declares an optional parameter as "${NAME:=}", so such a parameter is empty if it is missing. The value of any other variable
   // is unknown, because the script may set it.
-  const valueOf = (name: string): unknown =>
-    parameters[name] ?? (whole.includes(`"\${${name}:=}"`) ? "" : undefined);
-  return withoutUnused(
+  const knownValueOf = (name: string): unknown =>
+    parameters[name] ?? (wholeText.includes(`"\${${name}:=}"`) ? "" : undefined);
+  return withoutUnusedFunctions(
     // For the form with `-z`, the word is empty. So in both forms the shell would skip the call if the value equals the word.
-    whole.replace(guardedCall, (line, empty?: string, name: string = "", word: string = "") =>
-      valueOf(empty ?? name) === word ? ":" : line,
+    wholeText.replace(guardedCall, (line, empty?: string, name: string = "", word: string = "") =>
+      knownValueOf(empty ?? name) === word ? ":" : line,
     ),
   );
 }
 
 /** Removes the functions that neither `run_step` nor the lines outside of functions name, directly or through other functions. */
-function withoutUnused(text: string): string {
-  const functions = new Map([...text.matchAll(definition)].map(([all, name]) => [name, all]));
-  const used = new Set(["run_step", ...text.replace(definition, "").split(/\W+/)]);
+function withoutUnusedFunctions(text: string): string {
+  const functions = new Map(
+    [...text.matchAll(functionDefinition)].map(([all, name]) => [name, all]),
+  );
+  const used = new Set(["run_step", ...text.replace(functionDefinition, "").split(/\W+/)]);
   // A loop over a Set also visits the words that are added meanwhile, and so follows calls to any depth.
   for (const name of used) {
     for (const word of functions.get(name)?.split(/\W+/) ?? []) used.add(word);
   }
-  return text.replace(definition, (all, name: string) => (used.has(name) ? all : ""));
+  return text.replace(functionDefinition, (all, name: string) => (used.has(name) ? all : ""));
 }

@@ -81,8 +81,10 @@ export class Overrides {
 
   private valueAt(path: string): unknown {
     // Paths with an index are skipped, because the lists of hosts do not exist yet.
-    const plain = this.entries.filter(([keys]) => keys.every((key) => typeof key === "string"));
-    return valueAt(applyEntries({}, plain), path) ?? undefined;
+    const withoutIndexes = this.entries.filter(([keys]) =>
+      keys.every((key) => typeof key === "string"),
+    );
+    return valueAt(applyEntries({}, withoutIndexes), path) ?? undefined;
   }
 }
 
@@ -101,10 +103,10 @@ function applyEntries(settings: Tree, entries: readonly (readonly [Path, unknown
 }
 
 /** Returns a copy of `old` with the value at this path. @param place the path that leads to `old`, for messages. */
-function withValue(old: unknown, [key, ...rest]: Path, value: unknown, place: string): unknown {
-  if (key === undefined) return isTree(old) && isTree(value) ? merge(old, value) : value;
+function withValue(current: unknown, [key, ...rest]: Path, value: unknown, place: string): unknown {
+  if (key === undefined) return isTree(current) && isTree(value) ? merge(current, value) : value;
   if (typeof key === "number") {
-    const list = old ?? [];
+    const list = current ?? [];
     // The index after the last entry appends an entry, except to a list of hosts, which only the command makes.
     const isNew = Array.isArray(list) && key === list.length && !hostLists.includes(place);
     if (!Array.isArray(list) || (key >= list.length && !isNew)) {
@@ -114,7 +116,7 @@ function withValue(old: unknown, [key, ...rest]: Path, value: unknown, place: st
     changed[key] = withValue(list[key], rest, value, `${place}[${key}]`);
     return changed;
   }
-  const section = old ?? {};
+  const section = current ?? {};
   if (!isTree(section)) {
     const fix = Array.isArray(section)
       ? `name an entry: ${place}[0].${key}`

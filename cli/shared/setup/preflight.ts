@@ -35,9 +35,9 @@ export async function preflight(
 ): Promise<PreflightFindings> {
   const { adopt } = settings.spec;
   // `suspected` is empty in the first check. In the second, it has the lines about the conflicts that the host is to look into.
-  const check = async (
+  const checkHost = async (
     host: Omit<CheckedHost, "printed">,
-    suspected: string,
+    suspectedConflictLines: string,
   ): Promise<PreflightResult> => {
     const { name, address, role } = host;
     const login = loginOf(settings, name);
@@ -50,7 +50,7 @@ export async function preflight(
       // A new cluster has no id yet. With "new", a host that is in any cluster counts as a host of another cluster.
       CLUSTER_ID: adopt?.clusterId ?? "new",
       ...roleParameters,
-      SUSPECTED: roleParameters.SUSPECTED + suspected,
+      SUSPECTED: roleParameters.SUSPECTED + suspectedConflictLines,
       IPV6_ADDRESS: ipv6AddressOf(entry),
       // `ADOPT` is only set for a host of an existing cluster that the stack is to take over.
       ADOPT: adoptionDigestOf(settings.spec, name),
@@ -68,13 +68,13 @@ export async function preflight(
     return { name, address, role, printed: stdout, problem };
   };
   const firstResults = await forAllHosts(hostEntriesOf(settings.spec), ({ host, role }) =>
-    check({ ...host, role }, ""),
+    checkHost({ ...host, role }, ""),
   );
   // Some conflicts only show when the hosts' answers are compared. The hosts that may have one are checked a second time.
   const conflicts = suspectedConflicts(firstResults);
   const results = await forAllHosts(firstResults, async (result) => {
     const suspected = conflicts.get(result.name);
-    return suspected === undefined ? result : check(result, suspected);
+    return suspected === undefined ? result : checkHost(result, suspected);
   });
   return {
     problems: results.flatMap(({ problem }) => problem ?? []),

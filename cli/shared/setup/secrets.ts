@@ -43,30 +43,31 @@ export async function withSecrets(
   // Pulumi chooses a salt if the file has none.
   for (const [key, value] of Object.entries(usedEncryption))
     if (!document.has(key)) document.set(key, value);
-  const written = document.get("config");
-  const keys = isMap(written) ? written.items.map(({ key }) => String(key)) : [];
+  const configNode = document.get("config");
+  const writtenKeys = isMap(configNode) ? configNode.items.map(({ key }) => String(key)) : [];
   for (const [key, entries] of Object.entries(config as Record<string, Tree>)) {
     // Pulumi has written the key as PROJECT:NAME. If the file has this secret already, its spelling stays, with or without the prefix.
     const [project = "", secret = ""] = key.split(":");
-    const name = keys.find((spelling) => settingOf(spelling, project) === secret) ?? secret;
+    const writtenName =
+      writtenKeys.find((spelling) => settingOf(spelling, project) === secret) ?? secret;
     if (typeof secrets[secret] === "string") {
-      setEncrypted(document, ["config", name], entries);
+      setEncrypted(document, ["config", writtenName], entries);
       continue;
     }
-    if (!keys.includes(name) && keys.includes("<<")) {
+    if (!writtenKeys.includes(writtenName) && writtenKeys.includes("<<")) {
       throw new Failure(
-        `a new key ${name} could hide the entries that \`<<\` merges into \`config\`; nothing was changed`,
-        `move ${name} directly below \`config\`, or add \`${name}: {}\` there if it has no entries yet`,
+        `a new key ${writtenName} could hide the entries that \`<<\` merges into \`config\`; nothing was changed`,
+        `move ${writtenName} directly below \`config\`, or add \`${writtenName}: {}\` there if it has no entries yet`,
       );
     }
-    if (typeof document.getIn(["config", name, "secure"]) === "string") {
+    if (typeof document.getIn(["config", writtenName, "secure"]) === "string") {
       throw new Failure(
-        `the secret ${name} is encrypted as a whole, so no entry can be added; nothing was changed`,
-        `save what \`pulumi config get ${name}\` prints, remove the secret, and set each entry with \`kubeadm-ha set-secret ${secret} ENTRY\``,
+        `the secret ${writtenName} is encrypted as a whole, so no entry can be added; nothing was changed`,
+        `save what \`pulumi config get ${writtenName}\` prints, remove the secret, and set each entry with \`kubeadm-ha set-secret ${secret} ENTRY\``,
       );
     }
     for (const [entry, value] of Object.entries(entries)) {
-      setEncrypted(document, ["config", name, entry], value as Tree);
+      setEncrypted(document, ["config", writtenName, entry], value as Tree);
     }
   }
   spellOutNulls(document);

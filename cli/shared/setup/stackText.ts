@@ -72,21 +72,21 @@ export function stackText(settings: Tree, docs: string, extraComments: Comments 
 
 /** Parses a stack file that is not written yet as `pulumi up` will get it, so that it can be validated first. */
 export function plannedStackFile(
-  text: string,
+  yamlText: string,
   { fileName, name }: Pick<NewStack, "fileName" | "name">,
   secrets: Secrets = {},
 ): StackFile {
-  const parsed = parseStackText(text, "kubeadm-ha");
-  const texts = Object.entries({ ...parsed?.config, ...secrets }).map(
+  const parsed = parseStackText(yamlText, "kubeadm-ha");
+  const passedValues = Object.entries({ ...parsed?.config, ...secrets }).map(
     ([key, value]) => [key, typeof value === "string" ? value : JSON.stringify(value)] as const,
   );
   // Problems get no line numbers, because nobody can look at this file.
-  const unwritten = parsed && { ...parsed, lines: [] };
+  const withoutLineNumbers = parsed && { ...parsed, lines: [] };
   const file = {
     fileName,
     defaultName: name,
     encryptedKeys: Object.keys(secrets),
-    text: unwritten,
+    text: withoutLineNumbers,
   };
-  return stackFileOf(file, Object.fromEntries(texts));
+  return stackFileOf(file, Object.fromEntries(passedValues));
 }

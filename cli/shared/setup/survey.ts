@@ -79,7 +79,7 @@ async function resolveAll(
 ): Promise<ResolvedHost[]> {
   const resolved = await forAllHosts(wanted, async (host) => ({
     ...host,
-    server: await resolve(host.target, overrides),
+    server: await resolveServer(host.target, overrides),
   }));
   requireDistinct(resolved.map(({ server }) => server));
   return resolved;
@@ -111,7 +111,7 @@ async function logIn(
     const access = { keyFile, bastion };
     const surveyed = await forAllHosts(hosts, async (host) => {
       const result = await connections.run(access, host.login, factsScript(virtualIp));
-      if (isRefusal(result)) throw refusal(host.login, [keyFile], result);
+      if (isRefusal(result)) throw loginRefusal(host.login, [keyFile], result);
       // 255 is ssh's own exit code.
       if (result.code === 255) throw cannotConnect(access, host.login, result.stderr);
       return { ...host, facts: factsOf(host.login, result, virtualIp) };
@@ -122,7 +122,7 @@ async function logIn(
 }
 
 /** The user's settings take precedence over ssh's configuration. */
-async function resolve(target: Target, overrides: Overrides): Promise<Server> {
+async function resolveServer(target: Target, overrides: Overrides): Promise<Server> {
   const server = await resolveTarget({
     host: target.host,
     user: target.user ?? overrides.get("ssh.user", linuxUser),
@@ -149,16 +149,16 @@ function requireDistinct(servers: readonly Server[]): void {
  * @param jumps each host with its own jump host. A text in its place names an option of ssh that Pulumi cannot follow.
  */
 async function jumpServerOf(
-  named: Target | undefined,
+  jumpOption: Target | undefined,
   jumps: readonly (readonly [Server, Server["jump"]])[],
   overrides: Overrides,
 ): Promise<Server | undefined> {
   const fix = "name one jump host for all hosts with --jump";
-  const setting = overrides.get("ssh.bastion", ssh.shape.bastion);
+  const bastionSetting = overrides.get("ssh.bastion", ssh.shape.bastion);
   // A jump host in the settings that has no user gets the hosts' user.
-  const user = setting?.user ?? overrides.get("ssh.user", linuxUser) ?? jumps[0]?.[0].user;
+  const user = bastionSetting?.user ?? overrides.get("ssh.user", linuxUser) ?? jumps[0]?.[0].user;
   const targets = jumps.flatMap(([server, hostsJump]) => {
-    const target = named ?? (setting && { ...setting, user }) ?? hostsJump;
+    const target = jumpOption ?? (bastionSetting && { ...bastionSetting, user }) ?? hostsJump;
     if (typeof target !== "string") return target ?? [];
     throw new Failure(
       `${targetText(server)}: Pulumi cannot follow its ${target}, only a single jump host`,
@@ -199,7 +199,7 @@ async function acceptedKey(
   for (const [i, keyFile] of keys.entries()) {
     const result = await connections.run({ keyFile, bastion }, login, "");
     if (!isRefusal(result)) return keyFile;
-    if (i === keys.length - 1) throw refusal(login, keys, result);
+    if (i === keys.length - 1) throw loginRefusal(login, keys, result);
   }
   throw new Error("there is always a key to try");
 }
@@ -208,7 +208,7 @@ function isRefusal({ code, stderr }: SshResult): boolean {
   return code === 255 && /Permission denied|Too many authentication failures/.test(stderr);
 }
 
-function refusal(login: SshLogin, keys: readonly LoginKey[], { stderr }: SshResult): Failure {
+function loginRefusal(login: SshLogin, keys: readonly LoginKey[], { stderr }: SshResult): Failure {
   const [, exposedFile] = /Permissions \d+ for '(.*)' are too open/.exec(stderr) ?? [];
   const fix =
     exposedFile === undefined
