@@ -38,8 +38,8 @@ export async function configOfArgs(
   ]);
   const { values, problems } = settled;
   const fileName = `The cluster ${name}`;
-  // A real run must know every secret.
-  const missingSecrets = pulumi.runtime.isDryRun() || isMocked() ? [] : secrets.unread;
+  const isRealRun = !pulumi.runtime.isDryRun() && !isMocked();
+  const missingSecrets = isRealRun ? secrets.unread : [];
   const allProblems = [
     ...problems,
     ...missingSecrets.map((path) => ({
@@ -58,14 +58,27 @@ export async function configOfArgs(
     ...secrets.texts,
     unreadSecrets: secrets.unread,
   });
-  const isUnread = (key: SecretKey): boolean => secrets.unread.includes(key);
-  // The configuration has nothing for an unread secret, so each is put back as an Output. A function in `apply` only runs on mocks, and in
-  // a preview the value stays unknown. `pki` can give three things: the key that encrypts Secrets, the CAs' keys, and the certificates for
-  // an etcd that the user manages.
   return {
     ...config,
-    ...(isUnread("sshPrivateKey") &&
-      !config.spec.ssh.agent && { sshPrivateKey: pulumi.secret(args.sshPrivateKey ?? "") }),
+    ...unreadSecretsAsOutputs(args, config, secrets.unread),
+    args: values,
+    createdBy: resourcesByHost(settled, config.logins.keys()),
+  };
+}
+
+/**
+ * Returns the parts of the configuration that come from unread secrets, as Outputs. The functions in `apply` only run on mocks. In a
+ * preview the values stay unknown.
+ */
+function unreadSecretsAsOutputs(
+  args: HighlyAvailableClusterArgs,
+  { spec }: ClusterConfig,
+  unread: readonly SecretKey[],
+): Partial<ClusterConfig> {
+  const isUnread = (key: SecretKey): boolean => unread.includes(key);
+  const needsSshKey = isUnread("sshPrivateKey") && !spec.ssh.agent;
+  return {
+    ...(needsSshKey && { sshPrivateKey: pulumi.secret(args.sshPrivateKey ?? "") }),
     ...(isUnread("backupCredentials") && {
       backupCredentials: pulumi.secret(args.backupCredentials).apply(parseBackupCredentials),
     }),
@@ -77,19 +90,21 @@ export async function configOfArgs(
         .secret(args.registryPasswords)
         .apply((passwords) => passwords ?? {}),
     }),
-    ...(isUnread("pki") &&
-      Object.hasOwn(args.pki ?? {}, encryptionKeyFile) && {
-        encryptionKey: { key: pulumi.secret(args.pki).apply(() => "mocked") },
-      }),
-    ...(isUnread("pki") && { pki: unreadKeys(args.pki ?? {}) }),
-    ...(isUnread("pki") &&
-      config.spec.etcd.topology === "existing" && {
-        etcdAccess: pulumi
-          .secret(args.pki)
-          .apply(() => ({ authorities: "mocked", certificate: "mocked", key: "mocked" })),
-      }),
-    args: values,
-    createdBy: resourcesByHost(settled, config.logins.keys()),
+    ...(isUnread("pki") && unreadPkiAsOutputs(args.pki, spec.etcd.topology === "existing")),
+  };
+}
+
+/** `pki` can give the key that encrypts Secrets, the CAs' keys, and the certificates for an etcd that the user manages. */
+function unreadPkiAsOutputs(
+  pki: HighlyAvailableClusterArgs["pki"],
+  hasExistingEtcd: boolean,
+): Partial<ClusterConfig> {
+  const hasEncryptionKey = Object.hasOwn(pki ?? {}, encryptionKeyFile);
+  const mockedEtcdAccess = { authorities: "mocked", certificate: "mocked", key: "mocked" };
+  return {
+    ...(hasEncryptionKey && { encryptionKey: { key: pulumi.secret(pki).apply(() => "mocked") } }),
+    pki: unreadKeys(pki ?? {}),
+    ...(hasExistingEtcd && { etcdAccess: pulumi.secret(pki).apply(() => mockedEtcdAccess) }),
   };
 }
 
@@ -97,7 +112,6 @@ export async function configOfArgs(
 function unreadKeys(pki: NonNullable<HighlyAvailableClusterArgs["pki"]>): GivenKeys {
   const hasNames = !pulumi.Output.isInstance(pki) && !(pki instanceof Promise);
   const names = ownKeyNames.filter((name) => !hasNames || `${name}.key` in pki);
-  // The function only runs on mocks. In a preview, the value stays unknown.
   const privateKey = pulumi.secret(pki).apply(() => "mocked");
   const key = { privateKey, publicPart: pulumi.unsecret(privateKey) };
   return new Map(names.map((name) => [name, key]));
@@ -140,18 +154,22 @@ function resourcesByHost(
   { values, outputs }: SettledSettings,
   hosts: Iterable<string>,
 ): ClusterConfig["createdBy"] {
-  const byHost = new Map<string | undefined, pulumi.Output<unknown>[]>();
+  const byHost = new Map<string, pulumi.Output<unknown>[]>();
+  const ofAllHosts: pulumi.Output<unknown>[] = [];
   for (const [path, output] of outputs) {
-    // The path `workers[2].address` belongs to the third worker. An Output outside all entries is kept under the key `undefined`.
-    const [, list = "", index] = /^(controlPlanes|workers|\w+\.hosts)\[(\d+)\]/.exec(path) ?? [];
-    const entries = index === undefined ? [] : (valueAt(values, list) as readonly HostAddress[]);
-    const host = entries[Number(index)]?.name;
-    byHost.set(host, [...(byHost.get(host) ?? []), output]);
+    const host = hostNameAt(path, values);
+    if (host === undefined) ofAllHosts.push(output);
+    else byHost.set(host, [...(byHost.get(host) ?? []), output]);
   }
-  // The list is empty, but in `dependsOn` an Output also stands for the resources that it comes from, even if its value is unknown.
+  // An empty list is enough: in `dependsOn`, an Output also stands for the resources that it comes from, even if its value is unknown.
   const resourcesOf = (host: string): pulumi.Output<pulumi.Resource[]> =>
-    pulumi
-      .all([...(byHost.get(host) ?? []), ...(byHost.get(undefined) ?? [])])
-      .apply((): pulumi.Resource[] => []);
+    pulumi.all([...(byHost.get(host) ?? []), ...ofAllHosts]).apply((): pulumi.Resource[] => []);
   return new Map([...hosts].map((host) => [host, resourcesOf(host)]));
+}
+
+/** Returns the host in whose entry a path is: the third worker for `workers[2].address`, and `undefined` for `ssh.bastion.host`. */
+function hostNameAt(path: string, values: SettledSettings["values"]): string | undefined {
+  const [, list, index] = /^(controlPlanes|workers|\w+\.hosts)\[(\d+)\]/.exec(path) ?? [];
+  if (list === undefined) return undefined;
+  return (valueAt(values, list) as readonly HostAddress[])[Number(index)]?.name;
 }

@@ -17,7 +17,7 @@ import type { StackSettings } from "../config/settings/stackSettings";
  * @throws RunError for such a run, unless the run also restores etcd.
  */
 export function refuseLossOfEtcd(name: string, state: StackState, settings: StackSettings): void {
-  // A record lists the machine behind each host's name: `previous` as of the last run, and `present` as of this run.
+  // A record of the settings says which machine is behind each host's name.
   const previousRecord = state.settings;
   const presentRecord = recordOf(settings);
   // Before the step `init` has created the cluster, there is no data to lose.
@@ -39,11 +39,11 @@ export function refuseLossOfEtcd(name: string, state: StackState, settings: Stac
       (machine) => machine.name === member.name && isReplaced(member, machine),
     ),
   );
-  // A member that is both absent and replaced counts only once, as replaced.
+  const remaining = members.filter((member) => !replaced.includes(member));
   const absent = [...settings.lostHosts, ...hostEntriesOf(settings.spec)]
     .filter(({ host }) => host.gone || host.maintenance)
     .map(({ host }) => host.name)
-    .filter((host) => members.some((member) => member.name === host && !replaced.includes(member)));
+    .filter((host) => remaining.some((member) => member.name === host));
   const spareMembers = Math.max(0, etcdSize - quorumOf(etcdSize) - absent.length);
   if (replaced.length <= spareMembers) return;
 

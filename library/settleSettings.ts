@@ -23,8 +23,7 @@ export interface SettledSettings {
 
 /** Waits for all Outputs and promises in a cluster's settings. */
 export async function settleSettings(settings: object): Promise<SettledSettings> {
-  // The settings are walked three times: to find the Outputs, to learn which addresses the known values use, and to build the result, in
-  // which the placeholders avoid those addresses.
+  // This walk only collects the Outputs.
   const outputs = new Map<string, pulumi.Output<unknown>>();
   mapLeaves(settings, (value, path) => {
     const isOutputOrPromise = pulumi.Output.isInstance(value) || value instanceof Promise;
@@ -32,6 +31,7 @@ export async function settleSettings(settings: object): Promise<SettledSettings>
   });
   const pending = [...outputs].map(async ([path, output]) => [path, await settle(output)] as const);
   const settled = new Map(await Promise.all(pending));
+  // The placeholders must avoid every address in the known settings.
   const knownSettings = mapLeaves(settings, (value, path) =>
     outputs.has(path) ? settled.get(path)?.known?.value : value,
   );
@@ -89,7 +89,7 @@ function trimmedIfHostKey(value: unknown, path: string): unknown {
   return typeof value === "string" && lateKindOf(path) === "hostKey" ? value.trim() : value;
 }
 
-/** Returns the first two numbers of a /16 that no setting mentions or overlaps, so that placeholders cannot collide with real addresses. */
+/** Returns a /16 that no setting mentions or overlaps, as its first two numbers, such as `198.19`. */
 function unusedNetwork(settings: unknown): string {
   const text = JSON.stringify(settings);
   const subnets = (text.match(/[\d.]+\/\d+/g) ?? []).filter(

@@ -61,15 +61,15 @@ export class ClusterLock {
 
   private readonly times: LockTimes;
   /** The control plane node that answered last. It is asked first. */
-  private answering: string | undefined;
+  private lastAnsweringNode: string | undefined;
   /** When the last request for the Lease was sent, as `Date.now()`. */
   private askedAt = 0;
-  /** The renewal that is in flight. The timer and `confirm` share it. */
-  private asking: Promise<LockAnswer> | undefined;
-  /** The timer of the renewals; `undefined` before `take` and after `close`. */
-  private renewals: NodeJS.Timeout | undefined;
-  /** Whether hosts may be in the middle of something, so that the next holder must check them. */
-  private hasBegun = false;
+  /** The timer and `confirm` share one renewal. */
+  private pendingRenewal: Promise<LockAnswer> | undefined;
+  /** The timer is `undefined` before `take` and after `close`. */
+  private renewalTimer: NodeJS.Timeout | undefined;
+  /** If this is still true at the release, the next holder must check the hosts. */
+  private mayHaveUnfinishedSteps = false;
   /** A description of the operation that has taken the lock away from this one. */
   private successor: string | undefined;
 
@@ -88,7 +88,7 @@ export class ClusterLock {
   async take(): Promise<boolean> {
     const answer = await this.askUntilDecided();
     // The renewals also start if the lock is unavailable, so that the Lease is taken as soon as the API works again.
-    this.renewals = setInterval(() => void this.renew(), this.times.renewal).unref();
+    this.renewalTimer = setInterval(() => void this.renew(), this.times.renewal).unref();
     // This listener must be first: other exit listeners delete the files that `ssh` needs.
     process.prependOnceListener("exit", this.atExit);
     if (answer.state === "unavailable") {
@@ -104,11 +104,11 @@ export class ClusterLock {
   /**
    * Checks that the caller still has the lock. Call it before each step that disturbs the cluster.
    *
-   * @param stopsIfLockIsLost whether the caller stops for another holder. With `false`, this only notes that hosts are being changed.
+   * @param stopsIfLockIsLost with `false`, this call only notes that hosts are being changed.
    * @throws the refusal if another operation has taken the lock meanwhile.
    */
   async confirm(stopsIfLockIsLost = true): Promise<void> {
-    this.hasBegun = true;
+    this.mayHaveUnfinishedSteps = true;
     if (!stopsIfLockIsLost) return;
     // Timers do not run while a laptop sleeps, so the Lease may have expired. If a renewal was missed, the Lease is requested now.
     if (Date.now() - this.askedAt > 2 * this.times.renewal) await this.renew();
@@ -121,20 +121,20 @@ export class ClusterLock {
 
   /** Releases the lock. Unless `hasFinished`, the next holder checks the hosts for what this operation has left. */
   close(hasFinished: boolean): void {
-    if (this.renewals === undefined) return;
-    clearInterval(this.renewals);
-    this.renewals = undefined;
+    if (this.renewalTimer === undefined) return;
+    clearInterval(this.renewalTimer);
+    this.renewalTimer = undefined;
     process.off("exit", this.atExit);
-    if (hasFinished) this.hasBegun = false;
+    if (hasFinished) this.mayHaveUnfinishedSteps = false;
     this.release();
   }
 
   private release(): void {
     // There is nothing to release if no node has ever answered, or if the lock is a parent process's.
-    if (this.answering === undefined || this.options.inherited !== undefined) return;
+    if (this.lastAnsweringNode === undefined || this.options.inherited !== undefined) return;
     // `leave` keeps this holder's name in the Lease, and `end` removes it.
-    const request = this.request(this.hasBegun ? "leave" : "end");
-    // If neither node answers, the Lease expires by itself.
+    const request = this.request(this.mayHaveUnfinishedSteps ? "leave" : "end");
+    // Only two nodes are tried. If neither answers, the Lease expires by itself.
     for (const host of this.controlPlanes().slice(0, 2)) {
       if (host.askSync(request)) return;
     }
@@ -144,7 +144,7 @@ export class ClusterLock {
 
   /** Waits while another operation has the Lease: a living holder renews it, and the Lease of a killed holder expires. */
   private async askUntilDecided(): Promise<LockAnswer> {
-    const first = await this.ask();
+    const first = await this.requestLease();
     if (first.state !== "held") return first;
     let latest = first;
     const deadline = Date.now() + 2 * this.times.lease;
@@ -152,12 +152,11 @@ export class ClusterLock {
     // A new time of renewal proves that the holder lives, and ends the wait with the refusal below.
     while (latest.renewed === first.renewed && Date.now() < deadline) {
       await pause(this.times.pause);
-      const answer = await this.ask();
+      const answer = await this.requestLease();
       if (answer.state === "taken") return answer;
       if (answer.state === "held") latest = answer;
-      // The API does not answer now, but the other holder may still be at work. So the caller only goes on without the lock at the
-      // deadline.
-      else if (Date.now() >= deadline) return answer;
+      // While the API does not answer, the other holder may still be at work. So only the deadline lets the caller go on without the lock.
+      if (answer.state === "unavailable" && Date.now() >= deadline) return answer;
     }
     throw this.options.refusal(
       `another operation is under way on this cluster: ${holderText(latest)}; nothing was changed\n` +
@@ -173,7 +172,7 @@ export class ClusterLock {
     // With `look`, a host says whether it is still busy, and which hosts are out of service.
     const ask = (host: LockHost): ReturnType<LockHost["ask"]> => host.ask(this.request("look"));
     // If this process dies during the wait, the next holder must wait too.
-    this.hasBegun = true;
+    this.mayHaveUnfinishedSteps = true;
     const busy = await awaitLeftWork(hosts(), ask, { ...this.options, former, patience });
     if (busy.length > 0) {
       throw refusal(
@@ -181,43 +180,44 @@ export class ClusterLock {
           `  fix: see \`kubeadm-ha logs ${busy[0]}\`, and try again when that step or reboot has ended`,
       );
     }
-    this.hasBegun = false;
+    this.mayHaveUnfinishedSteps = false;
   }
 
   private async renew(): Promise<void> {
-    if (this.renewals === undefined || this.successor !== undefined) return;
-    this.asking ??= this.ask().finally(() => (this.asking = undefined));
-    const answer = await this.asking;
+    if (this.renewalTimer === undefined || this.successor !== undefined) return;
+    this.pendingRenewal ??= this.requestLease().finally(() => (this.pendingRenewal = undefined));
+    const answer = await this.pendingRenewal;
     if (answer.state === "held") this.successor = holderText(answer);
     // A renewal that was in flight during `close` may have taken the lock again.
-    if (answer.state === "taken" && this.renewals === undefined) this.release();
+    const wasClosedMeanwhile = this.renewalTimer === undefined;
+    if (answer.state === "taken" && wasClosedMeanwhile) this.release();
   }
 
   /** Takes or renews the Lease through the first control plane node that reaches the API. */
-  private async ask(): Promise<LockAnswer> {
+  private async requestLease(): Promise<LockAnswer> {
     const reasons: string[] = [];
     let hasAskedApi = false;
     for (const host of this.controlPlanes()) {
       this.askedAt = Date.now();
-      // The last line that is not empty has the answer. Its second field is a holder, or the reason for a failure.
+      // The last line that is not empty has the answer.
       const fields = await host.ask(this.request("take")).then(
         (lines) => lines.findLast(([word]) => word !== "") ?? [],
         (error: Error) => ["failed", error.message],
       );
-      const [state, text = "", since = "", renewed = ""] = fields;
+      const [state, holderOrReason = "", since = "", renewed = ""] = fields;
       if (state === "taken" || state === "held") {
-        this.answering = host.name;
-        return { state, holder: text, since, renewed };
+        this.lastAnsweringNode = host.name;
+        return { state, holder: holderOrReason, since, renewed };
       }
       hasAskedApi ||= state === "unavailable";
-      reasons.push(`${host.name} (${printableLine(text) || "no answer"})`);
+      reasons.push(`${host.name} (${printableLine(holderOrReason) || "no answer"})`);
     }
     return { state: "unavailable", reasons, hasAskedApi };
   }
 
   /** The control plane nodes, beginning with the node that answered last. */
   private controlPlanes(): readonly LockHost[] {
-    const rank = ({ name }: LockHost): number => (name === this.answering ? 0 : 1);
+    const rank = ({ name }: LockHost): number => (name === this.lastAnsweringNode ? 0 : 1);
     return this.options
       .hosts()
       .filter(({ isControlPlane }) => isControlPlane)

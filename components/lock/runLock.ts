@@ -55,17 +55,16 @@ export async function lockForRun(
     say: AsyncResource.bind((line: string) => void pulumi.log.info(line)),
     warn: AsyncResource.bind((text: string) => void pulumi.log.warn(text)),
   });
-  // All steps share one attempt to take the lock. If the run ends without reaching `endsWith`, it has failed, and the lock is released as
-  // unfinished.
+  // If the run ends without reaching `endsWith`, it has failed, and the lock is released as unfinished.
   let taken: Promise<boolean> | undefined;
   const takeOnce = (): Promise<boolean> =>
     (taken ??= lock.take().finally(() => whenEngineEnds(engine, () => lock.close(false))));
   beforeEachStep(component, async (step) => {
     const hasLock = await takeOnce();
-    // `confirm(true)` stops the run if another operation has taken the lock. A run that began without the lock repairs a cluster that is
-    // down. Neither such a run nor a restore may be stopped halfway.
-    if (!readOnlySteps.includes(step))
-      await lock.confirm(hasLock && config.spec.restore === undefined);
+    if (readOnlySteps.includes(step)) return;
+    // A run that began without the lock repairs a cluster that is down. Neither that repair nor a restore may be stopped halfway.
+    const stopsIfLockIsLost = hasLock && config.spec.restore === undefined;
+    await lock.confirm(stopsIfLockIsLost);
   });
   if (hasWork) await takeOnce();
   return { endsWith: ({ urn }) => void urn.apply(() => lock.close(true)) };

@@ -42,13 +42,13 @@ function scriptText(name: string): string {
 }
 
 /**
- * Returns a line of bash that ends a program if a later release of kubeadm-ha has prepared the host. The line follows the parameters. It is
- * short, because Pulumi's state has it several times for each host: the real check is installed on the host, and refuses with the exit
- * code 3. Any other failure, as of a missing or damaged check, is ignored, so that a preparation can repair the check.
+ * Returns a line of bash that ends a program if a later release of kubeadm-ha has prepared the host. The line must follow the parameters.
+ * It only calls a check that is installed on the host, because Pulumi's state has the line several times for each host.
  */
 export function formatGuard(): string {
   const check = `bash ${scriptsPath}/check-format ${storedFormat} \${CLUSTER_ID-}`;
-  // The check prints its refusal on standard output, which goes to standard error here. bash's own complaints are dropped.
+  // The check prints its refusal on standard output, which goes to standard error here, and exits with 3. Any other failure is ignored, and
+  // bash's own complaints are dropped, so that a preparation can repair a missing or damaged check.
   return `${check} >&2 2>/dev/null || (($? != 3)) || exit 3\n`;
 }
 
@@ -78,7 +78,7 @@ function joinedScripts(names: readonly string[]): string {
   return names.map(scriptText).join("");
 }
 
-/** Joins scripts, and notes the line before each. With these notes, `unexpected` in lib.sh names the file and the line of a failure. */
+/** Joins scripts, and records the line at which each begins, so that `unexpected` in lib.sh can name the file and the line of a failure. */
 function joinedWithFileStarts(names: readonly string[]): string {
   const fileStart = (name: string): string =>
     name.endsWith(".jq") ? "" : `FILE_STARTS+=("$LINENO ${name}.sh")\n`;
@@ -105,7 +105,7 @@ const inspectionScripts = [
 export function programOf(step: Step, role: Role = "control-plane"): string {
   // `program` is the kind of the step's program, and `needs` names further shared scripts (`StepDefinition` in steps/definition.ts).
   const { program, needs = [] } = steps[step];
-  const stepAfter = (...first: readonly string[]): string[] => [...first, ...needs, step];
+  const stepAfter = (...shared: readonly string[]): string[] => [...shared, ...needs, step];
   const runLine = `run_step ${step}\n`;
   switch (program) {
     case "role":
@@ -179,7 +179,7 @@ export function uploadRunner(): string {
 /**
  * Returns the program that starts the teardown which is installed on a host.
  *
- * @param hasRegistries adds the removal of the registries' files from a host whose preparation never began, and which so has no teardown.
+ * @param hasRegistries also removes the registries' files. A host may have them before its preparation has installed the teardown.
  */
 export function teardownProgram(hasRegistries = false): string {
   const registries = `${scriptText("files")}${scriptText("registry-files")}undo_early_registries\n`;

@@ -11,19 +11,19 @@ export const markBeginning = "printf ' \\t \\t\\t \\t\\n'\n";
 
 /** Yields the output of a step that prints bytes instead of text, without what the login shell has printed before. */
 export async function* ownBytes(printed: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
-  // `head` has the latest bytes while the line is being sought, and is `undefined` once the line has been found.
-  let head: Buffer | undefined = Buffer.alloc(0);
+  let hasBegun = false;
+  let searched: Buffer = Buffer.alloc(0);
   for await (const chunk of printed) {
-    if (head === undefined) {
+    if (hasBegun) {
       yield chunk;
       continue;
     }
     // The end of the previous chunk is kept, because the line may be split between two chunks.
-    head = Buffer.concat([head.subarray(-beginningLine.length), chunk]);
-    const at: number = head.indexOf(beginningLine);
-    if (at < 0) continue;
-    yield head.subarray(at + beginningLine.length);
-    head = undefined;
+    searched = Buffer.concat([searched.subarray(-beginningLine.length), chunk]);
+    const lineStart = searched.indexOf(beginningLine);
+    if (lineStart < 0) continue;
+    hasBegun = true;
+    yield searched.subarray(lineStart + beginningLine.length);
   }
 }
 

@@ -26,7 +26,7 @@ const libraries = ["versions", "debian", "local-volumes"];
 const functionDefinition = /^(\w+)\(\) \{\n[^]*?^\}\n/gm;
 /**
  * Matches a call that a parameter can switch off: `[[ -z $NAME ]] || function` or `[[ $NAME == word ]] || function`, perhaps with one
- * argument. The first form fills the first group with NAME. The second form fills the other two groups with NAME and the word.
+ * argument. The groups are NAME of the first form, and NAME and the word of the second form.
  */
 const guardedCall = /^ +\[\[ (?:-z \$(\w+)|\$(\w+) == (\w+)) \]\] \|\| \w+(?: (?:<<<)?"\$\w+")?$/gm;
 
@@ -49,14 +49,20 @@ export function preflightText(
   ].join("");
   // A script declares an optional parameter as "${NAME:=}", so such a parameter is empty if it is missing. The value of any other variable
   // is unknown, because the script may set it.
+  const isOptional = (name: string): boolean => wholeText.includes(`"\${${name}:=}"`);
   const knownValueOf = (name: string): unknown =>
-    parameters[name] ?? (wholeText.includes(`"\${${name}:=}"`) ? "" : undefined);
-  return withoutUnusedFunctions(
-    // For the form with `-z`, the word is empty. So in both forms the shell would skip the call if the value equals the word.
-    wholeText.replace(guardedCall, (line, empty?: string, name: string = "", word: string = "") =>
-      knownValueOf(empty ?? name) === word ? ":" : line,
-    ),
+    parameters[name] ?? (isOptional(name) ? "" : undefined);
+  const withoutSkippedCalls = wholeText.replace(
+    guardedCall,
+    (line, testedIfEmpty: string | undefined, compared: string, word: string) => {
+      const isSkipped =
+        testedIfEmpty === undefined
+          ? knownValueOf(compared) === word
+          : knownValueOf(testedIfEmpty) === "";
+      return isSkipped ? ":" : line;
+    },
   );
+  return withoutUnusedFunctions(withoutSkippedCalls);
 }
 
 /** Removes the functions that neither `run_step` nor the lines outside of functions name, directly or through other functions. */

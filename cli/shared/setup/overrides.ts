@@ -26,10 +26,8 @@ export class Overrides {
   constructor(files: readonly string[] = [], assignments: readonly string[] = []) {
     for (const file of files) {
       for (const [key, value] of settingsIn(file)) {
-        this.entries.push([
-          [key],
-          key === "registries" ? joinRegistries(this.valueAt(key), value) : value,
-        ]);
+        const joined = key === "registries" ? joinRegistries(this.valueAt(key), value) : value;
+        this.entries.push([[key], joined]);
       }
     }
     for (const text of assignments) this.entries.push(parseAssignment(text));
@@ -102,14 +100,12 @@ function applyEntries(settings: Tree, entries: readonly (readonly [Path, unknown
   );
 }
 
-/** Returns a copy of `old` with the value at this path. @param place the path that leads to `old`, for messages. */
+/** Returns a copy of `current` with the value at this path. @param place the path that leads to `current`, for messages. */
 function withValue(current: unknown, [key, ...rest]: Path, value: unknown, place: string): unknown {
   if (key === undefined) return isTree(current) && isTree(value) ? merge(current, value) : value;
   if (typeof key === "number") {
     const list = current ?? [];
-    // The index after the last entry appends an entry, except to a list of hosts, which only the command makes.
-    const isNew = Array.isArray(list) && key === list.length && !hostLists.includes(place);
-    if (!Array.isArray(list) || (key >= list.length && !isNew)) {
+    if (!Array.isArray(list) || key > highestIndexOf(list, place)) {
       throw new Failure(`--set: there is no ${place}[${key}]`, "count the entries from 0");
     }
     const changed: unknown[] = [...(list as unknown[])];
@@ -127,6 +123,11 @@ function withValue(current: unknown, [key, ...rest]: Path, value: unknown, place
   if (value === null && rest.length === 0) return merge(section, { [key]: null });
   const below = place === "" ? key : `${place}.${key}`;
   return { ...section, [key]: withValue(section[key], rest, value, below) };
+}
+
+/** The index after the last entry appends an entry. That is not allowed in a list of hosts, which only the command makes. */
+function highestIndexOf(list: readonly unknown[], place: string): number {
+  return hostLists.includes(place) ? list.length - 1 : list.length;
 }
 
 /** Paths are written as for `pulumi config set --path`: `a.b[0]["c.d"]`. */

@@ -34,7 +34,6 @@ export async function preflight(
   connections: Connections,
 ): Promise<PreflightFindings> {
   const { adopt } = settings.spec;
-  // `suspected` is empty in the first check. In the second, it has the lines about the conflicts that the host is to look into.
   const checkHost = async (
     host: Omit<CheckedHost, "printed">,
     suspectedConflictLines: string,
@@ -70,7 +69,7 @@ export async function preflight(
   const firstResults = await forAllHosts(hostEntriesOf(settings.spec), ({ host, role }) =>
     checkHost({ ...host, role }, ""),
   );
-  // Some conflicts only show when the hosts' answers are compared. The hosts that may have one are checked a second time.
+  // Some conflicts only show when the hosts' answers are compared. A host that may have one is checked again, and told what to look for.
   const conflicts = suspectedConflicts(firstResults);
   const results = await forAllHosts(firstResults, async (result) => {
     const suspected = conflicts.get(result.name);

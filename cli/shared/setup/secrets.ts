@@ -45,34 +45,44 @@ export async function withSecrets(
     if (!document.has(key)) document.set(key, value);
   const configNode = document.get("config");
   const writtenKeys = isMap(configNode) ? configNode.items.map(({ key }) => String(key)) : [];
-  for (const [key, entries] of Object.entries(config as Record<string, Tree>)) {
+  for (const [key, encrypted] of Object.entries(config as Record<string, Tree>)) {
     // Pulumi has written the key as PROJECT:NAME. If the file has this secret already, its spelling stays, with or without the prefix.
     const [project = "", secret = ""] = key.split(":");
     const writtenName =
       writtenKeys.find((spelling) => settingOf(spelling, project) === secret) ?? secret;
     if (typeof secrets[secret] === "string") {
-      setEncrypted(document, ["config", writtenName], entries);
+      setEncrypted(document, ["config", writtenName], encrypted);
       continue;
     }
-    if (!writtenKeys.includes(writtenName) && writtenKeys.includes("<<")) {
-      throw new Failure(
-        `a new key ${writtenName} could hide the entries that \`<<\` merges into \`config\`; nothing was changed`,
-        `move ${writtenName} directly below \`config\`, or add \`${writtenName}: {}\` there if it has no entries yet`,
-      );
-    }
-    if (typeof document.getIn(["config", writtenName, "secure"]) === "string") {
-      throw new Failure(
-        `the secret ${writtenName} is encrypted as a whole, so no entry can be added; nothing was changed`,
-        `save what \`pulumi config get ${writtenName}\` prints, remove the secret, and set each entry with \`kubeadm-ha set-secret ${secret} ENTRY\``,
-      );
-    }
-    for (const [entry, value] of Object.entries(entries)) {
+    requireOpenForEntries(document, writtenKeys, writtenName, secret);
+    for (const [entry, value] of Object.entries(encrypted)) {
       setEncrypted(document, ["config", writtenName, entry], value as Tree);
     }
   }
   spellOutNulls(document);
   const edited = document.toString({ lineWidth: 0 });
   return text.includes("\r\n") ? edited.replace(/\r?\n/g, "\r\n") : edited;
+}
+
+/** Refuses a secret to which no entry can be added. @param name the secret's key as the file spells it, perhaps with a prefix. */
+function requireOpenForEntries(
+  document: Document,
+  writtenKeys: readonly string[],
+  name: string,
+  secret: string,
+): void {
+  if (!writtenKeys.includes(name) && writtenKeys.includes("<<")) {
+    throw new Failure(
+      `a new key ${name} could hide the entries that \`<<\` merges into \`config\`; nothing was changed`,
+      `move ${name} directly below \`config\`, or add \`${name}: {}\` there if it has no entries yet`,
+    );
+  }
+  if (typeof document.getIn(["config", name, "secure"]) === "string") {
+    throw new Failure(
+      `the secret ${name} is encrypted as a whole, so no entry can be added; nothing was changed`,
+      `save what \`pulumi config get ${name}\` prints, remove the secret, and set each entry with \`kubeadm-ha set-secret ${secret} ENTRY\``,
+    );
+  }
 }
 
 /** The YAML library would write `{ a: , b: 1 }` as `{ a:, b: 1 }`, in which Pulumi reads the key `a:`. */

@@ -70,13 +70,14 @@ export function stackText(settings: Tree, docs: string, extraComments: Comments 
   );
 }
 
-/** Parses a stack file that is not written yet as `pulumi up` will get it, so that it can be validated first. */
+/** Parses the text of a stack file that is not written yet, so that it can be validated first. */
 export function plannedStackFile(
   yamlText: string,
   { fileName, name }: Pick<NewStack, "fileName" | "name">,
   secrets: Secrets = {},
 ): StackFile {
   const parsed = parseStackText(yamlText, "kubeadm-ha");
+  // Pulumi passes every setting to the program as a string, and a list or a map as JSON.
   const passedValues = Object.entries({ ...parsed?.config, ...secrets }).map(
     ([key, value]) => [key, typeof value === "string" ? value : JSON.stringify(value)] as const,
   );

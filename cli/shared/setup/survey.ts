@@ -143,10 +143,10 @@ function requireDistinct(servers: readonly Server[]): void {
 }
 
 /**
- * Chooses the one jump host that a stack has for all hosts: from `--jump` (`named`), or else from the setting `ssh.bastion`, or else the
- * one that the hosts have in ssh's configuration or in an imported file.
+ * Chooses the one jump host that a stack has for all hosts. `--jump` wins over the setting `ssh.bastion`, which wins over the jump hosts in
+ * ssh's configuration or in an imported file.
  *
- * @param jumps each host with its own jump host. A text in its place names an option of ssh that Pulumi cannot follow.
+ * @param jumps each host with its own jump host, or with the name of an option of ssh that Pulumi cannot follow.
  */
 async function jumpServerOf(
   jumpOption: Target | undefined,
@@ -156,10 +156,13 @@ async function jumpServerOf(
   const fix = "name one jump host for all hosts with --jump";
   const bastionSetting = overrides.get("ssh.bastion", ssh.shape.bastion);
   // A jump host in the settings that has no user gets the hosts' user.
-  const user = bastionSetting?.user ?? overrides.get("ssh.user", linuxUser) ?? jumps[0]?.[0].user;
+  const [firstServer] = jumps.map(([server]) => server);
+  const user = bastionSetting?.user ?? overrides.get("ssh.user", linuxUser) ?? firstServer?.user;
+  const chosenByUser = jumpOption ?? (bastionSetting && { ...bastionSetting, user });
   const targets = jumps.flatMap(([server, hostsJump]) => {
-    const target = jumpOption ?? (bastionSetting && { ...bastionSetting, user }) ?? hostsJump;
-    if (typeof target !== "string") return target ?? [];
+    const target = chosenByUser ?? hostsJump;
+    const isUnsupportedOption = typeof target === "string";
+    if (!isUnsupportedOption) return target ?? [];
     throw new Failure(
       `${targetText(server)}: Pulumi cannot follow its ${target}, only a single jump host`,
       fix,

@@ -79,9 +79,11 @@ export class NodeTurns {
     step: S,
     values: Values<S> & { NODE: string },
   ): Promise<string> {
-    const controlPlanes = this.spec.controlPlanes
-      .filter(({ maintenance }) => !maintenance)
-      .toSorted((a, b) => Number(a.name === values.NODE) - Number(b.name === values.NODE));
+    const available = this.spec.controlPlanes.filter(({ maintenance }) => !maintenance);
+    const controlPlanes = [
+      ...available.filter(({ name }) => name !== values.NODE),
+      ...available.filter(({ name }) => name === values.NODE),
+    ];
     const run = ({ name }: HostSpec): Promise<string> => this.hosts.run(name, step, values);
     const { printed } = await onFirstWorkingHost(
       controlPlanes,

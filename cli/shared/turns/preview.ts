@@ -102,18 +102,6 @@ export function previewLines(
   if (isEmptyPreview(preview)) return ["no application is interrupted, and no pod moves"];
   const { turns, volumes, unfinished } = preview;
   const rank = ({ effect }: AffectedApplication): number => Object.keys(effects).indexOf(effect);
-  const blockers = turns
-    .flatMap(({ applications }) => applications)
-    .filter(({ effect }) => effect === "blocks");
-  // The fixes come last: each special fix once, one line for the blockers that have the usual fix, and one line for the volumes.
-  const fixes = new Set(blockers.flatMap(({ fix }) => fix ?? []));
-  const blockersWithoutFix = blockers.flatMap(({ application, fix }) => (fix ? [] : application));
-  const blockingClaims = volumes.flatMap(({ claim, effect }) => (effect === "blocks" ? claim : []));
-  const emptyCommands = new Set(
-    volumes.flatMap(({ nodes, effect }) =>
-      effect === "blocks" ? `\`kubeadm-ha volumes empty ${nodes[0]}\`` : [],
-    ),
-  );
   const lines = [
     ...unfinished.map(
       ({ node, by }) => `the turn of ${node} has not ended; \`${by}\` has begun it`,
@@ -128,19 +116,41 @@ export function previewLines(
       ({ claim, volume, nodes, effect }) =>
         `the claim ${claim} ${effect === "blocks" ? "blocks" : "loses its data"}: its volume ${volume} is only on ${formatList(nodes)}`,
     ),
-    ...[...fixes].map((fix) => `fix: ${fix}`),
+    ...applicationFixLines(preview, howToAccept),
+    ...volumeFixLines(preview),
   ];
-  if (blockersWithoutFix.length > 0) {
-    lines.push(
-      `fix: give each application that blocks a Ready pod on another node, or a node that takes its pods; or accept the interruption: ${howToAccept([...new Set(blockersWithoutFix)])}`,
-    );
-  }
-  if (blockingClaims.length > 0) {
-    lines.push(
-      `fix: put the node back into the stack file, and run \`pulumi up\`, which creates any new nodes. Then run ${formatList([...emptyCommands])}, and remove the node again. Or give the data up: set kubernetes.rollout.mayLoseVolumes: [${blockingClaims.join(", ")}]`,
-    );
-  }
   return lines.map(printableLine);
+}
+
+/** Returns each special fix once, and then one line for all blocking applications that have the usual fix. */
+function applicationFixLines(
+  { turns }: TurnPreview,
+  howToAccept: (names: string[]) => string,
+): string[] {
+  const blockers = turns
+    .flatMap(({ applications }) => applications)
+    .filter(({ effect }) => effect === "blocks");
+  const specialFixes = new Set(blockers.flatMap(({ fix }) => fix ?? []));
+  const lines = [...specialFixes].map((fix) => `fix: ${fix}`);
+  const withUsualFix = new Set(
+    blockers.filter(({ fix }) => !fix).map(({ application }) => application),
+  );
+  if (withUsualFix.size > 0) {
+    lines.push(
+      `fix: give each application that blocks a Ready pod on another node, or a node that takes its pods; or accept the interruption: ${howToAccept([...withUsualFix])}`,
+    );
+  }
+  return lines;
+}
+
+function volumeFixLines({ volumes }: TurnPreview): string[] {
+  const blockers = volumes.filter(({ effect }) => effect === "blocks");
+  if (blockers.length === 0) return [];
+  const commands = new Set(blockers.map(({ nodes }) => `\`kubeadm-ha volumes empty ${nodes[0]}\``));
+  const claims = blockers.map(({ claim }) => claim);
+  return [
+    `fix: put the node back into the stack file, and run \`pulumi up\`, which creates any new nodes. Then run ${formatList([...commands])}, and remove the node again. Or give the data up: set kubernetes.rollout.mayLoseVolumes: [${claims.join(", ")}]`,
+  ];
 }
 
 /** What happens to an application, as an indented line. */
