@@ -105,31 +105,34 @@ const inspectionScripts = [
 export function programOf(step: Step, role: Role = "control-plane"): string {
   // `program` is the kind of the step's program, and `needs` names further shared scripts (`StepDefinition` in steps/definition.ts).
   const { program, needs = [] } = steps[step];
-  const stepAfter = (...shared: readonly string[]): string[] => [...shared, ...needs, step];
+  const withStepScripts = (...shared: readonly string[]): string[] => [...shared, ...needs, step];
   const runLine = `run_step ${step}\n`;
   switch (program) {
     case "role":
       // The step gets all shared scripts of a role.
-      return formatGuard() + joinedWithFileStarts(stepAfter(...scriptsOf([role]).shared)) + runLine;
+      return (
+        formatGuard() + joinedWithFileStarts(withStepScripts(...scriptsOf([role]).shared)) + runLine
+      );
     case "inspection":
       // The step only reads, and gets a few helpers.
-      return `${joinedScripts(stepAfter(...inspectionScripts))}main; exit\n`;
+      return `${joinedScripts(withStepScripts(...inspectionScripts))}main; exit\n`;
     case "conversion": {
       // The step gets a control plane node's shared scripts, and those of `kubeadm-ha convert`.
       const { shared } = scriptsOf(["control-plane"]);
       return (
-        joinedWithFileStarts(stepAfter(...shared, "services", "conversion", "layout")) + runLine
+        joinedWithFileStarts(withStepScripts(...shared, "services", "conversion", "layout")) +
+        runLine
       );
     }
     case "short":
       // Pulumi's state keeps this program, so it has no comments.
-      return formatGuard() + compact(joinedScripts(stepAfter())) + runLine;
+      return formatGuard() + compact(joinedScripts(withStepScripts())) + runLine;
     case "lock":
       // The step runs every few seconds, so it is called without `run_step`, and writes nothing to the journal.
-      return `${joinedScripts(stepAfter())}main </dev/null; exit\n`;
+      return `${joinedScripts(withStepScripts())}main </dev/null; exit\n`;
     case "stream":
       // Data may follow this program on standard input. With the `exit` in its last line, bash never takes the data for commands.
-      return `${formatGuard()}${joinedWithFileStarts(stepAfter())}run_step ${step}; exit\n`;
+      return `${formatGuard()}${joinedWithFileStarts(withStepScripts())}run_step ${step}; exit\n`;
     case undefined:
       throw new Error(`the step ${step} brings no program`);
   }
