@@ -81,22 +81,17 @@ export async function compareObjects(
       differences.push({ ...object, ...how });
       repairs.add(step);
     };
-    switch (answer.result) {
-      case "different": {
-        const { drifted, takenOver, managers } = classifyFields(answer, manager);
-        if (drifted.length > 0) addDifference({ found: "changed", fields: drifted });
-        if (takenOver.length > 0) ignored.push({ ...object, fields: takenOver, managers });
-        break;
-      }
-      case "missing":
-        addDifference({ found: "missing", fields: [] });
-        break;
-      case "invalid":
-        // This is drift too: the API refuses to give the object its manifest's values again, as for an immutable field.
-        addDifference({ found: "changed", fields: [], note: cannotBeSetBack });
-        break;
-      default:
-        unchecked.push(`${object.name}: ${refusals[answer.result]}`);
+    if (answer.result === "different") {
+      const { drifted, takenOver, managers } = classifyFields(answer, manager);
+      if (drifted.length > 0) addDifference({ found: "changed", fields: drifted });
+      if (takenOver.length > 0) ignored.push({ ...object, fields: takenOver, managers });
+    } else if (answer.result === "missing") {
+      addDifference({ found: "missing", fields: [] });
+    } else if (answer.result === "invalid") {
+      // This is drift too: the API refuses to give the object its manifest's values again, as for an immutable field.
+      addDifference({ found: "changed", fields: [], note: cannotBeSetBack });
+    } else {
+      unchecked.push(`${object.name}: ${refusals[answer.result]}`);
     }
   }
 

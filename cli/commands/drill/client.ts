@@ -66,15 +66,14 @@ export class Client {
   private readonly attempts: Attempt[] = [];
   private readonly writes: Promise<void>;
   private stopped = false;
-  /** The result of the latest request in words. It is only shown while no write has succeeded. */
-  private error = "no answer yet";
+  private latestResult = "no answer yet";
 
   /**
    * @param name the end of the ConfigMap's name.
    * @param keepAlive whether the client reuses its connections. Otherwise it opens a connection for each write.
    */
   constructor(
-    private readonly access: ApiCredentials,
+    private readonly credentials: ApiCredentials,
     name: string,
     keepAlive: boolean,
   ) {
@@ -86,7 +85,7 @@ export class Client {
 
   /** Why no write has succeeded yet; `undefined` after the first success. */
   get problem(): string | undefined {
-    return this.attempts.some(acknowledged) ? undefined : this.error;
+    return this.attempts.some(acknowledged) ? undefined : this.latestResult;
   }
 
   /** Returns the longest time without a successful write since `begin`, in seconds. @param begin milliseconds since 1970. */
@@ -124,7 +123,7 @@ export class Client {
 
   /** @returns the answer's HTTP status; 0 without one. */
   private send(method: string, path: string, timeout: number, body?: string): Promise<number> {
-    const { server, ...certificates } = this.access;
+    const { server, ...certificates } = this.credentials;
     const headers = { "Content-Type": "application/apply-patch+yaml" };
     const signal = AbortSignal.timeout(timeout);
     // The cluster's CA may be an intermediate CA, which Node.js only trusts without its root if partial chains are allowed.
@@ -132,12 +131,12 @@ export class Client {
     const options = { ...tls, method, headers, agent: this.agent, signal };
     return new Promise((resolve) => {
       const fail = (error: Error): void => {
-        this.error = error.message;
+        this.latestResult = error.message;
         resolve(0);
       };
       request(new URL(path, server), options, (response) => {
         const { statusCode = 0 } = response;
-        this.error = `HTTP status ${statusCode}`;
+        this.latestResult = `HTTP status ${statusCode}`;
         // A connection whose answer has been read to its end can be used again.
         response
           .on("error", fail)

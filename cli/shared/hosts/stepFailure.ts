@@ -47,9 +47,10 @@ export function stepFailure(host: string, step: string, result: SshResult): Fail
   );
   // A step's own message may quote sudo, so a refusal only counts if the step has said nothing.
   const isSudoRefusal = !reason.includes(`${prefix}${step}: `) && sudoRefusal.test(reason);
+  // If another program's output stands before the step's message, the prefix is still in the problem.
+  const problemNamesHost = reason.indexOf(prefix) > 0;
   return new Failure(problem, {
-    // If another program's output stands before the step's message, the problem already names the host.
-    host: reason.indexOf(prefix) > 0 ? undefined : host,
+    host: problemNamesHost ? undefined : host,
     fix,
     code: isSudoRefusal ? "sudo-refused" : undefined,
     printed: ownOutput(result.stdout),
