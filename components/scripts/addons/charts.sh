@@ -1,7 +1,8 @@
 # Installs a Helm chart without Helm, for the step apply-manifests. The chart arrives rendered; this file runs its hooks around the apply,
-# and keeps the record of its release. In the arguments, ADDON is the add-on's JSON (config/sources/addons.ts), OBJECTS are JSON lines, WHAT
-# names the add-on in messages, and OWNER says whose objects they are, such as `addons` or `pod-network` (manifests.sh). ADDON and OBJECTS
-# may have secrets, so no program gets them as an argument.
+# and keeps the record of its release. The functions take these arguments:
+# - ADDON is the add-on's JSON (config/sources/addons.ts), and OBJECTS are JSON lines. Both may have secrets, so no program gets them as
+#   an argument.
+# - WHAT names the add-on in messages. OWNER says whose objects they are, such as `addons` or `pod-network` (manifests.sh).
 #
 # The record is a Secret in the release's namespace, which is written when the last hook has succeeded. So it is missing after a first
 # installation that has failed, it goes with its namespace, and a restore takes it back to the time of the objects.
@@ -83,27 +84,37 @@ release_change() {
 # that. The hooks of a chart that is new or has changed run before and after it. A takeover ends with end_takeover, unless the caller has
 # named another function in AFTER_TAKEOVER, which gets the same arguments.
 install_with() {
-  # The functions called here read HAS_SECRETS and LIMIT. In a takeover, `helms` has the objects that Helm has installed.
-  local HAS_SECRETS LIMIT change event waits record helms=''
-  HAS_SECRETS=$(has_secrets "$3")
-  LIMIT=$(time_limit "$3")
-  waits=$(jq -r .wait <<<"$3")
-  record=$(release_record "$3")
-  ((${#record} <= MOST_HOOK_BYTES)) || die "the uninstall hooks of $2 are too large for a Secret" "remove its \`uninstallHooks\`, then $RUN_AGAIN"
-  change=$(release_change "$3") || die "the record of $2 cannot be read" "$RUN_AGAIN when the API answers"
-  # The event chooses the hooks: `install`, `upgrade` (also for a takeover), or none if at most the record changes.
-  event=${change/takeover/upgrade} event=${event#record}
-  [[ $change != takeover ]] || helms=$(helm_objects "$2" "$3") || exit
-  [[ $change != install && $change != takeover ]] || prepare_release "$@"
-  [[ -z $event ]] || run_hooks "$1" "$2" "$3" "pre-$event"
-  [[ $change != takeover ]] || take_fields "${@:1:4}" "$helms"
+  local for_owner=$1 label=$2 addon_json=$3 change event='' waits record installed_by_helm=''
+  # The functions called here read HAS_SECRETS and LIMIT.
+  local HAS_SECRETS LIMIT
+  HAS_SECRETS=$(has_secrets "$addon_json")
+  LIMIT=$(time_limit "$addon_json")
+  waits=$(jq -r .wait <<<"$addon_json")
+  record=$(release_record "$addon_json")
+  ((${#record} <= MOST_HOOK_BYTES)) || die "the uninstall hooks of $label are too large for a Secret" "remove its \`uninstallHooks\`, then $RUN_AGAIN"
+  change=$(release_change "$addon_json") || die "the record of $label cannot be read" "$RUN_AGAIN when the API answers"
+  # The event chooses the hooks. No hook runs if only the record changes.
+  case $change in
+    install)
+      event=install
+      prepare_release "$@"
+      ;;
+    upgrade) event=upgrade ;;
+    takeover)
+      event=upgrade
+      installed_by_helm=$(helm_objects "$label" "$addon_json") || exit
+      prepare_release "$@"
+      ;;
+  esac
+  [[ -z $event ]] || run_hooks "$for_owner" "$label" "$addon_json" "pre-$event"
+  [[ $change != takeover ]] || take_fields "${@:1:4}" "$installed_by_helm"
   "${@:5}"
-  [[ $waits != true ]] || wait_for_workloads "$2" "$4" "$LIMIT"
-  [[ -z $event ]] || run_hooks "$1" "$2" "$3" "post-$event"
+  [[ $waits != true ]] || wait_for_workloads "$label" "$4" "$LIMIT"
+  [[ -z $event ]] || run_hooks "$for_owner" "$label" "$addon_json" "post-$event"
   if [[ $change == takeover ]]; then
-    "${AFTER_TAKEOVER:-end_takeover}" "${@:1:4}" "$helms"
+    "${AFTER_TAKEOVER:-end_takeover}" "${@:1:4}" "$installed_by_helm"
   elif [[ -n $change ]]; then
-    apply_manifest "$1" "the record of $2" "$record"
+    apply_manifest "$for_owner" "the record of $label" "$record"
   fi
 }
 
@@ -119,11 +130,10 @@ prepare_release() {
 # run_hooks OWNER WHAT ADDON EVENT: runs the hooks of an event such as pre-install. As with Helm, each hook ends before the next begins, and
 # the hooks that have succeeded are only deleted after the last hook, which may need their ServiceAccount.
 run_hooks() {
-  # wait_for_hook sets `problem`. After a failure, the problem moves into the title, and `problem` takes the advice.
-  local objects hooks hook title problem='' succeeded=()
+  local objects hooks hook title problem='' advice succeeded=()
   objects=$(addon_objects "$2" "$3" ".release.hooks[\"$4\"]") || exit
   [[ -n $objects ]] || return 0
-  # A Job that Kubernetes deletes at its end would not tell whether it has failed.
+  # A Job that Kubernetes deletes right at its end would not tell whether it has failed, so it stays for at least a minute.
   objects=$(jq -c 'if .kind == "Job" and .spec.ttlSecondsAfterFinished then .spec.ttlSecondsAfterFinished |= ([., 60] | max) else . end' <<<"$objects")
   mapfile -t hooks <<<"$objects"
   for hook in "${hooks[@]}"; do
@@ -133,15 +143,14 @@ run_hooks() {
     apply_manifest "$1" "$title" "$hook"
     wait_for_hook "$hook"
     if [[ -n $problem ]]; then
-      title+=" $problem"
-      problem=$(hook_advice "$hook")
+      advice=$(hook_advice "$hook")
       delete_hook "$hook" hook-failed
       break
     fi
     succeeded=("$hook" "${succeeded[@]}")
   done
   for hook in "${succeeded[@]}"; do delete_hook "$hook" hook-succeeded; done
-  [[ -z $problem ]] || die "$title" "$problem. The next run repeats the hooks: correct that, then $RUN_AGAIN"
+  [[ -z $problem ]] || die "$title $problem" "$advice. The next run repeats the hooks: correct that, then $RUN_AGAIN"
 }
 
 # These jq functions take a hook. `runs` is true for a Job or a Pod, and `has_policy` tests the hook's delete policy.
@@ -156,20 +165,19 @@ wait_for_hook() {
   local STATES='' runs
   runs=$(jq "$HOOK_FUNCTIONS runs" <<<"$1")
   [[ $runs == true ]] || return 0
-  # A hook whose pod Pod Security refuses would never end, so that ends the step at once.
-  SAW_VIOLATION=no warn_of_refused_pods "$1" die
-  if ! wait_until "$LIMIT" "a hook" has_ended "$1"; then
+  # A hook whose pod Pod Security refuses would never end.
+  require_admitted_pods "$1"
+  if ! wait_until "$LIMIT" "a hook" pause_unless has_ended "$1"; then
     problem="has not ended after $LIMIT s"
   elif [[ $STATES != ended* ]]; then
     problem="has failed"
   fi
 }
 
-# has_ended OBJECT: succeeds if the hook has ended, has failed or is gone. read_states sets STATES; its 0 excuses no node that is down.
+# has_ended OBJECT: sets STATES (workloads.sh), and succeeds if the hook has ended, has failed or is gone.
 has_ended() {
-  read_states "$1" 0 && [[ $STATES != waiting* && $STATES != ready* ]] && return
-  sleep 1
-  return 1
+  local nodes_down=0
+  read_states "$1" "$nodes_down" && [[ $STATES != waiting* && $STATES != ready* ]]
 }
 
 # hook_advice OBJECT: prints how to find out why the hook has failed. Its log may have secrets, so the advice only says where the log is.

@@ -13,18 +13,19 @@ LAST_APPLIED=kubectl.kubernetes.io/last-applied-configuration
 # `k:{"name":"X"}` is the list item with that key, `v:"X"` is the list item with that value, and `.` is the enclosing item itself.
 # - `is_of` takes an entry of managedFields, and is true if one of these managers has it for the object itself, and not for its status.
 # - `fields_of` takes an object, and merges the trees of these managers.
-# - `names` takes a `k:` or `v:` key, and is true if that key stands for this list item.
+# - `stands_for` takes a `k:` or `v:` key, and is true if that key stands for this list item.
 # - `only` reduces a value to the fields of such a tree. A list item of which only the name is in the tree stays whole: it is an
 #   environment variable of ours whose value somebody has changed.
 # shellcheck disable=SC2016 # These variables are jq's.
 FIELD_FUNCTIONS='
   def is_of($managers): (.manager | IN($managers[])) and (.subresource | not);
   def fields_of($managers): reduce (.metadata.managedFields[]? | select(is_of($managers)).fieldsV1) as $more ({}; . * $more);
-  def names($item): (.[2:] | fromjson) as $key
+  def stands_for($item): (.[2:] | fromjson) as $key
     | if startswith("v:") then $key == $item else all($key | to_entries[]; .value == $item[.key]) end;
   def only($fields): if $fields | IN({}, {".": {}, "f:name": {}}) then .
-    elif type == "array" then map(. as $item | first($fields | keys[] | select(. != "." and names($item))) as $key | only($fields[$key]))
-    elif type == "object" then with_entries(($fields["f:\(.key)"] | values) as $inner | .value |= only($inner)) else . end;'
+    elif type == "array" then map(. as $item | first($fields | keys[] | select(. != "." and stands_for($item))) as $key | only($fields[$key]))
+    elif type == "object" then with_entries(($fields["f:\(.key)"] | values) as $inner | .value |= only($inner))
+    else . end;'
 
 # field_manager OWNER: prints the name of the field manager. Add-ons have their own, because with a shared manager an add-on that patches an
 # object of ours would remove all the object's other fields.
@@ -35,26 +36,25 @@ field_manager() {
 # apply_fields MANAGER < OBJECTS: applies all objects on the server, and tries the refused objects one by one. Its errors may quote objects.
 # Here and below, `{ said=$(… 2>&1 >&3); } 3>&1` captures only the errors of a command, and lets its output through.
 apply_fields() {
-  local objects said named others object status=0
+  local objects said refused others object status=0
   objects=$(cat)
   remove_former_keys "$1" "$objects" || return 1
   { said=$(apply_on_server "$1" "$objects" 2>&1 >&3) || status=1; } 3>&1
   if [[ $status == 1 && $said =~ $REFUSED_ON_SERVER ]]; then
-    # `named` gets the objects whose names are in the errors, as `"NAME" is invalid` or `NAMESPACE/NAME; `. Secrets are left out, because
-    # the client copies an object into an annotation, which is no place for a Secret's values.
-    named=$(jq -c --rawfile said <(printf %s "$said") 'select(.kind != "Secret")
+    # The errors name an object as `"NAME" is invalid` or `NAMESPACE/NAME; `. Secrets are left out, because the client copies an object
+    # into an annotation, which is no place for a Secret's values.
+    refused=$(jq -c --rawfile said <(printf %s "$said") 'select(.kind != "Secret")
       | .metadata.name as $name | select($said | contains("\"\($name)\" is invalid") or contains("/\($name); "))' <<<"$objects")
   fi
-  # Without such objects there is nothing to try again, so the first result stands.
-  if [[ -z ${named:-} ]]; then
+  if [[ -z ${refused:-} ]]; then
     [[ -z $said ]] || printf '%s\n' "$said" >&2
     return "$status"
   fi
   status=0
   # The other objects are applied again, because the first exit code does not tell whether one of them has failed too.
-  others=$(jq -c --slurpfile named <(printf %s "$named") 'select(IN($named[]) | not)' <<<"$objects")
+  others=$(jq -c --slurpfile refused <(printf %s "$refused") 'select(IN($refused[]) | not)' <<<"$objects")
   [[ -z $others ]] || apply_on_server "$1" "$others" || status=1
-  while read -r object; do apply_either_way "$1" "$object" </dev/null || status=1; done <<<"$named"
+  while read -r object; do apply_either_way "$1" "$object" </dev/null || status=1; done <<<"$refused"
   return "$status"
 }
 
@@ -66,22 +66,23 @@ apply_on_server() {
 # apply_either_way MANAGER OBJECT: tries the server, and then the client. Once the server accepts the object again, kubectl hands the
 # client's fields over to the server, and drops the annotation.
 apply_either_way() {
-  local said answer
-  if { said=$(apply_on_server "$1" "$2" 2>&1 >&3); } 3>&1; then
-    [[ -z $said ]] || printf '%s\n' "$said" >&2
+  local server_errors client_errors
+  if { server_errors=$(apply_on_server "$1" "$2" 2>&1 >&3); } 3>&1; then
+    [[ -z $server_errors ]] || printf '%s\n' "$server_errors" >&2
     return 0
   fi
-  if [[ $said =~ $REFUSED_ON_SERVER ]]; then
-    if { answer=$(apply_on_client "$1" "$2" 2>&1 >&3); } 3>&1; then
-      grep '^Warning: ' <<<"$answer" >&2 || true
+  local shown=$server_errors
+  if [[ $server_errors =~ $REFUSED_ON_SERVER ]]; then
+    if { client_errors=$(apply_on_client "$1" "$2" 2>&1 >&3); } 3>&1; then
+      grep '^Warning: ' <<<"$client_errors" >&2 || true
       # The client's change may have removed what the server refused, so the hand-over to the server is tried at once.
       apply_on_server "$1" "$2" 2>/dev/null || true
       return 0
     fi
-    # If the client fails too, a duplicate key is not the reason, so the client's error is shown, without the patch with which it begins.
-    [[ $said != *"duplicate entries"* ]] || said=$(sed '/error when applying patch:$/,/^Name: /d' <<<"$answer")
+    # The client accepts a duplicate key, so its error has the real reason. sed drops the patch with which that error begins.
+    if [[ $server_errors == *"duplicate entries"* ]]; then shown=$(sed '/error when applying patch:$/,/^Name: /d' <<<"$client_errors"); fi
   fi
-  printf '%s\n' "$said" >&2
+  printf '%s\n' "$shown" >&2
   return 1
 }
 
@@ -95,7 +96,7 @@ apply_on_client() {
     | (if $fields == {} then {} else only($fields) end) * {apiVersion, kind, metadata: (.metadata | {name, namespace} | del(.[] | nulls))}') ||
     return 1
   [[ -z $former ]] || kube apply set-last-applied --create-annotation -f - <<<"$former" >/dev/null || return 1
-  ! kube apply "--field-manager=$1" -f - <<<"$2" || return 0
+  if kube apply "--field-manager=$1" -f - <<<"$2"; then return 0; fi
   # The apply has failed, so the annotation that was just added is removed again.
   [[ -z $former ]] || kube annotate "$LAST_APPLIED-" -f - <<<"$former" >/dev/null
   return 1

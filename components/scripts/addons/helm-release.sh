@@ -17,7 +17,8 @@ helm_revisions() {
   # Helm keeps a Secret for each revision. Its labels have `version` and `status`, and its data have the content in `release`.
   kube -n "$(jq -r .namespace <<<"$1")" get secrets -l "owner=helm,name=$(jq -r .release.name <<<"$1")" -o json | jq -r '
     [.items[] | select(.type == "helm.sh/release.v1") | .metadata.labels + .data] | sort_by(.version | tonumber)
-    | select(.[-1].status != "uninstalled") | .[(map(.status == "deployed") | indices(true)[-1] // 0):][] | "\(.status) \(.release)"'
+    | select(.[-1].status != "uninstalled")
+    | (map(.status == "deployed") | indices(true)[-1] // 0) as $last_deployed | .[$last_deployed:][] | "\(.status) \(.release)"'
 }
 
 # helm_objects WHAT ADDON: prints the objects of the revisions that helm_revisions finds. It ends the step if Helm is changing the release.
@@ -38,22 +39,24 @@ helm_objects() {
 # take_fields OWNER WHAT ADDON OBJECTS HELMS-OBJECTS: gives Helm's fields to our field manager, so that the apply removes the fields that
 # the chart no longer has.
 take_fields() {
-  local hooks leaving
+  local hooks of_helm
   hooks=$(release_objects "$2" "$3") || exit
-  # `leaving` gets Helm's objects, except for each Secret whose name occurs in the new objects. If the chart has dropped such a Secret, it
-  # has the password that Helm has generated, and is now the `existingSecret`. So it must not become ours, and then be pruned.
-  leaving=$(jq -cn --slurpfile wanted <(printf %s "$4$hooks") 'INDEX($wanted[] | select(.kind != "CustomResourceDefinition") | .. | strings; .)
-    as $named | inputs | select(.kind == "Secret" and $named[.metadata.name] | not)' <<<"$5")
-  # The filter selects the objects whose annotations name this release. Hooks and the objects of crds/ lack those annotations, and are
-  # selected if Helm owns fields in them. `$helm` has Helm's field managers: `helm`, and whoever has written Helm's annotation. Their
-  # entries in managedFields and ours are merged into one entry of ours. An object without an owner gets TAKING_OVER.
+  # A Secret of Helm's is left out if the new objects mention its name. It may have the password that Helm has generated, and be the
+  # chart's `existingSecret` now. If it became ours, it would be pruned.
+  of_helm=$(jq -cn --slurpfile wanted <(printf %s "$4$hooks") '
+    INDEX($wanted[] | select(.kind != "CustomResourceDefinition") | .. | strings; .) as $mentioned
+    | inputs | select((.kind == "Secret" and $mentioned[.metadata.name]) | not)' <<<"$5")
+  # Hooks and the objects of crds/ lack Helm's annotations, so they count as the release's if Helm has fields in them. Helm's entries in
+  # managedFields and ours are merged into one entry of ours. An object without an owner gets the owner TAKING_OVER.
   # shellcheck disable=SC2016 # These variables are jq's.
-  edit_objects "$1" "$2" "$3" "$4"$'\n'"$hooks"$'\n'"$leaving" '
-    (.metadata.annotations | [.["meta.helm.sh/release-name", "meta.helm.sh/release-namespace"] | values]) as $release
-    | ["helm", (.metadata.managedFields[]? | select(.fieldsV1["f:metadata"]["f:annotations"]["f:meta.helm.sh/release-name"]).manager)] as $helm
-    | select($release == [$addon.name, $addon.namespace] or ($release == [] and fields_of($helm) != {}))
-    | ($helm + [$manager]) as $both | fields_of($both) as $fieldsV1 | .apiVersion as $apiVersion
-    | .metadata.managedFields |= [(.[]? | select(is_of($both) | not)), {$manager, operation: "Apply", $apiVersion, fieldsType: "FieldsV1", $fieldsV1}]
+  edit_objects "$1" "$2" "$3" "$4"$'\n'"$hooks"$'\n'"$of_helm" '
+    def annotated_release: .metadata.annotations | [.["meta.helm.sh/release-name", "meta.helm.sh/release-namespace"] | values];
+    def wrote_helm_annotation: .fieldsV1["f:metadata"]["f:annotations"]["f:meta.helm.sh/release-name"];
+    ["helm", (.metadata.managedFields[]? | select(wrote_helm_annotation).manager)] as $helm_managers
+    | select(annotated_release == [$addon.name, $addon.namespace] or (annotated_release == [] and fields_of($helm_managers) != {}))
+    | ($helm_managers + [$manager]) as $merged
+    | {$manager, operation: "Apply", apiVersion, fieldsType: "FieldsV1", fieldsV1: fields_of($merged)} as $our_entry
+    | .metadata.managedFields |= [(.[]? | select(is_of($merged) | not)), $our_entry]
     | .metadata.annotations[$key] //= $taking'
 }
 
@@ -87,7 +90,7 @@ edit_objects() {
       "$OBJECT_FUNCTIONS$FIELD_FUNCTIONS [inputs] | unique_by(.metadata.uid)[] | . as \$before | $5 | select(. != \$before)") ||
       die "the objects of $2 cannot be read" "$RUN_AGAIN when the API answers"
     [[ -n $edited ]] || return 0
-    ! said=$(kube replace --validate=false "--field-manager=$manager" -f - <<<"$edited" 2>&1 >>"$LOG") || return 0
+    if said=$(kube replace --validate=false "--field-manager=$manager" -f - <<<"$edited" 2>&1 >>"$LOG"); then return 0; fi
     [[ $said == *"has been modified"* ]] || break
   done
   # This ends the step. without_fields censors the error, which may quote a secret value.

@@ -14,38 +14,42 @@
 
 # This jq program takes one list of all Ingresses and IngressClasses, and gives a list of sentences about faults. An admission policy is not
 # enough for this, because it never looks at the objects that exist already. Only an IngressClass has `spec.controller`, and only an Ingress
-# has a namespace. After `$classes`, the list has four expressions:
-# 1. Traefik is to be the default, and another IngressClass is a default too.
-# 2. The class of ingress-nginx is needed, and is missing.
-# 3. Our add-on is to create that class, but it exists with another controller.
-# 4. Each Ingress is checked. `$has` says which features of `onlyWith` it has: a default backend, a missing or wildcard host, passthrough.
-#    - `if`: It has no class, and Traefik is not to be the default. That is a fault if Traefik's class is the default until now.
-#    - `else`: `$served` gets the rules for its class: Traefik's, nginx's, or none for another controller's class. Each annotation that
-#      one of these rules refuses is a fault.
-# At the end, gsub replaces all but printable ASCII, because the sentences quote texts from the cluster.
+# has a namespace. gsub replaces all but printable ASCII, because the sentences quote texts from the cluster.
 # shellcheck disable=SC2016 # These variables are jq's.
 INGRESS_FAULTS='($ENV.INGRESS_RULES | fromjson) as $wanted
-  | map(select(.spec.controller) | {name: .metadata.name, controller: .spec.controller, isOurs: (.spec.controller == "traefik.io/ingress-controller"),
+  | map(select(.spec.controller) | {name: .metadata.name, controller: .spec.controller,
+    isTraefik: (.spec.controller == "traefik.io/ingress-controller"),
     isDefault: (.metadata.annotations["ingressclass.kubernetes.io/is-default-class"] == "true")}) as $classes
-  | [($classes[] | select($wanted.isDefault and .isDefault and (.isOurs | not))
-      | "the IngressClass \(.name) is a default too, so Traefik would take its Ingresses; set ingress.defaultClass: false, or remove"
-        + " its annotation ingressclass.kubernetes.io/is-default-class"),
-    ($wanted.nginx | select(.needsClass and (.className | IN($classes[].name) | not))
-      | "the cluster has no IngressClass \(.className), without which Traefik serves no Ingress of that class; set ingress.nginxClass: instead"),
-    ($classes[] | select($wanted.nginx.needsClass == false and .name == $wanted.nginx.className and .controller != $wanted.nginx.controller)
-      | "the IngressClass \(.name) names another controller than \($wanted.nginx.controller), which cannot be changed; delete that class just before the run"),
-    (.[] | select(.metadata.namespace) | {"default-backend": (.spec.defaultBackend != null), "any-host": any(.spec.rules[]?; .host // "*" | startswith("*")),
-        passthrough: (.metadata.annotations["nginx.ingress.kubernetes.io/ssl-passthrough"] // "false" | . != "false")} as $has
-      | .metadata as $metadata | "\($metadata.namespace)/\($metadata.name)" as $name | select($name != $wanted.own)
-      | (.spec.ingressClassName // $metadata.annotations["kubernetes.io/ingress.class"] // "") as $class
-      | if $class == "" and ($wanted.isDefault | not) then select(any($classes[]; .isOurs and .isDefault))
-        | "the Ingress \($name) has no class, so Traefik would no longer serve it; set its spec.ingressClassName"
-      else (if $class | IN("", $wanted.className, ($classes[] | select(.isOurs).name)) then $wanted else $wanted.nginx | select(.className == $class) end) as $served
-        | $metadata.annotations // {} | to_entries[] as {key: $key, value: $value} | $served.annotations[] | select(.onlyWith == null or $has[.onlyWith])
-        | select(. as $rule | ($key | test($rule.key)) and ($value | test($rule.value) and (test($rule.unless) | not))
-          and ($metadata.namespace | IN($rule.exempt[]) | not))
-        | "the annotation \($key) of the Ingress \($name) \(.problem); \(.fix)" end)
-    | gsub("[^ -~]"; "?")]'
+  | def rival_default_classes: $classes[] | select($wanted.isDefault and .isDefault and (.isTraefik | not))
+    | "the IngressClass \(.name) is a default too, so Traefik would take its Ingresses; set ingress.defaultClass: false, or remove"
+      + " its annotation ingressclass.kubernetes.io/is-default-class";
+  def missing_nginx_class: $wanted.nginx | select(.needsClass and (.className | IN($classes[].name) | not))
+    | "the cluster has no IngressClass \(.className), without which Traefik serves no Ingress of that class; set ingress.nginxClass: instead";
+  def conflicting_nginx_class: $classes[]
+    | select($wanted.nginx.needsClass == false and .name == $wanted.nginx.className and .controller != $wanted.nginx.controller)
+    | "the IngressClass \(.name) names another controller than \($wanted.nginx.controller), which cannot be changed; delete that class just before the run";
+
+  def ingress_name: "\(.metadata.namespace)/\(.metadata.name)";
+  def ingress_class: .spec.ingressClassName // .metadata.annotations["kubernetes.io/ingress.class"] // "";
+  def ingress_features: {
+    "default-backend": (.spec.defaultBackend != null),
+    "any-host": any(.spec.rules[]?; .host // "*" | startswith("*")),
+    passthrough: (.metadata.annotations["nginx.ingress.kubernetes.io/ssl-passthrough"] // "false" | . != "false")};
+  def rules_of_class($class):
+    if $class | IN("", $wanted.className, ($classes[] | select(.isTraefik).name)) then $wanted.annotations[]
+    else $wanted.nginx | select(.className == $class) | .annotations[] end;
+  def refuses($namespace; $key; $value): . as $rule
+    | ($key | test($rule.key)) and ($value | test($rule.value) and (test($rule.unless) | not)) and ($namespace | IN($rule.exempt[]) | not);
+  def refused_annotations: ingress_name as $name | ingress_class as $class | ingress_features as $has | .metadata.namespace as $namespace
+    | .metadata.annotations // {} | to_entries[] as {key: $key, value: $value}
+    | rules_of_class($class) | select(.onlyWith == null or $has[.onlyWith]) | select(refuses($namespace; $key; $value))
+    | "the annotation \($key) of the Ingress \($name) \(.problem); \(.fix)";
+  def loses_default_class: select(any($classes[]; .isTraefik and .isDefault))
+    | "the Ingress \(ingress_name) has no class, so Traefik would no longer serve it; set its spec.ingressClassName";
+  def ingress_faults: .[] | select(.metadata.namespace and ingress_name != $wanted.own)
+    | if ingress_class == "" and ($wanted.isDefault | not) then loses_default_class else refused_annotations end;
+
+  [(rival_default_classes, missing_nginx_class, conflicting_nginx_class, ingress_faults) | gsub("[^ -~]"; "?")]'
 
 # Traefik watches these resources of the Gateway API. It waits forever unless each has the version v1, which all have since 1.5.
 GATEWAY_RESOURCES='backendtlspolicies gatewayclasses gateways grpcroutes httproutes referencegrants tlsroutes'
@@ -78,18 +82,19 @@ read_unsafe_ingresses() {
 
 # read_ingress_certificates DEFAULT-SECRET: prints the certificates that Traefik serves, so that `kubeadm-ha status` can warn of their
 # expiry. The output is {ingressCertificates: [{secret: "NAMESPACE/NAME", certificate: PEM}]}. The private keys stay on this host.
-# The filter gets all Ingresses and TLS Secrets:
-# - `$served` is the set of the default Secret, and of the Secrets that an Ingress with one of Traefik's classes, or with no class, names.
-# - Of each such Secret it takes the first certificate in tls.crt: the text from BEGIN to the first END. A Secret without one is left out.
-#   The rest of the chain is not needed, so only the first 16,000 characters of Base64 are decoded, which are 12 KB.
+# The filter gets all Ingresses and TLS Secrets. `$served` is the set of the Secrets that Traefik uses. Only a chain's first certificate is
+# needed, so only the first 16,000 characters of Base64 are decoded.
 read_ingress_certificates() {
   # shellcheck disable=SC2016 # These variables are jq's.
   INGRESS_RULES=$INGRESS_RULES DEFAULT_CERTIFICATE=$1 read_lists ingressCertificates '($ENV.INGRESS_RULES | fromjson) as $wanted
-    | ([(.[] | select(.spec.ingressClassName // .metadata.annotations["kubernetes.io/ingress.class"] // "" | IN("", $wanted.className, $wanted.nginx.className))
-      | "\(.metadata.namespace)/\(.spec.tls[]?.secretName)"), "kube-system/\($ENV.DEFAULT_CERTIFICATE)"] | INDEX(.)) as $served
-    | {ingressCertificates: map("\(.metadata.namespace)/\(.metadata.name)" as $secret | select($served[$secret]).data["tls.crt"] | strings
-      | {$secret, certificate: (.[:16000] | @base64d | split("-----END CERTIFICATE-----") | select(length > 1) | "\(.[0])-----END CERTIFICATE-----"
-        | .[(index("-----BEGIN CERTIFICATE-----") // empty):])})}' \
+    | def is_for_traefik: .spec.ingressClassName // .metadata.annotations["kubernetes.io/ingress.class"] // ""
+      | IN("", $wanted.className, $wanted.nginx.className);
+    def first_certificate: .[:16000] | @base64d | split("-----END CERTIFICATE-----") | select(length > 1)
+      | "\(.[0])-----END CERTIFICATE-----" | .[(index("-----BEGIN CERTIFICATE-----") // empty):];
+    [.[] | select(is_for_traefik) | "\(.metadata.namespace)/\(.spec.tls[]?.secretName)"] as $of_ingresses
+    | ($of_ingresses + ["kube-system/\($ENV.DEFAULT_CERTIFICATE)"] | INDEX(.)) as $served
+    | {ingressCertificates: map("\(.metadata.namespace)/\(.metadata.name)" as $secret | select($served[$secret])
+      | .data["tls.crt"] | strings | {$secret, certificate: first_certificate})}' \
     '/apis/networking.k8s.io/v1/ingresses?resourceVersion=0' '/api/v1/secrets?fieldSelector=type%3Dkubernetes.io%2Ftls&resourceVersion=0'
 }
 

@@ -9,7 +9,7 @@
 OWNER_ANNOTATION=kubeadm-ha/owner
 # A manifest may wait this long for a CRD or a webhook, whose pod may have to pull its image first.
 APPLY_SECONDS=300
-# These errors may go away meanwhile.
+# These errors may go away within that time.
 NOT_YET='no matches for kind|failed calling webhook|conversion webhook|could not find the requested resource|unable to handle the request'
 NOT_YET+='|being terminated|is terminating|deadline exceeded|Timeout exceeded|[(]Timeout[)]'
 # kubectl prints such lines beside its errors, for example while an APIService is down.
@@ -81,51 +81,49 @@ installed_objects() {
 
 # with_owner OWNER OBJECTS: prints the objects, and decides for each whether it gets the owner's annotation, and so may be pruned later:
 # - It does if it is new, if it has this owner already, or if it has the owner `addons`, from which another owner may take it.
-# - With ADOPTS=yes it also does if only kubeadm-ha can have created it (`was_ours`): kubeadm-ha is among its field managers, and the others
-#   are the controller manager and kubectl's edits.
+# - With ADOPTS=yes it also does if only kubeadm-ha can have created it, which its field managers show.
 # - Every other object existed before, so it is only changed. For example, an add-on that patches the pod network takes nothing.
 with_owner() {
   local installed
   installed=$(installed_objects "$2") || return 1
   jq -cn --arg owner "$1" --arg key "$OWNER_ANNOTATION" --arg adopts "${ADOPTS:-no}" --slurpfile installed <(printf %s "$installed") \
     "$OBJECT_FUNCTIONS"'
-    def was_ours: [.metadata.managedFields[]? | select(.subresource | not).manager] | any(. == "kubeadm-ha")
+    def was_created_by_us: [.metadata.managedFields[]? | select(.subresource | not).manager] | any(. == "kubeadm-ha")
       and all(test("^(kubeadm-ha|kube-controller-manager|kubectl-(patch|rollout|edit|annotate|label))$"));
-    INDEX($installed[]; installed_entry) as $index | inputs | ($index[entry] // $index[entry("-")]) as $there
-    | if $there | . == null or (owner | IN($owner, "addons")) or ($adopts == "yes" and was_ours)
-      then .metadata.annotations[$key] = $owner else del(.metadata.annotations[$key]) end' <<<"$2"
+    def may_be_owned: . == null or (owner | IN($owner, "addons")) or ($adopts == "yes" and was_created_by_us);
+    INDEX($installed[]; installed_entry) as $index | inputs | ($index[entry] // $index[entry("-")]) as $live
+    | if $live | may_be_owned then .metadata.annotations[$key] = $owner else del(.metadata.annotations[$key]) end' <<<"$2"
 }
 
 # apply_manifest OWNER WHAT OBJECTS: applies the objects in three parts: what others need, Secrets, and the rest. A part that fails does not
 # hold up the next part, which may bring or repair the webhook that the failed part waits for.
 apply_manifest() {
-  # `waiting` has the parts that are still to be applied. `heard` collects the warnings of the parts that have succeeded.
-  local begin=$SECONDS waiting='first secrets rest' failed part errors said heard=''
+  local owner=$1 what=$2 objects=$3 begin=$SECONDS pending_parts='first secrets rest' failed_parts part errors said warnings=''
   while true; do
-    failed='' errors=''
-    for part in $waiting; do
-      if said=$(apply_part "$1" "$part" "$3" 2>&1 >>"$LOG"); then
-        # Warnings may quote secrets. So a chart with secret values only passes on this phrase, and the part with Secrets nothing.
+    failed_parts='' errors=''
+    for part in $pending_parts; do
+      if said=$(apply_part "$owner" "$part" "$objects" 2>&1 >>"$LOG"); then
+        # Warnings may quote secrets. A chart with secret values only passes on this phrase, and the part with Secrets passes on nothing.
         [[ $HAS_SECRETS == no ]] || said=$(grep -o 'would violate PodSecurity' <<<"$said") || true
-        [[ $part == secrets ]] || heard+=$said$'\n'
+        [[ $part == secrets ]] || warnings+=$said$'\n'
         continue
       fi
       if [[ $HAS_SECRETS == yes ]]; then
-        said=$(without_fields "$3" "$said")
+        said=$(without_fields "$objects" "$said")
       elif [[ $part == secrets ]]; then
         said=$(without_secrets <<<"$said")
       else
         said=$(without_values <<<"$said")
       fi
-      failed+=" $part" errors+=$said$'\n'
+      failed_parts+=" $part" errors+=$said$'\n'
     done
-    [[ -n $failed ]] || break
-    if [[ ! $errors =~ $NOT_YET ]] || ((SECONDS - begin >= APPLY_SECONDS)); then manifest_fails "$2" "$errors" "$3"; fi
-    waiting=$failed
+    [[ -n $failed_parts ]] || break
+    if [[ ! $errors =~ $NOT_YET ]] || ((SECONDS - begin >= APPLY_SECONDS)); then manifest_fails "$what" "$errors" "$objects"; fi
+    pending_parts=$failed_parts
     sleep 2
   done
-  waited "$begin" "the objects of $2"
-  [[ $1 != addons ]] || pass_on_warnings "$2" "$heard"
+  waited "$begin" "the objects of $what"
+  [[ $owner != addons ]] || pass_on_warnings "$what" "$warnings"
 }
 
 # pass_on_warnings WHAT OUTPUT: shows the API server's first five warnings. Warnings about a format in a CRD's schema do no harm, and are
@@ -144,8 +142,10 @@ pass_on_warnings() {
 apply_part() {
   local objects
   # jq selects the objects of this part, and puts the Namespaces in front, because ServiceAccounts need them.
-  objects=$(jq -cn --arg part "$2" '[inputs | select($part == (if .kind | IN("Namespace", "CustomResourceDefinition", "ServiceAccount")
-    then "first" elif .kind == "Secret" then "secrets" else "rest" end))]
+  objects=$(jq -cn --arg part "$2" '
+    def part: if .kind | IN("Namespace", "CustomResourceDefinition", "ServiceAccount") then "first"
+      elif .kind == "Secret" then "secrets" else "rest" end;
+    [inputs | select(part == $part)]
     | (.[] | select(.kind == "Namespace")), (.[] | select(.kind != "Namespace"))' <<<"$3") || return 1
   [[ -n $objects ]] || return 0
   objects=$(with_owner "$1" "$objects") || return 1

@@ -4,30 +4,42 @@
 
 ENFORCE_LABEL=pod-security.kubernetes.io/enforce
 
-# warn_of_refused_pods OBJECTS [die]: gives one warning for each namespace, or with `die` ends the step. A pod may be refused for another
-# reason before Pod Security sees it. That is only reported if the API server has warned of a violation (SAW_VIOLATION in manifests.sh).
+# require_admitted_pods OBJECTS: ends the step if Pod Security refuses the pods of one of these workloads.
+require_admitted_pods() {
+  report_refused_pods "$1" die no
+}
+
+# warn_of_refused_pods OBJECTS: gives one warning for each namespace in which Pod Security refuses pods. SAW_VIOLATION (manifests.sh) is
+# `yes` if the API server has warned of a violation while the add-ons were applied.
 warn_of_refused_pods() {
-  local trials said verdicts namespace titles reason
+  report_refused_pods "$1" warn "$SAW_VIOLATION"
+}
+
+# report_refused_pods OBJECTS warn|die yes|no: reports the refused pods with that function. A pod may be refused for another reason before
+# Pod Security sees it. With `yes`, such a pod is reported as not checked.
+report_refused_pods() {
+  local report=$2 reports_unchecked=$3 trials said verdicts namespace titles reason
   trials=$(trial_pods "$1")
   [[ -n $trials ]] || return 0
-  # kube retries the errors that match UNREADY, such as "Forbidden" from a starting API server. Here that error is the answer, so it is
-  # taken out of the pattern.
+  # kube retries the errors that match the pattern UNREADY. Here "Forbidden" is the answer, so `orbidden|` is cut out of the pattern.
   said=$(jq -c .pod <<<"$trials" | UNREADY=${UNREADY/orbidden|/} kube create --dry-run=server -o name -f - 2>&1) || true
   # HAS_SECRETS is `yes` for a chart with secret values, which the output may quote.
   [[ $HAS_SECRETS == yes ]] || printf '%s\n' "$said" >>"$LOG"
   # jq matches kubectl's output with the trial pods, and prints `NAMESPACE TITLES REASON`, with tabs, for the pods that were not created.
   # A namespace has at most two lines: one for the pods that Pod Security has refused, and one with an empty REASON for the other pods.
   verdicts=$(jq -rn --rawfile said <(printf %s "$said") '($said | split("\n")) as $lines
-    | [inputs | .pod.metadata as {$name, $namespace} | select($lines | any(. == "pod/\($name)") | not)
-      | {title, $namespace, reason: (first($lines[] | select(contains("\"\($name)\"")) | capture("violates PodSecurity (?<why>.*)").why) // "")}]
+    | def was_created: "pod/\(.pod.metadata.name)" | IN($lines[]);
+    def violation: .pod.metadata.name as $name
+      | first($lines[] | select(contains("\"\($name)\"")) | capture("violates PodSecurity (?<why>.*)").why) // "";
+    [inputs | select(was_created | not) | {title, namespace: .pod.metadata.namespace, reason: violation}]
     | group_by([.namespace, .reason == ""])[] | [.[0].namespace, (map(.title) | join(", ")), .[0].reason[:300]] | join("\t")' <<<"$trials")
   while IFS=$'\t' read -r namespace titles reason; do
     if [[ -n $reason ]]; then
-      # What follows the level quotes the pod's fields.
+      # The reason is `"LEVEL": DETAILS`, and the details quote the pod's fields.
       [[ $HAS_SECRETS == no ]] || reason=${reason%%: *}
-      "${2:-warn}" "no pod can be created for $titles in the namespace $namespace, because Pod Security enforces $reason" \
+      "$report" "no pod can be created for $titles in the namespace $namespace, because Pod Security enforces $reason" \
         "if you trust these pods, give the Namespace $namespace the label \`$ENFORCE_LABEL: privileged\` (or \`baseline\`) in an add-on, then $RUN_AGAIN"
-    elif [[ -n $titles && $SAW_VIOLATION == yes ]]; then
+    elif [[ -n $titles && $reports_unchecked == yes ]]; then
       not_checked "whether Pod Security admits the pods of $titles in the namespace $namespace" \
         "\`kubectl -n $namespace get events --field-selector reason=FailedCreate\` shows the pods that are refused"
     fi

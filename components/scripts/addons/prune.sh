@@ -32,14 +32,13 @@ OWNER_LEVELS=5
 # 4. those Secrets (`records`), and the objects with data.
 prune_objects() {
   local recorded leaving records entry rest
-  # The functions below share these variables:
-  # - WANTED: the entries that the manifests still have.
-  # - DEPENDENTS and GOING: the output of data_with_owners and of going_with_contents.
-  # - DONE: the entries that leave the record.
-  # - RETAINED: the entries that stay for their resource policy. STAYING: the entries that stay for their data.
-  # - For the warnings, KEPT has the titles of STAYING, UNTOLD the titles that MAY_DELETE lacks, and FOREIGN the titles of objects that we
-  #   did not create.
-  local OWNER=$1 WANTED DEPENDENTS GOING DONE='' STAYING='' RETAINED='' KEPT='' UNTOLD='' FOREIGN=''
+  # The functions below share these variables. The first four have entries: those that the manifests still have, those that leave the
+  # record, and those that stay for their resource policy or for their data.
+  local OWNER=$1 WANTED DONE='' RETAINED='' STAYING=''
+  # These two have the output of data_with_owners and of going_with_contents.
+  local DEPENDENTS GOING
+  # These three have the titles for the warnings at the end.
+  local KEPT_TITLES='' UNPERMITTED_TITLES='' UNOWNED_TITLES=''
   WANTED=$(object_lines "$2")
   recorded=$(recorded_objects "$OWNER")
   leaving=$(without_lines "$WANTED" <<<"$recorded" | tac)
@@ -100,7 +99,7 @@ going_with_contents() {
     if [[ $owner != "$OWNER" ]] || is_wanted "$kind" "$group" "$namespace" "$name" || holds "$WANTED" "$kind" "$name"; then continue; fi
     # `retained` takes a request for each entry, so it is computed only once, and only if it is needed.
     [[ -v retained ]] || retained=$(retained_among "$1" </dev/null) || exit
-    ! holds "$retained" "$kind" "$name" || continue
+    if holds "$retained" "$kind" "$name"; then continue; fi
     if [[ $kind == Namespace ]]; then echo "$kind/$name"; else echo "$(kind_defined_by "$name").${name#*.}"; fi
   done < <(among object kind 'Namespace CustomResourceDefinition' <<<"$1")
 }
@@ -110,7 +109,7 @@ retained_among() {
   local entry found
   while read -r entry; do
     found=$(find_object "$entry" </dev/null) || exit
-    ! is_retained "$found" || cut -d ' ' -f 5- <<<"$found"
+    if is_retained "$found"; then cut -d ' ' -f 5- <<<"$found"; fi
   done <<<"$1"
 }
 
@@ -125,7 +124,7 @@ is_retained() {
 titles_of() {
   local kind group namespace name
   while read -r kind group namespace name; do
-    ! is_custom_group "$group" || kind+=.$group
+    if is_custom_group "$group"; then kind+=.$group; fi
     [[ $namespace == - ]] || kind+=/$namespace
     [[ -z $name ]] || printf '%s\n' "$kind/$name"
   done
@@ -135,23 +134,27 @@ is_custom_group() {
   [[ $1 == *.* && ($1 != *.k8s.io || " $BUILT_IN_GROUPS " != *" ${1%.k8s.io} "*) ]]
 }
 
-# untold_data TITLE UID NAMESPACE: prints the titles that MAY_DELETE lacks before this object may be deleted.
-untold_data() {
-  local type=${1%%/*}
+# missing_permissions TITLE UID NAMESPACE: prints the titles that MAY_DELETE lacks before this object may be deleted.
+missing_permissions() {
   # The permission to delete a Namespace covers everything in it.
-  ! grep -qxF "Namespace/$3" <<<"$GOING" || return 0
+  if grep -qxF "Namespace/$3" <<<"$GOING"; then return 0; fi
   {
-    # The object itself needs a permission if it has data or is a custom resource, whose type has a dot, unless its CRD goes too.
-    if [[ " $DATA_KINDS " == *" $type "* || ($type == *.* && $1 != "$TRAEFIK_CLASS") ]] && ! grep -qxF "$type" <<<"$GOING"; then echo "$1"; fi
-    # So does each object with data that Kubernetes would delete together with this object.
+    if needs_permission "$1"; then echo "$1"; fi
+    # Each object with data that Kubernetes would delete together with this object needs a permission too.
     awk -v uid="$2" 'index($0, uid) { print $1 }' <<<"$DEPENDENTS"
   } | without_lines "${MAY_DELETE:-}"
+}
+
+# needs_permission TITLE: succeeds for an object with data, and for a custom resource (its type has a dot) whose CRD stays.
+needs_permission() {
+  local type=${1%%/*}
+  [[ " $DATA_KINDS " == *" $type "* || ($type == *.* && $1 != "$TRAEFIK_CLASS") ]] && ! grep -qxF "$type" <<<"$GOING"
 }
 
 # prune_object ENTRY: deletes the object if it may go, and adds the entry to DONE unless it stays in the record for a later run. The object
 # that the API returns decides, and not the entry, because kubectl also finds an object by a kind that is misspelled.
 prune_object() {
-  local found uid owner waits kind group namespace name title untold
+  local found uid owner waits kind group namespace name title unpermitted
   found=$(find_object "$1") || exit
   read -r uid owner waits _ kind group namespace name <<<"$found"
   title=$(titles_of <<<"$kind $group $namespace $name")
@@ -160,7 +163,7 @@ prune_object() {
     :
   elif [[ $owner != "$OWNER" ]]; then
     # The object is not this owner's, so it stays. Only an object without any owner gets a warning.
-    [[ $owner != - ]] || FOREIGN+=", $title"
+    [[ $owner != - ]] || UNOWNED_TITLES+=", $title"
   elif holds "$WANTED" "$kind" "$name"; then
     warn "kept $title: it has left its manifest, but objects that need it have not" "put it back, or remove these, too"
     return
@@ -173,10 +176,12 @@ prune_object() {
       "to delete it, first delete these objects with kubectl; to keep it without this warning, remove its annotation $OWNER_ANNOTATION"
     return
   else
-    untold=$(untold_data "$title" "$uid" "$namespace")
+    unpermitted=$(missing_permissions "$title" "$uid" "$namespace")
     # A Namespace or a CRD also stays if an object in it has stayed for its data.
-    if [[ -n $untold ]] || holds "$STAYING" "$kind" "$name"; then
-      KEPT+=", $title" UNTOLD+=$untold$'\n' STAYING+="$kind $group $namespace $name"$'\n'
+    if [[ -n $unpermitted ]] || holds "$STAYING" "$kind" "$name"; then
+      KEPT_TITLES+=", $title"
+      UNPERMITTED_TITLES+=$unpermitted$'\n'
+      STAYING+="$kind $group $namespace $name"$'\n'
       return
     fi
     delete_object "$1" "$title" "$waits"
@@ -197,8 +202,10 @@ on_object() {
 # kubectl's error goes to the file $ANSWER. An unknown kind or an impossible name counts as missing, and any other error ends the step.
 find_object() {
   on_object get "$1" -o json 2>"$ANSWER" | jq -r "$OBJECT_FUNCTIONS"'
-    "\(.metadata.uid) \(owner // "" | capture("^(?<word>[a-z-]+)$").word // "-") \(.metadata.finalizers != null or .kind == "Namespace") "
-    + "\(.metadata.annotations["'$KEEP_POLICY'"] // "" | test("^\\s*keep\\s*$"; "i")) \(installed_entry)"' ||
+    (owner // "" | capture("^(?<word>[a-z-]+)$").word // "-") as $owner
+    | (.metadata.finalizers != null or .kind == "Namespace") as $waits
+    | (.metadata.annotations["'$KEEP_POLICY'"] // "" | test("^\\s*keep\\s*$"; "i")) as $keeps
+    | "\(.metadata.uid) \($owner) \($waits) \($keeps) \(installed_entry)"' ||
     grep -qE "doesn't have a resource type|no matches for|may not (contain|be)" "$ANSWER" ||
     die "cannot read the object $1: $(tail -n 1 "$ANSWER")" "$RUN_AGAIN when the API serves it"
 }
@@ -250,9 +257,9 @@ is_deleted() {
 
 warn_of_kept() {
   local how="use kubectl"
-  [[ $OWNER != addons ]] || how="set addonsMayDelete: [$(awk 'NF && !seen[$0]++' <<<"$UNTOLD" | paste -sd , | sed 's/,/, /g')]"
-  [[ -z $KEPT ]] || warn "no longer in a manifest, and kept because data would be lost: ${KEPT#, }" \
+  [[ $OWNER != addons ]] || how="set addonsMayDelete: [$(awk 'NF && !seen[$0]++' <<<"$UNPERMITTED_TITLES" | paste -sd , | sed 's/,/, /g')]"
+  [[ -z $KEPT_TITLES ]] || warn "no longer in a manifest, and kept because data would be lost: ${KEPT_TITLES#, }" \
     "to delete them with their data, $how; to keep one without this warning, remove its annotation $OWNER_ANNOTATION"
-  [[ -z $FOREIGN ]] || warn "no longer in a manifest, and left as they are because kubeadm-ha does not own them: ${FOREIGN#, }" \
+  [[ -z $UNOWNED_TITLES ]] || warn "no longer in a manifest, and left as they are because kubeadm-ha does not own them: ${UNOWNED_TITLES#, }" \
     "they still have what the manifest has set; change or delete them with kubectl if you need to"
 }

@@ -1,35 +1,54 @@
-# Waits until the workloads of an add-on with `wait`, or a chart's hooks, are ready or have ended. OBJECTS are JSON, one a line. No message
-# quotes a log, an event or a status, because these may have secrets.
+# Waits until the workloads of an add-on with `wait`, or a chart's hooks, are ready or have ended. No message quotes a log, an event or a
+# status, because these may have secrets. OBJECTS are JSON, one a line. WHAT names the add-on, as in "the add-on cert-manager".
 # Uses addons/ingress.sh (crashing_traefik, refuse_crashing_traefik), addons/pod-security.sh (warn_of_refused_pods).
 # Uses cluster/cluster.sh (nodes_down), lib/lib.sh (die), lib/wait.sh (wait_until), node/node.sh (kube).
 
 # wait_for_workloads WHAT OBJECTS SECONDS: ends the step unless the workloads get ready in time. A Job that is gone counts as ended.
 wait_for_workloads() {
-  local workloads down failed STATES='' CRASHING='' fix="correct that, or raise the add-on's timeoutSeconds"
-  # The built-in add-ons have no such setting.
-  [[ $1 != "the add-on kubeadm-ha."* ]] || fix="correct that"
+  local what=$1 seconds=$3 workloads down failed STATES='' CRASHING='' fix="correct that, or raise the add-on's timeoutSeconds"
+  # The built-in add-ons have no setting timeoutSeconds.
+  if is_built_in_addon "$what"; then fix="correct that"; fi
   workloads=$(jq -c 'select("\(.apiVersion) \(.kind)" | IN("apps/v1 Deployment", "apps/v1 StatefulSet", "apps/v1 DaemonSet", "batch/v1 Job",
     "v1 Pod", "apiregistration.k8s.io/v1 APIService"))' <<<"$2")
   [[ -n $workloads ]] || return 0
-  # A workload whose pods Pod Security refuses would never get ready, so that ends the step at once.
-  SAW_VIOLATION=no warn_of_refused_pods "$workloads" die
+  # A workload whose pods Pod Security refuses would never get ready.
+  require_admitted_pods "$workloads"
   down=$(nodes_down | wc -l)
-  wait_until "$3" "the workloads of $1" have_settled "$workloads" "$down" "$1" ||
-    die "$1 is not ready after $3 s: $(titles_in_state waiting)" \
+  wait_until "$seconds" "the workloads of $what" pause_unless have_settled "$workloads" "$down" "$what" ||
+    die "$what is not ready after $seconds s: $(titles_in_state waiting)" \
       "\`kubectl describe\` and \`kubectl logs\` show why; $fix, then $RUN_AGAIN"
   [[ -z $CRASHING ]] || refuse_crashing_traefik "$CRASHING"
   failed=$(titles_in_state failed)
   [[ -z $failed ]] ||
-    die "$1 is not ready, because this has failed: $failed" "\`kubectl logs\` shows why; correct that, delete what has failed, then $RUN_AGAIN"
+    die "$what is not ready, because this has failed: $failed" "\`kubectl logs\` shows why; correct that, delete what has failed, then $RUN_AGAIN"
+}
+
+is_built_in_addon() {
+  [[ $1 == "the add-on kubeadm-ha."* ]]
+}
+
+is_ingress_addon() {
+  [[ $1 == "the add-on kubeadm-ha.ingress" ]]
+}
+
+# pause_unless COMMAND...: succeeds if the command does, and otherwise fails after a second. It makes wait_until ask the API less often.
+pause_unless() {
+  "$@" && return
+  sleep 1
+  return 1
 }
 
 # have_settled OBJECTS NODES-DOWN WHAT: sets STATES, and succeeds if a workload has failed, or if there is none left to wait for. For the
 # ingress it also succeeds if a pod of Traefik keeps crashing, which it then names in CRASHING.
 have_settled() {
-  read_states "$1" "$2" && { grep -q '^failed ' <<<"$STATES" || ! grep -q '^waiting ' <<<"$STATES"; } && return
-  if [[ $3 == "the add-on kubeadm-ha.ingress" ]] && CRASHING=$(crashing_traefik); then return; fi
-  sleep 1
-  return 1
+  if read_states "$1" "$2"; then
+    if any_in_state failed || ! any_in_state waiting; then return 0; fi
+  fi
+  is_ingress_addon "$3" && CRASHING=$(crashing_traefik)
+}
+
+any_in_state() {
+  grep -q "^$1 " <<<"$STATES"
 }
 
 # titles_in_state STATE: prints the workloads of STATES that are in this state, in one line.
@@ -39,27 +58,33 @@ titles_in_state() {
 }
 
 # read_states OBJECTS NODES-DOWN: sets STATES to a line `STATE KIND/NAMESPACE/NAME` for each object that exists. STATE is `waiting`,
-# `ready`, `ended` or `failed`, by the rules of `kubectl rollout status`. A paused Deployment and a suspended Job count as ready.
-# A DaemonSet that tolerates every taint still wants pods on the nodes that are down, so it may lack NODES-DOWN pods (`excused`).
-# With the strategy OnDelete (`is_manual`), Kubernetes replaces no pod by itself, so old pods count too.
+# `ready`, `ended` or `failed`. A paused Deployment and a suspended Job count as ready.
+# - A DaemonSet with a toleration without a key still wants pods on the nodes that are down, so it may lack NODES-DOWN pods.
+# - With the strategy OnDelete, Kubernetes replaces no pod by itself, so old pods count too.
 read_states() {
   local names found
   names=$(jq -c '{apiVersion, kind, metadata: (.metadata | {name, namespace} | del(.[] | nulls))}' <<<"$1") || return 1
   found=$(kube get --ignore-not-found -o json -f - <<<"$names" | jq -r --argjson down "$2" '
-    def is($type): any(.status.conditions[]?; .type == $type and .status == "True");
+    def has_condition($type): any(.status.conditions[]?; .type == $type and .status == "True");
     def count($field): .status[$field] // 0;
-    def excused: if any(.spec.template.spec.tolerations[]?; (.key // "") == "" and .effect != "NoExecute") then $down else 0 end;
-    def is_manual: .spec.updateStrategy.type == "OnDelete";
-    def is_rolled_out: count("observedGeneration") >= .metadata.generation and
-      if .kind == "Deployment" then .spec.paused or
-        (count("updatedReplicas") == .spec.replicas and count("replicas") == .spec.replicas and count("availableReplicas") >= .spec.replicas)
-      elif .kind == "StatefulSet" then count("readyReplicas") >= .spec.replicas and
-        (is_manual or count("updatedReplicas") >= .spec.replicas - (.spec.updateStrategy.rollingUpdate.partition // 0))
-      else (count("desiredNumberScheduled") - excused) as $wanted
-        | count("numberAvailable") >= $wanted and (is_manual or count("updatedNumberScheduled") >= $wanted) end;
-    def state: if is("Failed") or .status.phase == "Failed" then "failed" elif is("Complete") or .status.phase == "Succeeded" then "ended"
-      elif {Job: (.spec.suspend == true), Pod: is("Ready"), APIService: is("Available")} as $ready
-        | if .kind | in($ready) then $ready[.kind] else is_rolled_out end then "ready" else "waiting" end;
+    def wants_down_nodes: any(.spec.template.spec.tolerations[]?; (.key // "") == "" and .effect != "NoExecute");
+    def is_on_delete: .spec.updateStrategy.type == "OnDelete";
+    def is_deployment_ready: .spec.paused or
+      (count("updatedReplicas") == .spec.replicas and count("replicas") == .spec.replicas and count("availableReplicas") >= .spec.replicas);
+    def is_stateful_set_ready: count("readyReplicas") >= .spec.replicas and
+      (is_on_delete or count("updatedReplicas") >= .spec.replicas - (.spec.updateStrategy.rollingUpdate.partition // 0));
+    def is_daemon_set_ready: (count("desiredNumberScheduled") - (if wants_down_nodes then $down else 0 end)) as $wanted
+      | count("numberAvailable") >= $wanted and (is_on_delete or count("updatedNumberScheduled") >= $wanted);
+    def is_ready: if .kind == "Job" then .spec.suspend == true
+      elif .kind == "Pod" then has_condition("Ready")
+      elif .kind == "APIService" then has_condition("Available")
+      elif count("observedGeneration") < .metadata.generation then false
+      elif .kind == "Deployment" then is_deployment_ready
+      elif .kind == "StatefulSet" then is_stateful_set_ready
+      else is_daemon_set_ready end;
+    def state: if has_condition("Failed") or .status.phase == "Failed" then "failed"
+      elif has_condition("Complete") or .status.phase == "Succeeded" then "ended"
+      elif is_ready then "ready" else "waiting" end;
     .items[]? // . | select(.kind != "List") | "\(state) \([.kind, .metadata.namespace, .metadata.name | values] | join("/"))"') || return 1
   STATES=$found
 }

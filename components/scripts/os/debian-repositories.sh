@@ -1,6 +1,6 @@
 # Gives apt the repositories of Kubernetes and Docker, or the stack's mirror, and their keys. Our installations use a separate list of
-# sources, so the host's own list stays as it is until `kubeadm-ha release`. APT_SOURCE is the mirror's entry for that list, or empty.
-# REPOSITORIES collects our entries, and APT_SOURCES is the list's directory. debian.sh defines these two and the other variables.
+# sources, so the host's own list stays as it is until `kubeadm-ha release`. APT_SOURCE is the mirror's line `deb …`, or empty.
+# REPOSITORIES collects our lines, and APT_SOURCES is the list's directory. debian.sh defines the variables.
 # shellcheck disable=SC2153 # debian.sh sets APT_SOURCES.
 # Uses lib/files.sh (write_if_changed), lib/lib.sh (die, note), lib/proxy.sh (use_proxy), os/debian.sh (install_packages, missing_packages).
 
@@ -52,12 +52,18 @@ publish_repositories() {
   [[ ! -f $list ]] || return 0
   wanted+=$'\n'$(containerd_source)
   while read -r entry; do
-    # An entry is `deb [OPTIONS] URL …`. It is added unless it is empty, was added already, or the host's sources name its URL.
+    # An entry is `deb [OPTIONS] URL …`.
     read -r _ _ url _ <<<"$entry"
-    [[ -z $entry || $text == *"$entry"* ]] || grep -qs "^[^#]*${url%/}" /etc/apt/sources.list{,.d/*.{list,sources}} || text+=$entry$'\n'
+    if [[ -z $entry || $text == *"$entry"* ]] || apt_host_has_source "$url"; then continue; fi
+    text+=$entry$'\n'
   done <<<"$wanted"
   [[ -z $text ]] || write_if_changed "$list" 0644 "# Written by kubeadm-ha when it released this host.
 $text"
+}
+
+# apt_host_has_source URL: succeeds if the host's own sources name this URL.
+apt_host_has_source() {
+  grep -qs "^[^#]*${1%/}" /etc/apt/sources.list{,.d/*.{list,sources}}
 }
 
 # remove_repository_keys: removes our keys, and the list of publish_repositories, which needs them. A host has that list if it was released
@@ -100,24 +106,26 @@ apt_download_key() {
 }
 
 # apt_kubernetes_keyring DOWNLOAD REPOSITORY FILE: writes the keyring for this repository of Kubernetes, the three before it and all later
-# ones. DOWNLOAD is a command like apt_download_key. `kubeadm-ha bundle create` runs this function too, so it uses no other.
+# ones. DOWNLOAD is a command like apt_download_key. `kubeadm-ha bundle create` runs this function alone, so it calls no other function.
 #
-# All repositories have the same key, but each keeps the copy that was current at its last release. gpgv (Debian 12, Ubuntu) only reads the
-# first copy, and reports `EXPKEYSIG` if that has expired. sqv (Debian 13) needs the copy that was current when the repository was signed,
-# or reports `No binding signature at time`. So the keyring has every copy, the newest first; the later a copy first appears, the newer it
-# is. The search begins four minor versions back, where no releases are made any more, because the newest repository is not always the
-# first to get a renewed copy. It ends at the first repository that does not exist, so it need not know the newest version.
+# All repositories have the same key, but each keeps the copy that was current at its last release:
+# - gpgv (Debian 12, Ubuntu) only reads the first copy, and reports `EXPKEYSIG` if that copy has expired.
+# - sqv (Debian 13) needs the copy that was current when the repository was signed, or reports `No binding signature at time`.
+# So the keyring has every copy, the newest first. The later a copy first appears in the search, the newer it is. The search begins four
+# minor versions back, where no releases are made any more, because the newest repository is not always the first to get a renewed copy.
 apt_kubernetes_keyring() {
-  # `own` is the repository's minor version, such as 34 for …/v1.34/deb/. The limit of 30 more only keeps the loop from running forever.
-  local rest=${2##*/v1.} own minor said key keys=''
-  rest=${rest%%/*}
-  own=${rest//[^0-9]/}
+  local download=$1 repository=$2 file=$3 wanted_minor minor said key keys=''
+  # The repository …/v1.34/deb/ gives 34.
+  wanted_minor=${repository##*/v1.}
+  wanted_minor=${wanted_minor%%/*}
+  local own=${wanted_minor//[^0-9]/}
+  # The search ends at the first later repository that does not exist. The limit of 30 only keeps the loop from running forever.
   for ((minor = own - 4; minor < own + 30; minor++)); do
-    rm -f "$3"
-    if said=$("$1" "${2%/v1.*}/v1.$minor/deb/Release.key" "$3" 2>&1); then
-      key=$(<"$3")
+    rm -f "$file"
+    if said=$("$download" "${repository%/v1.*}/v1.$minor/deb/Release.key" "$file" 2>&1); then
+      key=$(<"$file")
       [[ $keys == *"$key"* ]] || keys=$key$'\n'$keys
-    # pkgs.k8s.io answers with 403 for a repository that does not exist. curl prints "error: 403", and apt "  403  Forbidden".
+    # A repository that does not exist answers with 403 or 404. curl prints "error: 403", and apt "  403  Forbidden".
     elif ((minor == own)) || [[ ! $said =~ ("error: "|"  ")40[34] ]]; then
       printf '%s\n' "$said" >&2
       return 1
@@ -125,7 +133,7 @@ apt_kubernetes_keyring() {
       break
     fi
   done
-  printf '%s' "$keys" >"$3"
+  printf '%s' "$keys" >"$file"
 }
 
 # package_advice < OUTPUT: prints what to do if the package manager has met an expired or a renewed key, and otherwise nothing.
@@ -139,9 +147,7 @@ package_advice() {
     return
   fi
   printf 'the signing key of Kubernetes has expired or was renewed'
-  # The advice depends on whose key it is: one that we have fetched, that of the host's own mirror in a conversion, that of the stack's
-  # mirror, or that of an entry in the host's own sources.
-  if [[ ($STEP == prepare-* && -z $APT_SOURCE) || ($STEP == stage-conversion && -n $REPOSITORIES) ]]; then
+  if apt_uses_fetched_key; then
     printf '%s' ", and no valid key could be fetched: check that this host reaches pkgs.k8s.io; until Kubernetes publishes a renewed key," \
       " $USE_MIRROR"
   elif [[ $STEP == stage-conversion ]]; then
@@ -154,9 +160,14 @@ package_advice() {
   fi
 }
 
+# apt_uses_fetched_key: succeeds if this step fetches the key of Kubernetes itself: a preparation or a conversion without a mirror.
+apt_uses_fetched_key() {
+  [[ ($STEP == prepare-* && -z $APT_SOURCE) || ($STEP == stage-conversion && -n $REPOSITORIES) ]]
+}
+
 # apt_write_sources: writes a separate directory of sources for our installations. The host's own entries for our repositories are left
 # out, because apt refuses two entries of one repository with different keys. With a mirror all of the host's entries are left out,
-# because it may be unable to reach them.
+# because the host may be unable to reach them.
 apt_write_sources() {
   local file
   rm -rf "$APT_SOURCES"
@@ -164,8 +175,8 @@ apt_write_sources() {
   printf '%s' "$REPOSITORIES" >"$APT_SOURCES/kubeadm-ha.list"
   [[ -z $APT_SOURCE ]] || return 0
   for file in /etc/apt/sources.list /etc/apt/sources.list.d/*.{list,sources}; do
-    [[ ! -f $file ]] ||
-      # A `deb` line of such a repository is deleted, and a paragraph in the format of *.sources is disabled.
-      sed -E -e "/^deb.*$APT_UPSTREAM/d" -e "/^URIs:.*$APT_UPSTREAM/a Enabled: no" "$file" >"$APT_SOURCES/${file##*/}"
+    [[ -f $file ]] || continue
+    # A `deb` line for Kubernetes or Docker is deleted, and such a paragraph in the format of *.sources is disabled.
+    sed -E -e "/^deb.*$APT_UPSTREAM/d" -e "/^URIs:.*$APT_UPSTREAM/a Enabled: no" "$file" >"$APT_SOURCES/${file##*/}"
   done
 }

@@ -3,20 +3,20 @@
 # Uses host/containerd-package.sh (present_containerd), os/debian-repositories.sh (apt_docker_repository, apt_write_sources).
 # Uses os/debian.sh (missing_packages).
 
-# open_sources DIRECTORY ENTRIES [own]: downloads the package lists of these lines of apt's source list. With `own` it adds the host's
-# sources, as a preparation does. It prints apt's complaints, each after the word `source`. The mirror's entry is checked with APT_KEY,
-# because the host may have an old key. The other entries are not checked, because a run fetches their keys anew.
+# open_sources DIRECTORY ENTRIES [own]: downloads the package lists of ENTRIES, which are lines `deb …`. With `own` it adds the host's
+# sources, as a preparation does. It prints apt's errors, each after the word `source`, and sets APT_TRIAL to apt's options for these lists.
 open_sources() {
-  local folder=$1 APT_SOURCES=$1/sources REPOSITORIES
+  local folder=$1 entries=$2 adds_host_sources=${3:-}
+  # apt_write_sources writes the lines in REPOSITORIES into the directory APT_SOURCES.
+  local APT_SOURCES=$folder/sources REPOSITORIES
   mkdir -p "$folder"/{lists,archives}/partial
   chmod 0755 "$folder"
+  # The mirror's entry is checked with APT_KEY, because the host may have an old key. Other entries are trusted: a run fetches their keys.
   printf '%s\n' "$APT_KEY" >"$folder/key.asc"
-  REPOSITORIES=$(sed -E "s|signed-by=[^]]*|signed-by=$folder/key.asc|; s/^deb ([^[])/deb [trusted=yes] \1/" <<<"$2")$'\n'
-  # Without a mirror, Docker's repository is added if containerd.io is the wanted or the installed package.
-  [[ -n $APT_SOURCE || -z $CONTAINERD_PACKAGE || "$CONTAINERD_PACKAGE $(present_containerd)" != *containerd.io* ]] ||
-    REPOSITORIES+="deb [trusted=yes] $(apt_docker_repository)"$'\n'
-  # apt_write_sources writes REPOSITORIES into APT_SOURCES, and adds the host's own sources only if APT_SOURCE is empty.
-  if [[ -n ${3:-} ]]; then apt_write_sources; else APT_SOURCE=$2 apt_write_sources; fi
+  REPOSITORIES=$(sed -E "s|signed-by=[^]]*|signed-by=$folder/key.asc|; s/^deb ([^[])/deb [trusted=yes] \1/" <<<"$entries")$'\n'
+  if needs_docker_repository; then REPOSITORIES+="deb [trusted=yes] $(apt_docker_repository)"$'\n'; fi
+  # apt_write_sources leaves the host's sources out if APT_SOURCE, the mirror's entry, is set.
+  if [[ -n $adds_host_sources ]]; then apt_write_sources; else APT_SOURCE=$entries apt_write_sources; fi
   # The host's apt hooks are left out, because they would take this update for an update of the host's own lists.
   printf '#clear APT::Update::%s;\n' Pre-Invoke Post-Invoke Post-Invoke-Success >"$folder/apt.conf"
   APT_TRIAL=(-c "$folder/apt.conf" -o Dir::Etc::sourcelist=/dev/null -o "Dir::Etc::sourceparts=$APT_SOURCES"
@@ -25,6 +25,11 @@ open_sources() {
   apt-get -q "${APT_TRIAL[@]}" -o Acquire::Retries=1 -o Acquire::http::Timeout=20 update --error-on=any >"$folder/said" 2>&1 && return
   # The first lines have the cause. The directory's name is removed, because it differs between hosts that have the same complaint.
   sed -nE "/Some index files/d; s|$folder/||g; s/^(E: |W: (GPG|OpenPGP))/source \2/p" "$folder/said" | sed -n 1,2p | cut -c 1-400
+}
+
+# needs_docker_repository: succeeds if the stack has no mirror, and containerd.io is the wanted or the installed package.
+needs_docker_repository() {
+  [[ -z $APT_SOURCE && -n $CONTAINERD_PACKAGE && "$CONTAINERD_PACKAGE $(present_containerd)" == *containerd.io* ]]
 }
 
 # offered_packages NAME...: prints `name version` for each version that the open sources have, with the version of its program.
@@ -37,9 +42,9 @@ offered_packages() {
 # REMOVABLE is a regular expression for the packages that may be removed, and may be empty. The sources must have those packages too,
 # because a preparation downloads them for a rollback (containerd-package.sh).
 try_installation() {
-  local package offered said found=() options=(--no-install-recommends --allow-downgrades --allow-change-held-packages)
-  [[ -n $1 ]] || options+=(--no-remove)
-  # missing_packages prints a version as apt's pattern, NAME=VERSION-*. The suffix is removed for the comparison, and added again below.
+  local removable=$1 package offered said found=() options=(--no-install-recommends --allow-downgrades --allow-change-held-packages)
+  [[ -n $removable ]] || options+=(--no-remove)
+  # missing_packages prints a version as apt's pattern, NAME=VERSION-*. The suffix is removed for the comparison.
   for package in $(missing_packages "${@:2}" | sed 's/-\*$//'); do
     offered=$(offered_packages "${package%%=*}" | tr ' ' =)
     if grep -qxF "$package" <<<"$offered" || [[ $package != *=* && -n $offered ]]; then
@@ -49,11 +54,12 @@ try_installation() {
     fi
   done
   ((${#found[@]} > 0)) || return 0
+  # This call turns NAME=VERSION into apt's pattern again.
   mapfile -t found < <(missing_packages "${found[@]}")
   if said=$(apt-get -q -y "${APT_TRIAL[@]}" install --print-uris "${options[@]}" "${found[@]}" 2>&1); then
     sed -nE "s/^'([^']+)' \S+ ([0-9]+).*/file \1 \2/p" <<<"$said"
     for package in $(apt_removed <<<"$said"); do
-      if [[ ! $package =~ ^($1)$ ]]; then
+      if [[ ! $package =~ ^($removable)$ ]]; then
         printf 'refused it would remove %s\n' "$package"
       elif [[ -z $(offered_packages "$package") ]]; then
         printf 'lacks %s\n' "$package"

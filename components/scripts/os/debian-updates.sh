@@ -127,8 +127,7 @@ apt_of_host() {
     PROXY_EXCEPTIONS=localhost use_proxy
     list=sources.list
     # The source of containerd.io is only added if the host lacks it, because apt refuses two entries of one repository with different keys.
-    if read -r _ _ url _ 2>/dev/null <"$CONTAINERD_SOURCE" &&
-      ! grep -qs "^[^#]*${url%/}" /etc/apt/sources.list{,.d/*.{list,sources}}; then
+    if read -r _ _ url _ 2>/dev/null <"$CONTAINERD_SOURCE" && ! apt_host_has_source "$url"; then
       list=/run/kubeadm-ha/sources.list
       write_if_changed $list 0644 "$(containerd_source | cat - /etc/apt/sources.list 2>/dev/null || true)"
     fi

@@ -2,6 +2,7 @@
 # Other scripts use only the variables up to PACKAGE_NOISE and the functions whose names do not begin with apt_ or dpkg_, so another family
 # of Linux has to define just these.
 # A package is given as NAME, or as NAME=VERSION with the version of its program, such as kubelet=1.37.2.
+# The step's parameter APT_SOURCE is the stack's mirror as a line `deb [OPTIONS] URL …`. It is empty if the stack has no mirror.
 # Uses lib/commands.sh (attempt, run_logged, run_or_die), lib/lib.sh (die, note).
 # Uses os/debian-dpkg.sh (dpkg_finish, dpkg_interrupted, dpkg_packages_in, dpkg_reinstall_half_unpacked, dpkg_resume_from, dpkg_unfinished).
 # Uses os/debian-repositories.sh (apt_write_sources).
@@ -21,6 +22,7 @@ PACKAGE_NOISE='^ +- (SHA|MD5|Filesize)'
 export DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1
 
 KEYRINGS=/etc/apt/keyrings
+# Our installations read their sources from this directory, and not from /etc/apt. apt_write_sources fills it.
 APT_SOURCES=$STATE/sources.list.d
 # This file has the entry of apt's source list that containerd.io comes from.
 CONTAINERD_SOURCE=$STATE/containerd.list
@@ -31,7 +33,7 @@ APT_OUTDATED_KEY='EXPKEYSIG|KEYEXPIRED|Expired on |No binding signature at time'
 APT_OF_KUBERNETES='(pkgs|packages)\.k8s\.io|isv:kubernetes|234654DA9A296436'
 # This pattern matches the repositories that add_repositories adds.
 APT_UPSTREAM='(pkgs\.k8s\.io|download\.docker\.com)'
-# These entries of apt's source list are either a mirror, which is used alone, or what is needed beside the host's own entries.
+# These are the lines `deb …` that we add to APT_SOURCES: the mirror's line, or else the lines that add_repositories appends.
 REPOSITORIES=${APT_SOURCE:-}
 
 # Package archives are not kept. An existing configuration file stays as it is, because dpkg would ask and get no answer.
@@ -129,10 +131,12 @@ install_packages() {
   run_or_die "not all of these can be installed: ${missing[*]}" "$SEE_SOURCE" apt_install "${missing[@]}"
 }
 
-# install_by_exact_names FIX NAME...: like install_packages, for names that a user has written. apt-get would take an unknown name with a
-# dot or a plus for a regular expression, and install all packages that match.
+# install_by_exact_names FIX NAME...: like install_packages, for names that a user has written. FIX is the advice for a wrong name.
 install_by_exact_names() {
-  local APT=("${APT[@]}" -o APT::Cmd::Pattern-Only=true) SEE_SOURCE="$1; otherwise $SEE_SOURCE"
+  # install_packages sees these two local variables in place of the global ones. Without Pattern-Only, apt-get would take an unknown name
+  # with a dot or a plus for a regular expression, and install all packages that match.
+  local APT=("${APT[@]}" -o APT::Cmd::Pattern-Only=true)
+  local SEE_SOURCE="$1; otherwise $SEE_SOURCE"
   install_packages "${@:2}"
 }
 
@@ -183,6 +187,7 @@ download_replacement() {
   local name
   note "downloading ${*:2}"
   mkdir -p "$1/partial"
+  # APT::Get::Remove overrides apt_install's --no-remove, with which apt would refuse a conflicting package. Nothing is removed here.
   OUR_PACKAGES=/dev/null run_or_die "not all of these can be downloaded: ${*:2}" "$SEE_SOURCE" \
     apt_install -o "Dir::Cache::archives=$1" -o APT::Get::Remove=true --download-only --reinstall "${@:2}"
   # apt does not fail for an installed package that no source has.
@@ -275,34 +280,37 @@ apt_install() {
   apt_retry apt_install_once "$@"
 }
 
+# apt_install_once ARGUMENT...: updates the package lists, adds the new packages to OUR_PACKAGES, and installs them.
 apt_install_once() {
-  local complaints install=(install --no-install-recommends --no-remove --allow-downgrades "$@")
+  local update_errors install=(install --no-install-recommends --no-remove --allow-downgrades "$@")
   apt_write_sources
   # The lists are updated first, because the server may no longer have the packages of older lists.
-  complaints=$("${APT[@]}" update 2>&1 | grep '^[EW]: ') || true
-  # The record is written first, because the installation may be interrupted. A package with a version in brackets was there before.
+  update_errors=$("${APT[@]}" update 2>&1 | grep '^[EW]: ') || true
+  # OUR_PACKAGES is written before the installation, which may be interrupted. `Inst NAME [VERSION]` is an update, and no new package.
   "${APT[@]}" --simulate "${install[@]}" 2>/dev/null |
     awk '$1 == "Inst" && $3 !~ /^\[/ { print $2 }' >>"$OUR_PACKAGES" || true
   "${APT[@]}" "${install[@]}" && return
-  # If a source does not answer, apt only reports here that it does not know its packages.
-  printf '%s\n' "$complaints"
+  # If a source does not answer, the installation only reports unknown packages. The update's errors have the cause.
+  printf '%s\n' "$update_errors"
   return 1
 }
 
-# apt_retry COMMAND...: repeats a command while it meets a lock, and twice after other failures, because a server may fail now and
-# then. After a boot apt-daily holds locks; apt waits only for some of them, and apt-mark for none.
+# apt_retry COMMAND...: runs the command, and prints the output of its last try. It is repeated in two cases:
+# - It meets a lock, for up to APT_SECONDS. After a boot apt-daily holds locks; apt waits only for some of them, and apt-mark for none.
+# - It fails otherwise, at most twice, because a server may fail now and then. apt-mark asks no server, and is not repeated then.
 apt_retry() {
-  local begin=$SECONDS tries=1 said
+  local begin=$SECONDS tries=1 said may_retry
   until said=$("$@" 2>&1); do
-    # This `if` is a condition as a whole: it succeeds if the command may be tried again. A lock is awaited for half an hour by default.
+    may_retry=no
     if [[ $said =~ "E: Could not get lock"|"E: Unable to acquire"|"locked by" ]]; then
-      ((SECONDS - begin < ${APT_SECONDS:-1800}))
-    else
-      [[ $1 != apt-mark ]] && ((tries++ < 3))
-    fi || {
+      if ((SECONDS - begin < ${APT_SECONDS:-1800})); then may_retry=yes; fi
+    elif [[ $1 != apt-mark ]] && ((tries++ < 3)); then
+      may_retry=yes
+    fi
+    if [[ $may_retry == no ]]; then
       printf '%s\n' "$said"
       return 1
-    }
+    fi
     # This note stays out of the log, whose last lines become the message if all retries fail.
     LOG=/dev/null note "apt is retried: $(grep -m 1 '^E: ' <<<"$said" || true)"
     sleep 5

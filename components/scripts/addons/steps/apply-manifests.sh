@@ -35,7 +35,7 @@ main() {
   read_delivery
   read_marks
   metrics_mark=$(printf %s "$METRICS_SERVER" | sha256sum | cut -d ' ' -f 1)
-  [[ -z $METRICS_SERVER ]] || ! is_due "$METRICS_MARK" "$metrics_mark" || metrics=$(objects_in metrics-server "$METRICS_SERVER") || exit
+  if [[ -n $METRICS_SERVER ]] && is_due "$METRICS_MARK" "$metrics_mark"; then metrics=$(objects_in metrics-server "$METRICS_SERVER") || exit; fi
   for name in "${names[@]}"; do sort_addon "$name"; done
   all=$(for name in "${due[@]}"; do printf '%s\n' "${objects[$name]}"; done)
   [[ -z $metrics ]] || refuse_other_metrics_server "$metrics"
@@ -43,20 +43,20 @@ main() {
 
   mark_as_stale
   hand_over_objects "$handed" "$owned"
-  # The webhook of an add-on that was removed because it is broken could refuse all that follows.
+  # Removed webhooks and policies go first, because a broken one could refuse all that follows.
   prune_objects addons "$wanted" '^(Validating|Mutating)(WebhookConfiguration|AdmissionPolicyBinding) '
-  # metrics-server is skipped if it is turned on and not due. If it is turned off, this call removes it.
-  [[ -z $metrics && -n $METRICS_SERVER ]] || install_metrics_server "$metrics"
+  # If metrics-server is turned off, this call removes it.
+  is_metrics_server_unchanged || install_metrics_server "$metrics"
   record_objects addons "$owned"
   # With HAS_SECRETS=yes, the API's answers are kept out of logs and messages, because they may quote a chart's secret values.
   HAS_SECRETS=$(has_secrets "$ADDONS") create_namespaces "$all"
   for name in "${due[@]}"; do
-    # The mark `installing` makes the next run finish an interrupted bootstrap. `stale` only ends that state: no other mark of a bootstrap
-    # counts. These writes may fail, as in mark_as_stale.
-    ! is_bootstrap "$name" || mark "$name" installing || true
+    # The mark `installing` makes the next run finish an interrupted bootstrap. Any other mark, such as `stale`, says that it has ended.
+    # A webhook may refuse these writes, as in mark_as_stale.
+    if is_bootstrap "$name"; then mark "$name" installing || true; fi
     # install_with runs a chart's hooks around apply_addon. If the chart takes over a release of Helm, it calls AFTER_TAKEOVER at its end.
     AFTER_TAKEOVER=postpone_takeover install_with addons "the add-on $name" "${addons[$name]}" "${objects[$name]}" apply_addon "$name"
-    ! is_bootstrap "$name" || mark "$name" stale || true
+    if is_bootstrap "$name"; then mark "$name" stale || true; fi
   done
   prune_objects addons "$wanted"
   HAS_SECRETS=$(has_secrets "$ADDONS") warn_of_refused_pods "$all"
@@ -64,6 +64,16 @@ main() {
   [[ -z $metrics ]] || prove_metrics
   end_takeovers
   complete_record "$metrics_mark"
+}
+
+# is_metrics_server_unchanged: succeeds if metrics-server is turned on, and is not due.
+is_metrics_server_unchanged() {
+  [[ -n $METRICS_SERVER && -z $metrics ]]
+}
+
+# is_in_this_run NAME: succeeds if the name of a mark is that of metrics-server, or of an add-on in the stack file.
+is_in_this_run() {
+  [[ " $METRICS_MARK ${names[*]} " == *" $1 "* ]]
 }
 
 # read_delivery: reads DELIVERY_FILE into main's variables: `names`, and by name `addons` (the JSON), `digests`, `packed` (the manifest),
@@ -98,7 +108,7 @@ read_marks() {
   lines=$(addon_marks) || die "the record of the add-ons cannot be read" "$RUN_AGAIN when the API answers"
   while read -r name value; do
     [[ -z $name ]] || marks[$name]=$value
-    [[ $value != stale || " $METRICS_MARK ${names[*]} " == *" $name "* ]] || may_be_renamed=yes
+    if [[ $value == stale ]] && ! is_in_this_run "$name"; then may_be_renamed=yes; fi
   done <<<"$lines"
   # An add-on without a mark may be one that a failed run has touched under another name.
   [[ $may_be_renamed == no ]] || for name in "${names[@]}"; do : "${marks[$name]:=stale}"; done
@@ -114,25 +124,25 @@ is_due() {
 # sort_addon NAME: adds the add-on's objects to main's `wanted`, and either to `owned`, or for a bootstrap to `handed`. If the add-on has to
 # be applied, its name goes to `due`, and its whole objects to `objects`.
 sort_addon() {
-  local what="the add-on $1" own only=cat
-  own=${stubs[$1]}$'\n'$(release_objects "$what" "${addons[$1]}")$'\n' || exit
-  wanted+=$own
+  local what="the add-on $1" named_objects whole_objects filter=cat
+  named_objects=${stubs[$1]}$'\n'$(release_objects "$what" "${addons[$1]}")$'\n' || exit
+  wanted+=$named_objects
   if is_bootstrap "$1"; then
-    handed+=$own
+    handed+=$named_objects
     # A bootstrap is only due if its installation was interrupted, or has never happened.
-    [[ ${marks[$1]:-} == installing ]] || is_missing "$what" "${stubs[$1]}" || return 0
+    if [[ ${marks[$1]:-} != installing ]] && ! is_missing "$what" "${stubs[$1]}"; then return 0; fi
   else
-    owned+=$own
+    owned+=$named_objects
     ordinary+=("$1")
     if ! is_due "$1" "${digests[$1]}"; then
       # Applying metrics-server undoes what an add-on has set in its objects. So those objects of an unchanged add-on are applied again.
       [[ -n $(of_metrics_server <<<"${stubs[$1]}") ]] || return 0
-      only=of_metrics_server
+      filter=of_metrics_server
     fi
   fi
   due+=("$1")
-  own=$(objects_in "$what" "$(unpacked <<<"${packed[$1]}")") || exit
-  objects[$1]=$(placed_objects "${addons[$1]}" <<<"$own" | "$only")
+  whole_objects=$(objects_in "$what" "$(unpacked <<<"${packed[$1]}")") || exit
+  objects[$1]=$(placed_objects "${addons[$1]}" <<<"$whole_objects" | "$filter")
 }
 
 apply_addon() {
@@ -146,12 +156,12 @@ is_bootstrap() {
 # is_missing WHAT OBJECTS: succeeds if the cluster has none of a bootstrap's workloads. Its other objects may be left over, or may have been
 # created for it. Without workloads, all its objects count, except for Namespaces and CRDs, which other add-ons may share.
 is_missing() {
-  local telling found
-  # jq builds these three lists in this order, and takes the first that is not empty: workloads, unshared objects, all objects.
-  telling=$(jq -cs '[map(select(.kind | IN("Deployment", "StatefulSet", "DaemonSet"))),
-    map(select(.kind | IN("Namespace", "CustomResourceDefinition") | not)), .] | map(select(. != []))[0][]?' <<<"$2")
-  [[ -n $telling ]] || return 1
-  found=$(installed_objects "$telling") || die "cannot find out whether the cluster has $1" "$RUN_AGAIN when the API answers"
+  local evidence found
+  evidence=$(jq -cs 'map(select(.kind | IN("Deployment", "StatefulSet", "DaemonSet"))) as $workloads
+    | map(select(.kind | IN("Namespace", "CustomResourceDefinition") | not)) as $unshared
+    | if $workloads != [] then $workloads[] elif $unshared != [] then $unshared[] else .[] end' <<<"$2")
+  [[ -n $evidence ]] || return 1
+  found=$(installed_objects "$evidence") || die "cannot find out whether the cluster has $1" "$RUN_AGAIN when the API answers"
   [[ -z $found ]]
 }
 
@@ -163,11 +173,11 @@ of_metrics_server() {
 # mark_as_stale: marks all that this run may change or prune, so that after a failure the next run applies it, even with the old stack file.
 # A webhook that refuses the marks may need one of the add-ons, so only the last write of a run must succeed.
 mark_as_stale() {
-  local name
-  for name in "${!marks[@]}"; do [[ " $METRICS_MARK ${names[*]} " == *" $name "* ]] || marks[$name]=stale; done
+  local name value=stale
+  for name in "${!marks[@]}"; do is_in_this_run "$name" || marks[$name]=stale; done
   for name in "${due[@]}"; do is_bootstrap "$name" || marks[$name]=stale; done
-  # A metrics-server that is turned on and not due keeps its digest.
-  if [[ -z $metrics && -n $METRICS_SERVER ]]; then mark "$METRICS_MARK" "$metrics_mark"; else mark "$METRICS_MARK" stale; fi || true
+  if is_metrics_server_unchanged; then value=$metrics_mark; fi
+  mark "$METRICS_MARK" "$value" || true
 }
 
 # postpone_takeover: saves the arguments of end_takeover for end_takeovers. Helm keeps its release until all add-ons have succeeded, so that

@@ -11,10 +11,10 @@
 # The step changes nothing, so it does not take the host's lock. kube does not retry the errors that match FINAL_ERRORS.
 export WITHOUT_LOCK=yes FINAL_ERRORS='is invalid|denied'
 
-# In these jq functions, `among` looks an object up in an index of installed objects, and `answer` gives the object's line of output.
+# In these jq functions, `found_in` looks an object up in an index of installed objects, and `answer` gives the object's line of output.
 # shellcheck disable=SC2016 # These variables are jq's.
 ANSWER_FUNCTIONS=$OBJECT_FUNCTIONS'
-  def among($index): $index[entry] // $index[entry("-")];
+  def found_in($index): $index[entry] // $index[entry("-")];
   def answer($more): "object\t\({$source, apiVersion, kind, name: .metadata.name, namespace: .metadata.namespace} + $more)";'
 
 main() {
@@ -64,7 +64,7 @@ compare_objects() {
     compare_objects "$(sed "1,${half}d" <<<"$1")"
     return
   fi
-  # A run applies such an object on the client (fields.sh), so the dry run does the same.
+  # If the server refuses the object, a run applies it on the client (fields.sh), so the dry run does the same.
   if [[ $said =~ $REFUSED_ON_SERVER ]] && { said=$(dry_run_answers "$1" on-client 2>&1 >&3); } 3>&1; then return; fi
   case $said in
     *"failed calling webhook"* | *"conversion webhook"*) reason=webhook ;;
@@ -82,7 +82,7 @@ dry_run_answers() {
   live=$(installed_objects "$1" 'select(.metadata.deletionTimestamp | not)') || return 1
   # `existing` gets the manifests of the objects that exist, each with the owner's annotation as the cluster has it.
   existing=$(jq -cn --argjson source "$SOURCE" --arg key "$OWNER_ANNOTATION" --slurpfile live <(printf %s "$live") "$ANSWER_FUNCTIONS"'
-    INDEX($live[]; installed_entry) as $index | inputs | (among($index) | values | owner) as $owner
+    INDEX($live[]; installed_entry) as $index | inputs | (found_in($index) | values | owner) as $owner
     | if $owner then .metadata.annotations[$key] = $owner else del(.metadata.annotations[$key]) end' <<<"$1") || return 1
   if [[ -n $existing ]]; then
     applied=$(kube apply "${side[@]}" "--field-manager=$MANAGER" --dry-run=server --validate=false \
@@ -90,10 +90,11 @@ dry_run_answers() {
   fi
   # jq compares each live object with the result of the dry run, without managedFields and without the copy that a client-side apply keeps.
   jq -rn --argjson source "$SOURCE" --slurpfile live <(printf %s "$live") --slurpfile applied <(printf %s "$applied") "$ANSWER_FUNCTIONS"'
+    def without_copy: del(.metadata.annotations["'"$LAST_APPLIED"'"]) | del(.metadata.annotations | select(. == {}));
+    def comparable: del(.metadata.managedFields);
     INDEX($live[]; installed_entry) as $before | INDEX($applied[]; installed_entry) as $after
-    | def without_copy: del(.metadata.annotations["'"$LAST_APPLIED"'"]) | del(.metadata.annotations | select(. == {}));
-    inputs | (among($before) | without_copy) as $live | (among($after) | without_copy) as $applied
+    | inputs | (found_in($before) | without_copy) as $live | (found_in($after) | without_copy) as $applied
     | answer(if $live == null then {result: "missing"}
-      elif [$live, $applied | del(.metadata.managedFields)] | .[0] == .[1] then {result: "same"}
+      elif ($live | comparable) == ($applied | comparable) then {result: "same"}
       else {result: "different", $live, $applied} end)' <<<"$1"
 }
