@@ -114,22 +114,22 @@ apt_download_key() {
 # So the keyring has every copy, the newest first. The later a copy first appears in the search, the newer it is. The search begins four
 # minor versions back, where no releases are made any more, because the newest repository is not always the first to get a renewed copy.
 apt_kubernetes_keyring() {
-  local download=$1 repository=$2 file=$3 wanted_minor minor said key keys=''
+  local download=$1 repository=$2 file=$3 path_part wanted_minor minor said key keys=''
   # The repository …/v1.34/deb/ gives 34.
-  wanted_minor=${repository##*/v1.}
-  wanted_minor=${wanted_minor%%/*}
-  local own=${wanted_minor//[^0-9]/}
+  path_part=${repository##*/v1.}
+  path_part=${path_part%%/*}
+  wanted_minor=${path_part//[^0-9]/}
   # The search ends at the first later repository that does not exist. The limit of 30 only keeps the loop from running forever.
-  for ((minor = own - 4; minor < own + 30; minor++)); do
+  for ((minor = wanted_minor - 4; minor < wanted_minor + 30; minor++)); do
     rm -f "$file"
     if said=$("$download" "${repository%/v1.*}/v1.$minor/deb/Release.key" "$file" 2>&1); then
       key=$(<"$file")
       [[ $keys == *"$key"* ]] || keys=$key$'\n'$keys
     # A repository that does not exist answers with 403 or 404. curl prints "error: 403", and apt "  403  Forbidden".
-    elif ((minor == own)) || [[ ! $said =~ ("error: "|"  ")40[34] ]]; then
+    elif ((minor == wanted_minor)) || [[ ! $said =~ ("error: "|"  ")40[34] ]]; then
       printf '%s\n' "$said" >&2
       return 1
-    elif ((minor > own)); then
+    elif ((minor > wanted_minor)); then
       break
     fi
   done
